@@ -25,8 +25,8 @@ export function toBytes(value: BytesLike, label = 'The data'): Uint8Array {
 }
 
 /**
- * Copies bytes into a new ArrayBuffer, for long-term storage. `Buffer#slice()` only returns a view, and a small Buffer
- * retains 8 KiB of Node's buffer pool.
+ * Copies bytes into a new ArrayBuffer, for long-term storage. A Buffer is unsuitable for this: `Buffer#slice()` does
+ * not copy, and a small Buffer keeps 8 KiB of Node's buffer pool from being garbage collected.
  */
 export const copyBytes = (bytes: Uint8Array): Uint8Array => new Uint8Array(bytes)
 

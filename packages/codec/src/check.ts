@@ -10,7 +10,7 @@ function describeValue(value: unknown): string {
   return ['string', 'function', 'symbol'].includes(typeof value) ? `A ${typeof value}` : String(value)
 }
 
-/** Throws a CodecError that reports `value` as invalid for the wire type. */
+/** Throws a CodecError stating that `value` cannot be encoded as `type`, such as `u32`. */
 export function throwInvalid(type: string, value: unknown): never {
   throw new CodecError(`${describeValue(value)} is not a ${type}`)
 }
@@ -36,7 +36,10 @@ export function checkType(type: 'boolean' | 'number' | 'string', value: unknown,
   if (typeof value !== type) throwInvalid(name, value)
 }
 
-/** Asserts that a value is an object and, if `method` is given, has that method: `get` for a Map, for example. */
+/**
+ * Asserts that a value is an object. If `method` is given, also asserts that the object has that method, such as `get`
+ * for a Map.
+ */
 export function checkObject(type: string, value: unknown, method?: PropertyKey): void {
   const isValid = typeof value === 'object' && value !== null && (method === undefined || method in value)
   if (!isValid) throwInvalid(type, value)

@@ -9,7 +9,10 @@ import type { Decode, DecodeOptions } from './reader.js'
 
 export type { Decode, DecodeOptions } from './reader.js'
 
-/** Encoder of one value. If a struct has several encodings, the peer's `features` select among them. */
+/**
+ * Function that encodes one value into a Writer. If a struct has several encodings, the peer's feature bits select
+ * among them.
+ */
 export type Encode<T> = (w: Writer, value: T, features: Features) => void
 
 /** Encoder and decoder of one type. */
@@ -47,7 +50,7 @@ export function encode<T>(
 
 /** Writer that is reused between `encode()` calls, to avoid an allocation for each small value. */
 let cachedWriter: Writer | undefined
-/** Maximum output size in bytes after which a Writer is still reused. */
+/** Maximum output size in bytes for which `encode()` keeps its Writer for the next call. */
 const MAX_CACHED_WRITER_BYTES = 1024
 
 /**
@@ -65,7 +68,10 @@ export function decode<T>(
   return decodeAll(codec, new Reader(inputBytes(bytes), options))
 }
 
-/** Returns a Uint8Array view of the input. Strings are rejected: they are more likely hex or base64 than UTF-8. */
+/**
+ * Returns a Uint8Array view of the bytes to decode. Rejects a string, because a string is more likely to be hex or
+ * base64 than UTF-8.
+ */
 function inputBytes(input: ArrayBufferView | ArrayBuffer): Uint8Array {
   if (input instanceof Uint8Array) return input
   if (ArrayBuffer.isView(input) || Object.prototype.toString.call(input) === '[object ArrayBuffer]')
@@ -73,7 +79,7 @@ function inputBytes(input: ArrayBufferView | ArrayBuffer): Uint8Array {
   throw new TypeError('The second argument must be a Uint8Array or an ArrayBuffer. Convert hex digits with fromHex()')
 }
 
-/** Rejects unknown options: a misspelled `strict` would silently skip the check that the caller relies on. */
+/** Throws on an unknown decode option. Otherwise a misspelled `strict` option would silently disable strict mode. */
 function checkDecodeOptions(options: unknown): void {
   if (typeof options !== 'object' || options === null) {
     throw new TypeError('The options must be an object, such as { strict: true }')
@@ -94,7 +100,10 @@ function decodeAll<T>(codec: Pick<Codec<T>, 'decode'>, r: Reader): T {
 
 /** Position and value of one decoded field or container element. */
 export interface ExplainedField {
-  /** Field names and element keys that lead to this field, outermost first. */
+  /**
+   * Location of this field in the decoded value: the names of the enclosing fields and the keys of the enclosing
+   * elements, outermost first.
+   */
   readonly path: readonly string[]
   /** Byte offset from the start of the buffer. */
   readonly offset: number
@@ -108,7 +117,7 @@ export interface Explanation {
   readonly fields: readonly ExplainedField[]
   /** The error that {@link decode} throws for the same input, or undefined if the input is valid. */
   readonly error: CodecError | undefined
-  /** Byte offset of `remaining`. */
+  /** Byte offset in the input at which the undecoded bytes (`remaining`) begin. */
   readonly offset: number
   /** Bytes after the last decoded field, as a view of the input. Empty if the input is valid. */
   readonly remaining: Uint8Array

@@ -11,6 +11,10 @@
   sum of x^(128·k) for k = 144, 54, 39, 14 and 0. A vector can therefore be dropped if it is XORed into the vectors 65, 155,
   170, 195 and 209 positions later. This needs no tables, and no vector depends on its predecessor. The remaining tail is as
   long as the largest distance, and goes through the tables. A small search found these distances; no shorter ones work.
+
+  A vector is 16 bytes. The input is folded in chunks, and the last vectors of each chunk are kept directly before the next
+  chunk in memory. `fold` XORs the earlier vectors into each vector from `to` to `end`; `from` points MAX_DISTANCE vectors
+  before `to`. Its loop is unrolled and checks its bound once per iteration, so the tail is rounded up to whole iterations.
 */
 import { toBytes } from './bytes.js'
 
@@ -27,24 +31,21 @@ const MEMORY_PAGES = 2
 
 const VECTOR_BYTES = 16
 /**
- * Distances for CRC folding, in 16-byte SIMD vectors. Folding removes a leading vector by XORing it into the vectors at
- * these distances, which leaves the CRC unchanged.
+ * Constants of the SIMD CRC-32C, which shortens its input by XORing each 16-byte block into five later blocks. These
+ * are the distances to those later blocks, in blocks.
  */
 const DISTANCES = [65, 155, 170, 195, 209] as const
 const MAX_DISTANCE = 209
-/** Number of vectors per iteration of the unrolled fold loop, which checks its bound once per iteration. */
+/** Loop unrolling factor of the SIMD CRC-32C: the number of 16-byte vectors processed per iteration. */
 const VECTORS_PER_ROUND = 4
-/** Size in bytes of the input that is left after CRC folding, rounded up to a whole number of loop iterations. */
+/** Number of bytes at the end of the input that the SIMD CRC-32C leaves to the table-driven CRC. */
 const TAIL_BYTES = 212 * VECTOR_BYTES
-/**
- * Offset in WebAssembly memory of the vectors that CRC folding carries over from one chunk of input to the next. They
- * are stored directly before the current chunk.
- */
+/** Offset in WebAssembly memory at which the SIMD CRC-32C keeps its state between chunks of input. */
 const CARRY_OFFSET = INPUT_OFFSET + TAIL_BYTES + VECTORS_PER_ROUND * VECTOR_BYTES
 const CHUNK_OFFSET = CARRY_OFFSET + TAIL_BYTES
 /** Size in bytes of the chunks in which a large input is checksummed, chosen to roughly fit the L1 cache. */
 const CHUNK_BYTES = 32 * 1024
-/** Minimum input size in bytes at which SIMD folding computes the CRC faster than table lookups. */
+/** Minimum input size in bytes at which the SIMD CRC-32C is faster than the table-driven CRC. */
 const MIN_FOLD_BYTES = 6 * 1024
 
 const I32 = 0x7f
@@ -66,15 +67,15 @@ const op = {
   shl: 0x74,
   shrU: 0x76
 } as const
-/** SIMD opcodes, with their 0xfd prefix. Loads and stores are followed by an alignment hint, as a power of two. */
+/**
+ * Opcodes of the WebAssembly SIMD instructions, including their 0xfd prefix. The last byte of a load or store is its
+ * alignment hint, as a power of two.
+ */
 const vector = { load: [0xfd, 0x00, 0], store: [0xfd, 0x0b, 0], xor: [0xfd, 0x51] } as const
 const VOID_BLOCK = 0x40
-/**
- * Local indexes of the WebAssembly function `crc`: its two parameters, the input offset, the loop bound, and the
- * current word.
- */
+/** Indexes of the parameters and local variables of the WebAssembly function that computes the table-driven CRC-32C. */
 const local = { crc: 0, length: 1, at: 2, end: 3, word: 4 } as const
-/** Parameter indexes of the WebAssembly function `fold`. */
+/** Indexes of the parameters of `fold`, the WebAssembly function that runs the SIMD loop of the CRC-32C. */
 const parameter = { to: 0, from: 1, end: 2 } as const
 
 /** Encodes a non-negative integer as signed LEB128, which is also valid as unsigned LEB128. */
@@ -86,15 +87,15 @@ const get = (name: keyof typeof local): number[] => [op.get, local[name]]
 const set = (name: keyof typeof local): number[] => [op.set, local[name]]
 const constant = (value: number): number[] => [op.const, ...leb(value)]
 
-/** Emits the WebAssembly code for the CRC table lookup `tables[table][byte i of word]`. */
+/** Returns the WebAssembly bytecode for one CRC table lookup, indexed by byte `i` of the current 32-bit input word. */
 function lookup(table: number, i: number): number[] {
   const shifted = i === 0 ? [...constant(2), op.shl] : [...constant(8 * i - 2), op.shrU]
   return [...get('word'), ...shifted, ...constant(0xff << 2), op.and, op.load, 2, ...leb(table * 1024)]
 }
 
 /**
- * Emits the WebAssembly code that computes the CRC of the four input bytes at `offset`. At offset 0, the bytes are
- * first XORed with the CRC register.
+ * Returns the WebAssembly bytecode that feeds four input bytes into the table-driven CRC-32C. If `offset` is 0, the
+ * bytes are first XORed with the running CRC.
  */
 function fourBytes(offset: number): number[] {
   const word = [
@@ -137,10 +138,7 @@ function crcBody(): number[] {
   ]
 }
 
-/**
- * Emits the body of the WebAssembly function `fold`, which XORs earlier input vectors into each vector from `to` on.
- * `from` points MAX_DISTANCE vectors before `to`.
- */
+/** Returns the WebAssembly bytecode of `fold`, the function that runs the SIMD loop of the CRC-32C. */
 function foldBody(): number[] {
   const { to, from, end } = parameter
   const load = (index: number, i: number): number[] => [op.get, index, ...vector.load, ...leb(i * VECTOR_BYTES)]
@@ -193,8 +191,9 @@ function instantiate(options: { readonly simd: boolean }): Exports | undefined {
 /**
  * Compiles the WebAssembly implementation of CRC-32C.
  *
- * @param tables Lookup tables: entry `k * 256 + b` is the register after byte b and k zero bytes.
- * @param options `simd: false` disables SIMD folding. By default, SIMD is used if available.
+ * @param tables CRC lookup tables for slicing-by-16. Entry `k * 256 + b` is the CRC state after byte b and k zero
+ *   bytes.
+ * @param options `simd: false` disables SIMD. By default, SIMD is used if available.
  * @returns The CRC function, or undefined if WebAssembly is disabled.
  */
 export function compileCrc32c(

@@ -7,17 +7,20 @@ import { compileCrc32c } from './crc32c-wasm.js'
 import type { BytesLike } from './bytes.js'
 
 const POLYNOMIAL = 0x82f63b78
-/** Minimum input size in bytes at which WebAssembly is faster, despite the copy into its memory. */
+/**
+ * Minimum input size in bytes at which the WebAssembly CRC-32C is faster than the JavaScript one, including the cost of
+ * copying the input.
+ */
 const MIN_WASM_BYTES = 96
 /**
- * Number of bytes to checksum in JavaScript before compiling WebAssembly. A program that sends a single request is
- * faster without the compilation.
+ * Number of bytes to checksum in JavaScript before the WebAssembly CRC-32C is compiled. The delay saves the compilation
+ * time in a program that sends only one request.
  */
 const WASM_WARMUP_BYTES = 16384
 
 /**
- * CRC lookup tables: entry `k * 256 + b` is the register after byte b and k zero bytes. JavaScript uses 8 tables,
- * WebAssembly all 16.
+ * CRC-32C lookup tables. The JavaScript implementation uses the first 8 (slicing-by-8), and the WebAssembly
+ * implementation uses all 16. Entry `k * 256 + b` is the CRC state after byte b and k zero bytes.
  */
 let tables: Uint32Array | undefined
 
@@ -72,8 +75,8 @@ function loadWasm(): typeof crc32cPortable {
 
 let wasm: typeof crc32cPortable | undefined
 /**
- * Number of bytes checksummed in JavaScript so far that WebAssembly could have handled. Compared with
- * WASM_WARMUP_BYTES.
+ * Total size in bytes of the large inputs that were checksummed in JavaScript. When the total reaches
+ * WASM_WARMUP_BYTES, the WebAssembly CRC-32C is compiled.
  */
 let bytesBeforeWasm = 0
 

@@ -77,14 +77,16 @@ export interface FieldView {
   readonly value: number | bigint | Uint8Array
 }
 
-/** Decoder of exactly one fixed-size struct, which returns the struct's fields in wire order. */
+/** Function that decodes a buffer containing exactly one fixed-size struct, and returns the fields in wire order. */
 export type View = (bytes: Uint8Array) => readonly FieldView[]
 
 /**
- * Declares a decoder that returns the offset, length and value of each field. Field names may be any strings.
+ * Creates a decoder for a fixed-size struct that returns the offset, length and value of each field. Field names may be
+ * any strings.
  *
- * @param fields names and wire types, in wire order
- * @returns a function that throws {@link TruncatedError} or {@link TrailingBytesError} unless its input is one struct
+ * @param fields Field names and types, in wire order.
+ * @returns The decoder. It throws {@link TruncatedError} if its input is shorter than the struct, and {@link
+ *   TrailingBytesError} if its input is longer.
  */
 export function createView(fields: PackedFields): View {
   const entries = Object.entries(fields)

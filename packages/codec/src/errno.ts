@@ -5,7 +5,10 @@
   41 and 58 are unassigned. Linux has two names each for 11, 35 and 95; the table has the name that `ceph` prints.
 */
 
-/** Name, as `ceph` prints it, and glibc's strerror(3) message of each errno, indexed by number. */
+/**
+ * Table of Linux errnos, indexed by number. Each entry holds the name that the `ceph` CLI prints and glibc's
+ * strerror(3) message.
+ */
 const table = [
   undefined,
   ['EPERM', 'Operation not permitted'],

@@ -29,8 +29,8 @@ export abstract class CephError extends Error {
   }
 
   /**
-   * Makes undefined fields non-enumerable, so that Node omits them when it prints an uncaught error. Subclass
-   * constructors call this method after setting their fields.
+   * Makes the error's undefined properties non-enumerable, so that Node omits them when it prints an uncaught error.
+   * Subclass constructors call this method after setting their properties.
    */
   protected hideUnset(): void {
     for (const [name, value] of Object.entries(this)) {
@@ -45,8 +45,8 @@ export abstract class CephError extends Error {
 }
 
 /**
- * Returns whether a value is an error, from any realm. `instanceof Error` is false for Node's own errors in a program
- * that runs with separate globals, as under Jest.
+ * Returns whether a value is an Error, even from another realm. `instanceof Error` is not enough: under Jest, which
+ * runs tests with separate globals, it is false for Node's own errors.
  */
 export function isError(value: unknown): value is Error {
   return typeof (value as { message?: unknown } | null | undefined)?.message === 'string'
@@ -54,9 +54,12 @@ export function isError(value: unknown): value is Error {
 
 /** Location and cause of an encoding or decoding error. */
 export interface CodecErrorContext {
-  /** Byte offset from the start of the outermost Reader's buffer. */
+  /** Byte offset of the error from the start of the buffer being decoded. */
   readonly offset?: number
-  /** Field names and element indexes that lead to the failing field, outermost first. */
+  /**
+   * Location of the failing field: the names of the enclosing fields and the indexes of the enclosing elements,
+   * outermost first.
+   */
   readonly path?: readonly string[]
   /** The underlying error. */
   readonly cause?: unknown
@@ -83,7 +86,7 @@ export class CodecError extends CephError {
   override readonly code: `ERR_CEPH_${string}` = 'ERR_CEPH_CODEC'
   /** Byte offset of the error from the start of the buffer; undefined for encoding errors. */
   readonly offset: number | undefined
-  /** Field names and element indexes that lead to the failing field, outermost first. */
+  /** Location of the failing field, outermost name first, such as `['mons', '[2]', 'addrs']`. */
   readonly path: readonly string[]
 
   constructor(message: string, context: CodecErrorContext = {}) {
@@ -95,10 +98,10 @@ export class CodecError extends CephError {
 }
 
 /**
- * Converts an error thrown by an encoder to a {@link CodecError}. This includes the TypeErrors that the JavaScript
- * engine throws for values of the wrong type.
+ * Wraps an error thrown by an encoder in a {@link CodecError}. TypeErrors, which the JavaScript engine throws for
+ * values of the wrong type, are wrapped too.
  *
- * @param part Name of the field or element being encoded, which is prepended to the error's path.
+ * @param part Name of the field or element being encoded. It is prepended to the error's `path` property.
  */
 export function encodingError(error: unknown, part?: string): unknown {
   const prefix = part === undefined ? [] : [part]

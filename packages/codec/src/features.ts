@@ -13,7 +13,10 @@ const bit = (n: number): bigint => 1n << BigInt(n)
 const inc2 = (n: number): bigint => bit(n) | bit(57)
 const inc3 = (n: number): bigint => bit(n) | bit(57) | bit(28)
 
-/** Masks of all current Ceph features, including their incarnation bits (CEPH_FEATUREMASK_*). */
+/**
+ * Bit masks of all current Ceph features (CEPH_FEATUREMASK_*). The mask of a feature that reuses a retired bit also
+ * includes Ceph's incarnation bits.
+ */
 export const CephFeature = {
   UID: bit(0),
   NOSRCADDR: bit(1),
@@ -90,7 +93,10 @@ export const CephFeature = {
 /** Name of a Ceph feature, such as `MSG_ADDR2`. */
 export type CephFeatureName = keyof typeof CephFeature
 
-/** Features that are not advertised: daemon-only features, and releases whose encodings are not implemented. */
+/**
+ * Names of the Ceph features that Cephwire does not advertise to peers. They either concern only daemons, or belong to
+ * releases whose encodings are not implemented.
+ */
 const unadvertised: readonly string[] = ['OS_PERF_STAT_NS', 'NVMEOFHA', 'NVMEOFHAMAP', 'SERVER_VAMPIRE']
 
 /** Feature bits of a fully capable client, which Cephwire advertises. Counterpart of Ceph's CEPH_FEATURES_ALL. */
@@ -98,7 +104,10 @@ export const CEPH_FEATURES_ALL: Features = Object.entries(CephFeature)
   .filter(([name]) => !unadvertised.includes(name))
   .reduce((all, [, mask]) => all | mask, 0n)
 
-/** Returns whether `features` includes a feature mask, with its incarnation bits. Implements HAVE_FEATURE. */
+/**
+ * Returns whether `features` contains every bit of a feature mask, including its incarnation bits. Implements Ceph's
+ * HAVE_FEATURE macro.
+ */
 export function haveFeature(features: Features, mask: Features): boolean {
   return (features & mask) === mask
 }

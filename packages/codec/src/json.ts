@@ -83,8 +83,8 @@ function scalar(value: unknown): string {
 }
 
 /**
- * Returns the result of a value's `toJSON()` method, or the value itself if it has none. `toJSON()` is called without a
- * key, which tells {@link printable} values to keep their bigints.
+ * Returns the result of a value's `toJSON()` method, or the value itself if it has no such method. Bigints in the
+ * result are preserved, because this package's `toJSON()` methods convert them only when called with a key.
  */
 function serializable(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value
@@ -95,13 +95,14 @@ function serializable(value: unknown): unknown {
 }
 
 /**
- * Returns a function that adds a non-enumerable `toJSON()` method to objects.
+ * Returns a function that adds a non-enumerable `toJSON()` method to an object, so that an object with bigints can be
+ * serialized.
  *
- * `JSON.stringify()` cannot serialize a bigint, so it receives a number for safe integers and a string beyond 2⁵³.
- * {@link stringifyJson} receives the bigint. A shallow copy, such as `{ ...value }`, loses the method.
+ * Under `JSON.stringify()`, the method converts each bigint to a number, or to a string beyond 2⁵³. Under {@link
+ * stringifyJson}, the method leaves bigints unchanged. A shallow copy, such as `{ ...value }`, loses the method.
  *
- * @param toJson Returns the JSON form of a value. It must not call the value's own `toJSON()`, which this package's
- *   `toJson()` does for objects other than Maps.
+ * @param toJson Returns the JSON form of a value. To avoid infinite recursion, it must not call the value's own
+ *   `toJSON()`. This package's `toJson()` calls that method on every object except a Map.
  */
 export function printable<T extends object>(toJson: (value: T) => unknown): <V extends T>(value: V) => V {
   const toJSON = {
@@ -127,8 +128,9 @@ export function withJson<T extends object>(toJson: (value: NoInfer<T>) => unknow
 export const dumped: <T extends object>(json: T) => T = printable(json => json)
 
 /**
- * Prepares the return value of a `toJSON(key)` method. Converts bigints for `JSON.stringify()`, which passes a key, and
- * keeps them for {@link stringifyJson}, which passes no key.
+ * Converts the bigints in the result of a `toJSON(key)` method, if the caller is `JSON.stringify()`. The caller is
+ * recognized by `key`: `JSON.stringify()` passes a key, whereas {@link stringifyJson}, which supports bigints, does
+ * not.
  */
 export function forStringify(json: unknown, key: string | undefined): unknown {
   return key === undefined ? json : withoutBigints(json)

@@ -10,16 +10,16 @@ export interface ReaderLimits {
   readonly maxDepth: number
 }
 
-/** Limit on the number of elements in one container. See docs/limits.md. */
+/** Limit on the number of elements in one decoded list, set or map. See docs/limits.md. */
 export interface CountLimit {
   readonly max: number
-  /** Plural noun for the elements in error messages, such as `applications`. */
+  /** Plural noun that names the elements in the error message when the limit is exceeded, such as `applications`. */
   readonly noun: string
 }
 
 /**
- * Default Reader limits. Counts and lengths are always bounded by the input size; these limits apply to very large
- * inputs.
+ * Default size limits for decoding. Counts and lengths are always checked against the size of the input as well, so
+ * these limits matter only for very large inputs.
  */
 export const defaultReaderLimits: ReaderLimits = Object.freeze({
   maxCount: 16_777_216,

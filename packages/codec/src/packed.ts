@@ -12,7 +12,7 @@ import type { IntegerKind, Packed, PackedFields, PackedKind } from './packed-fie
 
 export type { Packed, PackedFields, PackedKind } from './packed-fields.js'
 
-/** Getter and setter for one integer field of a packed struct at the start of a Buffer. */
+/** Getter and setter for one integer field of a packed C struct. The struct must begin at offset 0 of the Buffer. */
 export interface Accessor<T> {
   /**
    * Reads the field from `buffer`.
@@ -21,7 +21,8 @@ export interface Accessor<T> {
    */
   get(buffer: Buffer): T
   /**
-   * Writes the field to `buffer`. Checks the range of the value but not its type: a fraction is truncated.
+   * Writes the field to `buffer`. The value's range is checked but its type is not, so a fractional number is
+   * truncated.
    *
    * @throws RangeError if the value is out of range, or `buffer` is too short
    */
@@ -48,7 +49,10 @@ export interface PackedCodec<F extends PackedFields> extends Codec<Packed<F>> {
    * @throws CodecError if a field is missing or does not fit its wire type
    */
   toBytes(value: Packed<F>): Uint8Array
-  /** An accessor for each integer field, for hot paths: several times as fast as decoding or encoding the whole struct. */
+  /**
+   * Getter and setter for each integer field. Use them in performance-critical code: they are several times as fast as
+   * decoding or encoding the whole struct.
+   */
   readonly accessors: {
     readonly [Name in keyof F as F[Name] extends IntegerKind ? Name : never]: Accessor<Packed<F>[Name]>
   }
@@ -57,7 +61,10 @@ export interface PackedCodec<F extends PackedFields> extends Codec<Packed<F>> {
 /** Scratch space for converting between a bigint and two u32. Buffer's own 64-bit methods are several times slower. */
 const word = new DataView(new ArrayBuffer(8))
 
-/** Layout of an exact little-endian 64-bit integer. buffer-layout's `nu64` and `ns64` round to a double. */
+/**
+ * A `Layout` for the buffer-layout package that reads and writes a little-endian 64-bit integer as a bigint. The
+ * package's own `nu64` and `ns64` lose precision.
+ */
 class BigInt64 extends Layout<bigint> {
   readonly #signed: boolean
 
@@ -82,7 +89,7 @@ class BigInt64 extends Layout<bigint> {
   }
 }
 
-/** Layout of an exact big-endian 64-bit integer. */
+/** A `Layout` for the buffer-layout package that reads and writes a big-endian 64-bit integer as a bigint. */
 class BigInt64BE extends Layout<bigint> {
   readonly #signed: boolean
 
@@ -119,7 +126,10 @@ const integerLayouts: Readonly<Record<IntegerKind, (name: string) => Layout<unkn
   s64be: name => new BigInt64BE(name, { signed: true })
 }
 
-/** Returns the validator of an integer field. buffer-layout skips `undefined`, and truncates fractions and strings. */
+/**
+ * Returns a function that validates the value of an integer field before encoding. The buffer-layout package does not
+ * validate: it skips `undefined`, and truncates fractions and strings.
+ */
 function integerValidator(kind: IntegerKind): (value: unknown) => void {
   const bits = 8 * spanOf(kind)
   const min = kind.startsWith('s') ? -(1n << BigInt(bits - 1)) : 0n
@@ -176,7 +186,7 @@ export function packed<const F extends PackedFields>(fields: F): PackedCodec<F> 
     return value as Packed<F>
   }
 
-  /** Validates and encodes a value into a scratch Buffer, which is only valid until the next call. */
+  /** Validates a value and encodes it into a reused Buffer. The next call overwrites that Buffer. */
   function encodeToScratch(value: Readonly<Record<string, unknown>>): Buffer {
     checkObject('struct', value)
     for (const { name, validate } of validators) {
@@ -211,7 +221,10 @@ const accessorOf = <T>(field: Layout<T>, offset: number): Accessor<T> => ({
   set: (buffer, value) => void field.encode(value, buffer, offset)
 })
 
-/** Returns a copy of `value` whose byte arrays are Buffers: buffer-layout's `blob` accepts no other type. */
+/**
+ * Returns a copy of `value` in which each byte array is a Buffer, the only binary type that the buffer-layout package
+ * can encode.
+ */
 function withBuffers(value: Readonly<Record<string, unknown>>, names: readonly string[]): Record<string, unknown> {
   const copy = { ...value }
   for (const name of names) {

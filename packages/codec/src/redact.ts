@@ -5,7 +5,10 @@
   The patterns need no more than the header, so they also match a key that was truncated.
 */
 const ENCODED_KEY = /A(?:Q[A-D][A-Za-z\d+/]{10}[BRhx]|g[A-D][A-Za-z\d+/]{10}[CSiy])AA/
-/** Pattern for base64 with the type, length and padding of a cephx key, which matches keys whose header is damaged. */
+/**
+ * Pattern for a base64 cephx key with a corrupt header. It recognizes the key by its type prefix, its length and its
+ * base64 padding.
+ */
 const DAMAGED_KEY = /A[Qg][A-D][A-Za-z\d+/]{35,56}(?==)/
 /** Pattern for a cephx key that is base64-encoded twice, as in a Kubernetes secret. */
 const TWICE_ENCODED_KEY = /Q(?:VF|Wd)[B-E][A-Za-z\d+/]{48}/
@@ -18,7 +21,8 @@ const ANY_KEY = new RegExp(
 )
 
 /**
- * Length of the shortest match, a key's header. Most command and option names are shorter, and skip the regex search.
+ * Minimum length of a string that can contain a recognizable cephx key: the length of the key's header in base64.
+ * Shorter strings, such as most command and option names, are not searched.
  */
 const MIN_KEY_LENGTH = 16
 
@@ -27,7 +31,10 @@ export function containsKey(text: string): boolean {
   return text.search(ANY_KEY) >= 0
 }
 
-/** Replaces each cephx key in a text with `(a key, hidden)`. Call it before the text is truncated or wrapped. */
+/**
+ * Replaces each cephx key in a string with `(a key, hidden)`. Call this function before truncating or line-wrapping the
+ * string.
+ */
 export function redactKeys(text: string): string {
   return text.length < MIN_KEY_LENGTH ? text : text.replace(ANY_KEY, '(a key, hidden)')
 }

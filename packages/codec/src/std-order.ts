@@ -6,8 +6,8 @@ import { encodeByteString, isEscape } from './text.js'
 */
 
 /**
- * Maps a UTF-16 code unit to a sort key in code point order. Surrogates sort before U+E000 in UTF-16, but after U+FFFF
- * in UTF-8.
+ * Maps a UTF-16 code unit to a number that sorts in code point order. Plain code units do not: surrogates sort before
+ * U+E000, although the characters that they encode sort after U+FFFF.
  */
 function byCodePoint(unit: number): number {
   if (unit >= 0xe000) return unit - 0x800

@@ -13,7 +13,10 @@ export const textView = (bytes: Uint8Array): Uint8Array =>
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 const lossyUtf8 = new TextDecoder('utf-8', { ignoreBOM: true })
 
-/** Maximum string length for the ASCII fast path. Ceph mostly sends short names, for which TextDecoder is slower. */
+/**
+ * Maximum string length for which a hand-written ASCII decoder is tried first. Ceph mostly sends short names, for which
+ * TextDecoder is slower.
+ */
 const MAX_ASCII_LENGTH = 96
 /** Maximum string length for which decoding character by character is faster than a native call. */
 const MAX_LOOP_LENGTH = 10
@@ -61,13 +64,16 @@ export function encodeUtf8(text: string): Uint8Array {
   return bytes
 }
 
-/** Pattern for the lone surrogates that represent invalid UTF-8 bytes in a byte string: 0xff is U+DCFF. */
+/**
+ * Pattern for the lone surrogates U+DC80 to U+DCFF. In a losslessly decoded string, they stand for the bytes 0x80 to
+ * 0xff where those are not valid UTF-8.
+ */
 const ESCAPED = /([\u{dc80}-\u{dcff}])/u
 const ESCAPE = 0xdc00
 
 /**
- * Returns whether a UTF-16 code unit is in the range of escaped bytes. The caller must rule out a preceding high
- * surrogate.
+ * Returns whether a UTF-16 code unit is in the range U+DC80 to U+DCFF, which stands for raw bytes that are not valid
+ * UTF-8. The caller must check that the unit is not part of a surrogate pair.
  */
 export const isEscape = (unit: number): boolean => unit >= ESCAPE + 0x80 && unit <= ESCAPE + 0xff
 

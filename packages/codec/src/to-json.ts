@@ -8,8 +8,9 @@ import type { EntityAddr } from './types/entity-addr.js'
 import type { Utime } from './types/utime.js'
 
 /**
- * Converts a decoded value to JSON in Ceph's style: snake_case field names, times and entity names as strings, bytes as
- * hex. An object's own `toJSON()` takes precedence, which lets cephx keys hide their secret.
+ * Converts a decoded value to JSON in Ceph's style. Field names become snake_case, times and entity names become
+ * strings, and bytes become hex. If an object has a `toJSON()` method, its result is used instead; cephx keys rely on
+ * this to hide their secret.
  */
 export function toJson(value: unknown): Json {
   switch (typeof value) {

@@ -152,7 +152,7 @@ describe('errors of encode()', () => {
     throw new Error('nothing was thrown')
   }
 
-  it('an encoding error has the field path, with the same field names as decoding errors', () => {
+  it('encoding errors and decoding errors use the same field names in their `path` property', () => {
     const cases: readonly (readonly [object, string])[] = [
       [{ weight: 0.5 }, '0.5 is not a u16 (mons[1].weight)'],
       [{ weight: undefined }, 'undefined is not a u16 (mons[1].weight)'],
@@ -169,7 +169,7 @@ describe('errors of encode()', () => {
     expect(thrown({ weight: 'secret' }).message).to.equal('A string is not a u16 (mons[1].weight)')
   })
 
-  it('encode() wraps a TypeError from a hand-written codec in a CodecError with path and cause', () => {
+  it('encode() wraps a TypeError from a custom codec in a CodecError that names the field and has the TypeError as its cause', () => {
     const error = thrown({ name: undefined })
     expect(error.message).to.equal('undefined is not a string (mons[1].name)')
     const handWritten: Codec<{ readonly inner: { readonly id: number } }> = {

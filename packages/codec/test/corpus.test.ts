@@ -37,7 +37,7 @@ function objects(root: string, release: string, type: string): string[] {
 
 describe('ceph-object-corpus', () => {
   if (corpus === undefined) {
-    it('corpus tests are skipped unless CEPH_OBJECT_CORPUS names a folder with RELEASE/TYPE/HASH', function () {
+    it('the ceph-object-corpus tests are skipped unless CEPH_OBJECT_CORPUS points to the corpus directory', function () {
       console.log('      CEPH_OBJECT_CORPUS is not set: skipping the comparison with Ceph-encoded objects')
       this.skip()
     })
@@ -50,7 +50,7 @@ describe('ceph-object-corpus', () => {
       for (const release of readdirSync(corpus).sort()) {
         const files = objects(corpus, release, type)
         if (files.length === 0) continue
-        it(`${type} from the ${release} corpus round-trips and rejects every truncation (${files.length} objects)`, () => {
+        it(`${type} objects of Ceph ${release} in ceph-object-corpus round-trip, and are rejected when truncated (${files.length} objects)`, () => {
           for (const file of files) {
             const bytes = Uint8Array.from(readFileSync(file))
             checkRoundTrip(codec, bytes, features?.(bytes))
@@ -60,7 +60,7 @@ describe('ceph-object-corpus', () => {
         })
       }
 
-      it(`the corpus contains at least one ${type}`, () => {
+      it(`ceph-object-corpus contains at least one ${type}`, () => {
         expect(seen).to.be.greaterThan(0)
       })
     })

@@ -31,7 +31,7 @@ describe('crc32c()', () => {
     expect(crc32c(0xffffffff, none)).to.equal(0xffffffff)
   })
 
-  it('crc32c() chained over two parts equals the CRC of the whole, for every split', () => {
+  it('crc32c() computed incrementally over two parts equals the CRC of the whole buffer, wherever the buffer is split', () => {
     const bytes = createRandom(32).bytes(300)
     const whole = crc32cPortable(0xffffffff, bytes)
     for (const [head, tail] of everySplit(bytes)) {
@@ -39,7 +39,7 @@ describe('crc32c()', () => {
     }
   })
 
-  it('crc32c() matches crc32cPortable() at every size threshold and alignment', () => {
+  it('crc32c() matches the pure JavaScript crc32cPortable() for various input sizes and alignments', () => {
     const random = createRandom(33)
     const bytes = random.bytes(250_000)
     // Boundary lengths of the folding path, which works in chunks of 32 KiB with a tail of 3392 bytes.

@@ -26,7 +26,7 @@ describe('createParser()', () => {
     }
   })
 
-  it('createParser() rejects a field name that could inject code, and an unknown wire type', () => {
+  it('createParser() rejects an unknown field type, and a field name that could inject code', () => {
     for (const name of ['a; process.exit()', '__proto__', 'a.b', '']) {
       expect(() => createParser({ [name]: 'u8' }), name).to.throw(TypeError, 'Invalid field name')
     }

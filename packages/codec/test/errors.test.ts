@@ -64,14 +64,14 @@ describe('isError()', () => {
 })
 
 describe('CodecError', () => {
-  it('CodecError includes offset and field path in its message and as properties', () => {
+  it('CodecError reports the byte offset and the failing field in its message and as properties', () => {
     const error = new CodecError('Not so', { offset: 18, path: ['monmap', 'mons', '[2]', 'addrs', '[0]'] })
     expect(error.message).to.equal('Not so at offset 18 (monmap.mons[2].addrs[0])')
     expect(error).to.include({ offset: 18 })
     expect(error.path).to.deep.equal(['monmap', 'mons', '[2]', 'addrs', '[0]'])
   })
 
-  it('CodecError omits a missing offset or path from its message', () => {
+  it('the message of a CodecError mentions the byte offset and the field only if they are known', () => {
     expect(new CodecError('Not so').message).to.equal('Not so')
     expect(new CodecError('Not so', { offset: 0 }).message).to.equal('Not so at offset 0')
     expect(new CodecError('Not so', { path: ['epoch'] }).message).to.equal('Not so (epoch)')

@@ -5,19 +5,19 @@ const bit = (n: number): bigint => 1n << BigInt(n)
 
 describe('features', () => {
   describe('haveFeature()', () => {
-    it('haveFeature() requires bit 57 for a feature of incarnation 2', () => {
+    it('haveFeature() also requires bit 57 for a feature that reuses a retired bit (incarnation 2)', () => {
       expect(haveFeature(bit(21), CephFeature.SERVER_LUMINOUS)).to.equal(false)
       expect(haveFeature(bit(21) | bit(57), CephFeature.SERVER_LUMINOUS)).to.equal(true)
     })
 
-    it('haveFeature() requires bits 57 and 28 for a feature of incarnation 3', () => {
+    it('haveFeature() also requires bits 57 and 28 for a feature that reuses a twice-retired bit (incarnation 3)', () => {
       expect(haveFeature(bit(2), CephFeature.SERVER_NAUTILUS)).to.equal(false)
       expect(haveFeature(bit(2) | bit(57), CephFeature.SERVER_NAUTILUS)).to.equal(false)
       expect(haveFeature(bit(2) | bit(28), CephFeature.SERVER_NAUTILUS)).to.equal(false)
       expect(haveFeature(bit(2) | bit(28) | bit(57), CephFeature.SERVER_NAUTILUS)).to.equal(true)
     })
 
-    it('haveFeature() requires only the feature bit for incarnation 1', () => {
+    it('haveFeature() requires only the feature bit for a feature that does not reuse a retired bit', () => {
       expect(haveFeature(bit(59), CephFeature.MSG_ADDR2)).to.equal(true)
       expect(haveFeature(~bit(59), CephFeature.MSG_ADDR2)).to.equal(false)
     })
@@ -46,12 +46,12 @@ describe('features', () => {
   })
 
   describe('featureNames()', () => {
-    it('featureNames() returns all names of a shared feature bit', () => {
+    it('featureNames() lists every name if several features share one bit', () => {
       expect(featureNames(bit(59))).to.deep.equal(['FS_BTIME', 'FS_CHANGE_ATTR', 'MSG_ADDR2'])
       expect(featureNames(0n)).to.deep.equal([])
     })
 
-    it('featureNames() does not name a feature whose incarnation bits are missing', () => {
+    it('featureNames() omits a feature that reuses a retired bit if its incarnation bits are not set', () => {
       expect(featureNames(bit(2))).to.deep.equal(['bit 2'])
       expect(featureNames(bit(2) | bit(28) | bit(57))).to.include('SERVER_NAUTILUS')
     })
@@ -62,7 +62,7 @@ describe('features', () => {
   })
 
   describe('sanitizeFeatures()', () => {
-    it('sanitizeFeatures() reduces a mask with bit 63 set to bits 0 to 32', () => {
+    it('sanitizeFeatures() replaces a feature mask that has bit 63 set with the mask of bits 0 to 32', () => {
       expect(sanitizeFeatures(0xffffffffffffffffn)).to.equal(0x1ffffffffn)
       expect(sanitizeFeatures(bit(59))).to.equal(bit(59))
     })

@@ -70,7 +70,7 @@ describe('printable()', () => {
     expect(JSON.stringify([map])).to.equal('[{"1":"18446744073709551615"}]')
   })
 
-  it('stringifyJson() prints the bigints of a printable() value with all digits', () => {
+  it('stringifyJson() prints bigints in full even if printable() has added a toJSON() method to the object', () => {
     const print = printable<{ readonly gid: bigint }>(({ gid }) => ({ gid }))
     expect(stringifyJson({ in: [print({ gid: MAX })] })).to.equal('{"in":[{"gid":18446744073709551615}]}')
     expect(stringifyJson(dumped({ gid: MAX }))).to.equal('{"gid":18446744073709551615}')
@@ -82,7 +82,7 @@ describe('printable()', () => {
     expect('toJSON' in { ...value }).to.equal(false)
   })
 
-  it('JSON.stringify() serializes nested printable() values', () => {
+  it('JSON.stringify() serializes nested objects that each have a toJSON() method from printable()', () => {
     const outer = printable<{ readonly inner: object }>(({ inner }) => ({ inner }))
     expect(JSON.stringify(outer({ inner: dumped({ gid: MAX }) }))).to.equal('{"inner":{"gid":"18446744073709551615"}}')
   })

@@ -115,12 +115,12 @@ describe('packed()', () => {
     }
   })
 
-  it('encoding a packed struct throws for a missing field instead of reusing stale bytes', () => {
+  it('encoding a packed struct throws for a missing field instead of reusing bytes from the previous call', () => {
     const rest = Object.fromEntries(Object.entries(value).slice(1))
     expect(() => everything.toBytes(rest as typeof value)).to.throw(CodecError, 'undefined is not a u8')
   })
 
-  it('results of a packed codec are not overwritten by later calls', () => {
+  it('values and buffers returned by a packed struct codec are not overwritten by later calls', () => {
     const [encoded, decoded] = [everything.toBytes(value), everything.decodeAt(bytes)]
     everything.decodeAt(new Uint8Array(everything.span))
     expect([encoded, decoded]).to.deep.equal([bytes, value])
@@ -133,7 +133,7 @@ describe('packed()', () => {
     expect(decoded).to.deep.equal(value)
   })
 
-  it('a packed field accessor touches only its own field, and rejects out-of-range integers', () => {
+  it('the accessor for a field of a packed struct modifies only that field, and rejects out-of-range integers', () => {
     const buffer = Buffer.from(bytes)
     const { b, d, g } = everything.accessors
     expect([b.get(buffer), d.get(buffer), g.get(buffer)]).to.deep.equal([value.b, value.d, value.g])
@@ -149,7 +149,7 @@ describe('packed()', () => {
     expect(() => packed({ a: 'u48' as 'u8' })).to.throw(TypeError, 'Unknown field type "u48"')
   })
 
-  it('a packed codec appends to a Writer that already has content', () => {
+  it('a packed struct codec appends to a Writer that already has content', () => {
     const w = new Writer().u8(9)
     packed({ x: 'u16' }).encode(w, { x: 1 }, 0n)
     expect(w.finish()).to.deep.equal(fromHex('09 01 00'))

@@ -164,17 +164,17 @@ describe('Reader', () => {
   })
 
   describe('#within() and #exactly()', () => {
-    it('Reader#within() bounds the inner decoder, then skips the unread bytes', () => {
+    it('Reader#within() limits a decoder to the given length, then skips the bytes that the decoder left unread', () => {
       const r = reader('01 02 03 04')
       expect(r.within(3, inner => [inner.u8(), inner.remaining])).to.deep.equal([1, 2])
       expect(r.u8()).to.equal(4)
     })
 
-    it('Reader#within() throws TruncatedError on a read past its bound, even if the buffer continues', () => {
+    it('Reader#within() throws TruncatedError when the decoder reads past the given length, even if the buffer has more bytes', () => {
       expect(() => reader('01 02 03 04').within(1, r => r.u16())).to.throw(TruncatedError, 'Need 2 bytes, have 1')
     })
 
-    it('Reader#within() rejects a bound that exceeds the enclosing bound', () => {
+    it('a nested Reader#within() call rejects a length that extends past the range of the outer call', () => {
       expect(() => reader('01 02 03 04').within(2, r => r.within(3, inner => inner.u8()))).to.throw(TruncatedError)
     })
 
@@ -225,7 +225,7 @@ describe('Reader', () => {
       expect(error.message).to.equal('Need 2 bytes, have 1 at offset 19 (mons[node1][1].rank)')
     })
 
-    it('a decoding error in a map key reports the entry index, and omits completed fields', () => {
+    it('an error while decoding a map key names the index of the entry, and does not name fields that were already decoded', () => {
       const error = thrownBy(() => {
         const r = reader('01  01 00 00 00 05 00')
         r.field('done', field => field.u8())
@@ -239,7 +239,7 @@ describe('Reader', () => {
       expect(error.path).to.deep.equal(['pools', '[0]'])
     })
 
-    it('Reader#fail() throws an error with offset, path and cause', () => {
+    it('Reader#fail() throws an error that reports the byte offset, the current field and the cause', () => {
       const cause = new Error('inner')
       const error = thrownBy(() => reader('00').field('epoch', r => r.fail('Not so', cause)))
       expect(error).to.include({ message: 'Not so at offset 0 (epoch)', offset: 0, cause })

@@ -16,7 +16,7 @@ describe('strict decoding', () => {
   }
 
   for (const [name, codec] of Object.entries(declaredAsU32)) {
-    it(`${name} with a u32 declared for a u64 field throws in strict mode, and not otherwise`, () => {
+    it(`decoding with ${name} reports a u64 field that is misdeclared as u32 only in strict mode`, () => {
       for (const structV of [1, 2]) {
         expect(decode(codec, withU64(structV))).to.include({ size: 5 })
         expect(() => decode(codec, withU64(structV), strict)).to.throw(
@@ -26,25 +26,25 @@ describe('strict decoding', () => {
       }
     })
 
-    it(`strict mode with ${name} accepts fields appended by a newer struct_v`, () => {
+    it(`strict decoding with ${name} accepts extra fields if struct_v is newer than the decoder`, () => {
       expect(decode(codec, withU64(3), strict)).to.deep.equal(decode(codec, withU64(3)))
     })
   }
 
-  it('strict mode checks each nested struct according to its own struct_v', () => {
+  it('strict decoding allows trailing bytes in a nested struct only if the struct_v of that struct is newer than the decoder', () => {
     const codec = versioned(head, { inner: versioned(head, { a: u8 }) })
     expect(() => decode(codec, fromHex('03 01 08000000  02 01 02000000 07 ff'), strict)).to.throw('offset 13 (inner)')
     expect(() => decode(codec, fromHex('02 01 09000000  03 01 02000000 07 ff  ee'), strict)).to.throw(/offset 14$/)
     expect(decode(codec, fromHex('03 01 08000000  02 01 01000000 07  ee'), strict)).to.deep.equal({ inner: { a: 7 } })
   })
 
-  it('strict mode rejects unread bytes in a bufferlist, unless the enclosing struct is newer', () => {
+  it('strict decoding rejects unread bytes in a bufferlist, unless the enclosing struct is newer than the decoder', () => {
     const codec = versioned(head, { inner: nested(record({ a: u8 })) })
     expect(() => decode(codec, fromHex('02 01 06000000 02000000 07 ff'), strict)).to.throw(TrailingBytesError)
     expect(decode(codec, fromHex('03 01 06000000 02000000 07 ff'), strict)).to.deep.equal({ inner: { a: 7 } })
   })
 
-  it('strict mode accepts a struct whose last field consumes the remaining bytes', () => {
+  it('strict decoding accepts a struct whose last field consumes all remaining bytes', () => {
     expect(decode(versioned(head, { size: u32, more: rest }), withU64(2), strict).more).to.have.lengthOf(4)
   })
 })

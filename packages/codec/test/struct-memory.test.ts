@@ -21,7 +21,7 @@ describe('memory use of structs', () => {
     expect(each).to.be.lessThan(200)
   })
 
-  it('a struct decoder caches at most 256 versions, even if a peer sends more distinct u16 versions', () => {
+  it('the per-version decoder cache of a struct stays at 256 entries or fewer when a peer sends many distinct version numbers', () => {
     const compiled: number[] = []
     const table = new Table({ a: u8 }, version => {
       compiled.push(version)

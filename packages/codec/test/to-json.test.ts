@@ -3,7 +3,7 @@ import { fieldsToJson, parseEntityAddr, toJson } from '@cephwire/codec'
 import { expect } from 'chai'
 
 describe('toJson()', () => {
-  it('toJson() converts field names to snake_case, and omits the encoding metadata', () => {
+  it('toJson() converts field names to snake_case, and omits the `encoding` property of a decoded struct', () => {
     expect(toJson({ globalId: 1n, encoding: { structV: 2 }, crushLoc: undefined })).to.deep.equal({ global_id: 1n })
   })
 

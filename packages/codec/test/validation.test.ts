@@ -45,7 +45,7 @@ describe('invalid declarations', () => {
     [() => packed({ a: untyped(u32) }), 'The field types of a packed struct are strings']
   ]
 
-  it('an invalid wire type declaration throws immediately with a descriptive message', () => {
+  it('an invalid struct or field declaration throws a descriptive error at declaration time', () => {
     for (const [declare, message] of mistakes) expect(declare).to.throw(message)
   })
 })

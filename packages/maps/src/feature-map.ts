@@ -24,8 +24,8 @@ const steps: readonly (readonly [number, Features])[] = [
  * Infers a client's Ceph release number from its feature bits. Returns 0 if the features predate every release. See
  * {@link cephReleaseName}.
  *
- * Uses the heuristic of current releases, which report a Pacific client as Reef because it still sets a bit that was
- * later reused. Pacific itself reports every client since Luminous as `luminous`.
+ * The heuristic is that of current Ceph releases. It reports a Pacific client as Reef, because Pacific still sets a bit
+ * that was later reused. A Pacific monitor, by contrast, reports every client since Luminous as `luminous`.
  */
 export function cephReleaseFromFeatures(features: Features): number {
   const missing = steps.findIndex(([, needed]) => !haveFeature(features, needed))

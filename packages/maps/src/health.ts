@@ -61,7 +61,7 @@ export const healthMuteCodec = printed(
       sticky: bool,
       /** Summary of the health check at the time it was muted. */
       summary: string,
-      /** Count of the health check at the time it was muted. */
+      /** Number of affected items that the health check reported when it was muted. */
       count: s64
     }
   )

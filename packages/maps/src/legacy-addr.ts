@@ -30,8 +30,8 @@ export function formatLegacyAddr(addrs: EntityAddrvec): string {
 }
 
 /**
- * Returns the msgr1 address of an addrvec. Falls back to another address retyped as legacy, so that old peers still see
- * the daemon.
+ * Returns the msgr1 address of an addrvec. If there is none, returns another of its addresses with the type changed to
+ * `legacy`, so that old peers still see the daemon.
  */
 export function asLegacyAddr(addrs: EntityAddrvec): EntityAddr {
   const real = addrs.find(({ type }) => type === 'legacy' || type === 'any')
@@ -39,8 +39,8 @@ export function asLegacyAddr(addrs: EntityAddrvec): EntityAddr {
 }
 
 /**
- * Declares an addrvec field that is encoded as a single entity_addr_t. Decoding accepts every form, since an
- * entity_addr_t is also a valid addrvec.
+ * Declares an addrvec field that old struct versions encode as a single entity_addr_t. The decoder is the ordinary
+ * addrvec decoder, which also accepts a single address.
  */
 export const singleAddr = (
   pick: (addrs: EntityAddrvec) => EntityAddr = addrs => legacyAddr(addrs) ?? BLANK_ADDR

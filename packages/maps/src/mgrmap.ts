@@ -41,7 +41,9 @@ export function mgrOptionLevelName(level: number): string {
   return levels[level] ?? 'unknown'
 }
 
-/** Wire type of a set of module names or option values, limited to far more entries than any real map has. */
+/**
+ * Codec for a set of manager module names or option values. Its size limit is far above the size in any real MgrMap.
+ */
 const strings = set(string, { max: 4096, noun: 'strings' })
 
 /**
@@ -172,8 +174,8 @@ const clients: WireType<readonly MgrClient[], readonly (EntityAddrvecJson & { re
 }
 
 /**
- * Field overrides for MgrMap struct_v 2 to 5, where the names of the available modules follow the enabled modules.
- * Before struct_v 4, only the names are encoded.
+ * Custom field codecs for MgrMap struct_v 2 to 5. In those versions, the names of the available modules are encoded
+ * directly after the enabled modules. Versions 2 and 3 contain no module details besides the names.
  */
 const namesOfModules: Irregular = structV => {
   if (structV < 2 || structV > 5) return undefined
@@ -289,6 +291,7 @@ export const { json: mgrStandbyInfoToJson } = mgrStandbyInfoCodec
  * Converts a MgrMap to JSON as `ceph mgr dump -f json` prints it, with the same keys and order. Implements
  * `MgrMap::dump()`.
  *
- * A map with the fields of Reef or Tentacle uses that release's format; any other map uses Pacific's.
+ * The output has the format of Reef or Tentacle if the map contains fields that those releases added. Otherwise it has
+ * the format of Pacific.
  */
 export const { json: mgrMapToJson } = mgrMapCodec

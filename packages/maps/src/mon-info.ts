@@ -29,7 +29,10 @@ export type MonFeature = (typeof MonFeature)[keyof typeof MonFeature]
 /** Bitmask of {@link MonFeature}. */
 export type MonFeatures = bigint
 
-/** Monitor feature names that Ceph does not print as the lowercase constant. */
+/**
+ * Printed names of the monitor features that are exceptions. Ceph prints every other feature as its constant's name in
+ * lowercase.
+ */
 const printedNames: Readonly<Partial<Record<string, string>>> = {
   OSDMAP_PRUNE: 'osdmap-prune',
   PINGING: 'elector-pinging'
@@ -92,8 +95,8 @@ const newerInfoTable = new Table(newerInfo)
 const infoV = ({ timeAdded }: { readonly timeAdded?: Utime | undefined }): number => (timeAdded === undefined ? 5 : 6)
 
 /**
- * Field override for mon_info_t struct_v 2. For peers before Nautilus, a monitor writes that version but still appends
- * the newer fields.
+ * Custom field codec for mon_info_t struct_v 2, which monitors send to peers older than Nautilus. Like a monitor, it
+ * appends the fields of newer versions even though the header declares version 2.
  */
 const appendNewer: Irregular = structV => {
   if (structV !== 2) return undefined

@@ -75,7 +75,10 @@ function decodeMonAddrs(r: Reader): MonInfos {
   return new Map(Array.from(monAddrs.decode(r), ([name, addr]) => [name, monOfAddr(name, addr)]))
 }
 
-/** Field overrides for monmaps before struct_v 6, in which one address per monitor follows the epoch. */
+/**
+ * Custom field codecs for monmaps before struct_v 6. Those versions encode one address per monitor, directly after the
+ * epoch.
+ */
 const addrsAfterEpoch: Irregular = structV => {
   if (structV >= 6) return undefined
   const epoch: Step = {
@@ -162,7 +165,10 @@ const monMap = struct(
     tiebreakerMon: since(9, string),
     /** Names of the monitors in a failed site, in stretch mode. */
     stretchMarkedDownMons: since(9, set(string)),
-    /** Counter of cipher changes. Undefined before struct_v 10 (Tentacle), like the other `auth…` fields. */
+    /**
+     * Counter that is incremented when the cephx ciphers change. This field and the cipher fields are undefined before
+     * struct_v 10 (Tentacle).
+     */
     authEpoch: onlySince(10, u32),
     /** Cipher of the service keys that the monitors generate, as a CryptoKey type: 1 is aes, 2 is aes256k. */
     authServiceCipher: onlySince(10, u32),
@@ -233,8 +239,8 @@ function monJson(info: MonInfo, rank: number, isTentacle: boolean) {
 }
 
 /**
- * Converts a monmap to JSON, in Tentacle's format if the map has Tentacle's fields, otherwise in that of Pacific and
- * Reef.
+ * Converts a monmap to JSON. The output has the format of Tentacle if the map contains fields that Tentacle added.
+ * Otherwise it has the format of Pacific and Reef.
  */
 function dump(map: MonMap) {
   const isTentacle = map.authEpoch !== undefined

@@ -54,7 +54,7 @@ describe('featureMapCodec', () => {
 })
 
 describe('featureMapToJson()', () => {
-  it('featureMapToJson() matches the output of ceph features', () => {
+  it('featureMapToJson() matches the output of `ceph features`', () => {
     const m = new Map([
       [EntityType.Client, new Map(printed.map(([features], i) => [features, BigInt(i)]))],
       [EntityType.Mon, new Map([[1n, 1n]])],

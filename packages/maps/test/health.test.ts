@@ -20,7 +20,7 @@ const CHECK = '01 03000000 6f6e65 02000000 01000000 61 01000000 62 0500000000000
 
 describe('healthCheckMapCodec', () => {
   for (const release of ['16.2.15', '20.2.4']) {
-    it(`health checks stored by a ${release} monitor round-trip and match ceph health detail`, () => {
+    it(`health checks stored by a ${release} monitor round-trip and match "ceph health detail"`, () => {
       const maps = ['mdsmap', 'osdmap'].map(part => readVector(`health-${part}-${release}`))
       const json = maps.map(bytes => healthCheckMapToJson(checkRoundTrip(healthCheckMapCodec, bytes)))
       expect(Object.assign({}, ...json)).to.deep.equal(JSON.parse(readText(`health-${release}.json`)))
@@ -84,7 +84,7 @@ describe('healthCheckCodec', () => {
 
 describe('healthMutesCodec', () => {
   for (const release of releases) {
-    it(`health mutes stored by a ${release} monitor round-trip and match ceph health`, () => {
+    it(`health mutes stored by a ${release} monitor round-trip and match "ceph health"`, () => {
       const mutes = checkRoundTrip(healthMutesCodec, readVector(`health-mutes-${release}`))
       expect([...mutes.values()].map(healthMuteToJson)).to.deep.equal(
         JSON.parse(readText(`health-mutes-${release}.json`))

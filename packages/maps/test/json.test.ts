@@ -153,7 +153,7 @@ describe('JSON of maps', () => {
     })
   }
 
-  it('the JSON of a MgrMap has exactly the feature bits that ceph mgr dump prints', () => {
+  it('the JSON of a MgrMap has exactly the feature bits that `ceph mgr dump` prints', () => {
     const features = (text: string): unknown => text.match(/"(active_mgr_|mgr_)?features":\d+/g)
     expect(features(stringifyJson(mgrMap))).to.deep.equal(features(readText('mgrmap-18.2.7.json')))
   })
@@ -166,7 +166,7 @@ describe('JSON of maps', () => {
     )
   })
 
-  it('JSON.stringify() includes the pools of decoded, incrementally updated and constructed osdmaps', () => {
+  it('JSON.stringify() of an osdmap includes its pools, whether the map was decoded, updated by an incremental or newly created', () => {
     const { base, incs } = readChain('18.2.7')
     const applied = incs.reduce(
       (map, inc) => maps.applyIncremental(map, maps.decodeOsdMapIncremental(inc)),

@@ -118,7 +118,7 @@ describe('mgrMapCodec', () => {
   }
 
   for (const release of releases) {
-    it(`mgrMapCodec encodes struct_v 5 for a pre-Nautilus peer like a ${release} monitor, and decodes it`, () => {
+    it(`mgrMapCodec encodes a MgrMap for a pre-Nautilus peer as struct_v 5, like a ${release} monitor, and decodes the result`, () => {
       const old = readVector(`mgrmap-before-nautilus-${release}`)
       const map = decode(mgrMapCodec, readVector(`mgrmap-${release}`))
       expect(toHex(encode(mgrMapCodec, map, beforeNautilus))).to.equal(toHex(old))
@@ -168,7 +168,7 @@ describe('mgrMapCodec', () => {
     expect(checkRoundTrip(mgrMapCodec, newer).encoding).to.deep.equal({ structV: 99, tail: new Uint8Array([1, 2, 3]) })
   })
 
-  it('mgrMapCodec rejects more client names than client addresses', () => {
+  it('mgrMapCodec rejects a MgrMap that has more client names than client addresses', () => {
     const map = decode(mgrMapCodec, tentacle)
     const bytes = encode(mgrMapCodec, { ...map, clients: [] })
     // clients_addrs, clients_names, flags, force_disabled_modules
@@ -178,7 +178,7 @@ describe('mgrMapCodec', () => {
     expect(() => decode(mgrMapCodec, name)).to.throw(CodecError, '1 names for 0 clients')
   })
 
-  it('mgrMapCodec rejects a duplicate enabled module, and accepts altered module and option names', () => {
+  it('mgrMapCodec rejects a module that is enabled twice, but accepts unexpected module and option names', () => {
     const map = decode(mgrMapCodec, pacific)
     const enabled = toHex(encode(mgrMapCodec, { ...map, modules: new Set(['ab', 'cd']) }))
     const twice = enabled.replace('020000006162020000006364', '020000006162020000006162')
@@ -305,7 +305,7 @@ const reef = decode(mgrMapCodec, readVector('mgrmap-18.2.7'))
 
 describe('mgrMapToJson()', () => {
   for (const name of names) {
-    it(`mgrMapToJson() matches ceph mgr dump for ${name}, including key order`, () => {
+    it(`mgrMapToJson() matches "ceph mgr dump" for ${name}, including key order`, () => {
       const json = mgrMapToJson(decode(mgrMapCodec, readVector(name)))
       const printed: unknown = parseJson(readText(`${name}.json`))
       expect(json).to.deep.equal(printed)
@@ -313,7 +313,7 @@ describe('mgrMapToJson()', () => {
     })
   }
 
-  it("mgrMapToJson() keeps only the last force-disabled module, like JSON.parse() of Ceph's duplicate keys", () => {
+  it('mgrMapToJson() lists only the last force-disabled module, as JSON.parse() does with the duplicate keys that Ceph prints', () => {
     const disabled = (...modules: string[]): unknown =>
       mgrMapToJson({ ...reef, forceDisabledModules: new Set(modules) }).force_disabled_modules
     expect(disabled('b', 'a')).to.deep.equal({ module: 'b' })

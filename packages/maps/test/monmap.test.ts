@@ -27,7 +27,7 @@ describe('createMonMap()', () => {
     expect(monsByRank(map).map(({ name }) => name)).to.deep.equal(['b', 'a'])
   })
 
-  it('a monmap from createMonMap() encodes as struct_v 9, or 10 if it has ciphers', () => {
+  it('a monmap from createMonMap() is encoded as struct_v 9, or as struct_v 10 if its cephx cipher fields are set', () => {
     expect(encode(monMapCodec, map)[0]).to.equal(9)
     const constructed = createMonMap({
       fsid,
@@ -183,7 +183,7 @@ describe('monMapCodec', () => {
 describe('formatMonMap()', () => {
   for (const release of releases) {
     for (const dump of ['located', 'removed']) {
-      it(`formatMonMap() matches ceph mon dump of ${release} for the "${dump}" test vector`, () => {
+      it(`formatMonMap() matches "ceph mon dump" on ${release} for the "${dump}" test vector`, () => {
         const map = decode(monMapCodec, readVector(`dump-${dump}-${release}`))
         expect(formatMonMap(map)).to.equal(readText(`dump-${dump}-${release}.txt`))
       })
@@ -217,7 +217,7 @@ describe('formatMonMap()', () => {
 describe('monMapToJson()', () => {
   for (const release of releases) {
     for (const dump of ['located', 'removed']) {
-      it(`monMapToJson() matches ceph mon dump -f json of ${release}, except quorum, for the "${dump}" test vector`, () => {
+      it(`monMapToJson() matches "ceph mon dump -f json" on ${release}, apart from the quorum, for the "${dump}" test vector`, () => {
         const map = decode(monMapCodec, readVector(`dump-${dump}-${release}`))
         const printed = readText(`dump-${dump}-${release}.json`).trim()
         expect(JSON.stringify(monMapToJson(map))).to.equal(printed.replace(/,"quorum":\[[\d,]*\]/, ''))

@@ -40,7 +40,7 @@ describe('serviceMapCodec', () => {
   })
 
   for (const name of names) {
-    it(`ServiceMap ${name} round-trips and matches ceph service dump`, () => {
+    it(`ServiceMap ${name} round-trips and matches "ceph service dump"`, () => {
       const json = serviceMapToJson(checkRoundTrip(serviceMapCodec, readVector(name)))
       const printed: unknown = parseJson(readText(`${name}.json`))
       expect(json).to.deep.equal(printed)

@@ -74,7 +74,10 @@ export const logAck = message('MLogAck', {
 })
 export type MLogAck = Message<typeof logAck>
 
-/** MStatfs: requests the space usage of the cluster or of a pool. Monitors ignore a request with a foreign fsid. */
+/**
+ * MStatfs: requests the space usage of the cluster or of a pool. Monitors ignore a request that carries another
+ * cluster's fsid.
+ */
 export const statfs = message(
   'MStatfs',
   {
@@ -113,8 +116,8 @@ export type MGetPoolStats = Message<typeof getPoolStats>
 const HEADER_BYTES = 6
 
 /**
- * An opaque `pool_stat_t`, including its version header. Encodings before struct_v 5 have no length field and are
- * rejected.
+ * Codec that passes a `pool_stat_t` through as raw bytes, including its version header. It rejects versions before
+ * struct_v 5, which have no length field.
  */
 const poolStat: WireType<Bytes, string> = {
   ...blob,
@@ -160,7 +163,7 @@ export const PoolOpCode = {
 } as const
 export type PoolOpCode = (typeof PoolOpCode)[keyof typeof PoolOpCode]
 
-/** Layout of MPoolOp version 1, in which `name` precedes `op`. */
+/** Custom field codecs for MPoolOp version 1, which encodes `name` before `op`. */
 const nameFirst: Irregular = version =>
   version >= 2
     ? undefined

@@ -52,8 +52,8 @@ export const commandReply = message('MCommandReply', daemonCommandReply)
 export type MCommandReply = Message<typeof commandReply>
 
 /**
- * MMgrCommand: a cluster command served by the active manager. Monitors forward such commands to it. Managers ignore
- * the fsid, so NIL_UUID is sufficient.
+ * MMgrCommand: a cluster command that the active manager executes. Monitors also use this message to forward such
+ * commands to the manager. The manager ignores the fsid, so an all-zero UUID is sufficient.
  */
 export const mgrCommand = message('MMgrCommand', daemonCommand)
 export type MMgrCommand = Message<typeof mgrCommand>

@@ -26,7 +26,10 @@ const singleAddr = convert(
   (addrs): EntityAddr => addrs[0] ?? entityAddrCodec.zero
 )
 
-/** Layout of LogEntry before struct_v 5: version 3 added the channel, and version 4 appended the name after it. */
+/**
+ * Custom field codecs for LogEntry before struct_v 5. Version 3 added the channel, and version 4 added the sender's
+ * name after the channel.
+ */
 const nameAtTheEnd: Irregular = structV =>
   structV >= 5
     ? undefined

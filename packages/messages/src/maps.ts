@@ -11,8 +11,8 @@ import type { Message } from './message.js'
 const HEADER_BYTES = 6
 
 /**
- * An encoded map that is the last field of its message and has no length prefix. Its version header delimits it from
- * any fields that a later release appends.
+ * Codec for the raw bytes of a cluster map that is the last field of a message and has no length prefix. The length is
+ * taken from the map's own struct header, so fields that a later release appends to the message are excluded.
  */
 const lastMap: typeof rest = {
   ...rest,
@@ -48,10 +48,10 @@ export type MOSDMap = Message<typeof osdMap>
 /** MMonGetOSDMap: requests past osdmap epochs. The reply is an MOSDMap that does not carry the request's tid. */
 export const monGetOSDMap = message('MMonGetOSDMap', {
   version: paxosVersion,
-  /** First epoch of the requested full maps. Set this and `fullLast` to 0 to request none. */
+  /** First epoch of the requested full maps. To request no full maps, set this field and `fullLast` to 0. */
   fullFirst: u32,
   fullLast: u32,
-  /** First epoch of the requested incrementals. Set this and `incLast` to 0 to request none. */
+  /** First epoch of the requested incrementals. To request no incrementals, set this field and `incLast` to 0. */
   incFirst: u32,
   incLast: u32
 })

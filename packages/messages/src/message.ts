@@ -66,7 +66,7 @@ export function message<Name extends MessageName, F extends Fields>(
 export interface EncodedMessage {
   /** Message type number (`header.type`). */
   readonly type: number
-  /** Version of the message layout (`header.version`). */
+  /** Encoding version of the message (`header.version`). */
   readonly version: number
   /** Oldest compatible decoder version (`header.compat_version`); 0 if the sender did not set it. */
   readonly compatVersion: number

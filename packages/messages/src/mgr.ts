@@ -73,9 +73,9 @@ export const mgrReport = message(
     daemonName: string,
     /** Perf counters to add to this session's reports. */
     declareTypes: list(perfCounterType),
-    /** Values of all declared perf counters, ordered by path. Decoded as a view of the front buffer. */
+    /** Encoded values of all declared perf counters, ordered by counter name. Decoded as a view of the front buffer. */
     packed: blob,
-    /** Paths of the perf counters that were removed. */
+    /** Full names of the perf counters that the daemon no longer reports. */
     undeclareTypes: since(2, list(string)),
     serviceName: since(3, string),
     /** Complete status of a service daemon, or undefined if it is unchanged. */

@@ -5,8 +5,8 @@ import { entityNameCodec } from '@cephwire/codec'
 import { record, s32, u32, u64, versioned } from '@cephwire/codec/struct'
 
 /**
- * Codec for `osd_reqid_t`, the unique ID of an OSD request. In an MOSDOp it is set only if the sender is not the
- * originator.
+ * Codec for `osd_reqid_t`, the unique ID of an OSD request. An MOSDOp carries this ID only if it is sent on behalf of
+ * another client.
  */
 export const osdReqidCodec = versioned({ v: 2, compat: 2 }, { name: entityNameCodec, tid: u64, inc: s32 })
 

@@ -61,15 +61,15 @@ export const OsdOpCode = {
 /** CEPH_OSD_OP_MODE_WR: the bit that is set in the opcode of every write. */
 export const OSD_OP_MODE_WR = 0x2000
 
-/** Per-step flags (`CEPH_OSD_OP_FLAG_*`). */
+/** Flags of a single op within an MOSDOp (`CEPH_OSD_OP_FLAG_*`). */
 export const OsdOpFlag = {
   /** Exclusive create: fails if the object exists. */
   Excl: 1,
-  /** Continues with the following steps even if this step fails. */
+  /** CEPH_OSD_OP_FLAG_FAILOK: the OSD continues with the remaining ops of the request even if this op fails. */
   FailOk: 2
 } as const
 
-/** Per-operation flags of an MOSDOp (`CEPH_OSD_FLAG_*`). */
+/** Flags that apply to a whole MOSDOp request (`CEPH_OSD_FLAG_*`). */
 export const OsdFlag = {
   OnDisk: 0x4,
   Retry: 0x8,
@@ -86,10 +86,13 @@ export const OsdFlag = {
   IgnoreOverlay: 0x20000,
   Redirected: 0x200000,
   KnownRedir: 0x400000,
-  /** Attempts the operation on a full pool; the OSD fails it instead of blocking if it would consume space. */
+  /**
+   * CEPH_OSD_FLAG_FULL_TRY: sends the request even if the pool is full. If the request would consume space, the OSD
+   * fails it instead of blocking it.
+   */
   FullTry: 0x800000,
   FullForce: 0x1000000,
-  /** Returns per-step output for writes too. */
+  /** CEPH_OSD_FLAG_RETURNVEC: makes the OSD return the output of each op in a write request, as it does for reads. */
   ReturnVec: 0x4000000,
   /** Reads a shard of an erasure-coded object directly from a non-primary OSD. Since Umbrella. */
   EcDirectRead: 0x10000000,
@@ -101,21 +104,24 @@ export const OsdFlag = {
 /** CEPH_SNAPDIR: the snapshot ID that addresses an object together with all its clones. */
 export const SNAP_DIR = 2n ** 64n - 1n
 
-/** Member of the `ceph_osd_op` union for steps that read or write an extent. */
+/** Arguments of the OSD ops that read or write an extent: the `extent` member of the union in `ceph_osd_op`. */
 export const extentUnion = record({ offset: u64, length: u64 })
 
-/** Member of the `ceph_osd_op` union for WriteSame, which repeats its input until `length` bytes are written. */
+/**
+ * Arguments of CEPH_OSD_OP_WRITESAME in the `ceph_osd_op` union. The op repeats its input until `length` bytes are
+ * written.
+ */
 export const writeSameUnion = record({ offset: u64, length: u64, dataLength: u64 })
 
-/** Algorithms of the Checksum step (`CEPH_OSD_CHECKSUM_OP_TYPE_*`). */
+/** Checksum algorithms of CEPH_OSD_OP_CHECKSUM (`CEPH_OSD_CHECKSUM_OP_TYPE_*`). */
 export const ChecksumType = { XxHash32: 0, XxHash64: 1, Crc32c: 2 } as const
 /**
- * Member of the `ceph_osd_op` union for Checksum. The input payload is the seed, as wide as one checksum. A `chunkSize`
- * of 0 covers the whole extent.
+ * Arguments of CEPH_OSD_OP_CHECKSUM in the `ceph_osd_op` union. A `chunkSize` of 0 requests one checksum for the whole
+ * extent. The op's input payload is the seed, which has the size of one checksum.
  */
 export const checksumUnion = record({ offset: u64, length: u64, chunkSize: u32, type: u8 })
 
-/** Flags of the SetAllocHint step (`CEPH_OSD_ALLOC_HINT_FLAG_*`). */
+/** Flags of CEPH_OSD_OP_SETALLOCHINT (`CEPH_OSD_ALLOC_HINT_FLAG_*`). */
 export const AllocHintFlag = {
   SequentialWrite: 1,
   RandomWrite: 2,
@@ -131,14 +137,20 @@ export const AllocHintFlag = {
 } as const
 export const allocHintUnion = record({ expectedObjectSize: u64, expectedWriteSize: u64, flags: u32 })
 
-/** MAX_ERRNO. A failed CmpExt returns `-(MAX_ERRNO + offset)`, where `offset` is that of the first mismatching byte. */
+/**
+ * Ceph's MAX_ERRNO. When CEPH_OSD_OP_CMPEXT finds a mismatch, it returns `-(MAX_ERRNO + offset)`, where `offset` is the
+ * position of the first differing byte.
+ */
 export const FIRST_MISMATCH = 4095
 
-/** Operators and modes of the CmpXattr step (`CEPH_OSD_CMPXATTR_OP_*` and `CEPH_OSD_CMPXATTR_MODE_*`). */
+/** Comparison operators and modes of CEPH_OSD_OP_CMPXATTR (`CEPH_OSD_CMPXATTR_OP_*` and `CEPH_OSD_CMPXATTR_MODE_*`). */
 export const CmpXattrOp = { Eq: 1, Ne: 2, Gt: 3, Gte: 4, Lt: 5, Lte: 6 } as const
 export const CmpXattrMode = { String: 1, U64: 2 } as const
 
-/** Member of the `ceph_osd_op` union for xattr steps. The input payload is the name followed by the value. */
+/**
+ * Arguments of the xattr ops in the `ceph_osd_op` union. The op's input payload is the xattr's name followed by its
+ * value.
+ */
 export const xattrUnion = record({ nameLen: u32, valueLen: u32, cmpOp: u8, cmpMode: u8 })
 
 /**
@@ -163,7 +175,7 @@ export const copyFromInput = record({ oid: byteString, locator: objectLocatorCod
 
 export const pgNlsUnion = record({ count: u64, startEpoch: u32 })
 
-/** Sub-operations of the Watch step (`CEPH_OSD_WATCH_OP_*`). */
+/** Sub-operations of CEPH_OSD_OP_WATCH (`CEPH_OSD_WATCH_OP_*`). */
 export const OsdWatchOp = { Unwatch: 0, LegacyWatch: 1, Watch: 3, Reconnect: 5, Ping: 7 } as const
 
 /** Member of the `ceph_osd_op` union for Watch and Notify. Notify uses only the cookie. */
@@ -195,14 +207,17 @@ export const notifyResult = record({
 
 export const statOutput = record({ size: u64, mtime: utimeCodec })
 
-/** Output payload of MapExt: the allocated extents of an object, as length by offset. */
+/** Output payload of CEPH_OSD_OP_MAPEXT: the allocated extents of an object, as a Map from offset to length. */
 export const mapExtOutput = map(u64, u64)
 export const sparseReadOutput = record({ extents: mapExtOutput, data: blob })
 
-/** Omap entries or xattrs, as values by key. */
+/** Codec for omap entries or xattrs: a Map from key to value. */
 export const valuesByKey = map(byteString, blob)
 export const keySet = set(byteString)
-/** Input payload of OmapCmp: the operand and operator for each key. OSDs support only Eq, Gt and Lt here. */
+/**
+ * Input payload of CEPH_OSD_OP_OMAP_CMP: the value and comparison operator for each omap key. OSDs support only the
+ * operators Eq, Gt and Lt for this op.
+ */
 export const omapCmpInput = map(byteString, record({ value: blob, cmpOp: s32 }))
 export const omapRmKeyRangeInput = record({ from: byteString, to: byteString })
 export const omapGetKeysInput = record({ startAfter: byteString, maxReturn: u64 })
@@ -210,7 +225,7 @@ export const omapGetKeysOutput = record({ keys: list(byteString), more: bool })
 export const omapGetValsInput = record({ startAfter: byteString, maxReturn: u64, filterPrefix: byteString })
 export const omapGetValsOutput = record({ values: valuesByKey, more: bool })
 
-/** Output payload of PgNls: a page of a PG's object listing (`pg_nls_response_t`). */
+/** Output payload of CEPH_OSD_OP_PGNLS: one page of a PG's object listing (`pg_nls_response_t`). */
 export const pgNlsOutput = versioned(
   { v: 1, compat: 1 },
   { handle: hobjectCodec, entries: list(record({ nspace: byteString, oid: byteString, locator: byteString })) }

@@ -68,7 +68,10 @@ export type ObjectLocator = Value<typeof locator>
 
 const UNION_BYTES = 28
 
-/** The opcode-specific union of `ceph_osd_op` (src/include/rados.h), as raw bytes. Shorter members are zero-padded. */
+/**
+ * Codec for the opcode-specific arguments of a `ceph_osd_op` (src/include/rados.h), which form a C union, as raw bytes.
+ * Shorter arguments are padded with zeros to the size of the union.
+ */
 const union: WireType<Bytes, string> = {
   ...blob,
   decode: r => r.bytes(UNION_BYTES),
@@ -76,21 +79,24 @@ const union: WireType<Bytes, string> = {
   min: UNION_BYTES
 }
 
-/** ceph_osd_op: one step of an operation. */
+/** Codec for `ceph_osd_op`: a single op, such as a read or a setxattr, within an MOSDOp. */
 const osdStep = record({
   /** Opcode (`CEPH_OSD_OP_*`). */
   op: u16,
-  /** Per-step flags (`CEPH_OSD_OP_FLAG_*`). */
+  /** Flags of this op (`CEPH_OSD_OP_FLAG_*`). */
   flags: u32,
   union,
-  /** Length in bytes of the step's payload in the data section: its input in a request, its output in a reply. */
+  /**
+   * Length in bytes of this op's payload in the message's data section. The payload is the op's input in a request, and
+   * its output in a reply.
+   */
   payloadLen: u32
 })
 export type OsdStep = Value<typeof osdStep>
 
 const stepList = list(osdStep, { max: 0xffff, noun: 'steps of an operation' })
 
-/** A list of steps with a 16-bit count, as used in MOSDOp. */
+/** Codec for the list of `ceph_osd_op` structs in an MOSDOp, which has a 16-bit count. */
 const shortStepList: typeof stepList = {
   ...stepList,
   decode: r => Array.from({ length: r.u16() }, () => osdStep.decode(r)),
@@ -105,8 +111,8 @@ const shortStepList: typeof stepList = {
 const trace = record({ traceId: u64, spanId: u64, parentSpanId: u64 })
 
 /**
- * Returns a layout override that rejects message versions below `oldest`. Their layouts differ, and Ceph has not sent
- * them since Luminous.
+ * Returns a decoder hook that rejects message versions below `oldest`. Those versions have a different encoding, and
+ * Ceph has not sent them since Luminous.
  */
 const notBefore =
   (oldest: number, first: string): Irregular =>
@@ -117,9 +123,10 @@ const notBefore =
   }
 
 /**
- * MOSDOp: an atomic operation on one object, made of one or more steps.
+ * MOSDOp: a request to an OSD to run one or more ops atomically on one object.
  *
- * An OSD fails an assertion if the reqid's `inc` differs from `client_inc`, so this codec always writes 0 for both.
+ * This codec always writes 0 for both `client_inc` and the reqid's `inc`, because an OSD fails an assertion if they
+ * differ.
  */
 export const osdOp = message(
   'MOSDOp',
@@ -174,7 +181,9 @@ const replyFields = {
   ops: stepList,
   /** `retryAttempt` of the request that this reply belongs to. */
   retryAttempt: s32,
-  /** Return code of each step. The list has no count on the wire; its length is that of `ops`. */
+  /**
+   * Return code of each op in the request. On the wire, this list has no count of its own: it has one element per op.
+   */
   rvals: { ...list(s32), min: 0 },
   replayVersion: eversionCodec,
   /** User-visible version of the object. */

@@ -3,8 +3,8 @@ import { padded, u64 } from '@cephwire/codec/struct'
 /** Common prefix of the messages to and from a monitor's Paxos services. */
 export interface PaxosServiceMessage {
   /**
-   * In a request, the service version that must be committed before the monitor replies (0 for any). In a reply, the
-   * current version.
+   * Paxos version of the monitor service. In a request, the monitor waits until this version is committed before it
+   * replies; 0 means no waiting. In a reply, it is the service's current version.
    */
   readonly version: bigint
 }

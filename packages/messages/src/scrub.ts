@@ -27,11 +27,14 @@ import { objectLocatorCodec } from './osd.js'
 import type { HObject } from './hobject.js'
 import type { Value, WireType } from '@cephwire/codec/struct'
 
-/** Input payload of ScrubLs (`scrub_ls_arg_t`). */
+/** Input payload of CEPH_OSD_OP_SCRUBLS, which lists the inconsistencies that scrub found (`scrub_ls_arg_t`). */
 export const scrubLsInput = versioned(
   { v: 1, compat: 1 },
   {
-    /** PG interval from an earlier reply, which must still be current; 0 accepts any interval. */
+    /**
+     * PG interval that an earlier reply reported. The listing fails if the interval has changed since then. 0 accepts
+     * any interval.
+     */
     interval: u32,
     /** 1 to list inconsistent snapsets, 0 to list inconsistent objects. */
     getSnapsets: u32,
@@ -42,7 +45,7 @@ export const scrubLsInput = versioned(
   }
 )
 
-/** Output payload of ScrubLs (`scrub_ls_result_t`). */
+/** Output payload of CEPH_OSD_OP_SCRUBLS, which lists the inconsistencies that scrub found (`scrub_ls_result_t`). */
 export const scrubLsOutput = versioned({ v: 1, compat: 1 }, { interval: u32, vals: list(blob) })
 
 const objectIdCodec = versioned(
@@ -103,8 +106,8 @@ const watchInfoCodec = versioned(
 
 const legacySnaps = list(u64)
 /**
- * Returns the wire type of the legacy field of `object_info_t`: a request ID for a head object, a snapshot list for a
- * clone.
+ * Returns the codec for the obsolete field of `object_info_t` whose type depends on the object. For a head object, the
+ * field is a request ID. For a clone, it is a list of snapshot IDs.
  */
 const legacyOf = (soid: unknown): WireType<unknown> =>
   ((soid as HObject).snap === NO_SNAP ? osdReqidCodec : legacySnaps) as WireType<unknown>

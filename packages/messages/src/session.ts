@@ -34,7 +34,10 @@ export const auth = message('MAuth', {
    */
   protocol: u32,
   authPayload: blob,
-  /** Epoch of the sender's monmap, or 0 if it has none. A monitor with a newer monmap sends that map. */
+  /**
+   * Epoch of the sender's monmap, or 0 if the sender has no monmap. If the monitor has a newer monmap, it sends that
+   * map to the sender.
+   */
   monmapEpoch: trailing(u32)
 })
 export type MAuth = Message<typeof auth>
@@ -76,7 +79,10 @@ const monSubscribeItem = record({
 })
 export type MonSubscribeItem = Value<typeof monSubscribeItem>
 
-/** `ceph_mon_subscribe_item_old`, which carries the client's latest version instead of the first version to send. */
+/**
+ * Codec for `ceph_mon_subscribe_item_old`, the legacy form of a subscription. It carries the last version that the
+ * client has, instead of the first version that the client wants.
+ */
 const monSubscribeItemOld: WireType<MonSubscribeItem> = convert(
   record({ unused: u64, have: u64, onetime: bool }),
   ({ have, onetime }) => ({ start: have === 0n ? 0n : have + 1n, flags: onetime ? SubscribeFlag.Onetime : 0 }),
@@ -129,8 +135,8 @@ export const monGetVersionReply = message(
 export type MMonGetVersionReply = Message<typeof monGetVersionReply>
 
 /**
- * Payload of MPing. A request has an empty front, without even a string length: see Monitor::handle_ping in
- * src/mon/Monitor.cc.
+ * Codec for the payload of MPing. Only a reply contains a string: the front of a request is empty, without even a
+ * length prefix. See Monitor::handle_ping in src/mon/Monitor.cc.
  */
 const pingText: WireType<string, string> = {
   ...trailing(text),

@@ -63,7 +63,7 @@ function checkObject(codec: MessageCodec<unknown>, bytes: Uint8Array): void {
 
 describe('ceph-object-corpus', () => {
   if (corpus === undefined) {
-    it('the ceph-object-corpus tests are skipped unless CEPH_OBJECT_CORPUS names a directory of RELEASE/TYPE/HASH', function () {
+    it('the ceph-object-corpus tests are skipped unless CEPH_OBJECT_CORPUS points to the corpus directory', function () {
       console.log("      CEPH_OBJECT_CORPUS is not set: skipped the comparison with Ceph's own encodings")
       this.skip()
     })
@@ -74,7 +74,7 @@ describe('ceph-object-corpus', () => {
   )
   const some = found.filter(({ files }) => files.length > 0)
 
-  it('the corpus contains messages of supported types', () => {
+  it('ceph-object-corpus contains messages of the supported types', () => {
     expect(some).to.not.have.lengthOf(0)
   })
 

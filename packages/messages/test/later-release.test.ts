@@ -21,7 +21,7 @@ const mapLast = ['MFSMap', 'MFSMapUser', 'MMgrMap', 'MServiceMap']
 
 describe('Messages from a future Ceph release', () => {
   for (const name of mapLast) {
-    it(`${name} decodes its trailing map without the fields that a future release appends`, () => {
+    it(`decoding ${name} excludes bytes that a future release appends after the embedded map`, () => {
       const codec = messageCodecs.find(codec => codec.name === name)!
       const [epoch, map] = [name.startsWith('MFS') ? [4, 0, 0, 0] : [], [9, 1, 2, 0, 0, 0, 0xaa, 0xbb]]
       const front = Uint8Array.of(...epoch, ...map, 0xfe, 0xed)

@@ -4,7 +4,7 @@ import { decodeFront, encodeMessage, monGetVersion, monMap } from '@cephwire/mes
 import { expect } from 'chai'
 
 describe('encodeMessage()', () => {
-  it('encodeMessage() returns the header type, the versions and the front', () => {
+  it('encodeMessage() returns the message type, the version, the compat version and the front section', () => {
     const { front, ...header } = encodeMessage(monMap, { monmapBl: Uint8Array.of(1) })
     expect(header).to.deep.equal({ type: 4, version: 1, compatVersion: 1 })
     expect(toHex(front)).to.equal('0100000001')
@@ -27,7 +27,7 @@ describe('decodeFront()', () => {
     expect(decodeFront(monMap, { version: 1, compatVersion: 0, front }).monmapBl).to.have.lengthOf(0)
   })
 
-  it('decodeFront() includes the message and field name in the path of an error', () => {
+  it('an error from decodeFront() names the message and the failing field', () => {
     const read = (): unknown => decodeFront(monGetVersion, { version: 1, compatVersion: 1, front: new Uint8Array(9) })
     expect(read)
       .to.throw(TruncatedError)

@@ -33,7 +33,7 @@ for (const release of ['16.2.15', '18.2.7', '20.2.4']) {
       })
     }
 
-    it('captured messages have the same header versions as the codecs', () => {
+    it('messages captured from real monitors have the same header versions as the codecs', () => {
       for (const { codec, version, compatVersion } of lines) {
         expect({ version, compatVersion }, codec.name).to.deep.equal({
           version: codec.headVersion,
@@ -42,7 +42,7 @@ for (const release of ['16.2.15', '18.2.7', '20.2.4']) {
       }
     })
 
-    it('captured replies decode to the expected values', () => {
+    it('replies captured from real monitors decode to the expected values', () => {
       const values = (name: string): unknown[] =>
         lines.filter(({ codec }) => codec.name === name).map(line => decodeFront(line.codec, line))
       expect(values('MMonGetVersionReply')).to.have.nested.property('[0].handle', 7n)

@@ -20,7 +20,7 @@ describe('older header versions', () => {
     expect(decodeFront(monSubscribe, { version: 2, compatVersion: 1, front })).to.deep.equal({ what, hostname: '' })
   })
 
-  it('MMonSubscribe v1 converts the legacy have field to start', () => {
+  it('decoding MMonSubscribe v1 converts its `have` field to the current `start` field', () => {
     const front = fromHex(
       `02000000
        01000000 61 0000000000000000 0200000000000000 01   # unused, have, onetime
@@ -40,7 +40,7 @@ describe('older header versions', () => {
     expect(decodeFront(monGetVersionReply, { version: 1, compatVersion: 1, front })).to.deep.equal(value)
   })
 
-  it('MOSDMap v1 decodes without epoch bounds, and v3 without gap_removed_snaps', () => {
+  it('MOSDMap v1 decodes without the oldest and newest epoch fields, and v3 decodes without gap_removed_snaps', () => {
     const maps = `${FSID_HEX}\n00000000 00000000`
     const old = decodeFront(osdMap, { version: 1, compatVersion: 1, front: fromHex(maps) })
     expect(old).to.include({ clusterOsdmapTrimLowerBound: 0, newestMap: 0 })
@@ -92,7 +92,7 @@ describe('older header versions', () => {
 })
 
 describe('Order of encoded map entries', () => {
-  it('string keys are encoded in byte order like std::map, regardless of insertion order', () => {
+  it('messages encode string-keyed Maps in byte order like std::map, regardless of insertion order', () => {
     const item = { start: 0n, flags: 0 }
     const names = ['\u{1f600}', '\uffee', 'b', 'ab', 'a']
     const { front } = encodeMessage(monSubscribe, { what: new Map(names.map(name => [name, item])), hostname: '' })

@@ -29,7 +29,7 @@ describe('decodeMessage()', () => {
     })
   }
 
-  it('the name of a decoded message narrows the type of its value', () => {
+  it('checking the `name` of a decoded message narrows the TypeScript type of its value', () => {
     const message = decodeMessage({ type: 5, version: 1, compatVersion: 1, front: new Uint8Array(0) })
     expect(message?.name === 'MMonGetMap' && Object.keys(message.value)).to.deep.equal([])
   })

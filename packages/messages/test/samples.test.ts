@@ -16,7 +16,7 @@ const optionalTail: Readonly<Record<string, (length: number, full: number) => bo
 }
 
 describe('samples', () => {
-  it('every supported message type has a sample', () => {
+  it('every supported message type has a hand-written test vector', () => {
     expect(samples.map(({ codec }) => codec.name).sort()).to.deep.equal(messageCodecs.map(({ name }) => name).sort())
   })
 

@@ -16,7 +16,7 @@ import { FSID, FSID_HEX, PAXOS_HEX } from './support/sample.js'
 const header = { version: 1, compatVersion: 1 }
 
 describe('Invalid UTF-8 in messages', () => {
-  it('invalid UTF-8 in human-readable text decodes to U+FFFD', () => {
+  it('invalid UTF-8 in a human-readable message field decodes to U+FFFD', () => {
     const ack = fromHex(`${PAXOS_HEX}\neaffffff 02000000 ff61 01000000 01000000 fe`)
     expect(decodeFront(monCommandAck, { ...header, front: ack })).to.deep.include({ rs: '\ufffda', cmd: ['\ufffd'] })
     const reply = fromHex('eaffffff 01000000 ff')
@@ -25,7 +25,7 @@ describe('Invalid UTF-8 in messages', () => {
     expect(decodeFront(authReply, { ...header, front: denied }).resultMsg).to.equal('\ufffd')
   })
 
-  it('invalid UTF-8 in a name throws a CodecError', () => {
+  it('invalid UTF-8 in a message field that holds a name causes a CodecError', () => {
     const front = fromHex('0700000000000000 02000000 fffe')
     expect(() => decodeFront(monGetVersion, { ...header, front })).to.throw(CodecError, 'UTF-8')
   })

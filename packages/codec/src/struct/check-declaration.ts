@@ -28,9 +28,10 @@ export function checkFields(fields: Readonly<Record<string, unknown>>): void {
 }
 
 /**
- * Validates the header of a versioned struct.
+ * Validates the version numbers in the declaration of a versioned struct.
  *
- * @throws TypeError if `v` or `compat` is missing; RangeError if `compat` is greater than `v`
+ * @throws TypeError if `v` or `compat` is missing.
+ * @throws RangeError if `compat` is greater than `v`.
  */
 export function checkHead(head: unknown): void {
   const { v, compat } = (head ?? {}) as { readonly v?: unknown; readonly compat?: unknown }

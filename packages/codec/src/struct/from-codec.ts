@@ -5,9 +5,12 @@ import type { WireType } from './wire-types.js'
 
 /** Options of {@link fromCodec}. */
 export interface FromCodecOptions<T, J> {
-  /** Default value of the field for struct versions that lack it. */
+  /** Value that the field gets when an older version of the struct, which lacks the field, is decoded. */
   readonly zero: NoInfer<T>
-  /** Minimum size of an encoded value in bytes, against which the count of a container is checked. Default: 1. */
+  /**
+   * Minimum size of one encoded value in bytes. A list of these values is rejected if its count cannot fit in the
+   * input. Default: 1.
+   */
   readonly min?: number
   /** Converts a value to JSON. Default: `toJson()`. */
   readonly json?: (value: T) => J

@@ -1,5 +1,5 @@
 /*
-  Versioned structs: a header (versioned.ts), then the fields of a wire table (table.ts), whose types come from
+  Versioned structs: a header (versioned.ts), then the declared fields (table.ts), whose types come from
   wire-types.ts. This file is the entry point `@cephwire/codec/struct`.
 */
 import { copyBytes } from '../bytes.js'
@@ -21,9 +21,11 @@ export * from './union.js'
 export * from './wire-types.js'
 
 /**
- * Original version and unknown trailing bytes of a decoded struct, kept so that the struct re-encodes byte for byte.
+ * The struct_v and unknown trailing bytes of a decoded struct. They are kept so that the struct re-encodes byte for
+ * byte.
  *
- * Omit it from newly constructed values, and from copies that set fields which `structV` lacks.
+ * Omit this metadata when constructing a new value. Also remove it from a modified copy that sets a field which the
+ * original struct_v does not have.
  */
 export interface StructEncoding {
   readonly structV: number
@@ -33,29 +35,38 @@ export interface StructEncoding {
 
 /** The struct_v to encode for a particular peer. */
 export interface VersionFor {
-  /** Version for a newly constructed value. */
+  /** The struct_v with which to encode a value that was constructed rather than decoded. */
   readonly structV: number
-  /** Lowest struct_v with which a decoded value may be re-encoded for this peer. */
+  /**
+   * Lowest struct_v that this peer accepts. A decoded value keeps its original struct_v only if that version is not
+   * lower.
+   */
   readonly oldest?: number
   readonly newest?: number
 }
 
 /** Version parameters of a versioned struct, as in ENCODE_START(v, compat, bl). */
 export interface StructHead<T> extends Partial<LegacyHeader> {
-  /** Newest struct_v that the declaration supports. */
+  /** Newest struct_v that this codec can decode and encode. */
   readonly v: number
   /** struct_compat: the oldest decoder version that can read the struct. */
   readonly compat: number | ((structV: number) => number)
   /** Oldest struct_v that can be decoded. Default: 1. */
   readonly oldest?: number
-  /** Name of the Ceph release that introduced version `oldest`, such as `Jewel`, for error messages. */
+  /**
+   * Name of the Ceph release that introduced the oldest supported struct_v, such as `Jewel`. Used in the error for an
+   * older struct.
+   */
   readonly oldestRelease?: string
-  /** Selects the struct_v to encode from the peer's features or from the value. */
+  /** Returns the struct_v to encode, given the peer's feature bits and the value. */
   readonly vFor?: (features: Features, value: T) => VersionFor
   readonly irregular?: Irregular
 }
 
-/** Wire type of a versioned struct whose decoded values keep their original {@link StructEncoding}. */
+/**
+ * Codec of a versioned struct. Each decoded value records its struct_v and unknown trailing bytes in its `encoding`
+ * property.
+ */
 export type StructType<F extends Fields> = WireType<
   FieldsValue<F> & { readonly encoding?: StructEncoding | undefined },
   FieldsJson<F>
@@ -64,12 +75,15 @@ export type StructType<F extends Fields> = WireType<
 const NO_TAIL = new Uint8Array(0)
 
 /**
- * Shared StructEncoding objects for structs without trailing bytes, indexed by struct_v. A map may hold tens of
- * thousands of structs.
+ * Preallocated `encoding` metadata for decoded structs that have no trailing bytes, indexed by struct_v. Sharing these
+ * objects saves memory, since a cluster map may hold tens of thousands of structs.
  */
 const encodings = Array.from({ length: 256 }, (_, structV): StructEncoding => Object.freeze({ structV, tail: NO_TAIL }))
 
-/** Reads the unknown trailing bytes of a struct. Returns a copy, since cluster maps outlive their receive buffer. */
+/**
+ * Reads the bytes that a newer encoder appended to a struct. Returns a copy, because a decoded cluster map outlives the
+ * receive buffer.
+ */
 export const readTail = (r: Reader): Uint8Array => (r.remaining === 0 ? NO_TAIL : copyBytes(r.tail()))
 
 /** Encoder and decoder for the header and fields of a versioned struct. */
@@ -106,9 +120,10 @@ class Versioned<F extends Fields> {
   }
 
   /**
-   * Creates the struct's decoder, once per declaration.
+   * Creates the function that decodes the struct. It is called once, when the struct is declared.
    *
-   * @param finish Receives the decoded value, with the Reader positioned after the last known field.
+   * @param finish Post-processes each decoded value. When it is called, the Reader is positioned after the last known
+   *   field.
    */
   decoder<T>(finish: (value: FieldsValue<F>, structV: number, r: Reader) => T): Decode<T> {
     const { v, oldest = 1, oldestRelease } = this.#head
@@ -163,8 +178,9 @@ export function struct<F extends Fields>(head: StructHead<FieldsValue<F>>, field
 }
 
 /**
- * Declares a versioned struct (ENCODE_START … ENCODE_FINISH) that does not keep its original encoding. As in Ceph,
- * fields that a newer encoder appended are skipped.
+ * Declares a versioned struct (ENCODE_START … ENCODE_FINISH). As in Ceph, fields that a newer encoder appended are
+ * skipped. Unlike with `struct()`, a decoded value does not record its struct_v, so it may re-encode to different
+ * bytes.
  */
 export function versioned<F extends Fields>(
   head: StructHead<FieldsValue<F>>,

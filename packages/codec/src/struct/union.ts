@@ -11,11 +11,11 @@ import type { Bytes, Json, Value, WireType } from './wire-types.js'
 export type EnumMembers = Readonly<Record<string, number>>
 
 /**
- * Declares an enum whose values are the names of its members. Decoding any other number throws `CodecError`. In struct
- * versions that lack the field, its value is the first member.
+ * Declares an enum that decodes to the names of its members. Decoding an unknown number throws `CodecError`. The first
+ * member is the default value, which is used when an older struct version lacks the field.
  *
  * @param type Integer type on the wire, such as `u8` or `u32`.
- * @throws TypeError if there are no members, or two have the same number.
+ * @throws TypeError if there are no members, or if two members have the same number.
  */
 export function enumeration<M extends EnumMembers>(
   type: WireType<number>,
@@ -40,7 +40,10 @@ export function enumeration<M extends EnumMembers>(
   }
 }
 
-/** Declares an enum that a later release may extend. Like {@link enumeration}, but an unknown value stays a number. */
+/**
+ * Declares an enum to which a later Ceph release may add members. A known number decodes to the member's name, as with
+ * {@link enumeration}. An unknown number decodes to that number.
+ */
 export function openEnumeration<M extends EnumMembers>(
   type: WireType<number>,
   members: M
@@ -74,28 +77,33 @@ export function openEnumeration<M extends EnumMembers>(
 const notAMember = (members: object): CodecError =>
   new CodecError(`Not a member of the enum, expected one of ${Object.keys(members).join(', ')}`)
 
-/** Wire types of a union's variants, keyed by the names of the tag's members. */
+/** Codecs of the variants of a tagged union, keyed by tag name. */
 // eslint-disable-next-line @typescript-eslint/no-explicit-any -- variants have unrelated types; UnionValue recovers them
 export type Variants<Tag> = Readonly<Record<Tag & string, WireType<any, any>>>
 
-/** Value of a {@link union}. Checking `type` narrows `value`. */
+/**
+ * Decoded value of a tagged union, of the shape `{ type, value }`. Checking `type` narrows the TypeScript type of
+ * `value`.
+ */
 export type UnionValue<Tag, V extends Variants<Tag>> =
   | { [K in Tag & string]: { readonly type: K; readonly value: Value<V[K]> } }[Tag & string]
   | (number extends Tag ? { readonly type: number; readonly value: Bytes } : never)
 
-/** JSON of a {@link union}. The bytes of an unknown variant are base64. */
+/** JSON form of a tagged union. An unknown variant is represented by its bytes in base64. */
 export type UnionJson<Tag, V extends Variants<Tag>> =
   | { [K in Tag & string]: { readonly type: K; readonly value: Json<V[K]> } }[Tag & string]
   | (number extends Tag ? { readonly type: number; readonly value: string } : never)
 
 /**
- * Declares a tagged union: a tag, followed by the variant that the tag selects. Values have the shape `{ type, value }`.
+ * Declares a tagged union: a tag, followed by the variant that the tag selects. Values have the shape `{ type, value
+ * }`.
  *
- * With an {@link openEnumeration} as the tag, an unknown variant has its number as `type` and all bytes up to the end of the
- * enclosing struct as `value`. Such a union must be the last field of a struct that has a length.
+ * If the tag is an {@link openEnumeration}, unknown variants are accepted. Their `type` is the tag's number, and their
+ * `value` holds all bytes up to the end of the enclosing struct. Such a union must therefore be the last field of a
+ * length-prefixed struct.
  *
- * @param tag an {@link enumeration} or {@link openEnumeration}
- * @param variants the wire type for each member of the tag; `record({})` for a variant without content
+ * @param tag An {@link enumeration} or {@link openEnumeration}.
+ * @param variants The codec for each member of the tag. Use `record({})` for a variant without content.
  */
 export function union<Tag extends string | number, V extends Variants<Tag>>(
   tag: WireType<Tag>,

@@ -20,13 +20,16 @@ import { IncompatibleVersionError } from '../errors.js'
 import type { CodecErrorContext } from '../errors.js'
 import type { Writer } from '../writer.js'
 
-/** Versions in which a legacy struct's header gained its fields, as in DECODE_START_LEGACY_COMPAT_LEN. */
+/**
+ * The versions in which struct_compat and the length were added to an old struct's header. These are the arguments of
+ * Ceph's DECODE_START_LEGACY_COMPAT_LEN.
+ */
 export interface LegacyHeader {
   /** First struct_v whose header includes struct_compat. */
   readonly compatV: number
   /** First struct_v whose header includes the length. */
   readonly lenV: number
-  /** Whether struct_v was two bytes before `compatV`. */
+  /** Whether struct_v is a u16, rather than a u8, in the old versions whose header has no struct_compat. */
   readonly wide?: boolean
 }
 
@@ -37,14 +40,15 @@ interface HeaderSource {
   errorContext(): CodecErrorContext
 }
 
-/** Header layout of a plain ENCODE_START, in which every version includes struct_compat and the length. */
+/** Header format of a struct that uses plain ENCODE_START: every version includes struct_compat and the length. */
 export const CURRENT_HEADER: LegacyHeader = { compatV: 0, lenV: 0 }
 
 /**
- * Reads a struct header up to, but not including, its length.
+ * Reads struct_v and, if present, struct_compat from the header of a versioned struct. Does not read the length that
+ * may follow.
  *
  * @param supported Newest struct_v that the caller supports.
- * @returns The struct_v. If it is at least `lenV`, the length follows.
+ * @returns The struct_v.
  */
 export function readStructV(r: HeaderSource, supported: number, { compatV, wide = false }: LegacyHeader): number {
   const structV = r.u8()
@@ -55,7 +59,10 @@ export function readStructV(r: HeaderSource, supported: number, { compatV, wide 
   return structV
 }
 
-/** Writes a struct header in the layout of the given struct_v, followed by the output of `encode`. */
+/**
+ * Writes a versioned struct: its header, then the output of `encode`. For old versions, the header omits struct_compat
+ * or the length, as DECODE_START_LEGACY_COMPAT_LEN expects.
+ */
 export function writeVersionedLegacy(
   w: Writer,
   { structV, structCompat }: { readonly structV: number; readonly structCompat: number },

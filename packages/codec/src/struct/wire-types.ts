@@ -22,11 +22,16 @@ import type { Writer } from '../writer.js'
 export interface WireType<T, J = unknown> extends Codec<T> {
   /** Converts a value to JSON as Ceph dumps it. 64-bit integers keep full precision: see {@link JsonInteger}. */
   readonly json: (value: T) => J
-  /** Minimum encoded size in bytes. A container's declared count is checked against this size before allocating. */
+  /**
+   * Minimum size of one encoded value in bytes. A list of these values is rejected before allocation if its count
+   * cannot fit in the input.
+   */
   readonly min: number
-  /** Default value of a field of this type, for struct versions that lack the field. */
+  /**
+   * Default value of the type. A field gets this value when an older struct version, which lacks the field, is decoded.
+   */
   readonly zero: T
-  /** Comparator that sorts like std::map and std::set. Present only on types that can be keys. */
+  /** Comparator that orders values as std::map and std::set do. Only types that can be map keys have a comparator. */
   readonly compare?: ((a: T, b: T) => number) | undefined
 }
 
@@ -149,8 +154,8 @@ export const byteString: WireType<string, string> = {
 export const text: WireType<string, string> = { ...string, decode: r => r.text() }
 
 /**
- * Alias of Uint8Array for inferred types. TypeScript would otherwise emit Uint8Array with a type argument, which
- * versions before 5.7 reject.
+ * Alias of Uint8Array that keeps the generated .d.ts files compatible with TypeScript before 5.7. Those versions reject
+ * the generic `Uint8Array<…>` that the compiler would otherwise emit.
  */
 export interface Bytes extends Uint8Array {}
 
@@ -165,7 +170,10 @@ export const blob: WireType<Bytes, string> = {
   zero: NO_BYTES
 }
 
-/** Wire type of all remaining bytes in the enclosing struct or message. Decodes to a view of the input. */
+/**
+ * Codec for a field that consists of all remaining bytes of the enclosing struct or message. Decodes to a view of the
+ * input.
+ */
 export const rest: WireType<Bytes, string> = {
   decode: r => r.rest(),
   encode: (w, value) => void w.bytes(value),
@@ -288,13 +296,17 @@ export function nested<T, J>(type: WireType<T, J>): WireType<T, J> {
   }
 }
 
-/** Declares a final field that older senders omit. Decodes to the type's `zero` if no bytes remain. */
+/**
+ * Declares an optional last field, which older senders omit. If no bytes remain, the field decodes to the default value
+ * of `type`.
+ */
 export function trailing<T, J>(type: WireType<T, J>): WireType<T, J> {
   return { ...type, decode: r => (r.remaining === 0 ? type.zero : type.decode(r)), min: 0 }
 }
 
 /**
- * Surrounds a field with obsolete bytes, which are encoded as given in `front` and `back`, and skipped when decoding.
+ * Declares a field with fixed padding before and after it, which stands in for obsolete fields. The encoder writes the
+ * bytes `front`, the value, and the bytes `back`. The decoder skips the padding without checking it.
  */
 export function padded<T, J>(
   front: readonly number[],
@@ -318,7 +330,7 @@ export function padded<T, J>(
   }
 }
 
-/** Options of {@link like}: a different JSON form, default value or validation for an existing field type. */
+/** Options of {@link like}, which override the JSON form, the default value or the validation of an existing codec. */
 export interface TypeOverrides<T, J> {
   readonly json?: (value: T) => J
   readonly zero?: T
@@ -326,7 +338,7 @@ export interface TypeOverrides<T, J> {
   readonly check?: (value: T, r: Reader) => void
 }
 
-/** Returns a wire type with the same encoding but a different JSON form, default value or validation. */
+/** Returns a copy of a codec with a different JSON form, default value or validation. The encoding is unchanged. */
 export function like<T, J, K = J>(type: WireType<T, J>, { json, zero, check }: TypeOverrides<T, K>): WireType<T, K> {
   const decode = (r: Reader): T => {
     const value = type.decode(r)
@@ -342,8 +354,8 @@ export function like<T, J, K = J>(type: WireType<T, J>, { json, zero, check }: T
 }
 
 /**
- * Returns a wire type with the same encoding whose values are converted to another type: `convert(u32, BigInt,
- * Number)`.
+ * Returns a codec that converts values with `read` after decoding and with `write` before encoding. For example,
+ * `convert(u32, BigInt, Number)` decodes a u32 to a bigint.
  */
 export function convert<A, B, J>(type: WireType<A, J>, read: (value: A) => B, write: (value: B) => A): WireType<B, J> {
   return {
@@ -356,8 +368,8 @@ export function convert<A, B, J>(type: WireType<A, J>, read: (value: A) => B, wr
 }
 
 /**
- * Wraps a wire type so that its values and their JSON have a `toJSON()` method for `JSON.stringify()`. See {@link
- * printable}.
+ * Wraps a codec so that `JSON.stringify()` accepts its decoded values and their JSON form, even if they contain
+ * bigints. Both get a `toJSON()` method, as with {@link printable}.
  */
 export function printed<T extends object, J extends object>(type: WireType<T, J>): WireType<T, J> {
   const json = (value: T): J => dumped(type.json(value))

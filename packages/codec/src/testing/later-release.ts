@@ -2,23 +2,26 @@ import { concatBytes } from '../bytes.js'
 import { Reader } from '../reader.js'
 import type { LegacyHeader } from '../struct/versioned.js'
 
-/** A length-prefixed byte range, which may contain structs. */
+/** Position of a length-prefixed struct or bufferlist within an encoded value. */
 interface Span {
   readonly lengthAt: number
   readonly end: number
-  /** Byte offset of struct_v, if the range is a struct that will be extended. */
+  /** Byte offset of the struct's struct_v. Set only for structs whose version `laterRelease()` will increment. */
   readonly versionAt?: number
 }
 
 /**
- * Bytes that are appended to each struct to simulate unknown fields. There are five, so that they cannot be mistaken
- * for one integer.
+ * Bytes that `laterRelease()` appends to each struct to simulate fields from a future Ceph release. The length is five
+ * so that a decoder cannot mistake them for one integer.
  */
 const APPENDED = Uint8Array.of(0xfe, 0xed, 0xfa, 0xce, 0xff)
 
 type Methods = Record<'versionedLegacy' | 'nested' | 'blob', (this: Reader, ...args: unknown[]) => unknown>
 
-/** Runs a decoder and returns every length-prefixed range that it visits. */
+/**
+ * Runs a decoder on `bytes`, and returns the position of every length-prefixed struct or bufferlist that the decoder
+ * reads.
+ */
 function spansOf(bytes: Uint8Array, read: (bytes: Uint8Array) => unknown): Span[] {
   const spans = new Map<number, Span>()
   const view = new DataView(bytes.buffer)
@@ -62,11 +65,11 @@ function visit(value: unknown): void {
 }
 
 /**
- * Rewrites an encoding as a future Ceph release might produce it, for forward-compatibility tests: each struct gets a
- * higher struct_v and unknown trailing bytes.
+ * Rewrites encoded bytes as a future Ceph release might produce them, for forward-compatibility tests. Each struct gets
+ * a higher struct_v and unknown trailing bytes.
  *
- * @param read Decodes the bytes. Each struct that it visits is extended, provided the struct has the newest supported
- *   version.
+ * @param read Function that decodes the bytes, used to locate the structs. Only structs that have the newest supported
+ *   struct_v are rewritten.
  */
 export function laterRelease(given: Uint8Array, read: (bytes: Uint8Array) => unknown): Uint8Array {
   const bytes = Uint8Array.from(given)

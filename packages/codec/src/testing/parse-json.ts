@@ -1,4 +1,7 @@
-/** Prefix that marks a large integer while it is quoted as a string during parsing. */
+/**
+ * Prefix that identifies large integers that were temporarily turned into strings, so that `JSON.parse()` does not
+ * round them.
+ */
 const MARK = '\0'
 
 /** Parses JSON like `JSON.parse()`, but returns a bigint for each integer outside the safe range. */

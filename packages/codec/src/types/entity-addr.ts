@@ -82,7 +82,10 @@ export const entityAddrCodec: WireType<EntityAddr, EntityAddrJson> = {
 const readU32: Decode<number> = r => r.u32()
 const readU16: Decode<number> = r => r.u16()
 
-/** Decodes a legacy `entity_addr_t` whose marker byte was already read. Also used for single-address addrvecs. */
+/**
+ * Decodes an `entity_addr_t` in the legacy (pre-MSG_ADDR2) format. The caller has already read the first byte, which
+ * identifies the format. An `entity_addrvec_t` may also be encoded as one such address.
+ */
 export function decodeLegacyAfterMarker(r: Reader): EntityAddr {
   r.skip(3)
   const nonce = r.field('nonce', readU32)

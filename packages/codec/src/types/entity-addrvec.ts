@@ -79,8 +79,8 @@ export function msgr2Addr(addrs: EntityAddrvec): EntityAddr | undefined {
 }
 
 /**
- * Formats an addrvec as Ceph prints it: a single address bare, several as `[v2:…,v1:…]`. An empty addrvec is `-`,
- * whereas Ceph prints nothing.
+ * Formats an addrvec as Ceph prints it: `[v2:…,v1:…]`, or without brackets if there is only one address. Unlike Ceph,
+ * which prints nothing for an empty addrvec, this function returns `-`.
  */
 export function formatEntityAddrvec(addrs: EntityAddrvec): string {
   if (addrs.length === 0) return '-'

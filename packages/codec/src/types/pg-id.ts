@@ -36,8 +36,8 @@ export const pgIdCodec: WireType<PgId, string> = {
 }
 
 /**
- * Cached prefix of the most recently formatted pool id. Formatting a bigint is slow, and consecutive PGs usually share
- * a pool.
+ * Cache of the last pool id that `formatPgId()` converted to a string. Formatting a bigint is slow, and consecutive PGs
+ * usually belong to the same pool.
  */
 let last = { pool: 0n, text: '0.' }
 

@@ -66,8 +66,8 @@ export function encodeSockaddr(w: Writer, family: number, addr: Sockaddr): void 
 }
 
 /**
- * Type and nonce of an entity address, which precede its sockaddr on the wire. The sockaddr decoder receives them so
- * that it can create the whole address as one object.
+ * The `type` and `nonce` fields of an `entity_addr_t`, which precede its sockaddr on the wire. They are passed to the
+ * sockaddr decoder so that it allocates only one object per address.
  */
 interface AddrPrefix<T> {
   readonly type: T

@@ -19,16 +19,16 @@ describe('fromCodec()', () => {
     expect(decode(listener, fromHex('01 01 00000000'))).to.deep.equal({ port: 3300 })
   })
 
-  it('errors from a fromCodec() field include the field name', () => {
+  it('an error from a custom codec that is wrapped with fromCodec() includes the field name', () => {
     expect(() => encode(listener, { port: 0x10000 })).to.throw(CodecError, '(port)')
     expect(() => decode(listener, fromHex('02 01 01000000 1a'))).to.throw(TruncatedError, '(port)')
   })
 
-  it('a list of fromCodec() elements checks its count against the minimum element size', () => {
+  it('a list of fromCodec() elements is rejected if its count times the minimum element size exceeds the input', () => {
     expect(() => decode(list(port), fromHex('02000000 1a85 1a'))).to.throw('2 elements of at least 2 bytes')
   })
 
-  it('fromCodec() accepts a packed struct, and converts it with toJson() by default', () => {
+  it('fromCodec() accepts a packed struct codec, and uses toJson() for its JSON form by default', () => {
     const codec = record({ head: fromCodec(packed({ dataOff: 'u16' }), { zero: { dataOff: 0 } }) })
     expect(codec.json(decode(codec, fromHex('0700')))).to.deep.equal({ head: { data_off: 7 } })
   })

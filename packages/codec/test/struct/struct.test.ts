@@ -140,7 +140,7 @@ describe('struct()', () => {
     expect(() => decode(dated, fromHex('01 01 01000000 05'))).to.throw(CodecError, '2 (Jewel)')
   })
 
-  it('derivedFrom() computes a field that an older struct_v lacks from the preceding fields', () => {
+  it('derivedFrom() computes a missing field from the preceding fields when an older struct version is decoded', () => {
     const codec = struct({ v: 2, compat: 1 }, { a: u8, b: u8, sum: since(2, u8, derivedFrom(sumOf)) })
     expect(decode(codec, fromHex('01 01 02000000 0304'))).to.deep.include({ a: 3, b: 4, sum: 7 })
     expect(decode(codec, fromHex('02 01 03000000 030409'))).to.deep.include({ sum: 9 })
@@ -153,7 +153,7 @@ describe('versioned()', () => {
     expect(decode(codec, fromHex('02 01 02000000 05 06'))).to.deep.equal({ a: 5 })
   })
 
-  it('versioned() uses the custom field decoders that are declared for an irregular struct_v', () => {
+  it('versioned() uses custom field decoders for an old struct version that has a different field order', () => {
     const swapped: Irregular = version =>
       version > 1
         ? undefined
@@ -174,20 +174,20 @@ describe('versioned()', () => {
 })
 
 describe('fields', () => {
-  it('before() decodes a field with its legacy wire type in older versions', () => {
+  it('a field declared with before() is decoded with its previous type in older struct versions', () => {
     const codec = versioned({ v: 2, compat: 1 }, { pool: before(2, convert(u32, BigInt, Number), u64) })
     expect(decode(codec, fromHex('01 01 04000000 05000000'))).to.deep.equal({ pool: 5n })
     expect(decode(codec, fromHex('02 01 08000000 0500000000000000'))).to.deep.equal({ pool: 5n })
   })
 
-  it('onlySince() omits a field from values decoded from older versions', () => {
+  it('a field declared with onlySince() is absent when an older struct version is decoded', () => {
     const codec = versioned({ v: 2, compat: 1 }, { a: u8, flags: onlySince(2, u8) })
     const old: Value<typeof codec> = decode(codec, fromHex('01 01 01000000 05'))
     expect(old).to.deep.equal({ a: 5 })
     expect(toHex(encode(codec, old))).to.equal('0201020000000500')
   })
 
-  it('unused() skips a field when decoding, and encodes its default value', () => {
+  it('a field declared with unused() is skipped by the decoder and encoded as its default value', () => {
     const codec = record({ old: unused(list(u8)), a: u8 })
     expect(decode(codec, fromHex('01000000 07 05'))).to.deep.equal({ a: 5 })
     expect(toHex(encode(codec, { a: 5 }))).to.equal('0000000005')
@@ -216,7 +216,7 @@ describe('wire types', () => {
     expect(hashSet(u8).json(new Set([2, 1]))).to.deep.equal([2, 1])
   })
 
-  it('map() converts to a JSON object', () => {
+  it('the map() codec converts a Map to a JSON object', () => {
     expect(map(u64, u8).json(new Map([[7n, 1]]))).to.deep.equal({ 7: 1 })
   })
 
@@ -249,7 +249,7 @@ describe('wire types', () => {
     }
   })
 
-  it('printed() lets JSON.stringify() serialize decoded values that contain bigints', () => {
+  it('JSON.stringify() accepts decoded values with bigints if their codec is wrapped with printed()', () => {
     const codec = printed(record({ a: u64, b: u8 }))
     const value = decode(codec, fromHex('ffffffffffffffff 02'))
     expect(value).to.deep.equal({ a: 2n ** 64n - 1n, b: 2 })
@@ -266,7 +266,7 @@ describe('wire types', () => {
     expect(decode(trailing(u8), new Uint8Array(0))).to.equal(0)
   })
 
-  it('like() overrides the JSON form, default value and validation of a wire type', () => {
+  it('like() overrides the JSON form, default value and validation of a codec', () => {
     const even = like(u8, {
       json: (value: number) => `${value}!`,
       zero: 2,

@@ -40,7 +40,7 @@ describe('enumeration()', () => {
     }
   })
 
-  it('enumeration() defaults to its first member in a struct_v without the field', () => {
+  it('an enumeration() field defaults to the first enum member when an older struct version lacks the field', () => {
     const codec = versioned({ v: 2, compat: 1 }, { type: since(2, type) })
     expect(decode(codec, fromHex('01 01 00000000'))).to.deep.equal({ type: 'user' })
   })
@@ -78,7 +78,7 @@ describe('union()', () => {
     union(enumeration(u32, members), { user: u8 })
   })
 
-  it('union() provides a JSON form, a default value, and field paths for explain()', () => {
+  it('a union() codec has a JSON form and a default value, and explain() lists its fields', () => {
     expect(namespace.json(trash)).to.deep.equal({ type: 'trash', value: { original_name: 'a' } })
     expect(namespace.zero).to.deep.equal({ type: 'user', value: {} })
     const paths = explain(namespace, bytes).fields.map(({ path }) => path.join('.'))
@@ -92,7 +92,7 @@ describe('union()', () => {
     expect(() => encode(namespace, null as never)).to.throw(CodecError, 'null is not a union')
   })
 
-  it('union() with an open enum tag round-trips the bytes of an unknown variant', () => {
+  it('union() round-trips an unknown variant as raw bytes if its tag is an openEnumeration()', () => {
     const open = versioned({ v: 1, compat: 1 }, { namespace: union(openEnumeration(u32, members), variants) })
     const codec = record({ open, next: u8 })
     const input = fromHex('01 01 06000000 09000000 aabb  05')

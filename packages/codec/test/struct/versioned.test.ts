@@ -50,7 +50,7 @@ describe('versioned structs', () => {
       )
     })
 
-    it('Reader#versioned() bounds a nested struct by its parent, not by the buffer', () => {
+    it('Reader#versioned() does not let a nested struct extend past the end of the enclosing struct', () => {
       const parent = (r: Reader): Pair => r.versioned(1, pairCodec.decode)
       const good = '01 01 08 00 00 00  02 01 02 00 00 00 01 02'
       expect(parent(reader(good))).to.deep.equal({ a: 1, b: 2 })
@@ -68,7 +68,7 @@ describe('versioned structs', () => {
       return [...result, r.rest()]
     }
 
-    it('Reader#versionedLegacy() reads only struct_v when it predates compatV and lenV', () => {
+    it('Reader#versionedLegacy() reads only struct_v for an old version whose header has no struct_compat or length', () => {
       expect(read('02 aa bb')).to.deep.equal([2, 0xaa, fromHex('bb')])
     })
 
@@ -82,7 +82,7 @@ describe('versioned structs', () => {
       expect(read('06 05 03 00 00 00 aa bb cc dd')).to.deep.equal([6, 0xaa, fromHex('dd')])
     })
 
-    it('Reader#versionedLegacy() reads struct_compat but no length between compatV and lenV', () => {
+    it('Reader#versionedLegacy() reads a header that has struct_compat but no length field', () => {
       const r = reader('02 01 aa bb')
       expect(r.versionedLegacy(5, { compatV: 2, lenV: 3 }, r => r.u8())).to.equal(0xaa)
       expect(r.u8()).to.equal(0xbb)
@@ -93,7 +93,7 @@ describe('versioned structs', () => {
       expect(() => read('05 01 02 00 00 00 aa')).to.throw(TruncatedError)
     })
 
-    it('Reader#versionedLegacy() bounds a struct without a length by its parent', () => {
+    it('Reader#versionedLegacy() does not let a struct without a length field read past the end of the enclosing struct', () => {
       const parent = (r: Reader): number =>
         r.within(2, r => r.versionedLegacy(5, { compatV: 3, lenV: 3 }, r => r.u16()))
       expect(() => parent(reader('02 aa bb cc'))).to.throw(TruncatedError)

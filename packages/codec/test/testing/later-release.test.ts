@@ -10,7 +10,7 @@ const outer = struct({ v: 1, compat: 1 }, { items: list(inner), boxed: nested(in
 const APPENDED = 'feedfaceff'
 
 describe('laterRelease()', () => {
-  it('laterRelease() bumps each struct_v, appends unknown bytes, and fixes the enclosing lengths', () => {
+  it('laterRelease() simulates a future encoding by incrementing each struct_v, appending bytes and updating the lengths', () => {
     const bytes = fromHex(`01 01 18000000  01000000 03 01 01000000 07  07000000 03 01 01000000 08  0900`)
     const later = laterRelease(bytes, bytes => decode(outer, bytes))
     const [item, boxed] = [`04 01 06000000 07 ${APPENDED}`, `04 01 06000000 08 ${APPENDED}`]
@@ -20,7 +20,7 @@ describe('laterRelease()', () => {
     expect(decode(outer, later)).to.have.nested.property('items[0].a', 7)
   })
 
-  it('laterRelease() leaves a struct with an older struct_v unchanged', () => {
+  it('laterRelease() does not modify a struct whose struct_v is older than the newest supported version', () => {
     const bytes = fromHex('02 01 01000000 07')
     expect(toHex(laterRelease(bytes, bytes => decode(inner, bytes)))).to.equal(toHex(bytes))
   })

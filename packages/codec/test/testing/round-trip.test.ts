@@ -17,7 +17,7 @@ describe('checkRoundTrip()', () => {
 })
 
 describe('acceptedTruncations()', () => {
-  it('acceptedTruncations() returns the lengths of the prefixes that decode', () => {
+  it('acceptedTruncations() returns each length at which a truncated input still decodes', () => {
     expect(acceptedTruncations(u16Codec, fromHex('01 02'))).to.deep.equal([])
     const tail = { decode: (r: { u8(): number; rest(): Uint8Array }) => [r.u8(), r.rest()] }
     expect(acceptedTruncations(tail, fromHex('01 02 03'))).to.deep.equal([1, 2])

@@ -48,7 +48,7 @@ describe('entity_addr_t', () => {
       }
     })
 
-    it('a blank entity_addr_t encodes a 28-byte sockaddr like Ceph, and also decodes without one', () => {
+    it('a blank entity_addr_t is encoded with a 28-byte sockaddr as in Ceph, and also decodes if the sockaddr is absent', () => {
       const bytes = encode(entityAddrCodec, BLANK_ADDR)
       expect(bytes).to.have.length(7 + 12 + 28)
       expect(decode(entityAddrCodec, bytes)).to.deep.equal(BLANK_ADDR)
@@ -56,7 +56,7 @@ describe('entity_addr_t', () => {
       expect(decode(entityAddrCodec, short)).to.deep.equal(BLANK_ADDR)
     })
 
-    it('entity_addr_t encodes type any as legacy for a peer without SERVER_NAUTILUS', () => {
+    it('an entity_addr_t of TYPE_ANY is encoded as TYPE_LEGACY for a peer without SERVER_NAUTILUS', () => {
       const old = CEPH_FEATURES_ALL & ~(1n << 2n)
       expect(decode(entityAddrCodec, encode(entityAddrCodec, any6, old)).type).to.equal('legacy')
       expect(decode(entityAddrCodec, encode(entityAddrCodec, any6, CephFeature.MSG_ADDR2)).type).to.equal('legacy')
@@ -68,7 +68,7 @@ describe('entity_addr_t', () => {
       expect(decode(entityAddrCodec, bytes)).to.deep.equal(msgr2)
     })
 
-    it('entity_addr_t rejects an invalid marker, type or sockaddr length', () => {
+    it('decoding an entity_addr_t fails on an invalid format marker byte, address type or sockaddr length', () => {
       const bytes = vector('entity-addr-msgr2-ipv4')
       expect(() => decode(entityAddrCodec, patched(bytes, 0, 2))).to.throw(CodecError, 'marker 2')
       expect(() => decode(entityAddrCodec, patched(bytes, 7, 9))).to.throw(CodecError, 'unknown type')
@@ -98,7 +98,7 @@ describe('entity_addr_t', () => {
       expect(decode(entityAddrCodec, bytes)).to.deep.equal(addr)
     })
 
-    it('a legacy entity_addr_t without a family decodes as type none and keeps its nonce', () => {
+    it('a legacy entity_addr_t without an address family decodes as TYPE_NONE and keeps its nonce', () => {
       const addr: EntityAddr = { ...BLANK_ADDR, nonce: 1 }
       expect(decode(entityAddrCodec, encode(entityAddrCodec, addr, 0n))).to.deep.equal(addr)
     })
@@ -141,7 +141,7 @@ describe('entity_addr_t', () => {
       expect(parseEntityAddr('[fd00::1]').host).to.equal('fd00::1')
     })
 
-    it('parseEntityAddr() uses the default type for an address without a prefix', () => {
+    it('parseEntityAddr() uses the default address type if the text has no prefix such as "v2:"', () => {
       expect(parseEntityAddr('10.0.0.1:3300', 'msgr2').type).to.equal('msgr2')
       expect(parseEntityAddr('v1:10.0.0.1:3300', 'msgr2').type).to.equal('legacy')
     })

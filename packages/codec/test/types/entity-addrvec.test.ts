@@ -21,26 +21,26 @@ const v2: EntityAddr = { type: 'msgr2', nonce: 0, host: '10.0.0.1', port: 3300 }
 const v1: EntityAddr = { type: 'legacy', nonce: 0, host: '10.0.0.1', port: 6789 }
 
 describe('entity_addrvec_t', () => {
-  it('an entity_addrvec_t with marker 2 round-trips as a list of addresses', () => {
+  it('an entity_addrvec_t whose format marker byte is 2 round-trips as a list of addresses', () => {
     expect(checkRoundTrip(entityAddrvecCodec, vector('entity-addrvec-mon'))).to.deep.equal([v2, v1])
     expect(acceptedTruncations(entityAddrvecCodec, vector('entity-addrvec-mon'))).to.deep.equal([])
     expect(checkRoundTrip(entityAddrvecCodec, fromHex('02 00 00 00 00'))).to.deep.equal([])
   })
 
-  it('an entity_addrvec_t with marker 1 decodes to a single versioned address', () => {
+  it('an entity_addrvec_t whose format marker byte is 1 decodes as a single entity_addr_t', () => {
     expect(decode(entityAddrvecCodec, encode(entityAddrCodec, v2))).to.deep.equal([v2])
   })
 
-  it('an entity_addrvec_t with marker 0 decodes to a single legacy address, even if blank', () => {
+  it('an entity_addrvec_t whose format marker byte is 0 decodes as a single legacy address, even if that address is blank', () => {
     expect(decode(entityAddrvecCodec, encode(entityAddrCodec, v1, 0n))).to.deep.equal([v1])
     expect(decode(entityAddrvecCodec, encode(entityAddrCodec, BLANK_ADDR, 0n))).to.deep.equal([BLANK_ADDR])
   })
 
-  it('entity_addrvec_t rejects an unknown marker', () => {
+  it('decoding an entity_addrvec_t fails on an unknown format marker byte', () => {
     expect(() => decode(entityAddrvecCodec, fromHex('03 00 00 00 00'))).to.throw(CodecError, 'marker 3')
   })
 
-  it('entity_addrvec_t encodes only the legacy or a blank address for a peer without MSG_ADDR2', () => {
+  it('for a peer without MSG_ADDR2, an entity_addrvec_t is encoded as its legacy address, or as a blank address if it has none', () => {
     expect(encode(entityAddrvecCodec, [v2, v1], 0n)).to.deep.equal(encode(entityAddrCodec, v1, 0n))
     expect(encode(entityAddrvecCodec, [v2], 0n)).to.deep.equal(encode(entityAddrCodec, BLANK_ADDR, 0n))
   })

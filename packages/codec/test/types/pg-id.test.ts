@@ -9,7 +9,7 @@ describe('pgIdCodec', () => {
     expect(checkRoundTrip(pgIdCodec, bytes)).to.deep.equal({ pool: 2n, seed: 31 })
   })
 
-  it('pgIdCodec rejects an unknown version and a PG with a preferred OSD', () => {
+  it('pgIdCodec rejects a pg_t with an unknown version, or with the obsolete `preferred` field set', () => {
     expect(() => decode(pgIdCodec, fromHex('02 0200000000000000 1f000000 ffffffff'))).to.throw(CodecError, 'version 2')
     expect(() => decode(pgIdCodec, fromHex('01 0200000000000000 1f000000 03000000'))).to.throw(
       CodecError,

@@ -9,7 +9,7 @@ describe('sockaddr', () => {
     expect(formatSockaddr({ host: '', port: 0 })).to.equal('(unrecognized address family 0)')
   })
 
-  it('random IPv6 addresses have one canonical form, with the longest run of zeros compressed', () => {
+  it('IPv6 addresses are canonicalized by compressing the longest run of zeros, for random input', () => {
     const random = createRandom(6)
     for (let i = 0; i < 500; i++) {
       const words = Array.from({ length: 8 }, () => (random.below(2) === 0 ? 0 : random.below(0x10000)))

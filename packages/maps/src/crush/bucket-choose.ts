@@ -7,7 +7,10 @@ import { crushHash2, crushHash3, crushHash4, crushLn } from './hash.js'
 import type { CrushBucket } from './buckets.js'
 import type { CrushChooseArgMap, CrushMap } from './map.js'
 
-/** Work limit for CRUSH, as the number of remaining draws. Without a limit, a malformed map could loop forever. */
+/**
+ * Work limit for a CRUSH calculation: the number of pseudorandom item selections (draws) that remain. Without a limit,
+ * a malformed map could cause an endless loop.
+ */
 export interface CrushBudget {
   remaining: number
 }
@@ -15,7 +18,7 @@ export interface CrushBudget {
 /** A lazily computed pseudorandom permutation of a bucket's items. */
 interface Shuffle {
   readonly items: number[]
-  /** Number of leading items that are already in their final position. */
+  /** Number of bucket items that have been shuffled so far. They form the final prefix of the permutation. */
   done: number
 }
 
@@ -27,14 +30,14 @@ export interface Placement {
   readonly weights: ArrayLike<number>
   readonly chooseArgs: CrushChooseArgMap | undefined
   readonly budget: CrushBudget
-  /** Permutations computed so far, keyed by bucket id. */
+  /** Cache of the pseudorandom permutations of bucket items, keyed by bucket id. */
   readonly shuffles: Map<number, Shuffle>
 }
 
 /**
- * Deducts draws from the CRUSH work budget.
+ * Subtracts `draws` item selections from the work limit of a CRUSH calculation.
  *
- * @throws CrushPlacementError if the budget is exhausted.
+ * @throws CrushPlacementError if the limit is exceeded.
  */
 export function spend({ budget }: Placement, draws: number): void {
   budget.remaining -= draws
@@ -65,7 +68,8 @@ const WEIGHT_IN = 0x10000
 const RJENKINS1 = 0
 
 /**
- * Returns whether a device's reweight rejects this input: never at 0x10000, always at 0. Implements CRUSH's `is_out()`.
+ * Returns whether CRUSH must treat a device as out for the current input. This is never the case at reweight 0x10000,
+ * and always the case at reweight 0. Implements CRUSH's `is_out()`.
  */
 export function isOut({ weights, x }: Placement, device: number): boolean {
   const weight = weights[device] ?? 0
@@ -111,8 +115,8 @@ function chooseList({ x }: Placement, bucket: OfAlg<2>, r: number): number {
 }
 
 /**
- * Chooses an item from a tree bucket. Odd nodes are leaves; an inner node's children are at ± half of its lowest set
- * bit.
+ * Chooses an item from a CRUSH tree bucket. Nodes with odd numbers are leaves. The children of inner node n are n − d
+ * and n + d, where d is half of the lowest set bit of n.
  */
 function chooseTree({ x }: Placement, bucket: OfAlg<3>, r: number): number {
   const { id, hash, items, nodeWeights } = bucket
@@ -146,7 +150,9 @@ function straw2Weights({ chooseArgs }: Placement, bucket: OfAlg<5>, position: nu
   return sets[Math.min(position, sets.length - 1)] ?? bucket.itemWeights
 }
 
-/** Returns a superset of the items that {@link chooseItem} can draw from a bucket. */
+/**
+ * Returns the items of a bucket that CRUSH could choose. The result may also include items that CRUSH never chooses.
+ */
 export function itemsToDraw(placement: Placement, bucket: CrushBucket, position: number): readonly number[] {
   if (bucket.alg !== CrushBucketAlg.Straw2) return bucket.items
   const weights = straw2Weights(placement, bucket, position)

@@ -53,8 +53,8 @@ function readPairs(r: Reader, count: number): readonly [number[], number[]] {
 }
 
 /**
- * Maximum number of devices in a CRUSH map. Ceph counts devices up to the highest id, so a single large id costs a lot
- * of memory.
+ * Maximum number of devices in a CRUSH map. Ceph derives the device count from the highest device id, so a single huge
+ * id would use a lot of memory.
  */
 const MAX_DEVICES = 262_144
 
@@ -84,7 +84,7 @@ export function crushBucketAlgName(alg: number): string {
 
 /** Fields common to all CRUSH bucket algorithms. Weights are 16.16 fixed point: 65536 is 1.0. */
 interface CrushBucketBase {
-  /** Bucket id, always negative: −1 for the first slot of the map, −2 for the second. */
+  /** Bucket id, always negative: −1 for the first entry of the CRUSH map's bucket array, −2 for the second. */
   readonly id: number
   /** Bucket type, such as host or rack: a key of `typeMap`. Never 0, which is reserved for devices. */
   readonly type: number
@@ -172,7 +172,7 @@ function decodeBucket(r: Reader, slot: number, alg: number): CrushBucket {
   return { id, type, hash, weight, items, ...r.field('weights', r => decodeWeights(r, alg, size)) }
 }
 
-/** Decodes one bucket slot of a CRUSH map. Returns undefined for an empty slot. */
+/** Decodes one entry of a CRUSH map's bucket array. Returns undefined for an unused entry. */
 export function decodeSlot(r: Reader, slot: number): CrushBucket | undefined {
   const alg = r.u32()
   return alg === 0 ? undefined : r.field(`[${-1 - slot}]`, r => decodeBucket(r, slot, alg))

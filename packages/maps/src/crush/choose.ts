@@ -28,7 +28,10 @@ interface Chosen {
   readonly leaves: number[] | undefined
 }
 
-/** Chooses a device under `item` and appends it to `leaves`. Returns whether a device was found. */
+/**
+ * Chooses a device under `item` for a `chooseleaf firstn` step, and appends it to the step's devices. Returns whether a
+ * device was found.
+ */
 function addLeaf(placement: Placement, item: number, step: FirstnStep, leaves: number[], r: number): boolean {
   if (item >= 0) {
     leaves.push(item)
@@ -114,7 +117,7 @@ const CRUSH_ITEM_UNDEF = 0x7ffffffe
 
 /** Parameters of an `indep` choose step. */
 interface IndepStep {
-  /** Number of items to choose. The result may have capacity for fewer. */
+  /** Number of items that the CRUSH step requests. Fewer are returned if the result array is too small. */
   readonly count: number
   /** Type of the items to choose. */
   readonly type: number
@@ -125,8 +128,8 @@ interface IndepStep {
 }
 
 /**
- * Output of an `indep` step for positions `start` to `end`: the chosen items and, for chooseleaf, the device under each
- * item.
+ * Output of a CRUSH `indep` step for a range of the result array. It holds the chosen items and, for chooseleaf, the
+ * device under each item.
  */
 interface Positions {
   readonly items: number[]
@@ -140,7 +143,10 @@ function set({ items, leaves }: Positions, position: number, item: number): void
   if (leaves !== undefined) leaves[position] = item
 }
 
-/** Chooses a device under `item` and stores it at `position`. Returns whether a device was found. */
+/**
+ * Chooses a device under `item` for a `chooseleaf indep` step, and stores it at index `position` of the result. Returns
+ * whether a device was found.
+ */
 function setLeaf(
   placement: Placement,
   item: number,
@@ -169,7 +175,7 @@ function has({ items, start, end }: Positions, item: number): boolean {
   return false
 }
 
-/** Makes one attempt to choose an item for a result position. */
+/** Makes one attempt to choose the item for one index of the result of a CRUSH `indep` step. */
 function tryPosition(
   placement: Placement,
   root: CrushBucket,

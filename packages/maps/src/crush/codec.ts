@@ -63,7 +63,7 @@ function decodeRule(r: Reader): CrushRule {
   return { ruleset, type, minSize, maxSize, steps }
 }
 
-/** Decodes one rule slot of a CRUSH map. Returns undefined for an empty slot. */
+/** Decodes one entry of a CRUSH map's rule array. Returns undefined for an unused entry. */
 function decodeRuleSlot(r: Reader, id: number): CrushRule | undefined {
   return r.u32() === 0 ? undefined : r.field(`[${id}]`, decodeRule)
 }
@@ -77,10 +77,10 @@ function encodeRuleSlot(w: Writer, rule: CrushRule | undefined): void {
   for (const { op, arg1, arg2 } of rule.steps) w.u32(op).s32(arg1).s32(arg2)
 }
 
-/** Minimum encoded size in bytes of a name map entry: the key and a one-character string. */
+/** Minimum encoded size in bytes of an entry in a CRUSH map's id-to-name tables: the id and a one-character name. */
 const MIN_NAME_BYTES = 9
 
-/** A decoded CRUSH name map, and whether its keys were encoded as 64 bits. */
+/** A decoded id-to-name table of a CRUSH map, and whether its ids were encoded as 64-bit integers. */
 interface DecodedNames {
   readonly names: ReadonlyMap<number, string>
   readonly wide: boolean
@@ -118,8 +118,9 @@ const MIN_ARG_BYTES = 12
 const MIN_MAP_BYTES = 12
 
 /**
- * Tolerance for missing weights in a weight-set that did not grow with its bucket. Ceph pads such a weight-set when
- * dumping it.
+ * Tolerance for a CRUSH weight-set that is shorter than its bucket, as happens if only the bucket grew. Ceph pads such
+ * a weight-set when dumping it. The decoder rejects a bucket whose item count exceeds twice the weight count plus this
+ * number.
  */
 const MAX_MISSING_WEIGHTS = 16
 
@@ -186,9 +187,10 @@ function encodeChooseArgs(w: Writer, chooseArgs: ReadonlyMap<bigint, CrushChoose
 }
 
 /**
- * Returns the buckets for a peer without choose_args support, with the compat weight-set applied as the item weights.
+ * Returns the CRUSH buckets to encode for a peer that does not support choose_args. Their item weights are replaced
+ * with those of the compat weight-set.
  *
- * @throws CodecError if the choose_args cannot be expressed that way (`has_incompat_choose_args()` in Ceph).
+ * @throws CodecError if the choose_args are more than a compat weight-set (`has_incompat_choose_args()` in Ceph).
  */
 function compatBuckets({ buckets, chooseArgs }: CrushMap): CrushMap['buckets'] {
   if (chooseArgs.size === 0) return buckets
@@ -204,7 +206,7 @@ function compatBuckets({ buckets, chooseArgs }: CrushMap): CrushMap['buckets'] {
   })
 }
 
-/** Codec for one optional group of fields at the end of a CRUSH map. */
+/** Codec for one group of fields that a later Ceph release appended to the CRUSH map, such as a tunable. */
 interface Group {
   readonly decode: (r: Reader, map: CrushMap) => CrushMap
   readonly encode: (w: Writer, map: CrushMap) => void
@@ -223,7 +225,10 @@ function tunables<F extends Fields>(fields: F): Group {
 const ids = map(s32, s32)
 const classes = record({ classMap: ids, className: map(s32, string), classBucket: map(s32, ids) })
 
-/** Optional field groups of a CRUSH map, in wire order. An encoded map may end after any group. */
+/**
+ * Groups of fields that later Ceph releases appended to the CRUSH map, in wire order: tunables, device classes and
+ * choose_args. An encoded map may end after any group.
+ */
 const optionalGroups: readonly Group[] = [
   tunables({ chooseLocalTries: u32, chooseLocalFallbackTries: u32, chooseTotalTries: u32 }),
   tunables({ chooseleafDescendOnce: u32 }),
@@ -239,7 +244,10 @@ const optionalGroups: readonly Group[] = [
   tunables({ msrDescents: u32, msrCollisionTries: u32 })
 ]
 
-/** Number of optional CRUSH field groups that each Ceph generation supports. */
+/**
+ * Number of optional trailing sections of a CRUSH map (tunables, device classes, choose_args) that peers of each age
+ * can decode.
+ */
 const GroupCount = { BeforeTunables5: 5, BeforeLuminous: 6, BeforeMsr: 8, Msr: 9 } as const
 
 /** Magic number at the start of an encoded CRUSH map (CRUSH_MAGIC). */
@@ -304,8 +312,8 @@ const decodeCrushMap: Decode<CrushMap> = r => {
 }
 
 /**
- * Pairs of a feature mask and the number of optional groups to encode for a peer without it. The first missing feature
- * applies.
+ * Limits on the optional trailing sections of a CRUSH map for old peers. Each entry holds a feature and the number of
+ * sections to encode if the peer lacks that feature. The first matching entry is used.
  */
 const groupLimits: readonly (readonly [Features, number])[] = [
   [CephFeature.CRUSH_TUNABLES5, GroupCount.BeforeTunables5],

@@ -14,7 +14,10 @@ export interface CrushRuleOptions {
    * apply.
    */
   readonly pool?: bigint
-  /** Work limit, decremented for each draw. Default: 10 million draws. */
+  /**
+   * Work limit for the CRUSH calculation, which is decremented for each pseudorandom item selection. Default: 10
+   * million selections.
+   */
   readonly budget?: CrushBudget
 }
 
@@ -30,7 +33,10 @@ interface Settings {
   stable: number
 }
 
-/** Tunable that each `set_*` opcode overrides, and the minimum value that takes effect. */
+/**
+ * Table of the CRUSH `set_*` rule steps, keyed by opcode. Each entry names the tunable that the step overrides, and the
+ * lowest argument that takes effect.
+ */
 const setters: ReadonlyMap<number, readonly [keyof Settings, number]> = new Map([
   [CrushRuleOp.SetChooseTries, ['tries', 1]],
   [CrushRuleOp.SetChooseleafTries, ['leafTries', 1]],

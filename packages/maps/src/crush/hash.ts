@@ -12,7 +12,10 @@ const Y = 1232
 
 const RJENKINS1 = 0
 
-/** Scratch array for the hash arguments and the constants x and y. Hashing is too hot to allocate on each call. */
+/**
+ * Reusable scratch array of the rjenkins hash, which holds its arguments and its two mixing constants. The hash is
+ * called too often to allocate an array each time.
+ */
 const words = new Int32Array(6)
 const [A, B, C, D, XX, YY] = [0, 1, 2, 3, 4, 5] as const
 
@@ -84,10 +87,15 @@ const K = 128
 const J = 256
 const ONE = 2 ** 48
 
-/** Constant error in Ceph's low log2 table, added to every entry except 0 and 1. */
+/**
+ * Systematic error in Ceph's `__LL_tbl` lookup table for `crush_ln()`: the amount by which its entries, except 0 and 1,
+ * exceed the exact logarithm. It is reproduced so that placement matches Ceph's.
+ */
 const OFFSET = 0x147700000
 
-/** Entries of Ceph's low log2 table that do not follow the formula, keyed by index. */
+/**
+ * Entries of Ceph's `__LL_tbl` lookup table for `crush_ln()` that cannot be computed from a formula, keyed by index.
+ */
 const irregular: ReadonlyMap<number, number> = new Map([
   [56, 0xa2b07f3458],
   [127, 0x16df6ca19bd],
@@ -133,17 +141,26 @@ const irregular: ReadonlyMap<number, number> = new Map([
   [255, 0x2dced24f814]
 ])
 
-/** High log2 table: 2^48·log2(1 + k/128). As in Ceph, the last entry is too small by 2^32. */
+/**
+ * Lookup table of `crush_ln()` for the high bits of its input: entry k is 2^48·log2(1 + k/128). As in Ceph, the last
+ * entry is too small by 2^32.
+ */
 const highs = Array.from({ length: K + 1 }, (_, k) =>
   k === K ? 0xffff00000000 : Math.floor(ONE * Math.log2(1 + k / K))
 )
 
-/** Low log2 table: 2^48·log2(1 + j/2^15), including the errors in Ceph's table. */
+/**
+ * Lookup table of `crush_ln()` for the low bits of its input: entry j is 2^48·log2(1 + j/2^15). It reproduces the
+ * errors in Ceph's table.
+ */
 const lows = Array.from({ length: J }, (_, j) => {
   return irregular.get(j) ?? Math.floor(ONE * Math.log2(1 + j / 2 ** 15)) + (j < 2 ? 0 : OFFSET)
 })
 
-/** Reciprocal table: 2^48/(1 + k/128), rounded up. Products need 55 bits, hence bigint. */
+/**
+ * Table of reciprocals for `crush_ln()`: entry k is 2^48/(1 + k/128), rounded up. The entries are bigints because the
+ * products computed from them need 55 bits.
+ */
 const reciprocals = Array.from({ length: K + 1 }, (_, k) => ((1n << 55n) + BigInt(K + k - 1)) / BigInt(K + k))
 
 /** Returns the fractional part of the fixed-point log2 of a normalized input (at least 2^15). */
@@ -159,7 +176,8 @@ function lnOf(input: number): number {
 }
 
 /**
- * Cache of `crushLn()` results, filled lazily. Precomputing it would take longer than a program's first object read.
+ * Cache of `crushLn()` results, filled lazily. Precomputing all entries would take longer than reading an object from
+ * the cluster for the first time.
  */
 const table = new Float64Array(0x10000)
 

@@ -60,7 +60,10 @@ interface CrushTunablesJson {
   readonly chooseleaf_descend_once: number
   readonly chooseleaf_vary_r: number
   readonly chooseleaf_stable: number
-  /** Maximum number of descents for MSR rules. Printed since Squid, like `msr_collision_tries`. */
+  /**
+   * Maximum number of descents for multi-step retry (MSR) rules. Ceph prints this field and `msr_collision_tries` since
+   * Squid.
+   */
   readonly msr_descents?: number
   readonly msr_collision_tries?: number
   readonly straw_calc_version: number
@@ -84,7 +87,10 @@ interface CrushTunablesJson {
 /** JSON form of one bucket's choose_args. */
 interface CrushChooseArgJson {
   readonly bucket_id: number
-  /** Weights per position as floats, unlike bucket weights, which are printed in 16.16 fixed point. */
+  /**
+   * Item weights for each replica position, as floating-point numbers. Bucket weights, by contrast, are printed in
+   * 16.16 fixed point.
+   */
   readonly weight_set?: readonly (readonly number[])[]
   readonly ids?: readonly number[]
 }
@@ -223,7 +229,10 @@ function requiredFeaturesOf({ rules, buckets, tunables }: CrushMap): RequiredFea
   }
 }
 
-/** Returns the oldest release whose clients support the given CRUSH features, ignoring MSR (Squid). */
+/**
+ * Returns the oldest release whose clients support the given CRUSH features. MSR rules, which require Squid, are not
+ * considered.
+ */
 function requiredRelease(required: RequiredFeatures): string {
   if (required.v5Rules || required.tunables5) return 'jewel'
   if (required.v4Buckets) return 'hammer'
@@ -341,8 +350,8 @@ function bucketJson(bucket: CrushBucket, { nameMap, typeMap }: CrushMap): CrushB
 }
 
 /**
- * Infers the release that wrote a CRUSH map: Pacific wrote per-rule size bounds, Quincy writes 1 and 100, and Squid
- * adds the MSR tunables.
+ * Infers which Ceph release wrote a CRUSH map. Pacific stores a real min_size and max_size in each rule, and Quincy
+ * always stores 1 and 100. Only Squid and later store the MSR tunables.
  */
 function releaseOf({ tunables, rules }: CrushMap): number {
   if (tunables.msrDescents !== undefined) return Release.Squid

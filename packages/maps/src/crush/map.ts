@@ -69,14 +69,14 @@ export interface CrushTunables {
   readonly allowedBucketAlgs: number
   readonly chooseleafStable: number
   /**
-   * Maximum number of descents for MSR rules. Undefined, like `msrCollisionTries`, in maps encoded for peers before
-   * Squid.
+   * Maximum number of descents for multi-step retry (MSR) rules. This field and `msrCollisionTries` are undefined if
+   * the map was encoded for a peer older than Squid.
    */
   readonly msrDescents?: number | undefined
   readonly msrCollisionTries?: number | undefined
 }
 
-/** Tunables of a CRUSH map that encodes none, as set by Ceph's `set_tunables_legacy()`. */
+/** Default tunables for an old CRUSH map that contains no tunables, as set by Ceph's `set_tunables_legacy()`. */
 export const LEGACY_TUNABLES: CrushTunables = {
   chooseLocalTries: 2,
   chooseLocalFallbackTries: 5,
@@ -108,7 +108,7 @@ interface CrushClasses {
 
 /** Weight and id overrides for the items of one straw2 bucket (`crush_choose_arg`). */
 export interface CrushChooseArg {
-  /** Item weights for each result position. The last entry also applies to all later positions. */
+  /** Item weights for each replica position. The last entry also applies to all later positions. */
   readonly weightSet: readonly (readonly number[])[]
   /** Ids to hash instead of the items' own ids. Empty if not overridden. */
   readonly ids: readonly number[]
@@ -120,22 +120,24 @@ export type CrushChooseArgMap = ReadonlyMap<number, CrushChooseArg>
 /** Key of the choose_args that apply to pools without their own entry. */
 export const DEFAULT_CHOOSE_ARGS = -1n
 
-/** Original encoding of a decoded CRUSH map, kept so that the map re-encodes byte for byte. */
+/** Details of how a decoded CRUSH map was encoded. They are kept so that the map re-encodes byte for byte. */
 interface CrushEncoding {
-  /** Number of optional field groups that followed the name maps. */
+  /**
+   * Number of optional trailing sections, such as tunables and device classes, that the encoded CRUSH map contained.
+   */
   readonly groups: number
-  /** Name maps whose keys were encoded as 64 bits, as old releases did. */
+  /** The CRUSH map's id-to-name tables whose ids were encoded as 64-bit integers, as old releases did. */
   readonly wide: readonly CrushNames[]
   /** Unknown trailing bytes that a newer encoder appended. */
   readonly tail: Uint8Array
 }
 
-/** Property names of a CRUSH map's three name maps. */
+/** Property names of a CRUSH map's three id-to-name tables: for types, items and rules. */
 export type CrushNames = 'typeMap' | 'nameMap' | 'ruleNameMap'
 
 /** A CRUSH map: the hierarchy of devices, and the rules that place data on them. */
 export interface CrushMap extends CrushClasses {
-  /** Bucket slots: the bucket with id −1 − i is `buckets[i]`. Empty slots are undefined. */
+  /** Buckets of the CRUSH map. The bucket with id −1 − i is at index i. Unused entries are undefined. */
   readonly buckets: readonly (CrushBucket | undefined)[]
   /** Rules, indexed by rule id. Empty slots are undefined. */
   readonly rules: readonly (CrushRule | undefined)[]
@@ -149,13 +151,19 @@ export interface CrushMap extends CrushClasses {
   readonly tunables: CrushTunables
   /** Weight-set and id overrides, keyed by pool id. Key −1 applies to pools without their own entry. */
   readonly chooseArgs: ReadonlyMap<bigint, CrushChooseArgMap>
-  /** Original encoding of a decoded map. Omit it when constructing a map. */
+  /**
+   * Versions and unknown bytes of the encoding that this map was decoded from, kept so that it re-encodes byte for
+   * byte. Omit this property when constructing a map.
+   */
   readonly encoding?: CrushEncoding | undefined
 }
 
 const deviceCounts = new WeakMap<CrushMap, number>()
 
-/** Returns the highest device id that is in a bucket or has a name, plus one, like Ceph's `finalize()`. */
+/**
+ * Returns a CRUSH map's max_devices as Ceph's `finalize()` computes it: the highest device id plus one. A device counts
+ * if it is in a bucket or has a name.
+ */
 export function countDevices(map: CrushMap): number {
   let count = deviceCounts.get(map)
   if (count !== undefined) return count

@@ -21,25 +21,34 @@ const MAX_LEVELS = 10
 interface MsrStep {
   /** Type of the items to choose. */
   readonly type: number
-  /** Stride length: the number of result positions per chosen item. */
+  /**
+   * Number of consecutive entries of the CRUSH result that are filled from each item that this `choosemsr` step
+   * chooses.
+   */
   readonly length: number
-  /** Items chosen so far, each stored at a position within its stride. No two strides share an item. */
+  /**
+   * Items that this `choosemsr` step has chosen so far. Each item is stored within the range of result indexes that it
+   * serves, and serves only one range.
+   */
   readonly used: number[]
 }
 
-/** State of one take … emit block of an MSR rule during evaluation. */
+/** Evaluation state of one sequence of steps from `take` to `emit` in a multi-step retry (MSR) CRUSH rule. */
 interface Block {
   readonly placement: Placement
-  /** Number of result positions of the whole rule. */
+  /** Length of the result array of the whole CRUSH rule. */
   readonly size: number
   readonly steps: readonly MsrStep[]
   readonly collisionTries: number
   readonly emit: (position: number, device: number) => void
-  /** Number of completed descents through the block's steps. */
+  /** Number of times that the steps of the MSR rule have been retried from the root. */
   pass: number
 }
 
-/** Range of result positions that share one chosen item. `end` is exclusive. */
+/**
+ * Range of indexes in the result of an MSR rule whose OSDs all come from one chosen item, such as one host. `end` is
+ * exclusive.
+ */
 interface Stride {
   readonly index: number
   readonly start: number
@@ -49,9 +58,9 @@ interface Stride {
 const isIn = ({ start, end }: Stride, position: number): boolean => position >= start && position < end
 
 /**
- * Descends from a bucket until it draws an item of the given type.
+ * Descends the CRUSH hierarchy from a bucket until an item of the given type is chosen.
  *
- * @throws CrushPlacementError on input that would crash Ceph.
+ * @throws CrushPlacementError for a malformed hierarchy on which Ceph would crash.
  */
 function descend({ placement }: Block, root: CrushBucket, type: number, r: number, position: number): number {
   let bucket = root
@@ -70,8 +79,8 @@ function descend({ placement }: Block, root: CrushBucket, type: number, r: numbe
 }
 
 /**
- * Returns whether other strides already use every item that a bucket can yield. This shortcut saves thousands of draws
- * if there are fewer hosts than the rule requires.
+ * Returns whether every item that CRUSH could choose under a bucket is already used elsewhere in the result. If an MSR
+ * rule requires more hosts than exist, this check saves thousands of futile retries.
  *
  * @param levels Maximum depth to search below the bucket.
  */
@@ -96,8 +105,8 @@ function isExhausted(
 }
 
 /**
- * Chooses an item that no other stride in the range uses. Returns undefined if there is none, or the retries are
- * exhausted.
+ * Chooses an item, such as a host, for one range of an MSR rule's result. The item must differ from those of the
+ * sibling ranges. Returns undefined if no such item exists, or if the retries are exhausted.
  */
 function chooseFor(block: Block, root: CrushBucket, step: MsrStep, stride: Stride, range: Stride): number | undefined {
   const { placement, size, pass, collisionTries } = block
@@ -114,7 +123,10 @@ function chooseFor(block: Block, root: CrushBucket, step: MsrStep, stride: Strid
   return undefined
 }
 
-/** Makes one attempt to fill the empty positions of a range, and returns the number of positions filled. */
+/**
+ * Makes one attempt to choose OSDs for the empty entries in a range of an MSR rule's result. Returns the number of
+ * entries filled.
+ */
 function fill(block: Block, root: CrushBucket, level: number, range: Stride): number {
   const { placement, steps } = block
   const { [level]: step, length: levels } = steps
@@ -142,8 +154,8 @@ function fill(block: Block, root: CrushBucket, level: number, range: Stride): nu
 }
 
 /**
- * Returns the steps of an MSR block and the number of positions that they request. The steps are empty if they cannot
- * yield devices.
+ * Prepares the `choosemsr` steps of an MSR rule for evaluation, and computes how many OSDs they request in total.
+ * Returns no steps if the sequence cannot select devices.
  */
 function stepsOf(choose: readonly CrushRuleStep[], size: number): { steps: MsrStep[]; requested: number } {
   let requested = 1
@@ -161,7 +173,10 @@ interface Choice {
   readonly choose: CrushRuleStep[]
 }
 
-/** Splits the steps of an MSR rule into take … emit blocks. Returns undefined if the rule is malformed. */
+/**
+ * Splits the steps of an MSR rule into sequences that each run from `take` to `emit`. Returns undefined if the rule is
+ * malformed.
+ */
 function choicesOf(steps: readonly CrushRuleStep[]): Choice[] | undefined {
   const choices: Choice[] = []
   let open: Choice | undefined

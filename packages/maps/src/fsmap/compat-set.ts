@@ -4,7 +4,7 @@ import type { Json, Value } from '@cephwire/codec/struct'
 /** Codec for one feature set of a CompatSet: the on-disk features in use, as bits 1 to 63. */
 const featureSetCodec = like(
   record({
-    /** Bitmask of the features in `names`, exactly as encoded. Old releases set incorrect bits. */
+    /** Bitmask of the features in the set, exactly as it was encoded. Old Ceph releases wrote incorrect masks. */
     mask: u64,
     /** Feature names, keyed by bit number. */
     names: map(u64, string)
@@ -72,7 +72,10 @@ export function isEmptyCompat({ compat, roCompat, incompat }: CompatSet): boolea
   return [compat, roCompat, incompat].every(({ names }) => names.size === 0)
 }
 
-/** Adds the inline data feature to a CompatSet. Monitors assume it, since every MDS since Nautilus supports it. */
+/**
+ * Adds the inline data feature to a CompatSet. Monitors assume that every MDS has this feature, which is true since
+ * Nautilus.
+ */
 export function withInline(set: CompatSet): CompatSet {
   if (set.incompat.names.has(INLINE)) return set
   const { mask, names } = set.incompat

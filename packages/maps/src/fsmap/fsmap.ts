@@ -225,6 +225,7 @@ export const { json: filesystemToJson } = filesystemCodec
  * Converts an FSMap to JSON as `ceph fs dump -f json` prints it, with the same keys and order. Implements
  * `FSMap::dump()`.
  *
- * A map with the fields of Reef or Squid uses that release's format; any other map uses Pacific's.
+ * The output has the format of Reef or Squid if the map contains fields that those releases added. Otherwise it has the
+ * format of Pacific.
  */
 export const { json: fsMapToJson } = fsMapCodec

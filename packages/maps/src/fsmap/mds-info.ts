@@ -41,7 +41,10 @@ export const MdsState = {
 } as const
 export type MdsState = (typeof MdsState)[keyof typeof MdsState]
 
-/** MDS state names that `ceph_mds_state_name()` does not print as `up:` plus the lowercase constant. */
+/**
+ * Names of the MDS states that are exceptions to Ceph's naming pattern. `ceph_mds_state_name()` prints every other
+ * state as `up:` followed by its lowercase name.
+ */
 const printedStates: Readonly<Partial<Record<string, string>>> = {
   DNE: 'down:dne',
   STOPPED: 'down:stopped',
@@ -60,7 +63,7 @@ export function mdsStateName(state: number): string {
   return names.get(state) ?? '???'
 }
 
-/** Field override for mds_info_t before struct_v 4, whose address is always encoded in legacy form. */
+/** Custom address codec for mds_info_t before struct_v 4, which always uses the legacy address format. */
 const oldestAddrs: Irregular = structV => {
   const { decode, encode } = singleAddr()
   return structV < 4 ? { addrs: { decode, encode: (w, addrs) => encode(w, addrs as EntityAddrvec, 0n) } } : undefined
@@ -109,7 +112,9 @@ const mdsInfo = struct(
     joinFscid: since(6, s32, -1),
     /** Whether the daemon replays the journal while on standby. Used before Nautilus. */
     standbyReplay: since(7, bool),
-    /** Daemon flags: 1 is frozen, which prevents the daemon from being replaced. 0 before struct_v 9. */
+    /**
+     * Bitmask of daemon flags; 0 before struct_v 9. The value 1 means that the daemon is frozen and cannot be replaced.
+     */
     flags: since(9, u64),
     /** On-disk features that the daemon supports. Undefined before struct_v 10 (Pacific 16.2.5). */
     compat: onlySince(10, like(compatSetCodec, { zero: PACIFIC_COMPAT }))

@@ -108,7 +108,7 @@ const baseTable = new Table({
   /** MDS daemons of the file system, keyed by global_id. */
   mdsInfo: like(map(u64, mdsInfoCodec), { json: () => undefined }),
   dataPools: before(3, list(oldPool), list(s64)),
-  /** Pool id intended for deduplication; -1, or 0 in old maps. */
+  /** Id of the pool that was intended for deduplication (`cas_pool`). It is -1, or 0 in old maps. */
   casPool: before(
     3,
     convert(s32, BigInt, pool => Number(BigInt.asIntN(32, pool))),
@@ -117,7 +117,8 @@ const baseTable = new Table({
 })
 
 /**
- * Wire type of the allowed-features flags. Before `ev` 10, the field was a boolean for whether snapshots are allowed.
+ * Codec for an MDSMap's bitmask of allowed features. Before extended version (`ev`) 10, the field was a boolean that
+ * allowed snapshots.
  */
 const allowedFlags = before(
   10,
@@ -130,10 +131,10 @@ const allowedFlags = before(
 )
 const ranks = set(s32)
 
-/** Placeholder `ev` for an MDSMap that ends before the extended version field. */
+/** Sentinel for the extended version (`ev`) of an old MDSMap whose encoding has no such field. */
 const NO_EV = -1
 
-/** Wire table of the MDSMap's extended fields, versioned by `ev`. */
+/** Codec for the second part of an MDSMap, which has its own version number, the extended version (`ev`). */
 const extendedTable = new Table({
   compat: since(3, compatSetCodec, BASE_COMPAT),
   metadataPool: since(0, before(5, oldPool, s64)),
@@ -143,7 +144,10 @@ const extendedTable = new Table({
   tableserver: since(0, s32),
   /** Ranks that are in the MDS cluster. */
   in: since(0, ranks),
-  /** Incarnation of each rank. Since Luminous it holds the epoch, for compatibility with older peers. */
+  /**
+   * Incarnation number of each MDS rank. Since Luminous, the field holds the map's epoch and is kept only for older
+   * peers.
+   */
   inc: since(0, map(s32, s32)),
   /** global_id of the daemon that holds each rank, keyed by rank. */
   up: since(
@@ -194,23 +198,26 @@ const extendedTable = new Table({
   balRankMask: onlySince(17, string),
   /** Maximum xattr size in bytes. Undefined before Reef. */
   maxXattrSize: onlySince(18, like(u64, { json: dumpInt })),
-  /** global_id of the quiesce database leader. Undefined before Squid, like `qdbClusterMembers`. */
+  /** global_id of the leader of the quiesce database. This field and `qdbClusterMembers` are undefined before Squid. */
   qdbClusterLeader: onlySince(19, u64),
   qdbClusterMembers: onlySince(19, hashSet(u64))
 })
 
-/** Original encoding of a decoded MDSMap. */
+/** Versions and unknown bytes of the encoding that an MDSMap was decoded from. */
 interface MDSMapEncoding extends StructEncoding {
   /**
-   * Extended version, which governs the fields that the kernel client does not read. Undefined if the map ends before
-   * them.
+   * Extended version of the MDSMap: the version of the fields that the kernel client does not read. Undefined if the
+   * encoded map has no such fields.
    */
   readonly ev: number | undefined
 }
 
 /** Map of one CephFS file system: its pools, settings and MDS daemons. */
 export interface MDSMap extends ReturnType<typeof baseTable.decode>, ReturnType<typeof extendedTable.decode> {
-  /** Original encoding of a decoded map. Omit it when constructing a map. */
+  /**
+   * Versions and unknown bytes of the encoding that this map was decoded from, kept so that it re-encodes byte for
+   * byte. Omit this property when constructing a map.
+   */
   readonly encoding?: MDSMapEncoding | undefined
 }
 
@@ -226,7 +233,10 @@ function fullEv(map: MDSMap): number {
   return map.balRankMask === undefined ? 16 : 17
 }
 
-/** Selects the MDSMap versions to encode for a peer. Keeps the original versions if they suit the peer's features. */
+/**
+ * Selects the struct_v and extended version with which to encode an MDSMap for a peer. A decoded map keeps its versions
+ * if they match the peer's features.
+ */
 function encodingFor(map: MDSMap, features: Features): MDSMapEncoding {
   const { encoding } = map
   if (haveFeature(features, CephFeature.MDSENC)) {
@@ -237,7 +247,10 @@ function encodingFor(map: MDSMap, features: Features): MDSMapEncoding {
   return encoding?.structV === structV ? encoding : { structV, ev, tail: NO_TAIL }
 }
 
-/** Returns the CompatSet that a monitor assumes for an MDS: the daemon's own, or the map's if the daemon's is empty. */
+/**
+ * Returns the CompatSet that a monitor assumes for an MDS. This is the daemon's own CompatSet or, if that is empty, the
+ * MDSMap's.
+ */
 function infoCompat({ compat = PACIFIC_COMPAT }: MdsInfo, mapCompat: CompatSet): CompatSet {
   return withInline(isEmptyCompat(compat) ? mapCompat : compat)
 }
@@ -255,7 +268,10 @@ function flagsState(flags: number) {
   }
 }
 
-/** Converts an MDSMap to JSON, in the format of Reef or Squid if the map has their fields, otherwise in Pacific's. */
+/**
+ * Converts an MDSMap to JSON. The output has the format of Reef or Squid if the map contains fields that those releases
+ * added. Otherwise it has the format of Pacific.
+ */
 function dump(map: MDSMap) {
   const json = { ...baseTable.json(map), ...extendedTable.json(map) }
   const isReef = map.maxXattrSize !== undefined

@@ -21,7 +21,7 @@ import type { PgPool } from './pool/pool.js'
 interface PoolPrimaries {
   /** Number of PGs on each OSD, as primary or replica. */
   readonly pgCounts: ReadonlyMap<number, number>
-  /** Number of PGs for which each OSD is the up primary. `acting` counts acting primaries. */
+  /** Number of PGs for which each OSD is the primary of the up set. */
   readonly stable: ReadonlyMap<number, number>
   readonly acting: ReadonlyMap<number, number>
   /** Seed of the first PG whose acting OSDs all have primary affinity 0. */
@@ -32,9 +32,12 @@ function count(counts: Map<number, number>, osd: number): void {
   if (osd !== CRUSH_ITEM_NONE) counts.set(osd, (counts.get(osd) ?? 0) + 1)
 }
 
-/** Maximum number of CRUSH draws per PG. A valid map needs far fewer, so a malformed map fails early. */
+/**
+ * Work limit for placing one PG, as a number of pseudorandom CRUSH item selections. A valid map needs far fewer; the
+ * limit makes a malformed map fail early.
+ */
 const MAX_DRAWS_PER_PG = 1_000_000
-/** Fixed cost of placing one PG, in CRUSH draws, charged even if nothing is drawn. */
+/** Fixed amount by which placing one PG reduces the CRUSH work limit, even if no item is selected. */
 const BASE_DRAWS_PER_PG = 50
 
 function placePg(map: OSDMap, pg: PgId, budget: CrushBudget): PgOsds {
@@ -50,9 +53,9 @@ function placePg(map: OSDMap, pg: PgId, budget: CrushBudget): PgOsds {
 }
 
 /**
- * Places every PG of a pool, and counts the PGs and primaries per OSD.
+ * Computes the placement of every PG of a pool, and counts the PGs and primaries on each OSD.
  *
- * @throws CrushPlacementError if the budget is exhausted, or CRUSH cannot place the pool.
+ * @throws CrushPlacementError if the CRUSH work limit is exceeded, or if CRUSH cannot place the pool.
  */
 function poolPrimaries(map: OSDMap, pool: bigint, pgNum: number, budget: CrushBudget): PoolPrimaries {
   const osds = placementState(map)
@@ -78,7 +81,10 @@ interface DeviceWeights {
   readonly sum: number
 }
 
-/** Returns the weights of all devices under a bucket. Ceph sums floats breadth-first, so the order affects rounding. */
+/**
+ * Returns the weights of all devices under a CRUSH bucket. The sum is computed breadth-first, as in Ceph, because the
+ * order affects floating-point rounding.
+ */
 function weightsBelow({ buckets }: CrushMap, root: number, budget: CrushBudget): DeviceWeights {
   const weights = new Map<number, number>()
   let sum = 0
@@ -130,7 +136,7 @@ interface Sums {
   eligibleOsds: number
   maxStable: number
   maxActing: number
-  /** Maximum over all OSDs of the acting primary count divided by the primary affinity. */
+  /** Highest ratio, among the pool's OSDs, of an OSD's number of acting primaries to its primary affinity. */
   maxForAffinity: number
   /** Whether any OSD with primary affinity 0 is an acting primary. */
   hasIneligiblePrimary: boolean
@@ -164,7 +170,10 @@ function sumsOf(map: OSDMap, pool: PgPool, { stable, acting }: PoolPrimaries, bu
   return sums
 }
 
-/** Formats 1/size with two decimals, like printf. Only 1/8 is a tie, which C rounds to even. */
+/**
+ * Formats 1/size with two decimals, like printf. Size 8 is a special case, because C rounds 0.125 to 0.12 and
+ * JavaScript to 0.13.
+ */
 const shareText = (size: number): string => (size === 8 ? '0.12' : (1 / size).toFixed(2))
 
 /** Computes the "fair distribution" read balance score of a pool, where 1 is optimal. Implements `set_rbi()`. */
@@ -304,8 +313,8 @@ function balanceOf(
 }
 
 /**
- * Computes the read balance of a replicated pool. Returns undefined if the pool has no OSDs, or CRUSH cannot place it
- * within the budget.
+ * Computes the `read_balance` scores of a replicated pool. Returns undefined if the pool has no OSDs, or if CRUSH
+ * cannot place its PGs within the work limit.
  */
 export function readBalanceOf(
   map: OSDMap,

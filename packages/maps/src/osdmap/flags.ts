@@ -50,7 +50,10 @@ export type OsdState = (typeof OsdState)[keyof typeof OsdState]
 /** Weight of an OSD that is fully in (1.0 in 16.16 fixed point). Also the default primary affinity. */
 export const OSD_IN = 0x10000
 
-/** Osdmap flag names that Ceph does not print as the lowercase constant. */
+/**
+ * Printed names of the osdmap flags that are exceptions. Ceph prints every other flag as its constant's name in
+ * lowercase.
+ */
 const printed: Readonly<Partial<Record<string, string>>> = {
   NODEEP_SCRUB: 'nodeep-scrub',
   REQUIRE_JEWEL: 'require_jewel_osds',

@@ -44,12 +44,15 @@ export function skipContainer<T>(
 }
 
 /**
- * Maximum number of changes to overlay on a lazy vector or Map. Beyond that, decoding and copying the container is
- * faster.
+ * Maximum number of changed elements that a lazily decoded array or Map stores on top of its encoded bytes. With more
+ * changes, decoding and copying the whole container is faster.
  */
 const MAX_OVERLAY_CHANGES = 1000
 
-/** A per-OSD vector that decodes each element on access, with an overlay of changed elements. */
+/**
+ * A read-only array, indexed by OSD id, that decodes each element on access. Changed elements are stored separately
+ * from the encoded bytes.
+ */
 export class LazyVector<T> implements OsdVector<T> {
   readonly length: number
   readonly encoded: EncodedContainer<readonly T[]>
@@ -175,15 +178,15 @@ export class LazyMap<K, V> implements ReadonlyMap<K, V> {
     this.#map().forEach(callback)
   }
 
-  /** Converts the entries to JSON. By default, `JSON.stringify()` would not print them. */
+  /** Converts the Map's entries to JSON. Without this method, `JSON.stringify()` would print an empty object. */
   toJSON(key?: string): unknown {
     return forStringify(toJson(this), key)
   }
 }
 
 /**
- * A lazy Map keyed by PG id. Lookups use binary search without decoding the other entries, of which a large cluster has
- * tens of thousands.
+ * A lazily decoded Map keyed by PG id. A lookup is a binary search in the encoded bytes, which avoids decoding the tens
+ * of thousands of entries of a large cluster.
  */
 export class LazyPgMap<V> extends LazyMap<string, V> {
   readonly changes: Changes<string, V>

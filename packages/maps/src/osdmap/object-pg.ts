@@ -35,8 +35,8 @@ function hashObjectName(name: string): number {
     c = (c - a - b) ^ (b >>> 15)
   }
   /**
-   * Reads up to four bytes as a little-endian word. For a short name, creating a DataView would cost more than the
-   * hash.
+   * Reads up to four bytes of the object name as a little-endian integer. It avoids a DataView, whose creation would
+   * cost more than hashing a short name.
    */
   const wordAt = (from: number): number => {
     let word = 0

@@ -15,7 +15,10 @@ type PoolJson = OSDMapJson['pools'][number]
 const valueText = (value: string | JsonInteger): string =>
   typeof value === 'number' && !Number.isInteger(value) ? String(Number(value.toPrecision(6))) : String(value)
 
-/** Formats a field as ` name value`, or as an empty string if the value equals the default that Ceph omits. */
+/**
+ * Formats a pool field as a space, its name, a space and its value. Returns an empty string if the field has its
+ * default value, which Ceph does not print.
+ */
 const optionalField = (omitted: string | JsonInteger, name: string, value: string | JsonInteger): string =>
   value === omitted ? '' : ` ${name} ${valueText(value)}`
 

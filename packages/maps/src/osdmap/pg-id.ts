@@ -4,7 +4,10 @@
 import { formatPgId, parsePgId, pgIdCodec } from '@cephwire/codec'
 import type { WireType } from '@cephwire/codec/struct'
 
-/** Value of a pg_t's `preferred` field that means no OSD. Old releases had PGs with a preferred OSD. */
+/**
+ * Value of the obsolete `preferred` field of pg_t for a PG without a preferred OSD. Only old Ceph releases used other
+ * values.
+ */
 const PREFERRED = -1
 
 /** Wire type of a pg_t that decodes to its string form, such as `2.1f`, for use as a Map key. */

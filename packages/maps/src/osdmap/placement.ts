@@ -111,7 +111,7 @@ function applyUpmap(map: OSDMap, osds: PlacementState, pg: string, raw: readonly
   return placed
 }
 
-/** Returns whether an OSD's primary affinity rejects it as the primary of a PG. */
+/** Returns whether an OSD is passed over as the primary of a PG because of its primary affinity. */
 function isRejectedAsPrimary(osds: PlacementState, seed: number, osd: number): boolean {
   const affinity = affinityOf(osds, osd)
   return affinity < OSD_IN && crushHash2(RJENKINS1, seed, osd) >>> 16 >= affinity
@@ -124,8 +124,8 @@ interface OsdsWithPrimary {
 }
 
 /**
- * Selects the first OSD that its primary affinity does not reject as the primary, or else the first OSD. Implements
- * `_apply_primary_affinity()`.
+ * Selects a PG's primary according to primary affinity: the first OSD that passes the affinity check. If no OSD passes,
+ * the first OSD is selected. Implements `OSDMap::_apply_primary_affinity()`.
  */
 function applyPrimaryAffinity(
   osds: PlacementState,
@@ -157,21 +157,27 @@ export interface PgOsds {
 }
 
 export interface PgToOsdsOptions {
-  /** Work limit for CRUSH, decremented for each draw. Default: 10 million draws. */
+  /**
+   * Work limit for the CRUSH calculation, which is decremented for each pseudorandom item selection. Default: 10
+   * million selections.
+   */
   readonly budget?: CrushBudget
 }
 
 const UNMAPPED: PgOsds = Object.freeze({ raw: [], up: [], upPrimary: -1, acting: [], actingPrimary: -1 })
 
 /**
- * Filters an OSD list. Replicated pools shift the remaining OSDs left; erasure-coded pools leave CRUSH_ITEM_NONE in the
- * gaps.
+ * Removes OSDs from a PG's OSD list. In a replicated pool, the remaining OSDs shift left. In an erasure-coded pool,
+ * each removed OSD is replaced with CRUSH_ITEM_NONE.
  */
 function filterOsds(osds: readonly number[], canShift: boolean, isKept: (osd: number) => boolean): readonly number[] {
   return canShift ? osds.filter(isKept) : osds.map(osd => (isKept(osd) ? osd : CRUSH_ITEM_NONE))
 }
 
-/** Converts a pg_temp to shard order. With EC_OPTIMIZATIONS, pg_temp lists the primary-capable shards first. */
+/**
+ * Reorders a pg_temp entry by shard number. This is needed for pools with the EC_OPTIMIZATIONS flag, whose pg_temp
+ * lists the shards that can be primary first.
+ */
 function toShardOrder({ flags, size, nonprimaryShards }: PgPool, temp: readonly number[]): readonly number[] {
   if ((flags & PoolFlag.EC_OPTIMIZATIONS) === 0n || temp.length !== size) return temp
   let [primary, nonprimary] = [0, size - nonprimaryShards.size]

@@ -27,6 +27,7 @@ const snapInterval = record({ start: u64, length: u64 })
 /** An interval of `length` snapshot ids, beginning at `start`. */
 type SnapInterval = Value<typeof snapInterval>
 
+/** Time span over which the change in the pool's statistics was measured. */
 const poolStatDelta = record({ sum: poolStatCodec, /** Time span that the delta covers. */ stamp: utimeCodec })
 
 const pgId: WireType<PgId, string> = {
@@ -85,10 +86,10 @@ const digest = struct(
 )
 
 /**
- * Summary of the PG statistics that the manager sends to the monitors, and the source of `ceph status`, `ceph df` and
+ * Summary of the PG statistics that the manager sends to the monitors. It is the source of `ceph status`, `ceph df` and
  * `ceph report`.
  *
- * Ceph stores some of the maps in hash tables. Their entries keep the wire order.
+ * Some of its Maps are unordered hash tables in Ceph. Their entries are kept in wire order.
  */
 export interface PGMapDigest extends Value<typeof digest> {}
 
@@ -100,8 +101,8 @@ function poolStatsJson({ pgPoolSum, numPgByPool }: PGMapDigest) {
 }
 
 /**
- * JSON form of a pool's purged snapshots, in hexadecimal. Ceph repeats the key `interval`, so only the last interval
- * survives `JSON.parse()`.
+ * JSON form of a pool's purged snapshots, in hexadecimal. Ceph prints every interval under the same key, `interval`, so
+ * `JSON.parse()` keeps only the last interval.
  */
 interface PurgedSnapsJson {
   readonly interval?: { readonly start: string; readonly length: string }

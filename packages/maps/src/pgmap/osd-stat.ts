@@ -67,6 +67,10 @@ type PingTimesJson = Readonly<ReturnType<typeof pingTimesJson>>
 
 const pow2Hist = struct(
   { v: 1, compat: 1 },
+  /**
+   * Bins of a power-of-two histogram (`pow2_hist_t`). Bin n counts the values that are below 2ⁿ and do not fit a lower
+   * bin.
+   */
   { /** Histogram bins: `h[n]` counts the values below 2ⁿ that are in no lower bin. */ h: list(s32) }
 )
 
@@ -127,9 +131,12 @@ const osdStat = struct(
     numHbOut: list(s32),
     opQueueAgeHist: since(3, pow2Hist),
     osPerfStat: since(4, perfStat),
-    /** Osdmap epoch in which the OSD came up; 0 in a sum over OSDs. */
+    /** Osdmap epoch in which the OSD came up. It is 0 in statistics that are summed over several OSDs. */
     upFrom: since(6, u32),
-    /** Sequence number of the OSD's report, with `upFrom` in the upper 32 bits; 0 in a sum over OSDs. */
+    /**
+     * Sequence number of the OSD's statistics report. Its upper 32 bits are the epoch in which the OSD came up. It is 0
+     * in statistics that are summed over several OSDs.
+     */
     seq: since(6, u64),
     numPgs: since(7, u32),
     kbUsedData: since(8, s64, sameAs('kbUsed')),
@@ -141,11 +148,11 @@ const osdStat = struct(
     numShardsRepaired: since(11, like(u64, { json: value => s64.json(value) })),
     /** Number of OSDs included in these statistics; 0 before struct_v 12. */
     numOsds: since(12, u32),
-    /** Number of included OSDs that report usage per pool. */
+    /** Number of the OSDs in these statistics that report their usage per pool. */
     numPerPoolOsds: since(12, u32),
-    /** Number of included OSDs that report omap usage per pool. */
+    /** Number of the OSDs in these statistics that report their omap usage per pool. */
     numPerPoolOmapOsds: since(13, u32),
-    /** Heartbeat ping times, keyed by peer OSD id. Empty in a sum over OSDs. */
+    /** Heartbeat ping times, keyed by peer OSD id. Empty in statistics that are summed over several OSDs. */
     hbPingtime: since(14, map(s32, pingInterfaces))
   }
 )

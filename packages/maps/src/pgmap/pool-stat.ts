@@ -143,7 +143,7 @@ const poolStat = struct(
     acting: since(6, s32),
     /** The pool's usage of the OSDs' object stores. */
     storeStats: since(7, storeStatfs),
-    /** Number of OSDs included in `storeStats`; 0 before struct_v 7 (Nautilus). */
+    /** Number of OSDs that contributed to the pool's object store usage; 0 before struct_v 7 (Nautilus). */
     numStoreStats: since(7, s32)
   }
 )

@@ -125,7 +125,7 @@ describe('crushMapCodec', () => {
       checkRoundTrip(crushMapCodec, readVector(name))
     })
 
-    it(`CRUSH map ${name} decodes when truncated only at the boundaries of optional field groups`, () => {
+    it(`a truncated copy of CRUSH map ${name} decodes only if it ends exactly before an optional trailing section`, () => {
       const bytes = readVector(name)
       const { groups } = decode(crushMapCodec, bytes).encoding!
       const cuts = acceptedTruncations(crushMapCodec, bytes)
@@ -156,7 +156,7 @@ describe('crushMapCodec', () => {
     expect(checkRoundTrip(crushMapCodec, newer).encoding?.tail).to.deep.equal(new Uint8Array([1, 2, 3]))
   })
 
-  it('crushMapCodec round-trips name maps with 64-bit keys, and rejects mixed key widths', () => {
+  it('crushMapCodec round-trips id-to-name tables with 64-bit ids, and rejects a mix of 32-bit and 64-bit ids', () => {
     const counts = '00000100 00000000 00000000 00000000'
     const types = '02000000 00000000 00000000 03000000 6f7364 01000000 00000000 04000000 686f7374'
     const map = checkRoundTrip(crushMapCodec, fromHex(`${counts} ${types} 00000000 00000000`))
@@ -180,7 +180,7 @@ describe('crushMapCodec', () => {
   })
 
   for (const release of releases) {
-    it(`crushMapCodec encodes for a pre-Luminous peer like a ${release} monitor: no classes, compat weight-set applied`, () => {
+    it(`for a pre-Luminous peer, crushMapCodec omits device classes and applies the compat weight-set, like a ${release} monitor`, () => {
       const map = decode(crushMapCodec, readVector(`crush-cluster-${release}`))
       const old = readVector(`crush-before-luminous-${release}`)
       expect(toHex(encode(crushMapCodec, map, beforeLuminous))).to.equal(toHex(old))
@@ -191,7 +191,7 @@ describe('crushMapCodec', () => {
     })
   }
 
-  it('crushMapCodec encodes its maps sorted by id, regardless of insertion order', () => {
+  it('crushMapCodec encodes Map entries sorted by id, regardless of insertion order', () => {
     const backwards = <K, T>(map: ReadonlyMap<K, T>): ReadonlyMap<K, T> => new Map([...map].reverse())
     const map = decode(crushMapCodec, msr)
     const changed: CrushMap = {

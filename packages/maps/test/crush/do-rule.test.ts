@@ -68,7 +68,7 @@ describe('crushDoRule()', () => {
     )
   })
 
-  it('crushDoRule() stops on a cyclic hierarchy when its work budget is exhausted', () => {
+  it('crushDoRule() stops at its work limit instead of looping forever on a cyclic hierarchy', () => {
     const map = withRule([take, choose, emit])
     const root = { id: -1, type: 10, hash: 0, weight: 1, items: [-1], alg: 5, itemWeights: [1] } as const
     const budget = { remaining: 1000 }

@@ -29,17 +29,17 @@ const withArgs = (id: number, arg: CrushChooseArg): CrushMap => ({
 
 describe('crushMapToJson()', () => {
   for (const release of releases) {
-    it(`crushMapToJson() infers the release and matches ceph osd crush dump of ${release}`, () => {
+    it(`crushMapToJson() infers the release and matches the output of "ceph osd crush dump" on ${release}`, () => {
       const map = decode(crushMapCodec, readVector(`crush-cluster-${release}`))
       expectSame(crushMapToJson(map), parse(`crush-cluster-${release}.json`))
     })
 
-    it(`crushMapToJson() with an explicit release matches crushtool --dump of ${release}`, () => {
+    it(`crushMapToJson() with an explicit release matches the output of "crushtool --dump" on ${release}`, () => {
       expectSame(crushMapToJson(algs, numbers[release]), parse(`crush-algs-${release}.json`))
     })
   }
 
-  it('crushMapToJson() matches crushtool --dump of 20.2.4 for MSR rules', () => {
+  it('crushMapToJson() prints MSR rules like "crushtool --dump" on Ceph 20.2.4', () => {
     expectSame(crushMapToJson(decode(crushMapCodec, readVector('crush-msr-20.2.4'))), parse('crush-msr-20.2.4.json'))
   })
 

@@ -44,7 +44,7 @@ describe('crushDistance()', () => {
     expect(crushDistance(map, 0, [['osd', 'osd.0'], ...location])).to.equal(0)
   })
 
-  it('crushDistance() accepts several names per type, and returns undefined without a common ancestor', () => {
+  it('crushDistance() accepts a location with several buckets of one type, and returns undefined if there is no common ancestor', () => {
     const both = [
       ['datacenter', 'east'],
       ['datacenter', 'west']

@@ -71,7 +71,7 @@ describe('crushDoRule() with an MSR rule', () => {
     for (const steps of wrong) expect(placeInput(steps)).to.deep.equal([])
   })
 
-  it('an MSR rule leaves all positions empty if only a non-final step chooses devices, none does, or retries are 0', () => {
+  it('an MSR rule selects no OSDs if its device step is missing or misplaced, or if a retry limit is 0', () => {
     const none = [CRUSH_ITEM_NONE, CRUSH_ITEM_NONE]
     const [host, osd] = [step(ChooseMsr, 2, HOST), step(ChooseMsr, 1, OSD)]
     expect(placeInput([step(Take, -1), host, step(Emit)], 2)).to.deep.equal(none)
@@ -92,7 +92,7 @@ describe('crushDoRule() with an MSR rule', () => {
     expect(attempt([step(Take, -1), ...choose], withHost([-99]))).to.throw(CrushPlacementError, 'no bucket -99')
   })
 
-  it('an MSR rule terminates on a cyclic hierarchy and with unlimited retries', () => {
+  it('evaluating an MSR rule terminates even with a cyclic hierarchy or unlimited retries', () => {
     const endless = [step(SetMsrDescents, -1), step(SetMsrCollisionTries, -1), step(Take, -2)]
     const osds = [step(ChooseMsr, 1, OSD), step(Emit)]
     expect(() => placeInput([...endless, ...osds], 1, 5, withHost([-2]))).to.throw(CrushPlacementError, 'work budget')

@@ -129,7 +129,7 @@ describe('malformed CRUSH maps', () => {
     expect(read(patched(At.slotAlg, u32(0x105)))).to.throw(CodecError)
   })
 
-  it('a CRUSH bucket whose id does not match its slot is rejected', () => {
+  it('a CRUSH bucket whose id does not match its index in the bucket array is rejected', () => {
     for (const id of [-2, 0, 5, 0x7fffffff, -0x80000000]) {
       expect(read(patched(At.id, u32(id))), String(id)).to.throw(CodecError, 'in the slot of -1')
     }
@@ -190,7 +190,7 @@ describe('malformed CRUSH maps', () => {
     ).to.deep.equal([1, 2, 3])
   })
 
-  it('a CRUSH weight-set that lacks most weights is rejected, since dumping would pad it to the bucket size', () => {
+  it('a CRUSH weight-set with far fewer weights than its bucket has items is rejected', () => {
     const bucket = { id: -3, type: 1, hash: 0, weight: 0, items: Array.from({ length: 20 }, (_, i) => i) }
     const uniform: CrushBucket = { ...bucket, alg: CrushBucketAlg.Uniform, itemWeight: 1 }
     const buckets = map.buckets.map(each => (each?.id === -3 ? uniform : each))
@@ -200,7 +200,7 @@ describe('malformed CRUSH maps', () => {
     expect(read(withWeights(1, 2))().chooseArgs.get(-1n)?.get(-3)?.weightSet).to.deep.equal([[1, 2]])
   })
 
-  it('choose_args whose position or weight count exceeds the input are rejected', () => {
+  it('CRUSH choose_args that declare more positions or weights than the input holds are rejected', () => {
     const one = encoded({ chooseArgs: new Map([[-1n, new Map([[-3, { weightSet: [[1, 2, 3]], ids: [] }]])]]) })
     const positionsAt = one.length - 24
     for (const at of [positionsAt, positionsAt + 4]) {

@@ -119,7 +119,7 @@ for (const release of releasesUnderTest()) {
     after(() => cluster.stop())
 
     for (const name of ['crush-algs-16.2.15', 'crush-cluster-16.2.15', 'crush-cluster-18.2.7']) {
-      it(`CRUSH map ${name}, fetched back from a real monitor, round-trips and matches ceph osd crush dump`, async () => {
+      it(`CRUSH map ${name}, after being stored in a real monitor, round-trips and matches "ceph osd crush dump"`, async () => {
         const map = checkRoundTrip(crushMapCodec, await throughMonitor(cluster, readVector(name)))
         const printed = await cephJson(cluster, 'osd', 'crush', 'dump')
         expect(crushMapToJson(map, numbers[release])).to.deep.equal(printed)
@@ -127,7 +127,7 @@ for (const release of releasesUnderTest()) {
       })
     }
 
-    it('crushtool decodes a hand-built CRUSH map with any number of optional field groups', async () => {
+    it('crushtool decodes a CRUSH map that Cephwire encoded with any number of its optional trailing sections', async () => {
       const map = handBuiltMap()
       expect(await dumped(cluster, encode(crushMapCodec, map))).to.deep.equal(crushMapToJson(map, numbers[release]))
       const tail = new Uint8Array(0)

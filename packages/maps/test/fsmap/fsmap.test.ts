@@ -22,7 +22,7 @@ const tentacle = decode(fsMapCodec, vectors[2]!)
 
 describe('fsMapCodec', () => {
   for (const [i, release] of releases.entries()) {
-    it(`an FSMap from a ${release} monitor round-trips and matches ceph fs dump`, () => {
+    it(`an FSMap from a ${release} monitor round-trips and matches "ceph fs dump"`, () => {
       const map = checkRoundTrip(fsMapCodec, vectors[i]!)
       expect(stringifyJson(fsMapToJson(map))).to.equal(stringifyJson(parseJson(readText(`fsmap-${release}.json`))))
     })
@@ -56,7 +56,7 @@ describe('fsMapCodec', () => {
     expect(tentacle.btime?.sec).to.be.greaterThan(1_700_000_000)
   })
 
-  it('a constructed FSMap encodes as struct_v 8 with btime, and as 7 without', () => {
+  it('a newly created FSMap is encoded as struct_v 8 if `btime` is set, and as struct_v 7 otherwise', () => {
     const { btime, ...constructed } = { ...tentacle, encoding: undefined }
     expect(encode(fsMapCodec, constructed)[0]).to.equal(7)
     expect(toHex(encode(fsMapCodec, { ...constructed, btime }))).to.equal(toHex(vectors[2]!))

@@ -97,7 +97,7 @@ describe('mdsMapCodec', () => {
     expect(Array.from(again.mdsInfo.values(), ({ encoding }) => encoding?.structV)).to.deep.equal([9, 9])
   })
 
-  it('mdsMapCodec round-trips the legacy boolean for allowed snapshots as the ALLOW_SNAPS flag', () => {
+  it('mdsMapCodec converts the boolean that allowed snapshots in old MDSMaps to the ALLOW_SNAPS flag and back', () => {
     const { encoding, ...map } = pacific
     const old = { ...map, everAllowedFeatures: MDSMapFlag.ALLOW_SNAPS, encoding: { ...encoding!, ev: 9 } }
     const again = checkRoundTrip(mdsMapCodec, encode(mdsMapCodec, old))

@@ -47,7 +47,7 @@ const dump = async (cluster: Cluster, ...epoch: string[]): Promise<FSMapJson> =>
 
 for (const release of releasesUnderTest()) {
   describeWithCeph(`fsmaps of a real cluster (${release})`, { release, programs: ['ceph-mon', 'ceph-mds'] }, () => {
-    it("FSMaps from a real monitor's store round-trip and match ceph fs dump", async () => {
+    it("FSMaps from a real monitor's store round-trip and match `ceph fs dump`", async () => {
       const daemons: ChildProcess[] = []
       // The monitor assigns ranks to standby daemons on each tick.
       const cluster = await startCluster({ release, monitors: 1, settings: { mon_tick_interval: '1' } })

@@ -29,7 +29,7 @@ const balanceOf = (map: OSDMap, release = 20): ReadBalanceJson | undefined =>
 const noScore = (error: string): ReadBalanceJson => ({ error_message: error, score_acting: 0, score_stable: 0 })
 
 describe('read_balance in osdMapToJson()', () => {
-  it('read_balance has no score when the primary affinity of all OSDs is zero or too low', () => {
+  it("a pool's `read_balance` has no score when the primary affinity of all OSDs is zero or too low", () => {
     const zero = 'pool 1 has primary_affinity set to zero on all OSDs'
     expect(balanceOf(withPool({}, () => 0))).to.deep.equal(noScore(zero))
     const low = (share: string): string =>
@@ -38,7 +38,7 @@ describe('read_balance in osdMapToJson()', () => {
     expect(balanceOf(withPool({ size: 8 }, () => OSD_IN / 16))).to.deep.equal(noScore(low('0.12')))
   })
 
-  it('read_balance has no score when all OSDs of some PG have primary affinity 0', () => {
+  it("a pool's `read_balance` has no score when all OSDs of one PG have primary affinity 0", () => {
     const { error_message, ...scores } = balanceOf(withPool({}, osd => (osd % 2 === 0 ? 0 : OSD_IN)))!
     expect(scores).to.deep.equal({ score_acting: 0, score_stable: 0 })
     expect(error_message).to.match(
@@ -46,7 +46,7 @@ describe('read_balance in osdMapToJson()', () => {
     )
   })
 
-  it('read_balance is absent before Reef, and includes score_type since Squid', () => {
+  it("a pool's JSON has no `read_balance` before Reef, and its `read_balance` includes `score_type` since Squid", () => {
     const map = withPool({})
     const { score_type, ...others } = balanceOf(map)!
     expect(score_type).to.equal('Fair distribution')
@@ -54,7 +54,7 @@ describe('read_balance in osdMapToJson()', () => {
     expect(balanceOf(map, 16)).to.equal(undefined)
   })
 
-  it('read_balance uses the size-optimal score for a pool with read_ratio, but not in Reef', () => {
+  it('a pool with `read_ratio` set gets the OSD-size-aware `read_balance` score, except in the output format of Reef', () => {
     const map = withPool({ opts: { values: new Map([[24, { type: 'int', value: 30n }]]) } })
     expect(balanceOf(map)).to.deep.equal({
       error_message:

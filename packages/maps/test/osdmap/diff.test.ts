@@ -116,7 +116,7 @@ describe('diffOsdMaps()', () => {
     ])
   })
 
-  it('diffOsdMaps() iterates over upmap entries instead of looking up each one', () => {
+  it('diffOsdMaps() compares upmap entries by iteration, without a slow lookup per entry', () => {
     const entries = (to: number): ReadonlyMap<string, readonly PgUpmapItem[]> => {
       const map = new Map(Array.from({ length: 100 }, (_, seed) => [`1.${seed.toString(16)}`, [{ from: 1, to }]]))
       const look = (): never => expect.fail('Unexpected lookup of an entry')

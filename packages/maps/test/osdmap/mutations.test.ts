@@ -88,7 +88,7 @@ function patchedWithCrc(at: number, value: number): Uint8Array {
 }
 
 describe('malformed osdmaps with a valid CRC', () => {
-  it('the patching helper reproduces the original osdmap when nothing is changed', () => {
+  it('the test helper that corrupts osdmaps returns the original bytes when no change is requested', () => {
     expect(patchedWithCrc(MAX_OSD_AT, 0)).to.deep.equal(readChain('16.2.15').base)
   })
 

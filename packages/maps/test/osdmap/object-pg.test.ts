@@ -9,7 +9,7 @@ describe('osdMapObjectToPg()', () => {
     pools: new Map([[1n, createPgPool({ pgNum: 24, objectHash: 2 })]])
   })
 
-  it('osdMapObjectToPg() returns the same hash and PG as ceph osd map', () => {
+  it('osdMapObjectToPg() returns the same hash and PG as `ceph osd map`', () => {
     const lines = readText('objects-16.2.15.txt').trim().split('\n').slice(1)
     expect(lines).to.have.lengthOf(38)
     for (const line of lines) {

@@ -87,7 +87,7 @@ describe('osdMapCodec', () => {
       expect(map.poolNames.get(map.pools.keys().next().value!)).to.be.a('string')
     })
 
-    it(`an osdmap from ${release} re-encodes identically after its lazy containers are copied to plain ones`, () => {
+    it(`an osdmap from ${release} re-encodes identically after its lazily decoded parts are copied to plain arrays and Maps`, () => {
       const bytes = dumpBytes(release)
       const map = decodeOsdMap(bytes)
       const values = {
@@ -120,7 +120,7 @@ describe('osdMapCodec', () => {
       expect(acceptedTruncations(osdMapCodec, readChain(release).base)).to.deep.equal([])
     })
 
-    it(`an osdmap from ${release} round-trips in each legacy peer encoding`, () => {
+    it(`an osdmap from ${release} round-trips when encoded for each kind of older peer`, () => {
       const map = decodeOsdMap(dumpBytes(release))
       for (const old of ['PGID64', 'OSDMAP_ENC', 'SERVER_LUMINOUS', 'SERVER_NAUTILUS', 'MSG_ADDR2'] as const) {
         const features = CEPH_FEATURES_ALL & ~(CephFeature[old] & ~CephFeature.MON_STATEFUL_SUB & ~(1n << 28n))
@@ -185,7 +185,7 @@ describe('osdMapCodec', () => {
     expect(toHex(encode(osdMapCodec, map)).slice(0, -8)).to.equal(toHex(bytes).slice(0, -8))
   })
 
-  it('osdMapCodec derives require_osd_release from legacy flags, and implied flags from the release', () => {
+  it('osdMapCodec derives require_osd_release from the flags of an old osdmap, and sets the flags that the release implies', () => {
     const old = { ...constructed, flags: OSDMapFlag.REQUIRE_JEWEL }
     const map = decode(osdMapCodec, encode(osdMapCodec, old, CephFeature.PGID64 | CephFeature.OSDMAP_ENC))
     expect(map.requireOsdRelease).to.equal(10)
@@ -250,7 +250,7 @@ describe('malformed osdmaps', () => {
     }
   })
 
-  it('a duplicate PG in pg_temp throws when the entries are iterated', () => {
+  it("a duplicate PG in an osdmap's pg_temp causes an error when the entries are iterated", () => {
     const two = { ...constructed, pgTemp: new Map([...constructed.pgTemp, ['1.4', [0]] as const]) }
     const text = toHex(encode(osdMapCodec, two))
     const broken = text.replace('01000000000000000400000', '01000000000000000300000')

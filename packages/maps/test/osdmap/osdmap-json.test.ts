@@ -15,7 +15,7 @@ const made = (given: Partial<OSDMap>): OSDMap =>
 
 describe('osdMapToJson()', () => {
   for (const release of releases) {
-    it(`osdMapToJson() matches ceph osd dump of ${release}, including key order`, () => {
+    it(`osdMapToJson() matches "ceph osd dump" on ${release}, including key order`, () => {
       const json = osdMapToJson(decodeOsdMap(dumpBytes(release)))
       expect(plain(json)).to.deep.equal(printed(release))
       const keys = (value: OSDMapJson): string[] => [...Object.keys(value), ...Object.keys(value.pools[0]!)]
@@ -23,7 +23,7 @@ describe('osdMapToJson()', () => {
     })
   }
 
-  it("osdMapToJson() with release 18 adds Reef's keys to a Pacific osdmap", () => {
+  it('osdMapToJson() adds the JSON keys of Reef to a Pacific osdmap when `release` is 18', () => {
     const map = decodeOsdMap(dumpBytes('16.2.15'))
     const added = Object.keys(osdMapToJson(map, { release: 18 })).filter(key => !(key in osdMapToJson(map)))
     expect(added).to.deep.equal(['allow_crimson', 'pg_upmap_primaries'])

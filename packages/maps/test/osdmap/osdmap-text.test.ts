@@ -12,7 +12,7 @@ const sortedBlocklist = (text: string): string[] => {
 
 describe('formatOsdMap()', () => {
   for (const release of releases) {
-    it(`formatOsdMap() matches osdmaptool --print of ${release}`, () => {
+    it(`formatOsdMap() matches "osdmaptool --print" on ${release}`, () => {
       const text = formatOsdMap(decodeOsdMap(dumpBytes(release)))
       expect(sortedBlocklist(text)).to.deep.equal(sortedBlocklist(readText(`dump-${release}.txt`)))
     })

@@ -27,7 +27,7 @@ describe('osdMapPgToOsds()', () => {
     })
   }
 
-  it('osdMapPgToOsds() folds a seed beyond pg_num onto its PG', () => {
+  it('osdMapPgToOsds() maps a seed that exceeds pg_num to the PG that contains it', () => {
     const map = randomPlacement(1, 20)
     expect(osdMapPgToOsds(map, { pool: 1n, seed: 32 + 5 })).to.deep.equal(osdMapPgToOsds(map, { pool: 1n, seed: 5 }))
   })
@@ -37,7 +37,7 @@ describe('osdMapPgToOsds()', () => {
     expect(osdMapPgToOsds(randomPlacement(1, 20), { pool: 99n, seed: 0 })).to.deep.equal(nowhere)
   })
 
-  it('osdMapPgToOsds() converts pg_temp to shard order for a pool with EC_OPTIMIZATIONS', () => {
+  it('osdMapPgToOsds() reorders pg_temp by shard number for a pool with the EC_OPTIMIZATIONS flag', () => {
     const flags = PoolFlag.HASHPSPOOL | PoolFlag.EC_OPTIMIZATIONS
     const pool = createPgPool({ type: PoolType.Erasure, size: 4, crushRule: 1, pgNum: 1, flags })
     const map: OSDMap = {

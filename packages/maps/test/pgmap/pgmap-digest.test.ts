@@ -24,7 +24,7 @@ function sorted(json: PGMapDigestJson): PGMapDigestJson {
 
 describe('pgMapDigestCodec', () => {
   for (const [i, release] of releases.entries()) {
-    it(`a PGMapDigest from a ${release} manager round-trips and matches ceph report`, () => {
+    it(`a PGMapDigest from a ${release} manager round-trips and matches "ceph report"`, () => {
       const json = pgMapDigestToJson(checkRoundTrip(pgMapDigestCodec, vectors[i]!))
       const printed = parseJson(readText(`pgmap-digest-${release}.json`)) as PGMapDigestJson
       expect(stringifyJson(sorted(json))).to.equal(stringifyJson(sorted(printed)))
@@ -40,7 +40,7 @@ describe('pgMapDigestCodec', () => {
     expect(tentacle.encoding).to.deep.equal({ structV: 5, tail: new Uint8Array(0) })
   })
 
-  it('a constructed PGMapDigest encodes as struct_v 5 with poolPgUnavailableMap, and as 4 without', () => {
+  it('a newly created PGMapDigest is encoded as struct_v 5 if `poolPgUnavailableMap` is set, and as struct_v 4 otherwise', () => {
     const { poolPgUnavailableMap, ...constructed } = { ...tentacle, encoding: undefined }
     expect(encode(pgMapDigestCodec, constructed)[0]).to.equal(4)
     expect(toHex(encode(pgMapDigestCodec, { ...constructed, poolPgUnavailableMap }))).to.equal(toHex(vectors[2]!))

@@ -19,7 +19,7 @@ const SUM_V3 = `03 03 58000000 0100000000000000 ${'00'.repeat(80)}`
 
 describe('poolStatCodec', () => {
   for (const release of releases) {
-    it(`pool statistics from a ${release} monitor round-trip and match ceph report`, () => {
+    it(`pool statistics from a ${release} monitor round-trip and match "ceph report"`, () => {
       const pool = checkRoundTrip(poolStatCodec, readVector(`pool-stat-${release}`))
       expect(poolStatToJson(pool)).to.deep.equal(parseJson(readText(`pool-stat-${release}.json`)))
     })
@@ -89,7 +89,7 @@ describe('poolStatCodec', () => {
 })
 
 describe('objectStatSumCodec', () => {
-  it('objectStatSumCodec defaults the dirty and legacy snapset counts to the object and clone counts in struct_v 6', () => {
+  it('when objectStatSumCodec decodes struct_v 6, num_objects_dirty defaults to the object count and num_legacy_snapsets to the clone count', () => {
     const v6 = `06 03 88000000 ${['05', '04', '03'].map(n => `${n}00000000000000`).join('')} ${'00'.repeat(112)}`
     expect(checkRoundTrip(objectStatSumCodec, fromHex(v6))).to.include({ numObjectsDirty: 4n, numLegacySnapsets: 3n })
   })

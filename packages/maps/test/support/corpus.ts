@@ -37,7 +37,7 @@ export function describeCorpus(
   const corpus = process.env['CEPH_OBJECT_CORPUS']
   describe(`ceph-object-corpus: ${Object.keys(types).join(', ')}`, () => {
     if (corpus === undefined) {
-      it(`corpus tests of ${Object.keys(types).join(', ')} are skipped unless CEPH_OBJECT_CORPUS is set`, function () {
+      it(`the ceph-object-corpus tests for ${Object.keys(types).join(', ')} are skipped unless CEPH_OBJECT_CORPUS is set`, function () {
         console.log('      CEPH_OBJECT_CORPUS is not set: skipping the comparison with Ceph-encoded objects')
         this.skip()
       })

@@ -13,12 +13,17 @@ import type { PgPool, PoolFieldsJson } from './pool.js'
 /** Newest supported struct_v of pg_pool_t. */
 const PG_POOL_V = 33
 const TENTACLE_V = 32
-/** struct_v of pg_pool_t for peers before Tentacle. A stretch pool uses the next version. */
+/**
+ * struct_v with which a pg_pool_t is encoded for peers from Nautilus to Squid. A stretch pool uses struct_v 30 instead.
+ */
 const FLAT_V = 29
 const header = { compatV: 5, lenV: 5 }
 const NO_TAIL = new Uint8Array(0)
 
-/** Pairs of a feature mask and the pg_pool_t struct_v for a peer without it. The first missing feature applies. */
+/**
+ * Versions of pg_pool_t for very old peers. Each entry holds a feature and the struct_v to encode if the peer lacks
+ * that feature. The first matching entry is used.
+ */
 const ancient: readonly (readonly [Features, number])[] = [
   [CephFeature.PGPOOL3, 2],
   [CephFeature.OSDENC, 4],
@@ -51,7 +56,8 @@ function decodeBody(r: Reader, structV: number): PgPool {
 }
 
 /**
- * Skips an encoded pool and returns its struct_v. The fields are decoded only before struct_v 5, which has no length.
+ * Skips an encoded pg_pool_t and returns its struct_v. Before struct_v 5 there is no length field, so the pool must be
+ * decoded to find its end.
  */
 export function skipPgPool(r: Reader): number {
   return r.versionedLegacy(PG_POOL_V, header, (r, structV) => {
@@ -92,7 +98,10 @@ export const pgPoolCodec: WireType<PgPool, PgPoolJson> = {
   zero: pgPoolTable.zero()
 }
 
-/** Drops a pool's original encoding, so that the pool encodes as on a monitor and the osdmap's CRC matches. */
+/**
+ * Returns a copy of a pool that no longer records the struct_v that it was decoded from. The copy encodes exactly as on
+ * a monitor, so the osdmap's CRC matches.
+ */
 export function canonicalPgPool(pool: PgPool): PgPool {
   const { encoding } = pool
   if (encoding !== undefined && encoding.structV > PG_POOL_V) return pool
@@ -133,7 +142,7 @@ type Unprinted =
 /** A pool in the output of `ceph osd dump -f json`, without the pool's id and name. */
 export type PgPoolJson = Omit<PoolFieldsJson, Unprinted> &
   Derived & {
-    /** Shards that can never be primary. Printed since Tentacle, like `is_stretch_pool`. */
+    /** Erasure code shards that can never be primary. Ceph prints this field and `is_stretch_pool` since Tentacle. */
     readonly nonprimary_shards?: string
   }
 
@@ -156,7 +165,10 @@ const printedBefore = printed.filter(name => name !== 'is_stretch_pool' && name 
 const TENTACLE = 20
 const NO_MEMBER = 0x7fffffff
 
-/** Computes a pool's `grade_table`: the weight of a hit in each hit set, in millionths. */
+/**
+ * Computes the `grade_table` of a cache tier pool. Each entry is the weight, in millionths, of an access recorded in
+ * the corresponding HitSet.
+ */
 function gradeTable({ hitSetCount, hitSetGradeDecayRate }: PgPool): number[] {
   let grade = 1_000_000
   return Array.from({ length: hitSetCount }, () => {

@@ -32,12 +32,15 @@ import type { FieldsJson, FieldsValue, Irregular, Step, StructEncoding, Value } 
 export const PoolType = { Replicated: 1, Erasure: 3 } as const
 export type PoolType = (typeof PoolType)[keyof typeof PoolType]
 
-/** Original encoding of a decoded pool, including its obsolete fields. */
+/** The struct_v, unknown bytes and obsolete fields of the encoding that a pool was decoded from. */
 interface PgPoolEncoding extends StructEncoding {
   /** The obsolete lpg_num and lpgp_num, which counted localized PGs. */
   readonly localized: readonly [number, number]
   readonly crashReplayInterval: number
-  /** The pool flags as encoded, before decoding added the snapshot mode. */
+  /**
+   * The pool flags as they were on the wire. For an old pool, the decoder adds the flag for pool or self-managed
+   * snapshots.
+   */
   readonly flags: bigint
   /** The obsolete pg_num_dec_last_epoch_started and pg_num_dec_last_epoch_clean, used only by Ceph 14.1. */
   readonly mergeEpochs: readonly [number, number]
@@ -55,7 +58,10 @@ const peeringCrush = record({
   mandatoryMember: s32
 })
 
-/** Maximum hit_set_count of a decoded pool. The pool's JSON contains one grade per hit set. */
+/**
+ * Maximum hit_set_count that the pool decoder accepts. The limit is needed because the pool's JSON has one
+ * `grade_table` entry per HitSet.
+ */
 const MAX_HIT_SETS = 65_536
 const hitSetCount = like(u32, {
   check(count, r) {
@@ -124,7 +130,9 @@ const fields = {
   stripeWidth: since(12, u32),
   targetMaxBytes: since(13, u64),
   targetMaxObjects: since(13, u64),
-  /** Dirty ratio at which a cache tier starts to flush, in millionths, like the other `…Micro` ratios. */
+  /**
+   * Fraction of dirty objects at which a cache tier starts to flush, in millionths (`cache_target_dirty_ratio_micro`).
+   */
   cacheTargetDirtyRatioMicro: since(13, u32),
   cacheTargetFullRatioMicro: since(13, u32),
   /** Minimum age in seconds before a cache tier flushes an object. */
@@ -171,7 +179,10 @@ const fields = {
 
 /** A pool of an osdmap (`pg_pool_t`). */
 export type PgPool = FieldsValue<typeof fields> & {
-  /** Original encoding of a decoded pool. Omit it when constructing a pool. */
+  /**
+   * The struct_v and unknown bytes of the encoding that this pool was decoded from, kept so that it re-encodes byte for
+   * byte. Omit this property when constructing a pool.
+   */
   readonly encoding?: PgPoolEncoding | undefined
 }
 
@@ -190,7 +201,7 @@ const step = <T>(
   }
 })
 
-/** Codec step for pgp_num and the obsolete lpg_num and lpgp_num that follow it. */
+/** Decoder and encoder for a pool's pgp_num, and for the obsolete lpg_num and lpgp_num that follow it. */
 const pgpNum = step(
   (r, pool) => {
     const pgpNum = r.u32()
@@ -213,13 +224,16 @@ const pgpNum = step(
 
 const SNAP_MODE = PoolFlag.SELFMANAGED_SNAPS | PoolFlag.POOL_SNAPS
 
-/** Adds the snapshot mode flag, which pools before Mimic did not encode, inferring it from the pool's snapshots. */
+/**
+ * Adds the flag for pool snapshots or self-managed snapshots to a pool's flags. Releases before Mimic did not encode
+ * these flags, so the mode is inferred from the pool's snapshots.
+ */
 function withSnapMode(flags: bigint, { snapSeq, removedSnaps }: PartialPool): bigint {
   if (snapSeq === 0n || (flags & SNAP_MODE) !== 0n) return flags
   return flags | (removedSnaps.length > 0 ? PoolFlag.SELFMANAGED_SNAPS : PoolFlag.POOL_SNAPS)
 }
 
-/** Returns the codec step for the pool flags and the obsolete crash_replay_interval that follows them. */
+/** Returns the decoder and encoder for a pool's flags, and for the obsolete crash_replay_interval that follows them. */
 const flagsOf = (structV: number): Step =>
   step(
     (r, pool) => {
@@ -237,7 +251,10 @@ const flagsOf = (structV: number): Step =>
     }
   )
 
-/** Codec step for pg_num_pending and the two epochs that follow it, which only Ceph 14.1 used. */
+/**
+ * Decoder and encoder for a pool's pg_num_pending, and for the two obsolete epochs that follow it. Only Ceph 14.1 used
+ * those epochs.
+ */
 const pgNumPending = step(
   (r, pool) => {
     const pending = r.u32()
@@ -251,8 +268,8 @@ const pgNumPending = step(
 )
 
 /**
- * Codec steps for pool snapshots before struct_v 3, where both counts and auid precede the snapshots and removed
- * intervals.
+ * Decoders and encoders for a pool's snapshots before struct_v 3. Those versions encode the number of snapshots, the
+ * number of removed intervals and the auid first, and then the two lists.
  */
 const oldSnaps: Readonly<Record<string, Step>> = {
   snaps: step(
@@ -279,7 +296,10 @@ const oldSnaps: Readonly<Record<string, Step>> = {
   )
 }
 
-/** Codec step for the stretch peering constraints in struct_v 30, where they are not optional. */
+/**
+ * Decoder and encoder for the `peering_crush_*` fields of pg_pool_t struct_v 30. That version always encodes them,
+ * whereas later versions make them optional.
+ */
 const everyPeeringCrush = step(
   r => peeringCrush.decode(r),
   (w, pool, features) => {
@@ -307,6 +327,6 @@ function mergeOf({ mergeEpochs: [lastEpochStarted, lastEpochClean] }: PgPoolEnco
   return { ...pgMergeMeta.zero, lastEpochStarted, lastEpochClean }
 }
 
-/** Wire table of pg_pool_t's fields, without the struct header and trailing bytes. */
+/** Codec for the fields of pg_pool_t, excluding the struct header and unknown trailing bytes. */
 export const pgPoolTable = new Table(fields, irregular)
 export type PoolFieldsJson = FieldsJson<typeof fields>

@@ -102,7 +102,7 @@ describe('applyIncremental()', () => {
     }
   })
 
-  it('applyIncremental() toggles OSD state bits, and treats 0 as UP', () => {
+  it('applyIncremental() toggles the OSD state bits in new_state, and toggles UP for a value of 0', () => {
     const map = applied(mapOf(3), {
       newState: new Map([
         [0, 0],
@@ -176,7 +176,7 @@ describe('applyIncremental()', () => {
     }
   })
 
-  it('applyIncremental() fills in default primary affinities when the first one is set', () => {
+  it('applyIncremental() gives the other OSDs the default primary affinity when an affinity is set for the first time', () => {
     const map = applied(mapOf(2), { newPrimaryAffinity: new Map([[1, 5]]) })
     expect([...map.osdPrimaryAffinity]).to.deep.equal([OSD_IN, 5])
   })
@@ -238,7 +238,7 @@ describe('applyIncremental()', () => {
     expect(applied(old, { newFlags: OSDMapFlag.REQUIRE_KRAKEN }).requireOsdRelease).to.equal(11)
   })
 
-  it('applyIncremental() increments crush_version, and clears cluster_snapshot unless it is set again', () => {
+  it('applyIncremental() increments crush_version, and clears cluster_snapshot unless the incremental sets it', () => {
     const base = mapOf(1, { crushVersion: 5, clusterSnapshot: 'x', clusterSnapshotEpoch: 1 })
     const map = applied(base, { crush: Uint8Array.of(9) })
     expect([map.crush, map.crushVersion, map.clusterSnapshot]).to.deep.equal([Uint8Array.of(9), 6, ''])
@@ -269,7 +269,7 @@ describe('applyIncremental()', () => {
     expect([again.encoding?.osdV, again.rangeBlocklist.get(range)]).to.deep.equal([12, time])
   })
 
-  it("an osdmap from applyIncremental() is encoded for the peer's features, not the incremental's", () => {
+  it("an osdmap from applyIncremental() is encoded with the peer's features, not with the features of the incremental", () => {
     const tentacle = CEPH_FEATURES_ALL & ~(1n << 52n)
     const reef = tentacle & ~(1n << 50n)
     const map = applied(mapOf(1, { pools: new Map([[1n, createPgPool()]]) }), { encodeFeatures: reef })
@@ -286,7 +286,7 @@ describe('applyIncremental()', () => {
     ])
   })
 
-  it('the lazy pg_temp matches a plain Map after many random incrementals', () => {
+  it('the lazily decoded pg_temp of an osdmap equals a plain Map after many random incrementals', () => {
     const random = createRandom(0x05d)
     const model = new Map<string, number[]>()
     let map = decodeOsdMap(encode(osdMapCodec, mapOf(1)))
@@ -311,7 +311,7 @@ describe('applyIncremental()', () => {
     expect(new Map(again.pgTemp)).to.deep.equal(model)
   })
 
-  it('lazy per-OSD vectors match plain arrays after many random incrementals', () => {
+  it('the lazily decoded per-OSD vectors of an osdmap equal plain arrays after many random incrementals', () => {
     const random = createRandom(0x05e)
     const [weights, uuids] = [new Array<number>(1500).fill(OSD_IN), new Array<string>(1500).fill(FSID)]
     let map = decodeOsdMap(encode(osdMapCodec, mapOf(1500)))

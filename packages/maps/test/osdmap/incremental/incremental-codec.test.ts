@@ -96,7 +96,7 @@ describe('osdMapIncrementalCodec', () => {
   })
 
   for (const release of releases) {
-    it(`incrementals from ${release} round-trip byte for byte, with and without their original encoding`, () => {
+    it(`osdmap incrementals from ${release} re-encode byte for byte, even if their recorded struct versions are discarded`, () => {
       for (const bytes of readChain(release).incs) {
         const inc = checkRoundTrip(osdMapIncrementalCodec, bytes)
         const { encodeFeatures, ...made } = { ...inc, encoding: undefined }

@@ -147,7 +147,7 @@ describe('pgPoolCodec', () => {
     expect(encode(pgPoolCodec, flat, peers[3])[0]).to.equal(29)
   })
 
-  it("pgPoolCodec round-trips Umbrella's shard fields, and hides SPLIT_READS from older peers", () => {
+  it('pgPoolCodec round-trips the shard fields added in Ceph Umbrella, and clears the SPLIT_READS flag for older peers', () => {
     // Tentacle's encoding, patched to struct_v 33 with three appended fields.
     const before = encode(pgPoolCodec, { ...full, flags: full.flags | PoolFlag.EC_OPTIMIZATIONS }, tentacle)
     const [shardMapping, dataShardCount, codingShardCount] = [
@@ -169,7 +169,7 @@ describe('pgPoolCodec', () => {
     ])
   })
 
-  it('pgPoolCodec infers the snapshot mode flag of a pre-Mimic pool', () => {
+  it('pgPoolCodec infers whether a pre-Mimic pool uses pool snapshots or self-managed snapshots', () => {
     const old = { ...full, flags: PoolFlag.HASHPSPOOL }
     const read = (pool: PgPool): string[] =>
       poolFlagNames(decode(pgPoolCodec, encode(pgPoolCodec, pool, since())).flags)
@@ -178,7 +178,7 @@ describe('pgPoolCodec', () => {
     expect(read({ ...old, snapSeq: 0n })).to.deep.equal(['hashpspool'])
   })
 
-  it('pgPoolCodec round-trips trailing bytes from a newer release, and downgrades for a Luminous peer', () => {
+  it('pgPoolCodec round-trips trailing bytes from a newer release, and encodes an older struct_v for a Luminous peer', () => {
     const bytes = encode(pgPoolCodec, full)
     const newer = new Uint8Array([...bytes, 1, 2, 3])
     newer[0] = 40
@@ -202,7 +202,7 @@ describe('pgPoolCodec', () => {
 })
 
 describe('createPgPool()', () => {
-  it('createPgPool() defaults pgp_num and the targets to pg_num', () => {
+  it('createPgPool() defaults pgp_num, pg_num_target and pgp_num_target to pg_num', () => {
     const { pgNum, pgpNum, pgNumTarget, pgpNumTarget, pgNumPending, tierOf } = createPgPool({ pgNum: 8 })
     expect([pgNum, pgpNum, pgNumTarget, pgpNumTarget, pgNumPending, tierOf]).to.deep.equal([8, 8, 8, 8, 8, -1n])
   })
