@@ -27,8 +27,10 @@ const snapInterval = record({ start: u64, length: u64 })
 /** An interval of `length` snapshot ids, beginning at `start`. */
 type SnapInterval = Value<typeof snapInterval>
 
-/** Time span over which the change in the pool's statistics was measured. */
-const poolStatDelta = record({ sum: poolStatCodec, /** Time span that the delta covers. */ stamp: utimeCodec })
+const poolStatDelta = record({
+  sum: poolStatCodec,
+  /** Time span over which the delta was measured. */ stamp: utimeCodec
+})
 
 const pgId: WireType<PgId, string> = {
   decode: pgIdCodec.decode,

@@ -67,11 +67,7 @@ type PingTimesJson = Readonly<ReturnType<typeof pingTimesJson>>
 
 const pow2Hist = struct(
   { v: 1, compat: 1 },
-  /**
-   * Bins of a power-of-two histogram (`pow2_hist_t`). Bin n counts the values that are below 2ⁿ and do not fit a lower
-   * bin.
-   */
-  { /** Histogram bins: `h[n]` counts the values below 2ⁿ that are in no lower bin. */ h: list(s32) }
+  { /** Histogram bins: bin n counts the values below 2ⁿ that fit no lower bin. */ h: list(s32) }
 )
 
 const NS_PER_MS = 1_000_000n
