@@ -34,15 +34,20 @@ export async function commandLine(flags: Flags): Promise<CommandLine> {
   return { flags, overrides, args: flags.status ? ['status', ...args] : args }
 }
 
+/** Abbreviations of `--proxy`, and its names in other tools, such as curl's `--socks5-hostname`. */
+const PROXY_SYNONYM = /^(?:pro?|proxy[-_]?url|(?:all|socks5?)[-_]?proxy|socks(?:5h?)?(?:[-_]hostname)?)$/i
+
 /**
  * Rejects a flag that looks like a misspelling of `--proxy`. Otherwise the unknown flag would be validated against the
  * cluster's command descriptions, and fetching those would open a direct connection that bypasses the intended proxy.
  */
 function rejectMisspelledProxy(args: readonly string[]): void {
-  for (const arg of args) {
+  for (const [i, arg] of args.entries()) {
     if (arg === '--') return
-    const [, flag, name = ''] = /^([-–—]+([\w-]+))(?:=|$)/.exec(arg) ?? []
-    if (/^(?:pro?|proxy[-_]?url)$/i.test(name) || nearName(name, ['proxy']) !== undefined) {
+    const [, flag, name = ''] = /^([-–—]+([\w-]+))(?:[=:]|$)/.exec(arg) ?? []
+    if (flag === '--proxy' && arg.startsWith('--proxy:')) throw new UsageError('write --proxy URL or --proxy=URL')
+    const isCurlFlag = arg === '-x' && /^socks/i.test(args[i + 1] ?? '')
+    if (isCurlFlag || PROXY_SYNONYM.test(name) || nearName(name, ['proxy']) !== undefined) {
       throw new UsageError(`unknown flag ${flag!}; did you mean --proxy?`)
     }
   }

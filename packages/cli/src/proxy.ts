@@ -41,10 +41,12 @@ const MAX_CREDENTIAL_BYTES = 255
  * @throws ProxyError for a malformed SOCKS URL in the environment
  */
 export function resolveProxy(flag: string | undefined, env: Environment, warn: (message: string) => void): Proxy {
-  const variable = env['all_proxy'] ? 'all_proxy' : 'ALL_PROXY'
+  // An HTTP proxy in one variable must not hide a SOCKS proxy in the other.
+  const variables = ['all_proxy', 'ALL_PROXY'].filter(name => env[name])
+  const variable = variables.find(name => isSocksUrl(env[name]!)) ?? variables[0] ?? 'ALL_PROXY'
   const [source, text] = flag === undefined ? [variable, env[variable] ?? ''] : ['--proxy', flag]
   const isExempt = parseNoProxy(flag === undefined ? env['no_proxy'] || env['NO_PROXY'] || '' : '')
-  if (flag === undefined && !/^\s*socks/i.test(text)) return ignoredProxy(source, isExempt, warn)
+  if (flag === undefined && !isSocksUrl(text)) return ignoredProxy(source, isExempt, warn)
   const server = parseSocksUrl(text)
   if (server === undefined) {
     // The value is not quoted: it may contain a password. USER:PASSWORD@ in the pattern would be redacted like a real one.
@@ -59,6 +61,9 @@ export function resolveProxy(flag: string | undefined, env: Environment, warn: (
     dial: (addr, options) => (isExempt(addr) ? dialTcp(addr, options) : tunnel(server, name, addr, options.signal))
   }
 }
+
+/** Returns whether a value names a SOCKS proxy, even if the URL is malformed. */
+const isSocksUrl = (text: string): boolean => /^\s*socks/i.test(text)
 
 function ignoredProxy(source: string, isExempt: (addr: EntityAddr) => boolean, warn: (message: string) => void): Proxy {
   let hasWarned = false

@@ -201,6 +201,19 @@ describe('--proxy and ALL_PROXY', () => {
     }
   })
 
+  it("another tool's name for --proxy is rejected instead of causing a direct connection", async () => {
+    for (const flag of ['--socks5', '--socks5-hostname', '--socks-proxy', '--all-proxy', '-x']) {
+      expect((await cephwire(`fsid ${flag} ${proxy.url}`)).stderr).to.include(`${flag}; did you mean --proxy?`)
+    }
+    expect((await cephwire(`fsid --proxy:${proxy.url}`)).stderr).to.include('write --proxy URL')
+  })
+
+  it('a SOCKS proxy in ALL_PROXY is used even if all_proxy names an HTTP proxy', async () => {
+    const result = await cephwire('fsid', { all_proxy: 'http://127.0.0.1:1', ALL_PROXY: proxy.url })
+    expect(result).to.include({ code: 0, stderr: '' })
+    expect(proxy.requests).to.not.deep.equal([])
+  })
+
   it('--prox after -- is an ordinary command argument, not a misspelled --proxy', async () => {
     expect((await commandLine(parseFlags(['log', '--', '--prox']))).args).to.deep.equal(['log', '--prox'])
   })

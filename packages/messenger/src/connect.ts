@@ -9,6 +9,8 @@ import { handshakeV1 } from './v1/client.js'
 import type { Connection } from './connection.js'
 import type { ConnectInit } from './handshake/init.js'
 
+const isAddr = (value: unknown): boolean => typeof value === 'object' && value !== null && 'host' in value
+
 /**
  * Connects to a Ceph daemon and performs the msgr2 or msgr1 handshake, depending on the type of `init.addr`.
  *
@@ -18,6 +20,11 @@ import type { ConnectInit } from './handshake/init.js'
  */
 export function connect(init: ConnectInit): Promise<Connection> {
   const { addr, dialAddr = addr, dial = dialTcp, onPhase } = init
+  if (!isAddr(addr) || !isAddr(dialAddr)) {
+    const option = isAddr(addr) ? 'dialAddr' : 'addr'
+    const expected = "an EntityAddr, such as parseEntityAddr('v2:10.0.0.1:3300/0')"
+    return Promise.reject(new TypeError(`The ${option} option must be ${expected}`))
+  }
   return establish(init, {
     addr,
     phase: 'CONNECTING',

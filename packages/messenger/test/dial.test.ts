@@ -219,6 +219,14 @@ describe('the dial option', () => {
     expect(error).to.equal(signal.reason)
   })
 
+  it('connect() rejects with a TypeError that names parseEntityAddr() if an address is a string', async () => {
+    for (const option of ['addr', 'dialAddr']) {
+      const error = await failure(dialling(() => new PassThrough(), { [option]: 'v2:10.0.0.1:3300/0' }))
+      expect(error).to.be.instanceOf(TypeError)
+      expect(error.message).to.include(`The ${option} option must be an EntityAddr, such as parseEntityAddr(`)
+    }
+  })
+
   it('connect() rejects with a TypeError if the dial option is not a function', async () => {
     const error = await failure(dialling('socks5://user:secret@host' as unknown as Dial))
     expect(error).to.be.instanceOf(TypeError)

@@ -216,6 +216,7 @@ describe('MonClient', () => {
 
   it('an empty command, an invalid timeout and an unknown monitor are rejected before anything is sent', async () => {
     expect(await rejection(client.command(custom({ prefix: '' })))).to.be.instanceOf(TypeError)
+    expect(String(await rejection(client.command(['osd', 'ls'] as never)))).to.include('not an array')
     for (const timeout of [-1, Number.NaN, Number.POSITIVE_INFINITY]) {
       expect(await rejection(client.command('fsid', { timeout }))).to.be.instanceOf(RangeError)
     }

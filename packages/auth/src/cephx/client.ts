@@ -106,6 +106,9 @@ class CephxClient implements CephxAuthenticator {
   constructor(init: CephxInit) {
     const { wantKeys = ALL_SERVICES } = init
     serviceMask(wantKeys)
+    if (typeof (init.entity as unknown) === 'string') {
+      throw new TypeError("The entity option must be an AuthEntity, such as parseAuthEntity('client.admin')")
+    }
     this.entity = init.entity
     this.tickets = init.tickets ?? new TicketStore()
     this.#key = init.key

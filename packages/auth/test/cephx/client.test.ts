@@ -37,6 +37,10 @@ function replay(vector: Vector, tickets?: TicketStore, key = vector): TicketStor
 }
 
 describe('cephx, with recorded monitors', () => {
+  it('cephx() throws a TypeError that names parseAuthEntity() if the entity is a string', () => {
+    expect(() => cephx({ entity: 'client.admin' } as never)).to.throw(TypeError, 'parseAuthEntity(')
+  })
+
   for (const file of ['pacific-aes-crc', 'pacific-aes-secure', 'tentacle-aes256k-secure']) {
     it(`cephx() reproduces the recorded exchange ${file}`, () => {
       const vector = readVector(file)

@@ -19,10 +19,11 @@ export interface FromCodecOptions<T, J> {
 /**
  * Adapts a hand-written encoder and decoder, or a `packed()` struct, for use as a field in `struct()` or `record()`.
  */
-export function fromCodec<T, J = Json>(
-  codec: Codec<T>,
-  { zero, min = 1, json = toJson as (value: T) => J }: FromCodecOptions<T, J>
-): WireType<T, J> {
+export function fromCodec<T, J = Json>(codec: Codec<T>, options: FromCodecOptions<T, J>): WireType<T, J> {
+  if ((options as unknown) === undefined) {
+    throw new TypeError('fromCodec() needs a default value for older struct versions: fromCodec(codec, { zero })')
+  }
+  const { zero, min = 1, json = toJson as (value: T) => J } = options
   return {
     decode: r => codec.decode(r),
     encode: (w, value, features) => codec.encode(w, value, features),

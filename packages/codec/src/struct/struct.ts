@@ -135,7 +135,11 @@ class Versioned<F extends Fields> {
       }
       return finish(table.decode(r, structV), structV, r)
     }
-    return r => r.versionedLegacy(v, legacy, decode)
+    return r => {
+      if (ArrayBuffer.isView(r))
+        throw new TypeError('codec.decode() takes a Reader. For bytes, call decode(codec, bytes)')
+      return r.versionedLegacy(v, legacy, decode)
+    }
   }
 
   encode(w: Writer, value: FieldsValue<F>, features: Features, original: StructEncoding | undefined): void {

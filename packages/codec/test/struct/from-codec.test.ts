@@ -19,6 +19,14 @@ describe('fromCodec()', () => {
     expect(decode(listener, fromHex('01 01 00000000'))).to.deep.equal({ port: 3300 })
   })
 
+  it('fromCodec() without options throws a TypeError that names the zero option', () => {
+    expect(() => fromCodec(portCodec, undefined as never)).to.throw(TypeError, 'fromCodec(codec, { zero })')
+  })
+
+  it("a struct's decode() method throws a TypeError that names decode(codec, bytes) if it is given bytes", () => {
+    expect(() => listener.decode(fromHex('01 01 00000000') as never)).to.throw(TypeError, 'decode(codec, bytes)')
+  })
+
   it('an error from a custom codec that is wrapped with fromCodec() includes the field name', () => {
     expect(() => encode(listener, { port: 0x10000 })).to.throw(CodecError, '(port)')
     expect(() => decode(listener, fromHex('02 01 01000000 1a'))).to.throw(TruncatedError, '(port)')

@@ -95,6 +95,9 @@ function prefixOf(command: unknown): string {
   const own = typeof command === 'object' && command !== null && Object.hasOwn(command, 'prefix')
   const prefix = own ? (command as { readonly prefix: unknown }).prefix : undefined
   if (typeof prefix === 'string' && prefix.trim() !== '') return prefix
+  if (Array.isArray(command)) {
+    throw invalidArgument('command', 'A command must be a string or an object with a prefix, not an array')
+  }
   throw invalidArgument('command', 'A command needs a prefix, such as "status"')
 }
 
