@@ -1,3 +1,4 @@
+import { optionError, wrongOption } from '@cephwire/internal'
 import { openTransport } from './dial/open-transport.js'
 import { dialTcp } from './dial/tcp.js'
 import { ByteStream } from './frames/byte-stream.js'
@@ -6,8 +7,30 @@ import { handshakeV2 } from './handshake/client.js'
 import { establish } from './handshake/establish.js'
 import { withDefaults } from './handshake/init.js'
 import { handshakeV1 } from './v1/client.js'
+import type { OptionKinds } from '@cephwire/internal'
 import type { Connection } from './connection.js'
 import type { ConnectInit } from './handshake/init.js'
+
+/** A misspelled `dial` must not be ignored: the client would connect directly. Values are validated where they are used. */
+const connectKinds = {
+  addr: 'any',
+  dialAddr: 'any',
+  self: 'any',
+  authenticator: 'any',
+  peerType: 'any',
+  preferredModes: 'any',
+  features: 'any',
+  requiredFeatures: 'any',
+  acceptLossless: 'any',
+  verifyCrc: 'any',
+  globalSeq: 'any',
+  dial: 'any',
+  clock: 'any',
+  keepalive2: 'any',
+  limits: 'any',
+  signal: 'any',
+  onPhase: 'any'
+} as const satisfies OptionKinds<ConnectInit>
 
 const isAddr = (value: unknown): boolean => typeof value === 'object' && value !== null && 'host' in value
 
@@ -15,10 +38,12 @@ const isAddr = (value: unknown): boolean => typeof value === 'object' && value !
  * Connects to a Ceph daemon and performs the msgr2 or msgr1 handshake, depending on the type of `init.addr`.
  *
  * @returns a connection that is ready for messages
- * @throws MessengerError if the dial or the handshake fails; TypeError if `dial` returns no stream; the authenticator's
- *   error; the signal's reason
+ * @throws MessengerError if the dial or the handshake fails; TypeError for an unknown option, or if `dial`
+ *   returns no stream; the authenticator's error; the signal's reason
  */
 export function connect(init: ConnectInit): Promise<Connection> {
+  const wrong = wrongOption(init, connectKinds)
+  if (wrong !== undefined) return Promise.reject(optionError('connect', wrong))
   const { addr, dialAddr = addr, dial = dialTcp, onPhase } = init
   if (!isAddr(addr) || !isAddr(dialAddr)) {
     const option = isAddr(addr) ? 'dialAddr' : 'addr'

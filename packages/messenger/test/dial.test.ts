@@ -227,6 +227,12 @@ describe('the dial option', () => {
     }
   })
 
+  it('connect() rejects an unknown option instead of dialling TCP directly', async () => {
+    const error = await failure(dialling(() => new PassThrough(), { stream: new PassThrough() } as never))
+    expect(error).to.be.instanceOf(TypeError)
+    expect(error.message).to.include('stream')
+  })
+
   it('connect() rejects with a TypeError if the dial option is not a function', async () => {
     const error = await failure(dialling('socks5://user:secret@host' as unknown as Dial))
     expect(error).to.be.instanceOf(TypeError)
