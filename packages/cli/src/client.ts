@@ -34,15 +34,20 @@ export async function commandLine(flags: Flags): Promise<CommandLine> {
   return { flags, overrides, args: flags.status ? ['status', ...args] : args }
 }
 
+/** Abbreviations of `--proxy`, and its names in other tools, such as curl's `--socks5-hostname`. */
+const PROXY_SYNONYM = /^(?:pro?|proxy[-_]?url|(?:all|socks5?)[-_]?proxy|socks(?:5h?)?(?:[-_]hostname)?)$/i
+
 /**
- * Rejects a near miss of `--proxy`. Unknown flags are otherwise validated against the cluster's command descriptions, which
- * would take a direct connection that bypasses the intended proxy.
+ * Rejects a flag that looks like a misspelling of `--proxy`. Otherwise the unknown flag would be validated against the
+ * cluster's command descriptions, and fetching those would open a direct connection that bypasses the intended proxy.
  */
 function rejectMisspelledProxy(args: readonly string[]): void {
-  for (const arg of args) {
+  for (const [i, arg] of args.entries()) {
     if (arg === '--') return
-    const [, flag, name = ''] = /^([-–—]+([\w-]+))(?:=|$)/.exec(arg) ?? []
-    if (/^(?:pro?|proxy[-_]?url)$/i.test(name) || nearName(name, ['proxy']) !== undefined) {
+    const [, flag, name = ''] = /^([-–—]+([\w-]+))(?:[=:]|$)/.exec(arg) ?? []
+    if (flag === '--proxy' && arg.startsWith('--proxy:')) throw new UsageError('write --proxy URL or --proxy=URL')
+    const isCurlFlag = arg === '-x' && /^socks/i.test(args[i + 1] ?? '')
+    if (isCurlFlag || PROXY_SYNONYM.test(name) || nearName(name, ['proxy']) !== undefined) {
       throw new UsageError(`unknown flag ${flag!}; did you mean --proxy?`)
     }
   }
@@ -55,8 +60,8 @@ function withoutDashes(args: readonly string[]): readonly string[] {
 }
 
 /**
- * Returns the connect() options for a command line. CEPH_ARGS is already merged into the command line, with the
- * precedence that the corresponding Ceph program gives it, so the client does not read the variable again.
+ * Returns the connect() options for a command line. The options stop the client from reading CEPH_ARGS, because the
+ * variable has already been merged into the command line with the same precedence as in `ceph`, `rados` or `rbd`.
  */
 export function connectionOptions(
   { flags, overrides }: Pick<CommandLine, 'flags' | 'overrides'>,
@@ -82,7 +87,7 @@ export function connectionOptions(
 }
 
 /**
- * Returns the proxy selected by `--proxy` or ALL_PROXY, if any. The SOCKS client is loaded only in that case.
+ * Returns the proxy selected by `--proxy` or ALL_PROXY, if any. The SOCKS client is loaded only if a proxy is set.
  * @throws UsageError or ProxyError for a malformed URL
  */
 export async function proxyOf(
@@ -95,9 +100,10 @@ export async function proxyOf(
 }
 
 /**
- * Connects to the cluster selected by a command line, through a proxy if one is set. An unusable proxy fails the call
- * immediately. An established client keeps redialling instead, so that it survives a proxy restart.
- * @throws ProxyError, or any error of connect()
+ * Connects to the cluster selected by a command line, through a proxy if one is set. If the proxy is unusable, the
+ * initial connection fails immediately. Once connected, the client retries after proxy errors, so it survives a proxy
+ * restart.
+ * @throws ProxyError, or any error thrown by connect()
  */
 export async function connectCluster(
   line: CommandLine,
@@ -144,6 +150,7 @@ export async function withClient(
 ): Promise<number> {
   await warnAboutKey(line, io)
   let client: MonClient
+  // Aborting `lifetime` cancels the connection attempt, and later destroys the connected client.
   const lifetime = new AbortController()
   const interrupt = (): void => lifetime.abort(io.signal.reason)
   const unsubscribe = (): void => io.signal.removeEventListener('abort', interrupt)

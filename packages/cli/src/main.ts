@@ -6,7 +6,8 @@ import type { Readable } from 'node:stream'
 import type { Io } from './io.js'
 
 /**
- * Window in milliseconds in which a second signal is a duplicate: npx forwards signals that the terminal already sent.
+ * Time window in milliseconds within which a second signal is treated as a duplicate. Under npx, a signal arrives
+ * twice: once from the terminal and once forwarded by npx.
  */
 const DUPLICATE_SIGNAL_MS = 250
 
@@ -31,7 +32,8 @@ process.on('SIGTERM', () => onSignal(128 + 15))
 const withoutErrors = (stream: Writable): Writable => stream.on('error', () => undefined)
 
 /**
- * Opens stdin. `process.stdin` is empty for a block device or a directory, so these are read through the descriptor.
+ * Opens stdin. `process.stdin` is empty for a block device or a directory, so these are read through the descriptor: a
+ * block device then yields its data, and a directory fails with EISDIR instead of looking like empty input.
  */
 function openStdin(): Readable {
   const kind = fstatSync(0)

@@ -15,8 +15,8 @@ interface CommonFlags {
 }
 
 /**
- * Merges CEPH_ARGS into a command line like `env_to_vec()` in `rados` and `rbd`: its options come first, so the command
- * line wins. `ceph` has the opposite precedence.
+ * Merges CEPH_ARGS into a `rados` or `rbd` command line, like Ceph's `env_to_vec()`. The options from CEPH_ARGS come
+ * first, so the command line overrides them. In `ceph`, CEPH_ARGS wins instead.
  */
 function withCephArgsFirst(argv: readonly string[], cephArgs = ''): readonly string[] {
   const split = (args: readonly string[]): readonly [options: readonly string[], positional: readonly string[]] =>
@@ -50,12 +50,12 @@ export async function runTool<Flags extends CommonFlags>(
   }
 ): Promise<number> {
   try {
-    const line = await tool.parse(withCephArgsFirst(argv, io.env['CEPH_ARGS']))
-    const { args } = line.line
+    const parsed = await tool.parse(withCephArgsFirst(argv, io.env['CEPH_ARGS']))
+    const { args } = parsed.line
     if (args[0] === 'help') await printToolHelp(await tool.help(), args.slice(1), io)
-    else if (line.flags.help === true) await printToolHelp(await tool.help(), args, io)
-    else if (line.flags.version === true) await write(io.stdout, `cephwire version ${version()}\n`)
-    else return await tool.run(line, io)
+    else if (parsed.flags.help === true) await printToolHelp(await tool.help(), args, io)
+    else if (parsed.flags.version === true) await write(io.stdout, `cephwire version ${version()}\n`)
+    else return await tool.run(parsed, io)
     return ExitCode.Ok
   } catch (error) {
     if (!CephError.isCephError(error) && !isInvalidOption(error)) throw error

@@ -9,7 +9,7 @@ import { createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { flagNames, spellings, takesValue } from '../src/argparse/flags.js'
 import { commandTable } from '../src/command-table.js'
-import { clusterCommands, localCommands, socketCommands, tools } from '../src/command-loaders.js'
+import { clusterCommands, standaloneCommands, socketCommands, tools } from '../src/command-loaders.js'
 import { temporaryDirectory } from './support/files.js'
 import { fakeIo } from './support/io.js'
 import { Assistant } from './support/mcp.js'
@@ -131,7 +131,7 @@ for (const keyType of ['aes', 'aes256k'] as const) {
       }
     })
 
-    it('a key set as any Ceph option in config, CEPH_ARGS or ceph.conf does not leak', async () => {
+    it('a cephx key given as the value of any Ceph option does not leak, whether set in `config`, CEPH_ARGS or ceph.conf', async () => {
       const names = [...(await loadOptions()).keys()]
       const resolved = (options: object, env = {}): Promise<string> =>
         resolveConfig({ conf, ...options }, env).then(printed, (error: unknown) => inspect(error, { showHidden: true }))
@@ -206,7 +206,7 @@ for (const keyType of ['aes', 'aes256k'] as const) {
         for (const [command, { flags: own }] of Object.entries(commandTable)) {
           for (const flag of Object.keys(own)) await tryLine([command, `--${flag}`, text])
         }
-        for (const command of Object.keys({ ...localCommands, ...clusterCommands, ...socketCommands })) {
+        for (const command of Object.keys({ ...standaloneCommands, ...clusterCommands, ...socketCommands })) {
           await tryLine([command, text])
         }
         await tryLine([text])

@@ -21,7 +21,7 @@ describe('memory use of structs', () => {
     expect(each).to.be.lessThan(200)
   })
 
-  it('a wire table compiles at most 256 versions, however many u16 versions a peer sends', () => {
+  it('the per-version decoder cache of a struct stays at 256 entries or fewer when a peer sends many distinct version numbers', () => {
     const compiled: number[] = []
     const table = new Table({ a: u8 }, version => {
       compiled.push(version)

@@ -128,7 +128,7 @@ describe('MonClient', () => {
     expect((await one).status).to.equal('one')
   })
 
-  it('getVersion() matches a reply by its handle when an old monitor leaves the tid 0', async () => {
+  it('getVersion() matches a reply by its handle field when an old monitor sends tid 0 in the header', async () => {
     const versions = client.getVersion('osdmap')
     await settle()
     const reply = encodeMessage(monGetVersionReply, { handle: 1n, version: 2n ** 64n - 1n, oldestVersion: 3n })
@@ -178,7 +178,7 @@ describe('MonClient', () => {
     expect(client.session!.monitor).to.be.oneOf(Object.keys(rest))
   })
 
-  it("MonClient does not reconnect when the monmap has never listed its monitor's address", async () => {
+  it('MonClient keeps its session when no monmap has ever listed the address that it connected to', async () => {
     await client.destroy()
     monmap = monmapOf({ x: 9999 })
     connection().receive(monMapMessage(monmapOf({ x: 9999, y: 9998 }, 2)))
@@ -216,6 +216,7 @@ describe('MonClient', () => {
 
   it('an empty command, an invalid timeout and an unknown monitor are rejected before anything is sent', async () => {
     expect(await rejection(client.command(custom({ prefix: '' })))).to.be.instanceOf(TypeError)
+    expect(String(await rejection(client.command(['osd', 'ls'] as never)))).to.include('not an array')
     for (const timeout of [-1, Number.NaN, Number.POSITIVE_INFINITY]) {
       expect(await rejection(client.command('fsid', { timeout }))).to.be.instanceOf(RangeError)
     }

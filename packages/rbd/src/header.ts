@@ -72,9 +72,9 @@ export interface Header {
 
 /** An image at one snapshot or at HEAD, with everything needed to read its data. */
 export interface ImageAt {
-  /** Pool of the image header, set to the image's namespace. */
+  /** I/O context (pool and namespace) of the image header. */
   readonly pool: Pool
-  /** Pool of the data objects, set to the image's namespace. */
+  /** I/O context (pool and namespace) of the data objects. */
   readonly data: Pool
   /** Image spec for error messages. */
   readonly spec: string

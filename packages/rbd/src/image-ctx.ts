@@ -23,7 +23,7 @@ export interface ImageLocation {
  */
 export interface ImageCtx {
   readonly rados: Rados
-  /** Pool of the image header, set to the image's namespace. */
+  /** I/O context (pool and namespace) of the image header. */
   readonly pool: Pool
   /** Pool of the data objects, set to the image's namespace. Any use throws ENODEV unless `hasDataPool`. */
   readonly data: Pool

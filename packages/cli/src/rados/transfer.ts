@@ -73,7 +73,8 @@ export async function put(context: PoolContext): Promise<void> {
   const start = parseSize('offset', flags.offset, 0)
   await uploadBlocks(context, 'putting', async (block, position) => {
     if (block.length === 0) {
-      // The input is empty: the object becomes `start` zero bytes.
+      // As with Ceph's `rados put`, empty input discards the old content even with --offset: the object becomes `start`
+      // zero bytes.
       await objects.writeFull(oid, block, op)
       if (start > 0) await objects.truncate(oid, start, op)
     } else if (position === 0 && flags.offset === undefined) {
@@ -92,7 +93,7 @@ export async function append(context: PoolContext): Promise<void> {
 }
 
 /**
- * Reads the FILE argument in blocks, and calls `writeBlock` for one block at a time with its position in the input.
+ * Reads the FILE argument in blocks. Calls `writeBlock` sequentially with each block and its offset in the input.
  *
  * @param verb the activity, such as `putting`, for the progress line and error messages
  */

@@ -9,7 +9,10 @@ interface Progress {
   readonly until: <T>(work: Promise<T>) => Promise<T>
 }
 
-/** Delay in milliseconds before the rate is first shown, and between updates at the same percentage. */
+/**
+ * Time in milliseconds before the transfer rate is first shown. It is also the minimum interval between redraws while
+ * the percentage is unchanged.
+ */
 const RATE_INTERVAL_MS = 1000
 
 /**

@@ -5,19 +5,25 @@ import type { WireType } from './wire-types.js'
 
 /** Options of {@link fromCodec}. */
 export interface FromCodecOptions<T, J> {
-  /** Default value of the field for struct versions that lack it. */
+  /** Value that the field gets when an older version of the struct, which lacks the field, is decoded. */
   readonly zero: NoInfer<T>
-  /** Minimum size of an encoded value in bytes, against which the count of a container is checked. Default: 1. */
+  /**
+   * Minimum size of one encoded value in bytes. A list of these values is rejected if its count cannot fit in the
+   * input. Default: 1.
+   */
   readonly min?: number
   /** Converts a value to JSON. Default: `toJson()`. */
   readonly json?: (value: T) => J
 }
 
-/** Turns a hand-written {@link Codec}, or one from `packed()`, into a wire type that can be a field of a table. */
-export function fromCodec<T, J = Json>(
-  codec: Codec<T>,
-  { zero, min = 1, json = toJson as (value: T) => J }: FromCodecOptions<T, J>
-): WireType<T, J> {
+/**
+ * Adapts a hand-written encoder and decoder, or a `packed()` struct, for use as a field in `struct()` or `record()`.
+ */
+export function fromCodec<T, J = Json>(codec: Codec<T>, options: FromCodecOptions<T, J>): WireType<T, J> {
+  if ((options as unknown) === undefined) {
+    throw new TypeError('fromCodec() needs a default value for older struct versions: fromCodec(codec, { zero })')
+  }
+  const { zero, min = 1, json = toJson as (value: T) => J } = options
   return {
     decode: r => codec.decode(r),
     encode: (w, value, features) => codec.encode(w, value, features),

@@ -66,8 +66,8 @@ export function encodeSockaddr(w: Writer, family: number, addr: Sockaddr): void 
 }
 
 /**
- * Fields of an entity address that precede the sockaddr. They are passed to the decoder so that it allocates a single
- * object.
+ * The `type` and `nonce` fields of an `entity_addr_t`, which precede its sockaddr on the wire. They are passed to the
+ * sockaddr decoder so that it allocates only one object per address.
  */
 interface AddrPrefix<T> {
   readonly type: T

@@ -12,23 +12,31 @@ describe('fromCodec()', () => {
   const port = fromCodec(portCodec, { zero: 3300, min: 2, json: port => `:${port}` })
   const listener = versioned({ v: 2, compat: 1 }, { port: since(2, port) })
 
-  it('fromCodec() turns a hand-written codec into a table field with JSON and a default value', () => {
+  it('fromCodec() makes a hand-written codec usable as a struct field, with JSON and a default value', () => {
     const bytes = fromHex('02 01 02000000 1a85')
     expect(encode(listener, { port: 6789 })).to.deep.equal(bytes)
     expect(listener.json(decode(listener, bytes))).to.deep.equal({ port: ':6789' })
     expect(decode(listener, fromHex('01 01 00000000'))).to.deep.equal({ port: 3300 })
   })
 
-  it('errors from a fromCodec() field include the field name', () => {
+  it('fromCodec() without options throws a TypeError that names the zero option', () => {
+    expect(() => fromCodec(portCodec, undefined as never)).to.throw(TypeError, 'fromCodec(codec, { zero })')
+  })
+
+  it("a struct's decode() method throws a TypeError that names decode(codec, bytes) if it is given bytes", () => {
+    expect(() => listener.decode(fromHex('01 01 00000000') as never)).to.throw(TypeError, 'decode(codec, bytes)')
+  })
+
+  it('an error from a custom codec that is wrapped with fromCodec() includes the field name', () => {
     expect(() => encode(listener, { port: 0x10000 })).to.throw(CodecError, '(port)')
     expect(() => decode(listener, fromHex('02 01 01000000 1a'))).to.throw(TruncatedError, '(port)')
   })
 
-  it('a list of fromCodec() elements checks its count against the minimum element size', () => {
+  it('a list of fromCodec() elements is rejected if its count times the minimum element size exceeds the input', () => {
     expect(() => decode(list(port), fromHex('02000000 1a85 1a'))).to.throw('2 elements of at least 2 bytes')
   })
 
-  it('fromCodec() accepts a packed struct, and converts it with toJson() by default', () => {
+  it('fromCodec() accepts a packed struct codec, and uses toJson() for its JSON form by default', () => {
     const codec = record({ head: fromCodec(packed({ dataOff: 'u16' }), { zero: { dataOff: 0 } }) })
     expect(codec.json(decode(codec, fromHex('0700')))).to.deep.equal({ head: { data_off: 7 } })
   })

@@ -217,12 +217,15 @@ export const fsMapUserCodec = printed(
 )
 export type FSMapUser = Value<typeof fsMapUserCodec>
 
+/** Converts a file system's mirroring peers to JSON as `ceph fs dump -f json` prints them. */
 export const { json: mirrorInfoToJson } = mirrorInfoCodec
+/** Converts one file system to JSON as `ceph fs dump -f json` prints it. */
 export const { json: filesystemToJson } = filesystemCodec
 /**
  * Converts an FSMap to JSON as `ceph fs dump -f json` prints it, with the same keys and order. Implements
  * `FSMap::dump()`.
  *
- * A map with the fields of Reef or Squid uses that release's format; any other map uses Pacific's.
+ * The output has the format of Reef or Squid if the map contains fields that those releases added. Otherwise it has the
+ * format of Pacific.
  */
 export const { json: fsMapToJson } = fsMapCodec

@@ -143,7 +143,7 @@ const poolStat = struct(
     acting: since(6, s32),
     /** The pool's usage of the OSDs' object stores. */
     storeStats: since(7, storeStatfs),
-    /** Number of OSDs included in `storeStats`; 0 before struct_v 7 (Nautilus). */
+    /** Number of OSDs that contributed to the pool's object store usage; 0 before struct_v 7 (Nautilus). */
     numStoreStats: since(7, s32)
   }
 )
@@ -161,6 +161,9 @@ export interface PoolStatJson extends ReturnType<typeof dumpPool> {}
 /** Codec for `pool_stat_t`. An MGetPoolStatsReply carries one for each pool. */
 export const poolStatCodec: WireType<PoolStat, PoolStatJson> = printed(like(poolStat, { json: dumpPool }))
 
+/** Converts object counters to JSON, as in the `stat_sum` of `ceph pg dump`. */
 export const { json: objectStatSumToJson } = objectStatSumCodec
+/** Converts object store usage to JSON, as in the `store_stats` of `ceph pg dump`. */
 export const { json: storeStatfsToJson } = storeStatfsCodec
+/** Converts a pool's statistics to JSON as `ceph pg dump pools` and `ceph report` print them. */
 export const { json: poolStatToJson } = poolStatCodec

@@ -9,7 +9,7 @@ import type { CommandTrace } from './command-trace.js'
 import type { Request } from './request.js'
 
 const DESCRIBE: MonCommand = 'get_command_descriptions'
-/** Matches a command line that was pasted from a shell together with the name of the tool. */
+/** Matches a command line that starts with the word `ceph`, as when it was pasted from a shell. */
 const LEADING_CEPH = /^\s*ceph(\s|$)/
 let words: Promise<typeof Words> | undefined
 
@@ -25,12 +25,16 @@ export const loadWords = (): Promise<typeof Words> => (words ??= import('@cephwi
  */
 export class CommandRouter {
   readonly #context: TellContext
+  /** Validator from the last successful fetch of the command descriptions. It is valid only for that session. */
   #cached: { readonly session: unknown; readonly describe: (given: CommandInput) => ResolvedCommand } | undefined
   /** Validates a command against the last fetched descriptions, or rethrows the error of that fetch. */
-  #fetched: ((command: CommandInput) => ResolvedCommand) | undefined
-  /** The request for the descriptions, from when it is sent until its reply is parsed. */
+  #resolveWithLastFetch: ((command: CommandInput) => ResolvedCommand) | undefined
+  /** The pending request for the command descriptions; undefined once its reply has been parsed. */
   #fetching: Request<CommandReply> | undefined
-  /** Number of commands that wait for the descriptions. Later commands queue behind them to preserve the order. */
+  /**
+   * Number of commands that are waiting for the cluster's command descriptions. Later commands queue behind them to
+   * preserve the order.
+   */
   #queued = 0
 
   constructor(context: TellContext) {
@@ -47,13 +51,15 @@ export class CommandRouter {
     if (match.kind === 'needs-descriptions') return this.#runDescribed(given, undefined, options, trace)
     // A malformed command takes the same path as a matched one: prepareCommand() throws the error for it.
     const builtIn = match.command as MonCommand
+    // Queue behind the commands that wait for descriptions, to keep the call order.
     if (this.#queued > 0) return this.#runDescribed(given, prepareCommand(builtIn, options.input).json, options)
     return this.#context.requests.run(commandRequest(this.#context.monmaps.monmap.fsid, builtIn, options))
   }
 
   /**
-   * Sends a command after the descriptions are available. `builtIn` is the JSON of a valid command that only waits for
-   * its turn.
+   * Sends a command once the cluster's command descriptions are available.
+   * @param builtIn the command's JSON, if it already matches a built-in signature and waits only to preserve the order
+   *   of the calls
    */
   async #runDescribed(
     given: CommandInput,
@@ -71,14 +77,15 @@ export class CommandRouter {
       this.#queued++
       try {
         described = await this.#afterFetch(options, () =>
-          builtIn === undefined ? this.#fetched!(given) : { command: builtIn, isMgrCommand: false }
+          builtIn === undefined ? this.#resolveWithLastFetch!(given) : { command: builtIn, isMgrCommand: false }
         )
       } finally {
         this.#queued--
       }
     }
     const { command: resolved, isMgrCommand } = described
-    // A line that is left after validation is a whole prefix, so errors and diagnostics may show all of it.
+    // A string that has passed validation is a bare prefix without secret arguments, so errors and diagnostics may show
+    // it.
     const command = isCommandLine(resolved) ? { prefix: resolved } : resolved
     if (trace !== undefined) {
       trace.operation = prepareCommand(command, undefined).prefix
@@ -88,7 +95,10 @@ export class CommandRouter {
     return await requests.run({ ...commandRequest(monmaps.monmap.fsid, command, options), since })
   }
 
-  /** Validates a command against this session's cached descriptions. Returns undefined if they have to be fetched. */
+  /**
+   * Validates a command against the command descriptions cached for this session. Returns undefined if the descriptions
+   * have to be fetched first.
+   */
   #fromCache(given: CommandInput): ResolvedCommand | undefined {
     if (this.#cached === undefined || this.#cached.session !== this.#context.keeper.session) return undefined
     try {
@@ -100,13 +110,14 @@ export class CommandRouter {
   }
 
   /**
-   * Waits for fresh descriptions, subject to the command's timeout and signal. Commands resume in the order of the
-   * calls.
+   * Waits until the command descriptions have been fetched again, subject to the command's timeout and signal. Waiting
+   * commands resume in the order of the calls.
    */
   #afterFetch({ input, signal, timeout }: CommandOptions, describe: () => ResolvedCommand): Promise<ResolvedCommand> {
     const { requests, monmaps } = this.#context
     const { fsid } = monmaps.monmap
     const shared = this.#fetching ?? { ...commandRequest(fsid, DESCRIBE, { timeout: 0 }), background: true }
+    // A placeholder that is never sent. It gives this caller its own timeout and signal while `shared` is in flight.
     const waiting = requests.run({
       ...commandRequest(fsid, DESCRIBE, { input, signal, timeout }),
       waitsFor: shared,
@@ -125,9 +136,9 @@ export class CommandRouter {
       const descriptions = parseDescriptions(output)
       const describe = (given: CommandInput): ResolvedCommand => resolveCommand(given, descriptions)
       this.#cached = { session: keeper.session, describe }
-      this.#fetched = describe
+      this.#resolveWithLastFetch = describe
     } catch (error) {
-      this.#fetched = () => {
+      this.#resolveWithLastFetch = () => {
         throw error
       }
     }

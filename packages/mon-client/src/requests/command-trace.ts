@@ -9,11 +9,16 @@ export interface CommandTrace {
   /** The MonClient that runs the command. */
   readonly client: object
   /**
-   * Prefix of the command without its arguments, such as `osd pool create`. For text that does not start with a built-in
-   * prefix, it is the first word at `start`, and the whole prefix at `asyncEnd` if the cluster has recognized the command.
+   * Prefix of the command without its arguments, such as `osd pool create`.
+   *
+   * If a command line does not start with a built-in prefix, the `start` event has only its first word. The `asyncEnd`
+   * event has the whole prefix, provided that the cluster recognized the command.
    */
   operation: string
-  /** `mon`, `mgr` or the target of `tell()`. It changes to `mgr` when `command()` routes the command to the manager. */
+  /**
+   * Destination of the command: `mon`, `mgr` or the target of `tell()`. It changes to `mgr` when `command()` routes the
+   * command to the manager.
+   */
   target: string
   /** Length of the input in bytes. */
   readonly bytesSent: number
@@ -40,6 +45,7 @@ export function traceCommand(
   run: (context: CommandTrace | undefined) => Promise<CommandReply>
 ): Promise<CommandReply> {
   let context: CommandTrace | undefined
+  const sentAsIs = target === undefined ? undefined : command
   return trace(
     () =>
       (context = {
@@ -48,18 +54,21 @@ export function traceCommand(
         target: redactKeys(target ?? 'mon'),
         bytesSent: sizeOf(input)
       }),
-    () => (context === undefined ? run(undefined) : runTraced(context, run, target === undefined ? undefined : command))
+    () => (context === undefined ? run(undefined) : runTraced(context, run, sentAsIs))
   )
 }
 
-/** Runs a command and completes its trace context. `sentAsIs` is the command if it is sent without being parsed. */
+/**
+ * Runs a command and records its result in the trace context.
+ * @param sentAsIs the caller's command, if it is sent to the daemon without being parsed
+ */
 async function runTraced(
   context: CommandTrace,
   run: (context: CommandTrace) => Promise<CommandReply>,
   sentAsIs: unknown
 ): Promise<CommandReply> {
   const reply = await run(context)
-  // Text may contain arguments by mistake. A daemon accepts it only if all of it is the prefix.
+  // The command has succeeded, so a string was a bare prefix without secret arguments, and is safe to show.
   if (isCommandLine(sentAsIs)) context.operation = redactKeys(sentAsIs.trim())
   context.bytesReceived = reply.output.length
   return reply
