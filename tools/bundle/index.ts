@@ -4,4 +4,5 @@
 export { bundleLibrary } from './bundle-library.js'
 export { bundleProgram } from './bundle-program.js'
 export type { Program } from './bundle-program.js'
+export { bundleScript } from './bundle-script.js'
 export { writeProgram } from './write-program.js'

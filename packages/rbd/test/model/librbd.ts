@@ -98,7 +98,10 @@ def is_flagged(spec, snapshot):
     io, image, flags = pointer(), pointer(), ctypes.c_uint64()
     must(librados.rados_ioctx_create(checker, pool, ctypes.byref(io)))
     librados.rados_ioctx_set_namespace(io, b''.join(namespace))
-    must(librbd.rbd_open(io, name, ctypes.byref(image), snapshot and snapshot.encode()))
+    # As rbd does. With a snapshot name, rbd_open() fails if the snapshot's map is missing.
+    must(librbd.rbd_open(io, name, ctypes.byref(image), None))
+    if snapshot is not None:
+        must(librbd.rbd_snap_set(image, snapshot.encode()))
     must(check_object_map(ctypes.byref(image), ctypes.byref(progress)))
     must(librbd.rbd_get_flags(image, ctypes.byref(flags)))
     must(librbd.rbd_close(image))

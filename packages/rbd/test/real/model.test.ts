@@ -1,6 +1,9 @@
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { connect } from '@cephwire/rados'
+import { bundleScript } from '@cephwire/tools/bundle'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { measured } from '@cephwire/tools/measured'
 import { DATA_POOL } from '../model/generator.js'
@@ -16,10 +19,12 @@ import type { WorkerReply, WorkerRequest } from '../model/worker.js'
 const firstSeed = Number(process.env['CEPHWIRE_MODEL_SEED'] ?? 1)
 const LIVES = Number(process.env['CEPHWIRE_MODEL_LIVES'] ?? 1)
 
+const WORKER_SOURCE = fileURLToPath(new URL('../model/worker.ts', import.meta.url))
+const bundleOf = ({ dir }: Cluster): string => join(dir, 'worker.mjs')
+
 /** Starts our process. */
-async function spawnWorker(conf: string): Promise<Victim> {
-  const execArgv = ['--conditions=@cephwire/source', '--import=@cephwire/tools/typescript']
-  const child = fork(new URL('../model/worker.ts', import.meta.url), [conf], { execArgv })
+async function spawnWorker(cluster: Cluster): Promise<Victim> {
+  const child = fork(bundleOf(cluster), [cluster.conf], { execArgv: [] })
   const exited = once(child, 'exit')
   const next = async (isKilled = false): Promise<WorkerReply> => {
     const [reply] = (await Promise.race([once(child, 'message'), exited.then(() => [])])) as [WorkerReply?]
@@ -41,10 +46,8 @@ async function spawnWorker(conf: string): Promise<Victim> {
   }
 }
 
-/** Returns whether librbd's own check can fail after librbd has run an action. */
-function librbdFlags(action: Action): boolean {
-  return action.type === 'rollback'
-}
+/** Returns whether librbd fails its own check after an action. Its rollback leaves changed objects marked as clean. */
+const librbdFlags = ({ type }: Action): boolean => type === 'rollback'
 
 for (const release of releasesUnderTest()) {
   describeWithCeph(`The model of images (${release})`, { release, programs: ['ceph-mon', 'ceph-osd'] }, () => {
@@ -63,6 +66,7 @@ for (const release of releasesUnderTest()) {
         osd_snap_trim_sleep: '0.001'
       }
       cluster = await startCluster({ release, monitors: 1, osds: 3, settings })
+      await bundleScript(WORKER_SOURCE, bundleOf(cluster))
       librbd = new Librbd(cluster)
       rados = await connect({ conf: cluster.conf })
       const { mon } = rados
@@ -83,7 +87,7 @@ for (const release of releasesUnderTest()) {
 
     for (let seed = firstSeed; seed < firstSeed + LIVES; seed++) {
       it(`images that we and librbd change at random equal the model after each step and each SIGKILL (seed ${seed})`, async () => {
-        const spawn = (): Promise<Victim> => spawnWorker(cluster!.conf)
+        const spawn = (): Promise<Victim> => spawnWorker(cluster!)
         const world = { rados: rados!, peer: librbd!, peerFlags: librbdFlags, spawn, trimTimeout: 60_000 }
         await live(world, { seed, steps: 24, killRate: 0.2 }, counts)
       }).timeout(600_000)
