@@ -160,10 +160,11 @@ export async function rollbackGroup(group: Group, record: SnapshotRecord, option
   if (keyOf(attached) !== keyOf(record.images)) {
     throw invalid(`The images of the group have changed since snapshot ${record.name}`)
   }
-  await nested<Held, void>(
+  await nested(
     await openMembers(group, record.images, { signal, timeout }),
     // Requesting the lock would change the disk of a running machine.
-    (image, inner) => withExclusiveLock(image, { signal, timeout, tryOnly: true }, inner),
+    (image, inner: (held: Held) => Promise<void>) =>
+      withExclusiveLock(image, { signal, timeout, tryOnly: true }, inner),
     async helds => {
       const snapshots = helds.map(({ image }, i) => findSnapshot(image, record.images[i]!.snapshotId))
       for (const [i, { image }] of helds.entries()) {

@@ -193,7 +193,7 @@ export abstract class ImageAdmin extends ImageSnapshots {
    * @throws RadosError with ENOENT if there is no such lock
    */
   async breakLock(locker: Pick<Locker, 'client' | 'cookie'>, options: BreakLockOptions = {}): Promise<void> {
-    const { client, cookie } = (locker as Partial<Locker> | undefined) ?? {}
+    const { client, cookie }: Partial<Locker> = { ...locker }
     if (typeof client !== 'bigint' || typeof cookie !== 'string') {
       throw invalidArgument('image.breakLock', 'expected a locker as { client, cookie }')
     }

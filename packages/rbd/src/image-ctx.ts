@@ -54,7 +54,7 @@ const noDataPoolError = (pool: Pool, { id, dataPool }: Header): Error =>
 
 /** Returns a stand-in for a deleted data pool. Any use of it throws ENODEV, as I/O does in librbd. */
 const deletedDataPool = (pool: Pool, header: Header): Pool =>
-  new Proxy({} as Pool, {
+  new Proxy(pool, {
     get() {
       throw noDataPoolError(pool, header)
     }

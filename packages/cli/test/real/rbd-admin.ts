@@ -156,7 +156,9 @@ export function describeAdminCommands(
               stdout: io.stdout.text(),
               stderr: withoutExplanations(io.stderr.text())
             }
-      const output = words[0] === 'bench' ? '' : stdout.toString()
+      // Pacific does not print when an image in the trash expires.
+      const isComparable = words[0] !== 'bench' && !(release === 'pacific' && words.includes('--expires-at'))
+      const output = isComparable ? stdout.toString() : ''
       transcript.push(normalize([line, code, output, stderr].join('\n').replaceAll(pool, 'POOL')))
     }
     return transcript
