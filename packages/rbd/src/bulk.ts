@@ -42,11 +42,11 @@ export function checkBulkOptions(
 
 /** A range of object numbers. */
 export interface ObjectRange {
-  /** Default: 0. */
+  /** First object number of the range. Default: 0. */
   readonly start?: number
-  /** Exclusive. */
+  /** End of the range: the first object number that is not included. */
   readonly end: number
-  /** Returns whether an object needs the task. Default: all do. */
+  /** Returns whether to run the task for an object. Default: the task runs for every object. */
   readonly filter?: ((object: number) => boolean) | undefined
   /** Returns whether to leave out the remaining objects. It is called right before each task. */
   readonly isStopped?: (() => boolean) | undefined

@@ -33,7 +33,7 @@ export const removeMetadata = update('metadata_remove', byteString)
 export const setFeatures = update('set_features', record({ features: u64, mask: u64 }))
 
 const vectorHead = versioned(HEADER, { count: u64 })
-/** A BitVector, followed by the length of its checksums. The OSD adds checksums if there are none. */
+/** Input of `object_map_save`: a BitVector followed by the length of its checksums. The OSD adds missing checksums. */
 const mapInput = record({ head: blob, states: rest, checksumBytes: u32 })
 
 /** Replaces an object map. `states` has two bits for each of `count` objects. */
@@ -90,7 +90,7 @@ export const leaveGroup = update('image_group_remove', groupSpec)
 const memberSpec = versioned(HEADER, { id: string, poolId: s64 })
 export type MemberSpec = Value<typeof memberSpec>
 export const MemberState = { Attached: 0, Incomplete: 1 } as const
-/** `cls::rbd::GroupImageStatus`. */
+/** An image of a group with its membership state: `cls::rbd::GroupImageStatus`. */
 const member = versioned(HEADER, { image: memberSpec, state: u8 })
 export type Member = Value<typeof member>
 

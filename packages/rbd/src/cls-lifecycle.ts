@@ -36,7 +36,7 @@ export type TrashEntry = Value<typeof trashedImage>
 
 export const addToTrash = update('trash_add', record({ id: string, entry: trashedImage }))
 export const removeFromTrash = update('trash_remove', string)
-/** Sets the state of a trash entry. Fails with ESTALE if the entry is neither in `expected` nor in `state`. */
+/** Sets the state of a trash entry. Fails with ESTALE unless the current state equals `expected` or the new `state`. */
 export const setTrashState = update('trash_state_set', record({ id: string, state: u8, expected: u8 }))
 
 /** Moves a snapshot to the trash namespace, where no clone can be attached to it. Fails with EBUSY if it is protected. */
@@ -52,7 +52,7 @@ export const Protection = { Unprotected: 0, Unprotecting: 1, Protected: 2 } as c
 
 /** The namespace of a snapshot: `cls::rbd::SnapshotNamespace`. */
 interface SnapshotNamespace {
-  /** The namespace in its wire format, by which a request to the lock owner identifies it. */
+  /** Encoded snapshot namespace, which identifies the namespace in requests to the owner of the exclusive lock. */
   readonly encoded: Uint8Array
   /** Former name of a user snapshot that is in the trash. */
   readonly trashedUserName: string | undefined
@@ -83,8 +83,9 @@ export const getSnapshotNamespace = (id: bigint): Query<SnapshotNamespace> => ({
 })
 
 /**
- * Marks as changed the objects in an object map that had changed in the preceding snapshot, which is being removed.
- * @param map output of `object_map_load` for that snapshot
+ * Merges the object map of a snapshot that is being removed into the next newer map. Objects that had changed in the
+ * removed snapshot are marked as changed there.
+ * @param map output of `object_map_load` for the removed snapshot
  */
 export const removeSnapshotFromMap = (map: Uint8Array): Update => ({ method: 'object_map_snap_remove', input: map })
 

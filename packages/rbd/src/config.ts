@@ -63,9 +63,9 @@ export class Config {
   }
 
   /**
-   * Returns options sorted by name: for an entity those in the configuration database that apply to it, and for a pool or
-   * an image all that it can override, with their effective values. Implements `rbd_config_pool_list()` and
-   * `rbd_config_image_list()`.
+   * Returns options sorted by name. For an entity, these are the entries of the configuration database that apply to
+   * it. For a pool or an image, these are all options that can be overridden there, with their effective values.
+   * Implements `rbd_config_pool_list()` and `rbd_config_image_list()`.
    */
   async list(scope: ConfigScope, options: OpOptions = {}): Promise<readonly ConfigOption[]> {
     return this.#call('list', scope, options, level => level.list())
@@ -109,8 +109,8 @@ export class Config {
   }
 
   /**
-   * Returns the value of an option for this client, apart from pools and images: from its own options, CEPH_ARGS,
-   * ceph.conf, the configuration database or the default, in this order. An example is `rbd_default_pool`.
+   * Returns this client's value of an option such as `rbd_default_pool`, ignoring pool and image overrides. The order
+   * of precedence is: the client's own options, CEPH_ARGS, ceph.conf, the configuration database, the default.
    *
    * @throws RadosError with EINVAL for an invalid value
    */

@@ -46,7 +46,7 @@ export function deepCopyImage(source: ImageCtx, spec: ParsedImage, options: Deep
   return copyViews(source, spec, snapshots, options)
 }
 
-/** Copies the given snapshots and then the selected view, each as a diff from its predecessor. */
+/** Copies the given snapshots, and then the source's selected snapshot or HEAD, each as a diff from its predecessor. */
 async function copyViews(
   source: ImageCtx,
   spec: ParsedImage,
@@ -88,13 +88,18 @@ async function copyViews(
   })
 }
 
-/** Yields the changes since a snapshot below offset `end`, and all data from there on. */
+/**
+ * Yields the extents that changed since a snapshot for offsets below `end`, and all allocated extents from `end` on.
+ */
 async function* changesUpTo(image: ImageAt, from: bigint, end: number, options: OpOptions): AsyncGenerator<DiffExtent> {
   yield* diffSince(image, from, { ...options, length: end })
   if (end < image.view.size) yield* diffSince(image, 0n, { ...options, offset: end })
 }
 
-/** Creates an empty image of the given size or, without a size, another clone of the source's parent. */
+/**
+ * Creates the destination of a copy: an empty image of the given size or, without a size, a clone of the source's
+ * parent.
+ */
 async function createCopy(
   source: ImageCtx,
   spec: ParsedImage,

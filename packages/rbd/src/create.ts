@@ -92,7 +92,10 @@ export function checkCreateOptions(
   }
 }
 
-/** Steps that undo a creation, oldest first. Each affects only the new image, whether or not its op was executed. */
+/**
+ * Steps that roll back a failed image creation, oldest first. Each step affects only the new image, even if the op that
+ * it reverts was never executed.
+ */
 export type Undo = (() => Promise<unknown>)[]
 
 /** Additional steps of a creation, which make the new image a clone. */
@@ -190,7 +193,7 @@ function layoutOf(pool: Pool, given: CreateOptions, settings: Settings, method: 
 }
 
 /**
- * Returns the features of a new image, apart from those that its layout implies.
+ * Returns the features of a new image, except the features that its layout implies.
  * @throws RadosError with ENOTSUP for a feature that needs librbd; with EINVAL for invalid defaults
  */
 function featuresOf(pool: Pool, { features, shared = false }: CreateOptions, settings: Settings): Set<Feature> {

@@ -23,22 +23,23 @@ export interface HeldRecord extends Extent {
   readonly data: Buffer | undefined
 }
 
-/** The part of a diff that the verification has consumed, and that remains to be applied before its other records. */
+/** The records that `verifyBase()` has read from a diff. They must be applied before the remaining records. */
 export interface Consumed {
   readonly held: readonly HeldRecord[]
-  /** The rest of a record whose data is next in the input. */
+  /** Unread remainder of a partly read record. Its data comes next in the input. */
   readonly rest: DiffRecord | undefined
 }
 
-/** Memory in bytes that is charged for each held record, in addition to its data. */
+/** Estimated memory overhead in bytes of each buffered diff record, in addition to its data. */
 const RECORD_OVERHEAD_BYTES = 256
-/** Number of bytes by which the held records may grow before those that HEAD has already are dropped. */
+/** Number of bytes by which the buffered diff records may grow before the already applied records are dropped. */
 const PRUNE_BYTES = 16 * 1024 * 1024
 
 const costOf = ({ data }: HeldRecord): number => (data?.length ?? 0) + RECORD_OVERHEAD_BYTES
 
 /**
- * Verifies that HEAD differs from the start of a diff by nothing but a part of that diff.
+ * Verifies that HEAD equals the start snapshot of a diff, except for changes that the diff itself contains, such as
+ * those of an interrupted import.
  *
  * @param from the start snapshot; undefined for a diff from an empty image
  * @throws RadosError with ESTALE
@@ -65,7 +66,7 @@ export async function verifyBase(
   let cost = 0
   let rest: DiffRecord | undefined
   let position = 0
-  /** Reads the diff until `held` has all its records within a range. */
+  /** Reads records from the diff into `held` until all records within a range are buffered. */
   async function consume(range: Extent): Promise<void> {
     while ((rest ??= await diff.next()) !== undefined && rest.offset < endOf(range)) {
       const { offset, length: left, hasData }: DiffRecord = rest
@@ -133,7 +134,7 @@ function applyTo(base: Buffer, range: Extent, records: readonly HeldRecord[], si
   return result
 }
 
-/** Drops the records that end at or before `end` and whose data HEAD has already. */
+/** Drops the buffered diff records that end at or before `end` and are already applied to HEAD. */
 async function withoutApplied(
   head: ImageAt,
   records: readonly HeldRecord[],

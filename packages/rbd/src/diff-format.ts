@@ -36,7 +36,7 @@ export function encodeRecord(version: Version, tag: string, fields: readonly Uin
 const MAX_NAME_BYTES = 4096
 /** Maximum total size in bytes of the metadata records of an exported image. */
 const MAX_METADATA_BYTES = 16 * 1024 * 1024
-/** Number of bytes after the end record that must be zero padding, if they exist. */
+/** Number of bytes after the end record of a diff that are checked. Any bytes there must be zero padding. */
 const PADDING_BYTES = 4096
 
 const byteField = createParser({ value: 'u8' })
@@ -93,7 +93,7 @@ async function readTag(input: Input, version: Version, known: string, endTag: st
   }
 }
 
-/** Checks the length of a record, of which `dataLength` bytes are not read yet. */
+/** Checks the declared length of a diff record. `dataLength` is the number of its bytes that are still unread. */
 function checkLength(input: Input, { tag, end }: Tag, dataLength = 0): void {
   if (end !== undefined && end !== input.position + dataLength) throw damaged(input, `record ${tag} has a wrong length`)
 }
@@ -115,11 +115,11 @@ export interface DiffHeader {
   /** Name of the end snapshot; undefined for a diff to HEAD. */
   readonly to: string | undefined
   readonly isProtected: boolean
-  /** Size of the image at the end, in bytes. */
+  /** Size of the image in bytes after the diff is applied. */
   readonly size: number
 }
 
-/** A record `w`, whose data follows in the input, or a record `z`. */
+/** A diff record: a write (`w`), whose data follows in the input, or a zeroed range (`z`). */
 export interface DiffRecord extends Extent {
   readonly hasData: boolean
 }

@@ -89,13 +89,13 @@ interface SetChanges {
   readonly range: Extent
   readonly changed: readonly Extent[]
   readonly zeros: readonly Extent[]
-  /** The objects that have data, and therefore hide the parent. */
+  /** Numbers of the clone's objects that have data, and therefore hide the parent's data. */
   readonly opaque: readonly number[]
 }
 
 /** Maximum number of objects whose snapshots are listed concurrently during a diff. */
 const MAX_CONCURRENT_OBJECTS = 64
-/** Number of objects that pass through the iterators of a diff together, which saves most of their overhead. */
+/** Number of objects that a diff processes as one batch, which saves most of the overhead of its async iterators. */
 const OBJECTS_PER_BATCH = 16
 /** Number of entries of an object map that are scanned before the diff yields to the event loop. */
 const ENTRIES_PER_TURN = 2 ** 17
@@ -142,7 +142,10 @@ async function* compare(
   else if (includeParent) await verifyParentsExist(image, options)
 }
 
-/** Yields the changed extents of a range, including inherited data. As in librbd, each object set is merged apart. */
+/**
+ * Yields the changed extents of a range, including data inherited from a parent. As in librbd, extents are merged only
+ * within an object set.
+ */
 async function* changesIn(
   image: ImageAt,
   requested: Extent,
@@ -164,7 +167,7 @@ async function* changesIn(
 
   const parent = changesIn(await image.openParent(options), overlap, comparison)
   const own = singly(ownChanges(image, range, comparison))
-  /** Extents of the parent that were fetched and are not yet behind the current object set. */
+  /** Prefetched extents of the parent image that lie in the current object set or after it. */
   let inherited: readonly Extent[] = []
   let hasMore = true
   const fetchUpTo = async (end: number): Promise<void> => {
@@ -216,7 +219,10 @@ function sorted(changed: readonly Extent[], zeros: readonly Extent[]): readonly 
   return zeros.length === 0 ? extents : extents.sort((a, b) => a.offset - b.offset)
 }
 
-/** Yields the changes in the image's own objects, for each object set of a range that the maps do not rule out. */
+/**
+ * Yields the changes in the image's own objects, one object set at a time. Skips the sets that the object maps show as
+ * unchanged.
+ */
 async function* ownChanges(
   image: ImageAt,
   range: Extent,

@@ -64,11 +64,11 @@ export const lookUp = async <T>(
   options: OpOptions
 ): Promise<T | undefined> => (await ignoreErrno('ENOENT', cls.read(pool, oid, [query], options)))?.[0]
 
-/** Returns the ID that the directory lists for a name. */
+/** Returns the image ID that `rbd_directory` lists for an image name. */
 export const listedId = (pool: Pool, name: string, options: OpOptions): Promise<string | undefined> =>
   lookUp(pool, DIRECTORY_OID, lifecycle.getIdByName(name), options)
 
-/** Returns the name that the directory lists for an ID. */
+/** Returns the image name that `rbd_directory` lists for an image ID. */
 export const listedName = (pool: Pool, id: string, options: OpOptions): Promise<string | undefined> =>
   lookUp(pool, DIRECTORY_OID, cls.getName(id), options)
 
@@ -82,7 +82,7 @@ export async function hasFormat1(pool: Pool, name: string, options: OpOptions): 
   return (await ignoreErrno('ENOENT', pool.stat(`${name}.rbd`, options))) !== undefined
 }
 
-/** Returns the error for a name that no format 2 image has: ENOENT, or ENOTSUP for a format 1 image. */
+/** Returns the error for an image that was not found: ENOENT, or ENOTSUP if a format 1 image has that name. */
 export async function notFoundError(pool: Pool, name: string, options: OpOptions): Promise<Error> {
   if (!(await hasFormat1(pool, name, options))) return imageError('ENOENT', pool, idOid(name), 'No such image')
   const why = 'The image has the deprecated format 1: convert it with rbd migration prepare'
@@ -92,7 +92,7 @@ export async function notFoundError(pool: Pool, name: string, options: OpOptions
 export const existsError = (pool: Pool, name: string): Error =>
   imageError('EEXIST', pool, idOid(name), `An image named ${name} already exists`)
 
-/** Returns the ID in the ID object of a name. */
+/** Reads the ID of an image from the object `rbd_id.NAME`. Returns undefined if that object does not exist. */
 export const findId = (pool: Pool, name: string, options: OpOptions): Promise<string | undefined> =>
   lookUp(pool, idOid(name), cls.getId(), options)
 
@@ -107,8 +107,8 @@ export async function idOf(pool: Pool, name: string, options: OpOptions): Promis
 }
 
 /**
- * Creates the ID object of a name, unless it exists with the same ID.
- * @throws RadosError with EEXIST if it has another ID
+ * Creates the object `rbd_id.NAME`, unless it already exists with the same image ID.
+ * @throws RadosError with EEXIST if the object has another ID
  */
 export async function createIdObject({ pool, id, name }: NamedImage, options: OpOptions): Promise<void> {
   try {
@@ -119,7 +119,7 @@ export async function createIdObject({ pool, id, name }: NamedImage, options: Op
   }
 }
 
-/** Removes the ID object of a name, unless the name belongs to another image by now. */
+/** Removes the object `rbd_id.NAME`, unless the name now belongs to another image. */
 export async function removeIdObject({ pool, id, name }: NamedImage, options: OpOptions): Promise<void> {
   try {
     await pool.writeOp(idOid(name)).compareExtent(encode(string, id)).remove().run(options)

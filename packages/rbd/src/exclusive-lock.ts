@@ -95,7 +95,7 @@ export async function tryLock(
   }
 }
 
-/** Returns whether a client holds the lock without a watch. */
+/** Returns whether a lock owner is dead: it still holds the lock, but no longer watches the image header. */
 async function isDead({ pool, id }: LockedImage, owner: Locker, options: OpOptions): Promise<boolean> {
   const watchers = await pool.listWatchers(headerOid(id), options)
   if (watchers.some(({ client, cookie }) => client === owner.client && cookieOf(cookie) === owner.cookie)) return false
@@ -123,8 +123,8 @@ export async function breakLock(
 }
 
 /**
- * Waits for the latest osdmap. An OSD runs no op before it has the op's epoch, so it then knows of every client that was
- * blocklisted until now.
+ * Waits for the latest osdmap. Later ops carry its epoch, and an OSD runs an op only once it has that epoch. The OSD
+ * therefore knows of every client that was blocklisted before this call.
  */
 export async function fetchLatestOsdmap(rados: Rados, options: OpOptions): Promise<void> {
   await rados.listPools(options)
@@ -149,8 +149,8 @@ export async function requestLock(image: LockedImage, owner: Locker, watch: bigi
 }
 
 /**
- * Locks the object map. Only the owner of the exclusive lock may hold that lock, so any other holder is stale and is
- * broken.
+ * Locks the object map, breaking any existing lock on it. Such a lock is stale, since only the owner of the exclusive
+ * lock may lock the map.
  */
 export async function lockObjectMap(pool: Pool, id: string, options: OpOptions): Promise<ObjectLock> {
   const oid = objectMapOid(id)

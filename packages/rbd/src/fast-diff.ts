@@ -11,7 +11,9 @@ import type { ObjectChanges } from './snap-set-diff.js'
 
 /** The changes of objects between two snapshots, as far as their object maps show them. */
 export interface MapDiff {
-  /** Returns the first object from `start` on that may have changed, or `end` if there is none before it. */
+  /**
+   * Returns the first object from `start` up to `end` that may have changed. Returns `end` if there is no such object.
+   */
   next(start: number, end: number): number
   /** Returns the changes of a whole object; undefined if the object must be queried. */
   changesOf(object: number): ObjectChanges | undefined
@@ -75,7 +77,7 @@ export async function loadMapDiff(
   return { next, changesOf }
 }
 
-/** Returns whether none of the four objects exists whose states share a byte with that of `object`. */
+/** Returns whether the object map byte that contains `object` marks all four of its objects as nonexistent. */
 function isEmptyByte({ states, start = 0 }: ObjectMap, object: number): boolean {
   const at = (object - start) >> 2
   return at >= states.length || states[at] === 0

@@ -58,7 +58,7 @@ function changesOf(pool: Pool, { id, features }: Header, requested: readonly Fea
   return changes
 }
 
-/** Enables or disables features, here or through the lock owner. */
+/** Enables or disables image features, either directly or by a request to the owner of the exclusive lock. */
 export async function updateFeatures(
   image: OpenImage,
   requested: readonly Feature[],

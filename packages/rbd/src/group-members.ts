@@ -24,12 +24,12 @@ export interface Group {
 
 export const groupOid = ({ id }: Pick<Group, 'id'>): string => `rbd_group_header.${id}`
 
-/** Calls a method that writes on the header of a group. */
+/** Calls a cls_rbd write method on the header object of a group. */
 export async function updateGroup(group: Group, update: cls.Update, options: OpOptions): Promise<void> {
   await cls.addUpdates(group.pool.writeOp(groupOid(group)).assertExists(), update).run(options)
 }
 
-/** Returns all entries of a listing on the header of a group. A header that is already removed has none. */
+/** Returns all entries of a paged listing on a group's header object. The result is empty if the header was removed. */
 export async function listEntries<T>(
   group: Group,
   page: (last: T | undefined) => cls.Query<readonly T[]>,
@@ -54,7 +54,9 @@ export async function findGroup(rados: Rados, pool: Pool, name: string, options:
   return { rados, pool, id: found[0] }
 }
 
-/** Creates a group. The header comes first, so that a listed group always has one. */
+/**
+ * Creates a group. The header object is created before the directory entry, so that every listed group has a header.
+ */
 export async function createGroup(rados: Rados, pool: Pool, name: string, options: OpOptions): Promise<void> {
   if (pool.namespace !== '' && (await ignoreErrno('ENOENT', pool.stat('rbd_directory', options))) === undefined) {
     throw imageError('ENOENT', pool, GROUP_DIRECTORY, `No such namespace: ${pool.namespace}`)

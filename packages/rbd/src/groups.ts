@@ -43,8 +43,9 @@ export interface GroupSnapshot {
 }
 
 /**
- * Groups of images, whose snapshots are taken at one moment: `rbd.groups`. The images may be in any pool, but must be in
- * the namespace of the group. Each method throws a RadosError with ENOENT if the group does not exist.
+ * API for image groups, available as `rbd.groups`. A group snapshot captures all images of a group at one point in
+ * time. The images may be in any pool, but must be in the namespace of the group. Each method throws a RadosError with
+ * ENOENT if the group does not exist.
  */
 export class Groups {
   readonly #rados: Rados
@@ -281,7 +282,7 @@ async function locate(group: Group, image: ParsedImage, options: OpOptions): Pro
   return { pool, id: found[0] }
 }
 
-/** Adds the names to the images of a group, and sorts them by pool ID and name. */
+/** Looks up the names of a group's images, and returns the images sorted by pool ID and name. */
 async function withNames<T extends admin.MemberSpec>(
   { rados, pool: { namespace } }: Group,
   images: readonly T[],

@@ -25,7 +25,7 @@ export function invalidateMap({ features }: Header, snapshot: bigint): cls.Updat
   return setFlags(flags, flags, snapshot)
 }
 
-/** A change of one object's state that waits for the next batch. */
+/** A pending change of one object's state in the object map. It is sent with the next batch. */
 interface Mark {
   readonly object: number
   readonly state: number
@@ -35,7 +35,7 @@ interface Mark {
 
 /** Cached copy of HEAD's object map, whose changes are written through in batches. */
 export class HeadMap {
-  /** Undefined if the image has no map, or a map that cannot be loaded. */
+  /** Cached object map; undefined if the image has none or it cannot be loaded. */
   readonly #map: ObjectMap | undefined
   readonly #isTrusted: boolean
   readonly #mapOp: () => WriteOp
@@ -87,7 +87,8 @@ export class HeadMap {
   }
 
   /**
-   * Stores the state of an object. The caller waits for one change of an object before it makes the next.
+   * Stores the state of an object in the object map. The caller must await each change before it changes the same
+   * object again.
    * @returns undefined if there is nothing to change
    */
   mark(object: number, state: number): Promise<void> | undefined {
@@ -98,7 +99,10 @@ export class HeadMap {
     })
   }
 
-  /** Sends the queued marks. Those that arrive meanwhile form the next batch, in which neighbours share an op. */
+  /**
+   * Sends the queued object map updates. Updates that arrive meanwhile form the next batch. Adjacent objects share an
+   * op.
+   */
   async #flush(): Promise<void> {
     this.#isFlushing = true
     while (this.#queued.length > 0) {
@@ -127,7 +131,7 @@ export class HeadMap {
   }
 }
 
-/** Groups sorted marks into runs of consecutive objects with the same state. */
+/** Groups sorted object map updates into runs of consecutive objects with the same state. */
 function runsOf(marks: readonly Mark[]): Mark[][] {
   const runs: Mark[][] = []
   for (const mark of marks) {

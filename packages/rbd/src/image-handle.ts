@@ -67,7 +67,7 @@ export class ImageHandle {
   readonly isWritable: boolean
   readonly #owner: ImageOwner | undefined
   #state: ImageCtx
-  /** Header of the owner that was last applied to the state. */
+  /** The last image header that was copied from the `ImageOwner` into the state of this handle. */
   #followed: Header | undefined
   #refreshesStarted = 0
   /** Sequence number of the refresh that produced the current state. */
@@ -144,7 +144,10 @@ export class ImageHandle {
     return this.call(operation, write, range)
   }
 
-  /** Runs a read. With a watch, the read gets a current header, and is spared the check for a removal. */
+  /**
+   * Runs a read. On a handle with a watch, the read uses a current header and need not check whether the image was
+   * removed.
+   */
   read<T>(options: OpOptions, work: (image: ImageAt, options: OpOptions) => Promise<T>, range: Extent): Promise<T> {
     const read = async (state: ImageCtx): Promise<T> => {
       options.signal?.throwIfAborted()
@@ -209,7 +212,10 @@ export class ImageHandle {
     return { pool: this.#state.pool.name, oid: headerOid(this.#state.header.id) }
   }
 
-  /** Returns the state for one call. */
+  /**
+   * Returns the image state bound to the client of one call.
+   * @throws RadosError with EBADF if the handle is closed
+   */
   #bind(state: ImageCtx, rados: Rados): OpenImage {
     if (this.#closed !== undefined) throw new RadosError(Errno.EBADF, this.#ref, 'The image handle is closed')
     const bound = bindImageCtx(state, rados)

@@ -66,10 +66,11 @@ export abstract class ImageIo extends ImageBase {
    * Writes bytes to the image, and resolves when the OSDs have stored them. Any number of writes may be in flight. The
    * first write acquires the exclusive lock. Implements `rbd_write()`.
    *
-   * @param data must not be modified until the write has completed or, after an abort or a timeout, until `flush()` has
-   * @param options `signal` and `timeout` (default: no limit) end only the wait: a write that was sent is still executed
-   * @throws RadosError with EROFS unless the handle is writable, or if another client keeps the lock; with EBUSY if that
-   * client does not release the lock within 60 s; with EINVAL if the range exceeds the image
+   * @param data must not be modified until the write has completed. After an abort or a timeout, await `flush()` first
+   * @param options `signal` and `timeout` (default: no limit) end only the wait: a write that was sent is still
+   *   executed
+   * @throws RadosError with EROFS unless the handle is writable, or if another client keeps the lock; with EBUSY if
+   *   that client does not release the lock within 60 s; with EINVAL if the range exceeds the image
    * @throws BlocklistedError or LockLostError if another client has taken the lock by force. All further I/O then fails
    */
   async write(data: BytesLike, options: WriteOptions = {}): Promise<void> {

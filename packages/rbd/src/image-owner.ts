@@ -54,11 +54,11 @@ export class ImageOwner {
   readonly lease: Lease
   readonly watch: HeaderWatch
   readonly #id: string
-  /** Pool of the header, for ops that belong to no call. */
+  /** Pool of the image header, for background ops that are not part of any API call. */
   readonly #control: Pool
   readonly #followsHeader: boolean
   readonly #gate = new Gate()
-  /** Aborted by `close()`, which need not wait for a lock that no caller waits for. */
+  /** Controller that `close()` aborts, to cancel a lock acquisition that no caller is waiting for. */
   readonly #closing = new AbortController()
   #lock: ObjectLock | undefined
   #mapLock: ObjectLock | undefined
@@ -72,7 +72,10 @@ export class ImageOwner {
   readonly #requests = new Set<Promise<unknown>>()
   /** Modifications of objects that have started. */
   readonly #inFlight = new Set<Promise<unknown>>()
-  /** Whether a write may still be executed although its op has failed. The lock is then left for others to break. */
+  /**
+   * Whether an OSD may still execute a write whose op has failed. If so, the exclusive lock is not released, and the
+   * next client has to break it.
+   */
   #hasUnknownOutcome = false
   #mtimeUpdatedAt = -Infinity
 
@@ -187,7 +190,9 @@ export class ImageOwner {
     return track(this.#inFlight, work)
   }
 
-  /** Updates the modification time of the image, at most once per interval. As in librbd, a failure is ignored. */
+  /**
+   * Updates the modification time of the image, at most once per MTIME_INTERVAL_MS. As in librbd, a failure is ignored.
+   */
   async #updateMtime(rados: Rados): Promise<void> {
     if (performance.now() - this.#mtimeUpdatedAt < MTIME_INTERVAL_MS) return
     this.#mtimeUpdatedAt = performance.now()
@@ -200,7 +205,10 @@ export class ImageOwner {
 
   // Maintenance operations
 
-  /** Runs `work` while no write of this owner is in flight or can start. The options limit only the wait for that. */
+  /**
+   * Waits for the writes in flight, then runs `work` while new writes are blocked. `signal` and `timeout` apply only to
+   * the wait.
+   */
   async exclusive<T>(options: OpOptions, work: () => Promise<T>): Promise<T> {
     let isAbandoned = false
     let enter: () => void
@@ -226,14 +234,14 @@ export class ImageOwner {
     return done as Promise<T>
   }
 
-  /** Reads the header again within `exclusive()`, and locks the object map if the image has one now. */
+  /** Reads the header again, and locks the object map if the image now has one. Must be called within `exclusive()`. */
   async refresh(rados: Rados, options: OpOptions): Promise<void> {
     this.#context = undefined
     await this.lease.refresh(options)
     await this.#lockMap(rados, options)
   }
 
-  /** Returns the writer of a maintenance operation, within `exclusive()`. */
+  /** Returns the ObjectWriter for a maintenance operation. Must be called within `exclusive()`. */
   async writer(rados: Rados, options: OpOptions): Promise<ObjectWriter> {
     return new ObjectWriter(await this.#loadContext(rados, options), rados, { timeout: options.timeout })
   }
@@ -253,7 +261,8 @@ export class ImageOwner {
   // The exclusive lock
 
   /**
-   * Acquires the exclusive lock if the image has that feature, within the gate. Afterwards the lease is valid.
+   * Acquires the exclusive lock if the image has that feature. The caller must hold the `Gate`. Afterwards the lease on
+   * the header is valid.
    *
    * @returns false if `onBusy` has stopped the attempt
    * @throws RadosError with EBUSY if the owner does not release the lock in time; with EROFS if it keeps the lock; with
@@ -328,7 +337,7 @@ export class ImageOwner {
     throw loss
   }
 
-  /** Releases the exclusive lock if it is held, within `exclusive()`. */
+  /** Releases the exclusive lock if it is held. Must be called within `exclusive()`. */
   async release({ timeout }: OpOptions): Promise<void> {
     const lock = this.#lock
     if (lock === undefined) return
@@ -365,7 +374,10 @@ export class ImageOwner {
     await waitFor(Promise.allSettled([...oldWrites, ...refreshed]), limit, this.lease.ref).catch(() => undefined)
   }
 
-  /** Releases the lock for a client that has requested it, and keeps further writes from taking it back at once. */
+  /**
+   * Releases the exclusive lock for a client that has requested it. Delays further writes, so that they do not
+   * reacquire the lock immediately.
+   */
   async #handOver(): Promise<void> {
     this.#isReleaseQueued = true
     const handOver = async (): Promise<void> => {
@@ -399,8 +411,8 @@ export class ImageOwner {
   }
 
   /**
-   * Sends no further data op, and releases the lock once the ops in flight have completed. If that takes long, the watch
-   * ends first, so that another client can fence this one.
+   * Stops sending data ops, and releases the exclusive lock once the ops in flight have completed. If they take too
+   * long, the watch is unregistered first, so that another client can fence this client.
    */
   async destroy(reason: unknown): Promise<void> {
     this.lease.end(reason)

@@ -188,7 +188,10 @@ export class ImageReader {
     return parent
   }
 
-  /** Checks that the image and its parents still exist after a read. A missing object is a hole only if they do. */
+  /**
+   * Checks after a read that the image and its parents still exist. Otherwise a missing object could be removed data
+   * rather than a hole.
+   */
   async #verifyExists(): Promise<void> {
     const { id } = this.#image.view
     // A watch hears of a snapshot's removal only after the OSDs have begun to report its objects as missing.

@@ -175,7 +175,7 @@ export abstract class ImageSnapshots extends ImageIo {
   }
 }
 
-/** Runs a call that changes the snapshots of an image, which the handle of a snapshot must not do. */
+/** Runs a call that changes the snapshots of an image. The call is refused on a handle that refers to a snapshot. */
 const modifyHead = <T>(
   image: ImageSnapshots,
   operation: string,

@@ -106,7 +106,7 @@ export function bytesBefore(layout: Layout, object: number, offset: number): num
   return Math.floor(inSet / stripeWidth) * stripeUnit + Math.min(stripeUnit, Math.max(0, inUnit))
 }
 
-/** Runs a write request through the image's owner. The options limit only the caller's wait. */
+/** Runs a write request through the `ImageOwner`. `signal` and `timeout` end the caller's wait, but not the write. */
 async function submit(
   { rados, pool, header, owner }: OwnedImage,
   { offset, length }: Extent,

@@ -48,7 +48,7 @@ const importKinds = { ...copyKinds, format: 'number' } as const satisfies Option
 /** Features that describe the state of one image, and are not passed on to its copies. */
 const STATE_FEATURES: readonly Feature[] = ['operations', 'migrating', 'non-primary', 'dirty-cache']
 
-/** Returns those options that `createImage()` takes. */
+/** Returns the subset of the copy options that `createImage()` accepts. */
 const createOptionsOf = (options: CopyOptions): CreateOptions =>
   Object.fromEntries(Object.entries(options).filter(([name]) => name in createKinds))
 
@@ -75,7 +75,7 @@ export function checkImportOptions(options: ImportOptions, method: string): void
   if (![1, 2].includes(options.format ?? 1)) throw outOfRange(method, 'option format: expected 1 or 2')
 }
 
-/** Returns the options for creating the copy of an image. The caller's options take precedence over its layout. */
+/** Returns the options for creating the copy of an image. The caller's options override the layout of the source. */
 export function inheritLayout(
   { order, featureBits, stripeUnit, stripeCount }: Omit<ImageHeader, 'metadata' | 'diffs'>,
   options: CopyOptions

@@ -27,7 +27,7 @@ export const streamError = (errno: keyof typeof Errno, what: string): RadosError
 
 export const isPath = (source: Source): source is string | URL => typeof source === 'string' || source instanceof URL
 
-/** Streams and iterators that an import has ended. They would now read as empty. */
+/** Streams and iterators that an import has already consumed. A second import would read them as empty. */
 const usedSources = new WeakSet<object>()
 
 /**

@@ -23,12 +23,18 @@ import type { ImageCtx } from './image-ctx.js'
  * update, after which a snapshot counts as taken.
  */
 const LEASE_MS = 4000
-/** Maximum duration in milliseconds, on a cluster that is too slow for LEASE_MS. OSDs drop a silent watch after 30 s. */
+/**
+ * Maximum duration of the lease in milliseconds, on a cluster that is too slow for LEASE_MS. OSDs drop a watch that is
+ * not pinged for 30 s.
+ */
 const MAX_LEASE_MS = 20_000
 /** Delay in milliseconds between checks for a watch that is being registered again. */
 const WATCH_POLL_MS = 100
 
-/** A point in time on both clocks. The monotonic clock stands still while the machine is suspended. */
+/**
+ * A point in time on both the wall clock and the monotonic clock. The monotonic clock stops while the machine is
+ * suspended.
+ */
 interface Instant {
   readonly monotonic: number
   readonly wall: number
@@ -38,7 +44,7 @@ const now = (): Instant => ({ monotonic: systemClock.now(), wall: Date.now() })
 const elapsedSince = ({ monotonic, wall }: Instant): number =>
   Math.max(systemClock.now() - monotonic, Date.now() - wall)
 
-/** Returns whether a write that was prepared for one header is also right for another. */
+/** Returns whether a write that was prepared for one version of an image header is still valid for another version. */
 export const writesAlike = (a: Header, b: Header): boolean =>
   a === b ||
   (a.snapSeq === b.snapSeq &&
@@ -56,7 +62,9 @@ interface LeaseHost {
   readonly verifyLock: (options: OpOptions) => Promise<void>
 }
 
-/** The header of a watched image, and the time for which it counts as current. */
+/**
+ * Cached header of a watched image, with a lease: the period during which the header may be used without another check.
+ */
 export class Lease {
   /** HEAD of the image as last read. */
   image: ImageCtx
@@ -66,7 +74,9 @@ export class Lease {
   #renewedAt = now()
   #duration = LEASE_MS
   #nextDuration = LEASE_MS
-  /** Number of reasons so far to read the header again, and the number that the last renewal has covered. */
+  /**
+   * Number of times that the cached header was invalidated. `#covered` is the count that the last renewal has handled.
+   */
   #invalidations = 1
   #covered = 0
   #renewal: { readonly done: Promise<void>; readonly timeout: number | undefined } | undefined
@@ -79,7 +89,7 @@ export class Lease {
     this.#host = host
   }
 
-  /** Signal that is aborted once the lease has ended for good, with the error of all further calls. */
+  /** Signal that is aborted once the lease has ended permanently. Its reason is the error of all further calls. */
   get ended(): AbortSignal {
     return this.#ended.signal
   }
@@ -142,7 +152,7 @@ export class Lease {
     }
   }
 
-  /** Renews a lease that is half used, so that a busy handle never waits for it. */
+  /** Renews the lease once half of its duration has passed, so that a busy handle never waits for a renewal. */
   #renewEarly(): void {
     if (this.#renewal === undefined && elapsedSince(this.#renewedAt) > this.#duration / 2) this.#renew(undefined)
   }
@@ -158,7 +168,9 @@ export class Lease {
     return (this.#renewal = { done, timeout })
   }
 
-  /** Checks the watch, then the lock and the header. In this order, no later change of the header goes unnoticed. */
+  /**
+   * Checks the watch first, and then the lock and the header. This order ensures that no later header change is missed.
+   */
   async #check(options: OpOptions): Promise<void> {
     const { control, watch, verifyLock } = this.#host
     const startedAt = now()
@@ -187,7 +199,10 @@ export class Lease {
     if (elapsedSince(startedAt) < LEASE_MS / 2) this.#duration = LEASE_MS
   }
 
-  /** Compares the fields that matter to reads and writes in one op, whereas reading the header takes an op per snapshot. */
+  /**
+   * Returns whether the header fields that affect reads and writes are unchanged. Needs one op, whereas reading the
+   * whole header needs an op per snapshot.
+   */
   async #isUnchanged(options: OpOptions): Promise<boolean> {
     const { snapSeq, snapshots, head, featureBits } = this.image.header
     const queries = [

@@ -90,8 +90,9 @@ export async function format1Children(parent: ParentSnapshot, options: OpOptions
 }
 
 /**
- * Returns whether a recorded clone no longer depends on a snapshot: its pool or its header is gone, or a flatten was
- * interrupted before it removed the record. A clone names its parent before it is recorded, so a new one is not stale.
+ * Returns whether the child record of a snapshot is stale. A record is stale if the clone's pool or header is gone, or
+ * if a flatten was interrupted before it removed the record. A new clone is never stale, since its parent link is set
+ * before the record is added.
  */
 export async function isStaleChild(parent: ParentSnapshot, child: ImageIds, options: OpOptions): Promise<boolean> {
   const pool = await poolOf(parent.rados, child, options)

@@ -30,7 +30,7 @@ import type { OwnerRequest } from './owner-requests.js'
 export interface OpenImage extends ImageCtx {
   /** Watch and lock of a writable handle, or of an enclosing `withOwner()`. */
   readonly owner?: ImageOwner | undefined
-  /** Access of the enclosing maintenance operation, under which further operations run. */
+  /** Lock access of the enclosing maintenance operation, which nested operations reuse. */
   readonly held?: Held | undefined
 }
 
@@ -41,10 +41,12 @@ export interface OwnedImage extends OpenImage {
 
 /** Access to an image for the steps of a change that needs no lock. */
 export interface HeaderAccess {
-  /** HEAD of the image as of the start of the steps, or of the last `refresh()`. */
+  /** State of HEAD when the operation started, or at the last `refresh()`. */
   readonly image: OpenImage
   readonly header: Header
-  /** Options for the ops of the steps. They have no signal, since a short operation that has started is completed. */
+  /**
+   * Options for the ops of the operation. They have no signal, since a short operation runs to completion once started.
+   */
   readonly options: OpOptions
   /** Returns a write op on the image header, guarded by the exclusive lock if one is held. */
   headerOp(): WriteOp
@@ -54,7 +56,10 @@ export interface HeaderAccess {
   refresh(): Promise<void>
 }
 
-/** Access to an image while this client holds its exclusive lock, or watches an image without that feature. */
+/**
+ * Access to an image while this client holds its exclusive lock. For an image without the feature `exclusive-lock`, the
+ * client only watches the header.
+ */
 export interface Held extends HeaderAccess {
   /** Cookie of this client's watch on the header. */
   readonly watchCookie: bigint
@@ -62,7 +67,10 @@ export interface Held extends HeaderAccess {
   writer(): Promise<ObjectWriter>
 }
 
-/** Default time in milliseconds that a failed operation waits for its writes before it leaves the lock to be broken. */
+/**
+ * Default time in milliseconds that a failed operation waits for its writes in flight. After that, the exclusive lock
+ * is not released, and the next client has to break it.
+ */
 const DRAIN_TIMEOUT_MS = 30_000
 
 /** Throws EROFS if the handle refers to a snapshot, as librbd does. */
@@ -70,7 +78,10 @@ export function assertHead({ pool, header, view }: ImageCtx): void {
   if (view.id !== cls.HEAD) throw imageError('EROFS', pool, headerOid(header.id), 'A snapshot is read-only')
 }
 
-/** Runs `work` with the owner of a writable handle, or else with an owner that is closed afterwards. */
+/**
+ * Runs `work` with the `ImageOwner` of a writable handle. For other handles, opens a temporary owner and closes it
+ * afterwards.
+ */
 export async function withOwner<T>(
   image: OpenImage,
   { signal, timeout }: OpOptions,
@@ -91,7 +102,8 @@ export async function withOwner<T>(
 }
 
 /**
- * Runs an operation here under the exclusive lock or, if a live client owns the lock, asks that client to run it.
+ * Runs an operation under the exclusive lock. If another live client owns the lock, asks that client to run the
+ * operation.
  *
  * @returns the result of `steps`; undefined if the lock owner has run the operation
  * @throws RadosError with the errno of the owner's result; the errors of `withExclusiveLock()`
@@ -115,7 +127,7 @@ export function runMaintenance<T>(
 }
 
 /**
- * Runs an operation here under the exclusive lock, which is requested from its owner if necessary.
+ * Runs an operation locally under the exclusive lock, which is requested from its owner if necessary.
  *
  * @param options.tryOnly whether to fail with EROFS if a live client owns the lock
  * @throws RadosError with EROFS if another client keeps the lock; with EBUSY if it does not release the lock in time; with
@@ -214,7 +226,10 @@ export async function withoutLock<T>(
   return notifying(image, { timeout }, () => steps(access))
 }
 
-/** Runs steps, then notifies the watchers, also after an error: a writer with a stale snapshot context would modify a snapshot. */
+/**
+ * Runs the steps of a change, then notifies the watchers of the header, even after an error. Otherwise a writer could
+ * keep a stale snapshot context and modify a snapshot.
+ */
 async function notifying<T>(image: ImageCtx, options: OpOptions, steps: () => Promise<T>): Promise<T> {
   let result: T
   try {

@@ -21,7 +21,7 @@ const mergeDiffKinds = {
   progress: 'function'
 } as const satisfies OptionKinds<MergeDiffOptions>
 
-/** Maximum number of data bytes that are held at a time. */
+/** Size in bytes of the buffer through which the data of diff records is copied. */
 const COPY_BYTES = 1024 * 1024
 
 /**
@@ -101,7 +101,7 @@ async function* merge(older: Input, newer: Input, progress: MergeDiffOptions['pr
   progress?.(1)
 }
 
-/** Yields the records of a diff, and then a record of zeros for `tail`. */
+/** Yields the records of a diff, checking that their offsets ascend, and then a record that zeroes the range `tail`. */
 async function* ascending(
   diff: DiffReader,
   tail: Omit<DiffRecord, 'hasData'> | undefined

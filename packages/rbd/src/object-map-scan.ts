@@ -64,8 +64,8 @@ async function scan({ image, header }: HeaderAccess, view: SnapshotView, options
 }
 
 /**
- * Scans until the result is current. Without the lock, the preceding snapshot can be removed meanwhile, which changes the
- * objects that count as clean.
+ * Builds an object map by a scan, and repeats the scan if the preceding snapshot was removed meanwhile. Such a removal
+ * is possible while the exclusive lock is not held, and changes which objects count as clean.
  */
 async function stableScan(access: HeaderAccess, snapshot: bigint, options: BulkOptions): Promise<ObjectMap> {
   for (;;) {
@@ -77,7 +77,10 @@ async function stableScan(access: HeaderAccess, snapshot: bigint, options: BulkO
   }
 }
 
-/** Returns whether writers can change the map: that of HEAD, and by copy-up those of a clone's snapshots. */
+/**
+ * Returns whether a scan needs the exclusive lock because writers can change the object map. Writers change the map of
+ * HEAD, and their copy-ups change the maps of a clone's snapshots.
+ */
 const needsLock = ({ view }: OpenImage): boolean => view.id === cls.HEAD || view.overlap > 0
 
 /** Replaces the object map of the selected snapshot or HEAD with the result of a scan, and flags it as valid. */
@@ -118,7 +121,10 @@ export function checkObjectMap(image: OpenImage, options: BulkOptions): Promise<
   return (needsLock(image) ? withExclusiveLock : withoutLock)(image, options, steps)
 }
 
-/** Returns whether a stored map is correct. It may name objects that do not exist, since it is written before them. */
+/**
+ * Returns whether a stored object map agrees with a scan. The map may mark missing objects as existing, since it is
+ * updated before an object is written.
+ */
 function agrees(stored: ObjectMap, actual: ObjectMap): boolean {
   for (let object = 0; object < actual.count; object++) {
     const [claimed, state] = [stateOf(stored, object), stateOf(actual, object)]

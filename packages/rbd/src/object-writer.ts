@@ -33,9 +33,11 @@ export interface WriteContext {
   readonly data: Pool
   /** For each object with a modification under way, the promise after which the next modification may start. */
   readonly turns: Map<number, Promise<void>>
-  /** Backed objects that are known to exist, and so need no copy-up. */
+  /** Objects within the parent overlap that are known to exist in the clone, and so need no copy-up. */
   readonly copiedUp: Set<number>
-  /** Registers a modification with the image owner, who keeps the lock until it has ended. */
+  /**
+   * Registers a modification with the `ImageOwner`, which holds the exclusive lock until the modification has settled.
+   */
   readonly track: <T>(work: Promise<T>) => Promise<T>
 }
 
@@ -57,10 +59,16 @@ export function createWriteContext(
   }
 }
 
-/** Options of every data op. An op that has timed out or was aborted could still be executed later. */
+/**
+ * Options of every data op: no timeout and no signal. An OSD could still execute an op that has timed out or was
+ * aborted.
+ */
 const UNLIMITED: OpOptions = { timeout: 0 }
 const NO_SNAPSHOTS = { seq: 0n, snaps: [] }
-/** Maximum number of objects that are remembered as copied up. A forgotten object costs only concurrency. */
+/**
+ * Maximum size of the set of objects known to be copied up. Evicting an object only reduces the concurrency of its
+ * writes.
+ */
 const MAX_COPIED_UP = 2 ** 18
 
 /** A change of an object's content. */
@@ -68,7 +76,7 @@ interface Change {
   readonly addSteps: (op: WriteOp) => WriteOp
   /** Whether nothing of the earlier content remains. */
   readonly replacesAll: boolean
-  /** Whether the change is complete if the object is missing and has no parent below it. */
+  /** Whether the change counts as done if the object does not exist and lies outside the parent overlap. */
   readonly allowsMissing?: boolean
 }
 
@@ -81,7 +89,10 @@ export class ObjectWriter {
   readonly #map: HeadMap
   readonly #limit: OpOptions
 
-  /** @param limit limit of the caller's wait for each modification, which goes on regardless */
+  /**
+   * Creates a writer for one call.
+   * @param limit limits how long the caller waits for each modification. The modification itself is not cancelled
+   */
   constructor(context: WriteContext, rados: Rados, limit: OpOptions = {}) {
     this.header = context.image.header
     this.#context = context
@@ -101,7 +112,10 @@ export class ObjectWriter {
     return this.mayExist(object) || this.isBacked(object) || this.#context.turns.has(object)
   }
 
-  /** Returns whether the parent shows through if the object does not exist. */
+  /**
+   * Returns whether an object lies within the parent overlap, so that reads fall through to the parent if it is
+   * missing.
+   */
   isBacked(object: number): boolean {
     const { layout, head } = this.header
     const start = Math.floor(object / layout.stripeCount) * layout.stripeCount * layout.objectSize
@@ -139,7 +153,7 @@ export class ObjectWriter {
     })
   }
 
-  /** Removes an object. If it is backed, the parent shows through until the overlap is cut. */
+  /** Removes an object. Within the parent overlap, reads then return the parent's data until the overlap is reduced. */
   remove(object: number): Promise<void> {
     return this.#inTurn(object, async () => {
       // The snapshots keep their overlap, but a later flatten would not reach this object.
@@ -152,7 +166,7 @@ export class ObjectWriter {
     })
   }
 
-  /** Gives a backed object the parent's data, unless the object exists or that data is all zeros. */
+  /** Copies the parent's data into an object of a clone, unless the object exists or that data is all zeros. */
   copyUp(object: number): Promise<void> {
     return this.#inTurn(object, () => this.#copyUpIfMissing(object))
   }
@@ -209,7 +223,10 @@ export class ObjectWriter {
     })
   }
 
-  /** Runs a modification after the earlier ones of its object. It calls `passTurn` once later ops cannot overtake it. */
+  /**
+   * Runs a modification after the earlier modifications of the same object. `modify` calls `passTurn` as soon as later
+   * ops cannot overtake its own.
+   */
   #inTurn(object: number, modify: (passTurn: () => void) => Promise<void>): Promise<void> {
     const { turns, track } = this.#context
     const earlier = turns.get(object)
@@ -285,7 +302,7 @@ export class ObjectWriter {
     }
   }
 
-  /** Returns the data other than zeros that the parent has for an object, by its offset in that object. */
+  /** Reads the parent's data for an object, and returns the non-zero parts with their offsets in the object. */
   #readParent(object: number): Promise<readonly DataExtent[]> {
     return withCurrentParents(bindImageCtx(this.#context.image, this.#rados), image => this.#inheritedBy(image, object))
   }

@@ -86,8 +86,12 @@ const REQUEST_TIMEOUT_MS = 30_000
 const RESTART = -85
 
 /**
- * Outcome of one attempt to have the owner run a request: it is done; the owner leaves such requests to the requester;
- * the owner has reported progress, but no result so far; or neither has arrived.
+ * Outcome of one request to the owner of the exclusive lock.
+ *
+ * - `done`: the owner has run the operation.
+ * - `unsupported`: the requester has to run the operation itself.
+ * - `progressing`: the owner has reported progress, but no result yet.
+ * - `unanswered`: neither a result nor progress has arrived.
  */
 export type Attempt = 'done' | 'unsupported' | 'progressing' | 'unanswered'
 

@@ -15,7 +15,7 @@ import type { OpOptions, Pool, Rados } from '@cephwire/rados'
 export const NAMESPACES_OID = 'rbd_namespace'
 /** Content of `rbd_info` in a pool that has been validated. */
 const VALIDATED = 'overwrite validated'
-/** Objects that a namespace may have when it has no images. */
+/** Names of the RADOS objects that can remain in an RBD namespace without images. */
 const NAMESPACE_OIDS = ['rbd_children', 'rbd_group_directory', POOL_INFO_OID, 'rbd_mirroring', 'rbd_task', TRASH_OID]
 
 /** Awaits a request to the monitors, and converts a refusal to a RadosError with the monitor's errno and reason. */

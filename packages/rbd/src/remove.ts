@@ -75,7 +75,7 @@ async function findInterrupted(
   return undefined
 }
 
-/** Removes a snapshot of `image.header`, here or through the lock owner. */
+/** Removes a snapshot that `image.header` lists, either directly or by a request to the owner of the exclusive lock. */
 export async function removeFoundSnapshot(
   given: OpenImage,
   { id, name }: SnapshotState,
@@ -124,7 +124,10 @@ async function deleteSnapshot(access: HeaderAccess, snapshot: SnapshotState): Pr
   return true
 }
 
-/** Returns whether an image has a parent that neither HEAD nor any snapshot but the given one refers to. */
+/**
+ * Returns whether the given snapshot is the last reference to a clone's parent: neither HEAD nor another snapshot uses
+ * it.
+ */
 async function isLastUseOfParent({ image, header, options }: HeaderAccess, id: bigint): Promise<boolean> {
   const others = [header.head, ...header.snapshots].filter(view => view.id !== id)
   if (header.parent === undefined || others.some(({ overlap }) => overlap > 0)) return false
@@ -133,7 +136,10 @@ async function isLastUseOfParent({ image, header, options }: HeaderAccess, id: b
   return (await cls.read(image.pool, headerOid(header.id), queries, options)).every(overlap => overlap === undefined)
 }
 
-/** Passes the changes that a snapshot's object map records on to the next newer map, or flags that map as invalid. */
+/**
+ * Merges the changes recorded in a snapshot's object map into the next newer map. If it cannot, flags the newer map as
+ * invalid.
+ */
 async function passOnChanges(access: HeaderAccess, id: bigint): Promise<void> {
   const {
     image: { pool },
@@ -177,7 +183,10 @@ export async function readParentLink(
   return parent.pool < 0n ? undefined : { parent, format: (operations & CLONE_CHILD) === 0n ? 1 : 2 }
 }
 
-/** Removes the record of a clone, then the parent's snapshot and the parent if they were only kept for that clone. */
+/**
+ * Removes the child record of a clone. Also removes the parent snapshot and the parent image if they were kept only for
+ * that clone.
+ */
 export async function detachChild(
   image: ImageCtx,
   { parent, format }: ParentLink,
@@ -329,8 +338,8 @@ export const moveToTrash = (image: NamedImage, until: number | undefined, option
   })
 
 /**
- * Removes an image that is in the directory, regardless of the settings.
- * @param keepsParent whether an image that is only kept by its clones waits for them in the trash
+ * Removes an image that is in the directory, regardless of options such as `rbd_move_to_trash_on_remove`.
+ * @param keepsParent whether to move an image that still has clones to the trash, instead of failing
  */
 export function removeImageById(given: NamedImage, bulk: BulkOptions, { keepsParent = false } = {}): Promise<void> {
   const image = freeing(given)
@@ -376,7 +385,7 @@ export async function removeTrashed(given: NamedImage, { state }: TrashEntry, bu
   })
 }
 
-/** Deletes all objects of an image in the trash. From its first step on, the image can no longer be restored. */
+/** Deletes all objects of an image in the trash. Once the deletion has started, the image can no longer be restored. */
 async function deleteImage(named: NamedImage, held: Held | undefined, bulk: BulkOptions): Promise<void> {
   const { pool, id } = named
   const options = { timeout: bulk.timeout }

@@ -47,7 +47,7 @@ export class Settings {
 
   /**
    * Returns the normalized value of an option.
-   * @throws RadosError with EINVAL for an invalid value. librbd would fall back to a value that was not asked for
+   * @throws RadosError with EINVAL for an invalid value, whereas librbd would fall back to another value
    */
   get(name: OptionName): string {
     const { value } = this.raw(name)

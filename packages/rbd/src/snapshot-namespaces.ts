@@ -21,7 +21,7 @@ export type SnapshotNamespace =
   | { readonly type: 'user' | 'unknown' }
   | {
       readonly type: 'group'
-      /** Names of the group's pool, the group and its snapshot. Each is empty if it no longer exists. */
+      /** Name of the group's pool. Like `group` and `snapshot`, it is empty if the named item no longer exists. */
       readonly pool: string
       readonly group: string
       readonly snapshot: string
@@ -36,7 +36,10 @@ export type SnapshotNamespace =
       readonly state: 'primary' | 'primary-demoted' | 'non-primary' | 'non-primary-demoted' | 'unknown'
       readonly complete: boolean
       readonly peerUuids: readonly string[]
-      /** Source of a non-primary snapshot, and the number of the last object that was copied from it. */
+      /**
+       * Mirror UUID of the primary from which a non-primary snapshot is copied. `lastCopiedObject` is the number of the
+       * last object copied so far.
+       */
       readonly primaryMirrorUuid: string
       readonly primarySnapshotId: bigint
       readonly lastCopiedObject: number

@@ -20,13 +20,16 @@ import type { ImageCtx } from './image-ctx.js'
 import type { ParentSnapshot } from './linked-images.js'
 import type { OpenImage } from './maintenance.js'
 
-/** Returns HEAD of an image with its current header, under the same owner. */
+/** Reads the image header again, and returns the new state with the same `ImageOwner`. */
 const refreshed = async (image: OpenImage, { signal, timeout }: OpOptions): Promise<OpenImage> => ({
   ...image,
   ...(await refreshImageCtx(image, { signal, timeout }))
 })
 
-/** Finds a snapshot that a user may change. */
+/**
+ * Finds a user snapshot by name or ID.
+ * @throws RadosError with EINVAL for a snapshot of another namespace
+ */
 function findUserSnapshot(image: ImageCtx, snapshot: SnapshotRef): SnapshotState {
   const found = findSnapshot(image, snapshot)
   if (found.kind === cls.SnapshotKind.User) return found
@@ -34,8 +37,9 @@ function findUserSnapshot(image: ImageCtx, snapshot: SnapshotRef): SnapshotState
 }
 
 /**
- * Removes the protection of a snapshot. The intermediate state keeps new format 1 clones away during the search for them.
- * @throws RadosError with EINVAL if it is not protected; with EBUSY if it has format 1 clones
+ * Removes the protection of a snapshot. While the pools are searched for format 1 clones, the state `Unprotecting`
+ * prevents new clones.
+ * @throws RadosError with EINVAL if the snapshot is not protected; with EBUSY if it has format 1 clones
  */
 export function unprotectSnapshot(image: OpenImage, snapshot: SnapshotRef, options: OpOptions): Promise<void> {
   const { rados, pool } = image

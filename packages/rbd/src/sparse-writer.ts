@@ -29,7 +29,7 @@ export function checkSparseSize({ sparseSize }: SparseOptions, method: string): 
 
 type WriterOptions = BulkOptions &
   SparseOptions & {
-    /** Whether the ranges to write read as zeros already, so that zeros need no op. */
+    /** Whether the destination is known to read as zeros, so that blocks of zeros need not be written. */
     readonly isEmpty?: boolean
   }
 
@@ -52,8 +52,8 @@ export async function withSparseWriter<T>(
 }
 
 /**
- * Writes ranges in chunks of at most one object. A chunk starts only when all chunks have completed but the last
- * `concurrency`, which bounds the memory, and the gaps that an interrupted import leaves.
+ * Writes ranges in chunks of at most one object, with a sliding window of `concurrency` chunks. The window bounds both
+ * the memory use and the gaps that an interrupted import leaves.
  */
 export class SparseWriter {
   readonly #image: OwnedImage
@@ -61,7 +61,7 @@ export class SparseWriter {
   readonly #opOptions: OpOptions
   readonly #chunkBytes: number
   readonly #spareBuffers: Buffer[] = []
-  /** Oldest first. */
+  /** Writes in flight, oldest first. */
   readonly #inFlight: Promise<unknown>[] = []
   /** End of the previous chunk. */
   #end = 0

@@ -79,8 +79,9 @@ export interface TrashPurgeOptions extends BulkOptions, ListOptions {
   /** Time by which the deferment of an image must have ended. Default: now. */
   readonly expiredBefore?: Date | undefined
   /**
-   * Pool usage from 0 to 1. At or below it, nothing is removed. Above it, the expired images are removed, and as many
-   * others as it takes to reach it, those that expire first being the first, **regardless of their deferment**.
+   * Target pool usage from 0 to 1. If the usage is at or below it, nothing is removed. Otherwise the expired images are
+   * removed, and then further images **regardless of their deferment** until the target is reached. Images that expire
+   * first are removed first.
    */
   readonly threshold?: number | undefined
 }
@@ -258,7 +259,10 @@ function millisOf(date: Date | undefined, option: string, method: string): numbe
   return date.getTime()
 }
 
-/** Removes images from the trash, in as many passes as make progress, since a parent has to wait for its clones. */
+/**
+ * Removes images from the trash. A parent can be removed only after its clones, so the pass is repeated while it makes
+ * progress.
+ */
 async function removeAll(rados: Rados, pool: Pool, doomed: Map<string, TrashEntry>, bulk: BulkOptions): Promise<void> {
   const { progress, ...options } = bulk
   const total = doomed.size
@@ -293,7 +297,10 @@ interface PoolUsage {
   }
 }
 
-/** Selects the images whose removal lowers the usage of their data pools to the threshold, by the end of their deferment. */
+/**
+ * Selects the images to remove so that the usage of their data pools falls to the threshold. Images whose deferment
+ * ends first are selected first.
+ */
 async function selectExcess(
   rados: Rados,
   pool: Pool,

@@ -10,7 +10,7 @@ const STILL_IN_FLIGHT: TimeoutCause = {
 }
 
 /**
- * Waits for work that is not cancelled with its caller's wait, such as a write that was sent.
+ * Waits for work that cannot be cancelled, such as a write that was sent. A timeout or an abort ends only the wait.
  *
  * @param options without `timeout`, the wait has no limit
  * @throws RadosTimeoutError; the signal's reason; the error of `work`

@@ -28,7 +28,7 @@ describe('metadata, advisory locks, features and object maps', () => {
     expect(await rejectionOf(image.removeMetadata('owner'))).to.include({ code: 'ENOENT' })
   })
 
-  it('setMetadata() rejects an invalid override of an option, and a snapshot', async () => {
+  it('setMetadata() rejects an invalid `conf_` override, and any change through a snapshot handle', async () => {
     const image = await create()
     expect(await rejectionOf(image.setMetadata('conf_rbd_none', '1'))).to.include({ code: 'EINVAL' })
     expect(await rejectionOf(image.setMetadata('conf_rbd_cache', 'maybe'))).to.include({ code: 'EINVAL' })
@@ -116,7 +116,7 @@ describe('metadata, advisory locks, features and object maps', () => {
     expect([...states]).to.deep.equal([0b11_00_00_00, 0b00_01_00_00, 0b01_00_00_00])
   })
 
-  it('checkObjectMap() tolerates a marked object that is missing, and flags an object that is not marked', async () => {
+  it('checkObjectMap() tolerates a missing object that the map lists, and flags a map that omits an existing object', async () => {
     const image = await create()
     const oidOf = (object: number): string => `${image.objectPrefix}.${String(object).padStart(16, '0')}`
     await write(1)

@@ -33,7 +33,7 @@ describe('Image#diff() and Image#listExtents()', () => {
     return clone
   }
 
-  it('the extents of a clone with a million objects cost one op for each object that exists in it or its parent', async () => {
+  it('listing the extents of a million-object clone costs one op per object that exists in the clone or its parent', async () => {
     const clone = await hugeClone()
     const listing = async (): Promise<void> => {
       expect(await collect(clone.listExtents())).to.deep.equal([
@@ -56,7 +56,7 @@ describe('Image#diff() and Image#listExtents()', () => {
     expect(await rangesOf(clone, { offset: HUGE })).to.deep.equal([])
   })
 
-  it('an abort from a callback of the event loop stops the scan of an object map', async () => {
+  it('an abort that is triggered from the event loop interrupts the object map scan of a diff', async () => {
     const image = await f.rbd.create('rbd/disk', HUGE, { objectSize: OBJECT })
     await fill(f.rbd, 'rbd/disk', [0, 70 * OBJECT, 1], [HUGE - 1, 1, 1])
     const stop = new AbortController()
@@ -76,7 +76,7 @@ describe('Image#diff() and Image#listExtents()', () => {
     stripes: { stripe: { unit: KiB, count: 3 } },
     'no object map': { features: ['layering'] as const }
   })) {
-    it(`the extents of a clone with ${what} cover its data, and those of a range are the same extents clipped`, async () => {
+    it(`the extents listed for a clone with ${what} cover all its data, and listing a range clips the same extents`, async () => {
       const parent = await f.rbd.create('rbd/parent', 40 * OBJECT, { objectSize: 4 * OBJECT })
       await fill(f.rbd, 'rbd/parent', [100, 7 * OBJECT, 1], [30 * OBJECT, 5000, 2])
       await parent.createSnapshot('s')

@@ -63,7 +63,7 @@ describe('rbd.groups', () => {
     }
   })
 
-  it('a renamed group keeps its ID and its images, and the images name it', async () => {
+  it('a renamed group keeps its ID and its images, and image.getInfo() reports the new group name', async () => {
     const { groups } = f.rbd
     const id = await groups.getId(GROUP)
     await groups.rename(GROUP, 'web')
@@ -85,7 +85,7 @@ describe('rbd.groups', () => {
     expect(await f.listObjects()).to.deep.equal(before)
   })
 
-  it('an image of one group can neither join nor leave another, which stays empty', async () => {
+  it('an image that belongs to one group cannot be added to or removed from a second group, which stays empty', async () => {
     const { groups } = f.rbd
     await groups.create('rbd/other')
     expect(await rejectionOf(groups.addImage('rbd/other', 'rbd/system'))).to.include({ code: 'EEXIST' })
@@ -123,7 +123,7 @@ describe('rbd.groups', () => {
     expect(snapshot!.namespace).to.deep.equal({ type: 'group', pool: 'rbd', group: 'vm', snapshot: 'monday' })
   })
 
-  it('groups.rollback() changes no image while a writer owns the lock of one, or after the members have changed', async () => {
+  it('groups.rollback() changes nothing if a writer holds the lock of a member image, or if the membership has changed', async () => {
     await writeAll('old')
     await f.rbd.groups.createSnapshot(GROUP, 'monday')
     await writeAll('new')
@@ -136,7 +136,7 @@ describe('rbd.groups', () => {
     expect(await readAll()).to.deep.equal(['new', 'new'])
   })
 
-  it('a group snapshot that fails in one image is removed from all', async () => {
+  it('a group snapshot that fails for one image is removed from all images of the group', async () => {
     failOnce(f.cluster, 'rbd.snapshot_add')
     expect(await rejectionOf(f.rbd.groups.createSnapshot(GROUP, 'monday'))).to.include({ code: 'EIO' })
     expect([await snapshotNames(), await countSnapshots()]).to.deep.equal([[], [0, 0]])
@@ -155,7 +155,7 @@ describe('rbd.groups', () => {
     ])
   })
 
-  it('groups.remove() removes the snapshots and frees the images, also if the pool of one was deleted', async () => {
+  it("groups.remove() removes the group's snapshots and detaches its images, even if an image's pool was deleted", async () => {
     await f.rbd.groups.createSnapshot(GROUP, 'monday')
     await f.rados.deletePool('vms')
     await f.rbd.groups.remove(GROUP)

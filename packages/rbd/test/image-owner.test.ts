@@ -82,7 +82,7 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
   })
 
   for (const features of [undefined, ['layering'] as const]) {
-    it(`a writer ${features ? 'without' : 'with'} exclusive-lock follows the snapshot and the resize of another client`, async () => {
+    it(`a writer ${features ? 'without' : 'with'} exclusive-lock notices when another client snapshots and resizes the image`, async () => {
       const { image, other } = await create({ features })
       await image.write('first')
       const theirs = await other.rbd.open('rbd/disk')
@@ -94,7 +94,7 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
     })
   }
 
-  it('a write after a suspend fails with LockLostError if the lock was broken, and so does all further I/O', async () => {
+  it('if the exclusive lock was broken during a system suspend, the next write and all later I/O fail with LockLostError', async () => {
     const { image, header, other } = await create()
     await image.write('first')
     await breakLock(other, header)
@@ -105,7 +105,7 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
     await image.close()
   })
 
-  it('a write that was in flight during a suspend is not resent if the lock was broken', async () => {
+  it('a write that was in flight during a system suspend is not resent if the exclusive lock was broken', async () => {
     const { image, header, other } = await create()
     await image.write('first')
     await breakLock(other, header)
@@ -126,7 +126,7 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
     expect(await textOf(await other.rbd.open('rbd/disk'))).to.equal('first')
   })
 
-  it('a write after a suspend uses the snapshot context of a snapshot whose notification it has missed', async () => {
+  it('a write after a system suspend uses the new snapshot context, although the snapshot notification was missed', async () => {
     const { image, header, other } = await create({ features: [] })
     await image.write('first')
     const { snapid } = await other.rados.mon.pools.createSelfManagedSnapshot(other.pool.id)

@@ -165,7 +165,7 @@ describe('writing to images', () => {
     expect(await dataObjectsOf(image)).to.deep.equal([])
   })
 
-  it('a handle without `writable` rejects writes with EROFS and advice, and a snapshot cannot be opened for writing', async () => {
+  it('a handle opened without `writable` rejects writes with EROFS and a hint, and a snapshot cannot be opened for writing', async () => {
     const image = await f.rbd.create('rbd/disk', SIZE)
     const error = await rejectionOf(image.write('x'))
     expect(error).to.include({ code: 'EROFS' }).and.have.property('message').that.includes('{ writable: true }')
@@ -233,7 +233,7 @@ describe('writing to images', () => {
     await expectContent(image, content)
   })
 
-  it('flatten() without deep-flatten leaves the parent to the snapshots of the clone', async () => {
+  it('flatten() without deep-flatten keeps the snapshots of the clone attached to the parent', async () => {
     const { clone, content } = await createClone({ features: ['layering'] })
     await clone.createSnapshot('s')
     await clone.flatten()

@@ -48,7 +48,7 @@ describe('Image#importDiff()', () => {
   const expectRestored = async (): Promise<void> =>
     void expect(await historyOf(target)).to.deep.equal(await historyOf(source))
 
-  it('diffs from a file and from a stream of single bytes restore each snapshot, also after a shrink', async () => {
+  it('importDiff() restores each snapshot from a file or a stream of single bytes, also after the image has shrunk', async () => {
     await target.importDiff(streamOf(diff, 1))
     await source.resize(100, { allowShrink: true })
     await source.exportDiffTo(pathOf('head.diff'), { from: 'b' })
@@ -66,7 +66,7 @@ describe('Image#importDiff()', () => {
     await writable.close()
   })
 
-  it('a missing start snapshot fails with EINVAL, an existing end snapshot with EEXIST, and a snapshot handle with EROFS', async () => {
+  it('importDiff() fails with EINVAL for a missing start snapshot, EEXIST for an existing end snapshot, and EROFS on a snapshot', async () => {
     const empty = await f.rbd.create('vms/empty', 0)
     expect(await rejectionOf(empty.importDiff(streamOf(diff)))).to.include({ code: 'EINVAL' })
     expect(await rejectionOf(source.importDiff(streamOf(diff)))).to.include({ code: 'EEXIST' })
@@ -79,7 +79,7 @@ describe('Image#importDiff()', () => {
     'a discard': () => fill(f.rbd, target.spec, [2 * OBJECT, OBJECT, 0]),
     'a shrink': () => target.resize(OBJECT, { allowShrink: true })
   })) {
-    it(`after ${what}, a diff is refused with ESTALE and changes nothing, and is accepted after a rollback`, async () => {
+    it(`after ${what}, importDiff() fails with ESTALE and changes nothing, and succeeds once the image is rolled back`, async () => {
       await change()
       const before = await historyOf(target)
       expect(await rejectionOf(target.importDiff(streamOf(diff)))).to.include({ code: 'ESTALE' })
@@ -90,7 +90,7 @@ describe('Image#importDiff()', () => {
     })
   }
 
-  it('with force, a diff is applied to a changed image, which keeps its other changes', async () => {
+  it('importDiff() with `force` applies a diff to a changed image, which keeps its other changes', async () => {
     await fill(f.rbd, target.spec, [5 * OBJECT, 1, 9])
     await target.importDiff(streamOf(diff), { force: true })
     expect((await target.at('b').read()).equals((await source.read()).fill(9, 5 * OBJECT, 5 * OBJECT + 1))).to.equal(
@@ -109,7 +109,7 @@ describe('Image#importDiff()', () => {
     expect(await rejectionOf(clone.importDiff(streamOf(other)))).to.include({ code: 'ESTALE' })
   })
 
-  it('a diff that is cut at any byte fails with EBADMSG and leaves no snapshot, and the whole diff then completes it', async () => {
+  it('importDiff() of a truncated diff fails with EBADMSG and creates no snapshot, and a retry with the full diff succeeds', async () => {
     const short = assemble(
       'f',
       text('a'),
@@ -143,7 +143,7 @@ describe('Image#importDiff()', () => {
     expect((await target.at('c').read()).equals(expected)).to.equal(true)
   })
 
-  it('an interrupted import is completed although it has written more than the check can hold', async function () {
+  it('importDiff() completes an interrupted import that had written more data than its verification can buffer', async function () {
     this.timeout(120_000)
     const large = assemble('t', text('s'), 's', 80 * MiB, 'w', 0, 80 * MiB, Buffer.alloc(80 * MiB, 'data'), 'e')
     const image = await f.rbd.create('vms/large', 0)
@@ -172,7 +172,7 @@ describe('Image#importDiff()', () => {
     })
   }
 
-  it('overlapping records are applied in order, zeros within a record replace data, and padding is ignored', async () => {
+  it('importDiff() applies overlapping records in order, overwrites data with the zeros in a record, and ignores padding', async () => {
     await target.importDiff(
       streamOf(assemble(...start, 'w', 0, 4, 'abcd', 'z', 1, 1, 'w', 3, OBJECT, Buffer.alloc(OBJECT), 'e', 0))
     )
@@ -227,20 +227,20 @@ describe('mergeDiff()', () => {
   const merged = (...records: Parameters<typeof assemble>): Buffer =>
     assemble('f', text('a'), 't', text('\xe9'), ...records, 'e')
 
-  it('the records of the second diff replace the parts of the first that they overlap', async () => {
+  it('mergeDiff() lets the records of the second diff replace the overlapping parts of the first diff', async () => {
     expect(await merge(first, second('s', 20, 'w', 2, 2, 'cc', 'z', 10, 6))).to.deep.equal(
       merged('s', 20, 'w', 0, 2, 'AA', 'w', 2, 2, 'cc', 'w', 4, 2, 'AA', 'z', 8, 2, 'z', 10, 6, 'w', 16, 4, 'BBBB')
     )
   })
 
-  it('a smaller second diff cuts the first, and a larger one zeroes what it does not write', async () => {
+  it('mergeDiff() truncates the first diff if the second shrinks the image, and zeroes unwritten space if it grows the image', async () => {
     expect(await merge(first, second('s', 3))).to.deep.equal(merged('s', 3, 'w', 0, 3, 'AAA'))
     expect(await merge(first, second('s', 30, 'z', 0, 19, 'w', 25, 1, 'c'))).to.deep.equal(
       merged('s', 30, 'z', 0, 19, 'w', 19, 1, 'B', 'z', 20, 5, 'w', 25, 1, 'c', 'z', 26, 4)
     )
   })
 
-  it('diffs that are not consecutive, not ascending or truncated fail, and leave no file', async () => {
+  it('mergeDiff() fails and leaves no file for diffs that are not consecutive, are out of offset order, or are truncated', async () => {
     await writeFile(pathOf('first'), first)
     for (const [code, other] of [
       ['EINVAL', first],

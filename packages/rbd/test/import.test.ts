@@ -82,7 +82,7 @@ describe('Imports and copies', () => {
     expect(await historyOf(other)).to.deep.equal(await historyOf(source))
   })
 
-  it('rbd.import() of format 2 skips a record of a later release', async () => {
+  it('rbd.import() of format 2 skips an unknown record type, which a later Ceph release may add', async () => {
     const source = await plain()
     const bytes = await buffer(source.export({ format: 2 }))
     const extended = Buffer.concat([bytes.subarray(0, 13), Buffer.from('X\x02\0\0\0\0\0\0\0ab'), bytes.subarray(13)])

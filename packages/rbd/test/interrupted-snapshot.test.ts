@@ -7,7 +7,7 @@ import { KiB, useFixture } from './support/fixture.js'
 describe('An interrupted snapshot', () => {
   const fixture = useFixture()
 
-  it('repeating a snapshot whose creator died before it notified keeps a writer without the lock from modifying it', async () => {
+  it("if a snapshot's creator died before notifying the watchers, a retry notifies them, so that no write modifies the snapshot", async () => {
     const { rados, rbd, pool } = fixture
     const image = await rbd.create('rbd/disk', 4 * KiB, { features: ['layering'] })
     const writer = await (await fixture.connect()).rbd.open('rbd/disk', { writable: true })

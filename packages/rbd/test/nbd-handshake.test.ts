@@ -107,7 +107,7 @@ describe('NBD handshake', () => {
     expect((await first.request({ type: CMD.flush })).error).to.equal(0)
   })
 
-  it('wildcards list metadata contexts but select none, and names that NBD cannot carry are not offered', async () => {
+  it('NBD wildcard queries list metadata contexts but select none, and names that are invalid in NBD are not offered', async () => {
     const { connect, device } = await start()
     for (const name of ['monday', 'lone\udce9', 'nul\0', 'x'.repeat(4096)]) device.bitmaps.set(name, listerOf([]))
     const client = await connect().greet()

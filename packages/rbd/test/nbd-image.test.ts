@@ -46,7 +46,7 @@ describe('serveNbd() on the test cluster', () => {
     expect((await client.request({ type: CMD.write, data: Buffer.of(1) })).error).to.equal(ERR.EPERM)
   })
 
-  it('serveNbd() with writable writes and zeroes the image, across objects', async () => {
+  it('serveNbd() with `writable` lets a client write and zero ranges that span several objects', async () => {
     const client = await new NbdClient((await serve(image, { writable: true })).address).negotiate()
     for (const request of [
       { type: CMD.write, offset: OBJECT - 3, data: Buffer.from('abcdef') },
@@ -89,7 +89,7 @@ describe('serveNbd() on the test cluster', () => {
     expect((await client.request({ type: CMD.blockStatus, length: SIZE })).error).to.equal(ERR.EIO)
   })
 
-  it('a read of a watched snapshot fails instead of returning zeros, if its removal was never notified', async () => {
+  it('an NBD read of a removed snapshot fails instead of returning zeros, even if the watcher was never notified', async () => {
     const { id } = await image.createSnapshot('monday')
     const snapshot = await fixture.rbd.open('vms/web@monday', { watch: true })
     const client = await new NbdClient((await serve(snapshot)).address).negotiate()

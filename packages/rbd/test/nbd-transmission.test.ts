@@ -173,7 +173,7 @@ describe('NBD block status', () => {
   const statusOf = async (client: NbdClient, range: Omit<RequestFields, 'type'>): Promise<unknown> =>
     (await client.request({ type: CMD.blockStatus, ...range })).status
 
-  it('block status rounds data and changes outwards to sectors, for each selected context', async () => {
+  it('NBD block status rounds allocated and dirty extents outwards to whole sectors, for each selected metadata context', async () => {
     const { connect, device } = await start({ size: 5000 })
     const extents = [
       { offset: 600, length: 1 },
@@ -206,7 +206,7 @@ describe('NBD block status', () => {
     expect(await statusOf(client, { flags: FLAG.reqOne, offset: 20_480, length: MiB })).to.deep.equal([[[MiB, 3]]])
   })
 
-  it('block status of a fragmented range is cut at the limit of descriptors', async () => {
+  it('NBD block status of a fragmented range is truncated at the maximum number of descriptors', async () => {
     const { connect, device } = await start({ size: 8 * MiB })
     device.listAllocated = listerOf(Array.from({ length: 8192 }, (_, i) => ({ offset: 1024 * i, length: 512 })))
     const client = await connect().negotiate({ contexts: ['base:allocation'] })

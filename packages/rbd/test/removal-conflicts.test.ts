@@ -24,7 +24,7 @@ describe('removals that meet other changes of an image', () => {
     'remove()': () => f.rbd.remove('rbd/a'),
     'trash.move()': () => f.rbd.trash.move('rbd/a')
   })) {
-    it(`a repeated ${method} fails with ENOENT and spares an image that was renamed after the interruption`, async () => {
+    it(`retrying an interrupted ${method} fails with ENOENT and keeps the image if it was renamed meanwhile`, async () => {
       const idObject = await f.pool.read('rbd_id.a')
       failOnce(f.cluster, 'rbd.dir_remove_image')
       await rejectionOf(call())
@@ -37,7 +37,7 @@ describe('removals that meet other changes of an image', () => {
     })
   }
 
-  it('trash.purge() refuses an image that is still in the directory, and trash.restore() drops its entry', async () => {
+  it('for an image in both the trash and the directory, trash.purge() fails and trash.restore() drops the trash entry', async () => {
     // librbd completes the entry even if it has failed to remove the name.
     f.cluster.objectClasses.set('rbd.dir_remove_image', () => ({}))
     const idObject = await f.pool.read('rbd_id.a')

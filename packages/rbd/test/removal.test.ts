@@ -108,7 +108,7 @@ describe('removal, renaming and the trash', () => {
     expect((await image.getInfo()).flags).to.deep.equal(['object map invalid', 'fast diff invalid'])
   })
 
-  it('removeSnapshot() refuses a protected snapshot, and the handle of a snapshot', async () => {
+  it('removeSnapshot() rejects for a protected snapshot, and when it is called on a snapshot handle', async () => {
     const image = await create('a')
     await image.createSnapshot('s')
     expect(await codeOf(image.at('s').removeSnapshot('s'))).to.equal('EROFS')
@@ -116,7 +116,7 @@ describe('removal, renaming and the trash', () => {
     expect(await codeOf(image.removeSnapshot('s'))).to.equal('EBUSY')
   })
 
-  it('a removed snapshot stays readable for its format 2 clones, and goes with the last of them', async () => {
+  it('a removed snapshot stays readable for its format 2 clones, and is deleted with the last clone', async () => {
     const parent = await create('parent')
     const [first, second] = [await cloneOf(parent, 'first'), await cloneOf(parent, 'second')]
     const { id } = parent.snapshots[0]!
@@ -156,7 +156,7 @@ describe('removal, renaming and the trash', () => {
   })
 
   for (const format of [1, 2] as const) {
-    it(`the record of a format ${format} clone whose header is gone does not keep the parent`, async () => {
+    it(`the stale child record of a format ${format} clone without a header does not prevent removing the parent`, async () => {
       const parent = await create('parent')
       await f.pool.remove(`rbd_header.${(await cloneOf(parent, 'clone', format)).id}`)
       await f.rbd.remove('rbd/clone')

@@ -16,7 +16,7 @@ describe('the rbd_* options of Ceph', () => {
   const createWith = async (config: Record<string, string>, options?: CreateOptions): Promise<Image> =>
     (await f.connect({ config })).rbd.create(`rbd/i${count++}`, KiB, options)
 
-  it("create() takes its own option, then the pool's, the client's, that of ceph.conf and that of the monitors", async () => {
+  it("create() prefers its own option, then the pool's override, the client's config, ceph.conf, and the monitors' config", async () => {
     const directory = await mkdtemp(join(tmpdir(), 'cephwire-settings-'))
     try {
       const conf = await f.cluster.writeConf(directory)
@@ -78,7 +78,7 @@ describe('the rbd_* options of Ceph', () => {
     await createWith({})
   })
 
-  it('clone() uses format 1, which needs a protected snapshot, until the cluster requires clients of Mimic', async () => {
+  it('clone() uses format 1, which needs a protected snapshot, until require_min_compat_client is Mimic', async () => {
     const parent = await createWith({})
     await parent.createSnapshot('s')
     const isFormat2 = async (): Promise<boolean> =>
@@ -94,7 +94,7 @@ describe('the rbd_* options of Ceph', () => {
     expect(await isFormat2()).to.equal(false)
   })
 
-  it("config.list() of an image shows the image's value before the pool's, and get() only its own", async () => {
+  it("config.list() of an image prefers the image's override to the pool's, and config.get() returns only the image's", async () => {
     const image = { image: (await createWith({})).spec }
     const listed = async (): Promise<unknown> =>
       (await f.rbd.config.list(image)).find(({ name }) => name === 'rbd_cache')

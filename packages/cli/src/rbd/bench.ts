@@ -75,8 +75,9 @@ function countOf(text: string, flag: string): number {
 }
 
 /**
- * Returns the block that the I/O with a given number accesses. With `seq`, each thread has its own stretch of the
- * image, and the blocks that remain come last. With `full-seq`, all threads advance through the image together.
+ * Returns the block that the I/O with a given number accesses. With the pattern `seq`, each thread has its own
+ * contiguous range of the image, and the leftover blocks come last. With `full-seq`, all threads advance through the
+ * image together.
  */
 export function blockOf(
   { pattern, threads }: Pick<Workload, 'pattern' | 'threads'>,
@@ -90,7 +91,7 @@ export function blockOf(
   return (position % threads) * stretch + Math.floor(position / threads)
 }
 
-/** Runs `bench`. ^C ends it early with its summary, as in `rbd`. */
+/** Runs `rbd bench`. As in Ceph's `rbd`, ^C stops the benchmark early and prints its summary. */
 export async function bench(context: RbdContext): Promise<void> {
   const workload = workloadOf(context.flags)
   const { type, size, threads, totalBytes, pattern, readPercent } = workload
@@ -148,7 +149,7 @@ async function runWorkload({ io }: RbdContext, image: Image, workload: Workload,
 class Report {
   readonly #size: number
   readonly #start = performance.now()
-  /** Time and count at the last progress lines, oldest first. */
+  /** Elapsed time and number of completed I/Os at each of the most recent progress lines, oldest first. */
   readonly #samples = [{ seconds: 0, ops: 0 }]
   #reads = 0
   #writes = 0
@@ -161,7 +162,7 @@ class Report {
     return (performance.now() - this.#start) / 1000
   }
 
-  /** Counts an I/O. Returns a progress line if it is the first of a new second. */
+  /** Counts a completed I/O. Returns a progress line for the first I/O of each second. */
   complete(isRead: boolean): string | undefined {
     if (isRead) this.#reads++
     else this.#writes++

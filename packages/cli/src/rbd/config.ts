@@ -32,7 +32,7 @@ export const key: Operand = input => {
   return operands
 }
 
-/** Appends an argument to `values` that defaults to the empty string. */
+/** Appends an optional argument to `values`. A missing argument becomes the empty string. */
 export const optionalValue: Operand = ({ operands, next }) => ({ values: [...operands.values, next() ?? ''] })
 
 /** Checks that the pool or image of a command exists, and returns its scope, option name and value. */

@@ -59,7 +59,7 @@ export async function openHead(context: RbdContext, options: Parameters<Rbd['ope
 const isInvalidArgument = (error: unknown): boolean =>
   ['ERR_INVALID_ARG_VALUE', 'ERR_OUT_OF_RANGE'].includes((error as { readonly code?: string }).code ?? '')
 
-/** Returns the library's explanation of an error, unless it adds nothing to the text of the errno. */
+/** Returns the explanation that `@cephwire/rbd` gives for an error; undefined if it only repeats the errno's text. */
 function explanationOf(error: unknown): string | undefined {
   const { message } = error as Error
   if (isInvalidArgument(error)) return message.replace(/^[\w.]+\(\): /, '')
@@ -88,7 +88,7 @@ export async function withRbdErrorPrefix<T>(what: string | ((error: unknown) => 
   }
 }
 
-/** Like withRbdErrorPrefix(), but prints the given messages instead for their errnos, such as `EBUSY`. */
+/** Like withRbdErrorPrefix(), but prints a specific message for each of the given errnos, such as `EBUSY`. */
 export async function withMessages<T>(
   prefix: string,
   messages: { readonly [Name in keyof typeof Errno]?: string },

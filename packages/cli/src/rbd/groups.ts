@@ -37,13 +37,13 @@ export const renamedGroup: Operand = input => {
   return { destination }
 }
 
-/** Reads the group of a command that also takes an image into `target`. */
+/** Reads the group spec into `target`, for commands that take both a group and an image. */
 export const owningGroup: Operand = input => {
   const kind = groupKind({ pool: 'groupPool', namespace: 'groupNamespace', image: 'group' })
   return { target: readSpec(input, kind, { validation: 'all' }) }
 }
 
-/** Reads the image that joins or leaves a group into `destination`. */
+/** Reads the spec of the image to add to or remove from a group, and stores it in `destination`. */
 export const member: Operand = input => {
   const { imageId } = input.flags
   const kind: SpecKind = {

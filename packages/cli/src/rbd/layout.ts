@@ -73,7 +73,7 @@ export function layoutOf(flags: RbdFlags): CreateOptions {
   return { dataPool, objectSize: objectSizeOf(flags), stripe, features, shared: imageShared }
 }
 
-/** Returns the handling of quiesce hooks that the flags select. */
+/** Returns the quiesce mode that `--skip-quiesce` or `--ignore-quiesce-error` selects. */
 export function quiesceModeOf({ skipQuiesce, ignoreQuiesceError }: RbdFlags): QuiesceMode | undefined {
   if (skipQuiesce && ignoreQuiesceError) {
     throw invalidArgumentError('ignore-quiesce-error cannot be used together with skip-quiesce')

@@ -8,7 +8,7 @@ import { definedParts, emptyTarget, hasSeparator, invalidArgumentError, parseSpe
 import type { RbdFlags, ValueFlag } from './arguments.js'
 import type { Target, Validation } from './target.js'
 
-/** The parsed positional arguments of a command. Those that it does not take are empty. */
+/** The parsed positional arguments of a command. Fields that the command does not use are empty. */
 export interface Operands {
   readonly target: Target
   /** The second spec, such as the new image of `clone`. */
@@ -32,7 +32,7 @@ interface Input {
 /** Reader of one positional argument. It throws ToolError if the argument is missing or invalid. */
 export interface Operand {
   (input: Input): Partial<Operands>
-  /** Whether it consumes all remaining arguments. */
+  /** Whether the operand consumes all remaining arguments. */
   readonly isVariadic?: true
 }
 
@@ -75,14 +75,17 @@ export interface SpecRules {
   readonly validation?: Validation
 }
 
-/** The flags that can replace the parts of a spec, and the words for it in error messages. */
+/** A kind of spec: the flags that can supply its parts, and the noun and prefix that name it in error messages. */
 export interface SpecKind {
   readonly flags: { readonly [Part in 'pool' | 'namespace' | 'image' | 'snap']?: ValueFlag }
   readonly noun: 'image' | 'group'
   readonly prefix: '' | 'destination '
 }
 
-/** Reads a spec from its flags and from the next argument, which takes precedence. `defaults` fills the gaps. */
+/**
+ * Reads a spec from flags such as `--pool` and from the next argument, which takes precedence. Missing parts come from
+ * `defaults`.
+ */
 export function readSpec(input: Input, kind: SpecKind, rules: SpecRules, defaults = emptyTarget): Target {
   const { noun, prefix } = kind
   const validation = input.validatesNames ? (rules.validation ?? 'none') : 'none'

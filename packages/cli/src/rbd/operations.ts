@@ -24,7 +24,7 @@ export async function create(context: RbdContext): Promise<void> {
 
 /** Size in bytes of each write of `--thick-provision`. */
 const THICK_WRITE_BYTES = 4 * 2 ** 20
-/** Maximum number of those writes in flight. */
+/** Maximum number of in-flight writes of `--thick-provision`. */
 const THICK_CONCURRENCY = 10
 
 /** Fills a new image with zeros, so that all its objects are allocated. */

@@ -10,7 +10,10 @@ import { invalidArgumentError } from './target.js'
 import type { RbdContext } from './context.js'
 import type { Operand } from './operands.js'
 
-/** Runs `rbd pool init [POOL]`. Like `rbd`, it prints the cluster's refusal and exits with 0, which scripts rely on. */
+/**
+ * Runs `rbd pool init [POOL]`. If the cluster refuses, the command prints the error but exits with 0, as Ceph's `rbd`
+ * does. Scripts rely on that exit code.
+ */
 export async function initPool(context: RbdContext): Promise<void> {
   const { rbd, target, flags, io, op } = context
   await openPool(context)

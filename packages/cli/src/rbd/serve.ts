@@ -15,7 +15,10 @@ import type { RbdFlags } from './arguments.js'
 import type { RbdContext } from './context.js'
 import type { Operand } from './operands.js'
 
-/** Minimum interval between two reports of the same error. A failing cluster fails each request of a client. */
+/**
+ * Minimum interval in milliseconds between two reports of the same error. During a cluster outage, every NBD request
+ * fails.
+ */
 const REPEAT_INTERVAL_MS = 10_000
 
 /** Reads the image spec of `serve`, and validates the address before any connection is made. */
@@ -35,7 +38,7 @@ function endpointOf({ socket = '', listen = '' }: RbdFlags): ServeNbdOptions {
   return socket === '' ? listenAddress('rbd serve', { listen }) : { path: socket }
 }
 
-/** Runs `serve`, which prints the URI of the export and serves it until SIGINT or SIGTERM. */
+/** Runs `rbd serve`, which prints the URI of an NBD export and serves the image until SIGINT or SIGTERM. */
 export async function serve(context: RbdContext): Promise<void> {
   const { flags, io } = context
   const writable = flags.writable === true

@@ -22,7 +22,7 @@ export const emptyTarget: Target = { pool: '', namespace: '', image: undefined, 
 export const invalidArgumentError = (message: string): ToolError =>
   new ToolError(`rbd: ${message}`, { exitCode: Errno.EINVAL })
 
-/** The names of a spec that may not contain `/` or `@`: all of them, that of the snapshot, or none. */
+/** Selects which names in a spec must not contain `/` or `@`: all names, only the snapshot name, or none. */
 export type Validation = 'all' | 'snapshot' | 'none'
 
 /**

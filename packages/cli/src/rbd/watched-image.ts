@@ -29,7 +29,7 @@ export async function withWatchedImage(
   await withRbdErrorPrefix(`rbd: error closing image ${image.name}`, image.close())
 }
 
-/** Calls `use` with the target image, opened with a watch as `rbd` opens it for a change, which needs write caps. */
+/** Opens the target image with a header watch, as `rbd` does before a change, and calls `use`. Needs write caps. */
 export async function withWatch(context: RbdContext, use: (image: Image) => Promise<void>): Promise<void> {
   const image = await openHead(context, { watch: true })
   await use(image).finally(() => image.close())

@@ -53,12 +53,12 @@ describe('cephwire rbd: arguments, errors and administration', () => {
     ['group image add rbd/a/g rbd/b/i', 22, 'group and image namespace must match.'],
     ['snap limit', 1, 'snap limit needs a subcommand: snap limit set, snap limit clear']
   ] as const) {
-    it(`"rbd ${line}" exits with ${code} and names the fault`, async () => {
+    it(`"rbd ${line}" exits with ${code} and prints the reason`, async () => {
       expect(await rbd(line)).to.deep.equal({ code, stdout: '', stderr: `rbd: ${message}\n` })
     })
   }
 
-  it('rbd help COMMAND prints the page of a command of three words, also for an alias', async () => {
+  it('rbd help COMMAND prints the help of a three-word command, also when it is given by an alias', async () => {
     expect(await script('help group snap remove')).to.match(/^usage: cephwire rbd group snap rm GROUP@SNAP/)
   })
 
@@ -71,7 +71,7 @@ describe('cephwire rbd: arguments, errors and administration', () => {
       .and.include('parent: rbd/base@s')
   })
 
-  it("an error of the library is explained on a line before the message of Ceph's rbd", async () => {
+  it("a failed rbd command prints cephwire's explanation on the line before the error message of Ceph's rbd", async () => {
     await script('create plain -s 1 --image-feature layering')
     expect(await rbd('feature enable plain object-map')).to.include({
       code: 22,

@@ -126,7 +126,7 @@ describe('cephwire rbd without Ceph', () => {
     })
   }
 
-  it('rbd can follow its flags, and reads flags from CEPH_ARGS', async () => {
+  it('cephwire accepts flags before the word `rbd`, and reads flags from CEPH_ARGS', async () => {
     const io = fakeIo({ env: { CEPH_ARGS: '--format json' } })
     expect(await run(['-c', conf, '-p', 'rbd', 'rbd', 'ls'], io)).to.equal(0)
     expect(io.stdout.text()).to.equal('["disk"]\n')

@@ -50,14 +50,14 @@ describe('cephwire rbd import, import-diff, merge-diff and copy', () => {
   })
   after(() => cluster.close())
 
-  it('import-diff applies the output of merge-diff', async () => {
+  it('`rbd import-diff` applies the output of `rbd merge-diff`', async () => {
     await succeed('merge-diff - ./b.diff ./merged.diff', readFileSync(file('a.diff')))
     await succeed('create merged --size 1')
     await succeed('import-diff ./merged.diff merged')
     expect(await succeed('export merged@b -')).to.equal('friday!')
   })
 
-  it('cp copies one snapshot, and deep cp and import --export-format 2 copy all', async () => {
+  it('`rbd cp` copies one snapshot, while `rbd deep cp` and `rbd import --export-format 2` copy all snapshots', async () => {
     await succeed('cp disk@a flat')
     await succeed('deep cp disk deep')
     await succeed('export disk ./disk.v2 --export-format 2')
@@ -66,7 +66,7 @@ describe('cephwire rbd import, import-diff, merge-diff and copy', () => {
       expect(await succeed(`export ${spec} -`), spec).to.equal('monday')
   })
 
-  it('import-diff fails with the messages and exit codes of rbd, and explains the refusal of a changed image', async () => {
+  it("`rbd import-diff` fails with Ceph's messages and exit codes, and explains why it refuses a changed image", async () => {
     expect(await failure('import-diff ./b.diff other')).to.deep.equal([
       22,
       "start snapshot 'a' does not exist in the image, aborting\nrbd: import-diff failed: (22) Invalid argument\n"
@@ -84,7 +84,7 @@ describe('cephwire rbd import, import-diff, merge-diff and copy', () => {
     expect(stderr).to.include('force the import')
   })
 
-  it('import and merge-diff fail with the messages and exit codes of rbd', async () => {
+  it("`rbd import` and `rbd merge-diff` fail with Ceph's messages and exit codes", async () => {
     expect(await failure(`import ${dirname(file('x'))} folder`)).to.deep.equal([
       21,
       'rbd: cannot import a directory\nrbd: import failed: (21) Is a directory\n'

@@ -18,7 +18,7 @@ describe('dates of rbd trash', () => {
     })
   }
 
-  it('parseCommonDate() returns undefined for other forms and for a day that does not exist', () => {
+  it('parseCommonDate() returns undefined for an unsupported date format and for a day that does not exist', () => {
     for (const text of ['', 'next friday', '1 hour later', '2031-02-30'])
       expect(parseCommonDate(text, now), text).to.equal(undefined)
   })

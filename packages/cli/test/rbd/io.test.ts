@@ -59,7 +59,7 @@ describe('cephwire rbd bench and serve', () => {
     await cluster.close()
   })
 
-  it('rbd bench --io-type write fills the image with its pattern byte, and prints the lines of rbd', async () => {
+  it("`rbd bench --io-type write` fills the image with its pattern byte, and prints its report in Ceph's format", async () => {
     const { code, stdout } = await rbd('bench disk --io-type write --io-threads 3 --io-total 64K --pattern-byte 7')
     expect(code).to.equal(0)
     const lines = stdout.split('\n')
@@ -72,7 +72,7 @@ describe('cephwire rbd bench and serve', () => {
     expect(await image.listWatchers()).to.deep.equal([])
   })
 
-  it('rbd bench reads a snapshot, counts reads and writes apart for readwrite, and accepts bench-write', async () => {
+  it('`rbd bench` reads a snapshot, counts reads and writes separately for `readwrite`, and also runs as `bench-write`', async () => {
     expect((await rbd('bench disk@empty --io-type read --io-pattern rand --io-total 1B')).stdout).to.include(' ops: 1 ')
     const { stdout } = await rbd('bench disk --io-type rw --rw-mix-read 100 --io-total 8K')
     expect(stdout).to.match(/readwrite read:write=100:0 .*\nread_ops: 2 .*\nwrite_ops: 0 /s)
@@ -113,7 +113,7 @@ describe('cephwire rbd bench and serve', () => {
     ['serve disk@empty --listen 0 --writable', 22, 'a snapshot cannot be served with --writable'],
     ['serve missing --listen 0', 2, 'error opening image missing: (2) No such file or directory']
   ] as const) {
-    it(`rbd ${line} fails with ${code}`, async () => {
+    it(`"rbd ${line}" exits with ${code} and prints the reason`, async () => {
       const finished = await rbd(line)
       expect(finished).to.include({ code, stdout: '' })
       expect(finished.stderr).to.include(`rbd: ${message}`)

@@ -21,7 +21,7 @@ const STATE_DIRTY = 1
 const SECTOR_BYTES = 512
 /** Maximum number of descriptors for one context in a reply. The client requests the rest of the range again. */
 export const MAX_DESCRIPTORS = 8192
-/** Factor by which the scanned range grows while the first descriptor has not ended. */
+/** Factor by which a block status scan enlarges its range until it finds the end of the first descriptor. */
 const SCAN_GROWTH = 8
 
 /** Returns the metadata contexts that a device offers at present. */
@@ -66,7 +66,10 @@ export async function blockStatus(
   const descriptors: { length: number; flags: number }[] = []
   let described = range.offset
 
-  /** Extends the descriptors up to an offset. One descriptor beyond the limit shows that those before it are complete. */
+  /**
+   * Extends the list of descriptors up to an offset. Collects one descriptor more than the limit, which proves that the
+   * earlier descriptors are complete.
+   */
   function describe(upTo: number, flags: number): void {
     const length = Math.min(upTo, end) - described
     if (length <= 0 || descriptors.length > limit) return

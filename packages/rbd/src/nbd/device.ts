@@ -10,7 +10,7 @@ export type ExtentLister = (range: Extent, signal: AbortSignal) => AsyncIterable
 export interface BlockDevice {
   /** Size in bytes. A connection keeps the size that it negotiated. */
   readonly size: number
-  /** Length in bytes of the smallest range worth listing extents for: a shorter range costs as much. */
+  /** Smallest range in bytes for which to list extents. Listing a shorter range is no cheaper. */
   readonly extentGranularity: number
   /** Fills all of `into`, or rejects. */
   read(into: Uint8Array, offset: number, signal: AbortSignal): Promise<void>
@@ -19,8 +19,11 @@ export interface BlockDevice {
   /** Zeroes a range, and may deallocate it. */
   writeZeroes(range: Extent): Promise<void>
   flush(): Promise<void>
-  /** Lists the extents outside of which all bytes are zeros. */
+  /** Lists the allocated extents. All other bytes read as zeros. */
   readonly listAllocated: ExtentLister
-  /** Returns the dirty bitmaps by name. Each lists the extents outside of which no byte has changed. */
+  /**
+   * Returns the dirty bitmaps by name. Each bitmap lists the extents that may have changed; all other bytes are
+   * unchanged.
+   */
   dirtyBitmaps(): ReadonlyMap<string, ExtentLister>
 }

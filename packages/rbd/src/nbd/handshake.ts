@@ -32,7 +32,7 @@ export interface Export {
 
 /** Result of a handshake. */
 export interface Negotiated {
-  /** Size in bytes that the client was told. */
+  /** Export size in bytes that was reported to the client. */
   readonly size: number
   readonly structuredReplies: boolean
   /** Selected metadata contexts, indexed by ID. */

@@ -6,7 +6,10 @@ import type { BlockDevice, ExtentLister } from './device.js'
 /** Returns an image or a snapshot as a block device. Its dirty bitmaps are the diffs from its earlier snapshots. */
 export function deviceOf(image: Image): BlockDevice {
   const { header, view } = handleOf(image).state
-  /** Refers to the snapshot by ID, since its name may pass to another snapshot while a client is connected. */
+  /**
+   * Returns a lister of the extents that changed since a snapshot. Takes the snapshot's ID, since another snapshot may
+   * reuse its name while a client is connected.
+   */
   const changesSince =
     (from: bigint): ExtentLister =>
     (range, signal) =>

@@ -105,7 +105,7 @@ export function be64(value: number | bigint): Buffer {
   return bytes
 }
 
-/** Encodes an error message, cut to the limit between two code points. */
+/** Encodes an error message, truncated to MAX_STRING_BYTES at a code point boundary. */
 export function encodeMessage(message: string): Buffer {
   const bytes = Buffer.alloc(MAX_STRING_BYTES)
   return bytes.subarray(0, bytes.write(message.replaceAll('\0', ' ')))
@@ -114,7 +114,10 @@ export function encodeMessage(message: string): Buffer {
 export const encodeGreeting = (): Buffer =>
   Buffer.concat([be64(INIT_MAGIC), be64(OPTION_MAGIC), be16(HandshakeFlag.FixedNewstyle | HandshakeFlag.NoZeroes)])
 
-/** @throws NbdProtocolError */
+/**
+ * Decodes the header of an option that the client sends during the handshake.
+ * @throws NbdProtocolError
+ */
 export function decodeOptionHeader(bytes: Buffer): { readonly option: number; readonly length: number } {
   if (bytes.readBigUInt64BE(0) !== OPTION_MAGIC) throw new NbdProtocolError('An NBD option has a wrong magic number')
   return { option: bytes.readUInt32BE(8), length: bytes.readUInt32BE(12) }
@@ -125,7 +128,10 @@ export function encodeOptionReply(option: number, type: number, ...fields: reado
   return Buffer.concat([be64(OPTION_REPLY_MAGIC), be32(option), be32(type), be32(data.length), data])
 }
 
-/** @throws NbdProtocolError */
+/**
+ * Decodes the header of a request in the transmission phase.
+ * @throws NbdProtocolError
+ */
 export function decodeRequest(bytes: Buffer): Request {
   if (bytes.readUInt32BE(0) !== REQUEST_MAGIC) throw new NbdProtocolError('An NBD request has a wrong magic number')
   return {

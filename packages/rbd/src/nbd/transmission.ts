@@ -42,7 +42,7 @@ const COMMAND_FLAGS: ReadonlyMap<number, number> = new Map([
   [Cmd.BlockStatus, CmdFlag.ReqOne]
 ])
 
-/** Error values for the codes of a device's errors. Any other code becomes EIO. */
+/** NBD error values, keyed by the `code` of the device's error. Any other code becomes EIO. */
 const DEVICE_ERRNOS: ReadonlyMap<unknown, number> = new Map([
   ['EPERM', NbdErrno.EPERM],
   ['EACCES', NbdErrno.EPERM],
@@ -63,7 +63,7 @@ interface TransmissionInit {
   readonly onError: (error: Error) => void
 }
 
-/** The requests of one connection. */
+/** Transmission phase of one NBD connection: reads the requests, executes them and sends the replies. */
 export class Transmission {
   readonly #init: TransmissionInit
   /** Requests that the device has not completed yet. */

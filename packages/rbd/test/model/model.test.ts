@@ -12,7 +12,7 @@ describe('The model of images, in memory', () => {
   const counts: Counts = new Map()
 
   for (let seed = firstSeed; seed < firstSeed + LIVES; seed++) {
-    it(`images that two clients change at random equal the model after each step and each crash (seed ${seed})`, async () => {
+    it(`randomly changed images equal the model after each step and each crash of two clients (seed ${seed})`, async () => {
       const { cluster, rados } = fixture
       const spawn = (): Promise<Client> => Client.connect({ monHost: cluster.monHost, key: cluster.adminKey })
       await prepareCluster(rados)

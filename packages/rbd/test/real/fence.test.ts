@@ -96,21 +96,21 @@ for (const release of releasesUnderTest()) {
         await cluster.stop()
       })
 
-      it('a late write is stored if no other client has wanted the image', async () => {
+      it('a writer that resumes after SIGSTOP can still write if no other client has requested the lock', async () => {
         expect([outcomes.idle, await contentOf('idle')]).to.deep.equal(['written', 'late!'])
       })
 
-      it('a late write fails with BlocklistedError after librbd has taken the lock by force', async () => {
+      it('a writer that resumes after SIGSTOP fails with BlocklistedError if librbd has taken the lock by force', async () => {
         expect([outcomes.taken, await contentOf('taken')]).to.deep.equal(['BlocklistedError', 'other'])
       })
 
-      it("a late write does not overwrite librbd's data after the blocklist entry has expired", async () => {
+      it("a writer that resumes after SIGSTOP does not overwrite librbd's data, even if its blocklist entry has expired", async () => {
         // The writer may still receive the osdmap that had the entry.
         expect(outcomes.expired).to.be.oneOf(['LockLostError', 'BlocklistedError'])
         expect(await contentOf('expired')).to.equal('other')
       })
 
-      it('a late write to an image without exclusive-lock does not change a snapshot that was taken meanwhile', async () => {
+      it('a writer without exclusive-lock that resumes after SIGSTOP does not modify a snapshot that was taken meanwhile', async () => {
         const contents = [await contentOf('unlocked@s'), await contentOf('unlocked')]
         expect([outcomes.unlocked, ...contents]).to.deep.equal(['written', 'early', 'late!'])
       })

@@ -293,7 +293,7 @@ for (const release of releasesUnderTest()) {
       for (const at of ['', '@s0']) expectSame(await contentOf(`imported${at}`), await contentOf(`encrypted${at}`), at)
     })
 
-    it("`rbd import-diff` restores each night from the files of the README's backup program", async () => {
+    it("`rbd import-diff` restores every nightly backup that the README's backup program has written", async () => {
       await cluster.ceph(['osd', 'pool', 'create', 'nightly', '1'])
       const image = await rbd.create('nightly/disk', 2 ** 23)
       const nights: Buffer[] = []

@@ -204,7 +204,7 @@ for (const release of releasesUnderTest()) {
       expect(errors).to.deep.equal([])
     })
 
-    it('fio verifies its random writes through the NBD server, and again in the export of rbd', async () => {
+    it('fio verifies its random writes through the NBD server, and again in the output of `rbd export`', async () => {
       const job = 'fio --name=job --rw=randwrite --bsrange=4k-64k --size=8m --verify=crc32c --verify_state_save=0'
       const errors = await serving('rbd/fio', { writable: true }, async ({ uri }) => {
         await run(`${job} --ioengine=nbd --uri=${uri} --iodepth=16`)

@@ -102,7 +102,7 @@ for (const release of releasesUnderTest()) {
       await cluster.stop()
     })
 
-    it('librbd reads the history of a clone in its deep copies and in the import of its `rbd export` of format 2', async () => {
+    it('librbd reads all snapshots of a clone after deepCopy(), and after import() of `rbd export --export-format 2`', async () => {
       const disk = await rbd.open('rbd/disk')
       await theirs(`export disk ${directory}/disk.v2 --export-format 2`)
       await rbd.import('rbd/imported', join(directory, 'disk.v2'), { format: 2 })
@@ -141,7 +141,7 @@ for (const release of releasesUnderTest()) {
       ])
     })
 
-    it("a diff of a small range reads its block of librbd's object map, and notices a wrong checksum", async () => {
+    it('a diff of a small range reads only the relevant block of a librbd object map, and detects a wrong checksum', async () => {
       const image = await rbd.open('rbd/sparse')
       const range = { offset: OBJECT * (2 ** 17 - 2), length: 4 * OBJECT }
       const expected = [{ offset: OBJECT * 2 ** 17, length: 1 }]

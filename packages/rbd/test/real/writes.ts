@@ -101,7 +101,7 @@ export function describeWrites(fixture: () => { readonly cluster: Cluster; reado
       expect(await evaluate(`image('turns').read(0, 3)`)).to.equal(`b'dbc'`)
     })
 
-    it('a librbd client that keeps the exclusive lock runs the operations on request, and refuses writes with EROFS', async () => {
+    it('if librbd never releases the exclusive lock, it runs our maintenance requests, and our writes fail with EROFS', async () => {
       const parent = await rbd.create('rbd/keeper-base', 4 * OBJECT, { objectSize: OBJECT })
       await parent.createSnapshot('s')
       await parent.at('s').clone('rbd/keeper', { format: 2 })

@@ -5,10 +5,10 @@ import type { Command, Commands } from '../command.js'
 import type { Level } from '../config.js'
 import type { Operand } from '../operands.js'
 
-/** The first argument of the commands of one level. */
+/** Description of the first argument of the `rbd config` commands for one level, such as `pool` or `image`. */
 interface Scope extends Pick<Command, 'args' | 'flags' | 'details'> {
   readonly operand: Operand
-  /** Words for the level in the summaries. */
+  /** Phrase that names the configuration level in the help summary of each command. */
   readonly place: string
 }
 

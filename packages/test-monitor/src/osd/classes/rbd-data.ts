@@ -143,7 +143,10 @@ export const dataMethods = {
       object.update({ data: copy })
     }
   ),
-  /** Truncates the all-zero blocks at the end of an object. Stored objects have no holes, so the others remain. */
+  /**
+   * Truncates the all-zero blocks at the end of an object. Zero blocks elsewhere remain, since stored objects have no
+   * holes.
+   */
   sparsify: writer(record({ grain: u64, mayRemove: bool }), (object, { grain, mayRemove }) => {
     const { data } = object.content!
     const end = Math.ceil((data.findLastIndex(byte => byte !== 0) + 1) / Number(grain)) * Number(grain)
