@@ -248,7 +248,7 @@ export const guarantees = [
   {
     id: 'A30',
     name: 'block images',
-    promised:
+    statement:
       'In random lives of images, with librbd as a second writer and our process killed, librbd reads the right bytes',
     env: { CEPHWIRE_MODEL_LIVES: '10' },
     proofs: [of('rbd', ['test/model/model.test.ts', 'test/real/model.test.ts'])]
@@ -256,7 +256,7 @@ export const guarantees = [
   {
     id: 'A31',
     name: 'mutation tests of block images',
-    promised: 'The model test of A30 detects each injected bug within 20 lives',
+    statement: 'The model test of A30 detects each injected bug within 20 lives',
     proofs: [of('tools', ['reliability/image-mutants.test.ts'])]
   }
 ]
