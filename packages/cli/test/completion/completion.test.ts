@@ -51,7 +51,17 @@ describe('--completion without a cluster', () => {
     ])
     expect(await offered('rados', '-p', '')).to.deep.equal([])
     expect(await offered('rbd', 'ex')).to.deep.equal(['export', 'export-diff'])
-    expect(await offered('rbd', '-p', 'vms', 'snap', '')).to.deep.equal(['create', 'ls', 'protect'])
+    expect(await offered('rbd', '-p', 'vms', 'snap', '')).to.deep.equal([
+      'create',
+      'limit',
+      'ls',
+      'protect',
+      'purge',
+      'rename',
+      'rm',
+      'rollback',
+      'unprotect'
+    ])
     expect(await offered('test-monitor', '--auth', '')).to.deep.equal(['cephx', 'none'])
     expect(await offered('test-monitor', '--port', '')).to.deep.equal([])
     expect(await offered('watch', 'os')).to.deep.equal(['osdmap'])
