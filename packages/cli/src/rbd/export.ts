@@ -1,6 +1,5 @@
-import { withErrorPrefix } from '../tool-error.js'
 import { printData } from '../rados/context.js'
-import { openImage } from './context.js'
+import { openImage, withRbdErrorPrefix } from './context.js'
 import { progressOf } from './progress.js'
 import type { Destination, DestinationOptions, ExportOptions } from '@cephwire/rbd'
 import type { RbdContext } from './context.js'
@@ -43,5 +42,5 @@ async function save(
     progress: progress.show,
     reuseChunks: true
   })
-  await progress.until(withErrorPrefix(what, writing))
+  await progress.until(withRbdErrorPrefix(what, writing))
 }
