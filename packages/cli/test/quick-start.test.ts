@@ -38,7 +38,8 @@ const outputs: Readonly<Record<string, RegExp>> = {
 /** Expected output of each quick-start command that runs until ^C. */
 const endlessOutputs: Readonly<Record<string, RegExp>> = {
   top: /HEALTH_OK[^]*96 active\+clean/,
-  'watch health': /health HEALTH_OK/
+  'watch health': /health HEALTH_OK/,
+  'rbd serve vms/web --socket web.sock': /^nbd\+unix:\/\/.*web\.sock$/m
 }
 
 /** Expected output of the first program in each README that uses the demo pools. */
@@ -58,7 +59,7 @@ for (const document of ['README.md', 'packages/cephwire/README.md']) {
 
     /** Splits a command line into arguments, mapping file names into the temporary directory. */
     const argsOf = (line: string): string[] =>
-      line.split(' ').map(word => (/^(demo|other\.)/.test(word) ? path(word) : word))
+      line.split(' ').map(word => (/^(demo|other\.|web\.sock)/.test(word) ? path(word) : word))
 
     /** Starts a command line and waits until its output matches `ready`. */
     async function start(line: string, ready: RegExp): Promise<{ io: FakeIo; stop: () => Promise<void> }> {

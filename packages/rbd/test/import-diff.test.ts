@@ -187,7 +187,9 @@ describe('Image#importDiff()', () => {
     const stop = new AbortController()
     const stalled = new PassThrough()
     stalled.write(diff.subarray(0, -1))
-    const progress = (done: number): void => void (done === 1 && setImmediate(() => stop.abort('enough')))
+    const progress = (done: number): void => {
+      if (done === 1) setImmediate(() => stop.abort('enough'))
+    }
     expect(await rejectionOf(target.importDiff(stalled, { signal: stop.signal, progress }))).to.equal('enough')
     expect(stalled.destroyed).to.equal(true)
     await target.importDiff(streamOf(diff))

@@ -102,7 +102,9 @@ describe('Imports and copies', () => {
     const options = {
       format: 2,
       signal: stop.signal,
-      progress: (done: number) => void (done > 0.5 && stop.abort('enough'))
+      progress: (done: number) => {
+        if (done > 0.5) stop.abort('enough')
+      }
     } as const
     expect(await rejectionOf(f.rbd.import('vms/e', streamOf(bytes), options))).to.equal('enough')
     expect([await collect(f.rbd.list('vms')), await leftovers()]).to.deep.equal([[], []])

@@ -55,11 +55,17 @@ export function readOperands(
 
 const notSpecified = (what: string): Error => invalidArgumentError(`${what} was not specified`)
 
+/** Rejects a URL as a whole. An error that quoted only a part of it would escape the redaction of its password. */
+function refuseUrl(spec: string | undefined): void {
+  if (spec?.includes('://') === true) throw invalidArgumentError(`expected a pool or an image, not the URL '${spec}'`)
+}
+
 /** Reads `[POOL[/NAMESPACE]]` into `target`. Without `hasNamespace`, the argument is a pool name. */
 export const pool =
   ({ hasNamespace = true, isStrict = false } = {}): Operand =>
   ({ flags, validatesNames, next }) => {
     const spec = flags.pool ?? next() ?? ''
+    refuseUrl(spec)
     const slash = hasNamespace && flags.pool === undefined ? spec.lastIndexOf('/') : -1
     const [name, namespace] = slash < 0 ? [spec, flags.namespace ?? ''] : [spec.slice(0, slash), spec.slice(slash + 1)]
     if (isStrict && validatesNames && hasSeparator(name)) throw invalidArgumentError(`invalid pool '${name}'`)
@@ -92,6 +98,7 @@ export function readSpec(input: Input, kind: SpecKind, rules: SpecRules, default
   const given = Object.entries(kind.flags).map(([part, flag]) => [part, input.flags[flag] || undefined] as const)
   const { image: named, ...parts } = definedParts(Object.fromEntries(given))
   const spec = named ?? (input.next() || undefined)
+  refuseUrl(spec)
   const target = { ...defaults, ...parts, ...(spec === undefined ? {} : parseSpec(spec, validation)) }
   const { pool, namespace, image, snap } = target
   if (image === undefined && rules.isOptional !== true) throw notSpecified(`${prefix}${noun} name`)
