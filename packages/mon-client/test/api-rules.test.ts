@@ -75,6 +75,7 @@ describe('the API conventions in @cephwire/mon-client', () => {
       sections: 'property',
       section: { call: conf => conf.section('global'), options: 'none' },
       get: { call: conf => conf.get('global', 'fsid'), options: 'none' },
+      options: { call: conf => [...conf.options('global')], options: 'none' },
       lookup: { call: conf => conf.lookup(['global'], 'fsid'), options: 'none' }
     }
   })
