@@ -61,7 +61,7 @@ const deletedDataPool = (pool: Pool, header: Header): Pool =>
   })
 
 const UNREADABLE_REASONS = [
-  ['migrating', 'it is being migrated, and part of its data is still in the source'],
+  ['migrating', 'it is being migrated (feature migrating), and part of its data is still in the source'],
   ['dirty-cache', 'its newest data is in the dirty cache of another host']
 ] as const
 
