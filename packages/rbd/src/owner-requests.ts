@@ -22,7 +22,9 @@ export type RequestId = Value<typeof requestId>
 export type OwnerRequest = (id: RequestId) => Uint8Array
 
 /** Encoded namespace of user snapshots: `cls::rbd::SnapshotNamespace`. */
-export const USER_NAMESPACE = encode(versioned({ v: 1, compat: 1 }, { kind: u32 }), { kind: SnapshotKind.User })
+export const USER_NAMESPACE: Uint8Array = encode(versioned({ v: 1, compat: 1 }, { kind: u32 }), {
+  kind: SnapshotKind.User
+})
 /** Flag of a snapshot request: SNAP_CREATE_FLAG_SKIP_NOTIFY_QUIESCE. The requester runs the quiesce itself. */
 const SKIP_QUIESCE = 2n
 
@@ -48,11 +50,11 @@ export const requests = {
     id =>
       encode(resize, { op: NotifyOp.Resize, size: BigInt(size), id, allowShrink }),
   createSnapshot:
-    (name: string, kind = USER_NAMESPACE): OwnerRequest =>
+    (name: string, kind: Uint8Array = USER_NAMESPACE): OwnerRequest =>
     id =>
       encode(snapCreate, { op: NotifyOp.SnapCreate, name, kind, id, flags: SKIP_QUIESCE }),
   removeSnapshot:
-    (name: string, kind = USER_NAMESPACE): OwnerRequest =>
+    (name: string, kind: Uint8Array = USER_NAMESPACE): OwnerRequest =>
     id =>
       encode(snapRemove, { op: NotifyOp.SnapRemove, name, kind, id }),
   renameSnapshot:
