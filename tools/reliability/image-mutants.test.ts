@@ -58,9 +58,9 @@ const mutants: readonly ImageMutant[] = [
     WRONG_MAP
   ),
   mutant(
-    'the removal of a snapshot does not release its ID',
+    'the removal of a snapshot leaves its object map',
     'remove.ts',
-    ['rados.mon.pools.removeSelfManagedSnapshot(image.data.id, id, options)', 'Promise.resolve()'],
+    ['pool.remove(objectMapOid(header.id, id), options)', 'Promise.resolve()'],
     /no object is left/
   )
 ]

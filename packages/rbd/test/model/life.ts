@@ -176,7 +176,7 @@ class Life {
       }
       return left.length === 0
     }
-    // An OSD lists a removed object until its last clone is trimmed.
+    // An OSD may list a removed object until its last clone is trimmed.
     await until('no object is left', isEmpty, { timeout: this.#world.trimTimeout, log: () => left.join('\n') })
   }
 
