@@ -1,6 +1,6 @@
 import { FileError } from './errors.js'
 
-/** Buffered reader that returns exact byte counts from a file or pipe. */
+/** Buffered reader that reads an exact number of bytes at a time from a file or pipe. */
 export class ByteReader {
   readonly #chunks: AsyncIterator<Uint8Array>
   #chunk: Uint8Array = new Uint8Array(0)

@@ -133,7 +133,7 @@ export async function connectCluster(
 }
 
 interface WithClientOptions {
-  /** Whether the client stays open after ^C, for a command that needs it to clean up. Default: false. */
+  /** Whether to keep the client open after ^C so that the command can use it to clean up. Default: false. */
   readonly keepOpenOnInterrupt?: boolean
 }
 

@@ -19,7 +19,7 @@ export class ProxyError extends CephError {
 /** `ERR_CEPH_CLI_OUTPUT`: a write to stdout or stderr failed. */
 export class OutputError extends CephError {
   override readonly code = 'ERR_CEPH_CLI_OUTPUT'
-  /** Linux errno of the failure; EIO if it has none. */
+  /** Linux errno of the failed write, or EIO if the underlying error has no errno. */
   readonly errno: number
 
   constructor(cause: NodeJS.ErrnoException) {
@@ -60,9 +60,10 @@ export function withoutErrnoText(error: Error): string {
 }
 
 /**
- * Returns the key under which an error is looked up in the exit code tables. Authentication, command and target errors,
- * whose `code` is an errno name, yield `auth`, `command` and `target`. Any other CephError yields its `code`, and other
- * errors yield ''.
+ * Classifies an error for lookup in the exit code tables. Three kinds of error use an errno name as their `code`, so
+ * they are given fixed keys: `auth` for an authentication failure, `command` for a command that the cluster rejected,
+ * and `target` for an error about the daemon that a command is addressed to. For any other CephError the key is its
+ * `code`, and for all remaining errors it is ''.
  *
  * Error classes are recognized by their fields, because importing the classes would load the client.
  */

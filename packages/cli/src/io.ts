@@ -27,7 +27,10 @@ export interface Io {
   readonly signal: AbortSignal
 }
 
-/** Returns a copy of `io` whose abort signal also fires when `signal` does. The streams are still opened lazily. */
+/**
+ * Returns a copy of `io` whose abort signal also fires when the given signal is aborted. The streams are still opened
+ * lazily.
+ */
 export function withSignal(io: Io, signal: AbortSignal): Io {
   return {
     get stdin() {

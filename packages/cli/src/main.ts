@@ -81,8 +81,8 @@ class ProcessIo implements Io {
 }
 
 /**
- * Returns the arguments of the program. Node replaces bytes that are not UTF-8, but an image may have such a name, so
- * for `rbd` they are recovered where the system allows it.
+ * Returns the command-line arguments. Node replaces bytes that are not valid UTF-8, but image names may contain such
+ * bytes, so for `rbd` on Linux the original arguments are recovered from /proc/self/cmdline.
  */
 function programArguments(): readonly string[] {
   const args = process.argv.slice(2)

@@ -5,7 +5,7 @@ import { redactKeys } from '@cephwire/codec'
  * contain spaces, `/` or `@`.
  */
 const URL_CREDENTIALS = /(?<=:\/\/)[^\s:/]{0,256}:[^\n]{0,1024}@/g
-/** Userinfo of a SOCKS URL, even if it is malformed or has no password. */
+/** Pattern for the userinfo part of a SOCKS URL. It also matches if the URL is malformed or contains no password. */
 const SOCKS_USERINFO = /(?<=socks\w{0,2}:\/\/)\S{1,1024}@/gi
 
 /** Redacts cephx keys and the credentials in URLs. */

@@ -41,7 +41,7 @@ describe('standard streams of the process', () => {
     expect(readFileSync(path).equals(Buffer.concat([Buffer.from('before'), content]))).to.equal(true)
   })
 
-  it('rados get exits with 1 if its last write to a redirected file is short', async () => {
+  it('`rados get` exits with 1 if its last write to a file on stdout is only partially completed', async () => {
     const { code, stderr } = await shell(`ulimit -f 2000; "$@" get object - >${file('cut')}`)
     expect(stderr).to.include('File too large')
     expect(code).to.equal(1)

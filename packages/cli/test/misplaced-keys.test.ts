@@ -115,14 +115,14 @@ for (const keyType of ['aes', 'aes256k'] as const) {
       expectNoKey({ args, env }, io.stdout.text() + io.stderr.text())
     }
 
-    it('the leak detector finds the key that "auth get" prints', async () => {
+    it('the leak check used by these tests detects the cephx key in the output of "auth get"', async () => {
       const error: unknown = await tryLine(['auth', 'get', 'client.admin']).catch((error: unknown) => error)
       expect(error).to.have.property('name', 'AssertionError')
       expect(channels).to.include('ceph:mon:hunt:attempt')
       expect(variables).to.include.members(['CEPH_ARGS', 'CEPH_CONF', 'CEPH_KEYRING', 'HOME'])
     })
 
-    it('a key passed as any connect() option does not leak', async () => {
+    it('a cephx key mistakenly passed as any connect() option is not leaked', async () => {
       for (const text of texts) {
         for (const options of [...eachOption(monClientOptionKinds, text), { [text]: 1 }])
           await tryConnect(connect, options)
@@ -154,7 +154,7 @@ for (const keyType of ['aes', 'aes256k'] as const) {
       await tryConnect(connect, { key: keys[0], config: { mon_host: '$key' } })
     })
 
-    it('a key passed as an argument does not leak through errors or keyring warnings', async () => {
+    it('a cephx key mistakenly passed as an argument is not leaked in errors or keyring warnings', async () => {
       const key = keys[0]!
       const client = await connect({ conf })
       const results = await Promise.allSettled([
@@ -181,7 +181,7 @@ for (const keyType of ['aes', 'aes256k'] as const) {
 
     const programs = [['status'], ['doctor'], ['doctor', '-f', 'json'], ['rados', 'lspools'], ['rbd', 'ls']]
 
-    it('a key set in any environment variable does not leak', async () => {
+    it('a cephx key mistakenly set in any environment variable is not leaked', async () => {
       for (const text of texts) {
         for (const variable of variables) {
           await tryConnect(connect, { env: { [variable]: text } })
@@ -192,7 +192,7 @@ for (const keyType of ['aes', 'aes256k'] as const) {
       }
     })
 
-    it('a key passed to any cephwire flag, on the command line or in CEPH_ARGS, does not leak', async () => {
+    it('a cephx key mistakenly passed to any cephwire flag, on the command line or in CEPH_ARGS, is not leaked', async () => {
       const flags = [...flagNames.flatMap(name => spellings[name].slice(-1)), ...Object.keys(aliases), '--key']
       const valueFlags = flagNames.filter(takesValue).map(name => spellings[name].at(-1)!)
       for (const text of texts) {
@@ -213,7 +213,7 @@ for (const keyType of ['aes', 'aes256k'] as const) {
       }
     })
 
-    it('a key passed to any rados or rbd flag does not leak', async () => {
+    it('a cephx key mistakenly passed to any rados or rbd flag is not leaked', async () => {
       const lines = { rados: ['-p', 'rbd', 'stat', 'missing'], rbd: ['info', 'missing'] }
       for (const [name, load] of Object.entries(tools)) {
         const { valueFlags, booleanFlags }: AnyTool = await load()

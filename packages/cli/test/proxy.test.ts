@@ -83,7 +83,7 @@ describe('--proxy and ALL_PROXY', () => {
     expect(proxy.requests).to.not.deep.equal([])
   })
 
-  it('an established client reconnects after the proxy restarts', async () => {
+  it('a connected client reconnects after the proxy restarts', async () => {
     const io = fakeIo()
     const line = await commandLine(parseFlags(['-c', conf, '--proxy', proxy.url]))
     const client = await connectCluster(line, io, { signal: io.signal, hunting: { interval: 200 } })
@@ -201,7 +201,7 @@ describe('--proxy and ALL_PROXY', () => {
     }
   })
 
-  it("another tool's name for --proxy is rejected instead of causing a direct connection", async () => {
+  it('a proxy flag from another tool, such as curl, is rejected instead of causing a direct connection', async () => {
     for (const flag of ['--socks5', '--socks5-hostname', '--socks-proxy', '--all-proxy', '-x']) {
       expect((await cephwire(`fsid ${flag} ${proxy.url}`)).stderr).to.include(`${flag}; did you mean --proxy?`)
     }

@@ -109,7 +109,7 @@ for (const document of ['README.md', 'packages/cephwire/README.md']) {
     })
     afterEach(() => stopCluster())
 
-    it(`${document} has a quick start with at least eight commands`, () => {
+    it(`${document} contains a quick start with at least eight commands`, () => {
       expect(lines).to.have.length.of.at.least(8)
     })
 
@@ -125,7 +125,7 @@ for (const document of ['README.md', 'packages/cephwire/README.md']) {
     }
 
     for (const [readme, output] of Object.entries(document === 'README.md' ? programOutputs : {})) {
-      it(`the first program of ${readme} works on the demo cluster`, async () => {
+      it(`the first example program in ${readme} works on the demo cluster`, async () => {
         const { code, stdout, stderr } = await runProgram(programsOf(read(readme))[0]!, { env }).ended
         expect([code, stderr]).to.deep.equal([0, ''])
         expect(stdout).to.match(output)

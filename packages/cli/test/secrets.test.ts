@@ -57,7 +57,7 @@ describe('secrets used by a cephwire process', function () {
     return { output: Buffer.concat(output), secrets: used.map(line => Buffer.from(line, 'hex')) }
   }
 
-  it('the secret detector finds the key that "auth get" prints', async () => {
+  it('the leak check used by these tests detects the cephx key in the output of "auth get"', async () => {
     expect(found(await run(['auth', 'get', 'client.admin']))).to.be.greaterThan(0)
   })
 
@@ -79,7 +79,7 @@ describe('secrets used by a cephwire process', function () {
     })
   }
 
-  it("the keyring's key does not remain on the heap as a string", async () => {
+  it('the cephx key loaded from the keyring does not remain on the heap as a string', async () => {
     const heap = file('heap', new Uint8Array(0))
     const { secrets } = await run(['fsid'], cluster.adminKey, heap)
     const snapshot = readFileSync(heap)

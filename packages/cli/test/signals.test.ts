@@ -26,7 +26,7 @@ describe('a signal', () => {
     })
   }
 
-  it('SIGINT stops decoding a live capture after printing the frames received so far', async () => {
+  it('on SIGINT, `cephwire decode --pcap` prints the frames received so far from a live capture and stops', async () => {
     const args = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', main]
     const child = spawn(process.execPath, [...args, 'decode', '--pcap', '-'])
     let stderr = ''

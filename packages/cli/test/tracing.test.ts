@@ -71,7 +71,7 @@ describe('the OpenTelemetry recipe of docs/tracing.md', function () {
     }
   })
 
-  it('OpenTelemetry spans of commands and reads are children of the span of the HTTP request that caused them', () => {
+  it('OpenTelemetry spans for commands and reads are nested under the span of the HTTP request that caused them', () => {
     for (const oid of ['greeting', 'missing']) {
       const children = childrenOf(httpSpan(`/${oid}`))
       const names = ['ceph:mon:command osd pool ls', 'ceph:rados:op read', 'ceph:rbd:op read']
@@ -86,7 +86,7 @@ describe('the OpenTelemetry recipe of docs/tracing.md', function () {
     expect(childrenOf(httpSpan('/missing'))[1]!.attributes).to.include({ 'error.type': 'ENOENT' })
   })
 
-  it('OpenTelemetry spans of object ops are children of the span of the RBD image read that issued them', () => {
+  it('OpenTelemetry spans for object ops are nested under the span of the RBD read that issued them', () => {
     const imageRead = childrenOf(httpSpan('/greeting'))[2]!
     expect(imageRead.attributes).to.include({ 'ceph.image': 'rbd/debian', 'ceph.length': 512 })
     expect(childrenOf(imageRead).map(({ attributes }) => attributes['ceph.oid'])).to.satisfy((oids: string[]) =>

@@ -19,7 +19,7 @@ describe('metadata, advisory locks, features and object maps', () => {
     await writer.close()
   }
 
-  it('a metadata value can be set, read and removed, and a missing key is ENOENT', async () => {
+  it('image metadata can be set, read and removed, and accessing a removed key fails with ENOENT', async () => {
     const image = await create()
     await image.setMetadata('owner', Uint8Array.of(0, 255))
     expect(await image.getMetadata('owner')).to.deep.equal(Buffer.of(0, 255))
@@ -28,7 +28,7 @@ describe('metadata, advisory locks, features and object maps', () => {
     expect(await rejectionOf(image.removeMetadata('owner'))).to.include({ code: 'ENOENT' })
   })
 
-  it('setMetadata() rejects an invalid `conf_` override, and any change through a snapshot handle', async () => {
+  it('setMetadata() rejects invalid `conf_` overrides and calls made on a snapshot', async () => {
     const image = await create()
     expect(await rejectionOf(image.setMetadata('conf_rbd_none', '1'))).to.include({ code: 'EINVAL' })
     expect(await rejectionOf(image.setMetadata('conf_rbd_cache', 'maybe'))).to.include({ code: 'EINVAL' })
@@ -37,7 +37,7 @@ describe('metadata, advisory locks, features and object maps', () => {
     expect((await image.listMetadata()).size).to.equal(0)
   })
 
-  it('names of images, snapshots and metadata keys that are not UTF-8 are preserved', async () => {
+  it('non-UTF-8 image names, snapshot names and metadata keys are preserved', async () => {
     const latin1 = 'caf\udce9'
     const image = await f.rbd.create({ pool: 'rbd', name: latin1 }, OBJECT)
     await image.createSnapshot(latin1)
@@ -51,7 +51,7 @@ describe('metadata, advisory locks, features and object maps', () => {
     ])
   })
 
-  it('an advisory lock outlives its client, and excludes other lockers and changes', async () => {
+  it('an advisory image lock still blocks other clients after the client that took it disconnects', async () => {
     const image = await create()
     const other = await f.connect()
     await (await other.rbd.open('rbd/disk')).lock('backup')
@@ -63,7 +63,7 @@ describe('metadata, advisory locks, features and object maps', () => {
     expect(await rejectionOf(image.setMetadata('key', 'value'))).to.include({ code: 'EROFS' })
   })
 
-  it('a shared lock accepts only holders with the same tag, and unlock() releases one of them', async () => {
+  it('a shared image lock can have several holders only if they all use the same tag', async () => {
     const image = await create()
     for (const cookie of ['a', 'b']) await image.lock(cookie, { sharedTag: 'readers' })
     expect(await rejectionOf(image.lock('c', { sharedTag: 'writers' }))).to.include({ code: 'EBUSY' })
@@ -85,7 +85,7 @@ describe('metadata, advisory locks, features and object maps', () => {
     })
   }
 
-  it('enableFeatures() and disableFeatures() reject the changes that librbd rejects, and change nothing', async () => {
+  it('enableFeatures() and disableFeatures() reject feature changes that librbd does not allow', async () => {
     const image = await create({ features: ['layering'] })
     for (const features of [['object-map'], ['layering'], ['deep-flatten'], ['exclusive-lock', 'striping']] as const) {
       expect(await rejectionOf(image.enableFeatures(features)), features.join()).to.include({ code: 'EINVAL' })
@@ -97,7 +97,7 @@ describe('metadata, advisory locks, features and object maps', () => {
     expect([...image.features]).to.deep.equal(['layering'])
   })
 
-  it('object maps that are enabled later are invalid until rebuilt, and then yield the changed objects', async () => {
+  it('enabling object-map on an existing image leaves its object maps invalid until they are rebuilt', async () => {
     const image = await create({ features: ['layering'] })
     await write(0, 5)
     await image.createSnapshot('s')
@@ -116,7 +116,7 @@ describe('metadata, advisory locks, features and object maps', () => {
     expect([...states]).to.deep.equal([0b11_00_00_00, 0b00_01_00_00, 0b01_00_00_00])
   })
 
-  it('checkObjectMap() tolerates a missing object that the map lists, and flags a map that omits an existing object', async () => {
+  it('checkObjectMap() fails if an existing object is missing from the object map, but tolerates the reverse', async () => {
     const image = await create()
     const oidOf = (object: number): string => `${image.objectPrefix}.${String(object).padStart(16, '0')}`
     await write(1)
@@ -129,7 +129,7 @@ describe('metadata, advisory locks, features and object maps', () => {
     ])
   })
 
-  it('rebuildObjectMap() replaces a damaged map', async () => {
+  it('rebuildObjectMap() replaces a corrupt object map', async () => {
     const image = await create()
     await write(3)
     await f.pool.writeFull(`rbd_object_map.${image.id}`, 'damaged')
@@ -138,7 +138,7 @@ describe('metadata, advisory locks, features and object maps', () => {
     expect(await image.checkObjectMap()).to.equal(true)
   })
 
-  it('an interrupted disableFeatures() leaves the maps flagged as invalid, and a second call removes them', async () => {
+  it('retrying an interrupted disableFeatures() removes the invalid object maps that it left behind', async () => {
     const image = await create()
     await image.createSnapshot('s')
     failOnce(f.cluster, 'rbd.set_features')
@@ -149,7 +149,7 @@ describe('metadata, advisory locks, features and object maps', () => {
     expect([await mapsOf(), await flagsOf(image), (await image.listLockers()).lockers]).to.deep.equal([[], [], []])
   })
 
-  it('a writable handle keeps writing correctly while another client disables and enables its features', async () => {
+  it('a writer keeps the object map valid while another client disables and re-enables image features', async () => {
     const image = await create()
     const writer = await (await f.connect()).rbd.open('rbd/disk', { writable: true })
     await writer.write('one')
@@ -163,7 +163,7 @@ describe('metadata, advisory locks, features and object maps', () => {
     expect(await image.checkObjectMap()).to.equal(true)
   })
 
-  it('an image whose data pool was deleted can be opened and described, but not read or written', async () => {
+  it('an image whose data pool was deleted can be opened and inspected, but I/O on it fails', async () => {
     const { dataPoolId } = await create({ dataPool: 'data' })
     await f.rados.deletePool('data')
     const image = await f.rbd.open('rbd/disk')

@@ -30,7 +30,7 @@ describe("The README's backup program", function () {
     }
   }
 
-  it("the backup program spares a user's snapshot with a similar name, and an image whose removal was interrupted", async () => {
+  it('the example backup program does not touch user snapshots or partially removed images', async () => {
     const image = await f.rbd.create('vms/disk', 0)
     await image.createSnapshot('backup-before-upgrade')
     await f.rbd.create('vms/gone', 8 * KiB)
@@ -41,7 +41,7 @@ describe("The README's backup program", function () {
     expect((await image.listSnapshots())[0]).to.include({ name: 'backup-before-upgrade' })
   })
 
-  it('the backup program keeps two restore points, restores them, and reports a damaged backup and a missing base', async () => {
+  it('the example backup program retains two restorable backups and detects a broken backup chain', async () => {
     const image = await f.rbd.create('vms/disk', 64 * KiB, { objectSize: 8 * KiB })
     await image.createSnapshot('mine')
     const folder = pathOf('backup', `disk.${image.id}`)

@@ -46,7 +46,7 @@ describe('Image#diff() and Image#listExtents()', () => {
     expect(await dataOpsOf(() => rangesOf(clone, { wholeObject: true }))).to.deep.equal([])
   })
 
-  it('a diff of a small range loads no whole object map, and clips its extents to the range', async () => {
+  it('diffing a small range of an image does not load the whole object map', async () => {
     const clone = await hugeClone()
     f.cluster.objectClasses.set('rbd.object_map_load', () => expect.fail('A whole map was loaded'))
     const range = { offset: HUGE / 2 + 50, length: 100 * OBJECT }
@@ -56,7 +56,7 @@ describe('Image#diff() and Image#listExtents()', () => {
     expect(await rangesOf(clone, { offset: HUGE })).to.deep.equal([])
   })
 
-  it('an abort that is triggered from the event loop interrupts the object map scan of a diff', async () => {
+  it('a diff can be aborted from the event loop while it is scanning the object map', async () => {
     const image = await f.rbd.create('rbd/disk', HUGE, { objectSize: OBJECT })
     await fill(f.rbd, 'rbd/disk', [0, 70 * OBJECT, 1], [HUGE - 1, 1, 1])
     const stop = new AbortController()
@@ -76,7 +76,7 @@ describe('Image#diff() and Image#listExtents()', () => {
     stripes: { stripe: { unit: KiB, count: 3 } },
     'no object map': { features: ['layering'] as const }
   })) {
-    it(`the extents listed for a clone with ${what} cover all its data, and listing a range clips the same extents`, async () => {
+    it(`listExtents() covers all data in the requested range of a clone with ${what}`, async () => {
       const parent = await f.rbd.create('rbd/parent', 40 * OBJECT, { objectSize: 4 * OBJECT })
       await fill(f.rbd, 'rbd/parent', [100, 7 * OBJECT, 1], [30 * OBJECT, 5000, 2])
       await parent.createSnapshot('s')
@@ -94,7 +94,7 @@ describe('Image#diff() and Image#listExtents()', () => {
     })
   }
 
-  it('a whole-object diff reports an object that a rollback has changed, although the object map calls it clean', async () => {
+  it('a whole-object diff reports an object changed by a rollback even though the object map marks it as clean', async () => {
     const image = await f.rbd.create('rbd/disk', 4 * OBJECT, { objectSize: OBJECT })
     await fill(f.rbd, 'rbd/disk', [0, 10, 1], [OBJECT, 10, 1])
     await image.createSnapshot('a')

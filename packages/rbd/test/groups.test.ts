@@ -63,7 +63,7 @@ describe('rbd.groups', () => {
     }
   })
 
-  it('a renamed group keeps its ID and its images, and image.getInfo() reports the new group name', async () => {
+  it('renaming a group preserves its ID and its member images', async () => {
     const { groups } = f.rbd
     const id = await groups.getId(GROUP)
     await groups.rename(GROUP, 'web')
@@ -79,13 +79,13 @@ describe('rbd.groups', () => {
     expect((await (await f.rbd.open('vms/data')).getInfo()).group).to.deep.equal({ pool: 'rbd', name: 'web' })
   })
 
-  it('groups.create() of an existing group fails with EEXIST and leaves no object', async () => {
+  it('groups.create() fails with EEXIST for an existing group and leaves no stray RADOS object behind', async () => {
     const before = await f.listObjects()
     expect(await rejectionOf(f.rbd.groups.create(GROUP))).to.include({ code: 'EEXIST' })
     expect(await f.listObjects()).to.deep.equal(before)
   })
 
-  it('an image that belongs to one group cannot be added to or removed from a second group, which stays empty', async () => {
+  it('an image that belongs to one group cannot be added to or removed from another group', async () => {
     const { groups } = f.rbd
     await groups.create('rbd/other')
     expect(await rejectionOf(groups.addImage('rbd/other', 'rbd/system'))).to.include({ code: 'EEXIST' })
@@ -93,7 +93,7 @@ describe('rbd.groups', () => {
     expect(await groups.listImages('rbd/other')).to.deep.equal([])
   })
 
-  it('an interrupted groups.removeImage() leaves an incomplete member, and a second call removes it', async () => {
+  it('retrying an interrupted groups.removeImage() finishes removing the image from the group', async () => {
     const { groups } = f.rbd
     failOnce(f.cluster, 'rbd.group_image_remove')
     await rejectionOf(groups.removeImage(GROUP, 'vms/data'))
@@ -102,7 +102,7 @@ describe('rbd.groups', () => {
     expect(await groups.listImages(GROUP)).to.have.length(1)
   })
 
-  it('groups.rollback() restores all images to a group snapshot', async () => {
+  it('groups.rollback() rolls every member image back to the group snapshot', async () => {
     await writeAll('old')
     await f.rbd.groups.createSnapshot(GROUP, 'monday')
     await writeAll('new')
@@ -110,7 +110,7 @@ describe('rbd.groups', () => {
     expect(await readAll()).to.deep.equal(['old', 'old'])
   })
 
-  it('a group snapshot takes the lock from a writer, and excludes its later writes', async () => {
+  it('a group snapshot of an image that is open for writing does not include later writes', async () => {
     const writer = await (await f.connect()).rbd.open('vms/data', { writable: true })
     await writer.write('old')
     const { images } = await f.rbd.groups.createSnapshot(GROUP, 'monday')
@@ -123,7 +123,7 @@ describe('rbd.groups', () => {
     expect(snapshot!.namespace).to.deep.equal({ type: 'group', pool: 'rbd', group: 'vm', snapshot: 'monday' })
   })
 
-  it('groups.rollback() changes nothing if a writer holds the lock of a member image, or if the membership has changed', async () => {
+  it('groups.rollback() changes nothing if a member image is locked by a writer or the group membership has changed', async () => {
     await writeAll('old')
     await f.rbd.groups.createSnapshot(GROUP, 'monday')
     await writeAll('new')
@@ -136,13 +136,13 @@ describe('rbd.groups', () => {
     expect(await readAll()).to.deep.equal(['new', 'new'])
   })
 
-  it('a group snapshot that fails for one image is removed from all images of the group', async () => {
+  it('if a group snapshot fails on one image, it is removed from all images in the group', async () => {
     failOnce(f.cluster, 'rbd.snapshot_add')
     expect(await rejectionOf(f.rbd.groups.createSnapshot(GROUP, 'monday'))).to.include({ code: 'EIO' })
     expect([await snapshotNames(), await countSnapshots()]).to.deep.equal([[], [0, 0]])
   })
 
-  it('group snapshots are listed oldest first, and their names are unique', async () => {
+  it('group snapshots are listed in creation order and must have unique names', async () => {
     const { groups } = f.rbd
     for (const name of ['d', 'c', 'b', 'a']) await groups.createSnapshot(GROUP, name)
     expect(await rejectionOf(groups.createSnapshot(GROUP, 'a'))).to.include({ code: 'EEXIST' })
@@ -155,7 +155,7 @@ describe('rbd.groups', () => {
     ])
   })
 
-  it("groups.remove() removes the group's snapshots and detaches its images, even if an image's pool was deleted", async () => {
+  it("groups.remove() cleans up the group's snapshots and memberships even if a member image's pool was deleted", async () => {
     await f.rbd.groups.createSnapshot(GROUP, 'monday')
     await f.rados.deletePool('vms')
     await f.rbd.groups.remove(GROUP)

@@ -52,7 +52,7 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
     return ops
   }
 
-  it('a writable handle locks at its first write, and close() drains its writes, unlocks and unwatches', async () => {
+  it('a writable image holds the exclusive lock from its first write until close()', async () => {
     const { image, header } = await create()
     expect(await lockersOf(header)).to.deep.equal([])
     await image.write('first')
@@ -63,7 +63,7 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
     expect(await textOf(await f.rbd.open('rbd/disk'))).to.equal('again')
   })
 
-  it('rados.close() completes a write that still has to acquire the lock, and then releases the lock', async () => {
+  it('rados.close() waits for a write that is still acquiring the exclusive lock, then releases the lock', async () => {
     const { header, other } = await create()
     const image = await other.rbd.open('rbd/disk', { writable: true })
     suspend()
@@ -71,7 +71,7 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
     expect([await lockersOf(header), await textOf(await f.rbd.open('rbd/disk'))]).to.deep.equal([[], 'later'])
   })
 
-  it('two clients that write at once hand the lock back and forth, and lose no write', async () => {
+  it('two concurrent writers pass the exclusive lock back and forth without losing any writes', async () => {
     const { image, other } = await create()
     const second = await other.rbd.open('rbd/disk', { writable: true })
     const writeAll = async (writer: Image, letter: string, first: number): Promise<void> => {
@@ -94,7 +94,7 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
     })
   }
 
-  it('if the exclusive lock was broken during a system suspend, the next write and all later I/O fail with LockLostError', async () => {
+  it('image I/O fails with LockLostError if the exclusive lock was broken while the system was suspended', async () => {
     const { image, header, other } = await create()
     await image.write('first')
     await breakLock(other, header)
@@ -126,7 +126,7 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
     expect(await textOf(await other.rbd.open('rbd/disk'))).to.equal('first')
   })
 
-  it('a write after a system suspend uses the new snapshot context, although the snapshot notification was missed', async () => {
+  it('a write after a system suspend uses the latest snapshot context even if the snapshot notification was missed', async () => {
     const { image, header, other } = await create({ features: [] })
     await image.write('first')
     const { snapid } = await other.rados.mon.pools.createSelfManagedSnapshot(other.pool.id)
@@ -138,7 +138,7 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
     expect([await textOf(image.at('s')), await textOf(image)]).to.deep.equal(['first', 'later'])
   })
 
-  it('a write that has timed out keeps a snapshot from being taken until its outcome is known', async () => {
+  it('createSnapshot() waits until the outcome of a timed-out write is known', async () => {
     const { image } = await create()
     await image.write('first')
     const [osd] = f.cluster.osds
@@ -152,7 +152,7 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
     expect(await textOf(image.at('s'))).to.equal('later')
   })
 
-  it('destroy() rejects the calls in flight with ECANCELED, and releases the lock', async () => {
+  it('image.destroy() rejects in-flight calls with ECANCELED and releases the exclusive lock', async () => {
     const { image, header } = await create()
     await image.write('first')
     const writing = rejectionOf(image.write('later'))
@@ -163,14 +163,14 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
     expect(await lockersOf(header)).to.deep.equal([])
   })
 
-  it('resize() rejects with the errno that the lock owner returns for the request', async () => {
+  it('resize() rejects with the errno returned by the exclusive lock owner that handled the request', async () => {
     const { image, header, other } = await create()
     const ops = await ownLock(other, header, () => -28)
     expect(await rejectionOf(image.resize(128 * KiB))).to.include({ code: 'ENOSPC' })
     expect(ops).to.deep.equal([7])
   })
 
-  it('resize() and write() reject with EROFS if the lock owner neither serves requests nor releases the lock', async () => {
+  it('resize() and write() reject with EROFS if the exclusive lock owner neither handles requests nor releases the lock', async () => {
     const { image, header, other } = await create()
     const ops = await ownLock(other, header, op => (op === 2 ? -30 : -95))
     expect(await rejectionOf(image.resize(128 * KiB))).to.include({ code: 'EROFS' })
@@ -178,13 +178,13 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
     expect(ops).to.deep.equal([7, 2, 2])
   })
 
-  it('resize() rejects with EBUSY if the lock owner does not release the lock within the timeout', async () => {
+  it('resize() rejects with EBUSY if the exclusive lock is not released within the timeout', async () => {
     const { image, header, other } = await create()
     await ownLock(other, header, op => (op === 2 ? 0 : -95))
     expect(await rejectionOf(image.resize(128 * KiB, { timeout: 1000 }))).to.include({ code: 'EBUSY' })
   })
 
-  it('rollback() rejects with EROFS instead of taking the lock from a live writer', async () => {
+  it('rollback() rejects with EROFS instead of taking the exclusive lock from an active writer', async () => {
     const { image, header, other } = await create()
     await image.createSnapshot('s')
     await image.write('first')
@@ -192,7 +192,7 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
     expect(await lockersOf(header)).to.deep.equal([f.rados.mon.globalId])
   })
 
-  it('an advisory lock blocks changes with EROFS only if the image has the feature exclusive-lock', async () => {
+  it('an advisory lock makes image operations fail with EROFS only if the exclusive-lock feature is enabled', async () => {
     const { image, header, other } = await create()
     const plain = await f.rbd.create('rbd/plain', KiB, { features: [] })
     for (const oid of [header, `rbd_header.${plain.id}`]) await other.pool.lock(oid, 'rbd_lock', { duration: 0 })
@@ -201,7 +201,7 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
     await plain.resize(2 * KiB)
   })
 
-  it('a read through a watching handle needs no check for a removal, and fails once the snapshot is removed', async () => {
+  it('a snapshot opened with `watch: true` detects its own removal without an extra request per read', async () => {
     const { image } = await create()
     await image.write('first')
     await image.createSnapshot('s')

@@ -74,7 +74,7 @@ describe('writing to images', () => {
   }
 
   for (const [subject, options] of Object.entries(layouts)) {
-    it(`write(), discard() and writeZeroes() change exactly their bytes of ${subject}, and no snapshot`, async () => {
+    it(`write(), discard() and writeZeroes() on ${subject} modify only the requested range and leave snapshots intact`, async () => {
       const image = await create(options)
       const model = Buffer.alloc(SIZE)
       await scribble(image, model, 1)
@@ -87,7 +87,7 @@ describe('writing to images', () => {
       expect(await dataObjectsOf(image)).to.deep.equal([])
     })
 
-    it(`a clone that is ${subject} keeps the parent's data in HEAD and in its snapshot, through writes and flatten()`, async () => {
+    it(`writing to and flattening a clone (${subject}) preserves the data inherited from its parent`, async () => {
       const { clone, content } = await createClone(options)
       const model = Buffer.from(content)
       await clone.createSnapshot('s')
@@ -101,7 +101,7 @@ describe('writing to images', () => {
       expect(await rejectionOf(clone.flatten())).to.include({ code: 'EINVAL' })
     })
 
-    it(`a clone that is ${subject} reads zeros where it was shrunk and grown, and rollback() restores its snapshot`, async () => {
+    it(`shrinking and regrowing a clone (${subject}) zeroes the truncated range until the clone is rolled back`, async () => {
       const { clone, content } = await createClone(options)
       await clone.createSnapshot('s')
       const cut = OBJECT + 5000
@@ -129,7 +129,7 @@ describe('writing to images', () => {
     expect(copyUps).to.equal(1)
   })
 
-  it('concurrent writes to neighbouring objects share one object map update, and later writes need none', async () => {
+  it('concurrent writes to neighbouring objects are batched into a single object map update', async () => {
     const image = await create()
     const real = f.cluster.objectClasses.get('rbd.object_map_update')!
     let updates = 0
@@ -139,7 +139,7 @@ describe('writing to images', () => {
     expect(updates).to.equal(1)
   })
 
-  it('a write whose object map update fails rejects, and leaves no data object', async () => {
+  it('a write fails without creating a data object if the object map update fails', async () => {
     const image = await create()
     const real = f.cluster.objectClasses.get('rbd.object_map_update')!
     f.cluster.objectClasses.delete('rbd.object_map_update')
@@ -149,7 +149,7 @@ describe('writing to images', () => {
     await image.write('x')
   })
 
-  it('a write to an image whose object map is missing flags the map as invalid, and succeeds', async () => {
+  it('a write to an image whose object map is missing succeeds and flags the object map as invalid', async () => {
     const image = await create()
     await f.pool.remove(`rbd_object_map.${image.id}`)
     await image.write('x')
@@ -157,7 +157,7 @@ describe('writing to images', () => {
     expect(await image.read({ length: 1, encoding: 'utf8' })).to.equal('x')
   })
 
-  it('write() and discard() reject a range beyond the end of the image with EINVAL, and change nothing', async () => {
+  it('write() and discard() reject with EINVAL for a range beyond the end of the image', async () => {
     const image = await create()
     expect(await rejectionOf(image.write('xx', { offset: SIZE - 1 }))).to.include({ code: 'EINVAL' })
     expect(await rejectionOf(image.discard({ length: SIZE + 1 }))).to.include({ code: 'EINVAL' })
@@ -165,7 +165,7 @@ describe('writing to images', () => {
     expect(await dataObjectsOf(image)).to.deep.equal([])
   })
 
-  it('a handle opened without `writable` rejects writes with EROFS and a hint, and a snapshot cannot be opened for writing', async () => {
+  it('write access fails with EROFS for a snapshot or for an image opened without `writable`', async () => {
     const image = await f.rbd.create('rbd/disk', SIZE)
     const error = await rejectionOf(image.write('x'))
     expect(error).to.include({ code: 'EROFS' }).and.have.property('message').that.includes('{ writable: true }')
@@ -173,7 +173,7 @@ describe('writing to images', () => {
     expect(await rejectionOf(f.rbd.open('rbd/disk@s', { writable: true }))).to.include({ code: 'EROFS' })
   })
 
-  it('createWriteStream() stores chunks of any size from `start` on, and fails with EINVAL at the end of the image', async () => {
+  it('createWriteStream() writes chunks of any size from the `start` offset, but not past the end of the image', async () => {
     await f.rbd.create('rbd/large', 9 * KiB * KiB, { objectSize: KiB * KiB })
     const image = await f.rbd.open('rbd/large', { writable: true })
     const data = Buffer.alloc(image.size - 3, pattern(1001, 1))
@@ -184,7 +184,7 @@ describe('writing to images', () => {
     expect(await rejectionOf(beyond)).to.include({ code: 'EINVAL' })
   })
 
-  it('an aborted shrink keeps the old size, and completes when it is run again', async () => {
+  it('an aborted shrink leaves the image size unchanged and can be retried', async () => {
     const image = await create()
     await image.write(pattern(SIZE, 1))
     const stop = new AbortController()
@@ -197,7 +197,7 @@ describe('writing to images', () => {
     expect(await dataObjectsOf(image)).to.have.lengthOf(1)
   })
 
-  it('fast-diff reports exactly the objects that rollback() has changed', async () => {
+  it('fast-diff reports exactly the objects that rollback() changed', async () => {
     const image = await create()
     await image.write(pattern(3 * OBJECT, 1))
     await image.createSnapshot('old')
@@ -212,7 +212,7 @@ describe('writing to images', () => {
     ])
   })
 
-  it('sparsify() removes all-zero objects, but only empties those that hide the parent of a clone', async () => {
+  it('sparsify() removes all-zero objects from a clone, but keeps empty objects where they mask parent data', async () => {
     const { clone, content } = await createClone()
     await clone.resize(SIZE + OBJECT)
     for (const offset of [0, SIZE]) await clone.write(Buffer.alloc(OBJECT), { offset })
@@ -222,7 +222,7 @@ describe('writing to images', () => {
     expect(await rejectionOf(clone.sparsify({ sparseSize: 5000 }))).to.include({ code: 'EINVAL' })
   })
 
-  it('sparsify() cuts off trailing zeros itself if the class method cannot read, as in an erasure-coded pool', async () => {
+  it('sparsify() truncates trailing zeros on the client if the OSD cannot sparsify, as in an erasure-coded pool', async () => {
     const image = await create()
     const content = Buffer.alloc(SIZE).fill(1, 0, 5000)
     await image.write(content)
@@ -233,7 +233,7 @@ describe('writing to images', () => {
     await expectContent(image, content)
   })
 
-  it('flatten() without deep-flatten keeps the snapshots of the clone attached to the parent', async () => {
+  it("flatten() leaves a clone's snapshots attached to the parent if deep-flatten is disabled", async () => {
     const { clone, content } = await createClone({ features: ['layering'] })
     await clone.createSnapshot('s')
     await clone.flatten()

@@ -48,7 +48,7 @@ describe('Image#importDiff()', () => {
   const expectRestored = async (): Promise<void> =>
     void expect(await historyOf(target)).to.deep.equal(await historyOf(source))
 
-  it('importDiff() restores each snapshot from a file or a stream of single bytes, also after the image has shrunk', async () => {
+  it('importDiff() restores snapshots and size changes from a file or from a stream of one-byte chunks', async () => {
     await target.importDiff(streamOf(diff, 1))
     await source.resize(100, { allowShrink: true })
     await source.exportDiffTo(pathOf('head.diff'), { from: 'b' })
@@ -58,7 +58,7 @@ describe('Image#importDiff()', () => {
     await expectRestored()
   })
 
-  it('a writable handle imports a diff, and goes on writing', async () => {
+  it('a writable image still accepts writes after importDiff()', async () => {
     const writable = await f.rbd.open(target.spec, { writable: true })
     await writable.importDiff(streamOf(diff))
     await expectRestored()
@@ -66,7 +66,7 @@ describe('Image#importDiff()', () => {
     await writable.close()
   })
 
-  it('importDiff() fails with EINVAL for a missing start snapshot, EEXIST for an existing end snapshot, and EROFS on a snapshot', async () => {
+  it('importDiff() fails with a specific errno for each kind of unsuitable target image', async () => {
     const empty = await f.rbd.create('vms/empty', 0)
     expect(await rejectionOf(empty.importDiff(streamOf(diff)))).to.include({ code: 'EINVAL' })
     expect(await rejectionOf(source.importDiff(streamOf(diff)))).to.include({ code: 'EEXIST' })
@@ -79,7 +79,7 @@ describe('Image#importDiff()', () => {
     'a discard': () => fill(f.rbd, target.spec, [2 * OBJECT, OBJECT, 0]),
     'a shrink': () => target.resize(OBJECT, { allowShrink: true })
   })) {
-    it(`after ${what}, importDiff() fails with ESTALE and changes nothing, and succeeds once the image is rolled back`, async () => {
+    it(`importDiff() fails with ESTALE after ${what} on the target image, until the image is rolled back`, async () => {
       await change()
       const before = await historyOf(target)
       expect(await rejectionOf(target.importDiff(streamOf(diff)))).to.include({ code: 'ESTALE' })
@@ -90,7 +90,7 @@ describe('Image#importDiff()', () => {
     })
   }
 
-  it('importDiff() with `force` applies a diff to a changed image, which keeps its other changes', async () => {
+  it('importDiff() with `force` applies a diff to a modified image and preserves the unrelated modifications', async () => {
     await fill(f.rbd, target.spec, [5 * OBJECT, 1, 9])
     await target.importDiff(streamOf(diff), { force: true })
     expect((await target.at('b').read()).equals((await source.read()).fill(9, 5 * OBJECT, 5 * OBJECT + 1))).to.equal(
@@ -98,18 +98,18 @@ describe('Image#importDiff()', () => {
     )
   })
 
-  it('a diff from an empty image is refused with ESTALE by an image that has other data', async () => {
+  it('importDiff() fails with ESTALE if the diff starts from an empty image but the target contains other data', async () => {
     await fill(f.rbd, target.spec, [5 * OBJECT, 1, 9])
     expect(await rejectionOf(target.importDiff(streamOf(await diffOf(source))))).to.include({ code: 'ESTALE' })
   })
 
-  it('a diff from an empty image is refused with ESTALE by a clone that inherits other data', async () => {
+  it('importDiff() fails with ESTALE if the diff starts from an empty image but the target inherits other data from a parent', async () => {
     const clone = await source.at('a').clone('vms/clone', { format: 2 })
     const other = assemble('t', text('c'), 's', clone.size, 'w', 0, 1, 'x', 'e')
     expect(await rejectionOf(clone.importDiff(streamOf(other)))).to.include({ code: 'ESTALE' })
   })
 
-  it('importDiff() of a truncated diff fails with EBADMSG and creates no snapshot, and a retry with the full diff succeeds', async () => {
+  it('importDiff() fails with EBADMSG on a truncated diff and can be retried with the complete diff', async () => {
     const short = assemble(
       'f',
       text('a'),
@@ -143,7 +143,7 @@ describe('Image#importDiff()', () => {
     expect((await target.at('c').read()).equals(expected)).to.equal(true)
   })
 
-  it('importDiff() completes an interrupted import that had written more data than its verification can buffer', async function () {
+  it('importDiff() can retry an interrupted import that wrote more data than fits in the verification buffer', async function () {
     this.timeout(120_000)
     const large = assemble('t', text('s'), 's', 80 * MiB, 'w', 0, 80 * MiB, Buffer.alloc(80 * MiB, 'data'), 'e')
     const image = await f.rbd.create('vms/large', 0)
@@ -166,13 +166,13 @@ describe('Image#importDiff()', () => {
     'data after the end record': ['EINVAL', assemble(...start, 'e', 0, 1, 'x', 'e')],
     'a record longer than the stream': ['EBADMSG', assemble(...start, 'w', 0, 5 * OBJECT, 'e')]
   })) {
-    it(`a diff with ${what} fails with ${code} and leaves no snapshot`, async () => {
+    it(`importDiff() fails with ${code} and creates no snapshot for a diff with ${what}`, async () => {
       expect(await rejectionOf(target.importDiff(streamOf(damaged)))).to.include({ code })
       expect(await target.listSnapshots()).to.have.lengthOf(1)
     })
   }
 
-  it('importDiff() applies overlapping records in order, overwrites data with the zeros in a record, and ignores padding', async () => {
+  it('importDiff() applies overlapping diff records in order, including records that contain only zeros', async () => {
     await target.importDiff(
       streamOf(assemble(...start, 'w', 0, 4, 'abcd', 'z', 1, 1, 'w', 3, OBJECT, Buffer.alloc(OBJECT), 'e', 0))
     )
@@ -183,7 +183,7 @@ describe('Image#importDiff()', () => {
     ).to.equal(true)
   })
 
-  it('an abort ends an import whose source has stalled, destroys the source and releases the lock', async () => {
+  it('importDiff() can be aborted cleanly while its source stream is stalled', async () => {
     const stop = new AbortController()
     const stalled = new PassThrough()
     stalled.write(diff.subarray(0, -1))
@@ -229,20 +229,20 @@ describe('mergeDiff()', () => {
   const merged = (...records: Parameters<typeof assemble>): Buffer =>
     assemble('f', text('a'), 't', text('\xe9'), ...records, 'e')
 
-  it('mergeDiff() lets the records of the second diff replace the overlapping parts of the first diff', async () => {
+  it('mergeDiff() gives the second diff precedence where the two diffs overlap', async () => {
     expect(await merge(first, second('s', 20, 'w', 2, 2, 'cc', 'z', 10, 6))).to.deep.equal(
       merged('s', 20, 'w', 0, 2, 'AA', 'w', 2, 2, 'cc', 'w', 4, 2, 'AA', 'z', 8, 2, 'z', 10, 6, 'w', 16, 4, 'BBBB')
     )
   })
 
-  it('mergeDiff() truncates the first diff if the second shrinks the image, and zeroes unwritten space if it grows the image', async () => {
+  it('mergeDiff() truncates or zero-extends the first diff when the second diff resizes the image', async () => {
     expect(await merge(first, second('s', 3))).to.deep.equal(merged('s', 3, 'w', 0, 3, 'AAA'))
     expect(await merge(first, second('s', 30, 'z', 0, 19, 'w', 25, 1, 'c'))).to.deep.equal(
       merged('s', 30, 'z', 0, 19, 'w', 19, 1, 'B', 'z', 20, 5, 'w', 25, 1, 'c', 'z', 26, 4)
     )
   })
 
-  it('mergeDiff() fails and leaves no file for diffs that are not consecutive, are out of offset order, or are truncated', async () => {
+  it('mergeDiff() rejects non-consecutive or malformed diffs and leaves no output file behind', async () => {
     await writeFile(pathOf('first'), first)
     for (const [code, other] of [
       ['EINVAL', first],

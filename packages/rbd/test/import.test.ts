@@ -45,7 +45,7 @@ describe('Imports and copies', () => {
   ]
   const leftovers = async (): Promise<string[]> => (await f.listObjects('vms')).filter(oid => oid.includes('.'))
 
-  it('import() refuses a stream that a failed import has consumed, instead of creating an empty image', async () => {
+  it('rbd.import() rejects a stream already consumed by a failed import instead of creating an empty image', async () => {
     await f.rbd.create('rbd/taken', 0)
     for (const source of [streamOf(Buffer.from('data')), Readable.toWeb(streamOf(Buffer.from('data')))]) {
       expect(await rejectionOf(f.rbd.import('rbd/taken', source))).to.include({ code: 'EEXIST' })
@@ -53,7 +53,7 @@ describe('Imports and copies', () => {
     }
   })
 
-  it('rbd.import() of a file or a stream writes no block of zeros, and the image has the exact size', async () => {
+  it('rbd.import() creates a sparse image of exactly the same size as the source file or stream', async () => {
     const content = Buffer.alloc(21 * OBJECT + 3)
       .fill(1, OBJECT, OBJECT + 10)
       .fill(2, 9 * OBJECT, 11 * OBJECT)
@@ -66,7 +66,7 @@ describe('Imports and copies', () => {
     expect(await f.rbd.import('vms/empty', Readable.from([]))).to.include({ size: 0 })
   })
 
-  it('rbd.import() of format 2 restores snapshots, protection, layout and metadata, and options override the layout', async () => {
+  it('rbd.import() restores an image with its snapshots and settings from export format 2, unless options override the layout', async () => {
     const source = await plain()
     const restored = await f.rbd.import('vms/restored', source.export({ format: 2 }), { format: 2 })
     expect([await historyOf(restored), await layoutOf(restored)]).to.deep.equal([
@@ -82,7 +82,7 @@ describe('Imports and copies', () => {
     expect(await historyOf(other)).to.deep.equal(await historyOf(source))
   })
 
-  it('rbd.import() of format 2 skips an unknown record type, which a later Ceph release may add', async () => {
+  it('rbd.import() skips unknown record types in export format 2 for forward compatibility', async () => {
     const source = await plain()
     const bytes = await buffer(source.export({ format: 2 }))
     const extended = Buffer.concat([bytes.subarray(0, 13), Buffer.from('X\x02\0\0\0\0\0\0\0ab'), bytes.subarray(13)])
@@ -91,7 +91,7 @@ describe('Imports and copies', () => {
     )
   })
 
-  it('rbd.import() leaves no image after a truncated stream, an error of the source or an abort', async () => {
+  it('a failed or aborted rbd.import() leaves no image behind', async () => {
     const bytes = await buffer((await plain()).export({ format: 2 }))
     const truncated = f.rbd.import('vms/a', streamOf(bytes.subarray(0, -1)), { format: 2 })
     expect(await rejectionOf(truncated)).to.include({ code: 'EBADMSG' })
@@ -110,7 +110,7 @@ describe('Imports and copies', () => {
     expect([await collect(f.rbd.list('vms')), await leftovers()]).to.deep.equal([[], []])
   })
 
-  it('rbd.import() and image.copy() fail with EEXIST and keep the image that has the name', async () => {
+  it('rbd.import() and image.copy() fail with EEXIST instead of overwriting an existing image', async () => {
     const source = await plain()
     const before = await historyOf(source)
     expect(await rejectionOf(f.rbd.import(source.spec, streamOf(Buffer.from('x'))))).to.include({ code: 'EEXIST' })
@@ -118,14 +118,14 @@ describe('Imports and copies', () => {
     expect(await historyOf(source)).to.deep.equal(before)
   })
 
-  it("image.copy() of a clone's snapshot has its content and metadata, but no parent and no snapshots", async () => {
+  it("image.copy() of a clone's snapshot creates a standalone image with the same content and metadata", async () => {
     const source = await clone()
     const copy = await source.at('b').copy('vms/copy')
     expect(await historyOf(copy)).to.deep.equal([await source.at('b').read('base64')])
     expect([copy.parent, await copy.listMetadata('utf8')]).to.deep.equal([undefined, new Map([['color', 'blue']])])
   })
 
-  it('image.deepCopy() copies snapshots, protection, layout and metadata, up to the selected snapshot', async () => {
+  it('image.deepCopy() copies an image with its settings and all snapshots up to the selected one', async () => {
     const source = await plain()
     const copy = await source.deepCopy('vms/copy')
     const history = await historyOf(source)
@@ -149,14 +149,14 @@ describe('Imports and copies', () => {
     })
   }
 
-  it('image.deepCopy() of a flattened clone whose snapshots keep the parent has no parent at HEAD either', async () => {
+  it("image.deepCopy() of a flattened clone has no parent, even if the clone's snapshots still reference one", async () => {
     const source = await clone(['layering'])
     await source.flatten()
     const copy = await source.deepCopy('vms/copy')
     expect([await historyOf(copy), copy.parent]).to.deep.equal([await historyOf(source), undefined])
   })
 
-  it('a failed image.deepCopy() leaves no image and no child of the parent', async () => {
+  it('a failed image.deepCopy() leaves neither the new image nor a child record in the parent behind', async () => {
     const source = await clone()
     failOnce(f.cluster, 'rbd.set_protection_status')
     expect(await rejectionOf(source.deepCopy('vms/copy'))).to.include({ code: 'EIO' })

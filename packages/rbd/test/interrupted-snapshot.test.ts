@@ -7,7 +7,7 @@ import { KiB, useFixture } from './support/fixture.js'
 describe('An interrupted snapshot', () => {
   const fixture = useFixture()
 
-  it("if a snapshot's creator died before notifying the watchers, a retry notifies them, so that no write modifies the snapshot", async () => {
+  it('retrying createSnapshot() after a client crash sends the missed notification, so that writers do not modify the snapshot', async () => {
     const { rados, rbd, pool } = fixture
     const image = await rbd.create('rbd/disk', 4 * KiB, { features: ['layering'] })
     const writer = await (await fixture.connect()).rbd.open('rbd/disk', { writable: true })

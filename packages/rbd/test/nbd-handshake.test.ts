@@ -10,7 +10,7 @@ describe('NBD handshake', () => {
     [false, '0183'],
     [true, '09ed']
   ] as const) {
-    it(`NBD_OPT_GO describes a ${writable ? 'writable' : 'read-only'} export by size, flags, name and block sizes`, async () => {
+    it(`NBD_OPT_GO returns the properties of a ${writable ? 'writable' : 'read-only'} export`, async () => {
       const client = await (await start({ writable })).connect().greet()
       await client.option(OPT.structured)
       const replies = await client.option(OPT.go, string('vms/web'), uint(2, 1), uint(2, 3))
@@ -36,7 +36,7 @@ describe('NBD handshake', () => {
     })
   }
 
-  it('NBD_OPT_LIST names the export, and NBD_OPT_ABORT is acknowledged and closes the connection', async () => {
+  it('the NBD server lists its export for NBD_OPT_LIST and closes the connection after acknowledging NBD_OPT_ABORT', async () => {
     const { connect, errors } = await start()
     const client = await connect().greet()
     expect((await client.option(OPT.list))[0]).to.deep.equal({ type: REP.server, data: string('vms/web') })
@@ -45,7 +45,7 @@ describe('NBD handshake', () => {
     expect(errors).to.deep.equal([])
   })
 
-  it('an unsupported or malformed NBD option gets an error reply, and the negotiation continues', async () => {
+  it('the NBD server replies with an error to an unsupported or malformed option and continues negotiating', async () => {
     const client = await (await start()).connect().greet()
     const cases: readonly (readonly [number, number, ...Buffer[]])[] = [
       [REP_ERR.invalid, OPT.setMeta, string(''), uint(4, 0)],
@@ -76,7 +76,7 @@ describe('NBD handshake', () => {
     ['an option of 4 GiB', 3, Buffer.concat([Buffer.from('IHAVEOPT'), uint(4, 7), uint(4, 2 ** 32 - 1)]), /limit/],
     ['an unknown name in NBD_OPT_EXPORT_NAME', 3, optionBytes(OPT.exportName, Buffer.from('other')), /unknown export/]
   ] as const) {
-    it(`an NBD client that sends ${situation} is dropped, and another client is served`, async () => {
+    it(`the NBD server disconnects a client that sends ${situation} during the handshake, and keeps serving other clients`, async () => {
       const { connect, errors } = await start()
       const other = await connect().negotiate()
       const client = await connect().greet(flags)
@@ -88,7 +88,7 @@ describe('NBD handshake', () => {
     })
   }
 
-  it('the NBD handshake times out for a silent client, but not for one that has completed it', async () => {
+  it('the NBD handshake timeout disconnects an idle client only if it has not completed the handshake', async () => {
     const { connect, clock, errors } = await start()
     const other = await connect().negotiate()
     await other.request({ type: CMD.flush })
@@ -99,7 +99,7 @@ describe('NBD handshake', () => {
     expect((await other.request({ type: CMD.flush })).error).to.equal(0)
   })
 
-  it('an NBD client beyond maxConnections is dropped before the greeting', async () => {
+  it('the NBD server drops connections in excess of maxConnections before sending the greeting', async () => {
     const { connect, errors } = await start({ maxConnections: 1 })
     const first = await connect().negotiate()
     expect(await connect().readToEnd()).to.have.length(0)
@@ -107,7 +107,7 @@ describe('NBD handshake', () => {
     expect((await first.request({ type: CMD.flush })).error).to.equal(0)
   })
 
-  it('NBD wildcard queries list metadata contexts but select none, and names that are invalid in NBD are not offered', async () => {
+  it('NBD wildcard queries can list valid metadata contexts but cannot select them', async () => {
     const { connect, device } = await start()
     for (const name of ['monday', 'lone\udce9', 'nul\0', 'x'.repeat(4096)]) device.bitmaps.set(name, listerOf([]))
     const client = await connect().greet()
@@ -121,7 +121,7 @@ describe('NBD handshake', () => {
     expect(await client.contexts(OPT.setMeta, [monday, monday])).to.deep.equal([monday])
   })
 
-  it('a selection of too many metadata contexts is refused, and clears the earlier selection', async () => {
+  it('the NBD server rejects a request for too many metadata contexts and clears the previous selection', async () => {
     const { connect, device } = await start()
     for (let i = 0; i < 17; i++) device.bitmaps.set(`s${i}`, listerOf([]))
     const client = await connect().greet()

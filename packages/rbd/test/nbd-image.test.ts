@@ -39,7 +39,7 @@ describe('serveNbd() on the test cluster', () => {
     await rm(directory, { recursive: true })
   })
 
-  it('serveNbd() is read-only and on loopback by default, even for a writable image', async () => {
+  it('serveNbd() defaults to a read-only export on the loopback interface, even for a writable image', async () => {
     const { uri, address } = await serve(image)
     expect(uri).to.match(/^nbd:\/\/127\.0\.0\.1:\d+$/)
     const client = await new NbdClient(address).negotiate()
@@ -61,7 +61,7 @@ describe('serveNbd() on the test cluster', () => {
     expect(String((await client.request({ type: CMD.read, ...range })).data)).to.equal('\0ab\0\0ef\0')
   })
 
-  it('serveNbd() offers a dirty bitmap for each earlier snapshot, in which writes and discards are dirty', async () => {
+  it('serveNbd() exposes a dirty bitmap of the writes and discards since each earlier snapshot', async () => {
     await image.write(Buffer.alloc(2 * OBJECT, 1), { offset: 0 })
     await image.createSnapshot('monday')
     await image.discard({ offset: OBJECT, length: OBJECT })
@@ -79,7 +79,7 @@ describe('serveNbd() on the test cluster', () => {
     ])
   })
 
-  it('a dirty bitmap fails once its snapshot is removed, even if another snapshot takes the name', async () => {
+  it('querying an NBD dirty bitmap fails once its snapshot is removed, even if a new snapshot reuses the name', async () => {
     await image.createSnapshot('monday')
     const client = await new NbdClient((await serve(image)).address).negotiate({
       contexts: ['qemu:dirty-bitmap:monday']
@@ -99,7 +99,7 @@ describe('serveNbd() on the test cluster', () => {
     expect((await client.request({ type: CMD.read, length: 512 })).error).to.equal(ERR.EIO)
   })
 
-  it('serveNbd() on a Unix socket escapes the path in its URI, refuses a path in use, and removes the socket', async () => {
+  it('serveNbd() listens on an unused Unix socket path and removes the socket on close', async () => {
     const path = join(directory, 'a b&c')
     const server = await serve(image, { path })
     expect(server.uri).to.match(/^nbd\+unix:\/\/\/\?socket=\/.*\/a%20b%26c$/)

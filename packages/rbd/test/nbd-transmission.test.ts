@@ -17,7 +17,7 @@ const failure = (promise: Promise<unknown>): Promise<unknown> => promise.catch((
 describe('NBD requests', () => {
   const start = useNbdServers()
 
-  it('an unaligned NBD write is read back on other connections, with structured and with simple replies', async () => {
+  it('an unaligned NBD write is visible on other connections, with both structured and simple replies', async () => {
     const { connect } = await start()
     const data = randomBytes(300_001)
     const writer = await connect().negotiate()
@@ -35,7 +35,7 @@ describe('NBD requests', () => {
     expect((await simple.read(data.length)).equals(data)).to.equal(true)
   })
 
-  it('pipelined NBD reads that reuse buffers each return their own bytes', async () => {
+  it('pipelined NBD reads return the correct data even though the server reuses buffers', async () => {
     const { connect, device } = await start({ size: 2 * MiB })
     device.bytes.set(randomBytes(2 * MiB))
     const client = await connect().negotiate()
@@ -47,7 +47,7 @@ describe('NBD requests', () => {
     }
   })
 
-  it('NBD flush, trim and write-zeroes reach the device, and NO_HOLE writes allocated zeros', async () => {
+  it('the NBD server forwards flush, trim and write-zeroes to the block device, using regular writes for NO_HOLE', async () => {
     const { connect, device } = await start({ size: 6 * MiB })
     device.bytes.fill(1)
     const client = await connect().negotiate()
@@ -64,7 +64,7 @@ describe('NBD requests', () => {
     expect(device.bytes.indexOf(1, 10)).to.equal(5 * MiB + 10)
   })
 
-  it('an NBD write is answered only when the device has completed it, and later requests overtake it', async () => {
+  it('the NBD server replies to a write only once it has completed, without blocking later requests', async () => {
     const { connect, device } = await start()
     const client = await connect().negotiate()
     const release = device.hold('write')
@@ -75,7 +75,7 @@ describe('NBD requests', () => {
   })
 
   for (const structured of [true, false]) {
-    it(`invalid NBD requests get ${structured ? 'structured' : 'simple'} errors and never reach the device`, async () => {
+    it(`the NBD server rejects invalid requests with ${structured ? 'structured' : 'simple'} error replies without accessing the block device`, async () => {
       const size = 33 * MiB
       const { connect, device, errors } = await start({ size })
       const client = await connect().negotiate({ structured })
@@ -102,7 +102,7 @@ describe('NBD requests', () => {
     })
   }
 
-  it('a read-only NBD export refuses write, trim and write-zeroes with EPERM', async () => {
+  it('a read-only NBD export rejects write, trim and write-zeroes with EPERM', async () => {
     const { connect, device } = await start({ writable: false })
     const client = await connect().negotiate()
     for (const request of [{ type: CMD.write, data: Buffer.of(1) }, { type: CMD.trim }, { type: CMD.writeZeroes }]) {
@@ -111,14 +111,14 @@ describe('NBD requests', () => {
     expect(device.calls).to.deep.equal([])
   })
 
-  it('an NBD read beyond the end of a device that has shrunk fails with EIO', async () => {
+  it('an NBD read fails with EIO if the block device has shrunk below the requested range', async () => {
     const { connect, device } = await start()
     const client = await connect().negotiate()
     device.size = 512
     expect((await client.request({ type: CMD.read, length: 513 })).error).to.equal(ERR.EIO)
   })
 
-  it('an error of the device reaches the NBD client as an errno with at most 4096 bytes of its message', async () => {
+  it('the NBD server reports a block device error as an errno with a message of at most 4096 bytes', async () => {
     const { connect, device, errors } = await start()
     const client = await connect().negotiate()
     for (const [code, error] of Object.entries({ EDQUOT: ERR.ENOSPC, EROFS: ERR.EPERM, ENOENT: ERR.EIO })) {
@@ -132,7 +132,7 @@ describe('NBD requests', () => {
     ['a wrong request magic', Buffer.alloc(28), /wrong magic number/],
     ['a write of 4 GiB', requestBytes({ type: CMD.write, length: 2 ** 32 - 1 }), /more than the limit/]
   ] as const) {
-    it(`an NBD client that sends ${situation} is dropped, and another client is served`, async () => {
+    it(`the NBD server disconnects a client that sends ${situation}, and keeps serving other clients`, async () => {
       const { connect, device, errors } = await start()
       const [client, other] = [await connect().negotiate(), await connect().negotiate()]
       client.socket.write(bytes)
@@ -143,7 +143,7 @@ describe('NBD requests', () => {
     })
   }
 
-  it('an NBD write that is cut off at any byte changes nothing', async () => {
+  it('an NBD write request that is truncated at any byte does not modify the block device', async () => {
     const { connect, device, errors } = await start({ maxConnections: 64 })
     const bytes = requestBytes({ type: CMD.write, data: Buffer.from('data') })
     for (let length = 0; length < bytes.length; length++) {
@@ -154,7 +154,7 @@ describe('NBD requests', () => {
     expect([device.calls, errors]).to.deep.equal([[], []])
   })
 
-  it('the channel of an NBD connection returns the same bytes wherever its input is split', async () => {
+  it('the NBD connection reader returns the same bytes regardless of how its input is split into chunks', async () => {
     const input = Buffer.from('abcdefgh')
     for (let size = 1; size <= input.length; size++) {
       const stream = new PassThrough()
@@ -173,7 +173,7 @@ describe('NBD block status', () => {
   const statusOf = async (client: NbdClient, range: Omit<RequestFields, 'type'>): Promise<unknown> =>
     (await client.request({ type: CMD.blockStatus, ...range })).status
 
-  it('NBD block status rounds allocated and dirty extents outwards to whole sectors, for each selected metadata context', async () => {
+  it('NBD block status aligns allocated and dirty extents outwards to sector boundaries', async () => {
     const { connect, device } = await start({ size: 5000 })
     const extents = [
       { offset: 600, length: 1 },
@@ -192,7 +192,7 @@ describe('NBD block status', () => {
     expect((await client.request({ type: CMD.blockStatus })).error).to.equal(ERR.EINVAL)
   })
 
-  it('block status with REQ_ONE returns the whole first descriptor, and scans little more than its length', async () => {
+  it('NBD block status with REQ_ONE returns the complete first extent without scanning the whole range', async () => {
     const { connect, device } = await start({ size: 16 * MiB })
     const list = listerOf([{ offset: 0, length: 20_480 }])
     let scanned = 0
@@ -214,7 +214,7 @@ describe('NBD block status', () => {
     expect(JSON.stringify(await statusOf(client, { length: 8 * MiB }))).to.equal(JSON.stringify([expected]))
   })
 
-  it('block status fails, even with REQ_ONE, if the listing fails after its last extent', async () => {
+  it('NBD block status with REQ_ONE fails if the extent iterator throws after yielding its last extent', async () => {
     const { connect, device } = await start()
     device.listAllocated = function* () {
       yield* [
@@ -242,7 +242,7 @@ describe('NBD backpressure and shutdown', () => {
     ['requests', 1, MAX_IN_FLIGHT_REQUESTS],
     ['bytes', MiB, MAX_IN_FLIGHT_BYTES / MiB]
   ] as const) {
-    it(`an NBD connection is throttled at its limit of in-flight ${limit}, and resumes afterwards`, async () => {
+    it(`the NBD server stops processing a connection's requests while it is at the limit of in-flight ${limit}`, async () => {
       const { connect, device } = await start()
       const [client, other] = [await connect().negotiate(), await connect().negotiate()]
       const release = device.hold('read')
@@ -255,7 +255,7 @@ describe('NBD backpressure and shutdown', () => {
     })
   }
 
-  it('an NBD client that never reads is throttled, delays no other client, and is dropped at close()', async () => {
+  it('an NBD client that never reads its replies blocks neither other clients nor close()', async () => {
     const { server, connect, device, clock, errors } = await start({ size: 16 * MiB })
     const [deaf, other] = [await connect().negotiate(), await connect().negotiate()]
     deaf.send(...largeReads)
@@ -283,7 +283,7 @@ describe('NBD backpressure and shutdown', () => {
     expect(device.calls.length).to.be.at.most(3)
   })
 
-  it('NBD_CMD_DISC closes the connection after the reply to a write in flight', async () => {
+  it('NBD_CMD_DISC closes the connection only after the server has replied to an in-flight write', async () => {
     const { connect, device } = await start()
     const [client, other] = [await connect().negotiate(), await connect().negotiate()]
     const release = device.hold('write')
@@ -295,7 +295,7 @@ describe('NBD backpressure and shutdown', () => {
     expect(await client.readToEnd()).to.have.length(0)
   })
 
-  it('NbdServer#close() completes a write in flight, and refuses later requests with ESHUTDOWN', async () => {
+  it('NbdServer#close() lets an in-flight write finish and rejects later requests with ESHUTDOWN', async () => {
     const { server, connect, device } = await start()
     const [client, negotiating] = [await connect().negotiate(), await connect().greet()]
     const release = device.hold('write')
@@ -311,7 +311,7 @@ describe('NBD backpressure and shutdown', () => {
     await server.close()
   })
 
-  it('NbdServer#close() drops the connections at its timeout, and rejects with the reason of its signal', async () => {
+  it('NbdServer#close() drops the remaining connections when it times out or is aborted', async () => {
     for (const isAborted of [false, true]) {
       const { server, connect, device, clock } = await start()
       const client = await connect().negotiate()
@@ -327,7 +327,7 @@ describe('NBD backpressure and shutdown', () => {
     }
   })
 
-  it('NbdServer#destroy() aborts the reads in flight without reporting an error', async () => {
+  it('NbdServer#destroy() aborts in-flight reads without reporting an error', async () => {
     const { server, connect, device, errors } = await start()
     const client = await connect().negotiate()
     let aborted: Promise<unknown> | undefined

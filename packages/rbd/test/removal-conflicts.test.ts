@@ -24,7 +24,7 @@ describe('removals that meet other changes of an image', () => {
     'remove()': () => f.rbd.remove('rbd/a'),
     'trash.move()': () => f.rbd.trash.move('rbd/a')
   })) {
-    it(`retrying an interrupted ${method} fails with ENOENT and keeps the image if it was renamed meanwhile`, async () => {
+    it(`retrying an interrupted ${method} fails with ENOENT and keeps the image if it was renamed in the meantime`, async () => {
       const idObject = await f.pool.read('rbd_id.a')
       failOnce(f.cluster, 'rbd.dir_remove_image')
       await rejectionOf(call())
@@ -37,7 +37,7 @@ describe('removals that meet other changes of an image', () => {
     })
   }
 
-  it('for an image in both the trash and the directory, trash.purge() fails and trash.restore() drops the trash entry', async () => {
+  it('an image listed in both the trash and the RBD directory cannot be purged, and trash.restore() removes its trash entry', async () => {
     // librbd completes the entry even if it has failed to remove the name.
     f.cluster.objectClasses.set('rbd.dir_remove_image', () => ({}))
     const idObject = await f.pool.read('rbd_id.a')
@@ -48,7 +48,7 @@ describe('removals that meet other changes of an image', () => {
     await expectIntact('a')
   })
 
-  it('remove() fails with EAGAIN if snapshots keep disappearing while it reads the header', async () => {
+  it('remove() fails with EAGAIN if snapshots keep disappearing while it reads the image header', async () => {
     await image.createSnapshot('s')
     const original = f.cluster.objectClasses.get('rbd.snapshot_get')!
     f.cluster.objectClasses.set('rbd.snapshot_get', () => {

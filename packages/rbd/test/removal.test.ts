@@ -87,7 +87,7 @@ describe('removal, renaming and the trash', () => {
     }
   }
 
-  it('removeSnapshot() passes the changes that fast-diff has recorded on to the next snapshot', async () => {
+  it("removeSnapshot() merges the removed snapshot's fast-diff state into the next snapshot", async () => {
     const image = await create('a')
     await image.createSnapshot('one')
     await write(image.spec, 'x', OBJECT)
@@ -100,7 +100,7 @@ describe('removal, renaming and the trash', () => {
     expect((await leftovers()).filter(oid => oid.startsWith('rbd_object_map'))).to.have.lengthOf(3)
   })
 
-  it('removeSnapshot() of a snapshot with a damaged object map flags the next map as invalid', async () => {
+  it('removing a snapshot with a corrupt object map flags the next object map as invalid', async () => {
     const image = await create('a')
     const { id } = await image.createSnapshot('s')
     await f.pool.writeFull(`rbd_object_map.${image.id}.${id.toString(16).padStart(16, '0')}`, 'damaged')
@@ -108,7 +108,7 @@ describe('removal, renaming and the trash', () => {
     expect((await image.getInfo()).flags).to.deep.equal(['object map invalid', 'fast diff invalid'])
   })
 
-  it('removeSnapshot() rejects for a protected snapshot, and when it is called on a snapshot handle', async () => {
+  it('removeSnapshot() fails if the snapshot is protected or the image is opened at a snapshot', async () => {
     const image = await create('a')
     await image.createSnapshot('s')
     expect(await codeOf(image.at('s').removeSnapshot('s'))).to.equal('EROFS')
@@ -116,7 +116,7 @@ describe('removal, renaming and the trash', () => {
     expect(await codeOf(image.removeSnapshot('s'))).to.equal('EBUSY')
   })
 
-  it('a removed snapshot stays readable for its format 2 clones, and is deleted with the last clone', async () => {
+  it('a removed snapshot stays readable by its format 2 clones and is deleted along with the last clone', async () => {
     const parent = await create('parent')
     const [first, second] = [await cloneOf(parent, 'first'), await cloneOf(parent, 'second')]
     const { id } = parent.snapshots[0]!
@@ -147,7 +147,7 @@ describe('removal, renaming and the trash', () => {
     await parent.unprotectSnapshot('s')
   })
 
-  it('removeSnapshot() with force flattens the clones of both formats, and unprotects the snapshot', async () => {
+  it('removeSnapshot() with `force` flattens format 1 and format 2 clones and unprotects the snapshot', async () => {
     const parent = await create('parent')
     const clones = [await cloneOf(parent, 'old', 1), await cloneOf(parent, 'new', 2)]
     await parent.removeSnapshot('s', { force: true })
@@ -156,7 +156,7 @@ describe('removal, renaming and the trash', () => {
   })
 
   for (const format of [1, 2] as const) {
-    it(`the stale child record of a format ${format} clone without a header does not prevent removing the parent`, async () => {
+    it(`a parent image can be removed despite a stale child record for a format ${format} clone whose header is gone`, async () => {
       const parent = await create('parent')
       await f.pool.remove(`rbd_header.${(await cloneOf(parent, 'clone', format)).id}`)
       await f.rbd.remove('rbd/clone')
@@ -176,7 +176,7 @@ describe('removal, renaming and the trash', () => {
       .and.to.have.lengthOf(1)
   })
 
-  it('renameSnapshot() keeps the ID, and setSnapshotLimit() makes createSnapshot() fail with EDQUOT', async () => {
+  it('renameSnapshot() preserves the snapshot ID, and createSnapshot() fails with EDQUOT at the snapshot limit', async () => {
     const image = await create('a')
     const { id } = await image.createSnapshot('old')
     await image.renameSnapshot('old', 'new')
@@ -187,7 +187,7 @@ describe('removal, renaming and the trash', () => {
     await image.createSnapshot('more')
   })
 
-  it('listChildren() with descendants includes the clones of clones', async () => {
+  it('listChildren() with `descendants` includes clones of clones', async () => {
     const parent = await create('parent')
     await cloneOf(await cloneOf(parent, 'child', 1), 'grandchild')
     const namesOf = async (descendants: boolean): Promise<string[]> =>
@@ -195,14 +195,14 @@ describe('removal, renaming and the trash', () => {
     expect([await namesOf(false), await namesOf(true)]).to.deep.equal([['child'], ['child', 'grandchild']])
   })
 
-  it('remove() deletes all objects of an image, also in its data pool and without an object map', async () => {
+  it("remove() deletes all of an image's objects, even with a separate data pool or without an object map", async () => {
     await create('a', { dataPool: 'data' })
     await create('b', { features: ['layering'], stripe: { unit: KiB, count: 3 } })
     for (const name of ['a', 'b']) await f.rbd.remove(`rbd/${name}`)
     expect([await leftovers(), await leftovers('data'), await names(), await trashed()]).to.deep.equal([[], [], [], []])
   })
 
-  it('remove() refuses an image that has a snapshot, a watcher or a group, and leaves it unchanged', async () => {
+  it('remove() refuses to delete an image that has snapshots or watchers or belongs to a group', async () => {
     const image = await create('a')
     await image.createSnapshot('s')
     expect(await codeOf(f.rbd.remove(image.spec))).to.equal('ENOTEMPTY')
@@ -223,7 +223,7 @@ describe('removal, renaming and the trash', () => {
     ])
   })
 
-  it('an aborted remove() leaves an image that is listed and cannot be restored, and a second call removes it', async () => {
+  it('an image whose remove() was aborted is still listed and cannot be restored, but remove() can be retried', async () => {
     const { id } = await create('a')
     const stop = new AbortController()
     const removing = f.rbd.remove('rbd/a', { concurrency: 1, signal: stop.signal, progress: () => stop.abort() })
@@ -234,7 +234,7 @@ describe('removal, renaming and the trash', () => {
     expect(await leftovers()).to.deep.equal([])
   })
 
-  it('remove() with rbd_move_to_trash_on_remove in the pool moves the image to the trash for the configured time', async () => {
+  it('remove() moves the image to the trash for the configured period if the pool sets rbd_move_to_trash_on_remove', async () => {
     const { id } = await create('a')
     await f.rbd.config.set({ pool: 'rbd' }, 'rbd_move_to_trash_on_remove', true)
     await f.rbd.config.set({ pool: 'rbd' }, 'rbd_move_to_trash_on_remove_expire_seconds', 3600)
@@ -258,14 +258,14 @@ describe('removal, renaming and the trash', () => {
     }
   }
 
-  it('remove() of the last clone also removes a chain of parents that wait in the trash', async () => {
+  it('removing the last clone also removes its chain of trashed parent images', async () => {
     await createChain('middle', 'bottom')
     expect(await trashed()).to.deep.equal(['middle user-parent', 'top user-parent'])
     await f.rbd.remove('rbd/bottom')
     expect([await leftovers(), await trashed()]).to.deep.equal([[], []])
   })
 
-  it('an interrupted remove() of a clone is completed by a second call, including the parent that waits for it', async () => {
+  it('retrying an interrupted remove() of a clone removes both the clone and its trashed parent', async () => {
     await interruptAtEachStep({
       prepare: () => createChain('clone'),
       call: () => f.rbd.remove('rbd/clone'),
@@ -275,7 +275,7 @@ describe('removal, renaming and the trash', () => {
     })
   })
 
-  it('an interrupted removeSnapshot() is completed by a second call with the same name', async () => {
+  it('retrying an interrupted removeSnapshot() by name finishes removing the snapshot', async () => {
     const image = await create('a')
     await interruptAtEachStep({
       prepare: () => image.createSnapshot('s'),
@@ -287,7 +287,7 @@ describe('removal, renaming and the trash', () => {
     })
   })
 
-  it('an interrupted rename(), trash.move() or trash.restore() is completed by a second call', async () => {
+  it('an interrupted rename(), trash.move() or trash.restore() completes when retried', async () => {
     const { id } = await create('a')
     const expectNamed = async (name: string): Promise<void> => {
       expect([await all(f.rbd.list('rbd')), await trashed()]).to.deep.equal([[{ name, id }], []])
@@ -313,7 +313,7 @@ describe('removal, renaming and the trash', () => {
     })
   })
 
-  it('remove() of the old name that an interrupted rename has left does not remove the image', async () => {
+  it('calling remove() on the old name left behind by an interrupted rename does not delete the image', async () => {
     await create('a')
     const idObject = await f.pool.read('rbd_id.a')
     await f.rbd.rename('rbd/a', 'b')
@@ -323,7 +323,7 @@ describe('removal, renaming and the trash', () => {
     expect(await leftovers()).to.deep.equal([])
   })
 
-  it('trash.restore() refuses a name that is taken, and restores the image under another name', async () => {
+  it('trash.restore() fails if the image name is taken, but can restore the image under a different name', async () => {
     await create('a')
     const { id } = await f.rbd.trash.move('rbd/a')
     const other = await f.rbd.create('rbd/a', OBJECT)
@@ -332,7 +332,7 @@ describe('removal, renaming and the trash', () => {
     expect([(await f.rbd.open('rbd/a')).id, (await f.rbd.open('rbd/b')).id]).to.deep.equal([other.id, id])
   })
 
-  it('trash.purge() removes the expired images, clones before parents, and then reports one that is in use', async () => {
+  it('trash.purge() removes expired images, clones before parents, and then reports any image that it could not remove', async () => {
     const parent = await create('parent')
     await cloneOf(parent, 'clone')
     await parent.removeSnapshot('s')
@@ -348,7 +348,7 @@ describe('removal, renaming and the trash', () => {
     expect(await trashed()).to.deep.equal(['pinned user'])
   })
 
-  it('removeNamespace() refuses a namespace with an image, also in the trash, and otherwise leaves no object', async () => {
+  it('removeNamespace() succeeds only if the namespace contains no images, including trashed ones', async () => {
     await f.rbd.createNamespace('rbd', 'n')
     await f.rbd.create('rbd/n/a', OBJECT)
     expect(await codeOf(f.rbd.removeNamespace('rbd', 'n'))).to.equal('EBUSY')

@@ -16,7 +16,7 @@ describe('the rbd_* options of Ceph', () => {
   const createWith = async (config: Record<string, string>, options?: CreateOptions): Promise<Image> =>
     (await f.connect({ config })).rbd.create(`rbd/i${count++}`, KiB, options)
 
-  it("create() prefers its own option, then the pool's override, the client's config, ceph.conf, and the monitors' config", async () => {
+  it('create() resolves settings in order of precedence: call options, pool overrides, client config, ceph.conf, monitor config', async () => {
     const directory = await mkdtemp(join(tmpdir(), 'cephwire-settings-'))
     try {
       const conf = await f.cluster.writeConf(directory)
@@ -36,7 +36,7 @@ describe('the rbd_* options of Ceph', () => {
     }
   })
 
-  it('create() follows the defaults for features, striping and the data pool', async () => {
+  it('create() applies the configured defaults for features, striping and the data pool', async () => {
     const image = await createWith({
       rbd_default_features: 'layering, exclusive-lock',
       rbd_default_stripe_unit: '64K',
@@ -71,14 +71,14 @@ describe('the rbd_* options of Ceph', () => {
     })
   }
 
-  it('create() refuses a pool with pool snapshots, unless the pool has been validated before', async () => {
+  it('create() rejects a pool that has pool snapshots unless the pool was already validated for RBD', async () => {
     await f.pool.createSnapshot('s')
     expect(await rejectionOf(createWith({}))).to.include({ code: 'EINVAL' })
     await f.pool.writeFull('rbd_info', 'overwrite validated')
     await createWith({})
   })
 
-  it('clone() uses format 1, which needs a protected snapshot, until require_min_compat_client is Mimic', async () => {
+  it('clone() defaults to clone format 1 unless require_min_compat_client is Mimic or later', async () => {
     const parent = await createWith({})
     await parent.createSnapshot('s')
     const isFormat2 = async (): Promise<boolean> =>
@@ -94,7 +94,7 @@ describe('the rbd_* options of Ceph', () => {
     expect(await isFormat2()).to.equal(false)
   })
 
-  it("config.list() of an image prefers the image's override to the pool's, and config.get() returns only the image's", async () => {
+  it("config.list() includes the pool overrides that an image inherits, whereas config.get() returns only the image's own", async () => {
     const image = { image: (await createWith({})).spec }
     const listed = async (): Promise<unknown> =>
       (await f.rbd.config.list(image)).find(({ name }) => name === 'rbd_cache')
@@ -108,7 +108,7 @@ describe('the rbd_* options of Ceph', () => {
     expect(await rejectionOf(f.rbd.config.get(image, 'rbd_none'))).to.be.instanceOf(TypeError)
   })
 
-  it('config.list() of an entity shows the value of the most specific section', async () => {
+  it('config.list() for a Ceph entity returns the value from the most specific config section', async () => {
     await f.rbd.config.set({ entity: 'global' }, 'rbd_cache', false)
     await f.rbd.config.set({ entity: 'client.a' }, 'rbd_cache', true)
     const sourceFor = async (entity: string): Promise<unknown> =>

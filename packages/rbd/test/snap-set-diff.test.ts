@@ -14,18 +14,18 @@ describe('objectChanges()', () => {
     ]
   }
 
-  it('objectChanges() returns the ranges outside the clone overlaps between two snapshots', () => {
+  it('objectChanges() reports the ranges that two snapshots of an object do not share, based on clone overlaps', () => {
     expect(objectChanges(object, 2n, 3n)).to.deep.equal({ data: [{ offset: 0, length: 10 }], zeros: [] })
     expect(objectChanges(object, 3n, 4n)).to.deep.equal({ data: [], zeros: [] })
   })
 
-  it('objectChanges() reports zeros where the object was truncated or removed', () => {
+  it('objectChanges() reports the truncated or removed part of an object as zeroed', () => {
     expect(objectChanges(object, 4n, HEAD)).to.deep.equal({ data: [], zeros: [{ offset: 50, length: 50 }] })
     const gone = { seq: 4n, clones: object.clones.slice(0, 2) }
     expect(objectChanges(gone, 3n, HEAD)).to.deep.equal({ data: [], zeros: [{ offset: 0, length: 100 }] })
   })
 
-  it('objectChanges() reports all data of an object that is new, or has a clone without snapshot IDs', () => {
+  it('objectChanges() reports the whole object as changed if it is new or one of its clones lists no snapshot IDs', () => {
     expect(objectChanges(object, 1n, 2n)).to.deep.equal({ data: [{ offset: 0, length: 100 }], zeros: [] })
     expect(objectChanges(object, 0n, HEAD)).to.deep.equal({ data: [{ offset: 0, length: 50 }], zeros: [] })
     const [first, ...others] = object.clones
@@ -33,7 +33,7 @@ describe('objectChanges()', () => {
     expect(objectChanges(unknown, 3n, 4n)).to.deep.equal({ data: [{ offset: 0, length: 100 }], zeros: [] })
   })
 
-  it('wholeObject() widens any change to the whole object, as data or as zeros', () => {
+  it('wholeObject() expands any change to a data or zero extent that covers the whole object', () => {
     const whole = [{ offset: 0, length: 4096 }]
     const changes = (from: bigint, to: bigint, set = object): object =>
       wholeObject(objectChanges(set, from, to), set, to, 4096)

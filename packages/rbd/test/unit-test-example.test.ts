@@ -3,7 +3,7 @@ import { runProgram } from '@cephwire/tools/examples'
 import { expect } from 'chai'
 
 describe('Tests without Ceph', () => {
-  it('the unit test in the README passes, and its process exits', async () => {
+  it('the example unit test in the README passes and exits without hanging', async () => {
     const program = readFileSync(new URL('../examples/unit-test.ts', import.meta.url), 'utf8')
     const { code, stdout, stderr } = await runProgram(program).ended
     expect(stdout, stderr).to.match(/\bpass 1$/m)

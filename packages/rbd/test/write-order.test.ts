@@ -28,14 +28,14 @@ describe('writes that overlap with unfinished work', () => {
     await f.rados.listPools()
   }
 
-  it('a discard zeroes an earlier write that still waits for its object map update', async () => {
+  it('a discard is applied after an earlier write that is still waiting for its object map update', async () => {
     const image = await create()
     await image.write('first')
     await Promise.all([image.write('later', { offset: OBJECT }), image.discard({ offset: OBJECT, length: OBJECT })])
     expect(await textAt(image, OBJECT)).to.equal('\0'.repeat(5))
   })
 
-  it('a discard that has timed out does not zero a later write', async () => {
+  it('a timed-out discard does not erase the data of a later write', async () => {
     const image = await create()
     await image.write(Buffer.alloc(SIZE, 1))
     const [osd] = f.cluster.osds
@@ -49,7 +49,7 @@ describe('writes that overlap with unfinished work', () => {
     expect(await textAt(image, SIZE - OBJECT)).to.equal('later')
   })
 
-  it('a rollback that has timed out does not drop a later write from the object map', async () => {
+  it('a timed-out rollback does not erase a later write from the object map', async () => {
     const image = await create()
     await image.createSnapshot('s')
     await image.write('first')
@@ -73,7 +73,7 @@ describe('writes that overlap with unfinished work', () => {
     await rejectionOf(image.writeZeroes({ length: 5 }))
   })
 
-  it('writeZeroes() rejects if the parent of a clone has disappeared', async () => {
+  it('writeZeroes() on a clone rejects if the parent image has disappeared', async () => {
     const base = await create()
     await base.write('first')
     await base.createSnapshot('s')
@@ -84,7 +84,7 @@ describe('writes that overlap with unfinished work', () => {
   })
 
   for (const first of ['read', 'write'] as const) {
-    it(`an open clone can ${first} after its parent was flattened and its grandparent removed`, async () => {
+    it(`an open clone still handles a ${first} after its parent is flattened and its grandparent is removed`, async () => {
       const grandparent = await f.rbd.create('rbd/grandparent', SIZE, { objectSize: OBJECT })
       await grandparent.createSnapshot('s')
       const parent = await grandparent.at('s').clone('rbd/parent', { format: 2 })

@@ -94,7 +94,9 @@ export interface Flags {
   readonly proxy: string | undefined
   /** Connect timeout in seconds. */
   readonly connectTimeout: number | undefined
-  /** Interval of a polling command such as `iostat`, in seconds. With zero or less, the command runs once. */
+  /**
+   * Interval in seconds between runs of a polling command such as `iostat`. If zero or negative, the command runs once.
+   */
   readonly period: number
   /**
    * The `--conf`, `--id`, `--name` and `--cluster` flags with their values, in the form that parseCephArgs() accepts.

@@ -29,5 +29,5 @@ export function listenAddress(
   }
 }
 
-/** Returns whether only the local host can reach an IP address. */
+/** Returns whether an IP address is a loopback address, which only the local host can reach. */
 export const isLoopback = (address: string): boolean => address === '::1' || address.startsWith('127.')

@@ -22,7 +22,7 @@ interface OwnArguments<Command extends keyof Table> {
 }
 
 /**
- * Parses the flags that the command table defines for a built-in command.
+ * Parses the flags of a built-in command according to its entry in the command table.
  * @throws UsageError for an unknown or repeated flag, an invalid choice, or a cephx key given as a value
  */
 export function parseOwnFlags<Command extends keyof Table>(

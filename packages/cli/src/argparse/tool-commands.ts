@@ -5,7 +5,7 @@ import type { AnyTool } from './tool-line.js'
 
 /** Grammar and help text of a `rados` or `rbd` subcommand. */
 export interface ToolCommand<Flag extends string = string> {
-  /** Synopsis of the arguments: `[OPTIONAL]`, `REPEATED...` */
+  /** Synopsis of the subcommand's arguments, in which `[NAME]` is optional and `NAME...` can be repeated. */
   readonly args: string
   /** One-line summary for the command list, without a full stop. */
   readonly summary: string
@@ -35,7 +35,7 @@ interface Found<Command> {
   readonly operands: readonly string[]
 }
 
-/** Returns the subcommand that the arguments start with, or undefined if there is none. */
+/** Returns the `rados` or `rbd` subcommand named by the leading arguments, or undefined if none matches. */
 export function lookUpCommand<Command extends ToolCommand>(
   { commands, aliases }: CommandTable<Command>,
   args: readonly string[]
@@ -49,8 +49,8 @@ export function lookUpCommand<Command extends ToolCommand>(
 }
 
 /**
- * Returns the subcommand that the arguments start with.
- * @throws UsageError if there is none; the message distinguishes an unimplemented Ceph command from a typo
+ * Returns the `rados` or `rbd` subcommand named by the leading arguments.
+ * @throws UsageError if none matches; the message distinguishes an unimplemented Ceph command from a typo
  */
 export function findCommand<Command extends ToolCommand>(
   table: CommandTable<Command>,

@@ -26,7 +26,10 @@ export interface Tool<ValueFlags extends Spellings, BooleanFlags extends Spellin
   /** Returns the error message for a flag whose value is missing. */
   readonly needsValue: (flag: string) => string
   readonly unknown: (flag: string) => string
-  /** Returns the value of a repeated flag, or throws UsageError. By default the last value wins. */
+  /**
+   * Resolves a flag that is given more than once: returns the value to use, or throws UsageError. By default the last
+   * value wins.
+   */
   readonly repeated?: (name: string, flag: string, previous: string, next: string) => string
 }
 

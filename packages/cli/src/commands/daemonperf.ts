@@ -132,7 +132,7 @@ const UNDERLINED = '\x1b[4m'
 
 const widthOf = ({ nick }: Counter): number => Math.max(nick.length, 4)
 
-/** Returns as many leading counters as fit into the terminal width. */
+/** Returns the longest prefix of the counter list whose columns fit within the terminal width. */
 export function countersThatFit(counters: readonly Counter[], columns: number): readonly Counter[] {
   let width = 0
   const end = counters.findIndex(counter => (width += widthOf(counter) + 1) > columns)

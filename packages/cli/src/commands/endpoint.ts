@@ -26,7 +26,7 @@ export interface CommandResult {
 
 /** Destination for commands: the cluster through its monitors, or a single daemon. */
 export interface Endpoint {
-  /** Name for messages, such as `osd.0`, or `mon.` for the cluster. */
+  /** Name of the endpoint as shown in messages, such as `osd.0`, or `mon.` for the cluster. */
   readonly name: string
   /**
    * Sends a command and returns its result.

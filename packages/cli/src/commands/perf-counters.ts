@@ -85,7 +85,10 @@ export function globMatches(name: string, pattern: string): boolean {
   return p === pattern.length
 }
 
-/** Matches one character against a glob. Returns the next index in the pattern, or undefined on a mismatch. */
+/**
+ * Matches one character against the glob element at index `p`. Returns the index of the next element in the pattern, or
+ * undefined on a mismatch.
+ */
 function matchOne(char: string, pattern: string, p: number): number | undefined {
   if (pattern[p] === '?') return p + 1
   const not = pattern[p + 1] === '!' ? 1 : 0

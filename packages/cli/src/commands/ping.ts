@@ -8,7 +8,7 @@ import type { MonClient } from '@cephwire/mon-client'
 import type { CommandLine } from '../client.js'
 import type { Io } from '../io.js'
 
-/** Runs `ping mon.ID` or `ping mon.*`, which prints the status of one monitor or of all. */
+/** Runs `ping mon.ID` or `ping mon.*`, which prints the status of one monitor or of all monitors. */
 export async function pingCommand(line: CommandLine, io: Io): Promise<number> {
   const [, recipient, ...others] = line.args
   if (others.length > 0) throw new UsageError(`ping: unexpected argument: ${others.join(' ')}`)

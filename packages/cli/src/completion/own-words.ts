@@ -69,7 +69,7 @@ export async function ownWords(words: readonly string[], partial: string): Promi
   return Object.keys(flags).filter(flag => !refused.includes(flag))
 }
 
-/** Returns the spellings of the tool's flags that the command in `args` does not accept. */
+/** Returns the spellings of the `rados` or `rbd` flags that the subcommand being completed does not accept. */
 function refusedFlags(table: CommandTable<ToolCommand>, args: readonly string[]): readonly string[] {
   const accepted = lookUpCommand(table, args)?.command.flags
   if (accepted === undefined) return []
@@ -79,7 +79,8 @@ function refusedFlags(table: CommandTable<ToolCommand>, args: readonly string[])
 }
 
 /**
- * Returns the words that can follow `before` in the name of a `rados` or `rbd` subcommand, such as `ls` after `snap`.
+ * Returns the completion candidates for the next word of a `rados` or `rbd` subcommand name, such as `ls` after `snap`.
+ * @param before the words of the subcommand name that have been typed so far
  */
 async function commandWords(tool: ToolName, before: readonly string[]): Promise<readonly string[]> {
   const names = Object.keys((await toolTables[tool]()).commands).map(name => name.split(' '))

@@ -5,9 +5,9 @@ import { table } from '../terminal/table.js'
 import type { ExplainedField } from '@cephwire/codec'
 import type { Decodable } from './types.js'
 
-/** Maximum number of bytes printed per field. */
+/** Maximum number of bytes that `decode --explain` prints per field. */
 const MAX_BYTES = 8
-/** Maximum number of characters printed per value. */
+/** Maximum number of characters that `decode --explain` prints per value. */
 const MAX_VALUE_LENGTH = 100
 
 interface Row {

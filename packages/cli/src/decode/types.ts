@@ -28,7 +28,10 @@ export interface Decodable {
    * @throws CodecError if the bytes are malformed
    */
   decode(bytes: Uint8Array): Decoded
-  /** Returns the fields up to the first decoding error. On success, the first field spans the whole object. */
+  /**
+   * Decodes an object and describes its fields, stopping at the first decoding error. On success, the first field spans
+   * the whole object.
+   */
   explain(bytes: Uint8Array): Explanation
   /**
    * Whether the encoding contains a secret key. If so, undecodable bytes must not be printed, because they could be

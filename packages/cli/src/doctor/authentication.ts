@@ -20,7 +20,7 @@ interface ClientIdentity {
   readonly fsid: string | undefined
 }
 
-/** Errnos with which a monitor reports that it cannot process authentication yet. */
+/** Errnos that a monitor returns when it is not yet ready to authenticate clients. */
 const RETRYABLE_ERRNOS: readonly number[] = [-Errno.EAGAIN, -Errno.EBUSY, -Errno.ETIMEDOUT]
 
 /**
@@ -124,7 +124,7 @@ function rejectionProblem(
   }
 }
 
-/** Describes a key whose cipher type the monitors do not allow. */
+/** Builds the doctor finding for a key whose cipher type the monitors do not allow. */
 function keyTypeProblem(type: number, { ciphers = [], release }: MonMapSummary, name: string): Problem {
   const allowedType = ciphers[0]!
   const finding = {
@@ -162,7 +162,10 @@ function keyTypeProblem(type: number, { ciphers = [], release }: MonMapSummary, 
  */
 const KEY_PREFIXES: Readonly<Record<number, string>> = { 1: 'AQ', 2: 'Ag' }
 
-/** Describes an entity without mon caps. Monitors reject it with EACCES, the same errno as for a wrong key. */
+/**
+ * Builds the doctor finding for an entity without mon caps. Monitors reject such an entity with EACCES, the same errno
+ * as for a wrong key.
+ */
 function capsProblem(name: string): Problem {
   return {
     problem: 'no-mon-caps',

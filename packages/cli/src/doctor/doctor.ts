@@ -68,11 +68,14 @@ function formatReport(checks: readonly Check[], options: { readonly colour: bool
  * in ceph.conf is ignored.
  */
 const DEFAULT_TIMEOUT_MS = 10_000
-/** Deadline for DNS resolution, as a fraction of the total time budget. The probe deadlines below use the same unit. */
+/**
+ * Deadline for DNS resolution, as a fraction of the total time budget of `cephwire doctor`. The probe deadlines are
+ * also fractions of that budget.
+ */
 const DNS_DEADLINE = 0.3
 const PROBES_DEADLINE = 0.6
 const MONMAP_PROBES_DEADLINE = 0.8
-/** Minimum time that each stage of `cephwire doctor` gets, even if the total time budget is exhausted. */
+/** Minimum time allowed for each stage of `cephwire doctor`, even if the total time budget is exhausted. */
 const MIN_STAGE_MS = 500
 /** Maximum number of monitor addresses to probe. No real cluster has more. */
 const MAX_ADDRESSES = 1024

@@ -24,7 +24,7 @@ export interface MonitorInfo {
   readonly addrs: readonly string[]
 }
 
-/** `mon_status` of a monitor, parsed from its reply to MPing. */
+/** A monitor's `mon_status`, parsed from its reply to MPing. */
 export interface MonStatus {
   readonly name: string
   /** Monitor state, such as `leader`, `peon` or `electing`. */

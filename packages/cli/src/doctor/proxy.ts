@@ -9,7 +9,7 @@ import type { Probe } from './probe.js'
 
 const SSH_COMMANDS = ['  ssh -N -D 1080 BASTION', '  cephwire --proxy socks5://127.0.0.1:1080 …']
 
-/** Advice for an address that this host cannot reach directly. */
+/** Advice to use a bastion host, shown when a monitor address cannot be reached directly. */
 export const bastionAdvice: readonly string[] = [
   'If this host is outside the public network of the cluster, connect through a bastion host:',
   ...SSH_COMMANDS
@@ -20,7 +20,7 @@ interface ProxySetup {
   readonly proxy: Proxy | undefined
   /** Returns the proxy checks for the completed probes, or an empty array if no proxy is configured. */
   readonly checks: (probes: readonly Probe[]) => readonly Check[]
-  /** Whether the proxy setting is malformed, so that no connection may be attempted. */
+  /** Whether the proxy setting is malformed, in which case no connection may be attempted. */
   readonly isInvalid: boolean
 }
 
@@ -60,15 +60,15 @@ function unusable(error: ProxyError): Check {
   })
 }
 
-/** Returns the error of a probe that failed because of the proxy itself. */
+/** Returns the error from a monitor probe if the proxy itself caused the failure, otherwise undefined. */
 export function proxyErrorOf({ error }: Probe): ProxyError | undefined {
   const cause = (error as { readonly cause?: unknown } | undefined)?.cause
   return cause instanceof ProxyError ? cause : undefined
 }
 
 /**
- * Describes the problem of a monitor that sent no banner through the proxy. The exact cause is unknown, because `ssh
- * -D` reports success before it has connected to the target.
+ * Builds the doctor finding for a monitor that sent no banner through the proxy. The exact cause is unknown, because
+ * `ssh -D` reports success before it has connected to the target.
  */
 export function unreachableThroughProxy({ target, timedOut, millis }: Probe, failure: string): Problem {
   return {

@@ -188,7 +188,10 @@ function problemOf(probe: Probe, name = 'ID'): Problem {
   }
 }
 
-/** Describes a port whose banner shows the wrong messenger version. Returns undefined for any other failure. */
+/**
+ * Builds the doctor finding for a port whose banner shows the wrong messenger version. Returns undefined for any other
+ * failure.
+ */
 function wrongVersionProblem({ error, target }: Probe): Problem | undefined {
   const speaks = /speaks (msgr[12])/.exec(reason(error))?.[1]
   if (speaks === undefined) return undefined

@@ -16,7 +16,7 @@ import type { ArgValue, CommandDescription, CommandObject } from '@cephwire/comm
   - have binary output: getmap, getcrushmap.
 */
 
-/** Allowed command prefixes, grouped by their first word. */
+/** Prefixes of the Ceph commands that the MCP server allows, grouped by their first word. */
 const permitted: Readonly<Record<string, readonly string[]>> = {
   balancer: ['eval', 'eval-verbose', 'ls', 'pool ls', 'show', 'status', 'status detail'],
   config: ['dump', 'generate-minimal-conf', 'get', 'help', 'ls', 'show'],

@@ -13,7 +13,7 @@ const watched = ['health', 'monmap', 'osdmap', 'mgrmap', 'fsmap', 'servicemap'] 
 /** Maximum number of changes kept in the history. */
 export const MAX_CHANGES = 1000
 
-/** Description of a change with its sequence number. */
+/** Description of a cluster change, together with its sequence number in the change history. */
 interface NumberedChange {
   readonly number: number
   readonly text: string

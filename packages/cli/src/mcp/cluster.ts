@@ -15,7 +15,7 @@ import type { Io } from '../io.js'
  */
 const COMMAND_TIMEOUT_MS = 20_000
 
-/** Connected monitor client, with the live cluster state and the change history that are updated through it. */
+/** A connected monitor client, together with the live cluster state and the change history that it keeps up to date. */
 export interface Connected {
   readonly client: MonClient
   readonly observation: Observation

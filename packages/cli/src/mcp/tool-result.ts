@@ -57,7 +57,7 @@ export function toolResult(
   return { content: [{ type: 'text', text: [...shown, ...note].join('\n') }] }
 }
 
-/** Builds a tool result with `isError` set. */
+/** Builds an MCP tool result that reports an error (`isError: true`). */
 export function errorResult(text: string): ToolResult {
   return { ...toolResult(text), isError: true }
 }

@@ -25,7 +25,7 @@ interface Entry {
   readonly note?: string | undefined
 }
 
-/** Maximum length of a summary, in characters. */
+/** Maximum length in characters of a frame summary printed by `decode --pcap`. */
 const MAX_SUMMARY_LENGTH = 500
 
 /**

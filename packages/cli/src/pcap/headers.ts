@@ -9,7 +9,7 @@
 import { createParser } from '@cephwire/codec/decode-only'
 import type { Packed, PackedFields } from '@cephwire/codec/decode-only'
 
-/** A fixed-size header. */
+/** Decoder for a fixed-size header in a packet capture. */
 export interface Header<F extends PackedFields> {
   readonly size: number
   /** Decodes the header at offset `at`. Returns undefined if the capture ends before the header does. */

@@ -23,7 +23,7 @@ import type { Value } from '@cephwire/codec/struct'
 import type { ListedObject, Pool, WriteOp } from '@cephwire/rados'
 import type { PoolContext } from './context.js'
 
-/** Codec of the metadata of a benchmark run, which is stored in an object of its own. */
+/** Codec for the metadata of a benchmark run, which is stored in a separate RADOS object. */
 const metadataCodec = record({
   objectSize: u64,
   /** Number of writes that the run completed. */
@@ -42,14 +42,17 @@ const HOST_PREFIX = `${PREFIX}_${hostname().slice(0, 29)}`
 const prefixOf = (pid: number): string => `${HOST_PREFIX}_${pid}`
 const opsPerObject = ({ objectSize, opSize }: RunMetadata): number => Math.max(1, Number(objectSize / opSize))
 
-/** Returns the object name and offset that the benchmark op with this index accesses. */
+/** Returns the object name and offset accessed by the benchmark op with the given index. */
 function locationOf(metadata: RunMetadata, index: number): { readonly oid: string; readonly offset: number } {
   const each = opsPerObject(metadata)
   const oid = `${prefixOf(metadata.pid)}_object${Math.floor(index / each)}`
   return { oid, offset: (index % each) * Number(metadata.opSize) }
 }
 
-/** Returns the header of a benchmark block: a text with the op's index. The rest of the block is filled with `z`. */
+/**
+ * Returns the header of a benchmark block, a string that contains the op's index. The rest of the block is filled with
+ * `z`.
+ */
 function blockHeader(index: number, size: number): Uint8Array {
   return Buffer.from(`${`I'm the ${String(index).padStart(16)}th op!`.slice(0, size - 1)}\0`)
 }
@@ -99,7 +102,7 @@ interface Run {
   readonly metadataOid: string
 }
 
-/** Runs ops concurrently until the time is up, the user presses ^C, or `maxOps` ops have started. */
+/** Runs benchmark ops concurrently until the time is up, the user presses ^C, or `maxOps` ops have started. */
 async function repeat(
   { context, concurrent, seconds }: Run,
   report: BenchReport,
@@ -175,7 +178,9 @@ function newMetadata(context: PoolContext): RunMetadata {
 const HINTS =
   AllocHintFlag.SequentialWrite | AllocHintFlag.SequentialRead | AllocHintFlag.AppendOnly | AllocHintFlag.Immutable
 
-/** Adds the write steps that the flags select: object data (the default), omap or xattr. */
+/**
+ * Adds steps to a benchmark op that write object data (the default), omap entries or xattrs, as selected by the flags.
+ */
 function writeTo(
   { flags }: PoolContext,
   op: WriteOp,

@@ -31,7 +31,7 @@ const VERSION = 2
 const SUPER_HEADER_BYTES = 16
 const HEADER_BYTES = 18
 const FOOTER_BYTES = 10
-/** Maximum size in bytes of a section that is read into memory. */
+/** Maximum size in bytes of an export file section that is read into memory. */
 const MAX_SECTION_BYTES = 256 * 1024 * 1024
 
 const superHeaderCodec = record({ magic: u32, version: u32, headerSize: u32, footerSize: u32 })
@@ -43,10 +43,13 @@ const footerCodec = versioned({ v: 1, compat: 1 }, { magic: u32 })
  * and its last byte is the shard id.
  */
 export const pgBeginCodec = versioned({ v: 3, compat: 2 }, { pgid: pgIdCodec, more: rest })
-/** Codec of the ObjectBegin section. The fields that `rados` adds in version 3 are never read, so they are omitted. */
+/**
+ * Codec for the ObjectBegin section of an export file. The fields that `rados` adds in version 3 are never read, so
+ * they are omitted.
+ */
 export const objectBeginCodec = versioned({ v: 2, compat: 1 }, { object: hobjectCodec, generation: u64, shard: s8 })
 export const dataCodec = versioned({ v: 1, compat: 1 }, { offset: u64, len: u64, data: blob })
-/** Codec of the key-value pairs in Attrs and Omap sections. */
+/** Codec for the key-value pairs in the Attrs and Omap sections of an export file. */
 export const entriesCodec = versioned({ v: 1, compat: 1 }, { entries: map(byteString, blob) })
 export const omapHdrCodec = versioned({ v: 1, compat: 1 }, { header: blob })
 

@@ -9,9 +9,9 @@ import { printData } from './context.js'
 import type { ListedObject, Pool } from '@cephwire/rados'
 import type { PoolContext } from './context.js'
 
-/** Maximum number of bytes in one Data section. */
+/** Maximum number of bytes in one Data section of an export file. */
 const DATA_SECTION_BYTES = 4 * 1024 * 1024
-/** Maximum number of entries in one Omap section. */
+/** Maximum number of entries in one Omap section of an export file. */
 const OMAP_SECTION_ENTRIES = 512
 /** Number of objects that are prefetched while the current object is written. */
 const PREFETCH_OBJECTS = 8

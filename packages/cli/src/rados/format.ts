@@ -56,8 +56,8 @@ export async function* formattedList(
 }
 
 /**
- * XML element names for list items, keyed by list name. A list that is not in this table names its items after itself,
- * without the final `s`.
+ * XML element names for list items, keyed by list name. For any other list, the element name is the list name without
+ * its trailing `s`.
  */
 const itemNames: Readonly<Record<string, string>> = {
   cumulative_shard_hashes: 'hash',

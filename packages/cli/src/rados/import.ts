@@ -96,7 +96,10 @@ interface ImportDecision {
   readonly shouldWrite: boolean
 }
 
-/** Decides whether to import an object. If so, creates an empty object, replacing any existing object of that name. */
+/**
+ * Decides whether an object should be imported and, if so, creates it empty, replacing any existing object with the
+ * same name.
+ */
 async function prepareObject(
   { flags, op }: PoolContext,
   pool: Pool,

@@ -70,7 +70,7 @@ export function objectToJson(object: InconsistentObject): object {
 const OBJECT_INFO = '_'
 
 /**
- * Internal xattrs that an OSD stores with each object. Each entry lists the scrub errors for which the xattr is
+ * Internal xattrs that an OSD stores with each object. Each entry lists the scrub errors that cause the xattr to be
  * printed.
  */
 const internalXattrs: readonly {

@@ -104,7 +104,7 @@ export const DEFAULT_CONCURRENT_IOS = 16
 
 type Objects = AsyncIterable<ListedObject> | Iterable<ListedObject>
 
-/** Removes objects concurrently and returns their count, which includes objects that were already gone. */
+/** Removes objects concurrently and returns the number removed, counting objects that were already gone. */
 export function removeAll(pool: Pool, objects: Objects, flags: RadosContext['flags']): Promise<number> {
   const concurrency = parseSize('concurrent-ios', flags.concurrentIos, DEFAULT_CONCURRENT_IOS)
   if (concurrency === 0) throw new ToolError("Invalid value for concurrent-ios: '0'")

@@ -36,7 +36,7 @@ export interface Workload {
   readonly fill: number | 'rand' | 'rand-str'
 }
 
-/** Reads the image spec of `bench`, and validates the workload before any connection is made. */
+/** Parses the image spec argument of `rbd bench`, and validates the workload flags before any connection is made. */
 export const benchImage: Operand = input => {
   const workload = workloadOf(input.flags)
   const operands = image({ snap: workload.type === 'read' ? 'optional' : undefined })(input)
@@ -46,7 +46,7 @@ export const benchImage: Operand = input => {
   return operands
 }
 
-/** Reads the image spec of `bench-write`. */
+/** Parses the image spec argument of `rbd bench-write`. */
 export const benchWriteImage: Operand = input => benchImage({ ...input, flags: { ...input.flags, ioType: 'write' } })
 
 function workloadOf(flags: RbdFlags): Workload {
@@ -75,9 +75,9 @@ function countOf(text: string, flag: string): number {
 }
 
 /**
- * Returns the block that the I/O with a given number accesses. With the pattern `seq`, each thread has its own
- * contiguous range of the image, and the leftover blocks come last. With `full-seq`, all threads advance through the
- * image together.
+ * Returns the image block accessed by the nth benchmark I/O. With the `seq` pattern, each thread has its own contiguous
+ * range of the image, and the leftover blocks come last. With `full-seq`, all threads advance through the image
+ * together.
  */
 export function blockOf(
   { pattern, threads }: Pick<Workload, 'pattern' | 'threads'>,
@@ -113,7 +113,7 @@ export async function bench(context: RbdContext): Promise<void> {
   })
 }
 
-/** Runs the deprecated `bench-write`. */
+/** Runs the deprecated `rbd bench-write` command. */
 export async function benchWrite(context: RbdContext): Promise<void> {
   await printStderr(context.io, 'rbd: bench-write is deprecated, use rbd bench --io-type write ...')
   await bench({ ...context, flags: { ...context.flags, ioType: 'write' } })
@@ -145,7 +145,7 @@ async function runWorkload({ io }: RbdContext, image: Image, workload: Workload,
   if (errors.length > 0) throw errors[0]
 }
 
-/** Counts the completed I/Os, and formats the progress lines and the summary. */
+/** Progress report for `rbd bench`. It counts completed I/Os and formats the progress lines and the summary. */
 class Report {
   readonly #size: number
   readonly #start = performance.now()

@@ -8,7 +8,7 @@ import { sparseSizeOf, sizeOf } from './layout.js'
 import { withProgress } from './progress.js'
 import type { RbdContext } from './context.js'
 
-/** Runs `rbd resize IMAGE --size SIZE`. A smaller size needs `--allow-shrink`. */
+/** Runs `rbd resize IMAGE --size SIZE`. Shrinking an image requires `--allow-shrink`. */
 export async function resize(context: RbdContext): Promise<void> {
   const size = sizeOf(context.flags)
   const { allowShrink = false } = context.flags
@@ -40,7 +40,7 @@ export async function sparsify(context: RbdContext): Promise<void> {
   )
 }
 
-/** Runs `rbd snap rollback IMAGE@SNAP`, which restores the content of a snapshot. */
+/** Runs `rbd snap rollback IMAGE@SNAP`, which rolls an image back to a snapshot. */
 export async function rollback(context: RbdContext): Promise<void> {
   const image = await openHead(context)
   await withProgress(context, { label: 'Rolling back to snapshot', errorPrefix: 'rbd: rollback failed' }, options =>

@@ -5,9 +5,9 @@ import type { Operand } from './operands.js'
 
 /** Grammar, help and handler of an `rbd` subcommand. */
 export interface Command extends ToolCommand<keyof RbdFlags> {
-  /** Other names of the command, each in full, such as `snap list`. */
+  /** Alternative names for the command, each spelled out in full, such as `snap list`. */
   readonly aliases?: readonly string[]
-  /** Readers of the positional arguments, in order. */
+  /** Parsers for the command's positional arguments, in order. */
   readonly operands: readonly Operand[]
   /** Flags that Ceph's `rbd` accepts for this command, but that cephwire implements only for other commands. */
   readonly unimplementedFlags?: readonly (keyof RbdFlags)[]
@@ -27,7 +27,7 @@ export const imageFlags = [...poolFlags, 'image'] as const
 export const snapshotFlags = [...imageFlags, 'snap'] as const
 export const destinationFlags = ['destPool', 'destNamespace', 'dest'] as const
 export const formatFlags = ['format', 'prettyFormat'] as const
-/** The flags that layoutOf() reads. */
+/** Flags that set the layout and features of a new image. They are parsed by layoutOf(). */
 export const layoutFlags = [
   'objectSize',
   'order',

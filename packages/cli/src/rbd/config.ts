@@ -14,17 +14,20 @@ import type { Operand } from './operands.js'
 
 export type Level = 'global' | 'pool' | 'image'
 
-/** Reads a section of the configuration database into `values`. */
+/**
+ * Parses the entity argument of `rbd config global` (`global`, `client` or `client.ID`) and stores it in
+ * `Operands.values`.
+ */
 export const entity: Operand = ({ next }) => {
   const given = next() ?? ''
   if (/^(global$|client$|client\.)/.test(given)) return { values: [given] }
   throw invalidArgumentError(`invalid config entity: ${given} (must be global, client or client.<id>)`)
 }
 
-/** Reads a pool name, which has no default, into `target`. */
+/** Parses a required pool name from the command line and stores it in `Operands.target`. */
 export const poolName: Operand = input => ({ target: { ...emptyTarget, pool: value('pool name')(input).values![0]! } })
 
-/** Appends the name of an option to `values`. */
+/** Parses an `rbd_*` option name from the command line and appends it to `Operands.values`. */
 export const key: Operand = input => {
   const operands = value('config key')(input)
   const name = operands.values!.at(-1)!
@@ -32,10 +35,12 @@ export const key: Operand = input => {
   return operands
 }
 
-/** Appends an optional argument to `values`. A missing argument becomes the empty string. */
+/** Appends the next command-line argument to `Operands.values`, or an empty string if there is none. */
 export const optionalValue: Operand = ({ operands, next }) => ({ values: [...operands.values, next() ?? ''] })
 
-/** Checks that the pool or image of a command exists, and returns its scope, option name and value. */
+/**
+ * Returns the scope, option name and value for an `rbd config` command, after checking that its pool or image exists.
+ */
 async function requestOf(
   level: Level,
   context: RbdContext
@@ -53,7 +58,7 @@ async function requestOf(
   return { scope: level === 'pool' ? { pool: target.pool } : { image: imageSpecOf(target) }, name, value }
 }
 
-/** Awaits a monitor command, and rethrows a refusal with the monitor's reason. */
+/** Awaits a monitor command. If the monitor rejects it, throws an error that includes the monitor's reason. */
 async function withMonitorReason<T>(prefix: string, work: Promise<T>): Promise<T> {
   try {
     return await work

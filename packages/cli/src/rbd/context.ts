@@ -22,7 +22,7 @@ export interface RbdContext extends Operands {
 export const notFoundError = (message: string): ToolError => new ToolError(message, { exitCode: Errno.ENOENT })
 
 /**
- * Opens the target's pool and namespace.
+ * Opens the pool and namespace that an `rbd` command operates on.
  * @throws ToolError if either does not exist
  */
 export async function openPool({ rados, target, op }: RbdContext): Promise<Pool> {
@@ -59,7 +59,10 @@ export async function openHead(context: RbdContext, options: Parameters<Rbd['ope
 const isInvalidArgument = (error: unknown): boolean =>
   ['ERR_INVALID_ARG_VALUE', 'ERR_OUT_OF_RANGE'].includes((error as { readonly code?: string }).code ?? '')
 
-/** Returns the explanation that `@cephwire/rbd` gives for an error; undefined if it only repeats the errno's text. */
+/**
+ * Returns the explanation that `@cephwire/rbd` gives for an error, or undefined if it only repeats the errno
+ * description.
+ */
 function explanationOf(error: unknown): string | undefined {
   const { message } = error as Error
   if (isInvalidArgument(error)) return message.replace(/^[\w.]+\(\): /, '')
@@ -71,10 +74,10 @@ function explanationOf(error: unknown): string | undefined {
 }
 
 /**
- * Awaits an RBD call, and rethrows its error in the format of `rbd`, with EINVAL for an invalid argument. The library's
- * explanation comes first, on its own line, where `rbd` has the log of librbd.
+ * Awaits an RBD call and rethrows its error in the format of Ceph's `rbd`, using EINVAL for an invalid argument. The
+ * explanation from `@cephwire/rbd` comes first, on its own line, where Ceph's `rbd` would print librbd's log output.
  *
- * @param what prefix of the message, or a function that selects it by the error
+ * @param what the message prefix, or a function that returns the prefix for a given error
  */
 export async function withRbdErrorPrefix<T>(what: string | ((error: unknown) => string), work: Promise<T>): Promise<T> {
   try {
@@ -110,7 +113,7 @@ export async function withMessages<T>(
 }
 
 /**
- * Opens the target image, at its snapshot if the spec has `@SNAP`.
+ * Opens the image that an `rbd` command operates on, or its snapshot if the image spec includes `@SNAP`.
  * @throws ToolError
  */
 export async function openImage(context: RbdContext): Promise<Image> {

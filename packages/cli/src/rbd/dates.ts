@@ -7,7 +7,10 @@ import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { invalidArgumentError } from './target.js'
 
-/** Functions that add a number of units to a date. Days and longer units keep the local time of day. */
+/**
+ * Functions that add an amount of time to a date, keyed by unit. Adding days or longer units preserves the local time
+ * of day.
+ */
 const units: Readonly<Record<string, (date: Date, count: number) => unknown>> = {
   sec: (date, count) => date.setTime(date.getTime() + count * 1000),
   min: (date, count) => date.setTime(date.getTime() + count * 60_000),

@@ -7,7 +7,10 @@ import { invalidArgumentError } from './target.js'
 import type { RbdContext } from './context.js'
 import type { Operand } from './operands.js'
 
-/** Reads the remaining arguments, each a comma-separated list of features, into `values`. */
+/**
+ * Parses the remaining command-line arguments as comma-separated lists of image features, and stores the feature names
+ * in `Operands.values`.
+ */
 export const featureNames: Operand = Object.assign<Operand, Pick<Operand, 'isVariadic'>>(
   ({ next }) => {
     const values: string[] = []
@@ -28,7 +31,9 @@ export const updateFeatures =
     await withRbdErrorPrefix('rbd: failed to update image features', updating)
   }
 
-/** Runs `rbd object-map check IMAGE[@SNAP]`. As in `rbd`, an invalid map does not change the exit code. */
+/**
+ * Runs `rbd object-map check IMAGE[@SNAP]`. As with Ceph's `rbd`, an invalid object map does not affect the exit code.
+ */
 export async function checkObjectMap(context: RbdContext): Promise<void> {
   const image = await openImage(context)
   const texts = { label: 'Object Map Check', errorPrefix: 'rbd: checking object map failed' }

@@ -15,7 +15,7 @@ import type { Operand, SpecKind, SpecRules } from './operands.js'
 
 const groupKind = (flags: SpecKind['flags']): SpecKind => ({ flags, noun: 'group', prefix: '' })
 
-/** Reads `[POOL/[NAMESPACE/]]GROUP[@SNAP]` into `target`. */
+/** Returns a parser for a `[POOL/[NAMESPACE/]]GROUP[@SNAP]` argument, which it stores in `Operands.target`. */
 export const group =
   (snap?: SpecRules['snap']): Operand =>
   input => {
@@ -23,7 +23,7 @@ export const group =
     return { target: readSpec(input, kind, { snap, validation: 'all' }) }
   }
 
-/** Reads the new name of a group into `destination`. */
+/** Parses the new group name for `rbd group rename` and stores it in `Operands.destination`. */
 export const renamedGroup: Operand = input => {
   const kind = groupKind({ pool: 'destPool', namespace: 'destNamespace', image: 'destGroup' })
   const destination = readSpec(input, { ...kind, prefix: 'destination ' }, { validation: 'all' })
@@ -37,13 +37,13 @@ export const renamedGroup: Operand = input => {
   return { destination }
 }
 
-/** Reads the group spec into `target`, for commands that take both a group and an image. */
+/** Parses the group spec of a command that takes both a group and an image, and stores it in `Operands.target`. */
 export const owningGroup: Operand = input => {
   const kind = groupKind({ pool: 'groupPool', namespace: 'groupNamespace', image: 'group' })
   return { target: readSpec(input, kind, { validation: 'all' }) }
 }
 
-/** Reads the spec of the image to add to or remove from a group, and stores it in `destination`. */
+/** Parses the spec of the image to add to or remove from a group, and stores it in `Operands.destination`. */
 export const member: Operand = input => {
   const { imageId } = input.flags
   const kind: SpecKind = {
@@ -60,7 +60,7 @@ export const member: Operand = input => {
   return { destination: { ...image, imageId } }
 }
 
-/** Reads the new name of a group snapshot into `values`. */
+/** Parses the new snapshot name for `rbd group snap rename` and stores it in `Operands.values`. */
 export const renamedSnapshot: Operand = ({ flags, next }) => {
   const name = flags.destSnap ?? next() ?? ''
   if (name === '') throw invalidArgumentError('destination snapshot name was not specified')
@@ -68,7 +68,7 @@ export const renamedSnapshot: Operand = ({ flags, next }) => {
   return { values: [name] }
 }
 
-/** Checks the pool and namespace of the target group, and returns its spec. */
+/** Returns the spec of the group that a command operates on, after checking its pool and namespace. */
 async function groupOf(context: RbdContext): Promise<GroupSpec> {
   await openPool(context)
   return imageSpecOf(context.target)
@@ -100,7 +100,7 @@ export async function createGroup(context: RbdContext): Promise<void> {
   await withRbdErrorPrefix('rbd: create error', context.rbd.groups.create(await groupOf(context), context.op))
 }
 
-/** Runs `rbd group rm GROUP`. As in `rbd`, a missing group is no error. */
+/** Runs `rbd group rm GROUP`. As with Ceph's `rbd`, it is not an error if the group does not exist. */
 export async function removeGroup(context: RbdContext): Promise<void> {
   const { rbd, op } = context
   const spec = await groupOf(context)
@@ -140,7 +140,7 @@ export async function removeImage(context: RbdContext): Promise<void> {
   await withRbdErrorPrefix('rbd: remove image error', removing)
 }
 
-/** Runs `rbd group image ls GROUP`. As in `rbd`, a missing group has no images. */
+/** Runs `rbd group image ls GROUP`. As with Ceph's `rbd`, a group that does not exist is listed as empty. */
 export async function listImages(context: RbdContext): Promise<void> {
   const images = (await ignoreErrno('ENOENT', context.rbd.groups.listImages(await groupOf(context), context.op))) ?? []
   await printResult(

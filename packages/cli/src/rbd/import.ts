@@ -86,7 +86,7 @@ export async function deepCopyImage(context: RbdContext): Promise<void> {
 }
 
 /**
- * Returns the source for a FILE argument, and its size in bytes or 0.
+ * Resolves a FILE argument to an import source (a path or stdin) and its size in bytes. The size is 0 for stdin.
  * @throws ToolError if the file does not exist or is a directory
  */
 async function sourceOf({ io }: RbdContext, path: string, prefix: string): Promise<{ source: Source; size: number }> {
@@ -97,14 +97,17 @@ async function sourceOf({ io }: RbdContext, path: string, prefix: string): Promi
   throw new ToolError(`rbd: cannot import a directory\n${prefix}: (${exitCode}) ${errnoText(exitCode)}`, { exitCode })
 }
 
-/** Rethrows an error of `rbd import`, which reports a truncated stream as EDOM. */
+/** Rethrows an `rbd import` error, reporting a truncated stream as EDOM. */
 function withTruncationAsEdom(error: unknown): never {
   if (!(error instanceof ToolError) || error.exitCode !== Errno.EBADMSG) throw error
   const message = error.message.replace(/\(\d+\) [^:]*$/, `(${Errno.EDOM}) ${errnoText(Errno.EDOM)}`)
   throw new ToolError(message, { cause: error.cause, exitCode: Errno.EDOM })
 }
 
-/** Rethrows an error of `rbd import-diff`, with the line that `rbd` prints for a wrong start or end snapshot. */
+/**
+ * Rethrows an `rbd import-diff` error. If the start snapshot is missing or the end snapshot already exists, the error
+ * includes the message that Ceph's `rbd` prints for that case.
+ */
 function withSnapshotLine(error: unknown): never {
   if (!(error instanceof ToolError)) throw error
   const { cause, exitCode, message } = error

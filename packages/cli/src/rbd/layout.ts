@@ -41,7 +41,7 @@ export function sizeOf({ size }: RbdFlags): number {
   return bytesOf(size, '--size')
 }
 
-/** Returns the value of `--sparse-size` in bytes, if it is given. */
+/** Returns the value of `--sparse-size` in bytes, or undefined if the flag is absent. */
 export const sparseSizeOf = ({ sparseSize }: RbdFlags): number | undefined =>
   sparseSize === undefined ? undefined : bytesOf(sparseSize, '--sparse-size', 'B')
 

@@ -21,7 +21,7 @@ export async function listMetadata(context: RbdContext): Promise<void> {
   )
 }
 
-/** Runs `rbd image-meta get IMAGE KEY`, which prints a value. */
+/** Runs `rbd image-meta get IMAGE KEY`, which prints the value of an image metadata key. */
 export async function getMetadata(context: RbdContext): Promise<void> {
   const [key = ''] = context.values
   const image = await openHead(context)

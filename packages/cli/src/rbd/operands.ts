@@ -11,25 +11,27 @@ import type { Target, Validation } from './target.js'
 /** The parsed positional arguments of a command. Fields that the command does not use are empty. */
 export interface Operands {
   readonly target: Target
-  /** The second spec, such as the new image of `clone`. */
+  /** The second image or group spec on the command line, such as the new image in `rbd clone`. */
   readonly destination: Target
   /** Path of a file, or `-` for stdin or stdout. */
   readonly path: string
-  /** The remaining arguments, in order. */
+  /** Positional arguments other than specs and paths, such as a lock ID or a config key, in order. */
   readonly values: readonly string[]
 }
 
 interface Input {
   readonly flags: RbdFlags
-  /** The operands that have been read so far. */
+  /** The positional arguments that have been parsed so far. */
   readonly operands: Operands
-  /** False if `rbd_validate_names` is off. */
+  /** Whether names in specs are validated. False if the `rbd_validate_names` option is disabled. */
   readonly validatesNames: boolean
   /** Consumes the next positional argument. */
   readonly next: () => string | undefined
 }
 
-/** Reader of one positional argument. It throws ToolError if the argument is missing or invalid. */
+/**
+ * Parser for one positional argument of an `rbd` command. It throws ToolError if the argument is missing or invalid.
+ */
 export interface Operand {
   (input: Input): Partial<Operands>
   /** Whether the operand consumes all remaining arguments. */
@@ -37,7 +39,7 @@ export interface Operand {
 }
 
 /**
- * Reads the positional arguments of a command.
+ * Parses the positional arguments of an `rbd` command.
  * @throws UsageError if there are too many, ToolError if one is missing or invalid
  */
 export function readOperands(
@@ -55,12 +57,18 @@ export function readOperands(
 
 const notSpecified = (what: string): Error => invalidArgumentError(`${what} was not specified`)
 
-/** Rejects a URL as a whole. An error that quoted only a part of it would escape the redaction of its password. */
+/**
+ * Throws if a spec argument is a URL. This check runs before parsing, because an error message that quoted only part of
+ * the URL would bypass password redaction.
+ */
 function refuseUrl(spec: string | undefined): void {
   if (spec?.includes('://') === true) throw invalidArgumentError(`expected a pool or an image, not the URL '${spec}'`)
 }
 
-/** Reads `[POOL[/NAMESPACE]]` into `target`. Without `hasNamespace`, the argument is a pool name. */
+/**
+ * Returns a parser for a `[POOL[/NAMESPACE]]` argument, which it stores in `Operands.target`. If `hasNamespace` is
+ * false, the whole argument is the pool name.
+ */
 export const pool =
   ({ hasNamespace = true, isStrict = false } = {}): Operand =>
   ({ flags, validatesNames, next }) => {
@@ -81,7 +89,10 @@ export interface SpecRules {
   readonly validation?: Validation
 }
 
-/** A kind of spec: the flags that can supply its parts, and the noun and prefix that name it in error messages. */
+/**
+ * Description of one kind of spec, such as an image or group spec: the flags that can supply its parts, and the noun
+ * and prefix used for it in error messages.
+ */
 export interface SpecKind {
   readonly flags: { readonly [Part in 'pool' | 'namespace' | 'image' | 'snap']?: ValueFlag }
   readonly noun: 'image' | 'group'
@@ -89,8 +100,8 @@ export interface SpecKind {
 }
 
 /**
- * Reads a spec from flags such as `--pool` and from the next argument, which takes precedence. Missing parts come from
- * `defaults`.
+ * Parses an image or group spec from flags such as `--pool` and from the next positional argument, which takes
+ * precedence. Missing parts are taken from `defaults`.
  */
 export function readSpec(input: Input, kind: SpecKind, rules: SpecRules, defaults = emptyTarget): Target {
   const { noun, prefix } = kind
@@ -124,7 +135,10 @@ const destinationImage: SpecKind = {
   prefix: 'destination '
 }
 
-/** Reads an image spec into `target`. `--image-id` replaces the name of the image, `--snap-id` that of the snapshot. */
+/**
+ * Returns a parser for an image spec argument, which it stores in `Operands.target`. `--image-id` can be given instead
+ * of the image name, and `--snap-id` instead of the snapshot name.
+ */
 export const image =
   (rules: SpecRules = {}): Operand =>
   input => {
@@ -143,7 +157,7 @@ export const image =
     return { target: { ...target, imageId } }
   }
 
-/** Reads `[POOL/[NAMESPACE/]]ID` into `target`. */
+/** Parses a `[POOL/[NAMESPACE/]]ID` argument, which selects an image by ID, and stores it in `Operands.target`. */
 export const imageId: Operand = input => {
   const kind: SpecKind = { ...sourceImage, flags: { pool: 'pool', namespace: 'namespace', image: 'imageId' } }
   const target = readSpec(input, kind, { isOptional: true, validation: 'all' })
@@ -151,7 +165,10 @@ export const imageId: Operand = input => {
   return { target: { ...target, image: undefined, imageId: target.image } }
 }
 
-/** Reads an image spec into `destination`. With `inheritsPool`, pool and namespace default to those of `target`. */
+/**
+ * Returns a parser for the destination image spec, which it stores in `Operands.destination`. If `inheritsPool` is set,
+ * the pool and namespace default to those of the source image.
+ */
 export const destination =
   ({ inheritsPool = false, ...rules }: SpecRules & { readonly inheritsPool?: boolean } = {}): Operand =>
   input => {
@@ -160,7 +177,10 @@ export const destination =
     return { destination: readSpec(input, destinationImage, { validation: 'all', ...rules }, defaults) }
   }
 
-/** Reads the new image of `import` into `target`. It defaults to `--pool` and `--image`, then to the file's name. */
+/**
+ * Parses the spec of the image that `rbd import` creates, and stores it in `Operands.target`. The spec defaults to
+ * `--pool` and `--image`, and then to the name of the input file.
+ */
 export const importedImage: Operand = input => {
   const { flags, operands, validatesNames } = input
   const fallback = parseSpec(flags.image ?? operands.path.replace(/.*[/\\]/s, ''), validatesNames ? 'all' : 'none')
@@ -168,7 +188,7 @@ export const importedImage: Operand = input => {
   return { target: readSpec(input, destinationImage, { validation: 'all' }, defaults) }
 }
 
-/** Reads a file name into `path`. */
+/** Parses a file path from `--path` or the next positional argument, and stores it in `Operands.path`. */
 export const path: Operand = ({ flags, next }) => {
   const given = flags.path ?? next() ?? ''
   if (given === '') throw notSpecified('path')
@@ -176,7 +196,7 @@ export const path: Operand = ({ flags, next }) => {
 }
 
 /**
- * Appends a required argument to `values`.
+ * Returns a parser that appends a required positional argument to `Operands.values`.
  * @param what name of the argument in the error message, such as `lock id`
  */
 export const value =

@@ -22,9 +22,9 @@ export async function create(context: RbdContext): Promise<void> {
     await withWatchedImage(context, { writable: true }, image => allocate(context, image))
 }
 
-/** Size in bytes of each write of `--thick-provision`. */
+/** Size in bytes of each write issued by `rbd create --thick-provision`. */
 const THICK_WRITE_BYTES = 4 * 2 ** 20
-/** Maximum number of in-flight writes of `--thick-provision`. */
+/** Maximum number of in-flight writes during `rbd create --thick-provision`. */
 const THICK_CONCURRENCY = 10
 
 /** Fills a new image with zeros, so that all its objects are allocated. */

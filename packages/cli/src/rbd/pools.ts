@@ -31,7 +31,10 @@ export async function initPool(context: RbdContext): Promise<void> {
   }
 }
 
-/** Reads `[POOL/]NAMESPACE` into `target`, as `pool()` does, but requires the namespace. */
+/**
+ * Parses a `[POOL/]NAMESPACE` argument and stores it in `Operands.target`. Unlike with `pool()`, the namespace is
+ * required.
+ */
 export const namespace: Operand = input => {
   const operands = pool({ isStrict: true })(input)
   if (operands.target?.namespace === '') throw invalidArgumentError('namespace name was not specified')

@@ -16,10 +16,11 @@ interface Progress {
 const RATE_INTERVAL_MS = 1000
 
 /**
- * Shows the progress of a command on stderr if that is a terminal: the line of `rbd`, followed by rate and time left.
+ * Shows the progress of a command on stderr if stderr is a terminal. The progress line is the same as in Ceph's `rbd`,
+ * followed by the transfer rate and the remaining time.
  *
  * @param label name of the operation, such as `Exporting image`
- * @param totalBytes bytes of the image that the work covers, including holes; without it no rate is shown
+ * @param totalBytes number of image bytes that the operation covers, including holes. If omitted, no rate is shown.
  */
 export function progressOf({ flags, io }: Pick<RbdContext, 'flags' | 'io'>, label: string, totalBytes = 0): Progress {
   if (flags.noProgress === true || io.stderr.isTTY !== true) return { show: () => undefined, until: work => work }
@@ -55,8 +56,8 @@ export function progressOf({ flags, io }: Pick<RbdContext, 'flags' | 'io'>, labe
 }
 
 /**
- * Runs a library call with a progress line, and rethrows its error like withRbdErrorPrefix().
- * @param work gets the `signal` and `progress` options for the call
+ * Runs an RBD call while showing a progress line, and rethrows its error like withRbdErrorPrefix().
+ * @param work function that makes the call. It receives the `signal` and `progress` options to pass on.
  */
 export function withProgress<T>(
   context: RbdContext,

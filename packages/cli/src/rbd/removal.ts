@@ -40,7 +40,7 @@ export async function remove(context: RbdContext): Promise<void> {
   await until(withMessages('rbd: delete error', messages, removing))
 }
 
-/** Checks that the two specs of `rbd mv` have the same pool and namespace. */
+/** Checks that the source and destination of `rbd mv` are in the same pool and namespace. */
 function checkSameDirectory({ target, destination }: Pick<RbdContext, 'target' | 'destination'>): void {
   for (const part of ['pool', 'namespace'] as const) {
     if (target[part] === destination[part]) continue

@@ -21,7 +21,7 @@ import type { Operand } from './operands.js'
  */
 const REPEAT_INTERVAL_MS = 10_000
 
-/** Reads the image spec of `serve`, and validates the address before any connection is made. */
+/** Parses the image spec argument of `rbd serve`, and validates the listen address before any connection is made. */
 export const servedImage: Operand = input => {
   const operands = image({ snap: 'optional' })(input)
   endpointOf(input.flags)

@@ -10,7 +10,10 @@ import type { Column } from './text.js'
 
 type MirrorNamespace = Extract<SnapshotNamespace, { type: 'mirror' }>
 
-/** Runs `rbd snap ls IMAGE`, which lists the user snapshots of an image, and with `--all` those of every namespace. */
+/**
+ * Runs `rbd snap ls IMAGE`, which lists an image's user snapshots. With `--all`, it lists the snapshots in every
+ * snapshot namespace.
+ */
 export async function listSnapshots(context: RbdContext): Promise<void> {
   const { flags, op } = context
   const image = await openHead(context)

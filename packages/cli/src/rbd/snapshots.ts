@@ -44,7 +44,10 @@ export async function removeSnapshot(context: RbdContext): Promise<void> {
   await until(withMessages('rbd: failed to remove snapshot', messages, removing))
 }
 
-/** Runs `rbd snap purge IMAGE`, which removes all unprotected snapshots. As in `rbd`, protected ones are no error. */
+/**
+ * Runs `rbd snap purge IMAGE`, which removes all unprotected snapshots. As with Ceph's `rbd`, protected snapshots do
+ * not cause an error.
+ */
 export const purgeSnapshots = (context: RbdContext): Promise<void> =>
   withWatch(context, async image => {
     const { show, until } = progressOf(context, 'Removing all snapshots')
@@ -100,7 +103,7 @@ export async function clearSnapshotLimit(context: RbdContext): Promise<void> {
   await withRbdErrorPrefix('rbd: clearing snapshot limit failed', image.setSnapshotLimit(Infinity, context.op))
 }
 
-/** Returns the handle of a snapshot, or undefined if the image does not have it. */
+/** Returns a handle for a snapshot of an image, or undefined if the snapshot does not exist. */
 function findSnapshot(image: Image, snapshot: string | bigint): Image | undefined {
   try {
     return image.at(snapshot)

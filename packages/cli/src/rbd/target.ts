@@ -6,13 +6,13 @@ import { ToolError } from '../tool-error.js'
 
 /** The pool, namespace, image and snapshot that an `rbd` command operates on. */
 export interface Target {
-  /** Pool name. Empty if the command line names none, until the default pool has been resolved. */
+  /** Pool name. If the command line does not specify a pool, it is empty until the default pool has been resolved. */
   readonly pool: string
   readonly namespace: string
   /** Name of the image, or of the group in a group spec. Undefined for a pool, or for an image selected by id. */
   readonly image: string | undefined
   readonly snap: string | undefined
-  /** Id of an image that is not selected by name. */
+  /** Image ID, if the image is selected by ID rather than by name. */
   readonly imageId?: string | undefined
 }
 
@@ -26,8 +26,9 @@ export const invalidArgumentError = (message: string): ToolError =>
 export type Validation = 'all' | 'snapshot' | 'none'
 
 /**
- * Parses `[POOL/[NAMESPACE/]]NAME[@SNAP]`, and returns the parts that are present. Without validation, the name may
- * contain `/` and the snapshot anything, so that images with such names can still be renamed or removed.
+ * Parses `[POOL/[NAMESPACE/]]NAME[@SNAP]` and returns the parts that are present. If validation is disabled, the image
+ * name may contain `/` and the snapshot name may contain any character, so that images with such names can still be
+ * renamed or removed.
  * @throws ToolError if a part is empty or contains a separator
  */
 export function parseSpec(spec: string, validation: Validation): Partial<Target> {
@@ -45,7 +46,10 @@ export function parseSpec(spec: string, validation: Validation): Partial<Target>
 
 export const hasSeparator = (name: string | undefined): boolean => /[/@]/.test(name ?? '')
 
-/** Drops the undefined parts of a target, so that spreading it overrides only the others. */
+/**
+ * Returns a partial target without its undefined properties, so that spreading it does not overwrite existing values
+ * with undefined.
+ */
 export const definedParts = (parts: { readonly [Part in keyof Target]?: string | undefined }): Partial<Target> =>
   Object.fromEntries(Object.entries(parts).filter(([, part]) => part !== undefined))
 

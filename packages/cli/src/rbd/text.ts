@@ -9,7 +9,7 @@ export function formatTime(time: Date): string {
 /** A table column: its title, and `>` if its cells are right-aligned. */
 export type Column = readonly [title: string, side?: '>']
 
-/** Returns the width of a cell, which Ceph counts in bytes. */
+/** Returns the width of a table cell, measured in bytes as in Ceph. */
 const widthOf = (text: string): number => encodeByteString(text).length
 
 /** Formats a table like Ceph's TextTable. Returns '' if there are no rows. */

@@ -32,7 +32,7 @@ const OP_NAMES = [
   'Unquiesce',
   'MetadataUpdate'
 ]
-/** Offset of the opcode in a notification, after its version header. */
+/** Byte offset of the opcode in an image header notification. The opcode follows the encoding version header. */
 const OP_OFFSET = 6
 
 function opNameOf(payload: Buffer): string {

@@ -5,7 +5,7 @@ import type { RbdContext } from './context.js'
 
 /**
  * Opens the target image or snapshot with a watch on its header, calls `use`, and closes the image. A client with
- * read-only caps may not watch, and gets a read-only handle without a watch.
+ * read-only caps is not allowed to watch, so the image is then opened read-only and without a watch.
  */
 export async function withWatchedImage(
   context: RbdContext,
@@ -29,7 +29,10 @@ export async function withWatchedImage(
   await withRbdErrorPrefix(`rbd: error closing image ${image.name}`, image.close())
 }
 
-/** Opens the target image with a header watch, as `rbd` does before a change, and calls `use`. Needs write caps. */
+/**
+ * Opens the target image with a watch on its header, as Ceph's `rbd` does before modifying an image, and calls `use`.
+ * Requires write caps.
+ */
 export async function withWatch(context: RbdContext, use: (image: Image) => Promise<void>): Promise<void> {
   const image = await openHead(context, { watch: true })
   await use(image).finally(() => image.close())

@@ -27,7 +27,7 @@ interface TerminalEvents {
   readonly hungUp: () => void
 }
 
-/** Size assumed for a terminal that reports none. */
+/** Terminal size to assume if the terminal does not report its size. */
 const FALLBACK_SIZE = { columns: 80, rows: 24 } as const
 
 /**

@@ -51,7 +51,7 @@ export function table<Row>(rows: readonly Row[], given: readonly Column<Row>[], 
   ]
 }
 
-/** Returns the display width of the widest text, but at least `minWidth`. */
+/** Returns the display width of the widest string, or `minWidth` if that is greater. */
 function longest(texts: readonly string[], minWidth = 0): number {
   return texts.reduce((max, text) => Math.max(max, widthOf(text)), minWidth)
 }

@@ -12,7 +12,7 @@ interface Transfer {
   readonly total?: () => Promise<number | undefined>
 }
 
-/** Maximum length of a label, so that the numbers fit into 80 columns. */
+/** Maximum length of a progress label, chosen so that the whole progress line fits in 80 columns. */
 const MAX_LABEL_LENGTH = 30
 
 /**

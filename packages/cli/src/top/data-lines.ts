@@ -105,8 +105,8 @@ const rate =
     io === undefined ? '-' : text(io)
 
 /**
- * Minimum width of a byte column, enough for `1023 MiB`. Count columns likewise fit `999k`. Fixed minimums keep the
- * table from shifting as values change.
+ * Minimum width of a table column that shows a size, enough for `1023 MiB`. Columns that show counts are likewise wide
+ * enough for `999k`. Fixed minimums keep the table from shifting as values change.
  */
 const BYTES_COLUMNS = 8
 const COUNT_COLUMNS = 5

@@ -76,7 +76,7 @@ export function openLiveScreen({ io, cluster, quit, hungUp }: DisplayInit): Disp
 
 /** Minimum interval between two output lines. */
 const LINE_INTERVAL_MS = 1000
-/** Time without a health report after which `top` hints at missing caps. */
+/** Time to wait for a health report before `top` suggests that the client may lack the required caps. */
 const NO_HEALTH_TIMEOUT_MS = 10_000
 const NO_HEALTH_HINT = 'No health report yet: monitors send none to a client without the caps "mon r"'
 

@@ -13,7 +13,7 @@ export interface Section {
   readonly lines: (rows: number) => readonly Line[]
 }
 
-/** Creates a section of static lines, which is truncated if it gets too few rows. */
+/** Creates a screen section with fixed content, which is truncated if too few rows are available. */
 export function fixed(rank: number, lines: readonly Line[]): Section {
   return { rank, minRows: lines.length, maxRows: lines.length, lines: rows => lines.slice(0, rows) }
 }
@@ -49,8 +49,8 @@ export function gutter(title: string, columns: number, inner: (columns: number) 
 }
 
 /**
- * Lays out sections within `rows` terminal rows. Each section first gets its minimum height, in priority order. The
- * remaining rows are then shared among the sections.
+ * Lays out screen sections within `rows` terminal rows. Each section is first assigned its minimum height, in priority
+ * order. The remaining rows are then shared among the sections.
  */
 export function allot(sections: readonly Section[], rows: number): Line[] {
   const byRank = sections.map((section, i) => ({ ...section, i })).sort((a, b) => a.rank - b.rank)

@@ -26,7 +26,7 @@ interface View {
   readonly lines: (space: Size) => readonly Line[]
   /** Handles a key press. Returns either a new view to open, or a boolean that indicates whether a redraw is needed. */
   readonly press: (key: string) => View | boolean
-  /** Called before each redraw. */
+  /** Optional callback that runs before each redraw of the view. */
   readonly refresh?: () => void
 }
 

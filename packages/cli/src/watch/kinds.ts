@@ -56,7 +56,9 @@ function report({ now, emit }: WatchContext, subject: string, lines: readonly st
   return emit({ stamp: formatLocal(utimeFromMillis(now())), subject, lines, json: json as Json })
 }
 
-/** Creates the watch source for a map type that is always sent in full, never as an incremental. */
+/**
+ * Creates a `cephwire watch` source for a cluster map that the monitors always send in full, never as an incremental.
+ */
 function mapKind<T>(
   name: string,
   updates: (context: WatchContext) => AsyncIterable<MapUpdate<T>>,
@@ -116,7 +118,7 @@ const kinds: Readonly<Record<string, Kind>> = {
   }
 }
 
-/** Watches the monmap and also the quorum, which the monmap does not contain. */
+/** Watches the monmap. The quorum is watched separately, because the monmap does not contain it. */
 async function watchMonMap(context: WatchContext): Promise<void> {
   const { client } = context
   let map = client.monmap

@@ -20,7 +20,7 @@ describe('parseFlags()', () => {
     expect(parseFlags(['-f=json'])).to.include({ format: 'json' })
   })
 
-  it('parseFlags() accepts bundled short flags whose last flag has a value', () => {
+  it('parseFlags() accepts bundled short flags where the last flag takes a value', () => {
     const flags = parseFlags(['-swfjson'])
     expect(flags).to.include({ status: true, format: 'json' })
     expect(flags.watch).to.deep.equal({ level: 'info', channel: 'cluster' })

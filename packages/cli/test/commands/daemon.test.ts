@@ -56,7 +56,7 @@ describe('an admin socket', () => {
     expect(await failure(requestAdminSocket(file('file', 'x'), '{}'))).to.equal('[Errno 111] Connection refused')
   })
 
-  it('requestAdminSocket() rejects an oversized, truncated or empty reply, and times out without one', async () => {
+  it('requestAdminSocket() rejects if the reply is malformed or never arrives', async () => {
     const long = await daemon(socket => socket.write(reply('', 5)))
     expect(await failure(requestAdminSocket(long, '{}', { maxLength: 4 }))).to.include('5 bytes; the limit is 4')
     const short = await daemon(socket => socket.end(reply('abc', 5)))
@@ -84,7 +84,7 @@ describe('an admin socket', () => {
         socket.end(reply(request.includes('get_command_descriptions') ? descriptions : request.replace('\0', '')))
       )
 
-    it('daemon and --admin-daemon send the command as JSON, including the format', async () => {
+    it('`cephwire daemon` and --admin-daemon send the command as JSON, including the output format', async () => {
       for (const args of [
         ['daemon', await path(), 'version'],
         ['--admin-daemon', await path(), 'version']
@@ -95,7 +95,7 @@ describe('an admin socket', () => {
       }
     })
 
-    it('cephwire daemon exits with 22 for a command that the daemon does not describe', async () => {
+    it('`cephwire daemon` exits with 22 for a command that the daemon does not support', async () => {
       const io = fakeIo()
       expect(await run(['daemon', await path(), 'nonsense'], io)).to.equal(22)
       expect(io.stderr.text()).to.match(/^no valid command found; .*\nadmin_socket: invalid command\n$/s)

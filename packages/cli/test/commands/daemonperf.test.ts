@@ -64,7 +64,7 @@ describe('perf counters', () => {
     expect(selectCounters('nonsense', undefined, 0)).to.deep.equal([])
   })
 
-  it('`cephwire daemonperf` shows deltas for counters, means in milliseconds for averages, and gauges unchanged', () => {
+  it('`cephwire daemonperf` displays each perf counter according to its type (counter, average or gauge)', () => {
     const before = { osd: { op: 5, op_latency: { avgcount: 1, sum: 1 } }, throttle: { val: 7 } }
     const now = { osd: { op: 8, op_latency: { avgcount: 3, sum: 1.5 } }, throttle: { val: 6 } }
     expect(counters.map(counter => valueOf(counter, now, before))).to.deep.equal([3, 250, 6])

@@ -62,7 +62,7 @@ describe('help and completion with a cluster', () => {
   const offered = async (...words: string[]): Promise<readonly string[]> =>
     (await cephwire('--completion', ...connection, ...words)).stdout.split('\n').slice(0, -1)
 
-  it('"help commands" applies --connect-timeout to a monitor that accepts the session but does not reply', async () => {
+  it('"help commands" honours --connect-timeout if a monitor accepts the session but never replies', async () => {
     const silent = await createTestCluster()
     try {
       for (const monitor of silent.monitors) monitor.faults.set({ silentCommands: ['get_command_descriptions'] })

@@ -70,7 +70,7 @@ describe('cephwire osdmap diff', () => {
     expect(io.stderr.text()).to.match(/^Error: \S*\/cut: not an OSDMap: .* at offset \d+.*\n$/)
   })
 
-  it('`cephwire osdmap diff` reports a missing file and names it only once', async () => {
+  it('`cephwire osdmap diff` reports a missing file without repeating its name', async () => {
     const io = fakeIo()
     expect(await run(['osdmap', 'diff', file('absent'), files()[0]], io)).to.equal(1)
     expect(io.stderr.text()).to.equal(

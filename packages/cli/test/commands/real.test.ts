@@ -32,7 +32,7 @@ for (const release of releasesUnderTest()) {
     }
 
     for (const words of [['osd', 'po'], ['config-'], ['osd', 'set', 'no'], ['mon', '']]) {
-      it(`--completion of "${words.join(' ')}" offers the same candidates as ceph`, async () => {
+      it(`--completion offers the same candidates as ceph for "${words.join(' ')}"`, async () => {
         const theirs = await cluster.ceph(['--completion', ...words])
         expect((await ours('--completion', ...words)).stdout).to.equal(theirs.stdout.toString())
       })

@@ -176,7 +176,7 @@ describe('namesOf()', () => {
   })
   const { signal } = new AbortController()
 
-  it('namesOf() extracts pool, OSD, monitor, entity and module names from JSON replies', async () => {
+  it('namesOf() extracts names for shell completion, such as pool and OSD names, from JSON replies', async () => {
     expect(await namesOf('pool', replyingWith('["a","b"]'), signal)).to.deep.equal(['a', 'b'])
     expect(await namesOf('osd', replyingWith('[0,3]'), signal)).to.deep.equal(['0', '3'])
     expect(await namesOf('mon', replyingWith('{"mons":[{"name":"a"}]}'), signal)).to.deep.equal(['a'])

@@ -58,7 +58,7 @@ const decodeAll = async (flags: readonly string[], files: readonly string[]) => 
 
 describe('ceph-object-corpus through cephwire decode', () => {
   if (corpus === undefined) {
-    it('the corpus tests are skipped unless CEPH_OBJECT_CORPUS names a folder with RELEASE/TYPE/HASH', function () {
+    it('the ceph-object-corpus tests are skipped unless CEPH_OBJECT_CORPUS points to a directory laid out as RELEASE/TYPE/HASH', function () {
       console.log('      CEPH_OBJECT_CORPUS is not set: decode was not tested against objects encoded by Ceph')
       this.skip()
     })

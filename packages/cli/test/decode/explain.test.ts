@@ -193,7 +193,7 @@ describe('cephwire decode --explain', () => {
     expect(await explained('MMonCommand', bytes)).to.match(/\n +38 {2}07 08 +\(not decoded\) {2}2 bytes\n$/)
   })
 
-  it('`cephwire decode --explain` exits with 1 for malformed input, and with 2 if combined with --check or given no type', async () => {
+  it('`cephwire decode --explain` exits with 1 for malformed input and with 2 for a usage error', async () => {
     const io = fakeIo({ stdin: new Uint8Array(3) })
     expect(await run(['decode', '--explain', 'uuid_d'], io)).to.equal(1)
     expect(io.stderr.text()).to.match(/^-: cannot decode uuid_d: .* at offset 0/)

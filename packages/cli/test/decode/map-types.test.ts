@@ -72,7 +72,7 @@ describe('cephwire decode: structs nested in maps', () => {
     })
   })
 
-  it('`cephwire decode` prints Filesystem, MDSMap, mds_info_t and CompatSet as a real monitor does', () => {
+  it('`cephwire decode` prints the types nested in an FSMap the same way as a real monitor', () => {
     const { filesystems, standbyDaemons, defaultCompat } = decode(maps.fsMapCodec, fromHex(vector('fsmap-18.2.7.hex')))
     const real = JSON.parse(vector('fsmap-18.2.7.json')) as {
       readonly compat: unknown
@@ -88,7 +88,7 @@ describe('cephwire decode: structs nested in maps', () => {
     expect(mdsMaps).to.deep.equal(real.filesystems.map(({ mdsmap }) => mdsmap))
   })
 
-  it('`cephwire decode` prints pool_stat_t, object_stat_collection_t and object_stat_sum_t as a real manager does', () => {
+  it('`cephwire decode` prints the pool statistics types the same way as a real manager', () => {
     const stat = decode(maps.poolStatCodec, fromHex(vector('pool-stat-18.2.7.hex')))
     const real = JSON.parse(vector('pool-stat-18.2.7.json')) as Record<string, unknown>
     expect(print('pool_stat_t', maps.poolStatCodec, stat)).to.deep.equal(real)

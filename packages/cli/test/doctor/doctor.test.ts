@@ -238,12 +238,12 @@ describe('cephwire doctor', function () {
     expect(found.problems).to.deep.equal(['connection-mode: secure-needs-cephx', 'authentication: auth-method'])
   })
 
-  it('`cephwire doctor` fails when secure mode is requested and mon_host has only msgr1 addresses', async () => {
+  it('`cephwire doctor` fails when secure mode is requested and mon_host contains only msgr1 addresses', async () => {
     const found = await diagnose(withoutConf('-m', `${addr('a', 'v1')},${addr('b', 'v1')}`, '--ms-mode', 'secure'))
     expect(found.problems).to.deep.equal(['mon-host: mon-host-protocol'])
   })
 
-  it('`cephwire doctor` reports a mon_host that mixes monitors of two clusters', async () => {
+  it('`cephwire doctor` reports a mon_host that lists monitors from two different clusters', async () => {
     const other = await createTestCluster({ monitors: 1 })
     try {
       const both = [addr('a', 'v2'), ...cluster.monHost.split(' '), other.monHost].join(' ')

@@ -34,7 +34,7 @@ describe('cephwire doctor: mon_host', () => {
     })
   })
 
-  it('`cephwire doctor` warns, but does not fail, on an unresolvable host name when mon_host has other addresses', async () => {
+  it('`cephwire doctor` only warns about an unresolvable host name if mon_host contains other addresses', async () => {
     expect(problems(await runChecks({ monHost: '10.0.0.1,mon1.example.com' }, none))).to.deep.equal([
       'ok',
       'warning: name-unresolved'
@@ -51,7 +51,7 @@ describe('cephwire doctor: mon_host', () => {
     expect(check?.advice).to.include('  mon_host = ADDRESS,ADDRESS')
   })
 
-  it('`cephwire doctor` suggests an SRV record when the mon_dns_srv_name domain has none', async () => {
+  it('`cephwire doctor` suggests adding an SRV record if none exists for mon_dns_srv_name', async () => {
     const resolveSrv = (): Promise<never> => Promise.reject(new Error('no'))
     const [check] = await runChecks({ config: { mon_dns_srv_name: 'ceph-mon_example.com' } }, { resolveSrv })
     expect(check).to.deep.include({
@@ -76,7 +76,7 @@ describe('cephwire doctor: mon_host', () => {
     ])
   })
 
-  it('`cephwire doctor` reports the problem `dns-timeout` when name resolution times out', async () => {
+  it('`cephwire doctor` reports a `dns-timeout` problem when name resolution times out', async () => {
     const [check] = await runChecks(
       { monHost: 'mon1.example.com' },
       { lookup: () => new Promise(() => undefined), signal: AbortSignal.abort(new Error('late')) }

@@ -83,7 +83,7 @@ describe('cephwire doctor: checks of command replies', () => {
       }
     })
 
-    it('`cephwire doctor` derives the severity of a missing manager from MGR_DOWN, and warns even without MGR_DOWN if OSDs exist', () => {
+    it('`cephwire doctor` rates a missing manager by the severity of MGR_DOWN, and warns even without that health check if OSDs exist', () => {
       const run = (health: QueryResult, osdStat = noOsds): string =>
         checkManager({ mgrStat: noManager, osdStat, health, commands: timedOut }).result
       expect(run(mgrDown('HEALTH_ERR'))).to.equal('failed')
@@ -171,7 +171,7 @@ describe('cephwire doctor: checks of command replies', () => {
     expect(JSON.stringify(check)).to.not.include('SECRET')
   })
 
-  it('`cephwire doctor` skips the OSD check when OSDs are down and health is unavailable', () => {
+  it('`cephwire doctor` skips the OSD check when OSDs are down and the health report is unavailable', () => {
     const osdStat = replied({ num_osds: 6, num_up_osds: 3 })
     expect(checkOsds({ osdStat, health: timedOut })).to.include({ result: 'skipped' })
     expect(checkOsds({ osdStat: replied({ num_osds: 6, num_up_osds: 6 }), health: denied })).to.include({
@@ -179,7 +179,7 @@ describe('cephwire doctor: checks of command replies', () => {
     })
   })
 
-  it('`cephwire doctor` skips a check if the monitor command behind it failed or was denied', () => {
+  it('`cephwire doctor` skips a check if the monitor command that it depends on failed or was denied', () => {
     const checks = [
       checkCaps(all(timedOut), 'client.x'),
       checkClocks(all(timedOut)),

@@ -120,7 +120,7 @@ describe('a built-in command', () => {
 
 describe('a typo in the name of a command', () => {
   for (const name of ownCommandNames) {
-    it(`a typo in the command name "${name}" gets a suggestion without connecting`, async () => {
+    it(`cephwire suggests a correction for the misspelled command "${name}" without connecting`, async () => {
       const typo = `${name[0]!}${name[2]!}${name[1]!}${name.slice(3)}`
       const stderr = `Unknown command "${typo}". Did you mean "${name}"?\n`
       for (const line of [typo, `-n client.a ${typo}`, `${typo} --help`, `${typo} -p vms ls`]) {
@@ -177,7 +177,7 @@ for (const { tool, commands, aliases } of toolTables) {
       }
     })
 
-    it(`a misspelled ${tool.name} subcommand gets a suggestion`, async () => {
+    it(`cephwire suggests a correction for a misspelled ${tool.name} subcommand`, async () => {
       for (const name of Object.keys(commands).filter(name => name.length > 5)) {
         const { exitCode, stderr } = await cephwire(`${tool.name} ${name}q`)
         expect(exitCode, name).to.equal(1)
@@ -216,7 +216,7 @@ describe('a command group', () => {
 })
 
 describe('manager commands that start with rbd', () => {
-  it('isManagerCommand() recognizes the rbd manager commands of every recorded release', () => {
+  it('isManagerCommand() recognizes the rbd manager commands in the recorded command descriptions of every Ceph release', () => {
     const commands = describedCommands().filter(([first]) => first === 'rbd' || first === 'rados')
     expect(commands.map(words => words.join(' '))).to.include('rbd perf image stats')
     expect(commands.filter(words => !isManagerCommand(words))).to.deep.equal([])

@@ -44,7 +44,7 @@ const found = (line: string): Parameters<typeof permit> => {
 }
 
 describe('MCP command allowlist', () => {
-  it('the read-only commands that the MCP allowlist denies are exactly those reviewed as unsafe', () => {
+  it('the MCP allowlist denies exactly those read-only commands that were reviewed and found unsafe', () => {
     const names = new Set(all.filter(command => command.perm === 'r' && !isPermitted(command)).map(nameOf))
     expect([...names].sort()).to.deep.equal(refused.trim().replace(/\s+/g, ' ').split(', '))
   })
@@ -60,7 +60,7 @@ describe('MCP command allowlist', () => {
     expect(isPermitted(novelty!)).to.equal(false)
   })
 
-  it('the MCP allowlist forces "log last" to the cluster channel', () => {
+  it('the MCP allowlist restricts "log last" to the `cluster` log channel', () => {
     const permission = permit(...found('log last 5'))
     expect('command' in permission && Object.fromEntries(permission.command)).to.deep.equal({
       prefix: 'log last',

@@ -96,7 +96,7 @@ describe('cephwire mcp', function () {
     })
   }
 
-  it('the MCP ceph tool rejects raw JSON and a prefix argument, which would bypass the allowlist', async () => {
+  it('the MCP ceph tool rejects raw JSON commands and a `prefix` argument, both of which would bypass the allowlist', async () => {
     const command = '{"prefix": "osd set", "key": "noout"}'
     expect(await assistant.call('ceph', { command })).to.have.property('isError', true)
     expect(await assistant.call('ceph', { command: 'fsid', arguments: { prefix: 'osd set' } })).to.include({
@@ -197,13 +197,13 @@ describe('cephwire mcp', function () {
     expect(assistant.transcript).to.not.include(key)
   })
 
-  it('cephwire mcp serves over the stdio pipes of a child process', async () => {
+  it('`cephwire mcp` serves requests over stdio when run as a child process', async () => {
     const other = await Assistant.spawn(['-c', conf])
     expect((await other.call('ceph', { command: 'fsid' })).text).to.equal(cluster.fsid)
     await other.close()
   })
 
-  it('cephwire mcp exits with 0 when its signal aborts', async () => {
+  it('`cephwire mcp` exits with 0 when it is aborted', async () => {
     const stop = new AbortController()
     const io = { ...fakeIo({ signal: stop.signal }), stdin: forever() }
     const running = run(['-c', conf, 'mcp'], io)

@@ -38,7 +38,7 @@ describe('MCP tool results', () => {
 })
 
 describe('ChangeHistory', () => {
-  it('the MCP change history records EACCES for a map that the client may not read, and continues', async () => {
+  it('the MCP change history records an EACCES error for a map that the client may not read, and keeps running', async () => {
     const refused = new MonCommandError({ code: -13, status: 'only with the caps "mon r"' })
     const mute = { [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(refused) }) }
     const client = { watch: new Proxy({}, { get: () => () => mute }) } as unknown as MonClient

@@ -75,7 +75,7 @@ describe('cephwire decode --pcap', () => {
     expect(await lines(packets)).to.deep.equal(status)
   })
 
-  it('`cephwire decode --pcap` reports the missing bytes of a message and resumes at the next one', async () => {
+  it('`cephwire decode --pcap` reports a message with missing bytes and resumes decoding at the next message', async () => {
     const packets = statusSession()
     packets.splice(8, 1)
     expect(await lines(packets)).to.deep.equal([
@@ -114,7 +114,7 @@ describe('cephwire decode --pcap', () => {
     ])
   })
 
-  it('`cephwire decode --pcap` exits with 1 when the capture has only non-Ceph connections', async () => {
+  it('`cephwire decode --pcap` exits with 1 when the capture contains no Ceph connections', async () => {
     const packets = connection([['client', Buffer.from('GET / HTTP/1.1\r\n\r\n')]])
     const io = fakeIo({ stdin: pcapOf(packets.map(init => packet(init))) })
     expect(await run(['decode', '--pcap', '-'], io)).to.equal(1)

@@ -27,13 +27,13 @@ describe('the command line of rados', () => {
     })
   }
 
-  it('extractToolArgv() finds rados after leading flags', async () => {
+  it('extractToolArgv() finds the `rados` command when flags precede it', async () => {
     const found = await extractToolArgv(radosTool, ['-c', 'x.conf', 'rados', '-p', 'data', 'ls'])
     expect(found).to.deep.equal(['-c', 'x.conf', '-p', 'data', 'ls'])
     expect(await extractToolArgv(radosTool, ['-p', 'data', 'rados', 'ls'])).to.deep.equal(['-p', 'data', 'ls'])
   })
 
-  it('extractToolArgv() finds rados after a pool that is also named rados', async () => {
+  it('extractToolArgv() finds the `rados` command when it follows a pool name that is also "rados"', async () => {
     expect(await extractToolArgv(radosTool, ['-p', 'rados', 'rados', 'ls'])).to.deep.equal(['-p', 'rados', 'ls'])
   })
 

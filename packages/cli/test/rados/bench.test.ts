@@ -68,7 +68,7 @@ describe('cephwire rados bench', () => {
     expect(await rados(`stat ${oid}`)).to.match(/, size 0\n= 0$/)
   })
 
-  it('rados bench seq reads omaps, and fails if an object has the wrong content', async () => {
+  it("`rados bench seq` reads omap entries and fails if an object's content is wrong", async () => {
     expect(await rados('bench 60 seq --omap --omap-read-max-return 1')).to.match(/reads made: +1\n.*= 0$/s)
     expect(await rados('bench 60 seq --omap --object')).to.match(/is not correct!\n.*\(5\).*\n= 1$/)
     expect(await rados('bench 60 seq --xattr')).to.equal('bench: --xattr is only for write\n= 1')
@@ -97,7 +97,7 @@ describe('cephwire rados bench', () => {
     expect(io.stderr.text()).to.include('Removed 3 objects')
   })
 
-  it('"rados cleanup" finds the small objects of a crashed benchmark, and removes only benchmark objects from this host', async () => {
+  it('`rados cleanup` after a crashed benchmark removes only the benchmark objects created by this host', async () => {
     expect(await rados('bench 60 write -O 100 --max-objects 3 --no-cleanup --run-name x')).to.match(
       /Write size: +100\n/
     )

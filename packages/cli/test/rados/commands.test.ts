@@ -46,7 +46,7 @@ describe('cephwire rados', () => {
     expect(await printed('stat large')).to.match(/^data\/large mtime \S+, size 200002\n$/)
   })
 
-  it('rados changes nothing if given an unsupported flag or an argument that is not UTF-8', async () => {
+  it('`cephwire rados` makes no changes if given an unsupported flag or a non-UTF-8 argument', async () => {
     await printed(`put kept ${file('kept', Buffer.from('as it was'))}`)
     for (const [line, reason] of [
       ['purge data --dry-run --yes-i-really-really-mean-it', 'purge does not take --dry-run'],
@@ -73,7 +73,7 @@ describe('cephwire rados', () => {
     await printed('rm keyed')
   })
 
-  it('rados cleanup with both -N and --all cleans only the named namespace', async () => {
+  it('`rados cleanup` with both -N and --all cleans up only the namespace given by -N', async () => {
     for (const space of ['mine', 'theirs']) await printed(`-N ${space} create benchmark_data_host_1_object0`)
     await rados('--all -N mine cleanup --prefix benchmark_data')
     expect([await printed('-N mine ls'), await printed('-N theirs ls')]).to.deep.equal([
@@ -96,7 +96,7 @@ describe('cephwire rados', () => {
     await printed('rmsnap one')
   })
 
-  it('rados get --offset reads from that offset to the end', async () => {
+  it('`rados get --offset` reads from the given offset to the end of the object', async () => {
     await rados('put abc -', { stdin: Buffer.from('AAAABBBBCCCC') })
     expect(await printed('get abc - --offset 8')).to.equal('CCCC')
     await printed(`get abc ${file('rest')} --offset 4`)
@@ -188,7 +188,7 @@ describe('cephwire rados', () => {
     expect(stdout.text()).to.equal('\\u{1b}[2J\n')
   })
 
-  it('rados names the unresponsive OSD when an op times out', async () => {
+  it('`cephwire rados` identifies the unresponsive OSD when an op times out', async () => {
     for (const osd of cluster.osds) osd.faults = { silent: true }
     const { code, stderr } = await rados('--rados-osd-op-timeout 1 stat large')
     for (const osd of cluster.osds) osd.faults = {}

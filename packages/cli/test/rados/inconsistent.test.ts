@@ -75,7 +75,7 @@ describe('cephwire rados list-inconsistent-obj', () => {
     })
   })
 
-  it('`rados list-inconsistent-obj` prints only the attributes of a shard that are inconsistent', () => {
+  it('`rados list-inconsistent-obj` prints only the inconsistent attributes of a shard', () => {
     const plain = { osd: 1, primary: true, shard: 2, errors: [], size: 6, data_digest: '0x0000002a' }
     expect(shardsOf({})).to.deep.equal([plain])
     expect(shardsOf({ errors: ['attr_value_mismatch'] })).to.deep.equal([
@@ -102,7 +102,7 @@ describe('cephwire rados list-inconsistent-obj', () => {
     ])
   })
 
-  it('`rados list-inconsistent-obj` prints only the errors of a missing shard, and corrupted attributes as raw text', () => {
+  it('`rados list-inconsistent-obj` prints only the errors for a missing shard, and prints corrupt attributes as raw text', () => {
     const missing = { ...shard, errors: ['missing'] } as const
     expect(shardsOf({ shards: [missing] })).to.deep.equal([{ osd: 1, primary: true, shard: 2, errors: ['missing'] }])
     const corrupted = { ...shard, errors: ['snapset_corrupted'], attributes: new Map([['snapset', Buffer.from('x')]]) }

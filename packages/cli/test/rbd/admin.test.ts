@@ -58,7 +58,7 @@ describe('cephwire rbd: arguments, errors and administration', () => {
     })
   }
 
-  it('rbd help COMMAND prints the help of a three-word command, also when it is given by an alias', async () => {
+  it('`rbd help COMMAND` prints the help for a three-word command that is given by its alias', async () => {
     expect(await script('help group snap remove')).to.match(/^usage: cephwire rbd group snap rm GROUP@SNAP/)
   })
 
@@ -71,7 +71,7 @@ describe('cephwire rbd: arguments, errors and administration', () => {
       .and.include('parent: rbd/base@s')
   })
 
-  it("a failed rbd command prints cephwire's explanation on the line before the error message of Ceph's rbd", async () => {
+  it("a failed rbd command prints cephwire's explanation, followed by the same error message as Ceph's rbd", async () => {
     await script('create plain -s 1 --image-feature layering')
     expect(await rbd('feature enable plain object-map')).to.include({
       code: 22,
@@ -87,13 +87,13 @@ describe('cephwire rbd: arguments, errors and administration', () => {
     expect(await script('snap ls parent --all')).to.match(/NAMESPACE *\n.* trash \(user s\)\n$/)
   })
 
-  it('rbd ls prints a name that is not UTF-8 as its bytes, and rbd rm accepts it', async () => {
+  it('`rbd ls` prints a non-UTF-8 image name as raw bytes, and `rbd rm` accepts that name', async () => {
     expect(await script('create names/caf\udce9 -s 1', 'ls names')).to.equal('café\n')
     expect(await script('ls -l names')).to.include('\ncafé ')
     expect(await script('rm names/caf\udce9', 'ls names')).to.equal('')
   })
 
-  it('an image whose data pool was deleted is listed, described and removed, but not exported', async () => {
+  it('`cephwire rbd` can list, inspect and remove an image whose data pool was deleted, but cannot export it', async () => {
     await script('create orphans/a -s 1 --data-pool data')
     const rados = await connect({ conf })
     await rados.deletePool('data').finally(() => rados.close())
@@ -117,7 +117,7 @@ describe('cephwire rbd: arguments, errors and administration', () => {
     expect(await script(`lock rm locked ${id} ${locker}`, 'lock ls locked')).to.equal('')
   })
 
-  it('rbd watch prints notifications until a line is entered', async () => {
+  it('`rbd watch` prints notifications until the user presses Enter', async () => {
     await script('create watched -s 1 --image-feature layering')
     const io = { ...fakeIo(), stdin: new PassThrough() }
     const watching = run(['rbd', '-c', conf, 'watch', 'watched'], io)

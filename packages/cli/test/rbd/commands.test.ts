@@ -132,7 +132,7 @@ describe('cephwire rbd without Ceph', () => {
     expect(io.stdout.text()).to.equal('["disk"]\n')
   })
 
-  it('rbd reads rbd_default_pool from the command line, then ceph.conf, then the monitors', async () => {
+  it('`cephwire rbd` looks up rbd_default_pool on the command line, then in ceph.conf, then in the monitor config database', async () => {
     const poolOf = async (...args: readonly string[]): Promise<string | undefined> => {
       const io = fakeIo()
       await run(['rbd', ...args], io)

@@ -66,7 +66,7 @@ describe('cephwire rbd import, import-diff, merge-diff and copy', () => {
       expect(await succeed(`export ${spec} -`), spec).to.equal('monday')
   })
 
-  it("`rbd import-diff` fails with Ceph's messages and exit codes, and explains why it refuses a changed image", async () => {
+  it('`rbd import-diff` fails with the same messages and exit codes as Ceph, and explains why it rejects a modified image', async () => {
     expect(await failure('import-diff ./b.diff other')).to.deep.equal([
       22,
       "start snapshot 'a' does not exist in the image, aborting\nrbd: import-diff failed: (22) Invalid argument\n"
@@ -84,7 +84,7 @@ describe('cephwire rbd import, import-diff, merge-diff and copy', () => {
     expect(stderr).to.include('force the import')
   })
 
-  it("`rbd import` and `rbd merge-diff` fail with Ceph's messages and exit codes", async () => {
+  it('`rbd import` and `rbd merge-diff` fail with the same messages and exit codes as Ceph', async () => {
     expect(await failure(`import ${dirname(file('x'))} folder`)).to.deep.equal([
       21,
       'rbd: cannot import a directory\nrbd: import failed: (21) Is a directory\n'

@@ -13,7 +13,7 @@ describe('dates of rbd trash', () => {
     ['2031-02-03 04:05:06Z', new Date(Date.UTC(2031, 1, 3, 4, 5, 6))],
     ['@86400', new Date(86_400_000)]
   ] as const) {
-    it(`parseCommonDate() reads "${text}" as GNU date does`, () => {
+    it(`parseCommonDate() parses "${text}" the same way as GNU date`, () => {
       expect(parseCommonDate(text, now)).to.deep.equal(expected)
     })
   }
@@ -23,7 +23,7 @@ describe('dates of rbd trash', () => {
       expect(parseCommonDate(text, now), text).to.equal(undefined)
   })
 
-  it('formatLocalUtime() prints the local time with microseconds and the zone', () => {
+  it('formatLocalUtime() formats the local time with microseconds and the UTC offset', () => {
     expect(formatLocalUtime(now)).to.match(/^2030-01-15T12:00:00\.000000[+-]\d{4}$/)
   })
 })

@@ -72,7 +72,7 @@ describe('cephwire rbd bench and serve', () => {
     expect(await image.listWatchers()).to.deep.equal([])
   })
 
-  it('`rbd bench` reads a snapshot, counts reads and writes separately for `readwrite`, and also runs as `bench-write`', async () => {
+  it('`rbd bench` supports read and mixed workloads as well as the deprecated `bench-write` form', async () => {
     expect((await rbd('bench disk@empty --io-type read --io-pattern rand --io-total 1B')).stdout).to.include(' ops: 1 ')
     const { stdout } = await rbd('bench disk --io-type rw --rw-mix-read 100 --io-total 8K')
     expect(stdout).to.match(/readwrite read:write=100:0 .*\nread_ops: 2 .*\nwrite_ops: 0 /s)
@@ -88,7 +88,7 @@ describe('cephwire rbd bench and serve', () => {
     expect(stdout).to.match(/^elapsed: /m)
   })
 
-  it('the sequential patterns of rbd bench visit each block once per pass', () => {
+  it('the sequential I/O patterns of `rbd bench` access each block once per pass', () => {
     const blocksOf = (pattern: 'seq' | 'full-seq', threads: number): string =>
       Array.from({ length: 9 }, (_, i) => blockOf({ pattern, threads }, i, 7)).join('')
     expect([blocksOf('seq', 3), blocksOf('seq', 16), blocksOf('full-seq', 3)]).to.deep.equal([
@@ -120,7 +120,7 @@ describe('cephwire rbd bench and serve', () => {
     })
   }
 
-  it('rbd serve prints its URI, greets NBD clients, and removes its socket and its watch when interrupted', async () => {
+  it('`rbd serve` accepts NBD clients at the URI that it prints, and cleans up when interrupted', async () => {
     const path = file('nbd.sock')
     const finished = await rbd(`serve disk --socket ${path} --writable`, async () => {
       const [greeting] = (await once(connectSocket(path), 'data')) as [Buffer]
@@ -136,7 +136,7 @@ describe('cephwire rbd bench and serve', () => {
     expect(await image.listWatchers()).to.deep.equal([])
   })
 
-  it('rbd serve listens on loopback by default, and warns about any other address', async () => {
+  it('`rbd serve` listens on loopback by default, and warns when listening on any other address', async () => {
     const local = await rbd('serve disk@empty --listen 0', () => Promise.resolve())
     expect(local.stdout).to.match(/^nbd:\/\/127\.0\.0\.1:\d+\n$/)
     expect(local.stderr).to.equal('')

@@ -68,7 +68,7 @@ for (const release of releasesUnderTest()) {
         ['nonsense', '-f', 'json']
       ]
       for (const args of same) {
-        it(`"cephwire ${args.join(' ')}" has the same stdout and exit code as ceph`, async () => {
+        it(`"cephwire ${args.join(' ')}" produces the same stdout and exit code as ceph`, async () => {
           const [theirs, own] = await Promise.all([cluster.ceph(args), ours(args)])
           expect(own.stdout.toString()).to.equal(theirs.stdout.toString())
           expect(own.exitCode).to.equal(theirs.code)
@@ -112,7 +112,7 @@ for (const release of releasesUnderTest()) {
       })
     }
 
-    it('the cephwire process exits on its own after a successful and a failed command', async () => {
+    it('the cephwire process exits without hanging, whether the command succeeds or fails', async () => {
       const args = ['-c', cluster.conf, '-k', cluster.keyring]
       const good = await program([...args, 'fsid'])
       expect(good.stdout.toString()).to.equal(`${cluster.fsid}\n`)

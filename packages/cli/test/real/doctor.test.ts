@@ -151,7 +151,7 @@ for (const release of releasesUnderTest()) {
       expect(problemOf(found, 'mon-host').advice).to.include('  getent hosts mon1.invalid')
     })
 
-    it('`cephwire doctor` reports an fsid that differs from the configured one', async () => {
+    it('`cephwire doctor` reports a cluster fsid that differs from the configured fsid', async () => {
       const fsid = '11111111-2222-3333-4444-555555555555'
       const found = await diagnose(['-c', cluster.conf, '-k', cluster.keyring, '--fsid', fsid])
       expect(found.problems).to.deep.equal(['fsid: wrong-fsid'])
@@ -300,7 +300,7 @@ for (const release of releasesUnderTest()) {
       expect(summary).to.deep.equal(['mgr.x is active, 0 on standby', '2 of 2 are up'])
     })
 
-    it('`cephwire doctor` reports a dead manager and a stopped OSD, and names the commands that block', async () => {
+    it('`cephwire doctor` reports a dead manager and a stopped OSD, and lists the commands that would hang', async () => {
       await cluster.daemons.get('mgr.x')!.end('SIGKILL')
       await cluster.ceph(['osd', 'stop', '0'])
       let found = await runDoctor()
@@ -341,7 +341,7 @@ for (const release of releasesUnderTest()) {
     })
 
     if (release === 'tentacle') {
-      it('the key rotation that doctor suggests fixes a key whose type is no longer allowed', async () => {
+      it('the key rotation that `cephwire doctor` suggests fixes a key whose type is no longer allowed', async () => {
         const cluster = await startCluster({ release, monitors: 1, settings: { mon_auth_allow_insecure_key: 'true' } })
         try {
           const allow = async (ciphers: string): Promise<void> => {

@@ -70,7 +70,7 @@ for (const release of releasesUnderTest()) {
     })
 
     for (const [document, text, prints] of programs) {
-      it(`the example with ${text} in ${document} prints the expected output`, async () => {
+      it(`the example program in ${document} that contains "${text}" runs on a real cluster and prints the expected output`, async () => {
         const { code, stdout, stderr } = await started(find(document, text)).ended
         expect(stderr).to.equal('')
         expect(stdout).to.match(prints)
@@ -79,7 +79,7 @@ for (const release of releasesUnderTest()) {
     }
 
     for (const [document, text, path, expected] of servers) {
-      it(`the server example with ${text} in ${document} serves the expected response`, async () => {
+      it(`the example HTTP server in ${document} that uses ${text}() responds to a request with the status of a real cluster`, async () => {
         const port = await freePort()
         const { child, ended } = started(find(document, text).replace(/listen\(\d+/, `listen(${port}`))
         let body = ''

@@ -88,7 +88,7 @@ for (const release of releasesUnderTest()) {
         'ls --pgid ID'
       ]
       for (const line of lines) {
-        it(`"rados ${line}" prints the same as Ceph's rados on a pool with scrub errors`, async () => {
+        it(`"rados ${line}" prints the same output as Ceph's rados on a pool with scrub errors`, async () => {
           const words = line.replace('ID', id).replace('HEALTHY', healthyId).split(' ')
           const [ours, real] = await Promise.all([own(words), theirs(words)])
           expect(ours).to.deep.equal(real)

@@ -78,7 +78,7 @@ for (const release of releasesUnderTest()) {
       []
     ]
     for (const words of socketCommands) {
-      it(`"--admin-daemon SOCKET ${words.join(' ')}" prints the same as ceph`, async () => {
+      it(`"--admin-daemon SOCKET ${words.join(' ')}" prints the same output as ceph`, async () => {
         const socket = (dir: string): readonly string[] => ['--admin-daemon', join(dir, 'run/mon.a.asok'), ...words]
         // A release that runs in a chroot sees the directory without the chroot prefix.
         const inner = cluster.dir.slice(cluster.dir.lastIndexOf('/tmp/'))
@@ -95,7 +95,7 @@ for (const release of releasesUnderTest()) {
       ['x', '-1'],
       ['0.1', 'x']
     ]) {
-      it(`"daemonperf SOCKET ${words.join(' ')}" prints the same as ceph`, async () => {
+      it(`"daemonperf SOCKET ${words.join(' ')}" prints the same output as ceph`, async () => {
         const inner = cluster.dir.slice(cluster.dir.lastIndexOf('/tmp/'))
         const [own, real] = await Promise.all([
           ours(['daemonperf', `${cluster.dir}/run/mon.a.asok`, ...words]),

@@ -21,7 +21,7 @@ for (const release of releasesUnderTest()) {
       await cluster.stop()
     })
 
-    it('every allowlisted MCP command without arguments succeeds, and no result contains a secret', async () => {
+    it('every allowlisted MCP command that needs no arguments succeeds without revealing a secret', async () => {
       await cluster.ceph(['config', 'set', 'global', 'rgw_keystone_admin_password', 'hunter2'])
       const auth = JSON.parse((await cluster.ceph(['auth', 'ls', '-f', 'json'])).stdout.toString()) as {
         auth_dump: { key: string }[]

@@ -328,7 +328,7 @@ for (const release of releasesUnderTest()) {
         await own(['rmsnap', 'xml'])
       })
 
-      it('rados reads object names, omap keys and values from files, and writes ls output to a file', async () => {
+      it("`cephwire rados` handles flags that name input and output files the same way as Ceph's rados", async () => {
         const path = (name: string): string => join(cluster.dir, `rados-${name}`)
         for (const name of ['name', 'key', 'value']) await writeFile(path(name), `${name}\xff\n`, 'latin1')
         const scope = ['-p', pools.own, '-N', 'files']
@@ -390,7 +390,7 @@ for (const release of releasesUnderTest()) {
         }
       })
 
-      it("rados export and import are file-compatible with Ceph's rados", async () => {
+      it("`rados export` and `rados import` use the same file format as Ceph's rados", async () => {
         const { own: gamma, theirs: alpha } = pools
         const at = (pool: string, line: string): readonly string[] => ['-p', pool, ...line.split(' ')]
         const purge = (pool: string): Promise<RunResult> => own(['purge', pool, '--yes-i-really-really-mean-it'])

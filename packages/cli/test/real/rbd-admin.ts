@@ -165,7 +165,7 @@ export function describeAdminCommands(
   }
 
   for (const [commands, script] of Object.entries(scripts)) {
-    it(`rbd ${commands} commands have the same output and effect as those of Ceph's rbd`, async () => {
+    it(`the rbd ${commands} commands produce the same output and have the same effect as in Ceph's rbd`, async () => {
       const [ours, theirs] = await Promise.all(pools.map(pool => transcriptOf(script, pool)))
       expect(ours).to.deep.equal(theirs)
     })

@@ -187,7 +187,7 @@ for (const release of releasesUnderTest()) {
       }
     })
 
-    it("rbd create, resize, snap and clone have the same output and effect as Ceph's rbd", async () => {
+    it("rbd create, resize, snap and clone produce the same output and have the same effect as in Ceph's rbd", async () => {
       const ours: string[] = []
       const theirs: string[] = []
       for (const line of changes) {
@@ -219,7 +219,7 @@ for (const release of releasesUnderTest()) {
       ['ceph', 'osd getmap', 0],
       ['ceph', '-w', 1]
     ] as const) {
-      it(`${program} ${line} exits with ${exitCode} when the pipe is closed, like Ceph's program`, async () => {
+      it(`${program} ${line} exits with ${exitCode} when stdout is a closed pipe, like Ceph's own tool`, async () => {
         const words = line.split(' ')
         const argv = [...(program === 'ceph' ? [] : [program]), '-c', cluster.conf, ...words]
         const ours = await run(argv, { ...fakeIo(), stdout: brokenOutput('EPIPE') })
@@ -253,7 +253,7 @@ for (const release of releasesUnderTest()) {
       expect(io.stderr.text()).to.match(/format 1.*\nrbd: error opening old: /)
     })
 
-    it('rbd snap create completes a snapshot in progress when interrupted by ^C', async () => {
+    it('`rbd snap create` finishes creating the snapshot when interrupted by ^C', async () => {
       await cluster.rbd(['create', 'ours/stopped', '--size', '1M'])
       const stop = new AbortController()
       const read = Reflect.get(Pool.prototype, 'read')
@@ -272,7 +272,7 @@ for (const release of releasesUnderTest()) {
     })
 
     for (const line of lines) {
-      it(`"rbd ${line}" has the same output and exit code as Ceph's rbd`, async () => {
+      it(`"rbd ${line}" produces the same output and exit code as Ceph's rbd`, async () => {
         const words = line.split(' ')
         const io = fakeIo()
         const [code, real] = await Promise.all([

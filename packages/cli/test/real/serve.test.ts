@@ -66,7 +66,7 @@ for (const release of releasesUnderTest()) {
         .and.match(/a leader/)
     })
 
-    it('the web page shows HTML and control characters from the cluster log as inert text', async () => {
+    it('the `cephwire serve` web page shows HTML and control characters from the cluster log as plain text', async () => {
       // Use the library, because `ceph` does not send such characters.
       const client = await connect({ conf: cluster.conf })
       await client.command({ prefix: 'log', logtext: ['<img src=x onerror="document.title=1"> \u202egnp.exe'] })
@@ -77,7 +77,7 @@ for (const release of releasesUnderTest()) {
       expect(await read('String(document.images.length)')).to.equal('0')
     })
 
-    it('the web page shows a down OSD within three seconds, even when the manager is down', async () => {
+    it('the `cephwire serve` web page shows a down OSD within three seconds, even when the manager is down', async () => {
       await cluster.daemons.get('mgr.x')!.end('SIGKILL')
       await cluster.daemons.get('osd.1')!.end('SIGKILL')
       await until('down for Ceph', async () => (await cephOutput('osd', 'dump')).includes('osd.1 down'))

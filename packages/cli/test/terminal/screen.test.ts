@@ -67,7 +67,7 @@ describe('Terminal', () => {
   })
 
   for (const hook of ['exit', 'uncaughtExceptionMonitor'] as const) {
-    it(`Terminal restores the screen on the process event ${hook}`, () => {
+    it(`Terminal restores the screen when the process emits ${hook}`, () => {
       const { tty, terminal } = opened()
       const listener = process.listeners(hook as 'exit').at(-1) as () => void
       listener()

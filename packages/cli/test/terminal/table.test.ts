@@ -57,7 +57,7 @@ describe('flow()', () => {
     expect(flowed(80, 0)).to.deep.equal([])
   })
 
-  it('flow() returns no lines for no items', () => {
+  it('flow() returns no lines for an empty list', () => {
     expect(flow([], 80, 3)).to.deep.equal([])
   })
 })

@@ -23,30 +23,30 @@ describe('the progress of a transfer', () => {
     return io.stderr.text().split('\r\x1b[K').at(-2)?.slice(2)
   }
 
-  it('transfer progress shows bytes, rate and time left on a terminal', async () => {
+  it('the transfer progress line shows the byte count, rate and remaining time on a terminal', async () => {
     expect(await lastLine(fakeIo({ isTTY: true }), 'putting a', () => Promise.resolve(100 * MIB))).to.equal(
       'putting a: 20 MiB of 100 MiB, 10 MiB/s, 8s left'
     )
   })
 
-  it('transfer progress omits the time left if the size lookup fails, and truncates a long label', async () => {
+  it('the transfer progress line omits the remaining time if the total size is unavailable, and truncates a long label', async () => {
     const line = await lastLine(fakeIo({ isTTY: true }), 'x'.repeat(99), () => Promise.reject(new Error('gone')))
     expect(line).to.equal(`${'x'.repeat(29)}…: 20 MiB, 10 MiB/s`)
   })
 
-  it('transfer progress prints nothing and skips the size lookup without a terminal', async () => {
+  it('transfer progress is not shown, and the total size is not looked up, without a terminal', async () => {
     const io = fakeIo()
     let lookups = 0
     await lastLine(io, 'putting a', () => Promise.resolve(++lookups))
     expect([io.stderr.text(), lookups]).to.deep.equal(['', 0])
   })
 
-  it('formatRate() omits the time left before the first byte and beyond the expected size', () => {
+  it('formatRate() omits the remaining time if no bytes or more than the expected bytes have been transferred', () => {
     expect(formatRate(0, MIB, 1000)).to.equal('0 B/s')
     expect(formatRate(2 * MIB, MIB, 1000)).to.equal('2 MiB/s')
   })
 
-  it('rbd export progress adds rate and time left after one second, and erases them at the end', async () => {
+  it('`rbd export` shows the transfer rate and remaining time after one second, and erases them when it finishes', async () => {
     const io = fakeIo({ isTTY: true })
     const { show, until } = progressOf({ flags: {}, io }, 'Exporting image', 1024 * MIB)
     show(0.125)

@@ -55,7 +55,7 @@ describe('numbers with units', () => {
     })
   }
 
-  it('formatMillis() prints one decimal below 100 ms and none above', () => {
+  it('formatMillis() prints one decimal place only for values below 100 ms', () => {
     expect([0.04, 0.51, 99.94, 123.4].map(formatMillis)).to.deep.equal(['0.0 ms', '0.5 ms', '99.9 ms', '123 ms'])
   })
 })

@@ -83,7 +83,7 @@ describe('top: full-screen view', () => {
     expect(newOutput).to.include('\x1b[1;1H').and.include('\x1b[3;1H').and.not.include('\x1b[4;1H')
   })
 
-  it('`cephwire top` shows the key bindings in the last row, ignores unbound keys, and redraws on ^L', () => {
+  it('`cephwire top` shows its key bindings in the last row and responds only to bound keys, such as ^L to redraw', () => {
     expect(tty.newOutput()).to.include('\x1b[24;1H').and.include('quit')
     tty.press('x')
     expect(tty.newOutput()).to.equal('')
@@ -92,7 +92,7 @@ describe('top: full-screen view', () => {
   })
 
   for (const key of ['q', '\x03', '\x04']) {
-    it(`\`cephwire top\` quits on the key ${JSON.stringify(key)}`, () => {
+    it(`\`cephwire top\` quits when ${JSON.stringify(key)} is pressed`, () => {
       tty.press(key)
       expect(quits).to.equal(1)
     })
@@ -114,7 +114,7 @@ describe('top: full-screen view', () => {
 })
 
 describe('top without a terminal', () => {
-  it('`cephwire top` without a terminal hints at missing caps after 10 s without a health report', () => {
+  it('`cephwire top` without a terminal suggests that caps may be missing after 10 s without a health report', () => {
     const clock = FakeTimers.install()
     try {
       const io = fakeIo()

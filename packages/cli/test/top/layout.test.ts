@@ -24,13 +24,13 @@ describe('allot()', () => {
     ])
   })
 
-  it('the `cephwire top` layout shares spare rows round-robin once every section has its minimum height', () => {
+  it('the `cephwire top` layout distributes spare rows round-robin once every section has reached its minimum height', () => {
     expect(drawn(5)).to.equal('log0 head0 health0 health1 health2')
     expect(drawn(6)).to.equal('log0 log1 head0 health0 health1 health2')
     expect(drawn(9)).to.equal('log0 log1 log2 log3 head0 health0 health1 health2 health3')
   })
 
-  it('the `cephwire top` layout leaves rows unused once every section has its maximum height', () => {
+  it('the `cephwire top` layout leaves rows unused once every section has reached its maximum height', () => {
     expect(drawn(99).split(' ')).to.have.length(14)
   })
 })

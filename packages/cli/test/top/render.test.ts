@@ -44,7 +44,7 @@ describe('top: overview', () => {
     })
   }
 
-  it('`cephwire top` keeps the header, session and health on a four-row terminal', () => {
+  it('`cephwire top` still shows the header, session state and health on a four-row terminal', () => {
     expect(screen(recorded('monitor-stopped'), 80, 4)).to.deep.equal([
       'HEALTH_WARN  c00dce21-5632-44d3-bccb-8fffae1bec5e  16.2.15 pacific      16:04:24',
       'session  mon.a at v2:127.0.0.1:23300/0 for 33s, previously mon.b',

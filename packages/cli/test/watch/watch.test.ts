@@ -84,7 +84,7 @@ describe('cephwire watch', () => {
     ).to.deep.equal(['monmap e1 mons a at ADDR, b at ADDR, c at ADDR', 'quorum quorum a,b,c'])
   })
 
-  it('`cephwire watch kv:PREFIX` prints the existing config-keys and their removal', async () => {
+  it('`cephwire watch kv:PREFIX` prints the existing config-keys and reports when they are removed', async () => {
     cluster.state.configKey.set('app/x', Buffer.from('1'))
     const io = await watched(['kv:app/', '--count', '2'], [() => void cluster.state.configKey.delete('app/x')])
     expect(words(io).map(line => line.replace(/v\d+/, 'vN'))).to.deep.equal(['kv vN app/x = 1', 'kv vN app/x removed'])

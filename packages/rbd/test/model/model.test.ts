@@ -12,7 +12,7 @@ describe('The model of images, in memory', () => {
   const counts: Counts = new Map()
 
   for (let seed = firstSeed; seed < firstSeed + LIVES; seed++) {
-    it(`randomly changed images equal the model after each step and each crash of two clients (seed ${seed})`, async () => {
+    it(`under random operations and crashes of two clients, RBD images always equal the model, an in-memory reference implementation (seed ${seed})`, async () => {
       const { cluster, rados } = fixture
       const spawn = (): Promise<Client> => Client.connect({ monHost: cluster.monHost, key: cluster.adminKey })
       await prepareCluster(rados)

@@ -306,7 +306,7 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
       expect(await rejectionOf(rbd.create('other/new', -1))).to.be.instanceOf(RangeError)
     })
 
-    it('image.read() accepts a range, an encoding and a buffer, and zero-fills the holes in that buffer', async () => {
+    it('image.read() supports range, encoding and buffer options, and zero-fills holes in a caller-supplied buffer', async () => {
       expect(await image.read({ offset: 10, length: 5, encoding: 'utf8' })).to.equal('hello')
       expect(await image.read({ offset: SIZE + 1 })).to.have.lengthOf(0)
       const into = Buffer.from('xxxxxxxxxx')
@@ -328,7 +328,7 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
       expect((await image.createReadStream('hex').toArray()).join('')).to.equal(await image.read('hex'))
     })
 
-    it('createReadStream(), export() and exportDiff() accept highWaterMark, and emit the same bytes with it', async () => {
+    it('the highWaterMark option of image read and export streams does not change the bytes that they emit', async () => {
       for (const method of ['createReadStream', 'export', 'exportDiff'] as const) {
         const stream = image[method]({ highWaterMark: 100 })
         expect(stream.readableHighWaterMark, method).to.equal(100)
@@ -350,7 +350,7 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
       expect(await rejectionOf(image.exportTo(new URL('https://example.com/a')))).to.be.instanceOf(TypeError)
     })
 
-    it('createSnapshot() resolves to the new snapshot, as listSnapshots() returns it', async () => {
+    it('createSnapshot() resolves to the same snapshot description that listSnapshots() returns', async () => {
       for (const features of [undefined, ['layering'] as const]) {
         const fresh = await rbd.create(`other/api/${unique()}`, SIZE, { features })
         const snapshot = await fresh.createSnapshot('s')
@@ -359,7 +359,7 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
       }
     })
 
-    it('image.read() without a length rejects with a RangeError for more than 2 GiB', async () => {
+    it('image.read() without a length rejects with a RangeError if the image is larger than 2 GiB', async () => {
       const large = await rbd.create('other/api/large', 2 ** 31 + 1)
       const error = await large.read().catch((error: unknown) => error)
       expect(error).to.be.instanceOf(RangeError).with.property('message').that.includes('createReadStream()')
@@ -370,7 +370,7 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
       expect(inspect(image)).to.include(`spec: '${image.spec}'`)
     })
 
-    it('new Rbd() throws a TypeError for an argument that is not a Rados', () => {
+    it('new Rbd() throws a TypeError if its argument is not a Rados instance', () => {
       expect(() => new api.Rbd(Promise.resolve() as never)).to.throw(TypeError, 'not a promise: await it')
       expect(() => new api.Rbd({} as never)).to.throw(TypeError, 'expected a Rados')
     })
@@ -386,7 +386,7 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
       expect(() => image.createReadStream({ start: 2, end: 1 })).to.throw(RangeError)
     })
 
-    it('exportTo() passes chunks that the callback may keep and modify, unless reuseChunks is set', async () => {
+    it('exportTo() passes chunks that its callback may keep and modify, unless reuseChunks is set', async () => {
       const large = await rbd.create(`other/api/${unique()}`, 40 * SIZE, { features: ['layering'] })
       const pool = (await rados.openPool('other')).with({ namespace: 'api' })
       for (let object = 0; object < 10; object++) {
@@ -402,12 +402,12 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
       expect(Buffer.concat(copied).equals(expected)).to.equal(true)
     })
 
-    it('a wrong argument type causes a TypeError in new Rbd() and in createReadStream()', () => {
+    it('new Rbd() and createReadStream() throw a TypeError for an argument of the wrong type', () => {
       expect(() => new api.Rbd(Promise.resolve(rados) as never)).to.throw(TypeError, 'expected a Rados')
       expect(() => image.createReadStream({ end: '3' as never })).to.throw(TypeError)
     })
 
-    it("an abort destroys a paused export stream with the signal's reason", async () => {
+    it("aborting a paused export stream destroys it with the signal's reason", async () => {
       const controller = new AbortController()
       const stream = image.export({ signal: controller.signal })
       await once(stream, 'readable')
@@ -415,7 +415,7 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
       expect(await once(stream, 'error')).to.deep.equal([controller.signal.reason])
     })
 
-    it('each RBD call is traced once on ceph:rbd:op, and its RADOS ops run in its async context', async () => {
+    it('each RBD call is traced once on the `ceph:rbd:op` channel, and its RADOS ops inherit its async context', async () => {
       const calls = tracingChannel<unknown, RbdOpTrace>('ceph:rbd:op')
       const current = new AsyncLocalStorage<unknown>()
       const ended: RbdOpTrace[] = []

@@ -100,7 +100,7 @@ for (const release of releasesUnderTest()) {
         expect([outcomes.idle, await contentOf('idle')]).to.deep.equal(['written', 'late!'])
       })
 
-      it('a writer that resumes after SIGSTOP fails with BlocklistedError if librbd has taken the lock by force', async () => {
+      it('a writer that resumes after SIGSTOP fails with BlocklistedError if librbd has broken its exclusive lock', async () => {
         expect([outcomes.taken, await contentOf('taken')]).to.deep.equal(['BlocklistedError', 'other'])
       })
 
@@ -110,7 +110,7 @@ for (const release of releasesUnderTest()) {
         expect(await contentOf('expired')).to.equal('other')
       })
 
-      it('a writer without exclusive-lock that resumes after SIGSTOP does not modify a snapshot that was taken meanwhile', async () => {
+      it('a writer without exclusive-lock that resumes after SIGSTOP does not modify a snapshot taken while it was stopped', async () => {
         const contents = [await contentOf('unlocked@s'), await contentOf('unlocked')]
         expect([outcomes.unlocked, ...contents]).to.deep.equal(['written', 'early', 'late!'])
       })

@@ -127,7 +127,7 @@ for (const release of releasesUnderTest()) {
 
     for (const wholeObject of [false, true]) {
       const what = wholeObject ? 'whole-object diffs' : 'exact diffs'
-      it(`${what} restore every snapshot of images with rollbacks, removed snapshots and flattening (seed ${seed})`, async () => {
+      it(`${what} reproduce every snapshot of images that librbd has randomly modified (seed ${seed})`, async () => {
         const wrong: string[] = []
         let count = 0
         for (const { name, digests, history } of made) {
@@ -152,7 +152,7 @@ for (const release of releasesUnderTest()) {
       })
     }
 
-    it('diff() reports the changes of a snapshot rollback, unless the option fastDiff is set', async () => {
+    it('diff() reports the changes made by a snapshot rollback unless the fastDiff option is set', async () => {
       const image = await rbd.open('rbd/rolled@d')
       expect(await image.diff({ from: 'c', fastDiff: true }).next()).to.include({ done: true })
       expect(Buffer.concat(await image.exportDiff({ from: 'c' }).toArray()).includes('old')).to.equal(true)

@@ -255,7 +255,7 @@ for (const release of releasesUnderTest()) {
       measured(`${count} diffs`)
     })
 
-    it('whole-object diffs match `rbd diff --whole-object`, and listChildren() matches `rbd children`', async () => {
+    it("whole-object diffs and listChildren() match the output of Ceph's rbd tool", async () => {
       await forEach(async (spec, image, earlier) => {
         for (const from of earlier) {
           const since = from === undefined ? [] : ['--from-snap', from]
@@ -293,7 +293,7 @@ for (const release of releasesUnderTest()) {
       for (const at of ['', '@s0']) expectSame(await contentOf(`imported${at}`), await contentOf(`encrypted${at}`), at)
     })
 
-    it("`rbd import-diff` restores every nightly backup that the README's backup program has written", async () => {
+    it("`rbd import-diff` restores every nightly backup written by the README's example backup program", async () => {
       await cluster.ceph(['osd', 'pool', 'create', 'nightly', '1'])
       const image = await rbd.create('nightly/disk', 2 ** 23)
       const nights: Buffer[] = []
@@ -313,7 +313,7 @@ for (const release of releasesUnderTest()) {
       }
     })
 
-    it("the README's S3 backup example and its Kubernetes volume example both work on a real cluster", async () => {
+    it('the S3 backup and Kubernetes volume examples in the README work on a real cluster', async () => {
       const rclone = 'case $1 in lsf) mkdir -p "$2"; ls "$2";; rcat) cat >"$2";; moveto) mv "$2" "$3";; esac'
       await writeFile(join(directory, 'rclone'), `#!/bin/sh\n${rclone}\n`, { mode: 0o755 })
       await theirs('create', 'other/volume', '--size', '8')
@@ -332,7 +332,7 @@ for (const release of releasesUnderTest()) {
       expectSame(await readFile(stdout.trim()), expected, stdout)
     })
 
-    it('an aborted export leaves no file, and `rbd import-diff` rejects a truncated diff', async () => {
+    it('an aborted or truncated export cannot be mistaken for a complete export', async () => {
       const image = await rbd.open('rbd/large')
       const before = await readdir(directory)
       for (const share of [0, 0.2, 0.5, 0.6]) {
@@ -379,7 +379,7 @@ for (const release of releasesUnderTest()) {
       await expectGone(image.listExtents().next())
     })
 
-    it('create() follows the rbd_default_data_pool that `rbd config pool set` has set to an erasure-coded pool', async () => {
+    it('create() uses the erasure-coded data pool configured with `rbd config pool set … rbd_default_data_pool`', async () => {
       await theirs('config', 'pool', 'set', 'rbd', 'rbd_default_data_pool', 'coded')
       try {
         expect((await rbd.create('rbd/defaulted', 1)).dataPoolId).to.equal((await rados!.openPool('coded')).id)

@@ -86,7 +86,7 @@ for (const release of releasesUnderTest()) {
     })
 
     for (let seed = firstSeed; seed < firstSeed + LIVES; seed++) {
-      it(`images that we and librbd change at random equal the model after each step and each SIGKILL (seed ${seed})`, async () => {
+      it(`images that cephwire and librbd modify at random match an in-memory reference model, even if cephwire is killed with SIGKILL (seed ${seed})`, async () => {
         const spawn = (): Promise<Victim> => spawnWorker(cluster!)
         const world = { rados: rados!, peer: librbd!, peerFlags: librbdFlags, spawn, trimTimeout: 60_000 }
         await live(world, { seed, steps: 24, killRate: 0.2 }, counts)

@@ -115,7 +115,7 @@ for (const release of releasesUnderTest()) {
       await rm(directory, { recursive: true })
     })
 
-    it('qemu-img compare and convert, and nbdcopy on four connections, read the bytes that rbd exports', async () => {
+    it('qemu-img and nbdcopy read the same bytes over NBD as `rbd export` produces', async () => {
       const errors = await serving('rbd/disk@tuesday', { tcp: true }, async ({ uri }) => {
         expect(uri).to.match(/^nbd:\/\/127\.0\.0\.1:\d+$/)
         expect(await run(`qemu-img compare -f raw -F raw ${uri} tuesday.raw`)).to.equal('Images are identical.\n')
@@ -135,7 +135,7 @@ for (const release of releasesUnderTest()) {
       expect(errors).to.deep.equal([])
     })
 
-    it('nbdinfo --map shows the extents that librbd has written, rounded outwards to sectors', async () => {
+    it('`nbdinfo --map` shows the extents written by librbd, aligned outwards to sector boundaries', async () => {
       await serving('rbd/base@gold', {}, async ({ uri }) => {
         const map = JSON.parse(await run(`nbdinfo --json --map ${uri}`)) as Mapped[]
         expect(map.map(({ offset, length, type }) => [offset, offset + length, type])).to.deep.equal([
@@ -147,7 +147,7 @@ for (const release of releasesUnderTest()) {
       })
     })
 
-    it('a backup of one snapshot, updated by the dirty bitmap and qemu-img, equals the next snapshot', async () => {
+    it('an incremental backup made with qemu-img and the NBD dirty bitmap matches the newer snapshot', async () => {
       const backup = Buffer.concat([monday], tuesday.length)
       await serving('rbd/disk@tuesday', {}, async ({ uri, address }) => {
         const context = 'qemu:dirty-bitmap:monday'
@@ -173,7 +173,7 @@ for (const release of releasesUnderTest()) {
       expect(digest(backup)).to.equal(digest(tuesday))
     })
 
-    it('librbd reads what nbdcopy, qemu-img and qemu-io have written and zeroed over the parent of a clone', async () => {
+    it('librbd reads back the changes that nbdcopy and the QEMU tools made to a clone over NBD', async () => {
       const content = Buffer.alloc(8 * MiB)
       const writers = [
         (uri: string) => `nbdcopy --flush --connections=4 --threads=4 source.raw ${uri}`,
@@ -204,7 +204,7 @@ for (const release of releasesUnderTest()) {
       expect(errors).to.deep.equal([])
     })
 
-    it('fio verifies its random writes through the NBD server, and again in the output of `rbd export`', async () => {
+    it('random writes by fio over NBD pass verification, both over NBD and in the output of `rbd export`', async () => {
       const job = 'fio --name=job --rw=randwrite --bsrange=4k-64k --size=8m --verify=crc32c --verify_state_save=0'
       const errors = await serving('rbd/fio', { writable: true }, async ({ uri }) => {
         await run(`${job} --ioengine=nbd --uri=${uri} --iodepth=16`)
@@ -214,14 +214,14 @@ for (const release of releasesUnderTest()) {
       expect(errors).to.deep.equal([])
     })
 
-    it('the example serve-nbd converts a snapshot to a qcow2 file with the same content', async () => {
+    it('the serve-nbd example converts a snapshot to a qcow2 file with identical content', async () => {
       const program = readFileSync(new URL('../../examples/serve-nbd.ts', import.meta.url), 'utf8')
       const args = ['rbd/disk@tuesday', join(directory, 'disk.qcow2')]
       expect(await runProgram(program, { args, env: { CEPH_CONF: cluster.conf } }).ended).to.include({ code: 0 })
       await run('qemu-img compare -f qcow2 -F raw disk.qcow2 tuesday.raw')
     })
 
-    it('NBD reads and block status fail with EIO once rbd has removed the served snapshot', async () => {
+    it('NBD reads and block status requests fail with EIO once the exported snapshot has been removed', async () => {
       await cluster.rbd(['snap', 'create', 'disk@doomed'])
       const errors = await serving('rbd/disk@doomed', {}, async ({ address }) => {
         const client = await new NbdClient(address).negotiate({ contexts: ['base:allocation'] })

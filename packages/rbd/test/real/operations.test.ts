@@ -81,7 +81,7 @@ for (const release of releasesUnderTest()) {
       await cluster.stop()
     })
 
-    it('rados.close() waits for in-flight image operations, and for reads that go through a parent', async () => {
+    it("rados.close() waits for in-flight image operations, including reads from a clone's parent", async () => {
       const parent = await rbd.create('other/drained', 2 ** 20)
       await parent.createSnapshot('s')
       await parent.at('s').clone('other/drained-clone')
@@ -185,7 +185,7 @@ for (const release of releasesUnderTest()) {
       expect(await theirs('ls')).to.equal('ours0\nours1\nours3\ntheirs0\ntheirs1\ntheirs3\n')
     })
 
-    it('createSnapshot() and resize() are run by a librbd writer that owns the exclusive lock, which continues afterwards', async () => {
+    it('createSnapshot() and resize() are forwarded to the librbd client that owns the exclusive lock, without disrupting it', async () => {
       await rbd.create('rbd/busy', 8 * 2 ** 20)
       const { evaluate, end } = await writerOf('busy')
       const image = await rbd.open('rbd/busy')
@@ -229,7 +229,7 @@ for (const release of releasesUnderTest()) {
       expect(await rejectionOf(parent.clone('other/x'))).to.include({ code: 'EINVAL' })
     })
 
-    it('error messages name the image or snapshot spec, not a RADOS object', async () => {
+    it('RBD error messages identify the image or snapshot rather than the underlying RADOS object', async () => {
       await rbd.create('other/taken', 4096)
       const image = await rbd.create('other/named', 4096)
       await image.createSnapshot('s')
@@ -305,7 +305,7 @@ for (const release of releasesUnderTest()) {
       expect(await clone.listMetadata()).to.deep.equal(await (await rbd.open('rbd/heir')).listMetadata())
     })
 
-    it('clone() and protectSnapshot() reject with ENOSYS without the feature layering', async () => {
+    it('clone() and protectSnapshot() reject with ENOSYS if the layering feature is disabled', async () => {
       const image = await rbd.create('rbd/flat', 1, { features: [] })
       await image.createSnapshot('s')
       expect(await rejectionOf(image.protectSnapshot('s'))).to.include({ code: 'ENOSYS' })
@@ -338,7 +338,7 @@ for (const release of releasesUnderTest()) {
       expect(() => rbd.list('other', { ns: 's' } as never)).to.throw(TypeError, 'option ns')
     })
 
-    it('resize() rejects an image whose object map is missing, instead of creating an empty map', async () => {
+    it("resize() fails instead of creating an empty object map if the image's object map is missing", async () => {
       const image = await rbd.create('rbd/unmapped', 2 ** 20)
       await (await rados!.openPool('rbd')).remove(`rbd_object_map.${image.id}`)
       expect((await rejectionOf(image.resize(2 ** 24))).message).to.include('rbd object-map rebuild')
@@ -347,7 +347,7 @@ for (const release of releasesUnderTest()) {
       expect(empty.size).to.equal(2 ** 24)
     })
 
-    it('create() rejects a data pool that is erasure-coded without overwrites, or has pool snapshots', async () => {
+    it('create() rejects a data pool that has pool snapshots or is erasure-coded without overwrite support', async () => {
       // This pool cannot go active with one OSD.
       await cluster.ceph(['osd', 'pool', 'create', 'coded', '1', '1', 'erasure'])
       try {
@@ -361,7 +361,7 @@ for (const release of releasesUnderTest()) {
       }
     })
 
-    it('the cap `profile rbd` on one namespace suffices to modify images, and `profile rbd-read-only` suffices to read them', async () => {
+    it('namespace-scoped `profile rbd` and `profile rbd-read-only` caps are sufficient to modify and to read images, respectively', async () => {
       const namespace = 'tenant'
       await script('namespace create rbd/tenant')
       await asUser('client.tenant', 'profile rbd pool=rbd namespace=tenant', async rbd => {
@@ -415,7 +415,7 @@ for (const release of releasesUnderTest()) {
     const contentAt = async (image: string, snapshot: string): Promise<string> =>
       (await theirs('export', `${image}@${snapshot}`, '-')).slice(0, 5)
 
-    it('createSnapshot() includes the data that a quiesce hook flushes, with and without exclusive-lock, as rbd does', async () => {
+    it('createSnapshot() captures the data flushed by a quiesce hook, with or without exclusive-lock', async () => {
       for (const [name, options] of [
         ['frozen', {}],
         ['frozen-unlocked', { features: [] }]
@@ -443,7 +443,7 @@ for (const release of releasesUnderTest()) {
       expect(await rejectionOf(image.createSnapshot('s', { quiesce: 'no' as never }))).to.be.instanceOf(TypeError)
     })
 
-    it('createSnapshot() waits for a slow quiesce hook, and keeps clients quiesced while it waits for the exclusive lock', async () => {
+    it('createSnapshot() keeps clients quiesced even if a quiesce hook and acquiring the exclusive lock are both slow', async () => {
       const image = await rbd.create('rbd/slow', 4096)
       // The hook outlasts one notification timeout, and the lock outlasts the 10 s after which librbd unquiesces by
       // itself.
@@ -453,7 +453,7 @@ for (const release of releasesUnderTest()) {
       expect(await contentAt('slow', 's')).to.equal('fresh')
     })
 
-    it('`rbd group snap create` succeeds while this client owns the exclusive lock, even after a malformed notification', async () => {
+    it('`rbd group snap create` succeeds while cephwire owns the exclusive lock, even after a malformed notification', async () => {
       const image = await rbd.create('rbd/member', 4096)
       await script('group create team', 'group image add team member')
       const [pool, header] = [await rados!.openPool('rbd'), `rbd_header.${image.id}`]
@@ -482,7 +482,7 @@ for (const release of releasesUnderTest()) {
       expect(await blocklist()).to.equal(before)
     })
 
-    it("createSnapshot() breaks this client's own stale locks without blocklisting it", async () => {
+    it('createSnapshot() breaks a stale lock left by the same client without blocklisting that client', async () => {
       const image = await rbd.create('rbd/kept', 2 ** 20)
       const pool = await rados!.openPool('rbd')
       const before = await blocklist()
@@ -493,7 +493,7 @@ for (const release of releasesUnderTest()) {
       expect(await blocklist()).to.equal(before)
     })
 
-    it('createSnapshot() finishes a snapshot that has already started when its signal is aborted', async () => {
+    it('createSnapshot() still completes the snapshot if it is aborted after creation has begun', async () => {
       const image = await rbd.create('rbd/aborted', 2 ** 20)
       const stop = new AbortController()
       let watchers = 0
@@ -507,7 +507,7 @@ for (const release of releasesUnderTest()) {
       await expectValidMaps('aborted@s')
     })
 
-    it('a snapshot keeps its content when writing its object map fails', async () => {
+    it("a snapshot's data stays intact if writing its object map fails", async () => {
       const image = await rbd.create('rbd/cut', 2 ** 20)
       const { evaluate, end } = await writerOf('cut')
       // With the lock, this client takes the snapshot itself.
@@ -523,7 +523,7 @@ for (const release of releasesUnderTest()) {
       expect((await theirs('export', 'cut@s', '-')).slice(0, 5)).to.equal('first')
     })
 
-    it('resize() uses the image features as read after the exclusive lock is acquired', async () => {
+    it('resize() re-reads the image features after acquiring the exclusive lock', async () => {
       const image = await rbd.create('rbd/turned', 2 ** 20, { features: ['exclusive-lock'] })
       beforeNext('lock', () => script('feature enable turned object-map', 'object-map rebuild turned'))
       await image.resize(2 ** 24)
@@ -566,7 +566,7 @@ for (const release of releasesUnderTest()) {
         return image.id
       }
 
-      it('modifying an image with journaling fails with ENOTSUP, and leaves its header unchanged', async () => {
+      it('modifying an image with journaling enabled fails with ENOTSUP and leaves its header unchanged', async () => {
         await expectNoChanges('journaled', 'journaling', () => script('feature enable journaled journaling'))
       })
 
@@ -584,7 +584,7 @@ for (const release of releasesUnderTest()) {
         })
       }
 
-      it('modifying a migration source fails with ENOTSUP, and neither source nor target can be read', async () => {
+      it('images in a live migration cannot be read, and modifying the source fails with ENOTSUP', async () => {
         const id = await expectNoChanges('moving', 'migrating', () => script('migration prepare moving other/moved'))
         await expectRefusal((await rbd.open({ pool: 'rbd', id })).read(), 'migrated')
         await expectRefusal((await rbd.open('other/moved')).read(), 'migrated')
@@ -599,7 +599,7 @@ for (const release of releasesUnderTest()) {
         await expectRefusal((await rbd.open('rbd/dirty')).read(), 'cache')
       })
 
-      it('a format 1 image is listed and reserves its name, but opening it fails with ENOTSUP', async () => {
+      it('a format 1 image is listed and its name cannot be reused, but opening it fails with ENOTSUP', async () => {
         await script('create old -s 1M --image-format 1')
         await expectRefusal(rbd.open('rbd/old'), 'format 1')
         expect(await rejectionOf(rbd.create('rbd/old', 1))).to.include({ code: 'EEXIST' })

@@ -102,7 +102,7 @@ for (const release of releasesUnderTest()) {
       await cluster.stop()
     })
 
-    it('librbd reads all snapshots of a clone after deepCopy(), and after import() of `rbd export --export-format 2`', async () => {
+    it('librbd can read every snapshot of a clone that was copied with deepCopy() or restored with import()', async () => {
       const disk = await rbd.open('rbd/disk')
       await theirs(`export disk ${directory}/disk.v2 --export-format 2`)
       await rbd.import('rbd/imported', join(directory, 'disk.v2'), { format: 2 })
@@ -116,7 +116,7 @@ for (const release of releasesUnderTest()) {
       expect(copy).to.deep.equal(original!.slice(-1))
     })
 
-    it('importDiff() applies the diffs of `rbd export-diff`, and mergeDiff() equals `rbd merge-diff` byte for byte', async () => {
+    it('importDiff() and mergeDiff() are compatible with `rbd export-diff` and `rbd merge-diff`', async () => {
       const [a, b, merged] = [join(directory, 'a.diff'), join(directory, 'b.diff'), join(directory, 'merged.diff')]
       await Promise.all([theirs(`export-diff disk@a ${a}`), theirs(`export-diff disk@b --from-snap a ${b}`)])
       await theirs(`merge-diff ${a} ${b} ${merged}`)
@@ -134,14 +134,14 @@ for (const release of releasesUnderTest()) {
       expect(copy).to.deep.equal(original)
     })
 
-    it("a whole-object diff right after librbd's rollback reports the object that was rolled back", async () => {
+    it('a whole-object diff taken right after a librbd rollback reports the rolled-back object', async () => {
       const image = await rbd.open('rbd/rolled')
       expect(await collect(image.diff({ from: 'c', wholeObject: true }))).to.deep.equal([
         { offset: 0, length: OBJECT, exists: true }
       ])
     })
 
-    it('a diff of a small range reads only the relevant block of a librbd object map, and detects a wrong checksum', async () => {
+    it('diffing a small range reads and checksums only the relevant block of an object map written by librbd', async () => {
       const image = await rbd.open('rbd/sparse')
       const range = { offset: OBJECT * (2 ** 17 - 2), length: 4 * OBJECT }
       const expected = [{ offset: OBJECT * 2 ** 17, length: 1 }]

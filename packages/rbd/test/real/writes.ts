@@ -44,7 +44,7 @@ export function describeWrites(fixture: () => { readonly cluster: Cluster; reado
     })
     after(() => end())
 
-    it('rbd reads a clone after writes, zeroes, shrink, rollback, sparsify and flatten, and finds its object maps exact', async () => {
+    it("a clone modified by cephwire's write and maintenance operations exports correctly with Ceph's rbd and passes `rbd object-map check`", async () => {
       const size = 16 * OBJECT
       const content = Buffer.alloc(size, 'parent').fill(0, 8 * OBJECT, 12 * OBJECT)
       await rbd.create('rbd/origin', size, { objectSize: 2 * OBJECT })
@@ -87,7 +87,7 @@ export function describeWrites(fixture: () => { readonly cluster: Cluster; reado
       }
     })
 
-    it('a writable handle and librbd write in turn, and librbd takes a snapshot and resizes meanwhile', async () => {
+    it("cephwire and librbd can take turns modifying the same image and see each other's changes", async () => {
       await rbd.create('rbd/turns', OBJECT)
       const image = await rbd.open('rbd/turns', { writable: true })
       await image.write('a')
@@ -101,7 +101,7 @@ export function describeWrites(fixture: () => { readonly cluster: Cluster; reado
       expect(await evaluate(`image('turns').read(0, 3)`)).to.equal(`b'dbc'`)
     })
 
-    it('if librbd never releases the exclusive lock, it runs our maintenance requests, and our writes fail with EROFS', async () => {
+    it('while librbd refuses to release the exclusive lock, maintenance operations are forwarded to it and writes fail with EROFS', async () => {
       const parent = await rbd.create('rbd/keeper-base', 4 * OBJECT, { objectSize: OBJECT })
       await parent.createSnapshot('s')
       await parent.at('s').clone('rbd/keeper', { format: 2 })

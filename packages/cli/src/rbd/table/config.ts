@@ -5,7 +5,10 @@ import type { Command, Commands } from '../command.js'
 import type { Level } from '../config.js'
 import type { Operand } from '../operands.js'
 
-/** Description of the first argument of the `rbd config` commands for one level, such as `pool` or `image`. */
+/**
+ * Description of the first argument that the `rbd config` commands take at one configuration level, such as `pool` or
+ * `image`.
+ */
 interface Scope extends Pick<Command, 'args' | 'flags' | 'details'> {
   readonly operand: Operand
   /** Phrase that names the configuration level in the help summary of each command. */

@@ -74,7 +74,7 @@ for (const release of releasesUnderTest()) {
     }
 
     describe('totals', () => {
-      it('at least 300 commands behave like ceph, and at most 45 differ as documented', () => {
+      it('at least 300 commands behave the same in cephwire and ceph, and at most 45 have documented differences', () => {
         expect(same.length).to.be.at.least(300)
         expect(different.length).to.be.at.most(45)
       })

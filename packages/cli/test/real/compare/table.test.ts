@@ -20,12 +20,12 @@ describe('command comparison table', () => {
     expect([...new Set(met)]).to.have.members(Object.keys(differences))
   })
 
-  it('every normalization rule is used by at least one compared command', () => {
+  it('every output normalization rule is used by at least one command in the comparison with ceph', () => {
     const needed = commands.flatMap(({ rules: names = [] }) => names)
     expect([...new Set(needed)]).to.have.members(Object.keys(rules))
   })
 
-  it('the comparison table has at least 8 commands per group and 120 in total', () => {
+  it('the comparison with ceph covers at least 8 commands per group and 120 in total', () => {
     expect(groups.every(group => group.commands.length >= 8)).to.equal(true)
     expect(groups.flatMap(group => group.commands).length).to.be.at.least(120)
   })
