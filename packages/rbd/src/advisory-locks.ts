@@ -1,7 +1,7 @@
 /*
   Advisory locks of an image                 src/librbd/internal.cc
 
-  They are the same lock on the header as the exclusive lock, but have no watch and outlive their client.
+  They use the same cls lock on the header as the exclusive lock, but are not tied to a watch and outlive their client.
 */
 import { isErrno } from '@cephwire/rados'
 import { imageError } from './errors.js'
@@ -15,7 +15,7 @@ import type { ImageCtx } from './image-ctx.js'
 
 /** Options of `Image#lock()`. */
 export interface ImageLockOptions extends OpOptions {
-  /** Tag of a shared lock, which must be the same for all its holders. Default: none, the lock is exclusive. */
+  /** Tag of a shared lock. All holders must use the same tag. If omitted, the lock is exclusive. */
   readonly sharedTag?: string | undefined
 }
 
@@ -29,7 +29,7 @@ export interface BreakLockOptions extends OpOptions {
 
 export const breakLockKinds = { ...opKinds, blocklist: 'boolean' } as const satisfies OptionKinds<BreakLockOptions>
 
-/** Acquires an advisory lock that stays until it is removed. */
+/** Acquires an advisory lock, which persists until it is explicitly removed. */
 export async function lock(
   image: ImageCtx,
   cookie: string,
@@ -48,7 +48,7 @@ export async function lock(
 }
 
 /**
- * Removes the lock of any client.
+ * Breaks an image lock held by the given client.
  * @throws RadosError with ENOENT if that client does not hold a lock with that cookie
  */
 export async function breakLock(

@@ -1,5 +1,5 @@
 /*
-  Long operations that visit many objects: their options, and the loop that follows them
+  Options and the shared object loop for long-running operations
 */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { checkOptions, forEachConcurrent } from '@cephwire/internal'
@@ -8,9 +8,9 @@ import { outOfRange } from './spec.js'
 import type { OptionKind, OptionKinds } from '@cephwire/internal'
 import type { OpOptions } from '@cephwire/rados'
 
-/** Options of a long operation. `timeout` applies to each op, and `signal` stops the operation between two objects. */
+/** Options for long-running operations. `timeout` applies to each RADOS op, and `signal` is checked between objects. */
 export interface BulkOptions extends OpOptions {
-  /** Maximum number of objects in flight. Default: 10, as rbd_concurrent_management_ops. */
+  /** Maximum number of objects processed concurrently. Default: 10, like `rbd_concurrent_management_ops`. */
   readonly concurrency?: number | undefined
   /** Progress callback, called with the completed fraction from 0 to 1. */
   readonly progress?: ((fraction: number) => void) | undefined
@@ -48,13 +48,13 @@ export interface ObjectRange {
   readonly end: number
   /** Returns whether to run the task for an object. Default: the task runs for every object. */
   readonly filter?: ((object: number) => boolean) | undefined
-  /** Returns whether to leave out the remaining objects. It is called right before each task. */
+  /** Returns true to skip all remaining objects. Called just before each task starts. */
   readonly isStopped?: (() => boolean) | undefined
 }
 
 /**
- * Runs a task for each object of a range, and reports the progress. After an error or an abort, it starts no more tasks
- * and waits for those in flight.
+ * Runs a task for each object in a range and reports progress. On error or abort, stops starting new tasks and waits
+ * for the running ones.
  */
 export async function forEachObject(
   { start = 0, end, filter, isStopped = () => false }: ObjectRange,

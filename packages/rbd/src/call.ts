@@ -32,7 +32,7 @@ export interface RbdOpTrace {
 
 const trace = createTracer<RbdOpTrace>('ceph:rbd:op')
 
-/** Returns the trace context of a call on an image that is not open yet. */
+/** Returns the trace context for an API call on an image that has not been opened yet. */
 export function contextOf(client: Rados, operation: string, image: ParsedImage): RbdOpTrace {
   const { poolLabel: pool, namespace, name, snapshot } = image
   return { client, operation, pool, namespace, image: formatSpec(pool, namespace, name, snapshot) }
@@ -47,7 +47,8 @@ const subjectOf = ({ pool, namespace, image }: RbdOpTrace): string =>
   image ?? `pool ${pool}${namespace === '' ? '' : `, namespace ${namespace}`}`
 
 /**
- * Runs and traces a promise-returning call, which `Rados#close()` waits for. `work` must use the client passed to it.
+ * Runs and traces an asynchronous API call. `Rados#close()` waits for it to finish. `work` must use the client that it
+ * receives as its argument.
  */
 export function runCall<T>(client: Rados, context: () => RbdOpTrace, work: (rados: Rados) => Promise<T>): Promise<T> {
   return trace(context, async () => {
@@ -60,8 +61,8 @@ export function runCall<T>(client: Rados, context: () => RbdOpTrace, work: (rado
 }
 
 /**
- * Runs and traces a call that returns an iterator or a stream. The call lasts from the first `next()` to the end of the
- * iteration.
+ * Runs and traces an API call that returns an iterator or a stream. The trace spans from the first `next()` to the end
+ * of the iteration.
  */
 export async function* runIteration<T>(
   client: Rados,

@@ -22,16 +22,17 @@ import type { ParsedImage } from './spec.js'
 /** Options of `Image#clone()`. */
 export interface CloneOptions extends CreateOptions {
   /**
-   * Clone format. Format 1 needs a protected snapshot in the same namespace. Format 2 needs neither, but clients before
-   * Mimic can use neither the clone nor its parent. Default: `rbd_default_clone_format`, which normally means 2 if the
-   * cluster's `require_min_compat_client` is Mimic or later, and otherwise 1. A new cluster has Luminous.
+   * Clone format. Format 1 requires a protected parent snapshot in the same namespace. Format 2 lifts both
+   * restrictions, but pre-Mimic clients cannot use the clone or its parent. Default: `rbd_default_clone_format`, which
+   * normally selects 2 if the cluster's `require_min_compat_client` is Mimic or later, and 1 otherwise. New clusters
+   * set it to Luminous.
    */
   readonly format?: 1 | 2 | undefined
 }
 
 const cloneKinds = { ...createKinds, format: 'number' } as const satisfies OptionKinds<CloneOptions>
 
-/** Number of the first release that supports format 2 clones. */
+/** Major version of Mimic, the first release to support format 2 clones. */
 const MIMIC = 13
 /** Key prefix of librbd's internal image metadata, which is not copied to clones. */
 export const INTERNAL_METADATA_PREFIX = '.rbd'
@@ -87,7 +88,7 @@ export async function cloneImage(image: ImageCtx, child: ParsedImage, given: Clo
         cls.attachParent({ parent: spec, overlap: BigInt(found.size), reattach: false }),
         ...(format === 2 ? [cls.setOperations({ features: CLONE_CHILD, mask: CLONE_CHILD })] : [])
       )
-      // The clone names its parent first, since the record of a clone that does not counts as stale.
+      // Attach the parent first: a child record is considered stale if the clone does not point back to the parent.
       await op.run(options)
       await (format === 2 ? recordFormat2 : recordFormat1)(parent, clone, undo, options)
       for await (const [key, value] of cls.pages(pool, oid, cls.listMetadata, ([key]) => key, options)) {
@@ -106,7 +107,7 @@ export async function cloneImage(image: ImageCtx, child: ParsedImage, given: Clo
 async function defaultFormat(rados: Rados, pool: Pool, settings: Settings, options: OpOptions): Promise<1 | 2> {
   const format = settings.get('rbd_default_clone_format')
   if (format !== 'auto') return format === '1' ? 1 : 2
-  // librbd also looks at the features in use, but the monitors allow none that are newer than this release.
+  // librbd also checks the features in use, but the monitors do not allow features newer than this release.
   return (await latestOsdmap(rados, pool, options)).requireMinCompatClient < MIMIC ? 1 : 2
 }
 

@@ -36,7 +36,7 @@ const vectorHead = versioned(HEADER, { count: u64 })
 /** Input of `object_map_save`: a BitVector followed by the length of its checksums. The OSD adds missing checksums. */
 const mapInput = record({ head: blob, states: rest, checksumBytes: u32 })
 
-/** Replaces an object map. `states` has two bits for each of `count` objects. */
+/** Builds the cls method call that overwrites an object map. `states` holds two bits for each of `count` objects. */
 export const saveMap = (count: number, states: Uint8Array): Update => ({
   method: 'object_map_save',
   input: encode(mapInput, { head: encode(vectorHead, { count: BigInt(count) }), states, checksumBytes: 0 })
@@ -90,7 +90,7 @@ export const leaveGroup = update('image_group_remove', groupSpec)
 const memberSpec = versioned(HEADER, { id: string, poolId: s64 })
 export type MemberSpec = Value<typeof memberSpec>
 export const MemberState = { Attached: 0, Incomplete: 1 } as const
-/** An image of a group with its membership state: `cls::rbd::GroupImageStatus`. */
+/** A member image and its membership state: `cls::rbd::GroupImageStatus`. */
 const member = versioned(HEADER, { image: memberSpec, state: u8 })
 export type Member = Value<typeof member>
 
@@ -125,5 +125,5 @@ export const listRecords = (last: SnapshotRecord | undefined): Query<readonly Sn
   }),
   output: list(snapshotRecord)
 })
-/** Queries the creation order of group snapshots by their IDs. OSDs before Tentacle may lack this method. */
+/** Queries the creation order of group snapshots, keyed by snapshot ID. Pre-Tentacle OSDs may lack this cls method. */
 export const listRecordOrder = pagedQuery('group_snap_list_order', map(string, u64))

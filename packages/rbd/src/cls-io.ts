@@ -12,10 +12,10 @@ const mapUpdate = record(mapRange)
 const conditionalMapUpdate = record({ ...mapRange, current: u8 })
 
 /**
- * Sets the state of the objects from `start` up to `end`, exclusive, in an object map. An op can have only one such
- * call, since a second call would not see the changes of the first.
+ * Builds the cls method call that sets the object map state of objects `start` to `end` (exclusive). Use it at most
+ * once per RADOS op, because a second update would not see the changes made by the first.
  *
- * @param current if given, only objects in this state change; Exists also matches ExistsClean
+ * @param current if given, only objects currently in this state are updated; Exists also matches ExistsClean
  */
 export function updateMap(start: number, end: number, state: number, current?: number): Update {
   const range = { start: BigInt(start), end: BigInt(end), state }
@@ -28,7 +28,7 @@ export function updateMap(start: number, end: number, state: number, current?: n
 
 const flagsUpdate = record({ flags: u64, mask: u64, snapshot: u64 })
 
-/** Sets the flags of HEAD or of a snapshot: 1 for an invalid object map, 2 for an invalid fast-diff. */
+/** Sets the image flags on HEAD or a snapshot: 1 marks the object map invalid, 2 marks fast-diff invalid. */
 export const setFlags = (flags: bigint, mask: bigint, snapshot: bigint): Update => ({
   method: 'set_flags',
   input: encode(flagsUpdate, { flags, mask, snapshot })
@@ -36,7 +36,10 @@ export const setFlags = (flags: bigint, mask: bigint, snapshot: bigint): Update 
 
 const sparseData = record({ extents: list(record({ offset: u64, length: u64 })), data: blob })
 
-/** Creates a data object with the given extents, in ascending order. Has no effect if the object exists. */
+/**
+ * Builds the cls method call for a sparse copy-up, which creates a data object from extents sorted by offset. It has no
+ * effect if the object already exists.
+ */
 export function sparseCopyup(parts: readonly { readonly offset: number; readonly data: Uint8Array }[]): Update {
   const extents = parts.map(({ offset, data }) => ({ offset: BigInt(offset), length: BigInt(data.length) }))
   const data = parts.length === 1 ? parts[0]!.data : Buffer.concat(parts.map(part => part.data))
@@ -59,7 +62,7 @@ export const addSnapshotTo = (kind: Uint8Array, name: string, id: bigint): Updat
   input: Buffer.concat([encode(newSnapshot, { name, id }), kind])
 })
 
-/** Removes the parent link of HEAD and, with deep-flatten, of the snapshots. */
+/** cls method call that detaches HEAD from the parent image. With deep-flatten, it detaches the snapshots too. */
 export const detachParent: Update = { method: 'parent_detach', input: EMPTY }
-/** Sets the modification time of an image to the OSD's clock. */
+/** cls method call that sets the image's modification timestamp to the OSD's current time. */
 export const setModifyTimestamp: Update = { method: 'set_modify_timestamp', input: EMPTY }

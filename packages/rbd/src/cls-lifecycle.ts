@@ -8,12 +8,12 @@ import type { Value } from '@cephwire/codec/struct'
 import type { OpOptions, Pool } from '@cephwire/rados'
 import type { Query, Update } from './cls-rbd.js'
 
-/** Calls one cls_rbd method that writes. */
+/** Executes a single cls_rbd write method on an object. */
 export async function call(pool: Pool, oid: string, method: Update, options: OpOptions): Promise<void> {
   await addUpdates(pool.writeOp(oid), method).run(options)
 }
 
-/** Queries the ID of an image or a group by its name in the directory object. */
+/** Looks up an image or group ID by name in the directory object. */
 export const getIdByName = (name: string): Query<string> => ({
   method: 'dir_get_id',
   input: encode(byteString, name),
@@ -21,7 +21,7 @@ export const getIdByName = (name: string): Query<string> => ({
 })
 export const renameImage = update('dir_rename_image', record({ from: byteString, to: byteString, id: string }))
 
-/** States of the image directory of a namespace: `cls::rbd::DirectoryState`. */
+/** States of a namespace's image directory: `cls::rbd::DirectoryState`. */
 export const DirectoryState = { Ready: 0, AddDisabled: 1 } as const
 /** Sets the state of an image directory. AddDisabled fails with EBUSY unless the directory is empty. */
 export const setDirectoryState = update('dir_state_set', u8)
@@ -43,7 +43,7 @@ export const setTrashState = update('trash_state_set', record({ id: string, stat
 export const trashSnapshot = update('snapshot_trash_add', u64)
 export const removeSnapshot = update('snapshot_remove', u64)
 export const renameSnapshot = update('snapshot_rename', record({ id: u64, name: byteString }))
-/** Value of the snapshot limit that stands for no limit. */
+/** Snapshot limit value that means unlimited. */
 export const NO_LIMIT = 2n ** 64n - 1n
 export const setSnapshotLimit = update('snapshot_set_limit', u64)
 
@@ -52,9 +52,9 @@ export const Protection = { Unprotected: 0, Unprotecting: 1, Protected: 2 } as c
 
 /** The namespace of a snapshot: `cls::rbd::SnapshotNamespace`. */
 interface SnapshotNamespace {
-  /** Encoded snapshot namespace, which identifies the namespace in requests to the owner of the exclusive lock. */
+  /** Encoded snapshot namespace, in the form used in requests to the exclusive lock owner. */
   readonly encoded: Uint8Array
-  /** Former name of a user snapshot that is in the trash. */
+  /** Original name of a user snapshot that has been moved to the trash namespace. */
   readonly trashedUserName: string | undefined
 }
 
@@ -83,8 +83,8 @@ export const getSnapshotNamespace = (id: bigint): Query<SnapshotNamespace> => ({
 })
 
 /**
- * Merges the object map of a snapshot that is being removed into the next newer map. Objects that had changed in the
- * removed snapshot are marked as changed there.
+ * Merges the object map of a snapshot being removed into the next newer object map. Objects that were dirty in the
+ * removed snapshot are marked dirty in the newer map.
  * @param map output of `object_map_load` for the removed snapshot
  */
 export const removeSnapshotFromMap = (map: Uint8Array): Update => ({ method: 'object_map_snap_remove', input: map })

@@ -12,7 +12,7 @@ import type { OpOptions, Pool, WriteOp } from '@cephwire/rados'
 /** Snapshot ID of the image HEAD, its current writable state: CEPH_NOSNAP. */
 export const HEAD = 2n ** 64n - 2n
 
-/** A call of a read-only cls_rbd method: the method name, its encoded input and the decoder of its output. */
+/** A read-only cls_rbd method call: the method name, the encoded input and a decoder for the output. */
 export interface Query<T> {
   readonly method: string
   readonly input: Uint8Array
@@ -84,7 +84,7 @@ export const getSnapContext = query('get_snapcontext', record({ seq: u64, snaps:
 export const getStripe = query('get_stripe_unit_count', record({ unit: u64, count: u64 }))
 export const getDataPool = query('get_data_pool', s64)
 export const getParent = query('parent_get', parentSpec)
-/** Queries the parent overlap in bytes at a snapshot; undefined if the image had no parent then. */
+/** Queries a snapshot's parent overlap in bytes. The result is undefined if the snapshot has no parent. */
 export const getParentOverlap = queryAtSnapshot('parent_overlap_get', overlap)
 export const getSnapshot = queryAtSnapshot('snapshot_get', snapshotInfo)
 export const getProtection = queryAtSnapshot('get_protection_status', u8)
@@ -95,7 +95,7 @@ export const getFeatures = (): Query<{ readonly all: bigint; readonly needed: bi
   output: record({ all: u64, needed: u64 })
 })
 
-/** Queries the name of an image or a group by its ID in the directory object. */
+/** Looks up an image or group name by ID in the directory object. */
 export const getName = (id: string): Query<string> => ({
   method: 'dir_get_name',
   input: encode(string, id),
@@ -118,10 +118,10 @@ export const getMirrored = (id: string): Query<Value<typeof mirroredImage>> => (
 export const getCreateTimestamp = query('get_create_timestamp', utimeCodec)
 export const getAccessTimestamp = query('get_access_timestamp', utimeCodec)
 export const getModifyTimestamp = query('get_modify_timestamp', utimeCodec)
-/** Queries the operation features of an image. Fails unless the image has the feature `operations`. */
+/** Queries an image's op features. Fails unless the `operations` feature is enabled. */
 export const getOpFeatures = query('op_features_get', u64)
 export const getSnapshotLimit = query('snapshot_get_limit', u64)
-/** Queries the group of an image: `cls::rbd::GroupSpec`. The pool is -1 if the image is in no group. */
+/** Queries the group that an image belongs to: `cls::rbd::GroupSpec`. The pool ID is -1 if there is none. */
 export const getGroup = query('image_group_get', versioned(HEADER, { pool: s64, group: string }))
 
 /** Pool, image ID and namespace of a clone: `cls::rbd::ChildImageSpec`. */
@@ -130,7 +130,7 @@ const childImage = versioned({ v: 2, compat: 1 }, { pool: s64, image: string, na
 export const listChildren = queryAtSnapshot('children_list', list(childImage))
 
 const oldParent = record({ pool: s64, image: string, snapshot: u64 })
-/** Queries the format 1 clones of a snapshot, which are recorded in the object `rbd_children` of each clone's pool. */
+/** Queries the format 1 clones of a snapshot, which are recorded in the `rbd_children` object in each clone's pool. */
 export const listFormat1Children = (parent: Value<typeof oldParent>): Query<readonly string[]> => ({
   method: 'get_children',
   input: encode(oldParent, parent),
@@ -141,7 +141,7 @@ export const listFormat1Children = (parent: Value<typeof oldParent>): Query<read
   Methods that write, used as steps of a WriteOp
 */
 
-/** A call of a cls_rbd method that writes: the method name and its encoded input. */
+/** A cls_rbd write method call: the method name and the encoded input. */
 export interface Update {
   readonly method: string
   readonly input: Uint8Array
@@ -165,7 +165,7 @@ export const attachParent = update('parent_attach', record({ parent: parentSpec,
 export const setOperations = update('op_features_set', record({ features: u64, mask: u64 }))
 export const attachChild = update('child_attach', record({ snapshot: u64, child: childImage }))
 export const detachChild = update('child_detach', record({ snapshot: u64, child: childImage }))
-/** Resizes an object map. New entries get the given state: 0 for objects that do not exist. */
+/** Resizes an object map. New entries are initialized to the given state (0 means nonexistent). */
 export const resizeMap = update('object_map_resize', record({ objects: u64, state: u8 }))
 /**
  * Marks all existing objects in HEAD's object map as clean, so that fast-diff tracks changes since the new snapshot.

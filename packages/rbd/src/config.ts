@@ -1,5 +1,5 @@
 /*
-  Options of librbd at global, pool and image level        src/librbd/api/Config.cc, PoolMetadata.cc
+  librbd options at global, pool and image level        src/librbd/api/Config.cc, PoolMetadata.cc
 */
 import { checkOptions } from '@cephwire/internal'
 import { RadosError } from '@cephwire/rados'
@@ -32,16 +32,16 @@ export interface ConfigOption {
   readonly name: string
   readonly value: string
   /**
-   * Origin of the value. For a pool or an image: `image`, `pool`, or `config` for this client's configuration and the
-   * defaults. For an entity: the section of the configuration database.
+   * Source of the value. For a pool or image scope, this is `image`, `pool`, or `config` (this client's configuration
+   * or the default). For an entity scope, it is the section of the configuration database.
    */
   readonly source: string
 }
 
-/** Storage of the options at one level. */
+/** Accessors for the config options stored at one level: entity, pool or image. */
 interface Level {
   list(): Promise<readonly ConfigOption[]>
-  /** The `source` of the options that are set at this level. */
+  /** The `source` reported for config options that are set at this level. */
   readonly source: string
   set(name: OptionName, value: string): Promise<void>
   remove(name: OptionName): Promise<void>
@@ -50,9 +50,9 @@ interface Level {
 const scopeKinds = { entity: 'string', pool: 'any', image: 'any' } as const
 
 /**
- * The `rbd_*` options of Ceph, as `rbd config` shows and changes them. See `Rbd#config`.
+ * Reads and modifies Ceph's `rbd_*` options, like `rbd config`. See `Rbd#config`.
  *
- * All methods throw a TypeError for the name of an option that Ceph 20.2 does not have.
+ * All methods throw a TypeError if the option name is unknown to Ceph 20.2.
  */
 export class Config {
   readonly #rados: Rados
@@ -63,15 +63,17 @@ export class Config {
   }
 
   /**
-   * Returns options sorted by name. For an entity, these are the entries of the configuration database that apply to
-   * it. For a pool or an image, these are all options that can be overridden there, with their effective values.
+   * Lists config options, sorted by name. For an entity, returns the configuration database entries that apply to it.
+   * For a pool or an image, returns the effective value of every option that can be overridden at that level.
    * Implements `rbd_config_pool_list()` and `rbd_config_image_list()`.
    */
   async list(scope: ConfigScope, options: OpOptions = {}): Promise<readonly ConfigOption[]> {
     return this.#call('list', scope, options, level => level.list())
   }
 
-  /** Returns the value of an option if it is set at exactly this level, and otherwise undefined. */
+  /**
+   * Returns the value that a config option is set to in the given scope, or undefined if it is not set in that scope.
+   */
   async get(scope: ConfigScope, name: string, options: OpOptions = {}): Promise<string | undefined> {
     checkOptionName(name, 'get')
     const all = await this.#call('get', scope, options, async level =>
@@ -81,9 +83,9 @@ export class Config {
   }
 
   /**
-   * Sets an option at one level.
+   * Sets a config option for an entity, a pool or an image.
    *
-   * @throws RadosError with EINVAL for an invalid value, or an option that this level cannot override
+   * @throws RadosError with EINVAL if the value is invalid or the option cannot be overridden at that level
    */
   async set(
     scope: ConfigScope,
@@ -99,9 +101,9 @@ export class Config {
   }
 
   /**
-   * Removes an option from one level.
+   * Removes a config option from an entity, a pool or an image.
    *
-   * @throws RadosError with ENOENT if a pool or an image does not set the option
+   * @throws RadosError with ENOENT if the option is not set on the pool or image
    */
   async remove(scope: ConfigScope, name: string, options: OpOptions = {}): Promise<void> {
     checkOptionName(name, 'remove')
@@ -195,7 +197,10 @@ function entityLevel({ mon }: Rados, who: string, options: OpOptions): Level {
   }
 }
 
-/** Lists the options that a level can override. Overrides are shown as they were given, other values as Ceph prints them. */
+/**
+ * Lists the config options that can be overridden for a pool or an image. Overrides are returned verbatim; all other
+ * values are formatted the way Ceph prints them.
+ */
 function listSettings(settings: Settings, level: 'pool' | 'image'): readonly ConfigOption[] {
   return Object.keys(OPTIONS).flatMap(name => {
     if (!canOverride(level, name)) return []
@@ -207,7 +212,7 @@ function listSettings(settings: Settings, level: 'pool' | 'image'): readonly Con
 function poolLevel(rados: Rados, pool: Pool, options: OpOptions): Level {
   const change = async (update: cls.Update): Promise<void> => {
     await lifecycle.call(pool, POOL_INFO_OID, update, options)
-    // A change of this option makes librbd's open images read the overrides again. Most clients' caps do not allow it.
+    // Bumping this option makes librbd clients reload the overrides for their open images. Most clients lack the caps.
     const timestamp = String(Math.floor(Date.now() / 1000))
     await entityLevel(rados, 'global', { timeout: options.timeout })
       .set('rbd_config_pool_override_update_timestamp', timestamp)

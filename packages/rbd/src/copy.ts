@@ -30,17 +30,20 @@ import type { ParsedImage } from './spec.js'
 
 /** Options of `Image#deepCopy()`. */
 export interface DeepCopyOptions extends CopyOptions {
-  /** Whether the copy of a clone includes the parent's data, instead of being a clone of that parent. Default: false. */
+  /**
+   * Whether to copy the parent's data into the destination instead of making it a clone of the same parent. Applies
+   * only if the source is a clone. Default: false.
+   */
   readonly flatten?: boolean | undefined
 }
 
 export const deepCopyKinds = { ...copyKinds, flatten: 'boolean' } as const satisfies OptionKinds<DeepCopyOptions>
 
-/** Copies the content, layout and metadata of HEAD or of one snapshot to a new image without a parent. */
+/** Copies the data, layout and metadata of HEAD or a snapshot to a new standalone image. */
 export const copyImage = (source: ImageCtx, spec: ParsedImage, options: CopyOptions): Promise<ImageCtx> =>
   copyViews(source, spec, [], { ...options, flatten: true })
 
-/** Copies an image with its user snapshots, up to the selected one. */
+/** Deep-copies an image, including its user snapshots up to the selected snapshot or HEAD. */
 export function deepCopyImage(source: ImageCtx, spec: ParsedImage, options: DeepCopyOptions): Promise<ImageCtx> {
   const snapshots = source.header.snapshots.filter(({ id, kind }) => kind === SnapshotKind.User && id <= source.view.id)
   return copyViews(source, spec, snapshots, options)
@@ -63,11 +66,11 @@ async function copyViews(
   const metadata = entries.filter(([key]) => !key.startsWith(INTERNAL_METADATA_PREFIX))
   const location = await createCopy(source, spec, isClone ? undefined : oldest.size, options)
   return populate(source.rados, location, { ...op, metadata }, async copy => {
-    // Shrinking cuts the overlap, and growing does not restore it.
+    // Shrinking reduces the parent overlap, and growing does not restore it.
     if (isClone) await resizeTo(copy, oldest.overlap, options)
     for (const [i, view] of views.entries()) {
       const image = imageAt({ ...source, view })
-      // The source was shrunk, and may have grown again. What it has beyond the overlap is copied anew.
+      // The source was shrunk and may have grown since. Any data beyond the parent overlap is copied again.
       const isCut = view.overlap > 0 && view.overlap < copy.owner.lease.image.view.overlap
       if (isCut) await resizeTo(copy, view.overlap, options)
       await resizeTo(copy, view.size, options)
@@ -77,7 +80,7 @@ async function copyViews(
           : changesUpTo(image, views[i - 1]?.id ?? 0n, isCut ? view.overlap : view.size, op)
       const share = (done: number): void => progress?.((i + done) / views.length)
       await copyExtents(image, changes, copy, { ...options, progress: share, isEmpty: i === 0 && !isClone })
-      // The source was flattened after its previous snapshot, which kept the parent.
+      // The source was flattened after the previous snapshot, which still references the parent.
       if (view.overlap === 0 && copy.owner.lease.image.view.overlap > 0) await flatten(copy, { ...op, concurrency })
       const snapshot = snapshots[i]
       if (snapshot === undefined) continue
@@ -88,17 +91,15 @@ async function copyViews(
   })
 }
 
-/**
- * Yields the extents that changed since a snapshot for offsets below `end`, and all allocated extents from `end` on.
- */
+/** Yields the extents below offset `end` that changed since a snapshot, followed by all allocated extents beyond it. */
 async function* changesUpTo(image: ImageAt, from: bigint, end: number, options: OpOptions): AsyncGenerator<DiffExtent> {
   yield* diffSince(image, from, { ...options, length: end })
   if (end < image.view.size) yield* diffSince(image, 0n, { ...options, offset: end })
 }
 
 /**
- * Creates the destination of a copy: an empty image of the given size or, without a size, a clone of the source's
- * parent.
+ * Creates the destination image for a copy. If `size` is given, it is an empty image; otherwise it is a clone of the
+ * source's parent.
  */
 async function createCopy(
   source: ImageCtx,
@@ -111,7 +112,7 @@ async function createCopy(
   try {
     if (size !== undefined) return await createImage(source.rados, spec, size, options)
     const parent = await openParent(source, { signal: given.signal, timeout: given.timeout })
-    // An unprotected snapshot can have clones of format 2 only.
+    // An unprotected snapshot can only be cloned with clone format 2.
     return await cloneImage(
       parent,
       spec,
@@ -122,7 +123,7 @@ async function createCopy(
   }
 }
 
-/** Makes the given extents of the copy equal to those of the source. */
+/** Copies the given extents from the source image to the destination, zeroing those that hold no data. */
 function copyExtents(
   source: ImageAt,
   changes: AsyncIterable<DiffExtent>,
@@ -130,7 +131,7 @@ function copyExtents(
   options: CopyOptions & { readonly isEmpty: boolean }
 ): Promise<void> {
   const { signal, timeout, concurrency = DEFAULT_CONCURRENCY, progress } = options
-  // Reads and writes share the concurrency.
+  // The concurrency limit is split between reads and writes.
   const half = { concurrency: Math.ceil(concurrency / 2) }
   return withSparseWriter(copy, { ...options, ...half }, async writer => {
     for await (const parts of new ImageReader(source, { signal, timeout }).readAll(toRead(changes), half)) {

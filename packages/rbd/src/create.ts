@@ -23,11 +23,14 @@ import type { Settings } from './settings.js'
 import type { ParsedImage } from './spec.js'
 
 /**
- * Options of `Rbd#create()` and `Image#clone()`. As in librbd, the defaults are Ceph's options `rbd_default_*`: from the
- * pool's metadata, the client's `config`, CEPH_ARGS, ceph.conf or the monitors, in this order.
+ * Options of `Rbd#create()` and `Image#clone()`. As in librbd, defaults come from the `rbd_default_*` config options,
+ * which are looked up in this order: pool metadata, the client's `config`, CEPH_ARGS, ceph.conf, the monitors.
  */
 export interface CreateOptions extends OpOptions {
-  /** Object size in bytes, a power of two from 4 KiB to 32 MiB. Default: by `rbd_default_order`, normally 4 MiB. */
+  /**
+   * Object size in bytes, a power of two from 4 KiB to 32 MiB. Default: derived from `rbd_default_order`, normally 4
+   * MiB.
+   */
   readonly objectSize?: number | undefined
   /**
    * Stripe unit in bytes, which must divide the object size, and stripe count. Default: `rbd_default_stripe_unit` and
@@ -44,10 +47,7 @@ export interface CreateOptions extends OpOptions {
    * with `rbd`, object-map implies fast-diff, and the options `stripe` and `dataPool` imply striping and data-pool.
    */
   readonly features?: readonly Feature[] | undefined
-  /**
-   * Whether to leave out the features that allow only one writer at a time: exclusive-lock and those that need it.
-   * Default: false.
-   */
+  /** Whether to omit the single-writer features: exclusive-lock and the features that depend on it. Default: false. */
   readonly shared?: boolean | undefined
 }
 
@@ -93,12 +93,12 @@ export function checkCreateOptions(
 }
 
 /**
- * Steps that roll back a failed image creation, oldest first. Each step affects only the new image, even if the op that
- * it reverts was never executed.
+ * Undo steps for a failed image creation, oldest first. Each step touches only the new image, so it is safe to run even
+ * if the op that it reverts never executed.
  */
 export type Undo = (() => Promise<unknown>)[]
 
-/** Additional steps of a creation, which make the new image a clone. */
+/** Hooks into image creation that turn the new image into a clone. */
 export interface Origin {
   /** Checks the request against the destination pool and its settings, before anything is created. */
   check(pool: Pool, settings: Settings): Promise<void>
@@ -193,8 +193,8 @@ function layoutOf(pool: Pool, given: CreateOptions, settings: Settings, method: 
 }
 
 /**
- * Returns the features of a new image, except the features that its layout implies.
- * @throws RadosError with ENOTSUP for a feature that needs librbd; with EINVAL for invalid defaults
+ * Returns the features for a new image, excluding those implied by its layout.
+ * @throws RadosError with ENOTSUP for a feature that requires librbd; with EINVAL for invalid defaults
  */
 function featuresOf(pool: Pool, { features, shared = false }: CreateOptions, settings: Settings): Set<Feature> {
   const all = features ?? FEATURES.filter((_, bit) => ((settings.number('rbd_default_features') >> bit) & 1) === 1)

@@ -1,9 +1,9 @@
 /*
-  Verification that a diff fits the image to which it is applied
+  Verification that a diff matches the image it is applied to
 
-  A diff gives the right result only if HEAD has the content of its start snapshot. `rbd import-diff` does not check that.
-  An interrupted import has changed HEAD too, but must be able to run again. So each byte of HEAD may have either the value
-  of the start snapshot or the one that the diff writes. Nothing is written until all changed bytes have been compared.
+  A diff only produces the right result if HEAD matches its start snapshot, which `rbd import-diff` does not check. An
+  interrupted import also modifies HEAD, but must be restartable. Each byte of HEAD may therefore match either the start
+  snapshot or the data in the diff. Nothing is written until all changed bytes have been compared.
 */
 import { DEFAULT_CONCURRENCY } from './bulk.js'
 import { diffSince } from './diff-iterate.js'
@@ -18,7 +18,7 @@ import type { BulkOptions } from './bulk.js'
 import type { DiffReader, DiffRecord } from './diff-format.js'
 import type { ImageAt, SnapshotState } from './header.js'
 
-/** A record of a diff, or a part of it, that was read but not applied. Without `data`, it zeroes its range. */
+/** All or part of a diff record that has been read but not yet applied. If `data` is undefined, it zeroes its range. */
 export interface HeldRecord extends Extent {
   readonly data: Buffer | undefined
 }
@@ -26,13 +26,13 @@ export interface HeldRecord extends Extent {
 /** The records that `verifyBase()` has read from a diff. They must be applied before the remaining records. */
 export interface Consumed {
   readonly held: readonly HeldRecord[]
-  /** Unread remainder of a partly read record. Its data comes next in the input. */
+  /** Unread remainder of a partially read diff record. Its data is next in the input stream. */
   readonly rest: DiffRecord | undefined
 }
 
 /** Estimated memory overhead in bytes of each buffered diff record, in addition to its data. */
 const RECORD_OVERHEAD_BYTES = 256
-/** Number of bytes by which the buffered diff records may grow before the already applied records are dropped. */
+/** Number of bytes that the diff record buffer may grow by before already applied records are pruned. */
 const PRUNE_BYTES = 16 * 1024 * 1024
 
 const costOf = ({ data }: HeldRecord): number => (data?.length ?? 0) + RECORD_OVERHEAD_BYTES
@@ -60,7 +60,7 @@ export async function verifyBase(
   }
   if (head.view.size < Math.min(from?.size ?? 0, diff.size)) throw changed()
 
-  // An interrupted import lacks at most the chunks that were in flight.
+  // After an interrupted import, only the chunks that were in flight can be missing.
   const maxMissing = (Math.max(concurrency, DEFAULT_CONCURRENCY) + 2) * MAX_CHUNK_BYTES
   let held: HeldRecord[] = []
   let cost = 0
@@ -83,7 +83,7 @@ export async function verifyBase(
     }
   }
 
-  // Compared with an empty image, the data that a clone inherits is a change too.
+  // Relative to an empty image, data that a clone inherits from its parent also counts as changed.
   const changes = diffSince(head, from?.id ?? 0n, options)
   for await (const batch of contentOf(head, changes, options)) {
     const before: Content[] = []
@@ -105,7 +105,7 @@ interface Content extends Extent {
   readonly data: Buffer
 }
 
-/** Yields the content of extents in batches. Large extents are split. */
+/** Reads the given extents and yields their data in batches. Large extents are split. */
 async function* contentOf(
   image: ImageAt,
   extents: AsyncIterable<Extent> | Iterable<Extent>,
@@ -120,7 +120,7 @@ async function* contentOf(
   }
 }
 
-/** Returns the content that a range has once the records are applied and the image is cut at `size`. */
+/** Returns the data that a range would hold after applying the diff records and truncating the image to `size`. */
 function applyTo(base: Buffer, range: Extent, records: readonly HeldRecord[], size: number): Buffer {
   const result = Buffer.from(base)
   const first = records.findLastIndex(record => endOf(record) <= range.offset) + 1

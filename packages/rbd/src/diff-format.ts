@@ -74,13 +74,16 @@ async function readBanner(input: Input, banner: string): Promise<void> {
   throw streamError('EINVAL', `The stream has another format: expected the banner "${banner.trim()}"`)
 }
 
-/** Beginning of a record. In version 2, `end` is the position at which the record claims to end. */
+/** Header of a record in a diff or export stream. In version 2, `end` is the record's declared end position. */
 interface Tag {
   readonly tag: string
   readonly end?: number
 }
 
-/** Reads the next tag that is among `known`. Version 2 skips other records, which a later release may have added. */
+/**
+ * Reads the next record tag listed in `known`. In version 2, unknown records are skipped, because a later release may
+ * have added them.
+ */
 async function readTag(input: Input, version: Version, known: string, endTag: string): Promise<Tag> {
   for (;;) {
     const code = await readByte(input)
@@ -93,14 +96,14 @@ async function readTag(input: Input, version: Version, known: string, endTag: st
   }
 }
 
-/** Checks the declared length of a diff record. `dataLength` is the number of its bytes that are still unread. */
+/** Validates the declared length of a diff record. `dataLength` is the number of payload bytes not yet read. */
 function checkLength(input: Input, { tag, end }: Tag, dataLength = 0): void {
   if (end !== undefined && end !== input.position + dataLength) throw damaged(input, `record ${tag} has a wrong length`)
 }
 
 /**
- * Checks that at most zero padding follows the end record. Other bytes mean that a damaged byte was mistaken for the
- * end record, or that several streams were concatenated.
+ * Verifies that nothing but zero padding follows the end record. Anything else means that a corrupt byte was mistaken
+ * for the end record, or that several streams were concatenated.
  */
 export async function checkEnd(input: Input): Promise<void> {
   const rest = Buffer.alloc(PADDING_BYTES)
@@ -108,7 +111,7 @@ export async function checkEnd(input: Input): Promise<void> {
   if (!isZero(rest)) throw damaged(input, 'data follows the end record')
 }
 
-/** The records of a diff that precede its data. */
+/** Metadata records at the start of a diff stream, before the data records. */
 export interface DiffHeader {
   /** Name of the start snapshot; undefined for a diff from an empty image. */
   readonly from: string | undefined
@@ -127,7 +130,9 @@ export interface DiffRecord extends Extent {
 /** A diff whose header has been read. */
 export interface DiffReader extends DiffHeader {
   readonly input: Input
-  /** Returns the next record, or undefined at the end. The caller must have consumed the data of the previous one. */
+  /**
+   * Returns the next diff record, or undefined at the end. The caller must first consume the previous record's data.
+   */
   next(): Promise<DiffRecord | undefined>
 }
 
@@ -146,7 +151,7 @@ export async function readDiff(input: Input, version: Version): Promise<DiffRead
     if (tag === 'f' || tag === 't') header[tag] = await readSnapshotName(input)
     else if (tag === 's') header.s = await readNumber(input)
     else header.p = await readByte(input)
-    // Pacific declares 8 bytes for the one byte of `p`.
+    // Pacific declares a length of 8 bytes for the one-byte `p` record.
     if (tag !== 'p') checkLength(input, ahead)
   }
   const { f: from, t: to, p: protection = 0, s: size } = header
@@ -168,7 +173,7 @@ export async function readDiff(input: Input, version: Version): Promise<DiffRead
   return { from, to, isProtected: protection !== 0, size, input, next }
 }
 
-/** The part of an export of format 2 that precedes its diffs. */
+/** Header of an image export in format 2: everything before the diffs. */
 export interface ImageHeader {
   readonly order: number | undefined
   readonly featureBits: number | undefined
@@ -180,8 +185,8 @@ export interface ImageHeader {
 }
 
 /**
- * Reads the header of an export of format 2.
- * @throws RadosError with EBADMSG for a truncated stream; with EINVAL for a damaged one
+ * Reads the header of an image export in format 2.
+ * @throws RadosError with EBADMSG for a truncated stream; with EINVAL for a corrupt one
  */
 export async function readImageHeader(input: Input): Promise<ImageHeader> {
   await readBanner(input, Banner.Image)

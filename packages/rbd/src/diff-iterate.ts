@@ -1,7 +1,7 @@
 /*
   Diffs between the snapshots of an image    src/librbd/api/DiffIterate.cc
 
-  Each image of a chain of clones is scanned once, object set by object set. Object maps tell which sets to skip.
+  Each image in a clone chain is scanned once, one object set at a time. Object maps determine which sets can be skipped.
 */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { mapConcurrent } from '@cephwire/internal'
@@ -24,7 +24,7 @@ import type { ObjectChanges } from './snap-set-diff.js'
 
 /** An extent of an image that may have changed since a snapshot. */
 export interface DiffExtent extends Extent {
-  /** Whether the extent has data; false if it was discarded and reads as zeros. */
+  /** Whether the extent contains data; false if it was discarded and reads as zeros. */
   readonly exists: boolean
 }
 
@@ -38,13 +38,14 @@ export interface ListExtentsOptions extends OpOptions {
 
 /** Options of `Image#diff()`. */
 export interface DiffOptions extends ListExtentsOptions {
-  /** Snapshot to compare with. Default: an empty image. */
+  /** Snapshot to diff against. By default, the diff is against an empty image. */
   readonly from?: SnapshotRef | undefined
   /** Whether to report whole objects instead of exact byte ranges. Default: false. */
   readonly wholeObject?: boolean | undefined
   /**
-   * Whether to trust the clean state in the object maps of a `fast-diff` image; with `wholeObject`, no object is
-   * queried. Not suitable for backups, since it misses the changes made by `rbd snap rollback`. Default: false.
+   * Whether to trust the clean state in the object maps of a `fast-diff` image. Combined with `wholeObject`, this
+   * avoids querying any data object. Not suitable for backups, because it misses changes made by `rbd snap rollback`.
+   * Default: false.
    */
   readonly fastDiff?: boolean | undefined
   /** Whether to include the data that a clone inherits from its parent. Default: true. */
@@ -77,25 +78,25 @@ export function checkDiffOptions<T extends DiffOptions>(options: T, kinds: Optio
 interface Comparison {
   /** ID of the start snapshot; 0 to compare with an empty image. */
   readonly from: bigint
-  /** Unit of the result: changed bytes, changed objects, or existing objects, even empty ones. */
+  /** Granularity of the diff: changed bytes, changed objects, or all existing objects (including empty ones). */
   readonly unit: 'byte' | 'object' | 'existing-object'
   readonly fastDiff: boolean
   readonly includeParent: boolean
   readonly options: OpOptions
 }
 
-/** The changes in the objects of one object set. `range` is the part of the set that the diff covers. */
+/** Changes within one object set. `range` is the part of the set that the diff covers. */
 interface SetChanges {
   readonly range: Extent
   readonly changed: readonly Extent[]
   readonly zeros: readonly Extent[]
-  /** Numbers of the clone's objects that have data, and therefore hide the parent's data. */
+  /** Numbers of the clone's objects that contain data and therefore hide the parent's data. */
   readonly opaque: readonly number[]
 }
 
 /** Maximum number of objects whose snapshots are listed concurrently during a diff. */
 const MAX_CONCURRENT_OBJECTS = 64
-/** Number of objects that a diff processes as one batch, which saves most of the overhead of its async iterators. */
+/** Number of objects that a diff processes per batch. Batching avoids most of the async iterator overhead. */
 const OBJECTS_PER_BATCH = 16
 /** Number of entries of an object map that are scanned before the diff yields to the event loop. */
 const ENTRIES_PER_TURN = 2 ** 17
@@ -117,7 +118,7 @@ export function diffSince(
   return compare(image, { offset, length }, { from, unit, fastDiff, includeParent, options: { signal, timeout } })
 }
 
-/** Yields the ranges of the objects that exist in the image itself. A clone inherits all other ranges. */
+/** Yields the extents backed by the image's own objects. A clone inherits all other extents from its parent. */
 export const ownExtents = (image: ImageAt, options: OpOptions): AsyncGenerator<DiffExtent, void, undefined> =>
   compare(
     image,
@@ -204,7 +205,7 @@ function objectSetAt(layout: Layout, offset: number, range: Extent): Extent {
   return clip([{ offset: offset - (offset % period), length: period }], range)[0]!
 }
 
-/** Returns the parts of a parent's extents that do not lie in the given objects of its clone. */
+/** Returns the parts of a parent's extents that are not hidden by the given objects in the clone. */
 function visibleParts(layout: Layout, extents: readonly Extent[], opaque: readonly number[]): readonly Extent[] {
   const hidden = new Set(opaque)
   return extents
@@ -284,7 +285,7 @@ async function changesOfSet(
       )
     return { range, changed: inImage(data), zeros: inImage(zeros), opaque: data.length > 0 ? [object] : [] }
   }
-  // One stripe touches every object that the range touches.
+  // A single stripe covers every object that the range touches.
   const stripe = { offset: range.offset, length: Math.min(range.length, stripeUnit * stripeCount) }
   const objects = [...new Set(Array.from(toObjects(layout, stripe), ({ object }) => object))]
   const changes = await Promise.all(objects.map(object => changesOfObject(image, object, maps, comparison)))
@@ -297,7 +298,10 @@ async function changesOfSet(
   return { range, changed: inImage('data'), zeros: inImage('zeros'), opaque }
 }
 
-/** Returns the changed ranges of one object: from the object maps if they suffice, otherwise from its list of clones. */
+/**
+ * Returns the changed ranges of one object. Uses the object maps if they are conclusive, and otherwise lists the
+ * object's RADOS clones.
+ */
 async function changesOfObject(
   { data, header, view }: ImageAt,
   object: number,

@@ -1,8 +1,8 @@
 /*
   Names of images                            src/librbd/api/Image.cc
 
-  A name is stored twice: in `rbd_directory`, which is authoritative, and in the object `rbd_id.NAME`, which spares the
-  directory the lookups of clients that open the image.
+  An image name is stored twice: in `rbd_directory`, which is authoritative, and in the `rbd_id.NAME` object, which lets
+  clients open the image without querying the directory.
 */
 import { randomBytes } from 'node:crypto'
 import { decode, encode } from '@cephwire/codec'
@@ -16,7 +16,7 @@ import type { ParsedPool } from './spec.js'
 
 export const DIRECTORY_OID = 'rbd_directory'
 
-/** An image by both its ID and its name. Its header may be missing. */
+/** An image whose ID and name are both known. Its header object may be missing. */
 export interface NamedImage {
   readonly rados: Rados
   /** Pool of the image header, set to the image's namespace. */
@@ -34,14 +34,17 @@ const idOid = (name: string): string => `rbd_id.${name}`
 export const generateId = (rados: Rados): string =>
   `${rados.mon.globalId.toString(16)}${randomBytes(4).toString('hex')}`.slice(-14)
 
-/** Opens a pool, set to a namespace. */
+/** Opens a pool and selects the given namespace. */
 export const openDirectory = async (
   rados: Rados,
   { pool, namespace }: ParsedPool,
   { signal, timeout }: OpOptions
 ): Promise<Pool> => (await rados.openPool(pool, { signal, timeout })).with({ namespace })
 
-/** Yields the entries of a paged listing. The object does not exist until its first entry is added. */
+/**
+ * Yields the entries of a paged cls_rbd listing. A missing object counts as empty, because it is only created when the
+ * first entry is added.
+ */
 export async function* entriesOf<T>(
   pool: Pool,
   oid: string,
@@ -82,7 +85,7 @@ export async function hasFormat1(pool: Pool, name: string, options: OpOptions): 
   return (await ignoreErrno('ENOENT', pool.stat(`${name}.rbd`, options))) !== undefined
 }
 
-/** Returns the error for an image that was not found: ENOENT, or ENOTSUP if a format 1 image has that name. */
+/** Returns the error for a failed image lookup: ENOENT, or ENOTSUP if a format 1 image with that name exists. */
 export async function notFoundError(pool: Pool, name: string, options: OpOptions): Promise<Error> {
   if (!(await hasFormat1(pool, name, options))) return imageError('ENOENT', pool, idOid(name), 'No such image')
   const why = 'The image has the deprecated format 1: convert it with rbd migration prepare'
@@ -107,8 +110,8 @@ export async function idOf(pool: Pool, name: string, options: OpOptions): Promis
 }
 
 /**
- * Creates the object `rbd_id.NAME`, unless it already exists with the same image ID.
- * @throws RadosError with EEXIST if the object has another ID
+ * Creates the `rbd_id.NAME` object, unless it already exists with the same image ID.
+ * @throws RadosError with EEXIST if the object contains a different ID
  */
 export async function createIdObject({ pool, id, name }: NamedImage, options: OpOptions): Promise<void> {
   try {

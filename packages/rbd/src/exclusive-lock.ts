@@ -22,7 +22,7 @@ const EXCLUSIVE = 1
 /** Input of the cls_lock method `assert_locked`: `cls_lock_assert_op`. */
 const assertInput = versioned({ v: 1, compat: 1 }, { name: string, type: u8, cookie: string, tag: string })
 
-/** Client, pool and ID of the image to lock. */
+/** Identifies the image to lock: the RADOS client, the pool and the image ID. */
 export interface LockedImage {
   readonly rados: Rados
   /** I/O context (pool and namespace) of the image header. */
@@ -38,14 +38,20 @@ const MAP_ASSERTION = encode(assertInput, { name: LOCK_NAME, type: EXCLUSIVE, co
 const asserting = (op: WriteOp, input: Uint8Array): WriteOp =>
   op.exec('lock', 'assert_locked', input) as unknown as WriteOp
 
-/** Returns a write op on the header that fails with EBUSY unless the given watch of this client owns the lock. */
+/**
+ * Returns a write op on the image header that fails with EBUSY unless this client holds the exclusive lock under the
+ * given watch cookie.
+ */
 export const lockedHeaderOp = (pool: Pool, id: string, watch: bigint): WriteOp =>
   asserting(pool.writeOp(headerOid(id)), headerAssertion(watch))
 
 /** Returns a write op on HEAD's object map that fails with EBUSY unless this client has locked the map. */
 export const lockedMapOp = (pool: Pool, id: string): WriteOp => asserting(pool.writeOp(objectMapOid(id)), MAP_ASSERTION)
 
-/** Returns a LockLostError if the given watch of this client no longer owns the lock, otherwise undefined. */
+/**
+ * Checks that this client still holds the exclusive lock under the given watch cookie. Returns a LockLostError if it
+ * does not, and undefined otherwise.
+ */
 export async function lockLoss(pool: Pool, id: string, watch: bigint, options: OpOptions): Promise<Error | undefined> {
   const oid = headerOid(id)
   try {
@@ -66,10 +72,10 @@ const ignoreBusy = (error: unknown): undefined => {
 }
 
 /**
- * Acquires the exclusive lock unless a live client owns it. The lock of a dead owner is broken.
+ * Tries to acquire the exclusive lock, breaking it if the owner is dead. If a live client holds it, returns that owner.
  *
  * @param watch cookie of this client's watch on the header
- * @throws RadosError with EROFS if the image has an advisory lock
+ * @throws RadosError with EROFS if an advisory lock is held on the image
  */
 export async function tryLock(
   image: LockedImage,
@@ -88,7 +94,7 @@ export async function tryLock(
     if (tag !== TAG) {
       throw imageError('EROFS', pool, oid, `${nameOf(owner)} holds a manual lock on the image: see rbd lock ls`)
     }
-    // An earlier unlock of this watch may have failed.
+    // An earlier attempt to release the lock under this watch cookie may have failed.
     const isOwn = owner.client === rados.mon.globalId && owner.cookie === request.cookie
     if (isOwn || (await isDead(image, owner, options))) await breakLock(rados, pool, oid, owner, options)
     else return { owner }
@@ -99,12 +105,12 @@ export async function tryLock(
 async function isDead({ pool, id }: LockedImage, owner: Locker, options: OpOptions): Promise<boolean> {
   const watchers = await pool.listWatchers(headerOid(id), options)
   if (watchers.some(({ client, cookie }) => client === owner.client && cookieOf(cookie) === owner.cookie)) return false
-  // An owner that has just finished has no watch either, but it released the lock first.
+  // An owner that has just closed the image has no watch either, but it will have released the lock first.
   const { lockers } = await pool.listLockers(headerOid(id), LOCK_NAME, options)
   return lockers.some(({ client, cookie }) => client === owner.client && cookie === owner.cookie)
 }
 
-/** Blocklists the holder of a lock on an image header, then breaks its lock. A lock that is already gone is no error. */
+/** Blocklists the holder of a lock on an image header, then breaks the lock. Succeeds if the lock is already gone. */
 export async function breakLock(
   rados: Rados,
   pool: Pool,
@@ -113,7 +119,7 @@ export async function breakLock(
   { signal, timeout }: OpOptions
 ): Promise<void> {
   const addr = formatEntityAddr({ ...locker.addr, type: 'any' })
-  // This client needs no fencing from itself: its ops on an object stay in order, and its writes ask their lease.
+  // This client need not fence itself: its ops on an object stay in order, and its writes check their lease.
   const isOurs = locker.client === rados.mon.globalId || addr === rados.mon.addr
   if (!isOurs) {
     await rados.mon.blocklistAdd(addr, { signal, timeout })
@@ -123,16 +129,16 @@ export async function breakLock(
 }
 
 /**
- * Waits for the latest osdmap. Later ops carry its epoch, and an OSD runs an op only once it has that epoch. The OSD
- * therefore knows of every client that was blocklisted before this call.
+ * Waits for the latest osdmap. Subsequent ops carry its epoch, and an OSD does not execute an op until it has caught up
+ * to that epoch. This guarantees that the OSD enforces all blocklist entries added so far.
  */
 export async function fetchLatestOsdmap(rados: Rados, options: OpOptions): Promise<void> {
   await rados.listPools(options)
 }
 
 /**
- * Asks the live owner to release the exclusive lock.
- * @throws RadosError with EROFS if the owner keeps its lock, as `rbd-nbd --exclusive` and the iSCSI gateway do
+ * Asks the current owner to release the exclusive lock.
+ * @throws RadosError with EROFS if the owner refuses, as `rbd-nbd --exclusive` and the iSCSI gateway do
  */
 export async function requestLock(image: LockedImage, owner: Locker, watch: bigint, options: OpOptions): Promise<void> {
   const { rados, pool } = image

@@ -23,11 +23,11 @@ import type { Exported } from './output.js'
 /** Options of `Image#export()` and `Image#exportTo()`. */
 export interface ExportOptions extends OpOptions {
   /**
-   * Export format: 1 for the raw content, 2 to include snapshots and metadata for `rbd import --export-format 2`.
+   * Export format: 1 for raw image data, or 2 to include snapshots and metadata for `rbd import --export-format 2`.
    * Default: 1.
    */
   readonly format?: 1 | 2 | undefined
-  /** Read-ahead: the maximum number of reads of 4 MiB in flight or waiting for the destination. Default: 10. */
+  /** Read-ahead limit: the maximum number of 4 MiB reads that are in flight or waiting to be written. Default: 10. */
   readonly concurrency?: number | undefined
   /** Progress callback, called with the completed fraction from 0 to 1. */
   readonly progress?: ((fraction: number) => void) | undefined
@@ -107,7 +107,7 @@ export async function* exportDiff(
   progress?.(1)
 }
 
-/** Maps diff extents to the ranges to read. Discarded extents get a length of 0, so that they cause no reads. */
+/** Maps diff extents to the ranges to read. Discarded extents map to empty ranges, so they are not read. */
 export async function* toRead(
   changes: AsyncIterable<DiffExtent>
 ): AsyncGenerator<Extent & { readonly change: DiffExtent }> {

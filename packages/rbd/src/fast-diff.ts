@@ -1,5 +1,5 @@
 /*
-  Diffs by object maps                       src/librbd/object_map/DiffRequest.cc
+  Diffs based on object maps                 src/librbd/object_map/DiffRequest.cc
 */
 import * as cls from './cls-rbd.js'
 import { headerOid } from './header.js'
@@ -9,13 +9,13 @@ import type { ImageAt } from './header.js'
 import type { ObjectMap, ObjectSpan } from './object-map.js'
 import type { ObjectChanges } from './snap-set-diff.js'
 
-/** The changes of objects between two snapshots, as far as their object maps show them. */
+/** Per-object changes between two snapshots, to the extent that the object maps reveal them. */
 export interface MapDiff {
   /**
    * Returns the first object from `start` up to `end` that may have changed. Returns `end` if there is no such object.
    */
   next(start: number, end: number): number
-  /** Returns the changes of a whole object; undefined if the object must be queried. */
+  /** Returns an object's changes at whole-object granularity, or undefined if the object itself must be queried. */
   changesOf(object: number): ObjectChanges | undefined
 }
 
@@ -25,8 +25,8 @@ export const UNCHANGED: ObjectChanges = { data: [], zeros: [] }
  * Loads the object maps for a diff. Returns undefined if the image has no usable maps.
  *
  * @param from ID of the start snapshot; 0 to compare with an empty image
- * @param options.fastDiff whether to trust the clean state. librbd's rollback restores the snapshot's map unchanged,
- *   which marks objects as clean that the rollback has modified: src/librbd/object_map/SnapshotRollbackRequest.cc
+ * @param options.fastDiff whether to trust the clean state. librbd's rollback restores the snapshot's object map as is,
+ *   so objects modified by the rollback can be marked clean: src/librbd/object_map/SnapshotRollbackRequest.cc
  */
 export async function loadMapDiff(
   image: ImageAt,

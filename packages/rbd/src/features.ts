@@ -1,7 +1,7 @@
 /*
-  Enabling and disabling of image features   src/librbd/operation/EnableFeaturesRequest.cc, DisableFeaturesRequest.cc
+  Enabling and disabling image features      src/librbd/operation/EnableFeaturesRequest.cc, DisableFeaturesRequest.cc
 
-  The feature bits change in the last step, so an interrupted change can be repeated.
+  The feature bits are updated last, so an interrupted change can be retried.
 */
 import { forEachConcurrent } from '@cephwire/internal'
 import { ignoreErrno } from '@cephwire/rados'
@@ -20,7 +20,7 @@ import type { OpOptions, Pool } from '@cephwire/rados'
 import type { Feature, Header } from './header.js'
 import type { Held, OpenImage } from './maintenance.js'
 
-/** Features that can be enabled and disabled after the creation of an image: RBD_FEATURES_MUTABLE. */
+/** Features that can be enabled and disabled on an existing image: RBD_FEATURES_MUTABLE. */
 const MUTABLE: readonly Feature[] = ['exclusive-lock', 'object-map', 'fast-diff', 'journaling']
 /** Features that are always enabled and disabled together. */
 const MAP_FEATURES: readonly Feature[] = ['object-map', 'fast-diff']
@@ -34,8 +34,8 @@ export function checkFeatureNames(features: readonly Feature[], method: string):
 }
 
 /**
- * Returns the features that have to change for a request.
- * @throws RadosError with EINVAL for a change that librbd refuses; with ENOTSUP for journaling
+ * Validates a request to enable or disable features, and returns the features to toggle, including implied ones.
+ * @throws RadosError with EINVAL for a change that librbd rejects; with ENOTSUP for journaling
  */
 function changesOf(pool: Pool, { id, features }: Header, requested: readonly Feature[], enable: boolean): Feature[] {
   const invalid = (why: string): Error => imageError('EINVAL', pool, headerOid(id), why)
@@ -58,7 +58,7 @@ function changesOf(pool: Pool, { id, features }: Header, requested: readonly Fea
   return changes
 }
 
-/** Enables or disables image features, either directly or by a request to the owner of the exclusive lock. */
+/** Enables or disables image features, either locally or by forwarding the request to the exclusive lock owner. */
 export async function updateFeatures(
   image: OpenImage,
   requested: readonly Feature[],
@@ -66,7 +66,7 @@ export async function updateFeatures(
 ): Promise<void> {
   assertHead(image)
   const { pool } = image
-  // A lock owner does not check the request.
+  // Validate here, because the lock owner does not validate forwarded requests.
   const checked = changesOf(pool, await readHeader(pool, image.header.id, options), requested, enable)
   await runMaintenance(image, requests.updateFeatures(bitsOf(checked), enable), options, async held => {
     const changes = changesOf(pool, held.header, requested, enable)
@@ -83,7 +83,7 @@ export async function updateFeatures(
 const flagUpdates = ({ head, snapshots }: Header, flags: bigint): readonly cls.Update[] =>
   [head, ...snapshots].map(({ id }) => setFlags(flags, INVALID_MAP_FLAGS, id))
 
-/** Creates an empty object map for HEAD and each snapshot, replacing any that an interrupted change has left. */
+/** Creates an empty object map for HEAD and for each snapshot, replacing any left over from an interrupted attempt. */
 async function createMaps({ image: { pool }, header, options }: Held): Promise<void> {
   await forEachConcurrent([header.head, ...header.snapshots], async ({ id, size }) => {
     const oid = objectMapOid(header.id, id)

@@ -1,10 +1,10 @@
 /*
-  Flattening of a clone                      src/librbd/operation/FlattenRequest.cc
+  Flattening a clone                         src/librbd/operation/FlattenRequest.cc
 
     copy up each object → remove the link to the parent → remove the parent's link to the clone
 
-  librbd takes the last two steps in the other order, so that a crash between them lets the parent be removed under a clone
-  that still names it. This order leaves at worst a stale child in the parent.
+  librbd performs the last two steps in the opposite order, so a crash between them allows the parent to be removed while
+  the clone still references it. With this order, the worst case is a stale child record in the parent.
 */
 import { countObjects } from '@cephwire/rados/layout'
 import { forEachObject } from './bulk.js'
@@ -19,7 +19,7 @@ import type { BulkOptions } from './bulk.js'
 import type { OpenImage } from './maintenance.js'
 
 /**
- * Copies the data that a clone inherits from its parent into the clone, and unlinks the two.
+ * Flattens a clone: copies up all data inherited from the parent, then detaches the clone from the parent.
  * @throws RadosError with EINVAL if the image has no parent
  */
 export async function flatten(image: OpenImage, options: BulkOptions): Promise<void> {
@@ -27,14 +27,14 @@ export async function flatten(image: OpenImage, options: BulkOptions): Promise<v
   await runMaintenance(image, requests.flatten(), options, async held => {
     const { pool, header } = held.image
     const { id, layout, head, features, snapshots } = header
-    // The header names the parent for as long as a snapshot needs it, and the overlap of a clone can be 0.
+    // The header references the parent as long as any snapshot needs it, and a clone's parent overlap can be 0.
     const [overlap] = await cls.read(pool, headerOid(id), [cls.getParentOverlap(cls.HEAD)], held.options)
     if (overlap === undefined) throw imageError('EINVAL', pool, headerOid(id), 'The image has no parent')
     const writer = await held.writer()
     await forEachObject({ end: countObjects(layout, head.overlap) }, options, object => writer.copyUp(object))
     const link = await readParentLink(held.image, held.options)
     await cls.addUpdates(held.headerOp(), detachParent).run(held.options)
-    // Without deep-flatten, the snapshots keep the parent until the last of them is removed.
+    // Without deep-flatten, the snapshots still reference the parent until the last one is removed.
     const isDetached = features.has('deep-flatten') || snapshots.length === 0
     if (link !== undefined && isDetached) await detachChild(held.image, link, held.options)
   })

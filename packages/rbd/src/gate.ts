@@ -1,15 +1,18 @@
-/** A first-in, first-out readers-writer lock. Writes to an image share it; maintenance and lock release exclude them. */
+/**
+ * A FIFO readers-writer lock. Image writes hold it in shared mode; maintenance operations and releasing the exclusive
+ * lock hold it in exclusive mode.
+ */
 export class Gate {
   /** Number of shared holders; -1 while the gate is held exclusively. */
   #holders = 0
   readonly #waiting: { readonly isExclusive: boolean; readonly enter: () => void }[] = []
 
-  /** Runs `work` together with other shared work, after all exclusive work that was queued earlier. */
+  /** Runs `work` with the gate held in shared mode, after all previously queued exclusive work has finished. */
   shared<T>(work: () => Promise<T>): Promise<T> {
     return this.#run(work, { isExclusive: false })
   }
 
-  /** Runs `work` alone, after all work that was queued earlier. */
+  /** Runs `work` with the gate held in exclusive mode, after all previously queued work has finished. */
   exclusive<T>(work: () => Promise<T>): Promise<T> {
     return this.#run(work, { isExclusive: true })
   }

@@ -1,7 +1,8 @@
 /*
   Groups and their images                    src/librbd/api/Group.cc
 
-  A group lists its images, and each image names its group. The group's entry is incomplete while the two may disagree.
+  A group lists its member images, and each image points back to its group. A member is marked incomplete while the two
+  may disagree.
 */
 import { ignoreErrno, isErrno } from '@cephwire/rados'
 import * as admin from './cls-admin.js'
@@ -14,10 +15,10 @@ import type { OpOptions, Pool, Rados } from '@cephwire/rados'
 
 export const GROUP_DIRECTORY = 'rbd_group_directory'
 
-/** A group whose ID is known. */
+/** An image group whose name has been resolved to an ID. */
 export interface Group {
   readonly rados: Rados
-  /** Pool of the group, set to its namespace, which is also that of its images. */
+  /** I/O context (pool and namespace) of the group. Member images are in the same namespace. */
   readonly pool: Pool
   readonly id: string
 }
@@ -73,7 +74,7 @@ export async function createGroup(rados: Rados, pool: Pool, name: string, option
   }
 }
 
-/** Opens the pool of a member in the group's namespace. Returns undefined if the pool has been deleted. */
+/** Opens a member image's pool in the group's namespace. Returns undefined if the pool has been deleted. */
 export async function poolOf(group: Group, poolId: bigint, options: OpOptions): Promise<Pool | undefined> {
   return (await ignoreMissingPool(group.rados.openPool(poolId, options)))?.with({ namespace: group.pool.namespace })
 }
@@ -90,7 +91,7 @@ export async function addMember(group: Group, pool: Pool, id: string, { signal, 
     const join = admin.joinGroup({ pool: group.pool.id, group: group.id })
     await cls.addUpdates(pool.writeOp(headerOid(id)).assertExists(), join).run(options)
   } catch (error) {
-    // After any other error, the image may name the group.
+    // After any other error, the image may already point to the group.
     if (!isErrno(error, 'EEXIST', 'ENOENT', 'EPERM')) throw error
     await updateGroup(group, admin.removeMember(image), options)
     throw isErrno(error, 'EEXIST') ? imageError('EEXIST', pool, headerOid(id), 'The image is in another group') : error
@@ -100,7 +101,7 @@ export async function addMember(group: Group, pool: Pool, id: string, { signal, 
 }
 
 /**
- * Removes an image from a group, also if the image or its pool is gone.
+ * Removes an image from a group, even if the image or its pool no longer exists.
  * @returns false if the image belongs to another group
  */
 export async function removeMember(group: Group, image: admin.MemberSpec, given: OpOptions): Promise<boolean> {

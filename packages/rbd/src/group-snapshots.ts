@@ -1,8 +1,9 @@
 /*
   Snapshots of groups                        src/librbd/api/Group.cc
 
-  A group snapshot is a record in the group's header, and one snapshot in each image. The images' snapshots are taken while this
-  client holds all their exclusive locks, which makes them crash-consistent. The record is incomplete until all exist.
+  A group snapshot consists of a record in the group header and one snapshot per member image. This client holds the
+  exclusive locks of all members while it takes the snapshots, which makes them crash-consistent. The record is marked
+  incomplete until all of them exist.
 */
 import { encode } from '@cephwire/codec'
 import { ignoreErrno } from '@cephwire/rados'
@@ -29,7 +30,7 @@ import type { ImageCtx } from './image-ctx.js'
 import type { Held } from './maintenance.js'
 import type { QuiesceMode } from './quiesce.js'
 
-/** Returns the name that the snapshots of a group snapshot have in the images. */
+/** Returns the name of the per-image snapshots that make up a group snapshot. */
 export const imageSnapshotName = (group: Group, { id }: SnapshotRecord): string =>
   `.group.${group.pool.id.toString(16)}_${group.id}_${id}`
 
@@ -62,7 +63,7 @@ async function openMember({ rados, pool }: Group, { poolId, id }: MemberSpec, op
   return openImageCtx(rados, { pool: poolId, namespace, id, name: name || id }, options)
 }
 
-/** Opens the images of a group, and checks that all can be changed before any is. */
+/** Opens the member images of a group, and verifies that all of them are writable before any is modified. */
 async function openMembers(group: Group, members: readonly MemberSpec[], options: OpOptions): Promise<ImageCtx[]> {
   const images = await Promise.all(members.map(member => openMember(group, member, options)))
   for (const image of images) {
@@ -72,7 +73,7 @@ async function openMembers(group: Group, members: readonly MemberSpec[], options
   return images
 }
 
-/** Enters a scope for each image in turn, and runs `work` inside all of them with the values that they provide. */
+/** Nests one `enter` scope per image, then runs `work` in the innermost scope with the values from all scopes. */
 function nested<Value, T>(
   images: readonly ImageCtx[],
   enter: (image: ImageCtx, inner: (value: Value) => Promise<T>) => Promise<T>,
@@ -83,7 +84,7 @@ function nested<Value, T>(
   return image === undefined ? work(values) : enter(image, value => nested(images, enter, work, [...values, value]))
 }
 
-/** Creates a group snapshot. After an error, it removes what it has created. */
+/** Creates a group snapshot. On failure, removes whatever was already created. */
 export async function createGroupSnapshot(
   group: Group,
   name: string,
@@ -91,7 +92,7 @@ export async function createGroupSnapshot(
 ): Promise<SnapshotRecord> {
   const { rados, pool } = group
   const { timeout } = options
-  // As in librbd, only the client's own setting counts for a group.
+  // As in librbd, only the client's own configuration applies to a group.
   const quiesce = mode ?? (new Settings(rados).get('rbd_default_snapshot_quiesce_mode') as QuiesceMode)
   const members = (await listEntries(group, admin.listMembers, options)).map(({ image }) => image)
   const images = await openMembers(group, members, options)
@@ -128,13 +129,16 @@ export async function createGroupSnapshot(
     await updateGroup(group, admin.setRecord(complete), { timeout })
     return complete
   } catch (error) {
-    // If this fails too, the record stays, and can be removed later.
+    // If the cleanup fails too, the record is left behind and can be removed later.
     await removeGroupSnapshot(group, started, { timeout }).catch(() => undefined)
     throw error
   }
 }
 
-/** Removes the snapshots of the images, then the record. Images and snapshots that are already gone are skipped. */
+/**
+ * Removes a group snapshot: first the snapshot in each member image, then the group's record. Images and snapshots that
+ * no longer exist are skipped.
+ */
 export async function removeGroupSnapshot(group: Group, record: SnapshotRecord, options: OpOptions): Promise<void> {
   const name = imageSnapshotName(group, record)
   for (const member of record.images) {
@@ -147,8 +151,8 @@ export async function removeGroupSnapshot(group: Group, record: SnapshotRecord, 
 }
 
 /**
- * Rolls all images of a group back, while this client holds all their exclusive locks.
- * @throws RadosError with EINVAL if the snapshot is incomplete or has other images than the group has now
+ * Rolls back all member images to a group snapshot while holding all of their exclusive locks.
+ * @throws RadosError with EINVAL if the snapshot is incomplete, or if group membership has changed since it was taken
  */
 export async function rollbackGroup(group: Group, record: SnapshotRecord, options: BulkOptions): Promise<void> {
   const { signal, timeout, progress } = options
@@ -162,7 +166,7 @@ export async function rollbackGroup(group: Group, record: SnapshotRecord, option
   }
   await nested(
     await openMembers(group, record.images, { signal, timeout }),
-    // Requesting the lock would change the disk of a running machine.
+    // Do not request the lock from its owner: that would roll back the disk of a running VM.
     (image, inner: (held: Held) => Promise<void>) =>
       withExclusiveLock(image, { signal, timeout, tryOnly: true }, inner),
     async helds => {

@@ -24,9 +24,12 @@ import type { ImageSpec, NewImageSpec, ParsedImage } from './spec.js'
 /** Group spec: the string `'pool/[namespace/]group'`, or an object with these parts. */
 export type GroupSpec = NewImageSpec
 
-/** An image of a group: `rbd_group_image_info_t`. */
+/** A member image of a group: `rbd_group_image_info_t`. */
 export interface GroupImage extends LinkedImage {
-  /** `incomplete` if adding or removing the image was interrupted. Repeating either call completes it. */
+  /**
+   * Membership state. `incomplete` means that adding or removing the image was interrupted; call `addImage()` or
+   * `removeImage()` again to finish.
+   */
   readonly state: 'attached' | 'incomplete'
 }
 
@@ -34,11 +37,14 @@ export interface GroupImage extends LinkedImage {
 export interface GroupSnapshot {
   readonly id: string
   readonly name: string
-  /** `incomplete` if its creation is in progress or was interrupted. Such a snapshot can only be removed. */
+  /**
+   * State of the group snapshot. `incomplete` means that creation is in progress or was interrupted. An incomplete
+   * snapshot can only be removed.
+   */
   readonly state: 'complete' | 'incomplete'
-  /** Name of the snapshot in each image. */
+  /** Name of the corresponding snapshot in each member image. */
   readonly imageSnapshotName: string
-  /** The images, each with the ID of its snapshot, which `image.at()` accepts. */
+  /** Member images in the group snapshot, each with a snapshot ID that can be passed to `image.at()`. */
   readonly images: readonly (LinkedImage & { readonly snapshotId: bigint })[]
 }
 
@@ -56,9 +62,10 @@ export class Groups {
   }
 
   /**
-   * Returns the names of the groups of a pool, in sorted order. Implements `rbd_group_list()`.
+   * Returns the sorted names of the groups in a pool. Implements `rbd_group_list()`.
    *
-   * @param options.namespace default: the namespace of a `Pool`, otherwise the default namespace
+   * @param options.namespace defaults to the namespace of `pool` if it is a `Pool`, and to the default namespace
+   *   otherwise
    */
   async list(
     pool: PoolRef,
@@ -88,7 +95,7 @@ export class Groups {
     await this.#inPool('create', group, options, (rados, pool, name) => members.createGroup(rados, pool, name, options))
   }
 
-  /** Removes a group and its snapshots. The images stay. Implements `rbd_group_remove()`. */
+  /** Removes a group and its snapshots. Member images are not deleted. Implements `rbd_group_remove()`. */
   async remove(group: GroupSpec, options: OpOptions = {}): Promise<void> {
     checkOptions(options, opKinds, 'rbd.groups.remove')
     await this.#inGroup('remove', group, options, async (found, name) => {
@@ -124,7 +131,7 @@ export class Groups {
   }
 
   /**
-   * Adds an image to a group. An image in a group cannot be removed. Implements `rbd_group_image_add()`.
+   * Adds an image to a group. A member image cannot be deleted. Implements `rbd_group_image_add()`.
    *
    * @throws RadosError with EEXIST if the image is in another group; with EINVAL if it is in another namespace
    */
@@ -138,8 +145,8 @@ export class Groups {
   }
 
   /**
-   * Removes an image from a group. The image keeps its part of the group's snapshots. Has no effect on an image that is
-   * in no group. Implements `rbd_group_image_remove()`.
+   * Removes an image from a group. Snapshots of the image that belong to group snapshots are kept. Has no effect if the
+   * image is not in any group. Implements `rbd_group_image_remove()`.
    *
    * @throws RadosError with EBADF if the image is in another group
    */
@@ -153,7 +160,7 @@ export class Groups {
     })
   }
 
-  /** Returns the images of a group, sorted by pool ID and name. Implements `rbd_group_image_list()`. */
+  /** Returns the member images of a group, sorted by pool ID and name. Implements `rbd_group_image_list()`. */
   async listImages(group: GroupSpec, options: OpOptions = {}): Promise<readonly GroupImage[]> {
     checkOptions(options, opKinds, 'rbd.groups.listImages')
     return this.#inGroup('listImages', group, options, async found => {
@@ -166,10 +173,11 @@ export class Groups {
   }
 
   /**
-   * Takes a snapshot of all images at one moment, and returns it. All images are quiesced, and their exclusive locks are
-   * held together. Writers of an image without exclusive-lock are not stopped. Implements `rbd_group_snap_create2()`.
+   * Creates and returns a point-in-time snapshot of all member images. All images are quiesced, and their exclusive
+   * locks are held at the same time. Writes to images without the exclusive-lock feature are not blocked. Implements
+   * `rbd_group_snap_create2()`.
    *
-   * @throws RadosError with EEXIST; with EROFS if a client keeps the exclusive lock of an image
+   * @throws RadosError with EEXIST; with EROFS if a client refuses to release the exclusive lock on a member image
    */
   async createSnapshot(group: GroupSpec, name: string, options: CreateSnapshotOptions = {}): Promise<GroupSnapshot> {
     checkName(name, 'rbd.groups.createSnapshot')
@@ -181,8 +189,8 @@ export class Groups {
   }
 
   /**
-   * Returns the snapshots of a group, oldest first. OSDs before Tentacle may not record the order, and then the snapshots
-   * are sorted by ID. Implements `rbd_group_snap_list2()`.
+   * Returns the snapshots of a group, oldest first. Pre-Tentacle OSDs may not record the creation order, in which case
+   * the snapshots are sorted by ID. Implements `rbd_group_snap_list2()`.
    */
   async listSnapshots(group: GroupSpec, options: OpOptions = {}): Promise<readonly GroupSnapshot[]> {
     checkOptions(options, opKinds, 'rbd.groups.listSnapshots')
@@ -220,11 +228,11 @@ export class Groups {
   }
 
   /**
-   * Rolls all images back to a group snapshot. If it is interrupted, call it again. Implements
-   * `rbd_group_snap_rollback()`, which however takes the exclusive locks from running clients.
+   * Rolls back all member images to a group snapshot. An interrupted rollback can be retried. Implements
+   * `rbd_group_snap_rollback()`, but unlike librbd does not take exclusive locks away from live clients.
    *
-   * @throws RadosError with ENOENT; with EINVAL if the snapshot is incomplete, or the group has other images now; with
-   *   EROFS if a live client owns the exclusive lock of an image
+   * @throws RadosError with ENOENT; with EINVAL if the snapshot is incomplete or group membership has changed since it
+   *   was taken; with EROFS if a live client owns the exclusive lock on a member image
    */
   async rollback(group: GroupSpec, name: string, options: BulkOptions = {}): Promise<void> {
     checkName(name, 'rbd.groups.rollback')
@@ -268,7 +276,7 @@ export class Groups {
   }
 }
 
-/** Returns the pool and the ID of an image that is to join or leave a group. */
+/** Resolves the pool and ID of an image that is being added to or removed from a group. */
 async function locate(group: Group, image: ParsedImage, options: OpOptions): Promise<{ pool: Pool; id: string }> {
   const { namespace, name } = image
   const oid = members.groupOid(group)

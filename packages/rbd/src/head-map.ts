@@ -1,8 +1,8 @@
 /*
-  The object map of HEAD, as its lock owner keeps it        src/librbd/ObjectMap.cc, src/librbd/object_map/
+  HEAD's object map, maintained by the lock owner            src/librbd/ObjectMap.cc, src/librbd/object_map/
 
-  An object is marked as existing before it is written, and as missing after it is removed. The map may therefore name an
-  object that does not exist, but never omits one.
+  An object is marked as existing before it is written, and as nonexistent after it is removed. The map may therefore list
+  an object that does not exist, but never omits one that does.
 */
 import { ignoreErrno, isErrno } from '@cephwire/rados'
 import { countObjects } from '@cephwire/rados/layout'
@@ -19,7 +19,7 @@ import type { ObjectMap } from './object-map.js'
 const MAP_INVALID = 1n
 const FAST_DIFF_INVALID = 2n
 
-/** Returns the call that flags the object map of HEAD or of a snapshot as invalid, until it is rebuilt. */
+/** Builds the cls method call that flags the object map of HEAD or a snapshot as invalid. A rebuild clears the flag. */
 export function invalidateMap({ features }: Header, snapshot: bigint): cls.Update {
   const flags = features.has('fast-diff') ? MAP_INVALID | FAST_DIFF_INVALID : MAP_INVALID
   return setFlags(flags, flags, snapshot)
@@ -33,7 +33,7 @@ interface Mark {
   readonly reject: (error: unknown) => void
 }
 
-/** Cached copy of HEAD's object map, whose changes are written through in batches. */
+/** Write-through cache of HEAD's object map. Updates are sent in batches. */
 export class HeadMap {
   /** Cached object map; undefined if the image has none or it cannot be loaded. */
   readonly #map: ObjectMap | undefined
@@ -42,7 +42,7 @@ export class HeadMap {
   #queued: Mark[] = []
   #isFlushing = false
 
-  /** Loads the map. As librbd does, flags a damaged map as invalid, so that the image stays writable. */
+  /** Loads HEAD's object map. Like librbd, flags a corrupt map as invalid so that the image remains writable. */
   static async load(
     { pool, header }: ImageCtx,
     options: OpOptions,
@@ -52,7 +52,7 @@ export class HeadMap {
     const [[flags], [map] = []] = await Promise.all([
       cls.read(pool, headerOid(header.id), [cls.getFlags(cls.HEAD)], options),
       cls.read(pool, objectMapOid(header.id), [loadMapQuery], options).catch((error: unknown) => {
-        // EINVAL: a checksum is wrong.
+        // EINVAL indicates a checksum mismatch.
         if (!isErrno(error, 'ENOENT', 'EINVAL')) throw error
         return undefined
       })
@@ -72,12 +72,12 @@ export class HeadMap {
     this.#mapOp = mapOp
   }
 
-  /** Whether the image has a map that is kept up to date. */
+  /** Whether an object map was loaded and is being kept up to date. */
   get isLoaded(): boolean {
     return this.#map !== undefined
   }
 
-  /** Returns the state of an object; undefined without a valid map. */
+  /** Returns an object's state in the object map, or undefined if there is no valid map. */
   stateOf(object: number): number | undefined {
     return this.#isTrusted ? stateOf(this.#map!, object) : undefined
   }
@@ -100,13 +100,13 @@ export class HeadMap {
   }
 
   /**
-   * Sends the queued object map updates. Updates that arrive meanwhile form the next batch. Adjacent objects share an
-   * op.
+   * Sends the queued object map updates, coalescing adjacent objects into one op. Updates queued in the meantime form
+   * the next batch.
    */
   async #flush(): Promise<void> {
     this.#isFlushing = true
     while (this.#queued.length > 0) {
-      // The objects of one request, and the requests of one event, are queued within this turn.
+      // Wait one event loop turn, so that all objects of a request, and all requests issued together, share a batch.
       await new Promise(resolve => setImmediate(resolve))
       const marks = this.#queued.sort((a, b) => a.object - b.object)
       this.#queued = []

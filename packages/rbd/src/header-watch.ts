@@ -19,11 +19,11 @@ export interface WatchHandler {
    * @returns the result to reply with; undefined for an empty acknowledgement
    */
   readonly onEvent: (event: HeaderEvent) => Promise<number | undefined>
-  /** Called if the watch fails for good, as when the client is blocklisted or the image is removed. */
+  /** Called if the watch fails permanently, for example when the client is blocklisted or the image is removed. */
   readonly onError: (error: unknown) => void
 }
 
-/** The events of a header watch since a call to `subscribe()`. */
+/** Queue of the header watch events received since `subscribe()` was called. */
 export interface Subscription {
   /**
    * Returns the next event, or undefined if none arrives within `timeout` milliseconds or the watch has ended.
@@ -58,7 +58,7 @@ export class HeaderWatch {
       for (const listener of this.#listeners) listener(event)
       const result = await onEvent(event)
       if (received.kind === 'gap' || result === undefined) continue
-      // Leaving the loop would close the watch, and other clients blocklist an owner that has none.
+      // Leaving the loop would close the watch, and other clients blocklist a lock owner that is not a watcher.
       await received.reply(encode(response, { result })).catch(() => undefined)
     }
   }
@@ -84,7 +84,7 @@ export class HeaderWatch {
     return { next, close: () => void this.#listeners.delete(listener) }
   }
 
-  /** Unregisters the watch. Never rejects, since the OSD drops a watch that is not pinged. */
+  /** Unregisters the watch. Errors are ignored, because the OSD times out a watch that is no longer pinged. */
   async close(): Promise<void> {
     await this.#watch.close().catch(() => undefined)
   }

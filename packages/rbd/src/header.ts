@@ -30,7 +30,7 @@ export const bitsOf = (names: Iterable<Feature>): bigint =>
 
 /** Features that affect reads (librbd's incompatible features) and that this package implements. */
 const READABLE_FEATURES: readonly Feature[] = ['layering', 'striping', 'data-pool']
-/** Features with which this package can modify an image. Any other feature makes the image read-only here. */
+/** Image features that this package supports for writing. Images with any other feature are treated as read-only. */
 export const WRITABLE_FEATURES: readonly Feature[] = [
   ...READABLE_FEATURES,
   ...(['exclusive-lock', 'object-map', 'fast-diff', 'deep-flatten', 'operations'] as const)
@@ -64,7 +64,7 @@ export interface Header {
   readonly dataPool: bigint
   readonly parent: ParentSpec | undefined
   readonly head: SnapshotView
-  /** Sequence number of the snapshot context: the ID of the newest snapshot that was ever created. */
+  /** Sequence number of the snapshot context: the highest snapshot ID ever used for this image. */
   readonly snapSeq: bigint
   /** Snapshots of all snapshot namespaces, oldest first. */
   readonly snapshots: readonly SnapshotState[]
@@ -81,7 +81,10 @@ export interface ImageAt {
   readonly header: Header
   readonly view: SnapshotView
   readonly openParent: (options?: OpOptions) => Promise<ImageAt>
-  /** Returns whether a watch shows that the header is still current, so that a read need not check for a removal. */
+  /**
+   * Returns whether a header watch confirms that the cached header is up to date. If so, reads can skip checking
+   * whether the image was removed.
+   */
   readonly isCurrent?: (() => boolean) | undefined
 }
 
@@ -138,9 +141,9 @@ export async function readHeader(pool: Pool, id: string, options?: OpOptions): P
         head: { id: cls.HEAD, size: Number(size.size), overlap: Number(overlap ?? 0) }
       }
     } catch (error) {
-      // A snapshot was removed meanwhile: read the header again.
+      // A snapshot was removed concurrently, so read the header again.
       if (!isMissing(error)) throw error
-      // Not ENOENT, from which a removal would conclude that the header is gone.
+      // Avoid ENOENT, which image removal would take to mean that the header is gone.
       if (attempt === MAX_HEADER_ATTEMPTS) {
         throw imageError('EAGAIN', pool, oid, 'Snapshots are being removed faster than the header can be read')
       }
@@ -167,7 +170,7 @@ export async function readMetadata(pool: Pool, id: string, options: OpOptions): 
 const namesOf = (bits: bigint): ReadonlySet<Feature> =>
   new Set(FEATURES.filter((_, bit) => (bits & (1n << BigInt(bit))) !== 0n))
 
-/** Throws ENOTSUP if the image has incompatible features (`needed`) that this package does not know. */
+/** Throws ENOTSUP if the image uses incompatible features (`needed`) that are unknown to this package. */
 function checkKnown(pool: Pool, id: string, needed: bigint): void {
   const unknown = needed & ~bitsOf(FEATURES)
   if (unknown === 0n) return
@@ -179,7 +182,7 @@ function checkKnown(pool: Pool, id: string, needed: bigint): void {
   )
 }
 
-/** Throws a RadosError with ENOTSUP if the image has features with which only librbd can modify it safely. */
+/** Throws a RadosError with ENOTSUP if the image uses features that only librbd can safely write to. */
 export function checkWritable(pool: Pool, { id, features, featureBits }: Header): void {
   const unknown = featureBits & ~bitsOf(WRITABLE_FEATURES)
   if (unknown === 0n) return

@@ -33,14 +33,14 @@ import type { ListMetadataOptions } from './image-types.js'
 import type { ImageInfo } from './info.js'
 import type { NamespacedSnapshot } from './snapshot-namespaces.js'
 
-/** Throws a TypeError unless the value is a string that is not empty. */
+/** Throws a TypeError unless the value is a non-empty string. */
 function checkText(value: unknown, what: string, method: string): void {
   if (typeof value !== 'string' || value === '') throw invalidArgument(method, `expected ${what} that is not empty`)
 }
 
 /** Methods of an `Image`: metadata, features, advisory locks and object maps. */
 export abstract class ImageAdmin extends ImageSnapshots {
-  /** Returns the image metadata by key, as `rbd image-meta list` does. Implements `rbd_metadata_list()`. */
+  /** Returns all image metadata as a key-value map, like `rbd image-meta list`. Implements `rbd_metadata_list()`. */
   async listMetadata<E extends Encoding = undefined>(
     options: ListMetadataOptions<E> | EncodingName<E> = {}
   ): Promise<ReadonlyMap<string, Decoded<E>>> {
@@ -80,7 +80,7 @@ export abstract class ImageAdmin extends ImageSnapshots {
    * Sets the value of a metadata key. A key such as `conf_rbd_cache` overrides a configuration option for this image.
    * Implements `rbd_metadata_set()`.
    *
-   * @throws RadosError with EINVAL for an unknown option or an invalid value of an option; with EROFS on a snapshot
+   * @throws RadosError with EINVAL for an unknown option or an invalid option value; with EROFS on a snapshot
    */
   async setMetadata(key: string, value: BytesLike, options: OpOptions = {}): Promise<void> {
     checkText(key, 'a key', 'image.setMetadata')
@@ -104,8 +104,8 @@ export abstract class ImageAdmin extends ImageSnapshots {
    * Enables `exclusive-lock`, or `object-map` together with `fast-diff`. New object maps are invalid until
    * `rebuildObjectMap()` is called on the image and on each snapshot. Implements `rbd_update_features()`.
    *
-   * @throws RadosError with EINVAL for a feature that is already enabled, is fixed at creation, or lacks `exclusive-lock`;
-   *   with ENOTSUP for `journaling`
+   * @throws RadosError with EINVAL if a feature is already enabled, is immutable, or requires `exclusive-lock` while
+   *   that is disabled; with ENOTSUP for `journaling`
    */
   async enableFeatures(features: readonly Feature[], options: OpOptions = {}): Promise<void> {
     checkFeatureNames(features, 'image.enableFeatures')
@@ -116,10 +116,10 @@ export abstract class ImageAdmin extends ImageSnapshots {
   }
 
   /**
-   * Disables `exclusive-lock`, `object-map` together with `fast-diff`, or `deep-flatten`, which cannot be enabled again.
-   * Implements `rbd_update_features()`.
+   * Disables `exclusive-lock`, `object-map` together with `fast-diff`, or `deep-flatten`. `deep-flatten` cannot be
+   * re-enabled. Implements `rbd_update_features()`.
    *
-   * @throws RadosError with EINVAL for a feature that is already disabled, is fixed at creation, or is needed by another
+   * @throws RadosError with EINVAL if a feature is already disabled, is immutable, or is required by another feature
    */
   async disableFeatures(features: readonly Feature[], options: OpOptions = {}): Promise<void> {
     checkFeatureNames(features, 'image.disableFeatures')
@@ -130,11 +130,12 @@ export abstract class ImageAdmin extends ImageSnapshots {
   }
 
   /**
-   * Compares the object map of the image or snapshot with its objects, with one op per object, and flags a wrong map as
-   * invalid. Writers of the image wait meanwhile. Counterpart of `rbd object-map check`.
+   * Verifies the object map of the image or snapshot against the data objects, and flags it as invalid if they
+   * disagree. Sends one op per object, and blocks writes to the image while it runs. Counterpart of `rbd object-map
+   * check`.
    *
    * @returns whether the map is valid
-   * @throws RadosError with EINVAL without the feature `object-map`
+   * @throws RadosError with EINVAL if the `object-map` feature is not enabled
    */
   async checkObjectMap(options: BulkOptions = {}): Promise<boolean> {
     checkBulkOptions(options, bulkKinds, 'image.checkObjectMap')
@@ -142,10 +143,10 @@ export abstract class ImageAdmin extends ImageSnapshots {
   }
 
   /**
-   * Rebuilds the object map of the image or snapshot, with one op per object, and flags it as valid. Implements
+   * Rebuilds the object map of the image or snapshot and marks it valid. Sends one op per object. Implements
    * `rbd_rebuild_object_map()`.
    *
-   * @throws RadosError with EINVAL without the feature `object-map`
+   * @throws RadosError with EINVAL if the `object-map` feature is not enabled
    */
   async rebuildObjectMap(options: BulkOptions = {}): Promise<void> {
     checkBulkOptions(options, bulkKinds, 'image.rebuildObjectMap')
@@ -159,11 +160,11 @@ export abstract class ImageAdmin extends ImageSnapshots {
   }
 
   /**
-   * Acquires an advisory lock, which outlives this client. If the image has the feature `exclusive-lock`, all changes
-   * fail with EROFS until the lock is removed, also those of this client. Implements `rbd_lock_exclusive()` and
-   * `rbd_lock_shared()`.
+   * Acquires an advisory lock, which outlives this client. If the `exclusive-lock` feature is enabled, all
+   * modifications, including this client's, fail with EROFS while the advisory lock is held. Implements
+   * `rbd_lock_exclusive()` and `rbd_lock_shared()`.
    *
-   * @param cookie name of the lock within this client: the lock ID of `rbd lock add`
+   * @param cookie identifies the lock within this client, like the lock ID in `rbd lock add`
    * @throws RadosError with EBUSY if the image is locked; with EEXIST if this client already holds this lock
    */
   async lock(cookie: string, options: ImageLockOptions = {}): Promise<void> {
@@ -173,7 +174,7 @@ export abstract class ImageAdmin extends ImageSnapshots {
   }
 
   /**
-   * Releases an advisory lock of this client. Implements `rbd_unlock()`.
+   * Releases an advisory lock held by this client. Implements `rbd_unlock()`.
    *
    * @throws RadosError with ENOENT if this client does not hold the lock
    */
@@ -186,10 +187,10 @@ export abstract class ImageAdmin extends ImageSnapshots {
   }
 
   /**
-   * Blocklists the holder of a lock, then removes its lock. The blocklist affects all I/O of that client, for an hour by
-   * default. This client never blocklists itself. Implements `rbd_break_lock()`.
+   * Blocklists the holder of a lock, then breaks the lock. Blocklisting fences all I/O from that client, for one hour
+   * by default. This client never blocklists itself. Implements `rbd_break_lock()`.
    *
-   * @param locker an entry of `listLockers()`
+   * @param locker an entry returned by `listLockers()`
    * @throws RadosError with ENOENT if there is no such lock
    */
   async breakLock(locker: Pick<Locker, 'client' | 'cookie'>, options: BreakLockOptions = {}): Promise<void> {
@@ -202,15 +203,17 @@ export abstract class ImageAdmin extends ImageSnapshots {
   }
 
   /**
-   * Returns the snapshots of all namespaces, oldest first, as `rbd snap ls --all` does. The property `snapshots` has only
-   * those of users.
+   * Returns the snapshots in all snapshot namespaces, oldest first, like `rbd snap ls --all`. The `snapshots` property
+   * lists only user snapshots.
    */
   async listAllSnapshots(options: OpOptions = {}): Promise<readonly NamespacedSnapshot[]> {
     checkOptions(options, opKinds, 'image.listAllSnapshots')
     return handleOf(this).call('listAllSnapshots', state => listAllSnapshots(state, options))
   }
 
-  /** Returns the fields of `rbd info` that are not properties: timestamps, flags, group and mirroring. */
+  /**
+   * Returns the `rbd info` fields that are not exposed as `Image` properties: timestamps, flags, group and mirroring.
+   */
   async getInfo(options: OpOptions = {}): Promise<ImageInfo> {
     checkOptions(options, opKinds, 'image.getInfo')
     return handleOf(this).call('getInfo', state => infoOf(state, options))

@@ -53,7 +53,7 @@ export abstract class ImageBase implements AsyncDisposable {
     this.#handle = new ImageHandle(client, state, watching)
   }
 
-  /** Whether the handle was opened with `writable`, and so accepts writes. */
+  /** Whether the image was opened with the `writable` option and therefore accepts writes. */
   get writable(): boolean {
     return this.#handle.isWritable
   }
@@ -107,7 +107,10 @@ export abstract class ImageBase implements AsyncDisposable {
     return dataPool < 0n ? undefined : dataPool
   }
 
-  /** IDs of a clone's parent; undefined for other images. `getParent()` resolves the names. */
+  /**
+   * Pool, image and snapshot IDs of the parent; undefined if the image is not a clone. `getParent()` resolves the
+   * names.
+   */
   get parent(): ParentSpec | undefined {
     const { header, view } = this.#handle.state
     if (header.parent === undefined || view.overlap === 0) return undefined
@@ -151,11 +154,11 @@ export abstract class ImageBase implements AsyncDisposable {
   }
 
   /**
-   * Closes a handle that was opened with `writable` or `watch`: rejects new calls with EBADF, waits for the calls and
-   * writes in flight, releases the exclusive lock, and unregisters the watch. Has no effect on other handles.
-   * Idempotent. Implements `rbd_close()`.
+   * Closes an image that was opened with `writable` or `watch`. Rejects new method calls with EBADF, waits for pending
+   * calls and writes, releases the exclusive lock, and unregisters the watch. Does nothing if the image was opened with
+   * neither option. Idempotent. Implements `rbd_close()`.
    *
-   * @param options the handle is destroyed when `signal` is aborted, or after `timeout` (default: no limit)
+   * @param options the handle is destroyed if `signal` is aborted or `timeout` expires (default: no timeout)
    * @throws RadosError if the lock could not be released; RadosTimeoutError; the signal's reason
    */
   async close(options: OpOptions = {}): Promise<void> {
@@ -164,9 +167,10 @@ export abstract class ImageBase implements AsyncDisposable {
   }
 
   /**
-   * Closes a handle that was opened with `writable` or `watch` immediately. Calls in flight reject with ECANCELED. The
-   * exclusive lock is released only once the writes that were sent have completed. If that takes more than a second, a
-   * client that needs the lock blocklists this client. Has no effect on other handles. Idempotent.
+   * Immediately closes an image that was opened with `writable` or `watch`. Pending method calls reject with ECANCELED.
+   * The exclusive lock is not released until all writes already sent have completed. If that takes more than a second,
+   * any client that needs the lock will blocklist this client. Does nothing if the image was opened with neither
+   * option. Idempotent.
    */
   destroy(): Promise<void> {
     return this.#handle.destroy()

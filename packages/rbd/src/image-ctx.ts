@@ -25,12 +25,14 @@ export interface ImageCtx {
   readonly rados: Rados
   /** I/O context (pool and namespace) of the image header. */
   readonly pool: Pool
-  /** Pool of the data objects, set to the image's namespace. Any use throws ENODEV unless `hasDataPool`. */
+  /** I/O context of the data objects. If `hasDataPool` is false, any use of it throws ENODEV. */
   readonly data: Pool
-  /** False if the separate data pool has been deleted. Such an image can be described and removed, but not read. */
+  /** False if the separate data pool has been deleted. Such an image can be inspected and removed, but not read. */
   readonly hasDataPool: boolean
   readonly name: string
-  /** Name of the image in error messages: its spec, or `parent of` followed by the spec of a clone. */
+  /**
+   * Label for the image in error messages: its spec or, for a parent image, `parent of` followed by the clone's spec.
+   */
   readonly spec: string
   readonly header: Header
   readonly view: SnapshotView
@@ -66,7 +68,7 @@ const UNREADABLE_REASONS = [
 ] as const
 
 /**
- * Checks that the data objects hold all data of an image.
+ * Checks that the image's data can be read directly from its data objects.
  * @throws RadosError with ENODEV if the data pool has been deleted; with ENOTSUP if only librbd can read the image
  */
 export function checkReadable({ pool, header, hasDataPool }: ImageCtx): void {
@@ -77,7 +79,7 @@ export function checkReadable({ pool, header, hasDataPool }: ImageCtx): void {
 }
 
 /**
- * Reads the image header again, and returns the new state at the same snapshot.
+ * Re-reads the image header and returns a new image context with the same snapshot selected.
  * @throws RadosError with ENOENT if the image or the snapshot was removed
  */
 export async function refreshImageCtx(state: ImageCtx, options?: OpOptions): Promise<ImageCtx> {
@@ -113,7 +115,8 @@ export function atSnapshot(state: ImageCtx, snapshot: SnapshotRef): ImageCtx {
 }
 
 /**
- * Returns a copy of the image state whose ops go through the given client, so that they count as one in-flight call.
+ * Returns a copy of the image context that sends its ops through the given client, so that `Rados#close()` treats them
+ * as part of a single pending API call.
  */
 export const bindImageCtx = (state: ImageCtx, rados: Rados): ImageCtx => ({
   ...state,
@@ -136,8 +139,8 @@ export async function openParent(state: ImageCtx, options?: OpOptions): Promise<
 }
 
 /**
- * Runs a read, and runs it again with the parents opened anew if one of them is missing. No watch reports that a parent was
- * flattened, after which its own parent can be removed.
+ * Runs a read. If it fails with ENOENT while using cached parent images, reopens the parents and retries. Parents are
+ * not watched, so a parent may have been flattened and its own parent removed without notice.
  */
 export async function withCurrentParents<T>(state: ImageCtx, read: (image: ImageAt) => Promise<T>): Promise<T> {
   const wasCached = state.cache.parent !== undefined
@@ -151,9 +154,9 @@ export async function withCurrentParents<T>(state: ImageCtx, read: (image: Image
 }
 
 /**
- * Returns the view of an image that one read, diff or export uses. Its parent is opened lazily, with that call's
- * signal.
- * @throws the errors of checkReadable()
+ * Returns a view of the image for a single read, diff or export. The parent is opened lazily, using that operation's
+ * abort signal.
+ * @throws the same errors as checkReadable()
  */
 export function imageAt(state: ImageCtx): ImageAt {
   checkReadable(state)

@@ -1,5 +1,5 @@
 /*
-  State of an Image between its calls, and the frame in which each call runs
+  Internal state of an Image, and the wrappers that its methods run in
 */
 import { Errno } from '@cephwire/codec'
 import { RadosError } from '@cephwire/rados'
@@ -26,13 +26,14 @@ import type { Exported } from './output.js'
 /** Options of `Rbd#open()`. */
 export interface OpenOptions extends OpOptions {
   /**
-   * Whether the handle accepts writes. It then watches the header, acquires the exclusive lock at its first write,
-   * releases the lock when another client requests it, and must be closed. Default: false.
+   * Whether to open the image for writing. A writable image watches its header, acquires the exclusive lock on the
+   * first write, and releases the lock when another client requests it. It must be closed. Default: false.
    */
   readonly writable?: boolean | undefined
   /**
-   * Whether a read-only handle watches the header. Its properties then follow the changes of other clients, its reads
-   * need fewer ops, and it must be closed. A watched image cannot be removed, and a watch needs write caps. Default: false, but implied by `writable`.
+   * Whether to watch the header of a read-only image. A watched image keeps its properties in sync with changes made by
+   * other clients and needs fewer ops per read, but it must be closed. Watching requires write caps and prevents the
+   * image from being removed. Default: false, but implied by `writable`.
    */
   readonly watch?: boolean | undefined
 }
@@ -43,13 +44,13 @@ export const openKinds = {
   watch: 'boolean'
 } as const satisfies OptionKinds<OpenOptions>
 
-/** The watch of a handle that has to be closed. */
+/** Header watch and access mode of an image that was opened with `writable` or `watch`. */
 export interface Watching {
   readonly owner: ImageOwner
   readonly isWritable: boolean
 }
 
-/** Registers the watch of a new handle, if its options ask for one. */
+/** Registers a header watch for a newly opened image if the `writable` or `watch` option is set. */
 export async function startWatching(image: ImageCtx, options: OpenOptions): Promise<Watching | undefined> {
   const { writable = false, watch = false, signal, timeout } = options
   if (!writable && !watch) return undefined
@@ -61,7 +62,7 @@ export async function startWatching(image: ImageCtx, options: OpenOptions): Prom
   return { owner: await ImageOwner.open(image, { signal, timeout }, { followsHeader: true }), isWritable: writable }
 }
 
-/** Internal state of an `Image`. Runs its calls with tracing, and drains or aborts them when the handle is closed. */
+/** Internal state of an `Image`. Traces its method calls, and drains or aborts them when the image is closed. */
 export class ImageHandle {
   readonly client: Rados
   readonly isWritable: boolean
@@ -72,7 +73,7 @@ export class ImageHandle {
   #refreshesStarted = 0
   /** Sequence number of the refresh that produced the current state. */
   #refreshApplied = 0
-  /** Calls in flight on a handle with a watch. */
+  /** Pending `Image` method calls. Only tracked if the image was opened with `writable` or `watch`. */
   readonly #calls = new Set<Promise<unknown>>()
   readonly #destroyed = new AbortController()
   #closed: Promise<void> | undefined
@@ -84,19 +85,19 @@ export class ImageHandle {
     this.isWritable = watching?.isWritable ?? false
   }
 
-  /** Pools, header and selected snapshot, as last read. */
+  /** Current image context: the pools, the most recently read header and the selected snapshot. */
   get state(): ImageCtx {
     const head = this.#owner?.lease.image
     if (head === undefined || head.header === this.#followed) return this.#state
     this.#followed = head.header
     const { id } = this.#state.view
-    // The handle of a removed snapshot keeps its last properties.
+    // If the selected snapshot has been removed, keep its last known properties.
     if (id === cls.HEAD) this.#state = head
     else if (head.header.snapshots.some(snapshot => snapshot.id === id)) this.#state = atSnapshot(head, id)
     return this.#state
   }
 
-  /** Reads the header again, and updates the state. */
+  /** Re-reads the image header and updates the cached image context. */
   async refresh(state: ImageCtx, { signal, timeout }: OpOptions): Promise<void> {
     if (this.#owner !== undefined) {
       const head = await this.#owner.lease.refresh({ signal, timeout })
@@ -105,13 +106,13 @@ export class ImageHandle {
     }
     const number = ++this.#refreshesStarted
     const fresh = await refreshImageCtx(state, { signal, timeout })
-    // Concurrent refreshes can finish in any order, and an earlier one may lack a later change.
+    // Concurrent refreshes can finish in any order, and an older one may have missed a recent change.
     if (number < this.#refreshApplied) return
     this.#refreshApplied = number
     this.#state = fresh
   }
 
-  /** Runs a call that changes the image, then refreshes the state. */
+  /** Runs an `Image` method that modifies the image, then refreshes the cached header. */
   modify<T>(operation: string, options: OpOptions, modify: (state: OpenImage) => Promise<T>): Promise<T> {
     return this.call(operation, async state => {
       const result = await modify(state)
@@ -120,7 +121,7 @@ export class ImageHandle {
     })
   }
 
-  /** Runs a call that returns a promise. */
+  /** Runs and traces an `Image` method that returns a promise. */
   call<T>(operation: string, work: (state: OpenImage) => Promise<T>, range?: Extent): Promise<T> {
     const { state } = this
     return runCall(this.client, this.#context(operation, range), rados => {
@@ -131,8 +132,8 @@ export class ImageHandle {
   }
 
   /**
-   * Runs a call that writes data.
-   * @throws RadosError with EROFS unless the handle is writable
+   * Runs an `Image` method that writes data.
+   * @throws RadosError with EROFS if the image was not opened for writing
    */
   write(operation: string, work: (state: OwnedImage) => Promise<void>, range?: Extent): Promise<void> {
     const write = async (state: OpenImage): Promise<void> => {
@@ -145,8 +146,8 @@ export class ImageHandle {
   }
 
   /**
-   * Runs a read. On a handle with a watch, the read uses a current header and need not check whether the image was
-   * removed.
+   * Runs an image read. If the header is being watched, the read uses an up-to-date header and can skip checking
+   * whether the image was removed.
    */
   read<T>(options: OpOptions, work: (image: ImageAt, options: OpOptions) => Promise<T>, range: Extent): Promise<T> {
     const read = async (state: ImageCtx): Promise<T> => {
@@ -155,7 +156,7 @@ export class ImageHandle {
       if (lease === undefined) return withCurrentParents(state, image => work(image, options))
       await lease.ensure(options)
       const current = bindImageCtx(this.state, state.rados)
-      // A trashed snapshot loses its data once it has no clones.
+      // A trashed snapshot's data is deleted once its last clone is gone.
       const isTrashed = 'kind' in current.view && current.view.kind === cls.SnapshotKind.Trash
       const isCurrent = (): boolean => !isTrashed && lease.isValid && lease.image.header === current.header
       const { signal = this.#destroyed.signal } = options
@@ -164,7 +165,7 @@ export class ImageHandle {
     return this.call('read', read, range)
   }
 
-  /** Runs a call that returns an async iterator. */
+  /** Runs and traces an `Image` method that returns an async iterator. */
   iterate<T>(
     operation: string,
     { signal }: OpOptions,
@@ -175,7 +176,7 @@ export class ImageHandle {
     return runIteration(this.client, this.#context(operation, range), signal, rados => items(this.#bind(state, rados)))
   }
 
-  /** Runs a call that returns a readable stream. */
+  /** Runs and traces an `Image` method that returns a readable stream. */
   stream<Options extends StreamOptions>(
     operation: string,
     { highWaterMark, ...op }: Options,
@@ -213,7 +214,7 @@ export class ImageHandle {
   }
 
   /**
-   * Returns the image state bound to the client of one call.
+   * Binds the image context to the RADOS client used for the current method call.
    * @throws RadosError with EBADF if the handle is closed
    */
   #bind(state: ImageCtx, rados: Rados): OpenImage {

@@ -30,8 +30,8 @@ import type { SparsifyOptions } from './sparsify.js'
 /** Methods of an `Image`: reads, writes and operations on all data objects. */
 export abstract class ImageIo extends ImageBase {
   /**
-   * Reads a range of the image, including data inherited from a clone's parents. Unallocated ranges read as zeros. The
-   * result is shorter than `length` if the image ends first. Implements `rbd_read()`.
+   * Reads a range of the image, including data that a clone inherits from its parents. Unallocated ranges read as
+   * zeros. Returns fewer than `length` bytes if the range extends past the end of the image. Implements `rbd_read()`.
    */
   async read<E extends Encoding = undefined>(options: ReadOptions<E> | EncodingName<E> = {}): Promise<Decoded<E>> {
     const checked = checkEncodingOptions<ReadOptions<E>>(options, readKinds, 'image.read')
@@ -63,15 +63,17 @@ export abstract class ImageIo extends ImageBase {
   }
 
   /**
-   * Writes bytes to the image, and resolves when the OSDs have stored them. Any number of writes may be in flight. The
+   * Writes data to the image, and resolves once the OSDs have committed it. Any number of writes may be in flight. The
    * first write acquires the exclusive lock. Implements `rbd_write()`.
    *
-   * @param data must not be modified until the write has completed. After an abort or a timeout, await `flush()` first
-   * @param options `signal` and `timeout` (default: no limit) end only the wait: a write that was sent is still
-   *   executed
-   * @throws RadosError with EROFS unless the handle is writable, or if another client keeps the lock; with EBUSY if
-   *   that client does not release the lock within 60 s; with EINVAL if the range exceeds the image
-   * @throws BlocklistedError or LockLostError if another client has taken the lock by force. All further I/O then fails
+   * @param data must not be modified until the write has completed. After an abort or a timeout, await `flush()` before
+   *   reusing it
+   * @param options `signal` and `timeout` (default: no limit) only cancel the wait; a write that has already been sent
+   *   still executes
+   * @throws RadosError with EROFS if the image was not opened for writing or the lock owner refuses to release the
+   *   lock; with EBUSY if the owner does not release it within 60 s; with EINVAL if the range extends past the end of
+   *   the image
+   * @throws BlocklistedError or LockLostError if another client has broken the lock, after which all further I/O fails
    */
   async write(data: BytesLike, options: WriteOptions = {}): Promise<void> {
     checkOptions(options, writeKinds, 'image.write')
@@ -82,10 +84,10 @@ export abstract class ImageIo extends ImageBase {
   }
 
   /**
-   * Frees a range of the image, which then reads as zeros. Implements `rbd_discard()`, but is exact to the byte, whereas
-   * librbd may keep data at the edges of the range.
+   * Deallocates a range of the image, which then reads as zeros. Implements `rbd_discard()`, but with byte granularity,
+   * whereas librbd may leave data at the edges of the range.
    *
-   * @throws as {@link Image.write}
+   * @throws the same errors as {@link Image.write}
    */
   async discard(options: RangeOptions): Promise<void> {
     const range = rangeOf(options, 'image.discard')
@@ -93,9 +95,9 @@ export abstract class ImageIo extends ImageBase {
   }
 
   /**
-   * Makes a range of the image read as zeros, without allocating space. Implements `rbd_write_zeroes()`.
+   * Zeroes a range of the image without allocating space. Implements `rbd_write_zeroes()`.
    *
-   * @throws as {@link Image.write}
+   * @throws the same errors as {@link Image.write}
    */
   async writeZeroes(options: RangeOptions): Promise<void> {
     const range = rangeOf(options, 'image.writeZeroes')
@@ -103,10 +105,10 @@ export abstract class ImageIo extends ImageBase {
   }
 
   /**
-   * Waits for the writes in flight, including those whose caller has stopped waiting. There is no cache, so a write that
-   * has completed is durable without a flush. Implements `rbd_flush()`.
+   * Waits for all in-flight writes, including those that timed out or were aborted. There is no write-back cache, so a
+   * completed write is durable without a flush. Implements `rbd_flush()`.
    *
-   * @throws the first error of those writes
+   * @throws the first error from the in-flight writes
    */
   async flush(options: OpOptions = {}): Promise<void> {
     checkOptions(options, opKinds, 'image.flush')
@@ -117,9 +119,9 @@ export abstract class ImageIo extends ImageBase {
   }
 
   /**
-   * Returns a stream that writes to the image from `start` on, as `fs.createWriteStream()` does. It gathers its chunks into
-   * writes of up to 4 MiB, and keeps 10 writes in flight. All data is stored when it emits `finish`. It does not grow the image.
-   * Its errors are those of {@link Image.write}.
+   * Returns a stream that writes to the image at offset `start`, like `fs.createWriteStream()`. The stream coalesces
+   * chunks into writes of up to 4 MiB and keeps up to 10 writes in flight. All data is durable by the time it emits
+   * `finish`. It does not grow the image, and it fails with the same errors as {@link Image.write}.
    */
   createWriteStream(options: WriteStreamOptions = {}): Writable {
     checkOptions(options, writeStreamKinds, 'image.createWriteStream')
@@ -133,13 +135,13 @@ export abstract class ImageIo extends ImageBase {
   }
 
   /**
-   * Changes the size of the image, and notifies the clients that have it open. If another client owns the exclusive lock,
-   * that client is asked to do it. Implements `rbd_resize2()`.
+   * Resizes the image and notifies its watchers. If another client owns the exclusive lock, the request is forwarded to
+   * that client. Implements `rbd_resize2()`.
    *
-   * @param size in bytes
-   * @throws RadosError with EINVAL for a smaller size without `allowShrink`; with EROFS for a snapshot, or if another client
-   * neither does it nor gives up the lock; with EBUSY if the lock is not released within `timeout` (default: 60 s); with
-   * ENOTSUP for an image that only librbd can modify
+   * @param size new size in bytes
+   * @throws RadosError with EINVAL when shrinking without `allowShrink`; with EROFS on a snapshot, or if the lock owner
+   *   neither performs the resize nor releases the lock; with EBUSY if the lock is not released within `timeout`
+   *   (default: 60 s); with ENOTSUP for an image that only librbd can modify
    */
   async resize(size: number, options: ResizeOptions = {}): Promise<void> {
     checkSize(size, 'image.resize')
@@ -148,10 +150,10 @@ export abstract class ImageIo extends ImageBase {
   }
 
   /**
-   * Copies the data that a clone inherits into the clone, and detaches it from its parent. Without the feature
-   * `deep-flatten`, the existing snapshots of the clone keep the parent. Implements `rbd_flatten()`.
+   * Copies up all data that a clone inherits from its parent, then detaches the clone from the parent. Without the
+   * `deep-flatten` feature, the clone's existing snapshots still depend on the parent. Implements `rbd_flatten()`.
    *
-   * @throws RadosError with EINVAL if the image has no parent; with EROFS, EBUSY or ENOTSUP as `resize()`
+   * @throws RadosError with EINVAL if the image has no parent; with EROFS, EBUSY or ENOTSUP as for `resize()`
    */
   async flatten(options: BulkOptions = {}): Promise<void> {
     checkBulkOptions(options, bulkKinds, 'image.flatten')
@@ -159,10 +161,10 @@ export abstract class ImageIo extends ImageBase {
   }
 
   /**
-   * Frees the blocks of the image that contain only zeros. In an erasure-coded pool, only the zeros at the end of each
-   * object are freed. Implements `rbd_sparsify()`.
+   * Deallocates all-zero blocks in the image. In an erasure-coded pool, only the trailing zeros of each object are
+   * deallocated. Implements `rbd_sparsify()`.
    *
-   * @throws RadosError with EINVAL for an invalid `sparseSize`; with EROFS, EBUSY or ENOTSUP as `resize()`
+   * @throws RadosError with EINVAL for an invalid `sparseSize`; with EROFS, EBUSY or ENOTSUP as for `resize()`
    */
   async sparsify(options: SparsifyOptions = {}): Promise<void> {
     checkBulkOptions(options, sparsifyKinds, 'image.sparsify')
@@ -170,11 +172,11 @@ export abstract class ImageIo extends ImageBase {
   }
 
   /**
-   * Restores the size and the content that the image has in a snapshot. Later snapshots are kept. An interrupted rollback
-   * leaves a mix of both contents, and is completed by running it again. Implements `rbd_snap_rollback()`.
+   * Rolls back the image's size and data to a snapshot. Newer snapshots are kept. An interrupted rollback leaves a mix
+   * of old and new data; run it again to finish. Implements `rbd_snap_rollback()`.
    *
-   * @throws RadosError with ENOENT; with EROFS for a snapshot handle, or if another live client owns the exclusive lock; with
-   * ENOTSUP as `resize()`
+   * @throws RadosError with ENOENT; with EROFS if called on a snapshot, or if another live client owns the exclusive
+   *   lock; with ENOTSUP as for `resize()`
    */
   async rollback(snapshot: SnapshotRef, options: BulkOptions = {}): Promise<void> {
     checkSnapshotRef(snapshot, 'image.rollback')
@@ -183,7 +185,7 @@ export abstract class ImageIo extends ImageBase {
   }
 }
 
-/** Validates the options of a call that needs a range. */
+/** Validates the options of `discard()` or `writeZeroes()`, and returns the range that they specify. */
 function rangeOf(options: RangeOptions, method: string): Extent {
   checkOptions(options, rangeKinds, method)
   const { offset = 0, length } = (options as Partial<RangeOptions> | undefined) ?? {}

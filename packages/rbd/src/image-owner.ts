@@ -1,9 +1,9 @@
 /*
   The owner of an open image: its watch, its exclusive lock and its lease        src/librbd/ExclusiveLock.cc, ImageWatcher.cc
 
-  Writes share a gate, and keep the lock from being released. A maintenance operation, a release and close() each hold the gate
-  alone, and first wait for every data op that was sent: the lock is never released, and no snapshot is taken, while the
-  outcome of a write is unknown. Data ops therefore have no timeout and no signal; only their caller's wait has.
+  Writes hold the gate in shared mode, which keeps the lock from being released. Maintenance operations, lock release and
+  close() hold it exclusively, and first wait for every data op that was sent: the lock is never released, and no snapshot is
+  taken, while the outcome of a write is unknown. Timeouts and signals therefore apply to the caller's wait, not to data ops.
 
   As the lock owner, this class replies as krbd does: it releases the lock on request, and answers all other requests with
   EOPNOTSUPP, which makes librbd acquire the lock and do the work itself. Any other error would fail a quiesce.
@@ -30,26 +30,35 @@ import type { ImageCtx } from './image-ctx.js'
 import type { WriteContext } from './object-writer.js'
 
 /**
- * Default time in milliseconds to wait for the lock owner to release the exclusive lock. It outlasts the 30 s after which
- * an OSD drops the watch of a dead owner.
+ * Default time in milliseconds to wait for the lock owner to release the exclusive lock. This is longer than the 30 s
+ * that an OSD takes to time out a dead owner's watch.
  */
 const DEFAULT_LOCK_TIMEOUT_MS = 60_000
-/** Delay in milliseconds between two requests to the lock owner. */
+/** Delay in milliseconds between successive requests to the lock owner. */
 const RETRY_DELAY_MS = 200
-/** Maximum time in milliseconds that a released lock is left for the client that has requested it. */
+/**
+ * Maximum time in milliseconds to wait, after releasing the exclusive lock, for the requesting client to acquire it.
+ */
 const HANDOVER_MS = 1000
-/** Time in milliseconds that `destroy()` waits for the ops in flight, so that the next lock owner need not fence this client. */
+/**
+ * Time in milliseconds that `destroy()` waits for in-flight ops, so that the next lock owner does not have to fence
+ * this client.
+ */
 const DESTROY_TIMEOUT_MS = 1000
 /** Minimum interval in milliseconds between updates of the image's modification time: rbd_mtime_update_interval. */
 const MTIME_INTERVAL_MS = 60_000
 
 /**
- * Handles a live owner of the exclusive lock. Returns `request` to ask for the lock, `retry` to try again, `progress` to try
- * again with a new deadline, or `stop` if the lock is no longer needed.
+ * Callback that decides what to do when another live client owns the exclusive lock. Returns `request` to request the
+ * lock, `retry` to try again, `progress` to reset the deadline and try again, or `stop` if the lock is no longer
+ * needed.
  */
 export type OnBusy = (owner: Locker) => Promise<'request' | 'retry' | 'progress' | 'stop'>
 
-/** Watch, exclusive lock and lease of one image, for a handle or for the duration of one operation. */
+/**
+ * Manages the header watch, exclusive lock and lease for one image. Lives as long as an open `Image`, or for a single
+ * maintenance operation.
+ */
 export class ImageOwner {
   readonly lease: Lease
   readonly watch: HeaderWatch
@@ -62,18 +71,20 @@ export class ImageOwner {
   readonly #closing = new AbortController()
   #lock: ObjectLock | undefined
   #mapLock: ObjectLock | undefined
-  /** Whether the lock is held, and the osdmap and the header have been read since it was acquired. */
+  /**
+   * Whether the exclusive lock is held and both the osdmap and the header have been refreshed since it was acquired.
+   */
   #isLockReady = false
   #isReleaseQueued = false
   #context: WriteContext | undefined
-  /** Acquisition of the lock and loading of the object map, shared by the writes that wait for them. */
+  /** Pending lock acquisition and object map load, shared by all writes that are waiting for it. */
   #preparing: Promise<void> | undefined
-  /** Write requests, from their call to their completion. */
+  /** Image write requests that have been submitted and have not yet completed. */
   readonly #requests = new Set<Promise<unknown>>()
-  /** Modifications of objects that have started. */
+  /** In-flight modifications of data objects. */
   readonly #inFlight = new Set<Promise<unknown>>()
   /**
-   * Whether an OSD may still execute a write whose op has failed. If so, the exclusive lock is not released, and the
+   * Whether a failed write op might still be executed by an OSD. If so, the exclusive lock is never released, and the
    * next client has to break it.
    */
   #hasUnknownOutcome = false
@@ -81,7 +92,7 @@ export class ImageOwner {
 
   /**
    * Registers a watch on the header of an image.
-   * @param settings.followsHeader whether to read the header after each update, and not only before the next I/O
+   * @param settings.followsHeader whether to refresh the header on every update instead of lazily before the next I/O
    */
   static async open(
     image: ImageCtx,
@@ -89,7 +100,7 @@ export class ImageOwner {
     settings: { readonly followsHeader: boolean }
   ): Promise<ImageOwner> {
     options.signal?.throwIfAborted()
-    // The signal must not close the watch: other clients blocklist a lock owner that has no watch.
+    // The signal must not close the watch, because other clients blocklist a lock owner that is not a watcher.
     const watch = image.pool.watch(headerOid(image.header.id), { timeout: options.timeout })
     const owner = new ImageOwner(image, watch, settings.followsHeader)
     try {
@@ -120,9 +131,10 @@ export class ImageOwner {
   // Writes
 
   /**
-   * Runs a write request once this client may write, and again if another client changes the header meanwhile.
+   * Runs a write request once this client is allowed to write. Retries it if another client changes the header
+   * concurrently.
    *
-   * @param isAbandoned returns whether the caller has stopped waiting, in which case a request that has not started is dropped
+   * @param isAbandoned returns whether the caller has stopped waiting; if so, a request that has not started is dropped
    */
   write(rados: Rados, isAbandoned: () => boolean, work: (writer: ObjectWriter) => Promise<void>): Promise<void> {
     const request = async (): Promise<void> => {
@@ -143,7 +155,7 @@ export class ImageOwner {
     return track(this.#requests, this.#gate.shared(request))
   }
 
-  /** Waits for the write requests that were made so far, and throws the first of their errors. */
+  /** Waits for all write requests submitted so far, and throws the first error among them. */
   async flush(): Promise<void> {
     await settleAll(this.#requests)
     this.lease.ended.throwIfAborted()
@@ -161,11 +173,13 @@ export class ImageOwner {
     await this.#loadContext(rados, options)
   }
 
-  /** Creates the state that the writes share for as long as the lock is held and the header does not change. */
+  /**
+   * Returns the write context, creating it if needed. It is reused while the lock is held and the header is unchanged.
+   */
   async #loadContext(rados: Rados, options: OpOptions): Promise<WriteContext> {
     const image = bindImageCtx(this.lease.image, rados)
     if (this.#context !== undefined && writesAlike(this.#context.image.header, image.header)) return this.#context
-    // The modifications of an operation that has timed out go on, unordered with those of a new context.
+    // Writes from a timed-out operation may still be in flight, and would not be ordered with those of a new context.
     await waitFor(Promise.allSettled(this.#inFlight), options, this.lease.ref)
     const beforeSend = this.lease.guardFor(image.header)
     const guarded = this.#control.with({ beforeSend })
@@ -178,13 +192,13 @@ export class ImageOwner {
 
   #trackWrite<T>(work: Promise<T>): Promise<T> {
     work.catch((error: unknown) => {
-      // After ESTALE the write is repeated, and a write that a full pool has refused is not executed later.
+      // After ESTALE the write is retried, and a write rejected because the pool is full never executes later.
       const isKnown = isErrno(error, 'ESTALE') || error instanceof PoolFullError
       if (isKnown || !(error instanceof RadosError && error.mayHaveExecuted)) return
       this.#hasUnknownOutcome = true
       for (const lock of [this.#lock, this.#mapLock]) lock?.abandon()
       this.lease.end(error)
-      // Without a watch, the next client that needs the lock blocklists this one.
+      // Once the watch is gone, the next client that needs the lock will blocklist this one.
       void this.watch.close()
     })
     return track(this.#inFlight, work)
@@ -234,7 +248,9 @@ export class ImageOwner {
     return done as Promise<T>
   }
 
-  /** Reads the header again, and locks the object map if the image now has one. Must be called within `exclusive()`. */
+  /**
+   * Refreshes the header, and locks the object map if the feature is now enabled. Must be called within `exclusive()`.
+   */
   async refresh(rados: Rados, options: OpOptions): Promise<void> {
     this.#context = undefined
     await this.lease.refresh(options)
@@ -246,14 +262,19 @@ export class ImageOwner {
     return new ObjectWriter(await this.#loadContext(rados, options), rados, { timeout: options.timeout })
   }
 
-  /** Returns a write op on the header, which asserts the exclusive lock if this owner has acquired it. */
+  /**
+   * Returns a write op on the image header. If the exclusive lock has been acquired, the op asserts that it is still
+   * held.
+   */
   headerOp(pool: Pool): WriteOp {
     return this.#lock === undefined
       ? pool.writeOp(headerOid(this.#id))
       : locking.lockedHeaderOp(pool, this.#id, this.watch.cookie)
   }
 
-  /** Returns a write op on HEAD's object map, which asserts the map's lock if this owner has acquired it. */
+  /**
+   * Returns a write op on HEAD's object map. If the map has been locked, the op asserts that the lock is still held.
+   */
   objectMapOp(pool: Pool): WriteOp {
     return this.#mapLock === undefined ? pool.writeOp(objectMapOid(this.#id)) : locking.lockedMapOp(pool, this.#id)
   }
@@ -261,11 +282,11 @@ export class ImageOwner {
   // The exclusive lock
 
   /**
-   * Acquires the exclusive lock if the image has that feature. The caller must hold the `Gate`. Afterwards the lease on
-   * the header is valid.
+   * Acquires the exclusive lock if that feature is enabled. The caller must hold the `Gate`. On return, the header
+   * lease is valid.
    *
-   * @returns false if `onBusy` has stopped the attempt
-   * @throws RadosError with EBUSY if the owner does not release the lock in time; with EROFS if it keeps the lock; with
+   * @returns false if `onBusy` cancelled the attempt
+   * @throws RadosError with EBUSY if the owner does not release the lock in time; with EROFS if it refuses to; with
    *   ENOTSUP for an image that only librbd can modify
    */
   async acquire(rados: Rados, { signal, timeout }: OpOptions, onBusy?: OnBusy): Promise<boolean> {
@@ -331,7 +352,7 @@ export class ImageOwner {
   async #verifyLock(options: OpOptions): Promise<void> {
     const lock = this.#lock
     const loss = lock && (await locking.lockLoss(this.#control, this.#id, this.watch.cookie, options))
-    // The lock may have been released meanwhile.
+    // The lock may have been released in the meantime.
     if (loss === undefined || this.#lock !== lock) return
     this.lease.end(loss)
     throw loss
@@ -344,7 +365,7 @@ export class ImageOwner {
     this.#lock = this.#context = undefined
     this.#isLockReady = false
     if (this.#hasUnknownOutcome) return
-    // A lost lock has either failed a change already, or was lost after the last one.
+    // Ignore a lost lock: either it has already caused a modification to fail, or it was lost after the last one.
     await this.#unlockMap({ timeout }).finally(() => ignoreErrno('ENOLCK', lock.release({ timeout })))
     await this.#announce(this.#control, NotifyOp.ReleasedLock, { timeout }).catch(() => undefined)
   }
@@ -366,10 +387,11 @@ export class ImageOwner {
 
   async #handleHeaderUpdate(): Promise<void> {
     this.lease.invalidate()
-    // Without the lock, the notifier may have taken a snapshot, which writes with the old snapshot context would modify.
+    // If we do not hold the lock, the notifier may have taken a snapshot that writes with the old snap context would
+    // modify.
     const oldWrites = this.#lock === undefined ? [...this.#inFlight] : []
     const refreshed = this.#followsHeader ? [this.lease.ensure({})] : []
-    // Other notifications are waiting, and the notifier gives up after this time anyway.
+    // Other notifications are queued behind this one, and the notifier times out after this long anyway.
     const limit = { signal: this.lease.ended, timeout: NOTIFY_TIMEOUT_MS }
     await waitFor(Promise.allSettled([...oldWrites, ...refreshed]), limit, this.lease.ref).catch(() => undefined)
   }
@@ -391,7 +413,7 @@ export class ImageOwner {
         events.close()
       }
     }
-    // If the unlock has failed, the requester times out, and the next write of this owner breaks its own lock.
+    // If the unlock fails, the requester times out, and this owner breaks its own lock on its next write.
     await this.exclusive({}, handOver).catch(() => undefined)
   }
 

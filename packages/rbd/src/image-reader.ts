@@ -41,7 +41,7 @@ interface ObjectReadRange extends ReadRange {
 
 /** An extent, or a slice of it that fits into one read batch. */
 interface Part<Whole> extends Extent {
-  /** The extent from which this part was cut. */
+  /** The original extent that this part was split from. */
   readonly extent: Whole
 }
 
@@ -56,7 +56,7 @@ const BATCHES_PER_TURN = 64
 /** Maximum number of sparse reads in one OSD op. */
 const MAX_READS_PER_OP = 128
 
-/** Maximum size in bytes of a read without `length`, as for `fs.readFile()`. */
+/** Maximum size in bytes of a read that does not specify `length`. Matches the limit of `fs.readFile()`. */
 const MAX_WHOLE_READ_BYTES = 2 ** 31
 
 /**
@@ -100,11 +100,11 @@ export class ImageReader {
   }
 
   /**
-   * Reads extents in batches with read-ahead, and yields the batches in order. The buffer of a batch returns to a
-   * buffer pool when the consumer requests the next batch.
+   * Reads extents in batches with read-ahead, and yields the batches in order. Each batch's buffer is recycled when the
+   * consumer requests the next batch.
    *
-   * @param options.useObjectMap whether to load the object map, to skip objects that do not exist (snapshots only)
-   * @param options.concurrency the read-ahead: the maximum number of batches in flight
+   * @param options.useObjectMap whether to use the object map to skip nonexistent objects (snapshots only)
+   * @param options.concurrency maximum number of batches to read ahead
    */
   async *readAll<Whole extends Extent>(
     extents: AsyncIterable<Whole> | Iterable<Whole>,
@@ -149,7 +149,7 @@ export class ImageReader {
     for (const [object, parts] of byObject) {
       while (parts.length > 0) reads.push(this.#fillFromObject(object, parts.splice(0, MAX_READS_PER_OP)))
     }
-    // No read may write to its buffer after an error was thrown.
+    // Wait for all reads, so that none writes to its buffer after an error has been thrown.
     await (reads.length === 1 ? reads[0] : settleAll(reads))
   }
 
@@ -189,12 +189,12 @@ export class ImageReader {
   }
 
   /**
-   * Checks after a read that the image and its parents still exist. Otherwise a missing object could be removed data
-   * rather than a hole.
+   * Verifies after a read that the image and its parents still exist. Without this check, a deleted object could be
+   * mistaken for a hole.
    */
   async #verifyExists(): Promise<void> {
     const { id } = this.#image.view
-    // A watch hears of a snapshot's removal only after the OSDs have begun to report its objects as missing.
+    // Watchers are notified of a snapshot removal only after the OSDs have started reporting its objects as missing.
     if (this.#image.isCurrent?.() === true && (id === cls.HEAD || !this.#sawMissingObject)) return
     if (this.#sawMissingObject || id !== cls.HEAD) await verifyExists(this.#image, id, this.#options)
     if (this.#parent !== undefined) await (await this.#parent).#verifyExists()
@@ -242,7 +242,7 @@ function piecesOf({ imageOffset, into, stored }: ReadRange): readonly Piece[] {
   return [...pieces, imageOffset + into.length - done].filter(piece => piece !== 0)
 }
 
-/** Fills a buffer with the content of consecutive pieces, from byte `start` of the first piece on. */
+/** Copies a sequence of data buffers and holes into `into`, starting at byte offset `start` within the sequence. */
 export function copyPieces(pieces: readonly Piece[], start: number, into: Uint8Array): void {
   let at = -start
   for (const piece of pieces) {

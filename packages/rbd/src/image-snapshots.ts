@@ -22,9 +22,9 @@ import type { LinkedImage } from './linked-images.js'
 import type { OpenImage } from './maintenance.js'
 import type { CreateSnapshotOptions } from './operations.js'
 
-/** Options of `Image#removeSnapshot()`. `concurrency` and `progress` apply to the flattening of clones. */
+/** Options of `Image#removeSnapshot()`. `concurrency` and `progress` apply when clones are flattened. */
 export interface RemoveSnapshotOptions extends BulkOptions {
-  /** Whether to flatten the clones of the snapshot and to unprotect it first. Default: false. */
+  /** Whether to flatten the snapshot's clones and unprotect it before removing it. Default: false. */
   readonly force?: boolean | undefined
 }
 
@@ -33,7 +33,7 @@ export type PurgeSnapshotsOptions = Omit<BulkOptions, 'concurrency'>
 
 /** Options of `Image#listChildren()`. */
 export interface ListChildrenOptions extends OpOptions {
-  /** Whether to include the clones of the clones, at any depth. Default: false. */
+  /** Whether to list all descendants instead of only direct children. Default: false. */
   readonly descendants?: boolean | undefined
 }
 
@@ -54,11 +54,12 @@ export abstract class ImageSnapshots extends ImageIo {
   }
 
   /**
-   * Creates a snapshot, after running the quiesce hooks of clients that have the image open. Implements `rbd_snap_create2()`.
+   * Creates a snapshot, after running the quiesce hooks of clients that have the image open. Implements
+   * `rbd_snap_create2()`.
    *
-   * @returns the new snapshot, as `listSnapshots()` describes it
-   * @throws RadosError with EEXIST; with the errno of a failed hook; with ETIMEDOUT if a client does not quiesce; with EROFS,
-   * EBUSY or ENOTSUP as `resize()`
+   * @returns the new snapshot, in the same form as `listSnapshots()`
+   * @throws RadosError with EEXIST; with the errno of a failed hook; with ETIMEDOUT if a client does not quiesce; with
+   *   EROFS, EBUSY or ENOTSUP as for `resize()`
    */
   async createSnapshot(name: string, options: CreateSnapshotOptions = {}): Promise<Snapshot> {
     checkName(name, 'image.createSnapshot')
@@ -71,8 +72,8 @@ export abstract class ImageSnapshots extends ImageIo {
   /**
    * Protects a snapshot from removal. Implements `rbd_snap_protect()`.
    *
-   * @throws RadosError with ENOENT; with EBUSY if it is protected already; with ENOSYS without the feature layering; with EBUSY
-   * or ENOTSUP as `resize()`
+   * @throws RadosError with ENOENT; with EBUSY if the snapshot is already protected; with ENOSYS if layering is not
+   *   enabled; with EBUSY or ENOTSUP as for `resize()`
    */
   async protectSnapshot(snapshot: SnapshotRef, options: OpOptions = {}): Promise<void> {
     checkSnapshotRef(snapshot, 'image.protectSnapshot')
@@ -81,10 +82,10 @@ export abstract class ImageSnapshots extends ImageIo {
   }
 
   /**
-   * Removes the protection of a snapshot. Implements `rbd_snap_unprotect()`.
+   * Unprotects a snapshot. Implements `rbd_snap_unprotect()`.
    *
-   * @throws RadosError with ENOENT; with EINVAL if it is not protected; with EBUSY if it has format 1 clones; with EROFS
-   * if this handle is a snapshot
+   * @throws RadosError with ENOENT; with EINVAL if the snapshot is not protected; with EBUSY if it has format 1 clones;
+   *   with EROFS if called on a snapshot handle
    */
   async unprotectSnapshot(snapshot: SnapshotRef, options: OpOptions = {}): Promise<void> {
     checkSnapshotRef(snapshot, 'image.unprotectSnapshot')
@@ -93,12 +94,12 @@ export abstract class ImageSnapshots extends ImageIo {
   }
 
   /**
-   * Removes a user snapshot by name, or a snapshot of any namespace by ID. The OSDs free its space in the background. A
-   * snapshot with format 2 clones loses its name, and keeps its data until the last of them is flattened or removed.
-   * Implements `rbd_snap_remove2()` and `rbd_snap_remove_by_id()`.
+   * Removes a user snapshot by name, or a snapshot in any namespace by ID. The OSDs reclaim its space in the
+   * background. A snapshot with format 2 clones is moved to the trash namespace instead, and its data is kept until the
+   * last clone is flattened or removed. Implements `rbd_snap_remove2()` and `rbd_snap_remove_by_id()`.
    *
-   * @throws RadosError with ENOENT; with EBUSY if it is protected; with EROFS if this handle is a snapshot; with ENOTSUP
-   * for an image that only librbd can modify
+   * @throws RadosError with ENOENT; with EBUSY if the snapshot is protected; with EROFS if called on a snapshot handle;
+   *   with ENOTSUP for an image that only librbd can modify
    */
   async removeSnapshot(snapshot: SnapshotRef, options: RemoveSnapshotOptions = {}): Promise<void> {
     checkSnapshotRef(snapshot, 'image.removeSnapshot')
@@ -108,10 +109,10 @@ export abstract class ImageSnapshots extends ImageIo {
   }
 
   /**
-   * Removes all user snapshots that are not protected, as `rbd snap purge` does.
+   * Removes all unprotected user snapshots, like `rbd snap purge`.
    *
-   * @returns the protected snapshots, which are left
-   * @throws RadosError as `removeSnapshot()`
+   * @returns the protected snapshots, which were not removed
+   * @throws the same errors as `removeSnapshot()`
    */
   async purgeSnapshots(options: PurgeSnapshotsOptions = {}): Promise<readonly Snapshot[]> {
     checkOptions(options, purgeKinds, 'image.purgeSnapshots')
@@ -122,7 +123,7 @@ export abstract class ImageSnapshots extends ImageIo {
   /**
    * Renames a snapshot. Implements `rbd_snap_rename()`.
    *
-   * @throws RadosError with ENOENT; with EEXIST; with EROFS if this handle is a snapshot
+   * @throws RadosError with ENOENT; with EEXIST; with EROFS if called on a snapshot handle
    */
   async renameSnapshot(snapshot: SnapshotRef, name: string, options: OpOptions = {}): Promise<void> {
     checkSnapshotRef(snapshot, 'image.renameSnapshot')
@@ -132,10 +133,11 @@ export abstract class ImageSnapshots extends ImageIo {
   }
 
   /**
-   * Limits the number of snapshots, beyond which `createSnapshot()` fails with EDQUOT. Implements `rbd_snap_set_limit()`.
+   * Sets the maximum number of snapshots. Once the limit is reached, `createSnapshot()` fails with EDQUOT. Implements
+   * `rbd_snap_set_limit()`.
    *
    * @param limit `Infinity` removes the limit
-   * @throws RadosError with ERANGE if the image has more snapshots; with EROFS if this handle is a snapshot
+   * @throws RadosError with ERANGE if the image already exceeds the limit; with EROFS if called on a snapshot handle
    */
   async setSnapshotLimit(limit: number, options: OpOptions = {}): Promise<void> {
     if (typeof limit !== 'number') throw invalidArgument('image.setSnapshotLimit', 'expected the limit as a number')
@@ -147,8 +149,8 @@ export abstract class ImageSnapshots extends ImageIo {
   }
 
   /**
-   * Returns the parent of a clone with its names resolved, or undefined for other images. Implements
-   * `rbd_get_parent()`.
+   * Returns the parent, including its pool, image and snapshot names, or undefined if the image is not a clone.
+   * Implements `rbd_get_parent()`.
    */
   async getParent(options: OpOptions = {}): Promise<ParentImage | undefined> {
     checkOptions(options, opKinds, 'image.getParent')
@@ -175,7 +177,7 @@ export abstract class ImageSnapshots extends ImageIo {
   }
 }
 
-/** Runs a call that changes the snapshots of an image. The call is refused on a handle that refers to a snapshot. */
+/** Runs an `Image` method that modifies the image's snapshots. Fails with EROFS if called on a snapshot handle. */
 const modifyHead = <T>(
   image: ImageSnapshots,
   operation: string,

@@ -26,8 +26,8 @@ import type { Destination, DestinationOptions, Exported } from './output.js'
 /** Methods of an `Image`: diffs, exports and imports. */
 export abstract class ImageTransfer extends ImageAdmin {
   /**
-   * Iterates over the allocated extents in ascending order, including those of a clone's parents. All other bytes are
-   * zeros. With object maps, only the objects that exist are queried.
+   * Iterates over the allocated extents in ascending order, including those inherited from a clone's parents. All other
+   * bytes read as zeros. If object maps are available, only existing objects are queried.
    */
   listExtents(options: ListExtentsOptions = {}): AsyncGenerator<Extent, void, undefined> {
     checkOptions(options, listExtentsKinds, 'image.listExtents')
@@ -62,7 +62,7 @@ export abstract class ImageTransfer extends ImageAdmin {
    * temporary name until it is complete and synced; a failed export leaves no file.
    *
    * @param destination a path, a `file:` URL, or a function that receives the chunks
-   * @throws errors of the file system, such as EEXIST, and errors of the callback
+   * @throws any error from the callback or the file system, such as EEXIST
    */
   async exportTo(destination: Destination, options: ExportOptions & DestinationOptions = {}): Promise<void> {
     const target = parseDestination(destination, 'image.exportTo')
@@ -93,16 +93,17 @@ export abstract class ImageTransfer extends ImageAdmin {
   }
 
   /**
-   * Applies a diff of `exportDiff()` or `rbd export-diff` to HEAD: resizes the image, writes the changes, and creates
-   * the diff's end snapshot, if it has one. Counterpart of `rbd import-diff`. The handle need not be writable.
+   * Applies a diff produced by `exportDiff()` or `rbd export-diff` to HEAD: resizes the image, writes the changes, and
+   * creates the diff's end snapshot, if any. Counterpart of `rbd import-diff`. The image does not have to be opened
+   * with `writable`.
    *
-   * A failed import creates no snapshot, but may leave a part of the diff in HEAD. Importing the same diff again
-   * completes it. A source stream is destroyed at the end.
+   * A failed import creates no snapshot, but may leave the diff partially applied. Import the same diff again to
+   * finish. If the source is a stream, it is destroyed afterwards.
    *
    * @throws RadosError with EINVAL if the start snapshot does not exist; with EEXIST if the end snapshot exists; with
-   * ESTALE, before anything is written, if HEAD has changed since the diff's start and `force` is not set; with EBADMSG
-   * for a truncated stream; with EINVAL for a damaged one; with EROFS for a snapshot
-   * @throws errors of the file system and of the source
+   *   ESTALE, before anything is written, if HEAD has changed since the start snapshot and `force` is not set; with
+   *   EBADMSG for a truncated stream; with EINVAL for a corrupt one; with EROFS on a snapshot
+   * @throws any error from the file system or the source
    */
   async importDiff(source: Source, options: ImportDiffOptions = {}): Promise<void> {
     checkSource(source, 'image.importDiff')

@@ -11,7 +11,7 @@ import type { LinkedImage } from './linked-images.js'
 export interface Snapshot {
   readonly id: bigint
   readonly name: string
-  /** Size of the image in this snapshot, in bytes. */
+  /** Size of the image in bytes when the snapshot was taken. */
   readonly size: number
   /** Creation time. */
   readonly time: Date
@@ -43,15 +43,18 @@ export interface ListMetadataOptions<E extends Encoding = undefined> extends OpO
 export interface ReadOptions<E extends Encoding = undefined> extends OpOptions, EncodingOptions<E> {
   /** Offset of the first byte. Default: 0. */
   readonly offset?: number | undefined
-  /** Maximum number of bytes. Default: up to the end of the image; required if that is more than 2 GiB. */
+  /** Maximum number of bytes to read. Defaults to the rest of the image, but is required if that exceeds 2 GiB. */
   readonly length?: number | undefined
-  /** Buffer to read into, which also limits the length. The result is a view of it. */
+  /** Buffer to read into. Its size also limits the read length, and the result is a view of this buffer. */
   readonly into?: ArrayBufferView | undefined
 }
 
 /** Options of the methods that return a stream. */
 export interface StreamOptions extends OpOptions {
-  /** Number of bytes that the stream buffers before it applies backpressure. Does not change the read-ahead. Default: Node's. */
+  /**
+   * Number of bytes that the stream buffers before applying backpressure. Does not affect read-ahead. Defaults to
+   * Node's default for streams.
+   */
   readonly highWaterMark?: number | undefined
 }
 
@@ -81,7 +84,7 @@ export const readStreamKinds = {
 } as const satisfies OptionKinds<ReadStreamOptions>
 
 /**
- * Validates the options of a call that returns bytes, and expands an encoding name to `{ encoding }`.
+ * Validates the options of a method that returns bytes, and expands an encoding name to `{ encoding }`.
  *
  * @throws TypeError; RangeError
  */

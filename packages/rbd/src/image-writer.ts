@@ -26,7 +26,7 @@ export interface WriteOptions extends OpOptions {
 
 /** Options of `Image#discard()` and `Image#writeZeroes()`. */
 export interface RangeOptions extends WriteOptions {
-  /** Number of bytes. */
+  /** Length of the range in bytes. */
   readonly length: number
 }
 
@@ -40,7 +40,7 @@ export const writeKinds = { ...opKinds, offset: 'size' } as const satisfies Opti
 export const rangeKinds = { ...writeKinds, length: 'size' } as const satisfies OptionKinds<RangeOptions>
 export const writeStreamKinds = { ...streamKinds, start: 'size' } as const satisfies OptionKinds<WriteStreamOptions>
 
-/** Maximum number of objects in flight for one discard. */
+/** Maximum number of objects that a single discard processes concurrently. */
 const MAX_CONCURRENT_DISCARDS = 32
 
 /**
@@ -50,7 +50,7 @@ const MAX_CONCURRENT_DISCARDS = 32
 export function writeImage(image: OwnedImage, offset: number, data: Uint8Array, options: OpOptions): Promise<void> {
   const extent = { offset, length: data.length }
   return submit(image, extent, options, writer => {
-    // The parts of one range in an object are adjacent there.
+    // The pieces of a contiguous image extent that map to the same object are contiguous within that object.
     const byObject = new Map<number, { readonly offset: number; readonly parts: Uint8Array[] }>()
     for (const part of toObjects(writer.header.layout, extent)) {
       if (!byObject.has(part.object)) byObject.set(part.object, { offset: part.offset, parts: [] })
@@ -65,14 +65,14 @@ export function writeImage(image: OwnedImage, offset: number, data: Uint8Array, 
 }
 
 /**
- * Makes a range of an image read as zeros, and frees its space.
- * @throws RadosError with EINVAL if the range exceeds the image
+ * Zeroes and deallocates a range of an image.
+ * @throws RadosError with EINVAL if the range extends past the end of the image
  */
 export function zeroImage(image: OwnedImage, extent: Extent, options: OpOptions): Promise<void> {
   return submit(image, extent, options, (writer, isAbandoned) => {
     const { layout, head } = writer.header
     const start = extent.offset
-    // Beyond the end of the image there is nothing to keep, so its last objects can be removed or truncated.
+    // Nothing past the end of the image needs preserving, so the last objects can be removed or truncated.
     const end = start + extent.length === head.size ? Infinity : start + extent.length
     const rangeIn = (object: number): Extent => {
       const offset = bytesBefore(layout, object, start)
@@ -82,7 +82,7 @@ export function zeroImage(image: OwnedImage, extent: Extent, options: OpOptions)
       start: firstObjectOfSet(layout, start),
       end: countObjects(layout, start + extent.length),
       filter: (object: number) => writer.mayHaveData(object) && rangeIn(object).length > 0,
-      // Once the caller has stopped waiting, a further object might already hold the data of its next write.
+      // Once the caller has stopped waiting, the remaining objects might already hold data from its next write.
       isStopped: isAbandoned
     }
     return forEachObject(objects, { concurrency: MAX_CONCURRENT_DISCARDS }, object =>
@@ -91,11 +91,11 @@ export function zeroImage(image: OwnedImage, extent: Extent, options: OpOptions)
   })
 }
 
-/** Returns the first object of the object set that contains an offset of the image. */
+/** Returns the number of the first object in the object set that contains the given image offset. */
 export const firstObjectOfSet = (layout: Layout, offset: number): number =>
   Math.floor(offset / periodOf(layout)) * layout.stripeCount
 
-/** Returns how many bytes of an object lie before an offset of the image. */
+/** Returns the number of bytes in an object that map to image offsets below `offset`. */
 export function bytesBefore(layout: Layout, object: number, offset: number): number {
   const { objectSize, stripeUnit, stripeCount } = layout
   const inSet = offset - Math.floor(object / stripeCount) * periodOf(layout)
@@ -106,7 +106,7 @@ export function bytesBefore(layout: Layout, object: number, offset: number): num
   return Math.floor(inSet / stripeWidth) * stripeUnit + Math.min(stripeUnit, Math.max(0, inUnit))
 }
 
-/** Runs a write request through the `ImageOwner`. `signal` and `timeout` end the caller's wait, but not the write. */
+/** Submits a write request to the `ImageOwner`. `signal` and `timeout` cancel the caller's wait, but not the write. */
 async function submit(
   { rados, pool, header, owner }: OwnedImage,
   { offset, length }: Extent,
@@ -124,7 +124,7 @@ async function submit(
     const why = `${length} bytes at offset ${offset} exceed the image, which has ${size} bytes`
     return Promise.reject(imageError('EINVAL', pool, oid, why))
   }
-  // A call of its own, since it can outlast the caller's.
+  // Keep the client open separately, because the write can outlive the API call that started it.
   const written = rados.keepOpen(client => owner.write(client, () => isAbandoned, checked))
   try {
     await waitFor(written, options, { pool: pool.name, oid, writes: true })
@@ -139,8 +139,8 @@ const MAX_STREAM_WRITES = 10
 const STREAM_BLOCK_BYTES = 4 * 1024 * 1024
 
 /**
- * Creates a stream that writes consecutive bytes. It gathers its chunks into writes that end on multiples of
- * the block size, and keeps several writes in flight.
+ * Creates a stream that writes sequentially from `start`. It coalesces chunks into writes that end on block boundaries,
+ * and keeps several writes in flight.
  */
 export function writableOf(
   write: (data: Uint8Array, offset: number) => Promise<void>,

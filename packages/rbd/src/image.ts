@@ -12,11 +12,11 @@ import type { CopyOptions } from './import.js'
 import type { NewImageSpec } from './spec.js'
 
 /**
- * A handle to an image or to one of its snapshots: `rbd_image_t`. The properties reflect the header as last read. They
- * include changes made through this handle; `refresh()` picks up the changes of other clients.
+ * A handle to an image or one of its snapshots: `rbd_image_t`. Its properties reflect the most recently read header,
+ * including changes made through this handle. Call `refresh()` to pick up changes made by other clients.
  *
- * A handle that was opened with `writable` or `watch` follows the header by itself, and must be closed. Any other handle
- * holds no watch or lock between its calls, and need not be closed.
+ * A handle opened with `writable` or `watch` refreshes automatically and must be closed. Other handles hold no watch or
+ * lock between method calls and do not need to be closed.
  *
  * Methods that read data reject with ENOENT if the image or the snapshot has been removed.
  */
@@ -24,7 +24,7 @@ export class Image extends ImageTransfer {
   /**
    * Returns a read-only handle to a snapshot, without I/O. Counterpart of `rbd_snap_set()`.
    *
-   * @throws RadosError with ENOENT if the header as last read has no such snapshot
+   * @throws RadosError with ENOENT if the snapshot is not in the cached header
    */
   at(snapshot: SnapshotRef): Image {
     checkSnapshotRef(snapshot, 'image.at')
@@ -32,11 +32,12 @@ export class Image extends ImageTransfer {
   }
 
   /**
-   * Creates a clone of this snapshot, such as `'vms/copy'`, and opens it. Implements `rbd_clone3()`.
+   * Clones this snapshot to a new image, such as `'vms/copy'`, and opens the clone. Implements `rbd_clone3()`.
    *
    * @param options features, object size and striping default to the parent's
-   * @throws RadosError as `Rbd#create()`; with EINVAL if this handle is not a snapshot, or if a format 1 clone's snapshot
-   * is not protected; with EXDEV for a format 1 clone in another namespace; with ENOSYS without the feature layering
+   * @throws the same errors as `Rbd#create()`; RadosError with EINVAL if not called on a snapshot handle, or for a
+   *   format 1 clone of an unprotected snapshot; with EXDEV for a format 1 clone in another namespace; with ENOSYS if
+   *   layering is not enabled
    */
   async clone(child: NewImageSpec, options: CloneOptions = {}): Promise<Image> {
     const ref = parseNewImageSpec(handleOf(this).client, child, 'image.clone')
@@ -49,11 +50,11 @@ export class Image extends ImageTransfer {
   }
 
   /**
-   * Copies the content and the metadata of this snapshot or HEAD to a new image, and opens it. The copy has no snapshots
-   * and no parent. A failed copy is removed. Implements `rbd_copy4()`.
+   * Copies the data and metadata of this snapshot or HEAD to a new image, and opens the copy. The copy has no snapshots
+   * and no parent. On failure, the partial copy is removed. Implements `rbd_copy4()`.
    *
    * @param options features, object size and striping default to those of this image
-   * @throws RadosError as `Rbd#create()`
+   * @throws the same errors as `Rbd#create()`
    */
   async copy(destination: NewImageSpec, options: CopyOptions = {}): Promise<Image> {
     const { client } = handleOf(this)
@@ -63,10 +64,11 @@ export class Image extends ImageTransfer {
   }
 
   /**
-   * Copies the image like `copy()`, with its user snapshots and their protection. For a snapshot, later snapshots are
-   * left out. The copy of a clone is a clone of the same parent, unless `flatten` is set. Implements `rbd_deep_copy()`.
+   * Copies the image like `copy()`, but includes its user snapshots and their protection status. If called on a
+   * snapshot, newer snapshots are omitted. Copying a clone produces a clone of the same parent unless `flatten` is set.
+   * Implements `rbd_deep_copy()`.
    *
-   * @throws RadosError as `Rbd#create()` and `Image#clone()`
+   * @throws the same errors as `Rbd#create()` and `Image#clone()`
    */
   async deepCopy(destination: NewImageSpec, options: DeepCopyOptions = {}): Promise<Image> {
     const { client } = handleOf(this)

@@ -1,7 +1,7 @@
 /*
-  Application of a diff to an image          src/tools/rbd/action/Import.cc
+  Applying a diff to an image                src/tools/rbd/action/Import.cc
 
-  The end snapshot is created last, so a diff that is interrupted, truncated or damaged leaves none.
+  The end snapshot is created last, so it does not exist after an interrupted import or a truncated or corrupt diff.
 */
 import { bulkKinds } from './bulk.js'
 import { SnapshotKind } from './cls-rbd.js'
@@ -28,8 +28,8 @@ import type { SparseOptions } from './sparse-writer.js'
 /** Options of `Image#importDiff()`. */
 export interface ImportDiffOptions extends BulkOptions, SparseOptions {
   /**
-   * Whether to apply the diff even if the image has changed since the diff's start, as `rbd import-diff` does. The
-   * result then keeps those changes wherever the diff does not overwrite them. Default: false.
+   * Whether to apply the diff even if the image has changed since the start snapshot, as `rbd import-diff` does. Those
+   * changes survive wherever the diff does not overwrite them. Default: false.
    */
   readonly force?: boolean | undefined
 }
@@ -40,7 +40,7 @@ export const importDiffKinds = {
   force: 'boolean'
 } as const satisfies OptionKinds<ImportDiffOptions>
 
-/** Applies a diff of version 1 to HEAD, and creates its end snapshot. */
+/** Applies a version 1 diff to HEAD and creates its end snapshot. */
 export async function importDiff(image: OpenImage, input: Input, options: ImportDiffOptions): Promise<void> {
   assertHead(image)
   const { signal, timeout, concurrency, force = false } = options
@@ -77,7 +77,7 @@ export function checkSnapshots({ pool, header }: ImageCtx, { from, to }: DiffHea
   return start
 }
 
-/** Resizes an image to the size of a diff, and applies the diff's remaining records. */
+/** Resizes an image to the size recorded in a diff, then applies the diff's remaining records. */
 export async function applyRecords(
   image: OwnedImage,
   diff: DiffReader,
@@ -106,7 +106,7 @@ export async function applyRecords(
   })
 }
 
-/** Grows or shrinks an image, unless it has the size already. */
+/** Grows or shrinks an image to `size`. Does nothing if it is already that size. */
 export async function resizeTo(image: OwnedImage, size: number, options: BulkOptions): Promise<void> {
   const { signal, timeout, concurrency } = options
   if (image.owner.lease.image.view.size === size) return

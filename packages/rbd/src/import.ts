@@ -1,7 +1,7 @@
 /*
   Imports into a new image                   src/tools/rbd/action/Import.cc
 
-  An import that fails or is aborted removes its image. A killed process leaves it incomplete.
+  A failed or aborted import removes the new image. If the process is killed, an incomplete image is left behind.
 */
 import { bulkKinds, checkBulkOptions } from './bulk.js'
 import * as cls from './cls-rbd.js'
@@ -45,7 +45,7 @@ export const copyKinds = {
 } as const satisfies OptionKinds<CopyOptions>
 const importKinds = { ...copyKinds, format: 'number' } as const satisfies OptionKinds<ImportOptions>
 
-/** Features that describe the state of one image, and are not passed on to its copies. */
+/** Features that reflect the state of a particular image and are therefore not inherited by copies. */
 const STATE_FEATURES: readonly Feature[] = ['operations', 'migrating', 'non-primary', 'dirty-cache']
 
 /** Returns the subset of the copy options that `createImage()` accepts. */
@@ -75,7 +75,10 @@ export function checkImportOptions(options: ImportOptions, method: string): void
   if (![1, 2].includes(options.format ?? 1)) throw outOfRange(method, 'option format: expected 1 or 2')
 }
 
-/** Returns the options for creating the copy of an image. The caller's options override the layout of the source. */
+/**
+ * Returns the create options for a copy of an image: the source's layout and features, overridden by the caller's
+ * options.
+ */
 export function inheritLayout(
   { order, featureBits, stripeUnit, stripeCount }: Omit<ImageHeader, 'metadata' | 'diffs'>,
   options: CopyOptions
@@ -94,14 +97,14 @@ export function inheritLayout(
   return { ...createOptionsOf(options), objectSize, stripe, features }
 }
 
-/** Fills an image that was just created, and returns its final state. Removes the image if that fails. */
+/** Populates a newly created image and returns its refreshed context. Removes the image on failure. */
 export async function populate(
   rados: Rados,
   location: ImageLocation,
   { signal, timeout, metadata = [] }: OpOptions & { readonly metadata?: Iterable<readonly [string, Uint8Array]> },
   fill: (image: OwnedImage) => Promise<void>
 ): Promise<ImageCtx> {
-  // Without the signal, so that an abort leaves no image.
+  // Ignore the signal here, so that an abort does not leave the image behind.
   const image = await openImageCtx(rados, location, { timeout })
   try {
     for (const entry of metadata) {
@@ -125,7 +128,7 @@ async function removeIncomplete(given: ImageCtx, options: OpOptions): Promise<vo
   await removeImageById({ rados, pool, id: header.id, name }, options)
 }
 
-/** Creates an image from an export of format 1 or 2. */
+/** Creates an image from a stream in export format 1 or 2. */
 export const importImage = (rados: Rados, spec: ParsedImage, input: Input, options: ImportOptions): Promise<ImageCtx> =>
   (options.format === 2 ? importFormat2 : importContent)(rados, spec, input, options)
 

@@ -21,7 +21,7 @@ export interface ImageInfo {
   readonly snapshotCount: number
   /** Maximum number of snapshots; undefined for no limit. */
   readonly snapshotLimit: number | undefined
-  /** Group that the image belongs to, if any. It is in the namespace of the image. */
+  /** Group that the image belongs to, if any. The group is in the same namespace as the image. */
   readonly group: { readonly pool: string; readonly name: string } | undefined
   /** Mirroring state; undefined if the image is not mirrored. */
   readonly mirroring: Mirroring | undefined

@@ -11,8 +11,8 @@ import type { FileHandle } from 'node:fs/promises'
 import type { Readable } from 'node:stream'
 
 /**
- * Source of an import: the path or `file:` URL of a file, or an async iterable of chunks, such as a Readable or a web
- * ReadableStream. A chunk is no longer used once the next one is requested.
+ * Source of an import: a file path, a `file:` URL, or an async iterable of chunks such as a Readable or a web
+ * ReadableStream. The source may reuse a chunk's memory once the next chunk is requested.
  */
 export type Source = string | URL | AsyncIterable<Uint8Array>
 
@@ -32,7 +32,7 @@ const usedSources = new WeakSet<object>()
 
 /**
  * Validates the source of an import.
- * @throws TypeError, also for a URL with another scheme, and for a stream that has been consumed
+ * @throws TypeError for an invalid source, including a non-`file:` URL or a stream that has already been consumed
  */
 export function checkSource(source: Source, method: string): void {
   if (source instanceof URL) fileURLToPath(source)
@@ -51,9 +51,9 @@ export async function withInput<T>(
 ): Promise<T> {
   if (isPath(source)) return withFile(await open(source), signal, work)
   const chunks = source[Symbol.asyncIterator]()
-  // Other iterables may start over.
+  // Other iterables may be restartable.
   if ('next' in source || 'pipe' in source || 'getReader' in source) usedSources.add(source)
-  // A Readable has no listener for its errors until its first chunk is requested.
+  // A Readable has no error listener until its first chunk is requested.
   let first: Promise<IteratorResult<Uint8Array>> | undefined = chunks.next()
   first.catch(() => undefined)
   const next = async (): Promise<Uint8Array | undefined> => {
@@ -98,7 +98,7 @@ async function withFile<T>(
   }
 }
 
-/** Sequential reader of a source. It holds one chunk at a time. */
+/** Reads an import source sequentially, buffering one chunk at a time. */
 export class Input {
   /** Size of a regular file in bytes; undefined for streams, pipes and devices. */
   readonly size: number | undefined
@@ -123,7 +123,7 @@ export class Input {
     return this.#position
   }
 
-  /** Fills a buffer, and returns the number of bytes read. The buffer is filled partly only at the end of the source. */
+  /** Reads into a buffer and returns the number of bytes read. A short read occurs only at the end of the source. */
   async readUpTo(into: Uint8Array): Promise<number> {
     this.#signal?.throwIfAborted()
     let filled = 0
@@ -151,7 +151,7 @@ export class Input {
     throw streamError('EBADMSG', `The stream is truncated: it ends after ${this.#position} bytes`)
   }
 
-  /** Returns the next `length` bytes in a new buffer. The caller limits the length. */
+  /** Reads the next `length` bytes into a new buffer. The caller is responsible for bounding `length`. */
   async read(length: number): Promise<Buffer> {
     const bytes = Buffer.allocUnsafe(length)
     await this.readInto(bytes)

@@ -1,5 +1,5 @@
 /*
-  The lease of an image's watcher: the time for which it may act on the header that it has read
+  A watcher's lease: the period during which it may rely on its cached copy of the image header
 
   Data objects have no lock, and a blocklist entry expires. A writer that was suspended could therefore overwrite the data of
   a later lock owner, or modify a snapshot by writing with an old snapshot context. So no data op is sent or resent unless
@@ -19,8 +19,8 @@ import type { Header } from './header.js'
 import type { ImageCtx } from './image-ctx.js'
 
 /**
- * Duration of the lease in milliseconds. It is below the 5 s for which librbd waits for a watcher to acknowledge a header
- * update, after which a snapshot counts as taken.
+ * Lease duration in milliseconds. It is shorter than the 5 s that librbd waits for watchers to acknowledge a header
+ * update, after which librbd considers a snapshot taken.
  */
 const LEASE_MS = 4000
 /**
@@ -28,7 +28,7 @@ const LEASE_MS = 4000
  * not pinged for 30 s.
  */
 const MAX_LEASE_MS = 20_000
-/** Delay in milliseconds between checks for a watch that is being registered again. */
+/** Polling interval in milliseconds while waiting for the header watch to be re-registered. */
 const WATCH_POLL_MS = 100
 
 /**
@@ -53,9 +53,9 @@ export const writesAlike = (a: Header, b: Header): boolean =>
     // Other clients set the feature `operations` without the lock, when they clone the image.
     ((a.featureBits ^ b.featureBits) & ~bitsOf(['operations'])) === 0n)
 
-/** The parts of the image owner that a lease uses. */
+/** The subset of `ImageOwner` that a `Lease` depends on. */
 interface LeaseHost {
-  /** Pool of the header, for ops that must not queue behind the writes that wait for the lease. */
+  /** I/O context of the header, for ops that must not queue behind writes that are waiting for the lease. */
   readonly control: Pool
   readonly watch: Watch
   /** Verifies that the exclusive lock is still held, if it was acquired. */
@@ -66,7 +66,7 @@ interface LeaseHost {
  * Cached header of a watched image, with a lease: the period during which the header may be used without another check.
  */
 export class Lease {
-  /** HEAD of the image as last read. */
+  /** Image context for HEAD, based on the most recently read header. */
   image: ImageCtx
   readonly #host: LeaseHost
   readonly #ended = new AbortController()
@@ -75,12 +75,13 @@ export class Lease {
   #duration = LEASE_MS
   #nextDuration = LEASE_MS
   /**
-   * Number of times that the cached header was invalidated. `#covered` is the count that the last renewal has handled.
+   * Number of times the cached header has been invalidated. `#covered` is the value seen by the last successful
+   * renewal.
    */
   #invalidations = 1
   #covered = 0
   #renewal: { readonly done: Promise<void>; readonly timeout: number | undefined } | undefined
-  /** Shared promise for the data ops that wait for the lease. */
+  /** Promise shared by all data ops that are waiting for the lease to be renewed. */
   #hold: Promise<void> | undefined
 
   constructor(image: ImageCtx, host: LeaseHost) {
@@ -89,7 +90,7 @@ export class Lease {
     this.#host = host
   }
 
-  /** Signal that is aborted once the lease has ended permanently. Its reason is the error of all further calls. */
+  /** Signal that is aborted when the lease ends permanently. All subsequent operations fail with its abort reason. */
   get ended(): AbortSignal {
     return this.#ended.signal
   }
@@ -109,12 +110,12 @@ export class Lease {
     this.#invalidations++
   }
 
-  /** Ends the lease for good. Only the first reason counts. */
+  /** Ends the lease permanently. If called more than once, the first reason is kept. */
   end(reason: unknown): void {
     this.#ended.abort(reason)
   }
 
-  /** Reads the header again, and returns the new HEAD. */
+  /** Re-reads the image header and returns the updated image context for HEAD. */
   async refresh(options: OpOptions): Promise<ImageCtx> {
     this.invalidate()
     await this.ensure(options)
@@ -123,7 +124,7 @@ export class Lease {
 
   /**
    * Resolves once the lease is valid.
-   * @throws the reason for which the lease has ended; RadosError; the signal's reason
+   * @throws the error that ended the lease; RadosError; the signal's reason
    */
   async ensure(options: OpOptions): Promise<void> {
     while (!this.isValid) {
@@ -139,8 +140,8 @@ export class Lease {
   }
 
   /**
-   * Returns the check that precedes each attempt to send a data op that was prepared for `header`. It holds the op while
-   * the lease is renewed, and fails it with ESTALE if the header has changed.
+   * Returns a guard that runs before every send or resend of a data op prepared against `header`. The guard delays the
+   * op while the lease is being renewed, and fails it with ESTALE if the header has changed.
    */
   guardFor(header: Header): SendGuard {
     return () => {
@@ -169,7 +170,8 @@ export class Lease {
   }
 
   /**
-   * Checks the watch first, and then the lock and the header. This order ensures that no later header change is missed.
+   * Renews the lease by checking the watch first, then the lock and the header. This order ensures that no subsequent
+   * header change is missed.
    */
   async #check(options: OpOptions): Promise<void> {
     const { control, watch, verifyLock } = this.#host
@@ -178,7 +180,7 @@ export class Lease {
     const { rados, header: known } = this.image
     const watchers = await control.listWatchers(this.ref.oid, options)
     if (!watchers.some(({ client, cookie }) => client === rados.mon.globalId && cookie === watch.cookie)) {
-      // The watch registers again at its next ping.
+      // The watch is re-registered on its next ping.
       this.invalidate()
       await verifyLock(options)
       return systemClock.sleep(WATCH_POLL_MS, { signal: this.ended })

@@ -14,7 +14,7 @@ import { waitFor } from './wait.js'
 import type { OpOptions, Pool, Rados } from '@cephwire/rados'
 import type { SnapshotState } from './header.js'
 
-/** The parent or a child of an image: `rbd_linked_image_spec_t`. */
+/** A parent or child image: `rbd_linked_image_spec_t`. */
 export interface LinkedImage {
   readonly poolId: bigint
   /** Name of the pool; empty if the pool was deleted. */
@@ -75,7 +75,7 @@ export async function format2Children({ pool, id, snapshot }: ParentSnapshot, op
   return children.map(({ pool: poolId, image: id, namespace }) => ({ poolId, id, namespace }))
 }
 
-/** Returns the format 1 clones of a snapshot, from all pools in the newest osdmap. */
+/** Returns the format 1 clones of a snapshot by searching every pool in the latest osdmap. */
 export async function format1Children(parent: ParentSnapshot, options: OpOptions): Promise<ImageIds[]> {
   const { rados, pool, id, snapshot } = parent
   const { namespace } = pool
@@ -105,7 +105,7 @@ export async function isStaleChild(parent: ParentSnapshot, child: ImageIds, opti
   }
 }
 
-/** Returns the clones of the given snapshots, and optionally their clones in turn, sorted by pool, namespace and name. */
+/** Returns the clones of the given snapshots, and optionally all descendants, sorted by pool, namespace and name. */
 export async function childrenOf(
   image: Omit<ParentSnapshot, 'snapshot'>,
   snapshots: readonly SnapshotState[],
@@ -134,7 +134,7 @@ export async function childrenOf(
   return images.sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1))
 }
 
-/** The fields of an osdmap that clones depend on. */
+/** The osdmap fields needed to create and list clones. */
 interface Osdmap {
   readonly pools: Iterable<readonly [bigint, { readonly tierOf: bigint }]>
   readonly requireMinCompatClient: number

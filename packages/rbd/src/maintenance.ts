@@ -1,9 +1,9 @@
 /*
-  The frame of every operation that changes an existing image        src/librbd/Operations.cc
+  Common flow of all operations that modify an existing image        src/librbd/Operations.cc
 
     watch → lock, or a request to the lock owner → read the header → the steps → notify HEADER_UPDATE → unlock, unwatch
 
-  A writable handle has its watch already, and keeps the lock afterwards.
+  A writable handle is already watching the header, and keeps the lock afterwards.
 */
 import { randomBytes } from 'node:crypto'
 import { encode } from '@cephwire/codec'
@@ -26,11 +26,11 @@ import type { OnBusy } from './image-owner.js'
 import type { ObjectWriter } from './object-writer.js'
 import type { OwnerRequest } from './owner-requests.js'
 
-/** The state of an image within one call. */
+/** Image context for the duration of one API call. */
 export interface OpenImage extends ImageCtx {
-  /** Watch and lock of a writable handle, or of an enclosing `withOwner()`. */
+  /** Manager of the header watch and exclusive lock. Set for a writable image and inside `withOwner()`. */
   readonly owner?: ImageOwner | undefined
-  /** Lock access of the enclosing maintenance operation, which nested operations reuse. */
+  /** Exclusive lock held by the enclosing maintenance operation. Nested operations reuse it. */
   readonly held?: Held | undefined
 }
 
@@ -39,31 +39,32 @@ export interface OwnedImage extends OpenImage {
   readonly owner: ImageOwner
 }
 
-/** Access to an image for the steps of a change that needs no lock. */
+/** Access to the image header and object map, for operations that do not require the exclusive lock. */
 export interface HeaderAccess {
   /** State of HEAD when the operation started, or at the last `refresh()`. */
   readonly image: OpenImage
   readonly header: Header
   /**
-   * Options for the ops of the operation. They have no signal, since a short operation runs to completion once started.
+   * Options for the operation's RADOS ops. They carry no abort signal, because a short operation runs to completion
+   * once it has started.
    */
   readonly options: OpOptions
   /** Returns a write op on the image header, guarded by the exclusive lock if one is held. */
   headerOp(): WriteOp
   /** Returns a write op on HEAD's object map, guarded by the map's lock if one is held. */
   objectMapOp(): WriteOp
-  /** Reads the header again. */
+  /** Re-reads the image header. */
   refresh(): Promise<void>
 }
 
 /**
- * Access to an image while this client holds its exclusive lock. For an image without the feature `exclusive-lock`, the
+ * Access to an image while this client holds its exclusive lock. If the `exclusive-lock` feature is disabled, the
  * client only watches the header.
  */
 export interface Held extends HeaderAccess {
   /** Cookie of this client's watch on the header. */
   readonly watchCookie: bigint
-  /** Returns the writer of the data objects, for the current header. */
+  /** Returns a data object writer based on the current header. */
   writer(): Promise<ObjectWriter>
 }
 
@@ -102,11 +103,11 @@ export async function withOwner<T>(
 }
 
 /**
- * Runs an operation under the exclusive lock. If another live client owns the lock, asks that client to run the
- * operation.
+ * Runs a maintenance operation under the exclusive lock. If another live client owns the lock, forwards the operation
+ * to that client.
  *
- * @returns the result of `steps`; undefined if the lock owner has run the operation
- * @throws RadosError with the errno of the owner's result; the errors of `withExclusiveLock()`
+ * @returns the result of `steps`, or undefined if the lock owner performed the operation
+ * @throws RadosError with the errno returned by the lock owner; the same errors as `withExclusiveLock()`
  */
 export function runMaintenance<T>(
   image: OpenImage,
@@ -127,11 +128,11 @@ export function runMaintenance<T>(
 }
 
 /**
- * Runs an operation locally under the exclusive lock, which is requested from its owner if necessary.
+ * Runs an operation locally under the exclusive lock, requesting the lock from its owner if necessary.
  *
  * @param options.tryOnly whether to fail with EROFS if a live client owns the lock
- * @throws RadosError with EROFS if another client keeps the lock; with EBUSY if it does not release the lock in time; with
- *   ENOTSUP for an image that only librbd can modify; the error of `steps`
+ * @throws RadosError with EROFS if the owner refuses to release the lock; with EBUSY if it does not release it in time;
+ *   with ENOTSUP for an image that only librbd can modify; any error thrown by `steps`
  */
 export function withExclusiveLock<T>(
   image: OpenImage,
@@ -161,7 +162,7 @@ async function runLocked<T>(
   const isLongLived = image.owner !== undefined
   return withOwner(image, options, ({ owner }) =>
     owner.exclusive(options, async () => {
-      // Some changes come without the lock, and their notification may still be on its way.
+      // Some changes are made without the lock, and their notification may still be in flight.
       if (isLongLived) await owner.refresh(rados, options)
       if (!(await owner.acquire(rados, options, onBusy(owner)))) return undefined
       const result = await notifying(image, { timeout }, () => steps(heldBy(owner, image, { timeout })))
@@ -199,9 +200,9 @@ function heldBy(owner: ImageOwner, { rados, pool }: ImageCtx, options: OpOptions
 }
 
 /**
- * Runs a change that librbd makes without the exclusive lock, such as the protection of a snapshot.
+ * Runs an operation that librbd performs without the exclusive lock, such as protecting a snapshot.
  *
- * @throws RadosError with ENOTSUP for an image that only librbd can modify; the error of `steps`
+ * @throws RadosError with ENOTSUP for an image that only librbd can modify; any error thrown by `steps`
  */
 export async function withoutLock<T>(
   image: OpenImage,
@@ -227,8 +228,8 @@ export async function withoutLock<T>(
 }
 
 /**
- * Runs the steps of a change, then notifies the watchers of the header, even after an error. Otherwise a writer could
- * keep a stale snapshot context and modify a snapshot.
+ * Runs an operation, then notifies the header's watchers, even if it failed. Otherwise a writer could keep using a
+ * stale snapshot context and modify a snapshot.
  */
 async function notifying<T>(image: ImageCtx, options: OpOptions, steps: () => Promise<T>): Promise<T> {
   let result: T
@@ -242,7 +243,10 @@ async function notifying<T>(image: ImageCtx, options: OpOptions, steps: () => Pr
   return result
 }
 
-/** Tells the watchers of an image to read its header again, and waits for them. A removed header is no error. */
+/**
+ * Notifies an image's watchers that the header has changed, and waits for their acknowledgements. Succeeds if the
+ * header no longer exists.
+ */
 export async function notifyHeaderUpdate(
   { pool, header }: Pick<ImageCtx, 'pool'> & { readonly header: Pick<Header, 'id'> },
   { signal, timeout }: OpOptions

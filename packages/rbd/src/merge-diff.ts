@@ -1,5 +1,5 @@
 /*
-  Merging of two consecutive diffs           src/tools/rbd/action/MergeDiff.cc
+  Merging two consecutive diffs              src/tools/rbd/action/MergeDiff.cc
 */
 import { checkOptions } from '@cephwire/internal'
 import { Banner, checkEnd, encodeName, encodeNumber, encodeRecord, readDiff } from './diff-format.js'
@@ -21,17 +21,17 @@ const mergeDiffKinds = {
   progress: 'function'
 } as const satisfies OptionKinds<MergeDiffOptions>
 
-/** Size in bytes of the buffer through which the data of diff records is copied. */
+/** Size in bytes of the buffer used to copy diff record data. */
 const COPY_BYTES = 1024 * 1024
 
 /**
- * Merges two consecutive diffs of `Image#exportDiff()` into one, as `rbd merge-diff` does. It needs no cluster. A
- * destination file gets its name only once it is complete.
+ * Merges two consecutive diffs produced by `Image#exportDiff()`, like `rbd merge-diff`. Does not require a cluster
+ * connection. A destination file is written under a temporary name until it is complete.
  *
  * @param destination a path, a `file:` URL, or a function that receives the chunks
- * @throws RadosError with EINVAL if `second` does not start at the snapshot at which `first` ends, or if a diff is
- * damaged; with EBADMSG if one is truncated; with ENOTSUP if its offsets do not ascend
- * @throws errors of the file system, of the sources and of the callback
+ * @throws RadosError with EINVAL if the start snapshot of `second` is not the end snapshot of `first`, or if a diff is
+ *   corrupt; with EBADMSG if a diff is truncated; with ENOTSUP if its offsets are not in ascending order
+ * @throws any error from the file system, the sources or the callback
  */
 export async function mergeDiff(
   first: Source,
@@ -45,7 +45,7 @@ export async function mergeDiff(
   const { signal, progress, reuseChunks } = options
   const write = (older: Input, newer: Input): Promise<void> =>
     writeTo(target, merge(older, newer, progress), { signal, reuseChunks })
-  // A stream is opened before a file, so that no error of the stream goes unhandled meanwhile.
+  // Open a stream before a file, so that a stream error cannot go unhandled while the file is being opened.
   if (isPath(second)) await withInput(first, signal, older => withInput(second, signal, newer => write(older, newer)))
   else await withInput(second, signal, newer => withInput(first, signal, older => write(older, newer)))
 }
@@ -76,7 +76,7 @@ async function* merge(older: Input, newer: Input, progress: MergeDiffOptions['pr
     progress?.((offset + length) / size)
   }
 
-  // The first diff may have shrunk the image. What the second does not write beyond that size is zeros.
+  // The first diff may have shrunk the image. Beyond that size, anything the second diff does not write must be zeroed.
   const records = ascending(first, size > first.size ? { offset: first.size, length: size - first.size } : undefined)
   let current = (await records.next()).value
   /** Yields the remaining parts of the first diff's records below `end`. */
@@ -101,7 +101,10 @@ async function* merge(older: Input, newer: Input, progress: MergeDiffOptions['pr
   progress?.(1)
 }
 
-/** Yields the records of a diff, checking that their offsets ascend, and then a record that zeroes the range `tail`. */
+/**
+ * Yields the records of a diff, verifying that their offsets are in ascending order. If `tail` is given, finishes with
+ * a record that zeroes that range.
+ */
 async function* ascending(
   diff: DiffReader,
   tail: Omit<DiffRecord, 'hasData'> | undefined

@@ -1,5 +1,5 @@
 /*
-  Check and rebuild of an object map         src/librbd/operation/ObjectMapIterate.cc, RebuildObjectMapRequest.cc
+  Checking and rebuilding an object map      src/librbd/operation/ObjectMapIterate.cc, RebuildObjectMapRequest.cc
 */
 import { ignoreErrno } from '@cephwire/rados'
 import { countObjects } from '@cephwire/rados/layout'
@@ -28,7 +28,7 @@ export const INVALID_MAP_FLAGS = 3n
 const previousOf = ({ snapshots }: Header, snapshot: bigint): bigint | undefined =>
   snapshots.findLast(({ id }) => id < snapshot)?.id
 
-/** Derives the state of an object at a snapshot or HEAD from its clones. */
+/** Derives the object map state that an object should have in a snapshot or HEAD from its RADOS clones. */
 function actualState(header: Header, snapshot: bigint, snapSet: SnapSet | undefined): number {
   if (snapSet === undefined) return ObjectState.None
   const { seq, clones } = snapSet
@@ -40,7 +40,7 @@ function actualState(header: Header, snapshot: bigint, snapSet: SnapSet | undefi
 }
 
 /**
- * Returns the snapshot or HEAD whose map is scanned.
+ * Returns the snapshot or HEAD whose object map is to be checked or rebuilt.
  * @throws RadosError with EINVAL if the image has no object map; with ENOENT if the snapshot has been removed
  */
 function viewOf({ image, header }: HeaderAccess, snapshot: bigint): SnapshotView {
@@ -64,8 +64,8 @@ async function scan({ image, header }: HeaderAccess, view: SnapshotView, options
 }
 
 /**
- * Builds an object map by a scan, and repeats the scan if the preceding snapshot was removed meanwhile. Such a removal
- * is possible while the exclusive lock is not held, and changes which objects count as clean.
+ * Builds an object map by scanning all objects, and rescans if the preceding snapshot was removed in the meantime. That
+ * can happen when the exclusive lock is not held, and it changes which objects count as clean.
  */
 async function stableScan(access: HeaderAccess, snapshot: bigint, options: BulkOptions): Promise<ObjectMap> {
   for (;;) {
@@ -78,8 +78,8 @@ async function stableScan(access: HeaderAccess, snapshot: bigint, options: BulkO
 }
 
 /**
- * Returns whether a scan needs the exclusive lock because writers can change the object map. Writers change the map of
- * HEAD, and their copy-ups change the maps of a clone's snapshots.
+ * Returns whether scanning an object map requires the exclusive lock, which is the case if writers can modify the map.
+ * Writes update HEAD's map, and copy-ups also update the maps of a clone's snapshots.
  */
 const needsLock = ({ view }: OpenImage): boolean => view.id === cls.HEAD || view.overlap > 0
 
@@ -100,7 +100,7 @@ export async function rebuildObjectMap(image: OpenImage, options: BulkOptions): 
       throw error
     }
   }
-  // A lock owner rebuilds only the map of HEAD.
+  // A request forwarded to the lock owner can only rebuild HEAD's map.
   if (snapshot === cls.HEAD) await runMaintenance(image, requests.rebuildObjectMap(), options, steps)
   else await (needsLock(image) ? withExclusiveLock : withoutLock)(image, options, steps)
 }

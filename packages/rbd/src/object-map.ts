@@ -1,7 +1,7 @@
 /*
   Object maps and fast-diff                  src/common/bit_vector.hpp, src/include/rbd/object_map_types.h
 
-  A map has two bits per object, most significant bits first. HEAD and each snapshot have their map in a separate object.
+  A map has two bits per object, most significant bits first. The maps of HEAD and each snapshot are separate objects.
 */
 import { crc32c, Reader } from '@cephwire/codec'
 import { u64, versioned } from '@cephwire/codec/struct'
@@ -30,9 +30,12 @@ export interface ObjectSpan {
   readonly end: number
 }
 
-/** Size of the encoded header of a map, which precedes the states. */
+/** Size in bytes of the encoded object map header, which precedes the object states. */
 const MAP_HEADER_BYTES = 18
-/** Size of the fields between the states and their checksums: the footer's length, the header's checksum and a count. */
+/**
+ * Size in bytes of the object map fields between the states and their checksums: the footer length, the header checksum
+ * and the checksum count.
+ */
 const FOOTER_FIELDS_BYTES = 12
 /** Number of state bytes that one checksum covers. */
 const BLOCK_BYTES = 4096
@@ -63,9 +66,9 @@ export const objectMapOid = (id: string, snapshot = cls.HEAD): string =>
   `rbd_object_map.${id}${snapshot === cls.HEAD ? '' : `.${snapshot.toString(16).padStart(16, '0')}`}`
 
 /**
- * Reads the blocks of a map that cover some objects, and verifies their checksums.
+ * Reads only the object map blocks that cover a range of objects, and verifies their checksums.
  *
- * @returns undefined if that is most of the map, or if the map does not have exactly `count` valid entries
+ * @returns undefined if the range covers most of the map, or if the map does not contain exactly `count` valid entries
  */
 async function readBlocks(
   pool: ImageAt['pool'],
@@ -120,7 +123,7 @@ export async function loadMaps(
     const maps = await Promise.all(views.map(load))
     return maps.every(map => map !== undefined) ? maps : undefined
   } catch (error) {
-    // EINVAL: the checksum of a map is wrong.
+    // EINVAL indicates a checksum mismatch in one of the maps.
     if (isErrno(error, 'ENOENT', 'EINVAL')) return undefined
     throw error
   }
@@ -135,8 +138,8 @@ export async function verifyObjectMap(image: Pick<ImageAt, 'pool' | 'header'>, o
 }
 
 /**
- * Returns a predicate for whether an object may exist. As in librbd's reads, only the object maps of snapshots are
- * trusted.
+ * Returns a predicate that reports whether an object may exist. As in librbd's read path, the object map is trusted
+ * only for snapshots, not for HEAD.
  */
 export async function existingObjects(image: ImageAt, options: OpOptions): Promise<(object: number) => boolean> {
   const hasMap = image.header.features.has('object-map') && image.view.id !== cls.HEAD

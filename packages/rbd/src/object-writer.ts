@@ -1,8 +1,8 @@
 /*
-  Modifications of single data objects       src/librbd/io/ObjectRequest.cc, src/librbd/io/CopyupRequest.cc
+  Modifying individual data objects          src/librbd/io/ObjectRequest.cc, src/librbd/io/CopyupRequest.cc
 
-  An existing object of a clone hides the parent completely. So an object that is "backed" by the parent gets the parent's
-  data before its first change (copy-up), and is emptied instead of removed.
+  An existing object in a clone completely hides the parent. An object within the parent overlap ("backed") must therefore
+  be copied up before it is first modified, and is emptied instead of removed.
 
   Each method marks the object map before it changes the object. `rbd object-map check` also compares the states "dirty" and
   "clean", so an object is marked as dirty only if it is really going to change.
@@ -29,9 +29,11 @@ import type { ImageCtx } from './image-ctx.js'
 export interface WriteContext {
   readonly image: ImageCtx
   readonly map: HeadMap
-  /** Data pool with the image's snapshot context and lease. */
+  /** I/O context of the data objects, configured with the image's snapshot context and the lease guard. */
   readonly data: Pool
-  /** For each object with a modification under way, the promise after which the next modification may start. */
+  /**
+   * Per-object ordering: maps the number of each object being modified to a promise that its next modification awaits.
+   */
   readonly turns: Map<number, Promise<void>>
   /** Objects within the parent overlap that are known to exist in the clone, and so need no copy-up. */
   readonly copiedUp: Set<number>
@@ -60,8 +62,8 @@ export function createWriteContext(
 }
 
 /**
- * Options of every data op: no timeout and no signal. An OSD could still execute an op that has timed out or was
- * aborted.
+ * Options for all data ops: no timeout and no abort signal, because an OSD could still execute an op that has timed out
+ * or been aborted.
  */
 const UNLIMITED: OpOptions = { timeout: 0 }
 const NO_SNAPSHOTS = { seq: 0n, snaps: [] }
@@ -71,16 +73,19 @@ const NO_SNAPSHOTS = { seq: 0n, snaps: [] }
  */
 const MAX_COPIED_UP = 2 ** 18
 
-/** A change of an object's content. */
+/** A modification of one data object. */
 interface Change {
   readonly addSteps: (op: WriteOp) => WriteOp
-  /** Whether nothing of the earlier content remains. */
+  /** Whether the modification overwrites the entire object. */
   readonly replacesAll: boolean
-  /** Whether the change counts as done if the object does not exist and lies outside the parent overlap. */
+  /** Whether to treat ENOENT as success for an object outside the parent overlap. */
   readonly allowsMissing?: boolean
 }
 
-/** Modifies the data objects of an image for one call. Modifications of the same object run in the order of their calls. */
+/**
+ * Modifies an image's data objects on behalf of one API call. Modifications of the same object execute in submission
+ * order.
+ */
 export class ObjectWriter {
   readonly header: Header
   readonly #context: WriteContext
@@ -90,8 +95,8 @@ export class ObjectWriter {
   readonly #limit: OpOptions
 
   /**
-   * Creates a writer for one call.
-   * @param limit limits how long the caller waits for each modification. The modification itself is not cancelled
+   * Creates an object writer for one API call.
+   * @param limit bounds how long the caller waits for each modification; the modification itself is not cancelled
    */
   constructor(context: WriteContext, rados: Rados, limit: OpOptions = {}) {
     this.header = context.image.header
@@ -102,12 +107,15 @@ export class ObjectWriter {
     this.#limit = limit
   }
 
-  /** Returns false if a valid object map says that the object does not exist. */
+  /** Returns whether an object may exist. The result is false only if a valid object map marks it as nonexistent. */
   mayExist(object: number): boolean {
     return this.#map.mayExist(object)
   }
 
-  /** Returns whether an object may have data, of its own or of the parent, once its earlier modifications have run. */
+  /**
+   * Returns whether an object may contain data, either its own or inherited from the parent, after its pending
+   * modifications complete.
+   */
   mayHaveData(object: number): boolean {
     return this.mayExist(object) || this.isBacked(object) || this.#context.turns.has(object)
   }
@@ -136,7 +144,7 @@ export class ObjectWriter {
     })
   }
 
-  /** Makes a range of an object read as zeros, and frees its space. */
+  /** Zeroes and deallocates a range of an object. */
   zero(object: number, { offset, length }: Extent): Promise<void> {
     const { objectSize } = this.header.layout
     const replacesAll = length === objectSize
@@ -166,12 +174,12 @@ export class ObjectWriter {
     })
   }
 
-  /** Copies the parent's data into an object of a clone, unless the object exists or that data is all zeros. */
+  /** Copies up an object from the parent, unless it already exists in the clone or the parent's data is all zeros. */
   copyUp(object: number): Promise<void> {
     return this.#inTurn(object, () => this.#copyUpIfMissing(object))
   }
 
-  /** Restores the content that an object has in a snapshot. */
+  /** Rolls back an object to a snapshot. */
   rollback(object: number, snapshot: bigint): Promise<void> {
     return this.#inTurn(object, async () => {
       const { seq, clones } = await this.#listClones(object)
@@ -195,7 +203,7 @@ export class ObjectWriter {
       try {
         await cls.addUpdates(this.#data.writeOp(oid), sparsify(grain, { mayRemove })).run(UNLIMITED)
       } catch (error) {
-        // Class methods cannot read in an erasure-coded pool.
+        // cls methods cannot read object data in an erasure-coded pool.
         if (isErrno(error, 'ENOTSUP')) await this.#trimZeros(oid, grain, { mayRemove })
         else if (!isErrno(error, 'ENOENT')) throw error
       }
@@ -207,7 +215,7 @@ export class ObjectWriter {
     })
   }
 
-  /** Cuts off the zeros at the end of an object. */
+  /** Truncates an object to drop its trailing zeros. */
   async #trimZeros(oid: string, grain: number, { mayRemove }: { readonly mayRemove: boolean }): Promise<void> {
     const found = await ignoreErrno('ENOENT', this.#data.readOp(oid).read().run(UNLIMITED))
     if (found === undefined) return
@@ -216,7 +224,7 @@ export class ObjectWriter {
     while (end > 0 && isZero(data.subarray(end - grain, end))) end -= grain
     const removes = end === 0 && mayRemove
     if (end >= data.length && !removes) return
-    // Without the exclusive lock, another client may have written meanwhile.
+    // Without the exclusive lock, another client may have written since the read.
     const op = this.#data.writeOp(oid).assertVersion(found.version)
     await (removes ? op.remove() : op.truncate(end)).run(UNLIMITED).catch((error: unknown) => {
       if (!isErrno(error, 'ENOENT', 'ERANGE', 'EOVERFLOW')) throw error
@@ -224,8 +232,8 @@ export class ObjectWriter {
   }
 
   /**
-   * Runs a modification after the earlier modifications of the same object. `modify` calls `passTurn` as soon as later
-   * ops cannot overtake its own.
+   * Runs a modification after all earlier modifications of the same object. `modify` calls `passTurn` as soon as later
+   * ops can no longer overtake the ops it has sent.
    */
   #inTurn(object: number, modify: (passTurn: () => void) => Promise<void>): Promise<void> {
     const { turns, track } = this.#context
@@ -241,7 +249,7 @@ export class ObjectWriter {
     return waitFor(track(modified), this.#limit, { pool: this.#data.name, oid: this.#oid(object), writes: true })
   }
 
-  /** Applies a change to an object, after a copy-up if it needs one. */
+  /** Applies a modification to an object, performing a copy-up first if needed. */
   async #change(object: number, { addSteps, replacesAll, allowsMissing }: Change, passTurn: () => void): Promise<void> {
     const { copiedUp } = this.#context
     const mayExist = this.mayExist(object)
@@ -251,7 +259,8 @@ export class ObjectWriter {
     const hasSnapshots = this.header.snapshots.length > 0
     if (!this.isBacked(object) || copiedUp.has(object) || (replacesAll && !hasSnapshots)) {
       const sent = addSteps(op).run(UNLIMITED)
-      // If this op fails, a backed object still does not exist, and the next change has to find that out.
+      // If this op fails, an object within the parent overlap is still missing, and the next modification must detect
+      // that.
       if (!this.isBacked(object) || copiedUp.has(object)) passTurn()
       await (allowsMissing === true ? ignoreErrno('ENOENT', sent) : sent)
     } else if (!mayExist || (await ignoreErrno('ENOENT', addSteps(op.assertExists()).run(UNLIMITED))) === undefined) {
@@ -277,7 +286,7 @@ export class ObjectWriter {
     else await cls.addUpdates(this.#data.writeOp(oid), sparseCopyup(inherited)).run(UNLIMITED)
   }
 
-  /** Creates an object with an empty snapshot context, so that it exists in all snapshots, too. */
+  /** Copies up an object using an empty snapshot context, so that the data also appears in all existing snapshots. */
   async #copyUpIntoSnapshots(object: number, inherited: readonly DataExtent[]): Promise<void> {
     const { features, snapshots, layout } = this.header
     const mapped = features.has('object-map') ? snapshots.filter(({ size }) => object < countObjects(layout, size)) : []
@@ -288,7 +297,10 @@ export class ObjectWriter {
     await cls.addUpdates(op, sparseCopyup(inherited)).run(UNLIMITED)
   }
 
-  /** Marks a missing object in the map of a snapshot. A map that cannot be updated is flagged as invalid. */
+  /**
+   * Sets an object's state in a snapshot's object map if it is currently marked nonexistent. If the update fails, flags
+   * the map as invalid.
+   */
   async #markInSnapshot(snapshot: bigint, object: number, state: number): Promise<void> {
     const pool = this.#rados.bind(this.#context.image.pool)
     const { id } = this.header
@@ -311,7 +323,7 @@ export class ObjectWriter {
     const { layout, head } = this.header
     const extents = upTo([...toImage(layout, object, { offset: 0, length: layout.objectSize })], head.overlap)
     const parent = await image.openParent(UNLIMITED)
-    // The parent cannot be removed while this object lacks its data.
+    // The parent cannot be removed while this object has not been copied up.
     const reader = new ImageReader({ ...parent, isCurrent: () => true }, UNLIMITED)
     const found: DataExtent[] = []
     let offset = 0
@@ -328,7 +340,7 @@ export class ObjectWriter {
     return (await ignoreErrno('ENOENT', this.#data.listClones(this.#oid(object), UNLIMITED))) ?? { seq: 0n, clones: [] }
   }
 
-  /** State of an object that has not changed since the previous snapshot. */
+  /** Object map state for an object that is unchanged since the previous snapshot. */
   get #cleanState(): number {
     return this.header.features.has('fast-diff') ? ObjectState.ExistsClean : ObjectState.Exists
   }

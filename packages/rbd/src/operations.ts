@@ -24,9 +24,9 @@ import type { QuiesceMode } from './quiesce.js'
 /** Options of `Image#createSnapshot()`. */
 export interface CreateSnapshotOptions extends OpOptions {
   /**
-   * Handling of the quiesce hooks of clients that have the image open, such as `rbd-nbd --quiesce`. With `required`, a hook that
-   * fails or takes more than 50 s fails the snapshot. `ignore-error` takes the snapshot anyway, and `skip` runs no hooks.
-   * Default: `rbd_default_snapshot_quiesce_mode`, normally `required`.
+   * How to handle the quiesce hooks of clients that have the image open, such as `rbd-nbd --quiesce`. With `required`,
+   * snapshot creation fails if a hook fails or takes more than 50 s. `ignore-error` creates the snapshot anyway, and
+   * `skip` runs no hooks. Default: `rbd_default_snapshot_quiesce_mode`, normally `required`.
    */
   readonly quiesce?: QuiesceMode | undefined
 }
@@ -67,10 +67,10 @@ export async function createSnapshot(
 }
 
 /**
- * Adds a snapshot to an image whose lock is held, and gives it a copy of the object map.
+ * Creates a snapshot and saves a copy of the object map for it. The exclusive lock must be held.
  *
  * @param kind encoded snapshot namespace
- * @param assertQuiesced throws if it is too late for the snapshot
+ * @param assertQuiesced throws if the quiesce has expired
  */
 export async function takeSnapshot(
   held: Held,
@@ -119,7 +119,7 @@ async function addSnapshot(held: Held, name: string, kind: Uint8Array): Promise<
 
 /**
  * Protects a user snapshot from removal.
- * @throws RadosError with ENOENT; with EBUSY if it is already protected; with ENOSYS without the feature layering
+ * @throws RadosError with ENOENT; with EBUSY if it is already protected; with ENOSYS if layering is not enabled
  */
 export function protectSnapshot(image: OpenImage, snapshot: SnapshotRef, options: OpOptions): Promise<void> {
   const { pool } = image

@@ -3,7 +3,7 @@
 */
 import { FEATURES } from './header.js'
 
-/** Declaration of an option. */
+/** Definition of a librbd config option: its default value and its parser. */
 interface Option {
   readonly default: string
   /** Returns a value in the form that Ceph prints, or undefined if it is invalid. */
@@ -12,7 +12,7 @@ interface Option {
 
 const text = (value = ''): Option => ({ default: value, normalize: given => given })
 
-/** Declares an option with a fixed set of values, of which the first is the default. */
+/** Declares an enum option. The first value is the default. */
 const oneOf = (...values: readonly [string, ...string[]]): Option => ({
   default: values[0],
   normalize: given => (values.includes(given) ? given : undefined)
@@ -26,7 +26,7 @@ const flag = (value: boolean): Option => ({
   }
 })
 
-/** Returns the declaration function of an integer type. `pattern` captures the digits and the unit prefix. */
+/** Returns a factory that declares integer options. `pattern` captures the digits and the unit prefix. */
 const integer =
   (pattern: RegExp, base: bigint) =>
   (value: number, min = 0, max = 2 ** 64): Option => ({
@@ -50,7 +50,9 @@ const float = (value: number, min = -Infinity, max = Infinity): Option => ({
   }
 })
 
-/** Declares a bit mask, which is given as a number or as comma-separated names. An empty value is the default. */
+/**
+ * Declares a bit mask option, specified as a number or as comma-separated names. An empty string selects the default.
+ */
 const bits = (value: number, names: readonly string[], valid = 2 ** names.length - 1): Option => ({
   default: String(value),
   normalize(given) {
@@ -62,12 +64,12 @@ const bits = (value: number, names: readonly string[], valid = 2 ** names.length
   }
 })
 
-/** Mask of the features from `layering` to `data-pool`. librbd sets the others by itself. */
+/** Mask of the user-selectable features, `layering` through `data-pool`. librbd manages the others internally. */
 const SELECTABLE_FEATURES = 0xff
 /** Names of the I/O operations, indexed by bit number: RBD_IO_OPERATION_*. */
 const IO_OPERATIONS = ['read', 'write', 'discard', 'write_same', 'compare_and_write']
 
-/** All `rbd_*` options of Ceph 20.2, sorted by name. */
+/** All `rbd_*` options in Ceph 20.2, sorted by name. */
 export const OPTIONS = {
   rbd_atime_update_interval: count(60),
   rbd_auto_exclusive_lock_until_manual_request: flag(true),
@@ -211,7 +213,7 @@ const CLIENT_ONLY: readonly OptionName[] = [
   'rbd_validate_pool'
 ]
 
-/** Options that apply when an image is created, so that the image cannot override them. */
+/** Options that apply only at image creation and therefore cannot be overridden per image. */
 const CREATION_ONLY: readonly OptionName[] = [
   'rbd_default_clone_format',
   'rbd_default_data_pool',
@@ -224,7 +226,7 @@ const CREATION_ONLY: readonly OptionName[] = [
   'rbd_journal_splay_width'
 ]
 
-/** Returns whether the metadata of a pool or of an image can override an option. */
+/** Returns whether a config option can be overridden in pool or image metadata. */
 export function canOverride(level: 'pool' | 'image', name: string): name is OptionName {
   if (!isOptionName(name) || CLIENT_ONLY.includes(name)) return false
   return level === 'pool' || !(CREATION_ONLY.includes(name) || name.startsWith('rbd_mirror_'))

@@ -27,11 +27,12 @@ export type Destination = string | URL | ((chunk: Buffer) => Promise<void> | voi
 /** A validated export destination, with a URL converted to a path. */
 type ParsedDestination = Exclude<Destination, URL>
 
-/** Option of `Image#exportTo()` and `Image#exportDiffTo()`. */
+/** Options shared by `Image#exportTo()` and `Image#exportDiffTo()`. */
 export interface DestinationOptions {
   /**
-   * Whether the callback receives views of reused buffers, which saves a copy. It must then neither modify a chunk nor
-   * use it after its promise has settled; with `stream.write(chunk)`, await the write callback. Default: false.
+   * Whether to pass the callback views into reused buffers, which avoids a copy. The callback must not modify a chunk
+   * or use it after the returned promise settles. With `stream.write(chunk)`, wait for the write callback. Default:
+   * false.
    */
   readonly reuseChunks?: boolean | undefined
 }
@@ -86,7 +87,7 @@ export function streamOf(exported: Exported, { signal, highWaterMark }: StreamOp
 /**
  * Validates the destination of an export, and converts a `file:` URL to a path.
  *
- * @throws TypeError, also for a URL with another scheme
+ * @throws TypeError for an invalid destination, including a non-`file:` URL
  */
 export function parseDestination(destination: Destination, method: string): ParsedDestination {
   if (destination instanceof URL) return fileURLToPath(destination)
@@ -97,7 +98,7 @@ export function parseDestination(destination: Destination, method: string): Pars
 /**
  * Writes an export to a new file, or passes its chunks to a callback.
  *
- * @throws errors of the file system and of the callback; the signal's reason
+ * @throws any error from the file system or the callback; the signal's reason
  */
 export async function writeTo(
   destination: ParsedDestination,
@@ -109,14 +110,15 @@ export async function writeTo(
   for await (const chunk of (reuseChunks ? chunksOf : copiesOf)(exported)) await destination(toBuffer(chunk))
 }
 
-/** Writes an export to a temporary `.part` file, and gives it its final name once it is complete and synced. */
+/** Writes an export to a temporary `.part` file, then moves it into place once it is complete and synced. */
 async function writeFile(path: string, exported: Exported): Promise<void> {
   checkNoFile(path)
   const part = `${path}.${randomUUID().slice(0, 8)}.part`
   const file = await open(part, 'wx')
   try {
     await writeSparse(file, exported).finally(() => file.close())
-    // Unlike rename(), link() never replaces a file that was created meanwhile. Some file systems have no hard links.
+    // Unlike rename(), link() never replaces a file created in the meantime. But not all file systems support hard
+    // links.
     await link(part, path).catch(() => {
       checkNoFile(path)
       return rename(part, path)

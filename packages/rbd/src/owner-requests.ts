@@ -1,8 +1,8 @@
 /*
   Requests to the lock owner                 src/librbd/WatchNotifyTypes.cc, ImageWatcher.cc, Operations.cc
 
-  A client that finds the exclusive lock owned by a live client asks that owner to run the operation. The owner's reply only
-  says that it has begun; progress and the result follow as notifications with the ID of the request.
+  If a live client owns the exclusive lock, operations are forwarded to it. The owner's reply only confirms that the
+  operation has started; progress and the result follow as notifications that carry the request ID.
 */
 import { encode, Errno } from '@cephwire/codec'
 import { blob, bool, byteString, record, rest, s32, u32, u64, versioned } from '@cephwire/codec/struct'
@@ -14,18 +14,21 @@ import type { Pool } from '@cephwire/rados'
 import type { BulkOptions } from './bulk.js'
 import type { HeaderWatch } from './header-watch.js'
 
-/** ID of a request: `AsyncRequestId`. */
+/** ID of a request to the lock owner: `AsyncRequestId`. */
 const requestId = record({ client: u64, watch: u64, request: u64 })
 export type RequestId = Value<typeof requestId>
 
-/** Encodes the notification that asks the lock owner for an operation. */
+/** Encodes the notification that asks the lock owner to perform an operation. */
 export type OwnerRequest = (id: RequestId) => Uint8Array
 
 /** Encoded namespace of user snapshots: `cls::rbd::SnapshotNamespace`. */
 export const USER_NAMESPACE: Uint8Array = encode(versioned({ v: 1, compat: 1 }, { kind: u32 }), {
   kind: SnapshotKind.User
 })
-/** Flag of a snapshot request: SNAP_CREATE_FLAG_SKIP_NOTIFY_QUIESCE. The requester runs the quiesce itself. */
+/**
+ * Snapshot creation flag that tells the lock owner not to quiesce, because the requester does so itself:
+ * SNAP_CREATE_FLAG_SKIP_NOTIFY_QUIESCE.
+ */
 const SKIP_QUIESCE = 2n
 
 // Requests are never decoded here, so `rest` can insert an encoded snapshot namespace between other fields.
@@ -42,7 +45,7 @@ const metadataRemove = versioned(NOTIFY, { op: u32, key: byteString, isSet: bool
 const progressMessage = versioned(NOTIFY, { op: u32, id: requestId, done: u64, total: u64 })
 const completeMessage = versioned(NOTIFY, { op: u32, id: requestId, result: s32 })
 
-/** The requests that librbd serves as the lock owner. `kind` is an encoded snapshot namespace. */
+/** Encoders for the requests that a librbd lock owner handles. `kind` is an encoded snapshot namespace. */
 export const requests = {
   flatten: (): OwnerRequest => id => encode(plain, { op: NotifyOp.Flatten, id }),
   resize:
@@ -84,7 +87,7 @@ export const requests = {
 
 /** Time in milliseconds without progress after which a request is sent again: rbd_request_timed_out_seconds. */
 const REQUEST_TIMEOUT_MS = 30_000
-/** Result of a request that the owner cannot serve at the moment: -ERESTART. */
+/** Result code that a lock owner returns when it cannot handle a request right now: -ERESTART. */
 const RESTART = -85
 
 /**
@@ -98,9 +101,9 @@ const RESTART = -85
 export type Attempt = 'done' | 'unsupported' | 'progressing' | 'unanswered'
 
 /**
- * Sends a request to the lock owner, and waits for its result. An owner recognises a repeated request by its ID.
+ * Sends a request to the lock owner and waits for the result. The owner detects duplicate requests by their ID.
  *
- * @throws RadosError with the errno of the owner's result
+ * @throws RadosError with the errno returned by the lock owner
  */
 export async function askOwner(
   pool: Pool,
@@ -111,7 +114,7 @@ export async function askOwner(
 ): Promise<Attempt> {
   const isOurs = (other: RequestId): boolean =>
     other.client === id.client && other.watch === id.watch && other.request === id.request
-  // Subscribed first, since the result can overtake the reply.
+  // Subscribe first, because the completion notification can arrive before the reply.
   const events = watch.subscribe()
   const outcomeOf = (result: number): Attempt => {
     if (result >= 0) return 'done'
@@ -128,7 +131,7 @@ export async function askOwner(
     let attempt: Attempt = 'unanswered'
     for (let deadline = performance.now() + patience; ;) {
       const event = await events.next(deadline - performance.now(), signal)
-      // The result may have been lost in a gap, and a new owner does not know the request.
+      // The result may have been lost in a watch gap, and a new lock owner knows nothing about the request.
       if (event === undefined || event.op === 'gap' || event.op === NotifyOp.AcquiredLock) return attempt
       const complete = event.op === NotifyOp.AsyncComplete ? tryDecode(completeMessage, event.payload) : undefined
       if (complete !== undefined && isOurs(complete.id)) return outcomeOf(complete.result)

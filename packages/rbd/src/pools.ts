@@ -15,10 +15,12 @@ import type { OpOptions, Pool, Rados } from '@cephwire/rados'
 export const NAMESPACES_OID = 'rbd_namespace'
 /** Content of `rbd_info` in a pool that has been validated. */
 const VALIDATED = 'overwrite validated'
-/** Names of the RADOS objects that can remain in an RBD namespace without images. */
+/** Names of the RADOS objects that may be left in an RBD namespace after its last image is removed. */
 const NAMESPACE_OIDS = ['rbd_children', 'rbd_group_directory', POOL_INFO_OID, 'rbd_mirroring', 'rbd_task', TRASH_OID]
 
-/** Awaits a request to the monitors, and converts a refusal to a RadosError with the monitor's errno and reason. */
+/**
+ * Awaits a monitor request. If the monitor rejects it, throws a RadosError with the monitor's errno and status message.
+ */
 export async function askMonitors<T>(pool: string, request: Promise<T>): Promise<T> {
   try {
     return await request
@@ -30,8 +32,8 @@ export async function askMonitors<T>(pool: string, request: Promise<T>): Promise
 }
 
 /**
- * Checks once that a pool can hold image data, and marks it as validated. The check switches the pool to self-managed
- * snapshots, so that no pool snapshot can rule out image snapshots later.
+ * Verifies that a pool can store image data and marks it as validated, unless it already is. Validation switches the
+ * pool to self-managed snapshot mode, so that a later pool snapshot cannot prevent image snapshots.
  *
  * @throws RadosError with EINVAL if the pool has pool snapshots, or is erasure-coded without overwrites
  */
@@ -61,7 +63,7 @@ export async function initPool(rados: Rados, pool: Pool, force: boolean, options
 }
 
 /**
- * Creates the namespace that `pool` is set to, or completes a creation that was interrupted.
+ * Creates the RBD namespace selected in `pool`, or finishes an interrupted creation.
  * @throws RadosError with EEXIST
  */
 export async function createNamespace(pool: Pool, options: OpOptions): Promise<void> {
@@ -77,8 +79,9 @@ export async function createNamespace(pool: Pool, options: OpOptions): Promise<v
 }
 
 /**
- * Removes the namespace that `pool` is set to.
- * @throws RadosError with ENOENT; with EBUSY if it has images, also in the trash; with ENOTSUP if it is mirrored
+ * Removes the RBD namespace selected in `pool`.
+ * @throws RadosError with ENOENT; with EBUSY if it contains images, including trashed ones; with ENOTSUP if it is
+ *   mirrored
  */
 export async function removeNamespace(pool: Pool, { signal, timeout }: OpOptions): Promise<void> {
   const busy = (): Error => imageError('EBUSY', pool, DIRECTORY_OID, 'The namespace contains images')
@@ -89,12 +92,12 @@ export async function removeNamespace(pool: Pool, { signal, timeout }: OpOptions
   if (((await lookUp(pool, 'rbd_mirroring', lifecycle.getMirrorMode(), options)) ?? 0) !== 0) {
     throw imageError('ENOTSUP', pool, DIRECTORY_OID, 'The namespace is mirrored: run rbd mirror pool disable first')
   }
-  // No image can be created without the directory.
+  // Removing the directory object prevents new images from being created.
   const disable = cls.addUpdates(pool.writeOp(DIRECTORY_OID), lifecycle.setDirectoryState(DirectoryState.AddDisabled))
   await ignoreErrno('ENOENT', disable.remove().run(options)).catch((error: unknown) => {
     throw isErrno(error, 'EBUSY') ? busy() : error
   })
-  // The last image may have been moved to the trash meanwhile.
+  // The last image may have been moved to the trash in the meantime.
   if (await hasTrash(options)) {
     await lifecycle.call(pool, DIRECTORY_OID, lifecycle.setDirectoryState(DirectoryState.Ready), options)
     throw busy()

@@ -17,7 +17,7 @@ import type { LockedImage } from './exclusive-lock.js'
 
 /** Values of Ceph's option rbd_default_snapshot_quiesce_mode. */
 export const quiesceModes = ['required', 'ignore-error', 'skip'] as const
-/** Handling of quiesce hooks: see `CreateSnapshotOptions`. */
+/** How to handle quiesce hooks when creating a snapshot. See `CreateSnapshotOptions`. */
 export type QuiesceMode = (typeof quiesceModes)[number]
 
 /** Returns the value of rbd_default_snapshot_quiesce_mode for a pool, or for the image with the given ID. */
@@ -28,15 +28,15 @@ export const defaultQuiesceMode = async (
 
 /** Maximum number of quiesce notifications to send: the default of rbd_quiesce_notification_attempts. */
 const MAX_ATTEMPTS = 10
-/** Time in milliseconds after the last quiesce notification at which a watcher unquiesces by itself. */
+/** Time in milliseconds after the last quiesce notification before a watcher unquiesces automatically. */
 const EXPIRY_MS = 2 * NOTIFY_TIMEOUT_MS
 const RENEWAL_INTERVAL_MS = 2000
 
 /**
- * Quiesces the watchers of an image, runs `work`, and unquiesces them, also after a failure.
+ * Quiesces an image's watchers, runs `work`, and then unquiesces them, even if `work` fails.
  *
- * @param work receives a function that throws ETIMEDOUT if a watcher may have unquiesced by itself
- * @throws RadosError in mode `required`: with the errno of a failed hook, or ETIMEDOUT if a watcher does not reply
+ * @param work receives a function that throws ETIMEDOUT if a watcher may have timed out and unquiesced
+ * @throws RadosError in `required` mode: with the errno of a failed hook, or ETIMEDOUT if a watcher does not reply
  */
 export async function whileQuiesced<T>(
   image: LockedImage,
@@ -68,7 +68,7 @@ class QuiesceRequest {
   readonly #oid: string
   readonly #timeout: number | undefined
   readonly #id: { readonly client: bigint; readonly watch: bigint; readonly request: bigint }
-  /** Earliest time, by `performance.now()`, at which a watcher unquiesces by itself. */
+  /** Earliest `performance.now()` time at which a watcher may time out and unquiesce. */
   #expiresAt = 0
 
   constructor({ rados, pool, id }: LockedImage, timeout: number | undefined) {

@@ -39,30 +39,31 @@ export interface ListedImage {
 
 /** Options of `Rbd#initPool()`. */
 export interface InitPoolOptions extends OpOptions {
-  /** Whether to use a pool that another application uses already. Default: false. */
+  /** Whether to initialize the pool even if another application is already using it. Default: false. */
   readonly force?: boolean | undefined
 }
 
 const initPoolKinds = { ...opKinds, force: 'boolean' } as const satisfies OptionKinds<InitPoolOptions>
 
 /**
- * Lists, opens and creates the RBD images of a cluster. An `Rbd` and its images need not be closed: close the `Rados`,
- * which waits for their in-flight calls.
+ * Lists, opens and creates the RBD images in a cluster. An `Rbd` and its images do not need to be closed, except for
+ * images opened with `writable` or `watch`. Close the `Rados` client instead; it waits for their pending operations.
  *
- * The option `timeout` applies to each op of a call. An invalid argument or option causes a TypeError or a RangeError.
+ * The `timeout` option applies to each RADOS op that a method sends. Invalid arguments or options cause a TypeError or
+ * a RangeError.
  */
 export class Rbd {
   /** Groups of images, and their snapshots. */
   readonly groups: Groups
-  /** The trash of each pool and namespace, as `rbd trash` handles it. */
+  /** Trash operations, the counterpart of `rbd trash`. */
   readonly trash: Trash
-  /** Ceph's `rbd_*` options, as `rbd config` handles them. */
+  /** Access to Ceph's `rbd_*` options, the counterpart of `rbd config`. */
   readonly config: Config
   readonly #rados: Rados
 
   /**
    * Creates an RBD client on a RADOS connection.
-   * @throws TypeError unless `rados` is a client of `@cephwire/rados`
+   * @throws TypeError unless `rados` is a client created by `@cephwire/rados`
    */
   constructor(rados: Rados) {
     checkInstance(rados, 'openPool', 'a Rados, from connect() of @cephwire/rados', 'new Rbd')
@@ -73,7 +74,7 @@ export class Rbd {
   }
 
   /**
-   * Returns the RBD namespaces of a pool, without the default namespace. Implements `rbd_namespace_list()`.
+   * Returns the RBD namespaces in a pool, excluding the default namespace. Implements `rbd_namespace_list()`.
    *
    * @throws PoolNotFoundError
    */
@@ -103,7 +104,7 @@ export class Rbd {
   /**
    * Removes an empty RBD namespace. Implements `rbd_namespace_remove()`.
    *
-   * @throws RadosError with ENOENT; with EBUSY if it contains images, also in its trash
+   * @throws RadosError with ENOENT; with EBUSY if it contains images, including trashed ones
    * @throws PoolNotFoundError
    */
   async removeNamespace(pool: PoolRef, name: string, options: OpOptions = {}): Promise<void> {
@@ -113,7 +114,7 @@ export class Rbd {
   }
 
   /**
-   * Prepares a pool for images: enables the application `rbd`, and checks that the pool can hold image data. Idempotent.
+   * Prepares a pool for images: enables the `rbd` application and checks that the pool can hold image data. Idempotent.
    * Implements `rbd_pool_init()`.
    *
    * @throws RadosError with EPERM if another application uses the pool; with EINVAL if it has pool snapshots
@@ -138,7 +139,7 @@ export class Rbd {
   }
 
   /**
-   * Iterates over the images of a pool, sorted by name. Images of format 1 come first, and images whose removal was
+   * Iterates over the images in a pool, sorted by name. Format 1 images come first, and images whose removal was
    * interrupted come last. Implements `rbd_list2()`.
    *
    * @throws PoolNotFoundError
@@ -161,14 +162,14 @@ export class Rbd {
   }
 
   /**
-   * Removes an image, such as `'vms/web'`, with its data, or completes a removal that was interrupted. Implements `rbd_remove()`.
+   * Removes an image, such as `'vms/web'`, and its data, or finishes an interrupted removal. Implements `rbd_remove()`.
    *
-   * With `rbd_move_to_trash_on_remove`, the image is moved to the trash instead, for
-   * `rbd_move_to_trash_on_remove_expire_seconds`. With `rbd_move_parent_to_trash_on_remove`, an image whose removed
-   * snapshots still have clones waits in the trash for the last of them to go.
+   * If `rbd_move_to_trash_on_remove` is set, the image is moved to the trash instead, with a deferment of
+   * `rbd_move_to_trash_on_remove_expire_seconds`. If `rbd_move_parent_to_trash_on_remove` is set, an image whose
+   * removed snapshots still have clones stays in the trash until the last clone is gone.
    *
    * @throws RadosError with ENOENT; with ENOTEMPTY if the image has snapshots; with EBUSY if a client has it open; with
-   * EMLINK if it belongs to a group; with ENOTSUP for an image that is mirrored or that only librbd can modify
+   *   EMLINK if it belongs to a group; with ENOTSUP for an image that is mirrored or that only librbd can modify
    * @throws PoolNotFoundError
    */
   async remove(image: NewImageSpec, options: BulkOptions = {}): Promise<void> {
@@ -196,11 +197,12 @@ export class Rbd {
   }
 
   /**
-   * Opens an image or a snapshot, such as `'vms/web@monday'`. With `writable` or `watch`, the handle must be closed.
+   * Opens an image or a snapshot, such as `'vms/web@monday'`. If `writable` or `watch` is set, the handle must be
+   * closed. An image that is being migrated, or whose data pool has been deleted, can be opened but not read.
    * Implements `rbd_open()` and `rbd_open_by_id()`.
    *
-   * @throws RadosError with EROFS for a snapshot with `writable`; with ENOENT for a missing image or snapshot; with ENOTSUP for format 1 or
-   * unknown features. An image that is being migrated, or whose data pool has been deleted, opens but cannot be read
+   * @throws RadosError with EROFS when opening a snapshot with `writable`; with ENOENT if the image or snapshot does
+   *   not exist; with ENOTSUP for a format 1 image or unknown features
    * @throws PoolNotFoundError
    */
   async open(image: ImageSpec, openOptions: OpenOptions = {}): Promise<Image> {
@@ -221,7 +223,7 @@ export class Rbd {
   /**
    * Creates an empty image, such as `'vms/web'`, and opens it. Implements `rbd_create4()`.
    *
-   * @param size in bytes
+   * @param size image size in bytes
    * @throws RadosError with EEXIST; with ENOENT for a missing namespace; with EINVAL for a pool that cannot hold image data;
    * with ENOTSUP for a feature that needs librbd
    * @throws PoolNotFoundError
@@ -239,12 +241,14 @@ export class Rbd {
   }
 
   /**
-   * Creates an image from the output of `Image#export()` or `rbd export`, and opens it. Blocks of zeros become holes.
-   * A failed import removes the image. A source stream is destroyed at the end. Counterpart of `rbd import`.
+   * Creates an image from the output of `Image#export()` or `rbd export`, and opens it. All-zero blocks are left
+   * unallocated. If the import fails, the image is removed. If the source is a stream, it is destroyed afterwards.
+   * Counterpart of `rbd import`.
    *
-   * @param options with format 2, features, object size and striping default to those of the exported image
-   * @throws RadosError as `create()`; for format 2, with EBADMSG for a truncated stream and EINVAL for a damaged one
-   * @throws errors of the file system and of the source
+   * @param options for format 2, the features, object size and striping default to those of the exported image
+   * @throws the same errors as `create()`; for format 2, RadosError with EBADMSG for a truncated stream and EINVAL for
+   *   a corrupt one
+   * @throws any error from the file system or the source
    */
   async import(image: NewImageSpec, source: Source, options: ImportOptions = {}): Promise<Image> {
     const ref = parseNewImageSpec(this.#rados, image, 'rbd.import')

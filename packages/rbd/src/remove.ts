@@ -2,8 +2,8 @@
   Removal of snapshots and images            src/librbd/operation/SnapshotRemoveRequest.cc, src/librbd/image/RemoveRequest.cc,
                                              PreRemoveRequest.cc, DetachChildRequest.cc
 
-  Both go by way of the trash. The first step makes the removal visible and keeps new clones away, and the record in the
-  trash goes last, so that an interrupted removal can be run again.
+  Both go through the trash. The first step makes the removal visible and blocks new clones. The trash record is deleted
+  last, so that an interrupted removal can be retried.
 
   The two depend on each other: the removal of a clone releases its parent's snapshot, which may release the parent.
 */
@@ -35,7 +35,7 @@ import type { HeaderAccess, Held, OpenImage } from './maintenance.js'
 /** Operation feature bit of a format 2 clone: RBD_OPERATION_FEATURE_CLONE_CHILD. */
 export const CLONE_CHILD = 2n
 
-/** Returns a copy of the image state whose ops are accepted by a full pool, since they free space. */
+/** Returns a copy of the image context whose ops are allowed on a full pool, because they free space. */
 const freeing = <T extends { readonly pool: Pool }>(image: T): T => ({
   ...image,
   pool: image.pool.with({ full: 'try' })
@@ -59,7 +59,10 @@ export async function removeSnapshot(given: OpenImage, snapshot: SnapshotRef, op
   await removeFoundSnapshot(image, interrupted ?? findSnapshot(image, snapshot), { signal, timeout })
 }
 
-/** Finds a former user snapshot whose removal was interrupted, unless a user snapshot has its name. */
+/**
+ * Finds a trashed snapshot by its original name if its removal was interrupted. Returns undefined if a user snapshot
+ * with that name exists.
+ */
 async function findInterrupted(
   { pool, header }: ImageCtx,
   name: string,
@@ -75,7 +78,9 @@ async function findInterrupted(
   return undefined
 }
 
-/** Removes a snapshot that `image.header` lists, either directly or by a request to the owner of the exclusive lock. */
+/**
+ * Removes a snapshot listed in `image.header`, either locally or by forwarding the request to the exclusive lock owner.
+ */
 export async function removeFoundSnapshot(
   given: OpenImage,
   { id, name }: SnapshotState,
@@ -87,7 +92,7 @@ export async function removeFoundSnapshot(
     if ((await deleteSnapshot(access, snapshot)) || snapshot.kind !== cls.SnapshotKind.Trash) return
     throw imageError('EBUSY', image.pool, headerOid(image.header.id), `Snapshot ${id} still has clones`)
   }
-  // Only fast-diff changes HEAD's object map, which needs the lock.
+  // The lock is needed only with fast-diff, where removing a snapshot can modify HEAD's object map.
   if (!image.header.features.has('fast-diff')) return withoutLock(image, options, steps)
   const [{ encoded }] = await cls.read(
     image.pool,
@@ -125,20 +130,20 @@ async function deleteSnapshot(access: HeaderAccess, snapshot: SnapshotState): Pr
 }
 
 /**
- * Returns whether the given snapshot is the last reference to a clone's parent: neither HEAD nor another snapshot uses
- * it.
+ * Returns whether the given snapshot holds a clone's last reference to its parent, meaning that neither HEAD nor any
+ * other snapshot has a parent.
  */
 async function isLastUseOfParent({ image, header, options }: HeaderAccess, id: bigint): Promise<boolean> {
   const others = [header.head, ...header.snapshots].filter(view => view.id !== id)
   if (header.parent === undefined || others.some(({ overlap }) => overlap > 0)) return false
-  // The header does not tell an overlap of 0 from none.
+  // The decoded header does not distinguish a parent overlap of 0 from having no parent.
   const queries = others.map(view => cls.getParentOverlap(view.id))
   return (await cls.read(image.pool, headerOid(header.id), queries, options)).every(overlap => overlap === undefined)
 }
 
 /**
- * Merges the changes recorded in a snapshot's object map into the next newer map. If it cannot, flags the newer map as
- * invalid.
+ * Merges the changes recorded in a snapshot's object map into the next newer map. If that is not possible, flags the
+ * newer map as invalid.
  */
 async function passOnChanges(access: HeaderAccess, id: bigint): Promise<void> {
   const {
@@ -156,7 +161,7 @@ async function passOnChanges(access: HeaderAccess, id: bigint): Promise<void> {
       return
     }
   } catch (error) {
-    // The map is deleted after its changes were passed on. EINVAL: one of the maps is damaged.
+    // ENOENT: the map is only deleted after its changes have been merged. EINVAL: one of the maps is corrupt.
     if (isMissing(error)) return
     if (!isErrno(error, 'EINVAL')) throw error
   }
@@ -167,13 +172,16 @@ async function passOnChanges(access: HeaderAccess, id: bigint): Promise<void> {
   The link from a clone to its parent
 */
 
-/** The parent of a clone, and the format of the clone. */
+/** A clone's parent spec and clone format. */
 export interface ParentLink {
   readonly parent: cls.ParentSpec
   readonly format: 1 | 2
 }
 
-/** Reads the link to the parent, which `parent_detach` erases. Returns undefined if the image is not a clone. */
+/**
+ * Reads a clone's parent link, which must be done before `parent_detach` erases it. Returns undefined if the image is
+ * not a clone.
+ */
 export async function readParentLink(
   { pool, header }: ImageCtx,
   { signal, timeout }: OpOptions
@@ -205,7 +213,8 @@ export async function detachChild(
   const record = cls.detachChild({ snapshot, child: { pool: pool.id, namespace: pool.namespace, image: header.id } })
   await ignoreErrno('ENOENT', lifecycle.call(found.pool, headerOid(found.id), record, options))
   await releaseParent(found, snapshot, options).catch((error: unknown) => {
-    // The parent may be in use, and the caps of a clone's user often allow only reading it. Its owner can remove what is left.
+    // The parent may be in use, and a clone's user often has read-only caps on it. The parent's owner can clean up
+    // later.
     if (!isErrno(error, 'EPERM', 'EBUSY', 'EROFS', 'ENOTSUP', 'ENOENT', 'ENOTEMPTY', 'EMLINK', 'EUCLEAN')) throw error
   })
 }
@@ -232,10 +241,10 @@ const open = async ({ rados, pool, id, name }: NamedImage, options: OpOptions): 
   freeing(await openImageCtx(rados, { pool: pool.id, namespace: pool.namespace, id, name }, options))
 
 /**
- * Runs the steps of a removal or of a move to the trash under the image's exclusive lock.
+ * Runs an image removal or a move to the trash while holding the image's exclusive lock.
  *
- * @param steps receives undefined if the header is missing, as it is after an interrupted creation or removal
- * @throws RadosError with EBUSY if the lock is not available; with ENOTSUP for a mirrored image
+ * @param steps receives undefined if the header is missing, for example after an interrupted creation or removal
+ * @throws RadosError with EBUSY if the lock cannot be acquired; with ENOTSUP for a mirrored image
  */
 export async function withRemovalLock<T>(
   named: NamedImage,
@@ -246,7 +255,7 @@ export async function withRemovalLock<T>(
   const options = { signal, timeout }
   const image = await ignoreErrno('ENOENT', open(named, options))
   if (image === undefined) return steps(undefined)
-  // Mirroring by snapshots has no feature bit.
+  // Snapshot-based mirroring has no feature bit.
   if ((await lookUp(pool, 'rbd_mirroring', cls.getMirrored(id), options)) !== undefined) {
     throw imageError('ENOTSUP', pool, headerOid(id), 'The image is mirrored: run rbd mirror image disable first')
   }
@@ -263,8 +272,10 @@ export async function assertNotInGroup({ image, header, options }: Held): Promis
 }
 
 /**
- * Checks that an image can be removed, and deletes its trashed snapshots. Returns false if clones keep any of them.
- * @throws RadosError with ENOTEMPTY for other snapshots; with EBUSY for watchers; with EMLINK for a group
+ * Checks that an image can be removed, and deletes its trashed snapshots. Returns false if any of them still has
+ * clones.
+ * @throws RadosError with ENOTEMPTY if it has non-trashed snapshots; with EBUSY if it has other watchers; with EMLINK
+ *   if it belongs to a group
  */
 async function prepareRemoval(held: Held): Promise<boolean> {
   const {
@@ -288,7 +299,7 @@ const hasClonesError = ({ pool, id }: NamedImage): Error =>
   imageError('ENOTEMPTY', pool, headerOid(id), 'The image has removed snapshots that clones still use')
 
 /**
- * Removes an image by name, or moves it to the trash if the settings say so. Completes an interrupted removal.
+ * Removes an image by name, or moves it to the trash if configured to do so. Completes an interrupted removal.
  * @throws RadosError with ENOENT, ENOTEMPTY, EBUSY or EMLINK
  */
 export async function removeImage(rados: Rados, directory: Pool, name: string, bulk: BulkOptions): Promise<void> {
@@ -296,7 +307,7 @@ export async function removeImage(rados: Rados, directory: Pool, name: string, b
   const options = { signal: bulk.signal, timeout: bulk.timeout }
   const id = await listedId(pool, name, options)
   if (id !== undefined) {
-    // As in librbd, these settings of an image have no effect.
+    // As in librbd, image-level overrides of these options are ignored.
     const settings = await readSettings({ rados, pool }, options)
     const image = { rados, pool, id, name }
     if (!settings.isEnabled('rbd_move_to_trash_on_remove')) {
@@ -319,7 +330,7 @@ export async function removeImage(rados: Rados, directory: Pool, name: string, b
     if (entry.source === TrashSource.Removing) return removeTrashed(image, moved, bulk)
     if (isMoving) return
   }
-  // An interrupted rename leaves an ID object, which keeps the name from being used even after the image is gone.
+  // An interrupted rename leaves an ID object behind, which blocks reuse of the name even after the image is gone.
   const left = await findId(pool, name, options)
   if (left !== undefined && (await lookUp(pool, headerOid(left), cls.getSnapContext(), options)) === undefined) {
     return removeIdObject({ rados, pool, id: left, name }, options)
@@ -328,8 +339,8 @@ export async function removeImage(rados: Rados, directory: Pool, name: string, b
 }
 
 /**
- * Moves an image to the trash at a user's request. Snapshots and watchers are no obstacle.
- * @param until end of the deferment in milliseconds since the epoch. Default: now
+ * Moves an image to the trash at a user's request. This is allowed even if the image has snapshots or watchers.
+ * @param until deferment end time in milliseconds since the epoch. Default: now
  */
 export const moveToTrash = (image: NamedImage, until: number | undefined, options: OpOptions): Promise<TrashEntry> =>
   withRemovalLock(image, options, async held => {
@@ -352,7 +363,7 @@ export function removeImageById(given: NamedImage, bulk: BulkOptions, { keepsPar
     }
     const entry = await trash.moveEntry(image, { source: TrashSource.Removing }, options)
     try {
-      // Until its name was gone, other clients could open the image.
+      // Check again: other clients could have opened the image before its name was removed.
       await held?.refresh()
       if (held !== undefined && !(await prepareRemoval(held))) throw hasClonesError(image)
     } catch (error) {
@@ -364,8 +375,8 @@ export function removeImageById(given: NamedImage, bulk: BulkOptions, { keepsPar
 }
 
 /**
- * Removes an image that is in the trash, regardless of its deferment.
- * @throws RadosError with EUCLEAN or EBUSY if it is being moved or restored; the errors of `removeImage()`
+ * Removes an image from the trash, even if its deferment period has not expired.
+ * @throws RadosError with EUCLEAN or EBUSY if the image is being moved or restored; the same errors as `removeImage()`
  */
 export async function removeTrashed(given: NamedImage, { state }: TrashEntry, bulk: BulkOptions): Promise<void> {
   const image = freeing(given)
@@ -374,7 +385,7 @@ export async function removeTrashed(given: NamedImage, { state }: TrashEntry, bu
   }
   if (state === TrashState.Restoring)
     throw imageError('EBUSY', image.pool, trash.TRASH_OID, 'The image is being restored')
-  // librbd completes the entry even if it has failed to remove the name.
+  // librbd marks the trash entry as complete even if it failed to remove the directory entry.
   const listed = await listedName(image.pool, image.id, { signal: bulk.signal, timeout: bulk.timeout })
   if (listed !== undefined) {
     throw imageError('EUCLEAN', image.pool, trash.TRASH_OID, `The image is still in the directory, as ${listed}`)

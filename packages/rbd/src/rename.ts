@@ -1,5 +1,5 @@
 /*
-  Renaming of an image                       src/librbd/operation/RenameRequest.cc
+  Renaming an image                          src/librbd/operation/RenameRequest.cc
 
     create the new ID object → rename in the directory → remove the old ID object
 */
@@ -43,7 +43,7 @@ export async function renameImage(
   if (listed !== from) throw await notFoundError(pool, from, options)
   const taken = await findId(pool, to, options)
   if ((taken ?? id) !== id || (await hasFormat1(pool, to, options))) throw existsError(pool, to)
-  // A lock owner with librbd would refuse the ID object that an interrupted rename has left.
+  // A librbd lock owner would fail on an ID object left behind by an interrupted rename.
   if (taken === id) await removeIdObject(after, options)
   const image = await openImageCtx(rados, { pool: pool.id, namespace: pool.namespace, id, name: from }, options)
   await runMaintenance(image, requests.rename(to), options, async ({ options }) => {

@@ -2,7 +2,7 @@
   Growing and shrinking                      src/librbd/operation/ResizeRequest.cc, TrimRequest.cc
 
     grow      object map → size
-    shrink    data objects → size, which also cuts the parent overlap → object map
+    shrink    data objects → size, which also reduces the parent overlap → object map
 
   An interrupted resize is completed by running it again.
 */
@@ -22,15 +22,15 @@ import type { Held, OpenImage } from './maintenance.js'
 
 /** Options of `Image#resize()`. */
 export interface ResizeOptions extends BulkOptions {
-  /** Whether the image may become smaller, which discards the data beyond its new size. Default: false. */
+  /** Whether to allow shrinking the image, which discards all data beyond the new size. Default: false. */
   readonly allowShrink?: boolean | undefined
 }
 
 export const resizeKinds = { ...bulkKinds, allowShrink: 'boolean' } as const satisfies OptionKinds<ResizeOptions>
 
 /**
- * Changes the size of an image.
- * @throws RadosError with EINVAL for a smaller size without `allowShrink`
+ * Resizes an image.
+ * @throws RadosError with EINVAL when shrinking without `allowShrink`
  */
 export async function resize(image: OpenImage, size: number, options: ResizeOptions): Promise<void> {
   assertHead(image)
@@ -38,7 +38,7 @@ export async function resize(image: OpenImage, size: number, options: ResizeOpti
   await runMaintenance(image, request, options, held => resizeHeld(held, size, options))
 }
 
-/** Changes the size of an image whose lock is held. */
+/** Resizes an image. The exclusive lock must already be held. */
 export async function resizeHeld(held: Held, size: number, options: ResizeOptions): Promise<void> {
   const { pool } = held.image
   const oid = headerOid(held.header.id)
@@ -60,7 +60,9 @@ export async function resizeHeld(held: Held, size: number, options: ResizeOption
   options.progress?.(1)
 }
 
-/** Sets the size in the header. Returns false if a client without the lock has changed the size first. */
+/**
+ * Updates the image size in the header. Returns false if a client that does not hold the lock changed the size first.
+ */
 async function setSize(held: Held, oldSize: number, size: number): Promise<boolean> {
   const { pool, header } = held.image
   const oid = headerOid(header.id)
@@ -77,7 +79,7 @@ async function setSize(held: Held, oldSize: number, size: number): Promise<boole
   }
 }
 
-/** Discards all data from `size` on. */
+/** Discards all image data at and beyond offset `size`. */
 async function trim(held: Held, size: number, options: BulkOptions): Promise<void> {
   const writer = await held.writer()
   const { layout, head, snapshots } = writer.header
@@ -105,7 +107,7 @@ async function resizeMap(held: Held, size: number): Promise<void> {
   try {
     await cls.addUpdates(held.objectMapOp(), cls.resizeMap({ objects, state: 0 })).run(held.options)
   } catch (error) {
-    // A map that is flagged as invalid may be unreadable, or name objects beyond the end. Rebuilding it resizes it.
+    // A map flagged as invalid may be unreadable or list objects past the end. A later rebuild will resize it.
     if (!isErrno(error, 'EINVAL', 'ESTALE')) throw error
     const [flags] = await cls.read(pool, headerOid(header.id), [cls.getFlags(cls.HEAD)], held.options)
     if (flags === 0n) throw error

@@ -15,13 +15,13 @@ import type { BulkOptions } from './bulk.js'
 import type { OpenImage } from './maintenance.js'
 
 /**
- * Restores the size and the content that an image has in a snapshot.
+ * Rolls back an image's size and data to a snapshot.
  * @throws RadosError with ENOENT; with EROFS if another client owns the exclusive lock
  */
 export async function rollback(image: OpenImage, snapshot: SnapshotRef, options: BulkOptions): Promise<void> {
   assertHead(image)
   const { signal, timeout, concurrency } = options
-  // The lock is not requested: its owner may be a running machine, whose disk would change under it.
+  // Do not request the lock: its owner may be a running VM, whose disk would change underneath it.
   await withExclusiveLock(image, { signal, timeout, tryOnly: true }, async held => {
     const view = findSnapshot(held.image, snapshot)
     if (view.size !== held.header.head.size) {

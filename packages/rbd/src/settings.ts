@@ -17,7 +17,7 @@ export const POOL_INFO_OID = 'rbd_info'
 /** Key prefix of the metadata entries that override an option. */
 export const OVERRIDE_PREFIX = 'conf_'
 
-/** The value of an option as it was given, and the level that it comes from: `rbd_config_source_t`. */
+/** The raw value of a config option and the level that it comes from: `rbd_config_source_t`. */
 interface Setting {
   readonly value: string
   readonly source: 'config' | 'pool' | 'image'
@@ -26,7 +26,7 @@ interface Setting {
 const invalidValue = (pool: string, name: string, value: string): RadosError =>
   new RadosError(Errno.EINVAL, { pool, oid: POOL_INFO_OID }, `Invalid value for ${name}: '${value}'`)
 
-/** The options that apply to a client, a pool or an image. */
+/** Effective librbd config options for a client, a pool or an image. */
 export class Settings {
   readonly #settings: ReadonlyMap<string, Setting>
   readonly #pool: string
@@ -40,7 +40,7 @@ export class Settings {
     this.#pool = pool
   }
 
-  /** Returns an option without validating it. */
+  /** Returns the raw value and source of a config option, without validation. */
   raw(name: OptionName): Setting {
     return this.#settings.get(name) ?? { value: OPTIONS[name].default, source: 'config' }
   }
@@ -99,7 +99,7 @@ async function readOverrides(
 }
 
 /**
- * Validates a metadata entry of a pool or an image that overrides an option. Accepts all other entries.
+ * Validates a pool or image metadata entry if it overrides a config option. All other entries are accepted as is.
  * @throws RadosError with EINVAL
  */
 export function checkOverride(pool: Pool, level: 'pool' | 'image', key: string, value: Uint8Array | string): void {

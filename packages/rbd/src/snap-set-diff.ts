@@ -45,7 +45,7 @@ export function objectChanges({ seq, clones }: SnapSet, from: bigint, to: bigint
   return { data: [], zeros: whole(startSize) }
 }
 
-/** Widens the changes of an object to the whole object, as `rbd diff --whole-object` does. */
+/** Rounds an object's changed extents up to the whole object, like `rbd diff --whole-object`. */
 export function wholeObject(changes: ObjectChanges, snapSet: SnapSet, to: bigint, size: number): ObjectChanges {
   if (changes.data.length + changes.zeros.length === 0) return changes
   return existsAt(snapSet, to) ? { data: whole(size), zeros: [] } : { data: [], zeros: whole(size) }

@@ -1,5 +1,5 @@
 /*
-  Snapshots of all namespaces                src/librbd/api/Snapshot.cc
+  Snapshots in all namespaces                src/librbd/api/Snapshot.cc
 */
 import { ignoreErrno } from '@cephwire/rados'
 import * as admin from './cls-admin.js'
@@ -16,12 +16,14 @@ const TYPES = ['user', 'group', 'trash', 'mirror'] as const
 /** Names of the states of a mirror snapshot, indexed by `MirrorSnapshotState`. */
 const MIRROR_STATES = ['primary', 'primary-demoted', 'non-primary', 'non-primary-demoted'] as const
 
-/** Origin of a snapshot: a user, a group snapshot, a removal that waits for clones (`trash`), or mirroring. */
+/** Namespace of a snapshot: user, group, mirror, or `trash` for a removed snapshot that still has clones. */
 export type SnapshotNamespace =
   | { readonly type: 'user' | 'unknown' }
   | {
       readonly type: 'group'
-      /** Name of the group's pool. Like `group` and `snapshot`, it is empty if the named item no longer exists. */
+      /**
+       * Name of the group's pool, or empty if the pool no longer exists. The same applies to `group` and `snapshot`.
+       */
       readonly pool: string
       readonly group: string
       readonly snapshot: string
@@ -50,7 +52,9 @@ export interface NamespacedSnapshot extends Snapshot {
   readonly namespace: SnapshotNamespace
 }
 
-/** Reads the snapshots of all namespaces, oldest first. A snapshot that is removed meanwhile is left out. */
+/**
+ * Lists the snapshots in all snapshot namespaces, oldest first. Snapshots that are removed concurrently are omitted.
+ */
 export async function listAllSnapshots(image: ImageCtx, options: OpOptions): Promise<readonly NamespacedSnapshot[]> {
   const { pool, header } = image
   const found: NamespacedSnapshot[] = []

@@ -1,5 +1,5 @@
 /*
-  Changes of existing snapshots              src/librbd/operation/SnapshotUnprotectRequest.cc, SnapshotRenameRequest.cc,
+  Operations on existing snapshots           src/librbd/operation/SnapshotUnprotectRequest.cc, SnapshotRenameRequest.cc,
                                              src/librbd/api/Snapshot.cc
 */
 import { ignoreErrno, isErrno } from '@cephwire/rados'
@@ -20,7 +20,7 @@ import type { ImageCtx } from './image-ctx.js'
 import type { ParentSnapshot } from './linked-images.js'
 import type { OpenImage } from './maintenance.js'
 
-/** Reads the image header again, and returns the new state with the same `ImageOwner`. */
+/** Re-reads the image header and returns a new image context with the same `ImageOwner`. */
 const refreshed = async (image: OpenImage, { signal, timeout }: OpOptions): Promise<OpenImage> => ({
   ...image,
   ...(await refreshImageCtx(image, { signal, timeout }))
@@ -28,7 +28,7 @@ const refreshed = async (image: OpenImage, { signal, timeout }: OpOptions): Prom
 
 /**
  * Finds a user snapshot by name or ID.
- * @throws RadosError with EINVAL for a snapshot of another namespace
+ * @throws RadosError with EINVAL for a snapshot in any other namespace
  */
 function findUserSnapshot(image: ImageCtx, snapshot: SnapshotRef): SnapshotState {
   const found = findSnapshot(image, snapshot)
@@ -37,8 +37,8 @@ function findUserSnapshot(image: ImageCtx, snapshot: SnapshotRef): SnapshotState
 }
 
 /**
- * Removes the protection of a snapshot. While the pools are searched for format 1 clones, the state `Unprotecting`
- * prevents new clones.
+ * Unprotects a snapshot. The intermediate `Unprotecting` state blocks new clones while all pools are searched for
+ * format 1 clones.
  * @throws RadosError with EINVAL if the snapshot is not protected; with EBUSY if it has format 1 clones
  */
 export function unprotectSnapshot(image: OpenImage, snapshot: SnapshotRef, options: OpOptions): Promise<void> {
@@ -62,7 +62,7 @@ export function unprotectSnapshot(image: OpenImage, snapshot: SnapshotRef, optio
   })
 }
 
-/** Counts the format 1 clones of a snapshot, and removes the stale records among them. */
+/** Counts the format 1 clones of a snapshot, removing any stale child records along the way. */
 async function countFormat1Clones(parent: ParentSnapshot, options: OpOptions): Promise<number> {
   let count = 0
   for (const child of await format1Children(parent, options)) {
@@ -99,7 +99,7 @@ export function renameSnapshot(
 
 /**
  * Sets the maximum number of snapshots, or removes the limit.
- * @throws RadosError with ERANGE if the image has more snapshots
+ * @throws RadosError with ERANGE if the image already exceeds the limit
  */
 export function setSnapshotLimit(image: OpenImage, limit: number, options: OpOptions): Promise<void> {
   return withoutLock(image, options, async access => {
@@ -115,7 +115,7 @@ export function setSnapshotLimit(image: OpenImage, limit: number, options: OpOpt
 
 /**
  * Flattens the clones of a snapshot, unprotects it and removes it.
- * @throws RadosError with EBUSY if a clone has snapshots and lacks deep-flatten, so that they keep the parent
+ * @throws RadosError with EBUSY if a clone without deep-flatten has snapshots, which would still need the parent
  */
 export async function forceRemoveSnapshot(given: OpenImage, snapshot: SnapshotRef, bulk: BulkOptions): Promise<void> {
   const { signal, timeout, concurrency, progress } = bulk
@@ -148,7 +148,10 @@ export async function forceRemoveSnapshot(given: OpenImage, snapshot: SnapshotRe
   await (found.kind === cls.SnapshotKind.Trash ? ignoreErrno('ENOENT', removing) : removing)
 }
 
-/** Removes all unprotected user snapshots, and those whose removal was interrupted. Returns the protected snapshots. */
+/**
+ * Removes all unprotected user snapshots, and finishes any interrupted snapshot removals. Returns the protected
+ * snapshots.
+ */
 export async function purgeSnapshots(
   given: OpenImage,
   { signal, timeout, progress }: Omit<BulkOptions, 'concurrency'>

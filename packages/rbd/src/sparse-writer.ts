@@ -1,5 +1,5 @@
 /*
-  Pipelined writes of an import or a copy, which leave holes for zeros
+  Pipelined sparse writes for imports and copies
 */
 import { DEFAULT_CONCURRENCY } from './bulk.js'
 import { endOf } from './extents.js'
@@ -12,9 +12,9 @@ import type { Extent } from '@cephwire/rados/layout'
 import type { BulkOptions } from './bulk.js'
 import type { OwnedImage } from './maintenance.js'
 
-/** Option of imports and copies. */
+/** Options shared by imports and copies. */
 export interface SparseOptions {
-  /** Size in bytes of the blocks that become holes if they are all zeros. Default: 4 KiB. */
+  /** Block size in bytes for zero detection. All-zero blocks are left unallocated. Default: 4 KiB. */
   readonly sparseSize?: number | undefined
 }
 
@@ -33,7 +33,7 @@ type WriterOptions = BulkOptions &
     readonly isEmpty?: boolean
   }
 
-/** Runs `work` with a writer, and waits for all its writes, also after a failure. */
+/** Runs `work` with a `SparseWriter`, then waits for all of its writes, even if `work` fails. */
 export async function withSparseWriter<T>(
   image: OwnedImage,
   options: WriterOptions,
@@ -63,7 +63,7 @@ export class SparseWriter {
   readonly #spareBuffers: Buffer[] = []
   /** Writes in flight, oldest first. */
   readonly #inFlight: Promise<unknown>[] = []
-  /** End of the previous chunk. */
+  /** End offset of the most recently submitted chunk. */
   #end = 0
 
   constructor(image: OwnedImage, options: WriterOptions) {
@@ -74,9 +74,10 @@ export class SparseWriter {
   }
 
   /**
-   * Starts the writes of a range.
+   * Submits the writes for a range of the image, without waiting for them to complete.
    *
-   * @param fill fills the buffer with the bytes at an image offset, and returns their number. Fewer end the range
+   * @param fill fills the buffer with the data for an image offset and returns the byte count; a short count ends the
+   *   range
    * @returns the offset after the last byte
    */
   async write(range: Extent, fill: (into: Buffer, offset: number) => Promise<number> | number): Promise<number> {
@@ -95,7 +96,7 @@ export class SparseWriter {
     return offset
   }
 
-  /** Starts to zero a range. */
+  /** Submits a request to zero a range of the image, without waiting for it to complete. */
   async zero(range: Extent): Promise<void> {
     if (this.#options.isEmpty === true) return
     await this.#admit(range)
@@ -117,12 +118,12 @@ export class SparseWriter {
   }
 
   #add(write: Promise<unknown>): void {
-    // The error is thrown when the write is the oldest.
+    // The error is rethrown once this write reaches the head of the queue.
     write.catch(() => undefined)
     this.#inFlight.push(write)
   }
 
-  /** Starts an op for each run of data blocks, and for each run of zero blocks that needs one. */
+  /** Issues a write for each run of non-zero blocks. Runs of zero blocks are zeroed unless the destination is empty. */
   #writeRuns(offset: number, data: Buffer): readonly Promise<void>[] {
     const { sparseSize = DEFAULT_SPARSE_BYTES, isEmpty = false } = this.#options
     const blockEnd = (at: number): number => Math.min(data.length, at + sparseSize - ((offset + at) % sparseSize))

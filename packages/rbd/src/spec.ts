@@ -11,20 +11,24 @@ export type NewImageSpec =
   | string
   | {
       readonly pool: PoolRef
-      /** RBD namespace. Default: the namespace of a `Pool`, otherwise the default namespace. */
+      /**
+       * RBD namespace. Defaults to the namespace of `pool` if it is a `Pool`, and to the default namespace otherwise.
+       */
       readonly namespace?: string | undefined
       readonly name: string
     }
 
 /**
- * Image spec: the string `'pool/[namespace/]image[@snapshot]'`, or an object with these parts. An `id` also finds an
- * image in the trash.
+ * Image spec: a `'pool/[namespace/]image[@snapshot]'` string, or an object with the same parts. Specifying `id` also
+ * works for images in the trash.
  */
 export type ImageSpec =
   | string
   | ({
       readonly pool: PoolRef
-      /** RBD namespace. Default: the namespace of a `Pool`, otherwise the default namespace. */
+      /**
+       * RBD namespace. Defaults to the namespace of `pool` if it is a `Pool`, and to the default namespace otherwise.
+       */
       readonly namespace?: string | undefined
       /** Snapshot to open, by name or ID. Default: the image's HEAD. */
       readonly snapshot?: SnapshotRef | undefined
@@ -68,7 +72,7 @@ const isId = (value: unknown): boolean => typeof value === 'bigint' || Number.is
 
 /**
  * Validates a Pool, a pool name or a pool ID, and resolves the namespace.
- * @throws TypeError for an invalid value or a Pool of another client
+ * @throws TypeError for an invalid value or a Pool that belongs to another client
  */
 export function parsePoolRef(rados: Rados, pool: PoolRef, namespace: string | undefined, method: string): ParsedPool {
   if (pool instanceof Pool) {
@@ -105,7 +109,7 @@ export function parseImageSpec(rados: Rados, spec: ImageSpec, method: string): P
 
 /**
  * Parses the spec of an image to create.
- * @throws TypeError if it is malformed, or has an ID or a snapshot
+ * @throws TypeError if it is malformed, or includes an ID or a snapshot
  */
 export function parseNewImageSpec(rados: Rados, spec: NewImageSpec, method: string): ParsedImage {
   const image = parseImageSpec(rados, spec, method)
@@ -116,7 +120,7 @@ export function parseNewImageSpec(rados: Rados, spec: NewImageSpec, method: stri
 
 /**
  * Parses the spec of an existing image that is addressed by its name.
- * @throws TypeError if it is malformed, or has an ID or a snapshot
+ * @throws TypeError if it is malformed, or includes an ID or a snapshot
  */
 export function parseImageName(rados: Rados, spec: NewImageSpec, method: string): ParsedImage {
   const image = parseImageSpec(rados, spec, method)

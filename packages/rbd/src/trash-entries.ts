@@ -1,8 +1,8 @@
 /*
   Entries of the RBD trash                   src/librbd/api/Trash.cc, src/librbd/trash/MoveRequest.cc
 
-  An image in the trash has lost its name; its header and data stay in place. Its entry is added before the name is
-  removed and removed after the name is back, so an interrupted move or restore never loses the image.
+  Moving an image to the trash removes its name, but leaves its header and data in place. The trash entry is added before the
+  name is removed, and deleted after the name is restored, so an interrupted move or restore never loses the image.
 */
 import { utimeFromMillis, utimeToMillis } from '@cephwire/codec'
 import { ignoreErrno, isErrno } from '@cephwire/rados'
@@ -44,7 +44,10 @@ export async function getEntry(pool: Pool, id: string, options: OpOptions): Prom
   return entry
 }
 
-/** Returns whether the deferment of a trash entry has ended at a time. As in librbd's purge, seconds are compared. */
+/**
+ * Returns whether a trash entry's deferment period has expired by the given time. Compares whole seconds, as librbd's
+ * purge does.
+ */
 export const hasExpired = ({ until }: TrashEntry, millis = Date.now()): boolean =>
   Math.floor(utimeToMillis(until) / 1000) <= Math.floor(millis / 1000)
 
@@ -79,7 +82,7 @@ export async function moveEntry(
     await add()
   } catch (error) {
     if (!isErrno(error, 'EEXIST')) throw error
-    // An interrupted move or restore has left an entry, whose source and deferment may not be those that apply now.
+    // An interrupted move or restore left an entry behind, and its source and deferment time may be out of date.
     await removeEntry(image, options)
     await add()
   }
@@ -91,8 +94,9 @@ export async function moveEntry(
 const MAX_UTIME_MS = (2 ** 32 - 1) * 1000
 
 /**
- * Removes the name of an image whose trash entry is in the state Moving.
- * @throws RadosError with ENOENT if the image has been renamed since the entry was added. The entry is then removed
+ * Finishes moving an image to the trash: removes its name, then changes its trash entry from Moving to Normal.
+ * @throws RadosError with ENOENT, after removing the trash entry, if the image has been renamed since the entry was
+ *   added
  */
 export async function finishMove(image: NamedImage, options: OpOptions): Promise<void> {
   const { pool, id, name } = image

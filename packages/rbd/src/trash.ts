@@ -33,7 +33,7 @@ import type { NewImageSpec, ParsedImage } from './spec.js'
 /** An image in the trash: `rbd_trash_image_info_t`. */
 export interface TrashedImage {
   readonly id: string
-  /** Name that the image had before. Several images in the trash can have the same name. */
+  /** Original name of the image. Names in the trash are not necessarily unique. */
   readonly name: string
   /** Reason why the image was moved to the trash: `rbd_trash_image_source_t`. */
   readonly source: 'user' | 'mirroring' | 'migration' | 'removing' | 'user-parent' | 'unknown'
@@ -45,20 +45,26 @@ export interface TrashedImage {
 /** Pool, namespace and ID of an image in the trash. */
 export interface TrashedImageSpec {
   readonly pool: PoolRef
-  /** RBD namespace. Default: the namespace of a `Pool`, otherwise the default namespace. */
+  /** RBD namespace. Defaults to the namespace of `pool` if it is a `Pool`, and to the default namespace otherwise. */
   readonly namespace?: string | undefined
   readonly id: string
 }
 
 /** Options of `Rbd#list()` and `Trash#list()`. */
 export interface ListOptions extends OpOptions {
-  /** Namespace to use. Default: the namespace of a `Pool`, otherwise the default namespace. */
+  /**
+   * RBD namespace. Defaults to the namespace of the pool argument if it is a `Pool`, and to the default namespace
+   * otherwise.
+   */
   readonly namespace?: string | undefined
 }
 
 /** Options of `Trash#move()`. */
 export interface TrashMoveOptions extends OpOptions {
-  /** End of the deferment, before which the image is neither purged nor removed without `force`. Default: now. */
+  /**
+   * End of the deferment period. Before this time, the image is not purged and cannot be removed without `force`.
+   * Default: now.
+   */
   readonly expiresAt?: Date | undefined
 }
 
@@ -70,18 +76,18 @@ export interface TrashRestoreOptions extends OpOptions {
 
 /** Options of `Trash#remove()`. */
 export interface TrashRemoveOptions extends BulkOptions {
-  /** Whether to remove an image whose deferment has not ended. Default: false. */
+  /** Whether to remove the image even if its deferment period has not expired. Default: false. */
   readonly force?: boolean | undefined
 }
 
 /** Options of `Trash#purge()`. */
 export interface TrashPurgeOptions extends BulkOptions, ListOptions {
-  /** Time by which the deferment of an image must have ended. Default: now. */
+  /** Cutoff time: images whose deferment period has expired by then are purged. Default: now. */
   readonly expiredBefore?: Date | undefined
   /**
-   * Target pool usage from 0 to 1. If the usage is at or below it, nothing is removed. Otherwise the expired images are
-   * removed, and then further images **regardless of their deferment** until the target is reached. Images that expire
-   * first are removed first.
+   * Target pool usage, from 0 to 1. If usage is at or below the target, nothing is removed. Otherwise all expired
+   * images are removed, followed by more images **regardless of their deferment period** until the target is reached,
+   * in order of expiration.
    */
   readonly threshold?: number | undefined
 }
@@ -102,7 +108,10 @@ const SOURCES = ['user', 'mirroring', 'migration', 'removing', 'user-parent'] as
 const PURGEABLE_SOURCES: readonly number[] = [TrashSource.User, TrashSource.UserParent]
 const RESTORABLE_SOURCES: readonly number[] = [...PURGEABLE_SOURCES, TrashSource.Mirroring]
 
-/** The trash, where images wait to be restored or removed. They keep their data, snapshots and clones. See `Rbd#trash`. */
+/**
+ * API for the RBD trash, available as `Rbd#trash`. Trashed images keep their data, snapshots and clones until they are
+ * restored or removed.
+ */
 export class Trash {
   readonly #rados: Rados
 
@@ -112,8 +121,8 @@ export class Trash {
   }
 
   /**
-   * Iterates over the images in the trash of a pool, sorted by ID. Implements `rbd_trash_list()`, but also yields the
-   * images whose removal was interrupted, with the source `removing`.
+   * Iterates over the images in a pool's trash, sorted by ID. Implements `rbd_trash_list()`, but also includes images
+   * whose removal was interrupted; their `source` is `removing`.
    *
    * @throws PoolNotFoundError
    */
@@ -128,11 +137,12 @@ export class Trash {
   }
 
   /**
-   * Moves an image, such as `'vms/web'`, to the trash, which frees its name. Implements `rbd_trash_move()`.
+   * Moves an image, such as `'vms/web'`, to the trash, making its name available for reuse. Implements
+   * `rbd_trash_move()`.
    *
-   * @returns the entry, whose `id` the other methods take
-   * @throws RadosError with ENOENT; with EMLINK if the image belongs to a group; with EBUSY if another client keeps the
-   * exclusive lock; with ENOTSUP for an image that only librbd can modify
+   * @returns the trash entry; pass its `id` to `restore()` or `remove()`
+   * @throws RadosError with ENOENT; with EMLINK if the image belongs to a group; with EBUSY if another client refuses
+   *   to release the exclusive lock; with ENOTSUP for an image that only librbd can modify
    */
   async move(image: NewImageSpec, options: TrashMoveOptions = {}): Promise<TrashedImage> {
     const ref = parseImageName(this.#rados, image, 'rbd.trash.move')
@@ -153,10 +163,10 @@ export class Trash {
   }
 
   /**
-   * Moves an image out of the trash. Implements `rbd_trash_restore()`.
+   * Restores an image from the trash. Implements `rbd_trash_restore()`.
    *
    * @throws RadosError with ENOENT; with EEXIST if the name is taken; with EBUSY if the image is being removed; with
-   * EINVAL if a migration or a removal has moved it to the trash
+   *   EINVAL if it was moved to the trash by a migration or a removal
    */
   async restore(image: TrashedImageSpec, options: TrashRestoreOptions = {}): Promise<void> {
     const ref = this.#parse(image, 'rbd.trash.restore')
@@ -180,10 +190,10 @@ export class Trash {
   }
 
   /**
-   * Removes an image from the trash, with its data. Implements `rbd_trash_remove()`.
+   * Permanently deletes a trashed image and its data. Implements `rbd_trash_remove()`.
    *
-   * @throws RadosError with EPERM before the end of the deferment; with EUCLEAN if the move to the trash was
-   * interrupted; otherwise as `Rbd#remove()`
+   * @throws RadosError with EPERM if the deferment period has not expired; with EUCLEAN if the move to the trash was
+   *   interrupted; otherwise the same errors as `Rbd#remove()`
    */
   async remove(image: TrashedImageSpec, options: TrashRemoveOptions = {}): Promise<void> {
     const ref = this.#parse(image, 'rbd.trash.remove')
@@ -200,11 +210,11 @@ export class Trash {
   }
 
   /**
-   * Removes the expired images that users have moved to the trash, clones before their parents. Implements
+   * Removes all expired images that users have moved to the trash. Clones are removed before their parents. Implements
    * `rbd_trash_purge()`.
    *
-   * @throws RadosError with ENOTEMPTY, EBUSY, EMLINK or EUCLEAN, after all other images have been removed, if an image is
-   * still in use. The message names the image
+   * @throws RadosError with ENOTEMPTY, EBUSY, EMLINK or EUCLEAN if an image is still in use. The error names the image,
+   *   and is thrown only after all other images have been removed
    */
   async purge(pool: PoolRef, options: TrashPurgeOptions = {}): Promise<void> {
     checkBulkOptions(options, purgeKinds, 'rbd.trash.purge')
@@ -251,7 +261,7 @@ const describe = (id: string, { name, source, deleted, until }: TrashEntry): Tra
   defermentEndTime: new Date(utimeToMillis(until))
 })
 
-/** Validates an option that is a Date, and returns its milliseconds since the epoch. */
+/** Validates a Date option and converts it to milliseconds since the epoch. */
 function millisOf(date: Date | undefined, option: string, method: string): number | undefined {
   if (date === undefined) return undefined
   if (!(date instanceof Date)) throw invalidArgument(method, `option ${option}: expected a Date`)
@@ -271,7 +281,8 @@ async function removeAll(rados: Rados, pool: Pool, doomed: Map<string, TrashEntr
     let obstacle: unknown
     for (const [id, listed] of doomed) {
       try {
-        // The entry is gone if the image was removed with its last clone. It differs if the image was restored and moved again.
+        // The entry is gone if the image was removed with its last clone, and differs if it was restored and trashed
+        // again.
         const entry = await entries.findEntry(pool, id, { signal: options.signal, timeout: options.timeout })
         const isSame = entry !== undefined && utimeToMillis(entry.until) === utimeToMillis(listed.until)
         if (isSame) await removeTrashed({ rados, pool, id, name: entry.name }, entry, options)
@@ -287,7 +298,7 @@ async function removeAll(rados: Rados, pool: Pool, doomed: Map<string, TrashEntr
   }
 }
 
-/** The fields of `ceph df` that a purge by threshold uses. */
+/** The `ceph df` fields needed for a threshold-based trash purge. */
 interface PoolUsage {
   readonly name: string
   readonly stats: {

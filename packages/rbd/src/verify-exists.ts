@@ -15,7 +15,7 @@ import type { ImageAt } from './header.js'
 const REMOVING = 2
 
 /**
- * Verifies that an image or a snapshot still exists. A missing object is a hole only if it does.
+ * Verifies that an image or a snapshot still exists. Only then can a missing object be treated as a hole.
  *
  * @param snapshot snapshot ID, or HEAD
  * @throws RadosError with ENOENT
@@ -44,7 +44,7 @@ export async function verifyExists(
   throw removed(`Snapshot ${name} was removed after the image was opened`)
 }
 
-/** Verifies that no parent of a clone has been removed, which becomes possible once the clone is flattened. */
+/** Verifies that all ancestors of a clone still exist. They can be removed once the clone has been flattened. */
 export async function verifyParentsExist(image: ImageAt, options: OpOptions): Promise<void> {
   if (image.view.overlap === 0) return
   const parent = await image.openParent(options)

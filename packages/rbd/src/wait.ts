@@ -10,10 +10,11 @@ const STILL_IN_FLIGHT: TimeoutCause = {
 }
 
 /**
- * Waits for work that cannot be cancelled, such as a write that was sent. A timeout or an abort ends only the wait.
+ * Waits for work that cannot be cancelled, such as a write that has already been sent. A timeout or an abort cancels
+ * only the wait.
  *
- * @param options without `timeout`, the wait has no limit
- * @throws RadosTimeoutError; the signal's reason; the error of `work`
+ * @param options if `timeout` is omitted, waits indefinitely
+ * @throws RadosTimeoutError; the signal's reason; any error from `work`
  */
 export function waitFor<T>(
   work: Promise<T>,

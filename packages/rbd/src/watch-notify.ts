@@ -47,7 +47,7 @@ export const quiesceMessage = versioned(NOTIFY, { op: u32, client: u64, watch: u
 /** A watcher's reply to a notification, with 0 or a negative errno: `ResponseMessage`. */
 export const response = versioned({ v: 1, compat: 1 }, { result: s32 })
 
-/** Result of a request that the watcher does not implement: -EOPNOTSUPP. */
+/** Result code that a watcher returns for a request it does not implement: -EOPNOTSUPP. */
 export const NOT_SUPPORTED = -95
 
 /** Decodes a notification or a reply. Returns undefined for a malformed payload, which any client can send. */
@@ -64,5 +64,5 @@ export function tryDecode<T>(codec: Codec<T>, payload: Uint8Array): T | undefine
 export const resultOf = (payload: Uint8Array): number =>
   payload.length === 0 ? 0 : (tryDecode(response, payload)?.result ?? -Errno.EINVAL)
 
-/** Time in milliseconds that watchers have to reply to a notification: librbd's `Notifier::NOTIFY_TIMEOUT`. */
+/** Timeout in milliseconds for watchers to reply to a notification: librbd's `Notifier::NOTIFY_TIMEOUT`. */
 export const NOTIFY_TIMEOUT_MS = 5000

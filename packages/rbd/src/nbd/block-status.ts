@@ -19,12 +19,15 @@ const STATE_ZERO = 2
 const STATE_DIRTY = 1
 
 const SECTOR_BYTES = 512
-/** Maximum number of descriptors for one context in a reply. The client requests the rest of the range again. */
+/**
+ * Maximum number of descriptors per metadata context in one reply. The client sends another request for the rest of the
+ * range.
+ */
 export const MAX_DESCRIPTORS = 8192
 /** Factor by which a block status scan enlarges its range until it finds the end of the first descriptor. */
 const SCAN_GROWTH = 8
 
-/** Returns the metadata contexts that a device offers at present. */
+/** Returns the metadata contexts that a block device currently offers. */
 export function metaContextsOf(device: BlockDevice): readonly MetaContext[] {
   const bitmaps = [...device.dirtyBitmaps()].map(([name, list]) => ({
     name: `qemu:dirty-bitmap:${name}`,
@@ -54,8 +57,8 @@ interface StatusQuery {
 }
 
 /**
- * Returns the status of the start of a range, or of all of it. Extents are rounded outwards to whole sectors, so that a
- * sector with any data is not a hole, and a sector with any change is dirty.
+ * Returns block status descriptors for a range, or for a prefix of it. Extents are rounded outwards to sector
+ * boundaries, so a sector that contains any data is not a hole, and a partially changed sector is dirty.
  */
 export async function blockStatus(
   { list, inside, outside }: MetaContext,
@@ -79,12 +82,13 @@ export async function blockStatus(
     described += length
   }
 
-  // QEMU requests the first descriptor of gigabytes at a time. Scanning all of each request would take quadratic time.
+  // QEMU asks for only the first descriptor of multi-gigabyte ranges. Scanning each range fully would take quadratic
+  // time.
   let step = onlyFirst ? device.extentGranularity : Infinity
   for (; described < end && descriptors.length <= limit; step *= SCAN_GROWTH) {
     const start = roundDown(described)
     const stop = roundUp(Math.min(end, start + step))
-    // The iteration always runs to its end, where it fails if the snapshot has been removed meanwhile.
+    // Always finish the iteration, because only its last step detects that the snapshot was removed concurrently.
     for await (const { offset, length } of list(
       { offset: start, length: Math.min(stop, device.size) - start },
       signal

@@ -1,12 +1,18 @@
 import type { Duplex } from 'node:stream'
 
-/** The end of a client's stream: a close, a reset or a half-close. A client may leave at any time, so this is no fault. */
+/**
+ * Thrown when an NBD client closes, resets or half-closes its connection. Clients may disconnect at any time, so this
+ * is not treated as a failure.
+ */
 export class EndOfStream extends Error {}
 
-/** A socket with exact reads. It reads only on demand, so a reader that waits applies backpressure to the peer. */
+/**
+ * Socket wrapper that reads exact byte counts. It reads only on demand, so not reading applies backpressure to the
+ * peer.
+ */
 export class Channel {
   readonly #socket: Duplex
-  /** Bytes that were received but not read yet. */
+  /** Bytes that have been received but not yet consumed. */
   #buffered: Buffer = Buffer.alloc(0)
   #wake: (() => void) | undefined
 

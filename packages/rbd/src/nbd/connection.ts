@@ -1,5 +1,5 @@
 /*
-  The life of one NBD connection: handshake, transmission, drain, close.
+  Lifecycle of an NBD connection: handshake, transmission, drain, close.
 */
 import { setTimer } from '@cephwire/internal'
 import { Channel, EndOfStream } from './channel.js'
@@ -12,10 +12,10 @@ import type { Export } from './handshake.js'
 
 /** Time in which a client must complete the handshake. */
 export const HANDSHAKE_TIMEOUT_MS = 30_000
-/** Time in which a client must read the last replies of a connection that is closing. */
+/** Time in milliseconds that a client is given to read the remaining replies when its connection is closing. */
 export const LINGER_TIMEOUT_MS = 5000
 
-/** The parts of a server that its connections use. */
+/** Server state shared with each NBD connection. */
 export interface ConnectionInit {
   readonly exported: Export
   readonly clock: Clock
@@ -50,7 +50,7 @@ export class Connection {
     return (this.#closing ??= this.#close())
   }
 
-  /** Closes the socket, and aborts the reads in flight. Writes that have started are completed. */
+  /** Closes the socket and aborts in-flight reads. Writes that have already started run to completion. */
   destroy(): void {
     this.#aborter.abort()
     this.#socket.destroy()

@@ -8,11 +8,11 @@ export type ExtentLister = (range: Extent, signal: AbortSignal) => AsyncIterable
  * is durable and visible to all reads once it has resolved. The server relies on that for FUA and multi-conn.
  */
 export interface BlockDevice {
-  /** Size in bytes. A connection keeps the size that it negotiated. */
+  /** Size in bytes. Existing connections keep the size that they negotiated. */
   readonly size: number
   /** Smallest range in bytes for which to list extents. Listing a shorter range is no cheaper. */
   readonly extentGranularity: number
-  /** Fills all of `into`, or rejects. */
+  /** Reads exactly `into.length` bytes at `offset`, or rejects. */
   read(into: Uint8Array, offset: number, signal: AbortSignal): Promise<void>
   write(data: Uint8Array, offset: number): Promise<void>
   discard(range: Extent): Promise<void>

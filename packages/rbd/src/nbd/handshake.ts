@@ -23,7 +23,7 @@ import type { MetaContext } from './block-status.js'
 import type { Channel } from './channel.js'
 import type { BlockDevice } from './device.js'
 
-/** The one export of a server. It is also the default export, whose name is empty. */
+/** The single export offered by an NBD server. It also serves as the default export, selected by the empty name. */
 export interface Export {
   readonly name: string
   readonly device: BlockDevice
@@ -95,7 +95,7 @@ export async function handshake(channel: Channel, exported: Export): Promise<Neg
 
 const isExportName = (exported: Export, name: string): boolean => name === '' || name === exported.name
 
-/** The state that a client's options have set so far. */
+/** Handshake state accumulated from the options that the client has sent so far. */
 class Negotiation implements Negotiated {
   readonly #export: Export
   readonly size: number
@@ -152,7 +152,7 @@ class Negotiation implements Negotiated {
 
   #info(data: OptionData): readonly Reply[] {
     const name = data.string()
-    // The reply has all items, whichever the client requests.
+    // The reply includes all info items, regardless of which ones the client requested.
     data.bytes(2 * data.bytes(2).readUInt16BE())
     data.end()
     this.#checkName(name)

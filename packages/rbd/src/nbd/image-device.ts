@@ -3,7 +3,7 @@ import { handleOf } from '../image-base.js'
 import type { Image } from '../image.js'
 import type { BlockDevice, ExtentLister } from './device.js'
 
-/** Returns an image or a snapshot as a block device. Its dirty bitmaps are the diffs from its earlier snapshots. */
+/** Wraps an image or a snapshot as a block device, with one dirty bitmap for the diff from each earlier snapshot. */
 export function deviceOf(image: Image): BlockDevice {
   const { header, view } = handleOf(image).state
   /**

@@ -77,7 +77,7 @@ export const NbdErrno = {
   ESHUTDOWN: 108
 } as const
 
-/** A violation of the protocol or of a limit, after which the server drops the connection. */
+/** Error for a client that violates the NBD protocol or exceeds a limit. The server drops the connection. */
 export class NbdProtocolError extends Error {
   override readonly name = 'NbdProtocolError'
   readonly code = 'ERR_CEPH_NBD_PROTOCOL'
@@ -138,7 +138,7 @@ export function decodeRequest(bytes: Buffer): Request {
     flags: bytes.readUInt16BE(4),
     type: bytes.readUInt16BE(6),
     cookie: bytes.readBigUInt64BE(8),
-    // An offset above 2^53 is rounded, and still lies beyond the end of any export.
+    // An offset above 2^53 loses precision, but remains beyond the end of any export.
     offset: Number(bytes.readBigUInt64BE(16)),
     length: bytes.readUInt32BE(24)
   }
@@ -169,7 +169,9 @@ export function encodeDataReply({ cookie, offset }: Request, data: Uint8Array): 
   return [encodeChunkHeader(cookie, ReplyType.OffsetData, 8 + data.length), be64(offset), data]
 }
 
-/** Encodes the reply to a block status request: a chunk for each metadata context, whose index is its ID. */
+/**
+ * Encodes the reply to a block status request, with one chunk per metadata context. The array index is the context ID.
+ */
 export function encodeStatusReply(cookie: bigint, contexts: readonly (readonly Descriptor[])[]): readonly Uint8Array[] {
   return contexts.flatMap((descriptors, id) => {
     const payload = Buffer.alloc(4 + 8 * descriptors.length)

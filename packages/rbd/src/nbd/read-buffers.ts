@@ -2,8 +2,8 @@
 const MIN_POOLED_BYTES = 64 * 1024
 
 /**
- * The buffer pool for the reads of one connection. Bulk readers repeat one length, so it keeps only buffers of the
- * latest length, and never more than were in flight at once. The process-wide pool is too small for these reads.
+ * Per-connection pool of read buffers. Bulk readers use a constant request size, so the pool keeps only buffers of the
+ * most recent size, and never more than were in flight at once. The process-wide pool is too small for these reads.
  */
 export class ReadBuffers {
   #length = 0
@@ -25,7 +25,7 @@ export class ReadBuffers {
     if (buffer.length === this.#length && this.#pooled.delete(buffer)) this.#free.push(buffer)
   }
 
-  /** Drops all free buffers but one, for a connection that is idle. */
+  /** Drops all but one of the free buffers. Called when the connection goes idle. */
   trim(): void {
     this.#free.splice(1)
   }

@@ -16,13 +16,13 @@ export interface ServeNbdOptions {
   readonly port?: number | undefined
   /** Whether clients may write. The image must have been opened with `writable`. Default: false. */
   readonly writable?: boolean | undefined
-  /** Name of the export. The empty name always selects it too. Default: `image.spec`. */
+  /** Export name. Clients can also select the export with the empty name. Default: `image.spec`. */
   readonly name?: string | undefined
   /** Maximum number of connections. Each buffers up to 16 MiB, or one request of up to 32 MiB. Default: 32. */
   readonly maxConnections?: number | undefined
   /**
-   * Callback for errors that leave the server running: an error of the image, which the client receives as well, or a
-   * client that was dropped (code `ERR_CEPH_NBD_PROTOCOL`). An exception from the callback is uncaught.
+   * Callback for non-fatal errors: image I/O errors, which are also reported to the client, and dropped clients (code
+   * `ERR_CEPH_NBD_PROTOCOL`). If the callback throws, the result is an uncaught exception.
    */
   readonly onError?: ((error: Error) => void) | undefined
 }
@@ -40,7 +40,7 @@ const serveKinds = {
 /** The port that IANA has assigned to NBD. */
 const DEFAULT_PORT = 10809
 const DEFAULT_MAX_CONNECTIONS = 32
-/** Maximum size in bytes of the path of a Unix socket, on all platforms. Node would truncate a longer path. */
+/** Maximum length in bytes of a Unix socket path that works on all platforms. Node would truncate a longer path. */
 const MAX_PATH_BYTES = 103
 
 /**

@@ -8,37 +8,37 @@ import type { AddressInfo, Server, Socket } from 'node:net'
 import type { OptionKinds } from '@cephwire/internal'
 import type { ConnectionInit } from './connection.js'
 
-/** A listening NBD server, as `serveNbd()` returns it. Closing it does not close the image. */
+/** A listening NBD server, returned by `serveNbd()`. Closing it does not close the image. */
 export interface NbdServer extends AsyncDisposable {
   /** URI of the export for QEMU and libnbd, such as `nbd://127.0.0.1:10809` or `nbd+unix:///?socket=/run/web.sock`. */
   readonly uri: string
   /** Path of the Unix socket, or the TCP address, as `net.Server#address()` returns it. */
   readonly address: AddressInfo | string
   /**
-   * Stops listening, completes the requests in flight, and closes all connections. Requests that arrive meanwhile fail
-   * with ESHUTDOWN. A client has 5 s to read its last replies. Idempotent.
+   * Stops listening, completes in-flight requests, and closes all connections. New requests fail with ESHUTDOWN.
+   * Clients are given 5 s to read the remaining replies. Idempotent.
    *
-   * @throws the signal's reason. The server is closed in that case too
+   * @throws the signal's reason; the server is still closed
    */
   close(options?: NbdCloseOptions): Promise<void>
   /**
-   * Stops listening, and drops all connections at once, also during `close()`. Writes that have started are not
-   * cancelled: `image.close()` waits for them. Idempotent.
+   * Stops listening and immediately drops all connections, even if `close()` is in progress. Writes that have already
+   * started are not cancelled; `image.close()` waits for them. Idempotent.
    */
   destroy(): Promise<void>
 }
 
 /** Options of `NbdServer#close()`. */
 export interface NbdCloseOptions {
-  /** Signal that ends the wait, as `destroy()` does. */
+  /** Signal that cuts a graceful close short. Aborting it is equivalent to calling `destroy()`. */
   readonly signal?: AbortSignal | undefined
-  /** Time in milliseconds after which the remaining connections are dropped, as by `destroy()`. Default: none. */
+  /** Time in milliseconds after which `destroy()` is called to drop the remaining connections. Default: no timeout. */
   readonly timeout?: number | undefined
 }
 
 const closeKinds = { signal: 'signal', timeout: 'number' } as const satisfies OptionKinds<NbdCloseOptions>
 
-/** Idle time after which TCP probes a client, so that the connection of a host that has died is closed. */
+/** Idle time in milliseconds before TCP keepalive probes start, so that connections from dead hosts get closed. */
 const KEEPALIVE_DELAY_MS = 60_000
 
 export interface ServerInit extends ConnectionInit {
@@ -83,7 +83,7 @@ class ListeningServer implements NbdServer {
     this.#socketsClosed = new Promise(resolve => server.once('close', resolve))
     this.#destroyed = new Promise(resolve => (this.#onDestroyed = resolve))
     server.on('connection', socket => this.#accept(socket))
-    // A failed accept(), as for EMFILE, leaves the server listening.
+    // The server keeps listening after a failed accept(), such as EMFILE.
     server.on('error', init.onError)
   }
 

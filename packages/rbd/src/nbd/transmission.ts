@@ -2,7 +2,7 @@
   The transmission phase: requests run concurrently, and each is answered when it completes.
 
   A request counts against its connection's throttle until the socket has taken its reply. A client that does not read
-  therefore stalls only itself, and holds a bounded amount of memory and no op of the cluster.
+  therefore stalls only itself, holds a bounded amount of memory, and ties up no RADOS ops.
 */
 import { isError } from '@cephwire/codec'
 import { blockStatus, MAX_DESCRIPTORS } from './block-status.js'
@@ -25,14 +25,16 @@ import type { Channel } from './channel.js'
 import type { Export, Negotiated } from './handshake.js'
 import type { Request } from './protocol.js'
 
-/** Maximum number of in-flight requests of a connection. */
+/** Maximum number of in-flight requests per connection. */
 export const MAX_IN_FLIGHT_REQUESTS = 128
-/** Maximum size of the buffers of a connection's in-flight requests. A larger request runs alone. */
+/**
+ * Maximum total buffer size in bytes of the in-flight requests on one connection. A larger request is run by itself.
+ */
 export const MAX_IN_FLIGHT_BYTES = 16 * 1024 * 1024
 /** Size of the writes that fill a range with allocated zeros. */
 const ZERO_FILL_BYTES = 4 * 1024 * 1024
 
-/** Flags that each supported command accepts, besides FUA, which all accept. */
+/** Flags accepted by each supported command, in addition to FUA, which every command accepts. */
 const COMMAND_FLAGS: ReadonlyMap<number, number> = new Map([
   [Cmd.Read, CmdFlag.Df],
   [Cmd.Write, 0],
@@ -58,7 +60,7 @@ interface TransmissionInit {
   readonly channel: Channel
   readonly exported: Export
   readonly negotiated: Negotiated
-  /** Signal that is aborted when the socket has closed. It aborts reads, but no write that has started. */
+  /** Signal that is aborted when the socket closes. It cancels reads, but not writes that have already started. */
   readonly signal: AbortSignal
   readonly onError: (error: Error) => void
 }
