@@ -7,7 +7,7 @@ import { finished } from 'node:stream/promises'
 import { expect } from 'chai'
 import { faultsOfResult, isAsync, isIterable, isObject, publicMembers } from './inspect.js'
 
-/** How to call a public method, and what to expect of it. */
+/** Test description of a public method: a valid call and its expected result. */
 export interface MethodEntry<Subject> {
   /** Calls the method with valid arguments. `options` is spread last into its options object. */
   readonly call: (subject: Subject, options: object) => unknown

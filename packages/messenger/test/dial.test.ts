@@ -326,7 +326,7 @@ describe('the dial option', () => {
 })
 
 describe('node:net', () => {
-  it('only the default TCP dial imports node:net in the client libraries', () => {
+  it('only the default TCP dial and the NBD server import node:net in the client libraries', () => {
     const users = ['internal', 'messenger', 'auth', 'mon-client', 'rados', 'rbd'].flatMap(name => {
       const src = new URL(`../../${name}/src/`, import.meta.url)
       return readdirSync(src, { recursive: true, encoding: 'utf8' })
@@ -334,6 +334,7 @@ describe('node:net', () => {
         .filter(file => /^(?!import type).*'node:net'/m.test(readFileSync(new URL(file, src), 'utf8')))
         .map(file => `${name}/${file.replaceAll('\\', '/')}`)
     })
-    expect(users).to.deep.equal(['messenger/dial/tcp.ts'])
+    // The NBD server listens on a socket, and only its own entry point, @cephwire/rbd/nbd, loads it.
+    expect(users).to.deep.equal(['messenger/dial/tcp.ts', 'rbd/nbd/server.ts'])
   })
 })

@@ -181,7 +181,8 @@ export class IoContext {
         steps: opSteps,
         writes,
         freesSpace: overrides.freesSpace ?? false,
-        isKeepalive: overrides.isKeepalive ?? (view.background === true && !(overrides.writes ?? writes)),
+        // Reads of a background handle bypass the throttle and blocked ops, as watch pings do.
+        isKeepalive: overrides.isKeepalive ?? (view.background === true && !writes),
         snapid: overrides.snapid ?? view.snapshot,
         snapContext: view.snapContext,
         beforeSend: view.beforeSend,

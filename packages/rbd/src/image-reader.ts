@@ -134,7 +134,10 @@ export class ImageReader {
     await this.#verifyExists()
   }
 
-  /** Splits ranges by object, and reads all objects concurrently. */
+  /**
+   * Splits ranges by object, and reads all objects concurrently. Each read copies its data into the range's `into`, and
+   * appends views of that data to the range's `stored`. Bytes that `stored` does not cover are holes.
+   */
   async #fill(ranges: readonly ReadRange[]): Promise<void> {
     const byObject = new Map<number, ObjectReadRange[]>()
     for (const { imageOffset: start, into, stored } of ranges) {
@@ -156,8 +159,8 @@ export class ImageReader {
   /** Reads ranges of one object with sparse reads, or from the parent if the object does not exist. */
   async #fillFromObject(object: number, parts: readonly ObjectReadRange[]): Promise<void> {
     if (this.#mayExist?.(object) === false) return this.#fillFromParent(parts)
-    const { data, header, view } = this.#image
-    const pool = view.id === cls.HEAD ? data : data.with({ snapshot: view.id })
+    const { data: dataPool, header, view } = this.#image
+    const pool = view.id === cls.HEAD ? dataPool : dataPool.with({ snapshot: view.id })
     let op: SparseReads = pool.readOp(objectName(header, object))
     for (const { objectOffset, into } of parts) op = op.sparseRead({ offset: objectOffset, into })
     const done = await ignoreErrno('ENOENT', op.run(this.#options))

@@ -117,7 +117,8 @@ export class CommandRouter {
     const { requests, monmaps } = this.#context
     const { fsid } = monmaps.monmap
     const shared = this.#fetching ?? { ...commandRequest(fsid, DESCRIBE, { timeout: 0 }), background: true }
-    // A placeholder that is never sent. It gives this caller its own timeout and signal while `shared` is in flight.
+    // A placeholder that is never sent: it gives this caller its own timeout and signal. When #fetch() has parsed the
+    // descriptions, requests.release() calls `describe`, and `waiting` resolves to the caller's validated command.
     const waiting = requests.run({
       ...commandRequest(fsid, DESCRIBE, { input, signal, timeout }),
       waitsFor: shared,

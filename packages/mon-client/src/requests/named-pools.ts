@@ -105,7 +105,7 @@ export async function createPool(context: PoolContext, name: string, given: Crea
 }
 
 /**
- * How to interpret the reply to each pool snapshot command: the start of the status text if the command changed the
+ * Expected reply to each pool snapshot command: the start of the status text if the command changed the
  * pool, and the error to throw if it changed nothing.
  */
 const snapChanges = {
