@@ -212,6 +212,7 @@ export class Objecter {
     op.target = target
     op.session = this.#sessions.get(target.osd, map)
     this.#lingerOps.register(op.request, target.interval, op.session)
+    // The session calls #encode() and sends the message once it is connected, and passes the reply to #handleReply().
     op.session.add(op)
   }
 

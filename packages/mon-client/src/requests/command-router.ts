@@ -76,6 +76,7 @@ export class CommandRouter {
     if (described === undefined) {
       this.#queued++
       try {
+        // The callback runs once #fetch() has set #resolveWithLastFetch. The command itself is sent at the end of this method.
         described = await this.#afterFetch(options, () =>
           builtIn === undefined ? this.#resolveWithLastFetch!(given) : { command: builtIn, isMgrCommand: false }
         )
@@ -113,16 +114,16 @@ export class CommandRouter {
    * Waits until the command descriptions have been fetched again, subject to the command's timeout and signal. Waiting
    * commands resume in the order of the calls.
    */
-  #afterFetch({ input, signal, timeout }: CommandOptions, describe: () => ResolvedCommand): Promise<ResolvedCommand> {
+  #afterFetch({ input, signal, timeout }: CommandOptions, validate: () => ResolvedCommand): Promise<ResolvedCommand> {
     const { requests, monmaps } = this.#context
     const { fsid } = monmaps.monmap
     const shared = this.#fetching ?? { ...commandRequest(fsid, DESCRIBE, { timeout: 0 }), background: true }
     // A placeholder that is never sent: it gives this caller its own timeout and signal. When #fetch() has parsed the
-    // descriptions, requests.release() calls `describe`, and `waiting` resolves to the caller's validated command.
+    // descriptions, requests.release() calls `validate`, and `waiting` resolves to the caller's validated command.
     const waiting = requests.run({
       ...commandRequest(fsid, DESCRIBE, { input, signal, timeout }),
       waitsFor: shared,
-      decode: describe
+      decode: validate
     })
     if (this.#fetching === undefined) void this.#fetch(shared)
     return waiting
