@@ -147,7 +147,7 @@ describe('an invalid command line', () => {
 })
 
 describe('cephwire without a cluster', () => {
-  it('--version and -h work without a cluster', async () => {
+  it('`cephwire --version` and `cephwire -h` work without a cluster', async () => {
     const version = fakeIo()
     expect(await run(['--version'], version)).to.equal(0)
     expect(version.stdout.text()).to.match(/^cephwire version \d+\.\d+\.\d+\n$/)

@@ -5,7 +5,7 @@ import { expect } from 'chai'
 import { configMessage, failureOf, messageOf } from '../src/errors.js'
 
 describe('messageOf()', () => {
-  it('messageOf() replaces API option names with CLI flags', () => {
+  it('messageOf() replaces API option names in an error message with the corresponding CLI flags', () => {
     const error = new Error('Give the option monHost, or secure for the option msMode. The option keyring takes a path')
     expect(messageOf(error)).to.equal('Give --mon-host, or secure for --ms-mode. --keyring takes a path')
   })
@@ -27,7 +27,7 @@ function thrown(run: () => unknown): unknown {
 }
 
 describe('configMessage()', () => {
-  it('configMessage() does not repeat a file or option name', () => {
+  it('configMessage() does not append a file or option name that the ConfigError message already contains', () => {
     const missing = new ConfigError('No such configuration file: x.conf (given by options)', { file: 'x.conf' })
     expect(configMessage(missing)).to.equal('No such configuration file: x.conf')
     const fsid = new ConfigError('Expected a UUID as fsid (x.conf:2 [global])', { option: 'fsid' })
@@ -45,13 +45,13 @@ describe('configMessage()', () => {
     )
   })
 
-  it('configMessage() replaces the option name msMode with --ms-mode', () => {
+  it('configMessage() replaces the API option name msMode with the flag --ms-mode in an error message', () => {
     expect(configMessage(new ConfigError('Secure mode needs cephx', { option: 'msMode' }))).to.equal(
       'Secure mode needs cephx (--ms-mode)'
     )
   })
 
-  it('configMessage() drops the source "(options)" from the message', () => {
+  it('configMessage() removes the suffix "(options)" from a ConfigError message', () => {
     expect(configMessage(new ConfigError('Expected a number as x (options)', { option: 'x' }))).to.equal(
       'Expected a number as x'
     )

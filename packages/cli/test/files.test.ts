@@ -28,7 +28,7 @@ describe('input from stdin', () => {
     })
   })
 
-  it('readInput() reports a stdin error as FileError, or as the abort reason after ^C', async () => {
+  it('readInput() rejects with FileError if reading stdin fails, or with the abort reason after ^C', async () => {
     expect(await failureOf(cutOff())).to.have.property('code', 'ERR_CEPH_CLI_FILE')
     expect(await failureOf(cutOff(), AbortSignal.abort('stop'))).to.equal('stop')
   })
@@ -43,7 +43,7 @@ async function shown(args: readonly string[], isTTY: boolean, output: string, na
 }
 
 describe('output', () => {
-  it('command output and its daemon name prefix are escaped on a terminal', async () => {
+  it('control characters in command output and in its daemon name prefix are escaped on a terminal', async () => {
     expect(await shown([], true, 'a\u001bb', 'osd.\u001b: ')).to.equal('osd.\\u{1b}: a\\u{1b}b\n')
   })
 
@@ -51,7 +51,7 @@ describe('output', () => {
     expect(await shown(['-f', 'json'], true, '{"a":"\u009b"}')).to.equal('\n{"a":"\\u009b"}')
   })
 
-  it('command output to a pipe is not escaped', async () => {
+  it('control characters in command output are not escaped when stdout is a pipe', async () => {
     expect(await shown(['-f', 'json'], false, '{"a":"\u009b"}')).to.equal('\n{"a":"\u009b"}')
   })
 })

@@ -35,19 +35,19 @@ describe('standard streams of the process', () => {
     })
   }
 
-  it('rados get appends to a file that the shell opened with >>', async () => {
+  it('`cephwire rados get` appends to the file when stdout is redirected with >>', async () => {
     const path = file('out', Buffer.from('before'))
     expect(await shell(`"$@" -b 1M get object - >>${path}`)).to.deep.equal({ code: 0, stderr: '' })
     expect(readFileSync(path).equals(Buffer.concat([Buffer.from('before'), content]))).to.equal(true)
   })
 
-  it('`rados get` exits with 1 if its last write to a file on stdout is only partially completed', async () => {
+  it('`cephwire rados get` exits with 1 if stdout is redirected to a file and the final write is short', async () => {
     const { code, stderr } = await shell(`ulimit -f 2000; "$@" get object - >${file('cut')}`)
     expect(stderr).to.include('File too large')
     expect(code).to.equal(1)
   })
 
-  it('rados put fails if stdin is a directory, instead of emptying the object', async () => {
+  it('`cephwire rados put` fails, instead of emptying the object, if stdin is a directory', async () => {
     const { code, stderr } = await shell(`"$@" put object - <${dirname(file('in'))}`)
     expect(stderr).to.include('Is a directory')
     expect(code).to.equal(1)

@@ -115,7 +115,7 @@ for (const keyType of ['aes', 'aes256k'] as const) {
       expectNoKey({ args, env }, io.stdout.text() + io.stderr.text())
     }
 
-    it('the leak check used by these tests detects the cephx key in the output of "auth get"', async () => {
+    it('the test helper that searches for leaked secrets finds the cephx key in the output of `auth get`', async () => {
       const error: unknown = await tryLine(['auth', 'get', 'client.admin']).catch((error: unknown) => error)
       expect(error).to.have.property('name', 'AssertionError')
       expect(channels).to.include('ceph:mon:hunt:attempt')
@@ -228,7 +228,7 @@ for (const keyType of ['aes', 'aes256k'] as const) {
       }
     })
 
-    it('the MCP server does not leak a key from a flag, a tool argument or a truncated line', async () => {
+    it('the MCP server does not leak a cephx key that appears in a flag, a tool argument or a truncated output line', async () => {
       for (const text of texts) {
         for (const flag of ['--keyring', '--keyfile', '--conf', '--name', '--mon-host', '--key']) {
           const assistant = await Assistant.start(['-c', conf, `${flag}=${text}`])

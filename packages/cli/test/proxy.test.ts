@@ -83,7 +83,7 @@ describe('--proxy and ALL_PROXY', () => {
     expect(proxy.requests).to.not.deep.equal([])
   })
 
-  it('a connected client reconnects after the proxy restarts', async () => {
+  it('a client connected through a SOCKS5 proxy reconnects after the proxy restarts', async () => {
     const io = fakeIo()
     const line = await commandLine(parseFlags(['-c', conf, '--proxy', proxy.url]))
     const client = await connectCluster(line, io, { signal: io.signal, hunting: { interval: 200 } })
@@ -113,7 +113,7 @@ describe('--proxy and ALL_PROXY', () => {
     expect(hosts.filter(host => !isUsedFor({ type: 'msgr2', nonce: 0, host, port: 3300 }))).to.deep.equal(direct)
   })
 
-  it('an HTTP proxy in ALL_PROXY causes one warning and a direct connection', async () => {
+  it('cephwire warns once and connects directly if ALL_PROXY names an HTTP proxy', async () => {
     const ALL_PROXY = 'http://user:w0rd@127.0.0.1:1'
     const { code, stderr } = await cephwire('rados -p data put x -', { ALL_PROXY })
     expect(code).to.equal(0)
@@ -136,7 +136,7 @@ describe('--proxy and ALL_PROXY', () => {
     expect(await cephwire(`--proxy socks5://me:${'x'.repeat(256)}@127.0.0.1:${port} fsid`)).to.include({ code: 2 })
   })
 
-  it('`cephwire doctor` redacts the password of a proxy URL that was passed to another flag', async () => {
+  it('`cephwire doctor` redacts the password of a proxy URL that was mistakenly passed to -c', async () => {
     const { stdout } = await cephwire('-c socks5://me:w0rd@host doctor')
     expect(stdout).to.include('socks5://***@host').and.to.not.include('w0rd')
   })
@@ -147,7 +147,7 @@ describe('--proxy and ALL_PROXY', () => {
     'socks5://me:open sesame@host:1080',
     'https://me:open s/es@me@proxy.example.com'
   ]) {
-    it(`the password in ${url} is never printed, whichever argument contains the URL`, async () => {
+    it(`cephwire never prints the password of the URL ${url}, regardless of where the URL appears on the command line`, async () => {
       const flags = ['-c', '-k', '-K', '-m', '-n', '--id', '--cluster', '-f', '-i', '--ms-mode', '--fsid', '--proxy']
       const lines = [
         ...flags.flatMap(flag => [`${flag} URL fsid`, `${flag} URL doctor`, `rados ${flag} URL lspools`]),
@@ -201,7 +201,7 @@ describe('--proxy and ALL_PROXY', () => {
     }
   })
 
-  it('a proxy flag from another tool, such as curl, is rejected instead of causing a direct connection', async () => {
+  it('cephwire rejects the proxy flags of tools such as curl instead of ignoring them and connecting directly', async () => {
     for (const flag of ['--socks5', '--socks5-hostname', '--socks-proxy', '--all-proxy', '-x']) {
       expect((await cephwire(`fsid ${flag} ${proxy.url}`)).stderr).to.include(`${flag}; did you mean --proxy?`)
     }
@@ -218,7 +218,7 @@ describe('--proxy and ALL_PROXY', () => {
     expect((await commandLine(parseFlags(['log', '--', '--prox']))).args).to.deep.equal(['log', '--prox'])
   })
 
-  it('interactive mode rejects --proxy and other flags that would have no effect', async () => {
+  it('interactive mode rejects flags that would have no effect at the prompt, such as --proxy', async () => {
     const io = fakeIo({
       env: { CEPH_CONF: conf },
       stdin: Buffer.from(`fsid --proxy ${DEAD_PROXY}\nfsid -n client.x\n`)
@@ -240,7 +240,7 @@ describe('--proxy and ALL_PROXY', () => {
     expect([code, stderr.slice(0, 24)]).to.deep.equal([1, 'Error: Invalid ALL_PROXY'])
   })
 
-  it("the proxy URL's credentials are used to authenticate, and the password is never printed", async () => {
+  it('cephwire authenticates to the SOCKS5 proxy with the credentials in the proxy URL, and never prints the password', async () => {
     const { port } = await socksServer({ credentials: `me:${PASSWORD}` })
     const url = (user: string): string => `socks5://${user}:${encodeURIComponent(PASSWORD)}@127.0.0.1:${port}`
     expect(await cephwire(`--proxy ${url('me')} fsid`)).to.include({ code: 0, stdout: `${cluster.fsid}\n` })
@@ -254,7 +254,7 @@ describe('--proxy and ALL_PROXY', () => {
     }
   })
 
-  it('`cephwire doctor` probes the monitors through the proxy and reports its address', async () => {
+  it("`cephwire doctor` probes the monitors through the configured proxy and reports the proxy's address", async () => {
     const { checks } = await diagnose(['-c', conf, '--proxy', proxy.url])
     const summary = `Connections go through ${proxy.url} (--proxy)`
     expect(checks).to.deep.include({ check: 'proxy', result: 'ok', summary })

@@ -29,7 +29,7 @@ describe('-o FILE for a command that prints a key', () => {
     return { code: await run(['-c', conf, ...args, '-o', path], io), stderr: io.stderr.text() }
   }
 
-  it('-o creates the file with mode 0600 for output that may contain a key, and follows the umask otherwise', async () => {
+  it('`cephwire -o FILE` creates FILE with mode 0600 if the output may contain a cephx key, and follows the umask otherwise', async () => {
     for (const [name, args, mode] of [
       ['get', getKey, 0o600],
       ['json', ['{"prefix": "auth ls"}'], 0o600],

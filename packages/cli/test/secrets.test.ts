@@ -57,7 +57,7 @@ describe('secrets used by a cephwire process', function () {
     return { output: Buffer.concat(output), secrets: used.map(line => Buffer.from(line, 'hex')) }
   }
 
-  it('the leak check used by these tests detects the cephx key in the output of "auth get"', async () => {
+  it('the test helper that searches for leaked secrets finds the cephx key in the output of `auth get`', async () => {
     expect(found(await run(['auth', 'get', 'client.admin']))).to.be.greaterThan(0)
   })
 

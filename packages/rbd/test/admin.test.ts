@@ -28,7 +28,7 @@ describe('metadata, advisory locks, features and object maps', () => {
     expect(await rejectionOf(image.removeMetadata('owner'))).to.include({ code: 'ENOENT' })
   })
 
-  it('setMetadata() rejects invalid `conf_` overrides and calls made on a snapshot', async () => {
+  it('setMetadata() rejects an invalid `conf_` configuration override, and rejects when called on a snapshot', async () => {
     const image = await create()
     expect(await rejectionOf(image.setMetadata('conf_rbd_none', '1'))).to.include({ code: 'EINVAL' })
     expect(await rejectionOf(image.setMetadata('conf_rbd_cache', 'maybe'))).to.include({ code: 'EINVAL' })
@@ -116,7 +116,7 @@ describe('metadata, advisory locks, features and object maps', () => {
     expect([...states]).to.deep.equal([0b11_00_00_00, 0b00_01_00_00, 0b01_00_00_00])
   })
 
-  it('checkObjectMap() fails if an existing object is missing from the object map, but tolerates the reverse', async () => {
+  it('checkObjectMap() returns false if the object map omits an existing object, but true if it lists a deleted object', async () => {
     const image = await create()
     const oidOf = (object: number): string => `${image.objectPrefix}.${String(object).padStart(16, '0')}`
     await write(1)

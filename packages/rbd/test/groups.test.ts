@@ -85,7 +85,7 @@ describe('rbd.groups', () => {
     expect(await f.listObjects()).to.deep.equal(before)
   })
 
-  it('an image that belongs to one group cannot be added to or removed from another group', async () => {
+  it('an image that belongs to one RBD group cannot be added to or removed from a different group', async () => {
     const { groups } = f.rbd
     await groups.create('rbd/other')
     expect(await rejectionOf(groups.addImage('rbd/other', 'rbd/system'))).to.include({ code: 'EEXIST' })

@@ -82,7 +82,7 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
   })
 
   for (const features of [undefined, ['layering'] as const]) {
-    it(`a writer ${features ? 'without' : 'with'} exclusive-lock notices when another client snapshots and resizes the image`, async () => {
+    it(`a client writing to an image ${features ? 'without' : 'with'} exclusive-lock notices when a second client snapshots and resizes the image`, async () => {
       const { image, other } = await create({ features })
       await image.write('first')
       const theirs = await other.rbd.open('rbd/disk')
@@ -163,14 +163,14 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
     expect(await lockersOf(header)).to.deep.equal([])
   })
 
-  it('resize() rejects with the errno returned by the exclusive lock owner that handled the request', async () => {
+  it('resize() rejects with the errno that the exclusive lock owner returns for the forwarded resize request', async () => {
     const { image, header, other } = await create()
     const ops = await ownLock(other, header, () => -28)
     expect(await rejectionOf(image.resize(128 * KiB))).to.include({ code: 'ENOSPC' })
     expect(ops).to.deep.equal([7])
   })
 
-  it('resize() and write() reject with EROFS if the exclusive lock owner neither handles requests nor releases the lock', async () => {
+  it('resize() and write() reject with EROFS if the exclusive lock owner neither handles forwarded requests nor releases the lock', async () => {
     const { image, header, other } = await create()
     const ops = await ownLock(other, header, op => (op === 2 ? -30 : -95))
     expect(await rejectionOf(image.resize(128 * KiB))).to.include({ code: 'EROFS' })

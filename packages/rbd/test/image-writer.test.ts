@@ -101,7 +101,7 @@ describe('writing to images', () => {
       expect(await rejectionOf(clone.flatten())).to.include({ code: 'EINVAL' })
     })
 
-    it(`shrinking and regrowing a clone (${subject}) zeroes the truncated range until the clone is rolled back`, async () => {
+    it(`shrinking and regrowing a clone (${subject}) zeroes the truncated range, and rollback() restores the original data`, async () => {
       const { clone, content } = await createClone(options)
       await clone.createSnapshot('s')
       const cut = OBJECT + 5000

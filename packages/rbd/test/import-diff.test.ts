@@ -90,7 +90,7 @@ describe('Image#importDiff()', () => {
     })
   }
 
-  it('importDiff() with `force` applies a diff to a modified image and preserves the unrelated modifications', async () => {
+  it("importDiff() with `force` applies a diff to a modified image and preserves modifications outside the diff's ranges", async () => {
     await fill(f.rbd, target.spec, [5 * OBJECT, 1, 9])
     await target.importDiff(streamOf(diff), { force: true })
     expect((await target.at('b').read()).equals((await source.read()).fill(9, 5 * OBJECT, 5 * OBJECT + 1))).to.equal(
@@ -98,12 +98,12 @@ describe('Image#importDiff()', () => {
     )
   })
 
-  it('importDiff() fails with ESTALE if the diff starts from an empty image but the target contains other data', async () => {
+  it('importDiff() of a full diff (no start snapshot) fails with ESTALE if the target image holds data that is not in the diff', async () => {
     await fill(f.rbd, target.spec, [5 * OBJECT, 1, 9])
     expect(await rejectionOf(target.importDiff(streamOf(await diffOf(source))))).to.include({ code: 'ESTALE' })
   })
 
-  it('importDiff() fails with ESTALE if the diff starts from an empty image but the target inherits other data from a parent', async () => {
+  it('importDiff() of a full diff (no start snapshot) fails with ESTALE if the target is a clone whose inherited data is not in the diff', async () => {
     const clone = await source.at('a').clone('vms/clone', { format: 2 })
     const other = assemble('t', text('c'), 's', clone.size, 'w', 0, 1, 'x', 'e')
     expect(await rejectionOf(clone.importDiff(streamOf(other)))).to.include({ code: 'ESTALE' })
@@ -143,7 +143,7 @@ describe('Image#importDiff()', () => {
     expect((await target.at('c').read()).equals(expected)).to.equal(true)
   })
 
-  it('importDiff() can retry an interrupted import that wrote more data than fits in the verification buffer', async function () {
+  it('importDiff() of an 80 MiB diff can be retried after an interruption near the end of the stream', async function () {
     this.timeout(120_000)
     const large = assemble('t', text('s'), 's', 80 * MiB, 'w', 0, 80 * MiB, Buffer.alloc(80 * MiB, 'data'), 'e')
     const image = await f.rbd.create('vms/large', 0)

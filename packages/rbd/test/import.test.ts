@@ -66,7 +66,7 @@ describe('Imports and copies', () => {
     expect(await f.rbd.import('vms/empty', Readable.from([]))).to.include({ size: 0 })
   })
 
-  it('rbd.import() restores an image with its snapshots and settings from export format 2, unless options override the layout', async () => {
+  it("rbd.import() restores an image's snapshots and layout from export format 2, and lets options override the layout", async () => {
     const source = await plain()
     const restored = await f.rbd.import('vms/restored', source.export({ format: 2 }), { format: 2 })
     expect([await historyOf(restored), await layoutOf(restored)]).to.deep.equal([
@@ -125,7 +125,7 @@ describe('Imports and copies', () => {
     expect([copy.parent, await copy.listMetadata('utf8')]).to.deep.equal([undefined, new Map([['color', 'blue']])])
   })
 
-  it('image.deepCopy() copies an image with its settings and all snapshots up to the selected one', async () => {
+  it('image.deepCopy() copies an image with its settings and all snapshots up to the snapshot at which it is opened', async () => {
     const source = await plain()
     const copy = await source.deepCopy('vms/copy')
     const history = await historyOf(source)

@@ -7,7 +7,7 @@ import { KiB, useFixture } from './support/fixture.js'
 describe('An interrupted snapshot', () => {
   const fixture = useFixture()
 
-  it('retrying createSnapshot() after a client crash sends the missed notification, so that writers do not modify the snapshot', async () => {
+  it('retrying createSnapshot() after a client crash notifies writers of the new snapshot, so that they do not modify its data', async () => {
     const { rados, rbd, pool } = fixture
     const image = await rbd.create('rbd/disk', 4 * KiB, { features: ['layering'] })
     const writer = await (await fixture.connect()).rbd.open('rbd/disk', { writable: true })

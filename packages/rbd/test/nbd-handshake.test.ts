@@ -121,7 +121,7 @@ describe('NBD handshake', () => {
     expect(await client.contexts(OPT.setMeta, [monday, monday])).to.deep.equal([monday])
   })
 
-  it('the NBD server rejects a request for too many metadata contexts and clears the previous selection', async () => {
+  it('the NBD server rejects an NBD_OPT_SET_META_CONTEXT that names too many contexts, and deselects the contexts selected earlier', async () => {
     const { connect, device } = await start()
     for (let i = 0; i < 17; i++) device.bitmaps.set(`s${i}`, listerOf([]))
     const client = await connect().greet()

@@ -61,7 +61,7 @@ describe('serveNbd() on the test cluster', () => {
     expect(String((await client.request({ type: CMD.read, ...range })).data)).to.equal('\0ab\0\0ef\0')
   })
 
-  it('serveNbd() exposes a dirty bitmap of the writes and discards since each earlier snapshot', async () => {
+  it('serveNbd() exposes one NBD dirty bitmap per earlier snapshot, covering the writes and discards since that snapshot', async () => {
     await image.write(Buffer.alloc(2 * OBJECT, 1), { offset: 0 })
     await image.createSnapshot('monday')
     await image.discard({ offset: OBJECT, length: OBJECT })
@@ -89,7 +89,7 @@ describe('serveNbd() on the test cluster', () => {
     expect((await client.request({ type: CMD.blockStatus, length: SIZE })).error).to.equal(ERR.EIO)
   })
 
-  it('an NBD read of a removed snapshot fails instead of returning zeros, even if the watcher was never notified', async () => {
+  it('an NBD read of a removed snapshot fails instead of returning zeros, even if the server was never notified of the removal', async () => {
     const { id } = await image.createSnapshot('monday')
     const snapshot = await fixture.rbd.open('vms/web@monday', { watch: true })
     const client = await new NbdClient((await serve(snapshot)).address).negotiate()

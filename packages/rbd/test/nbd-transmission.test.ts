@@ -17,7 +17,7 @@ const failure = (promise: Promise<unknown>): Promise<unknown> => promise.catch((
 describe('NBD requests', () => {
   const start = useNbdServers()
 
-  it('an unaligned NBD write is visible on other connections, with both structured and simple replies', async () => {
+  it('an unaligned write on one NBD connection is visible on a second connection, with both structured and simple replies', async () => {
     const { connect } = await start()
     const data = randomBytes(300_001)
     const writer = await connect().negotiate()

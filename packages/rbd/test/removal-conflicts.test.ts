@@ -37,7 +37,7 @@ describe('removals that meet other changes of an image', () => {
     })
   }
 
-  it('an image listed in both the trash and the RBD directory cannot be purged, and trash.restore() removes its trash entry', async () => {
+  it('if an image is listed in both the trash and rbd_directory, trash.purge() fails with EUCLEAN and trash.restore() repairs the image', async () => {
     // librbd completes the entry even if it has failed to remove the name.
     f.cluster.objectClasses.set('rbd.dir_remove_image', () => ({}))
     const idObject = await f.pool.read('rbd_id.a')

@@ -100,7 +100,7 @@ describe('removal, renaming and the trash', () => {
     expect((await leftovers()).filter(oid => oid.startsWith('rbd_object_map'))).to.have.lengthOf(3)
   })
 
-  it('removing a snapshot with a corrupt object map flags the next object map as invalid', async () => {
+  it('removing a snapshot whose object map is corrupt flags the object map of the next snapshot (or HEAD) as invalid', async () => {
     const image = await create('a')
     const { id } = await image.createSnapshot('s')
     await f.pool.writeFull(`rbd_object_map.${image.id}.${id.toString(16).padStart(16, '0')}`, 'damaged')
@@ -223,7 +223,7 @@ describe('removal, renaming and the trash', () => {
     ])
   })
 
-  it('an image whose remove() was aborted is still listed and cannot be restored, but remove() can be retried', async () => {
+  it('after an aborted remove(), the image is still listed and cannot be restored from the trash, but remove() can be retried', async () => {
     const { id } = await create('a')
     const stop = new AbortController()
     const removing = f.rbd.remove('rbd/a', { concurrency: 1, signal: stop.signal, progress: () => stop.abort() })

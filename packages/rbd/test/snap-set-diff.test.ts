@@ -25,7 +25,7 @@ describe('objectChanges()', () => {
     expect(objectChanges(gone, 3n, HEAD)).to.deep.equal({ data: [], zeros: [{ offset: 0, length: 100 }] })
   })
 
-  it('objectChanges() reports the whole object as changed if it is new or one of its clones lists no snapshot IDs', () => {
+  it('objectChanges() reports a whole RADOS object as changed if the object is new or has a clone with an empty snapshot list', () => {
     expect(objectChanges(object, 1n, 2n)).to.deep.equal({ data: [{ offset: 0, length: 100 }], zeros: [] })
     expect(objectChanges(object, 0n, HEAD)).to.deep.equal({ data: [{ offset: 0, length: 50 }], zeros: [] })
     const [first, ...others] = object.clones

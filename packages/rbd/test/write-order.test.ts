@@ -49,7 +49,7 @@ describe('writes that overlap with unfinished work', () => {
     expect(await textAt(image, SIZE - OBJECT)).to.equal('later')
   })
 
-  it('a timed-out rollback does not erase a later write from the object map', async () => {
+  it('a rollback() that timed out does not later clear the object map entry of a subsequent write', async () => {
     const image = await create()
     await image.createSnapshot('s')
     await image.write('first')

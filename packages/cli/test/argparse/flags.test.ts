@@ -3,7 +3,7 @@ import { expect } from 'chai'
 import { withCephArgs, logLevels, parseFlags } from '../../src/argparse/flags.js'
 
 describe('parseFlags()', () => {
-  it('parseFlags() extracts flags from any position and keeps the other arguments in order', () => {
+  it('parseFlags() extracts flags from any position and keeps the positional arguments in order', () => {
     const flags = parseFlags(['mon', '-f', 'json', 'dump', '--connect-timeout=5', '-k', 'x', '--ms-mode', 'crc'])
     expect(flags).to.include({ format: 'json', connectTimeout: 5, msMode: 'crc', help: false, period: 1 })
     expect(flags.rest).to.deep.equal(['mon', 'dump', '-k', 'x'])
@@ -64,7 +64,7 @@ describe('parseFlags()', () => {
     [['fsid'], undefined]
   ] as const
   for (const [args, watch] of watches) {
-    it(`parseFlags() derives the log level and channel to watch from "${args.join(' ')}"`, () => {
+    it(`parseFlags() determines which cluster log level and channel to watch from the arguments "${args.join(' ')}"`, () => {
       expect(parseFlags(args).watch).to.deep.equal(watch)
     })
   }
@@ -96,7 +96,7 @@ describe('parseFlags()', () => {
 })
 
 describe('withCephArgs()', () => {
-  it('withCephArgs() appends CEPH_ARGS to the command line, but before injectargs', () => {
+  it('withCephArgs() appends CEPH_ARGS to the command line, or inserts it before the word `injectargs` if that word is present', () => {
     expect(withCephArgs(['fsid'], ' --id  x ')).to.deep.equal(['fsid', '--id', 'x'])
     expect(withCephArgs(['tell', 'osd.0', 'injectargs', '--debug-osd', '5'], '--id x')).to.deep.equal([
       'tell',
@@ -109,7 +109,7 @@ describe('withCephArgs()', () => {
     ])
   })
 
-  it('withCephArgs() inserts CEPH_ARGS before --, so that its options apply to the connection', () => {
+  it('withCephArgs() inserts CEPH_ARGS before `--`, so that the options in CEPH_ARGS are still parsed as flags', () => {
     for (const command of ['version', 'injectargs']) {
       const flags = parseFlags(withCephArgs(['tell', 'osd.0', '--', command], '--ms-mode secure'))
       expect(flags).to.deep.include({ msMode: 'secure', rest: ['tell', 'osd.0', '--', command] })

@@ -67,7 +67,7 @@ describe('an admin socket', () => {
     expect(await failure(requestAdminSocket(silent, '{}', { timeout: 20 }))).to.equal('No reply within 20 ms')
   })
 
-  it('requestAdminSocket() rejects with the abort reason while it waits for a reply', async () => {
+  it("requestAdminSocket() rejects with the signal's reason if it is aborted while waiting for a reply", async () => {
     const stop = new AbortController()
     const path = await daemon(() => stop.abort(new Error('enough')))
     const error = await requestAdminSocket(path, '{}', { signal: stop.signal }).catch((error: unknown) => error)
@@ -137,11 +137,11 @@ describe('an admin socket', () => {
       expect(await pathOf('[global]\n', 'mds.x.y')).to.equal('/var/run/ceph/ceph-mds.x.y.asok')
     })
 
-    it('adminSocketPath() expands the pid variable from a numeric suffix of the daemon name', async () => {
+    it('adminSocketPath() expands $pid in admin_socket to the numeric suffix of the daemon name, as in client.rgw.123', async () => {
       expect(await pathOf('[client]\nadmin_socket = /c/${name}.$pid\n', 'client.rgw.123')).to.equal('/c/client.rgw.123')
     })
 
-    it('adminSocketPath() terminates on circular option references', async () => {
+    it('adminSocketPath() does not loop forever if ceph.conf options refer to each other in a cycle', async () => {
       const text = '[global]\nadmin_socket = $run_dir\nrun_dir = $admin_socket\n'
       expect(await pathOf(text, 'mon.a')).to.match(/^\$/)
     })

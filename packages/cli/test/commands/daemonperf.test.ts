@@ -86,12 +86,12 @@ describe('perf counters', () => {
     expect(valueLine([op!], [1234], style)).to.equal(`${bold(3, '1.2')}${bold(3, 'k')}\n`)
   })
 
-  it('countersThatFit() drops the counters that exceed the terminal width', () => {
+  it('countersThatFit() drops the perf counters that do not fit in the terminal width', () => {
     expect(countersThatFit(counters, 16)).to.deep.equal(counters)
     expect(countersThatFit(counters, 15)).to.deep.equal(counters.slice(0, 2))
   })
 
-  it('listCounters() prints a table of section, name, nickname and priority', () => {
+  it('listCounters() prints a table with the section, name, nickname and priority of each perf counter', () => {
     expect(listCounters(counters)).to.equal(
       [
         '| section  | name       | nick  | prio |',

@@ -13,7 +13,7 @@ const success = (output: string): CommandResult => ({
 const refused: CommandResult = { output: new Uint8Array(0), status: '', errno: 13, errnoName: 'EACCES' }
 
 describe('command descriptions', () => {
-  it('withCachedDescriptions() caches the command descriptions, but not an error reply', async () => {
+  it('withCachedDescriptions() caches a successful get_command_descriptions reply, but not an error reply', async () => {
     const replies = [refused, success('{}'), success('{"cmd1":1}')]
     const endpoint = withCachedDescriptions({ name: 'mon.', send: () => Promise.resolve(replies.shift()!) })
     const results: CommandResult[] = []
@@ -21,7 +21,7 @@ describe('command descriptions', () => {
     expect(results).to.deep.equal([refused, success('{}'), success('{}')])
   })
 
-  it('Tab completion at the prompt omits commands that contain control characters', async () => {
+  it('Tab completion in interactive mode omits commands that contain control characters', async () => {
     const described = { cmd0: { sig: ['os\u001b[2Jx'], help: '' }, cmd1: { sig: ['osd'], help: '' } }
     const send = (): Promise<CommandResult> => Promise.resolve(success(JSON.stringify(described)))
     expect(await completeLine({ name: 'mon.', send }, 'os', signal)).to.deep.equal([['osd '], 'os'])

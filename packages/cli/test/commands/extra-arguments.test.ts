@@ -28,7 +28,7 @@ describe('an extra argument', () => {
 })
 
 describe('--admin-daemon', () => {
-  it('--admin-daemon rejects -o instead of ignoring it', async () => {
+  it('`cephwire --admin-daemon` rejects the -o flag instead of ignoring it', async () => {
     const io = fakeIo()
     expect(await run(['--admin-daemon', '/nowhere', '-o', 'file', 'version'], io)).to.equal(2)
     expect(io.stderr.text()).to.include('does not take --out-file')

@@ -29,13 +29,13 @@ describe('help for commands that need no cluster', () => {
     })
   }
 
-  it('-h after -- is an argument and does not print help', async () => {
+  it('cephwire treats -h after `--` as an ordinary argument and does not print help', async () => {
     const io = fakeIo()
     expect(await run(['decode', 'MonMap', '--', '-h'], io)).to.equal(1)
     expect(io.stdout.text()).to.equal('')
   })
 
-  it('-h does not print help when it is part of the command line passed to --completion', async () => {
+  it('`cephwire --completion` prints completion candidates, not help, when the line being completed contains -h', async () => {
     const io = fakeIo()
     expect(await run(['--completion', 'decode', '-h', 'MonM'], io)).to.equal(0)
     expect(io.stdout.text()).to.equal('MonMap\n')
@@ -62,7 +62,7 @@ describe('help and completion with a cluster', () => {
   const offered = async (...words: string[]): Promise<readonly string[]> =>
     (await cephwire('--completion', ...connection, ...words)).stdout.split('\n').slice(0, -1)
 
-  it('"help commands" honours --connect-timeout if a monitor accepts the session but never replies', async () => {
+  it('`cephwire help commands` honours --connect-timeout if a monitor accepts the session but never replies', async () => {
     const silent = await createTestCluster()
     try {
       for (const monitor of silent.monitors) monitor.faults.set({ silentCommands: ['get_command_descriptions'] })
@@ -79,7 +79,7 @@ describe('help and completion with a cluster', () => {
     expect(stderr).to.include("1e999 doesn't represent a float")
   })
 
-  it('"help commands" lists all cluster commands within 80 columns', async () => {
+  it('`cephwire help commands` lists all cluster commands within 80 columns', async () => {
     const { exitCode, stdout, stderr } = await cephwire(...connection, 'help', 'commands')
     expect({ exitCode, stderr }).to.deep.equal({ exitCode: 0, stderr: '' })
     expect(stdout).to.match(/^usage: cephwire/)
@@ -88,25 +88,25 @@ describe('help and completion with a cluster', () => {
     expect(Math.max(...list.map(line => line.length))).to.be.at.most(80)
   })
 
-  it('"config-key -h" lists only the commands that start with config-key', async () => {
+  it('`cephwire config-key -h` lists only the commands that start with config-key', async () => {
     const { stdout } = await cephwire(...connection, 'config-key', '-h')
     const list = stdout.split('=\n')[1]!.split('\n').slice(0, -1)
     expect(list.filter(line => !/^(?: |config-key )/.test(line))).to.deep.equal([])
     expect(list).to.include(`${'config-key set <key> [<val>]'.padEnd(39)} set a key`)
   })
 
-  it('"tell mon.a -h" lists the commands of that daemon', async () => {
+  it('`cephwire tell mon.a -h` lists the commands that mon.a supports', async () => {
     const { stdout } = await cephwire(...connection, 'tell', 'mon.a', '-h')
     expect(stdout).to.include('\n Tell mon commands: \n ==================\n').and.not.include('Monitor commands')
   })
 
-  it(`"watch -h" prints the built-in help page instead of the cluster's commands`, async () => {
+  it("`cephwire watch -h` prints the built-in help page instead of the cluster's commands", async () => {
     const { exitCode, stdout } = await cephwire(...connection, 'watch', '-h')
     expect(exitCode).to.equal(0)
     expect(stdout).to.include('usage: cephwire watch [FLAGS] WHAT').and.not.include('Monitor commands')
   })
 
-  it('help for cluster commands exits with 1 and an explanation if no cluster is configured', async () => {
+  it('cephwire exits with 1 and an explanation if help on cluster commands is requested but no cluster is configured', async () => {
     for (const words of [
       ['osd', '-h'],
       ['help', 'commands']
@@ -134,7 +134,7 @@ describe('help and completion with a cluster', () => {
     expect(await offered('tell', 'mon')).to.deep.equal(['mon.a', 'mon.b', 'mon.c'])
   })
 
-  it('shell completion offers named command arguments together with the global flags', async () => {
+  it("shell completion offers both a command's named arguments, such as --key, and the global flags", async () => {
     const words = await offered('config-key', 'get', '--')
     expect(words).to.include.members(['--key', '--format'])
   })

@@ -15,7 +15,7 @@ describe('JSON on a terminal', () => {
   })
   after(() => cluster.destroy())
 
-  it('a polling command escapes control characters on a terminal without breaking its JSON', async () => {
+  it('the JSON output of a polling command stays valid when its control characters are escaped for a terminal', async () => {
     const io = fakeIo({ isTTY: true })
     const output = Buffer.from('{"a":"\u009b"}')
     const send = (): ReturnType<Parameters<typeof poll>[0]['send']> =>

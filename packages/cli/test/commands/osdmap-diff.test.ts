@@ -70,7 +70,7 @@ describe('cephwire osdmap diff', () => {
     expect(io.stderr.text()).to.match(/^Error: \S*\/cut: not an OSDMap: .* at offset \d+.*\n$/)
   })
 
-  it('`cephwire osdmap diff` reports a missing file without repeating its name', async () => {
+  it('`cephwire osdmap diff` names a missing file only once in its error message', async () => {
     const io = fakeIo()
     expect(await run(['osdmap', 'diff', file('absent'), files()[0]], io)).to.equal(1)
     expect(io.stderr.text()).to.equal(

@@ -23,7 +23,7 @@ function cluster(...dumps: readonly Readonly<Record<string, readonly [osd: numbe
 }
 
 describe('--block', () => {
-  it('"osd deep-scrub --block" waits for all PGs whose primary is the OSD, and ignores PGs that disappear', async () => {
+  it('`cephwire osd deep-scrub --block` waits for all PGs whose primary is the given OSD, and ignores PGs that disappear', async () => {
     const { client, sent } = cluster(
       { '1.0': [0, 'a'], '1.1': [0, 'a'], '1.2': [1, 'a'] },
       { '1.0': [0, 'b'], '1.1': [0, 'a'], '1.2': [1, 'a'] },

@@ -105,13 +105,13 @@ describe('--completion without a cluster', () => {
     expect(io.stderr.text()).to.match(/^Error .*\n$/)
   })
 
-  it('shell completion does not offer commands such as `decode` after a global flag, because they must come first', async () => {
+  it('shell completion does not offer `decode` after a global flag, because such a command must be the first argument', async () => {
     const io = fakeIo({ env: { CEPH_ARGS: '--no-config-file' } })
     await run(['--completion', '-f', 'json', 'd'], io)
     expect(io.stdout.text().split('\n')).to.include('doctor').and.not.include('decode')
   })
 
-  it('every flag that completion offers is accepted by the parser', () => {
+  it('every flag that shell completion offers is accepted by the command-line parser', () => {
     const valueFlags = flagWords.filter(flag => !booleanFlags.includes(flag))
     expect(parseFlags(booleanFlags).rest).to.deep.equal([])
     for (const flag of valueFlags) {
@@ -147,18 +147,18 @@ describe('printCandidates()', () => {
     return io.stdout.text()
   }
 
-  it('printCandidates() omits candidates that contain shell metacharacters', async () => {
+  it('printCandidates() omits completion candidates that contain shell metacharacters', async () => {
     expect(await printed(['a;b', '$(c)', 'd e', '`f`', '\u001b[2J', 'g.h-1:2/3', '*', '~', '{i,j}', ''])).to.equal(
       'g.h-1:2/3\n'
     )
   })
 
-  it('printCandidates() prints an escaped hint only if there are no candidates', async () => {
+  it('printCandidates() prints a help hint, with control characters escaped, only if there are no completion candidates', async () => {
     expect(await printed([], 'remove\n\u001b it')).to.equal(' \n#remove\\n\\u{1b} it\n')
     expect(await printed(['a'], 'remove it')).to.equal('a\n')
   })
 
-  it('printCandidates() appends help texts with CEPHWIRE_COMPLETION=described', async () => {
+  it('printCandidates() appends a help text to each completion candidate when CEPHWIRE_COMPLETION=described is set', async () => {
     const env = { CEPHWIRE_COMPLETION: 'described' }
     expect(await printed(['a', 'b'], '', env)).to.equal('a\thelp\nb\thelp\n')
     expect(await printed([], 'remove it', env)).to.equal('#remove it\n')
@@ -187,17 +187,17 @@ describe('namesOf()', () => {
     expect(await namesOf('module', replyingWith(modules), signal)).to.deep.equal(['a', 'b', 'c'])
   })
 
-  it('namesOf() omits names that start with a dash', async () => {
+  it('namesOf() does not offer names that start with a dash for shell completion', async () => {
     expect(await namesOf('pool', replyingWith('["--out-file=/x","a-b","-"]'), signal)).to.deep.equal(['a-b'])
   })
 
-  it('namesOf() sends only one command to list the names for shell completion', async () => {
+  it('namesOf() sends a single monitor command to list the CRUSH rule names for shell completion', async () => {
     const cluster = replyingWith('[]')
     await namesOf('rule', cluster, signal)
     expect(cluster.sent).to.deep.equal(['{"prefix":"osd crush rule ls","format":"json"}'])
   })
 
-  it('namesOf() returns no names for an error reply or unexpected JSON', async () => {
+  it('namesOf() returns no completion candidates if the cluster replies with an error or unexpected JSON', async () => {
     for (const reply of ['', '{', '{}', 'null', '{"mons":1}', '[{}]', '[[1]]']) {
       expect(await namesOf('mon', replyingWith(reply), signal)).to.deep.equal([])
       expect(await namesOf('pool', replyingWith(reply), signal)).to.deep.equal([])
@@ -205,7 +205,7 @@ describe('namesOf()', () => {
     expect(await namesOf('pool', replyingWith('["a"]', 13), signal)).to.deep.equal([])
   })
 
-  it('namesOf() returns at most 2000 names', async () => {
+  it('namesOf() returns at most 2000 names for shell completion', async () => {
     const many = JSON.stringify(Array.from({ length: 5000 }, (_, i) => i))
     expect(await namesOf('osd', replyingWith(many), signal)).to.have.lengthOf(2000)
   })

@@ -74,14 +74,14 @@ for (const shell of Object.keys(completionScripts) as Shell[]) {
     const mode = shell === 'bash' ? '' : 'described'
     const listed = { bash: 'ls', zsh: 'ls:list them', fish: 'ls\tlist them' }[shell]
 
-    it(`the ${shell} completion script passes all words up to the cursor to --completion and offers the result`, () => {
+    it(`the ${shell} completion script passes all words up to the cursor to "cephwire --completion" and offers the candidates that it prints`, () => {
       const { words, call: recorded } = complete('cephwire -n client.a osd p')
       expect(recorded).to.equal(`${mode}|--completion|-n|client.a|osd|p|`)
       // fish filters out candidates that do not match the partial word.
       expect(words).to.include('pool')
     })
 
-    it(`the ${shell} completion script passes an empty last word after a trailing space`, () => {
+    it(`the ${shell} completion script passes an empty last word to cephwire when the command line ends with a space`, () => {
       const { words, call: recorded } = complete('cephwire osd ')
       expect(recorded).to.equal(`${mode}|--completion|osd||`)
       expect([...words].sort()).to.deep.equal([listed, 'pool'].sort())
@@ -106,7 +106,7 @@ for (const shell of Object.keys(completionScripts) as Shell[]) {
       expect(words).to.deep.equal(expected[shell])
     })
 
-    it(`the ${shell} completion script treats a help line as a hint, not as a candidate`, () => {
+    it(`the ${shell} completion script treats help text printed by cephwire as a hint, not as a completion candidate`, () => {
       const { words } = complete('cephwire hint')
       expect(words).to.deep.equal({ bash: [' ', '#remove it'], zsh: ['message remove it'], fish: [] }[shell])
     })

@@ -68,7 +68,7 @@ describe('cephwire decode', () => {
     expect(io.stderr.text()).to.equal('-: encodes to the same bytes\n')
   })
 
-  it('`cephwire decode --check` reports the first offset at which re-encoding differs', async () => {
+  it('`cephwire decode --check` reports the first offset at which the re-encoded bytes differ from the input', async () => {
     const entry = { name: { type: 8, id: 'admin' }, rank: { type: 8, num: 4n }, addrs: [], stamp: { sec: 1, nsec: 0 } }
     const bytes = encode(logEntryCodec, { ...entry, seq: 7n, prio: 3, msg: 'hi', channel: 'audit' })
     // Bytes appended by a newer release are dropped, so the struct length differs.

@@ -114,7 +114,7 @@ describe('cephwire decode --explain', () => {
     })
   }
 
-  it('`cephwire decode --explain` supports every type that --list prints', () => {
+  it('`cephwire decode --explain` supports every type that `cephwire decode --list` prints', () => {
     const vector = (name: string): Uint8Array =>
       fromHex(readFileSync(new URL(`../../../maps/test/vectors/${name}.hex`, import.meta.url), 'utf8'))
     const [filesystem] = decode(maps.fsMapCodec, vector('fsmap-18.2.7')).filesystems.values()
@@ -174,7 +174,7 @@ describe('cephwire decode --explain', () => {
     }
   })
 
-  it('`cephwire decode --explain` prints the fields before a decoding error and the remaining bytes, then exits with 1', async () => {
+  it('on a decoding error, `cephwire decode --explain` prints the fields decoded so far and the remaining bytes, then exits with 1', async () => {
     const bytes = encode(monCommand, { version: 0n, fsid: FSID, cmd: ['status'] })
     const io = fakeIo({ stdin: bytes.subarray(0, -2) })
     expect(await run(['decode', '--explain', 'MMonCommand'], io)).to.equal(1)

@@ -264,7 +264,7 @@ describe('cephwire doctor', function () {
     expect(problemOf(found, 'caps').advice).to.include("  ceph auth caps client.writer mon 'allow r' mgr 'allow r' …")
   })
 
-  it('`cephwire doctor` warns about a missing manager and a down OSD, and names the affected commands', async () => {
+  it('`cephwire doctor` warns about a missing manager and a down OSD, and names the commands that they affect', async () => {
     cluster.commands.register({ signature: 'pg stat', flags: CommandFlag.Mgr, handler: () => undefined })
     cluster.state.health.set('MGR_DOWN', { summary: 'no active mgr' })
     cluster.state.health.set('OSD_DOWN', { summary: '1 osds down', detail: ['osd.0 (root=default,host=h) is down'] })
@@ -327,7 +327,7 @@ describe('cephwire doctor', function () {
     }
   })
 
-  it('`cephwire doctor` reports an fsid mismatch, not a wrong key, when the monitors belong to another cluster', async () => {
+  it("`cephwire doctor` reports an fsid mismatch, not a wrong key, when the monitors' fsid differs from the configured fsid", async () => {
     const other = await createTestCluster({ monitors: 1 })
     try {
       const found = await diagnose(withoutConf('-m', other.monHost, '--fsid', cluster.fsid))

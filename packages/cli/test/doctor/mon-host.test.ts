@@ -34,7 +34,7 @@ describe('cephwire doctor: mon_host', () => {
     })
   })
 
-  it('`cephwire doctor` only warns about an unresolvable host name if mon_host contains other addresses', async () => {
+  it('`cephwire doctor` warns, but does not fail, if mon_host contains both an unresolvable host name and usable addresses', async () => {
     expect(problems(await runChecks({ monHost: '10.0.0.1,mon1.example.com' }, none))).to.deep.equal([
       'ok',
       'warning: name-unresolved'

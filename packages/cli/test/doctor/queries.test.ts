@@ -30,7 +30,7 @@ describe('cephwire doctor: checks of command replies', () => {
     expect(check.advice).to.include('  chronyc tracking')
   })
 
-  it('`cephwire doctor` falls back to MON_CLOCK_SKEW when the leader has not run a time check yet', () => {
+  it('`cephwire doctor` uses the MON_CLOCK_SKEW health check to detect clock skew when the lead monitor has not run a time check yet', () => {
     const health = replied({ checks: { MON_CLOCK_SKEW: { summary: { message: 'clock skew detected on mon.c' } } } })
     const check = checkClocks({ timeSync: replied({ timechecks: {} }), health })
     expect(check).to.include({ problem: 'clock-skew', summary: 'clock skew detected on mon.c' })
@@ -83,7 +83,7 @@ describe('cephwire doctor: checks of command replies', () => {
       }
     })
 
-    it('`cephwire doctor` rates a missing manager by the severity of MGR_DOWN, and warns even without that health check if OSDs exist', () => {
+    it('`cephwire doctor` treats a missing manager as a problem if MGR_DOWN is raised and unmuted, or if the cluster has OSDs', () => {
       const run = (health: QueryResult, osdStat = noOsds): string =>
         checkManager({ mgrStat: noManager, osdStat, health, commands: timedOut }).result
       expect(run(mgrDown('HEALTH_ERR'))).to.equal('failed')

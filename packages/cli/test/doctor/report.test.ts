@@ -12,7 +12,7 @@ const finding = {
 }
 
 describe('cephwire doctor: report', () => {
-  it('the doctor report wraps at 80 columns and labels each result in plain text', () => {
+  it('the output of `cephwire doctor` wraps at 80 columns and labels the result of each check in plain text', () => {
     const checks = [
       ok('node', 'Node 20.19.0'),
       failed('monitor', { subject: 'v2:10.0.0.1:3300', ...finding }),
@@ -33,12 +33,12 @@ describe('cephwire doctor: report', () => {
     ])
   })
 
-  it('the doctor report colours only the status label and escapes control characters', () => {
+  it('the output of `cephwire doctor` colours only the status label of each check and escapes control characters', () => {
     const [line] = formatChecks([ok('versions', 'a\u001b[31mred\nline')], { colour: true })
     expect(line).to.equal('\u001b[32mok  \u001b[0m versions: a\\u{1b}[31mred\\nline')
   })
 
-  it('the doctor verdict states whether the cluster is usable and names the first problem', () => {
+  it('the summary printed by `cephwire doctor` states whether the cluster is usable and names the first problem found', () => {
     const caps = ok('caps', 'all')
     const [wrong, down] = [failed('quorum', { ...finding, problem: 'no-quorum' }), failed('monitor', finding)]
     const odd = warning('clocks', { ...finding, problem: 'clock-skew' })

@@ -34,13 +34,13 @@ describe('cephwire rbd perf image stats', () => {
     })
   }
 
-  it('"rbd perf image stats" with an rbd flag explains that it is a manager command', async () => {
+  it('`cephwire rbd -p vms perf image stats` fails with an explanation that manager commands take the flags of `ceph`, not those of `rbd`', async () => {
     const io = fakeIo()
     expect(await run(['rbd', '-p', 'vms', 'perf', 'image', 'stats'], io)).to.equal(1)
     expect(io.stderr.text()).to.include('a command of the manager, which takes the flags of ceph')
   })
 
-  it('objects named "rbd" and "task" are not mistaken for a manager command', async () => {
+  it('`cephwire rados rm rbd task` treats "rbd" and "task" as object names, not as the manager command `rbd task`', async () => {
     const io = fakeIo()
     expect(await run(['rados', '-c', conf, '-p', 'none', 'rm', 'rbd', 'task'], io)).to.equal(1)
     expect(io.stderr.text()).to.match(/^error opening pool none: /)

@@ -53,14 +53,14 @@ function describedCommands(): readonly (readonly string[])[] {
 }
 
 describe('the general help', () => {
-  it('--help lists every built-in command in at most 40 lines, without connecting', async () => {
+  it('`cephwire --help` lists every built-in command in at most 40 lines, without connecting to a cluster', async () => {
     const text = await page('--help')
     expect(text.trimEnd().split('\n')).to.have.length.at.most(40)
     for (const name of ownCommandNames) expect(text).to.match(new RegExp(`^ {2}${name} {2,}[A-Z]`, 'm'))
     expect(await page('help')).to.equal(text)
   })
 
-  it('"help flags" lists every global flag', async () => {
+  it('`cephwire help flags` lists every global flag', async () => {
     const flags = flagNames.filter(name => name !== 'completion').flatMap(name => spellings[name])
     expect(flagsOn(await page('help flags'))).to.include.members(flags)
   })
@@ -103,7 +103,7 @@ describe('a built-in command', () => {
     })
   }
 
-  it('a built-in command ignores a flag in CEPH_ARGS that it does not support', async () => {
+  it('a built-in cephwire command ignores an unsupported flag if the flag comes from CEPH_ARGS', async () => {
     const io = fakeIo({ env: { CEPH_CONF: '/nowhere/ceph.conf', CEPH_ARGS: '-f json' } })
     expect(await run(['serve'], io)).to.equal(1)
     expect(io.stderr.text()).to.match(/^Error initializing cluster client/)
@@ -206,7 +206,7 @@ for (const { tool, commands, aliases } of toolTables) {
 }
 
 describe('a command group', () => {
-  it('"rbd snap --help" and "rados lock" list the subcommands of the group', async () => {
+  it('`cephwire rbd snap --help` lists the `snap` subcommands, and a bare `cephwire rados lock` lists the `lock` subcommands', async () => {
     expect(await page('rbd snap --help')).to.match(/snap ls .*\n.*snap create .*\n.*snap protect /)
     expect(await cephwire('rados -p data lock')).to.include({
       exitCode: 1,

@@ -44,7 +44,7 @@ const found = (line: string): Parameters<typeof permit> => {
 }
 
 describe('MCP command allowlist', () => {
-  it('the MCP allowlist denies exactly those read-only commands that were reviewed and found unsafe', () => {
+  it('the MCP allowlist permits every read-only Ceph command except a reviewed list of unsuitable commands', () => {
     const names = new Set(all.filter(command => command.perm === 'r' && !isPermitted(command)).map(nameOf))
     expect([...names].sort()).to.deep.equal(refused.trim().replace(/\s+/g, ' ').split(', '))
   })
@@ -55,7 +55,7 @@ describe('MCP command allowlist', () => {
     for (const perm of ['rw', 'rx', 'w', '']) expect(isPermitted({ ...status, perm })).to.equal(false)
   })
 
-  it('the MCP allowlist denies an unknown read-only command', () => {
+  it('the MCP server denies a read-only command that is not on its allowlist', () => {
     const [novelty] = parseDescriptions('{"cmd1":{"sig":["osd","novelty"],"perm":"r"}}')
     expect(isPermitted(novelty!)).to.equal(false)
   })

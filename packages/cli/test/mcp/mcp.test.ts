@@ -58,7 +58,7 @@ describe('cephwire mcp', function () {
       .and.include('no daemons active')
   })
 
-  it('the MCP tool `cluster_changes` waits for the next change and returns it', async () => {
+  it('the MCP tool `cluster_changes` waits for the next change in the cluster and returns that change', async () => {
     const { text } = await assistant.call('cluster_changes')
     for (const subject of ['health', 'monmap e1', 'osdmap e1', 'mgrmap e1', 'fsmap e1'])
       expect(text).to.include(` ${subject}: `)
@@ -68,7 +68,7 @@ describe('cephwire mcp', function () {
     expect((await next).text).to.match(new RegExp(`^${last + 1} .* health: .*something is new`, 'm'))
   })
 
-  it('the MCP ceph tool accepts positional and named arguments', async () => {
+  it('the MCP tool `ceph` accepts positional and named arguments', async () => {
     const words = await assistant.call('ceph', { command: 'mon metadata b', format: 'json' })
     expect(JSON.parse(words.text)).to.have.property('ceph_version')
     const named = await assistant.call('ceph', { command: 'mon metadata', arguments: { id: 'b' }, format: 'json' })
@@ -89,14 +89,14 @@ describe('cephwire mcp', function () {
     'osd set noout'
   ]
   for (const command of refused) {
-    it(`the MCP ceph tool denies "${command}"`, async () => {
+    it(`the MCP tool "ceph" denies the command "${command}"`, async () => {
       const { text, isError } = await assistant.call('ceph', { command })
       expect(isError).to.equal(true)
       expect(text).to.match(/is not allowed|can print secrets/)
     })
   }
 
-  it('the MCP ceph tool rejects raw JSON commands and a `prefix` argument, both of which would bypass the allowlist', async () => {
+  it('the MCP tool `ceph` rejects raw JSON commands and a `prefix` argument, both of which would bypass the command allowlist', async () => {
     const command = '{"prefix": "osd set", "key": "noout"}'
     expect(await assistant.call('ceph', { command })).to.have.property('isError', true)
     expect(await assistant.call('ceph', { command: 'fsid', arguments: { prefix: 'osd set' } })).to.include({
@@ -105,13 +105,13 @@ describe('cephwire mcp', function () {
     expect([...cluster.state.osdmap.flags]).to.not.include('noout')
   })
 
-  it('the MCP ceph tool suggests a correction for a misspelled command', async () => {
+  it('the MCP tool `ceph` suggests a correction for a misspelled command', async () => {
     const { text, isError } = await assistant.call('ceph', { command: 'osd pol ls' })
     expect(isError).to.equal(true)
     expect(text).to.include('Did you mean "osd pool ls"?')
   })
 
-  it('the MCP ceph tool returns the errno and message of a failed command', async () => {
+  it('the MCP tool `ceph` returns the errno and message of a failed command', async () => {
     const { text, isError } = await assistant.call('ceph', { command: 'fs get nothing' })
     expect(isError).to.equal(true)
     expect(text).to.match(/ENOENT: .*nothing/)
@@ -123,7 +123,7 @@ describe('cephwire mcp', function () {
     expect((await assistant.call('ceph_commands')).text).to.not.match(/^(auth|config-key|osd set)\b/m)
   })
 
-  it('the MCP ceph tool fails a manager command immediately when no manager is active', async () => {
+  it('the MCP tool `ceph` fails a manager command immediately when no manager is active', async () => {
     cluster.commands.register({ signature: 'pg stat', flags: CommandFlag.Mgr, handler: () => undefined })
     const { text, isError } = await assistant.call('ceph', { command: 'pg stat' })
     cluster.commands.unregister('pg stat')
@@ -131,7 +131,7 @@ describe('cephwire mcp', function () {
     expect(text).to.include('no manager is active').and.include('cluster_state')
   })
 
-  it('the MCP ceph tool reports a timeout with advice when the monitor or manager does not reply', async () => {
+  it('the MCP tool `ceph` reports a timeout with troubleshooting advice when the monitor or manager does not reply', async () => {
     // The monitors have not yet detected that the manager is down.
     const activeAddrs = [{ type: 'msgr2', nonce: 1, host: '127.0.0.1', port: 1 }] as const
     cluster.state.mgrmap.update({ activeGid: 4100n, activeName: 'x', activeAddrs, available: true })
@@ -149,7 +149,7 @@ describe('cephwire mcp', function () {
     expect(fromManager.text).to.include('within 1000 ms').and.include('the manager may be down')
   })
 
-  it('the MCP ceph tool truncates long output, and supports paging with `from_line` and filtering with `contains`', async () => {
+  it('the MCP tool `ceph` truncates long output, and supports paging with `from_line` and filtering with `contains`', async () => {
     const lines = Array.from({ length: 5000 }, (_, i) => `osd.${i} is fine`)
     cluster.commands.register({ signature: 'osd df', handler: () => ({ output: `${lines.join('\n')}\n` }) })
     const { text } = await assistant.call('ceph', { command: 'osd df' })
@@ -162,7 +162,7 @@ describe('cephwire mcp', function () {
     cluster.commands.unregister('osd df')
   })
 
-  it('the MCP ceph tool redacts string values in config dump and config get', async () => {
+  it('the MCP tool `ceph` redacts string values in the output of `config dump` and `config get`', async () => {
     const help = ({ args }: { args: { string(name: string): string } }): { output: { type: string } } => ({
       output: { type: args.string('key') === 'osd_pool_default_size' ? 'uint' : 'str' }
     })

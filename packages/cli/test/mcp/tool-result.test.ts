@@ -28,7 +28,7 @@ describe('MCP tool results', () => {
     expect(textOf('one', { contains: 'x'.repeat(2 * MAX_RESULT_LENGTH) })).to.have.lengthOf.below(200)
   })
 
-  it('an MCP tool result redacts aes and aes256k keys embedded in text', () => {
+  it('cephx keys of type aes and aes256k are redacted from the text of an MCP tool result', () => {
     const aes = 'AQBnu2VoAAAAABAAMDEyMzQ1Njc4OWFiY2RlZg=='
     const aes256k = Buffer.concat([Buffer.from('0200112233445566778820', 'hex'), Buffer.alloc(33, 7)]).toString(
       'base64'
@@ -38,7 +38,7 @@ describe('MCP tool results', () => {
 })
 
 describe('ChangeHistory', () => {
-  it('the MCP change history records an EACCES error for a map that the client may not read, and keeps running', async () => {
+  it("the MCP server's history of cluster changes records an EACCES error if the client lacks the caps to watch a cluster map", async () => {
     const refused = new MonCommandError({ code: -13, status: 'only with the caps "mon r"' })
     const mute = { [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(refused) }) }
     const client = { watch: new Proxy({}, { get: () => () => mute }) } as unknown as MonClient
@@ -49,7 +49,7 @@ describe('ChangeHistory', () => {
     expect(changes.after(0).map(({ text }) => text)).to.include('osdmap: EACCES: only with the caps "mon r"')
   })
 
-  it('the MCP change history keeps sequence numbers stable when old entries are evicted', () => {
+  it("the MCP server's history of cluster changes does not renumber its entries when old entries are evicted", () => {
     const changes = new ChangeHistory()
     changes.add(Array.from({ length: MAX_CHANGES + 5 }, (_, i) => `change ${i + 1}`))
     expect(changes.after(0)[0]).to.deep.equal({ number: 6, text: 'change 6' })

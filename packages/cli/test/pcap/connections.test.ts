@@ -27,7 +27,7 @@ describe('Connections', () => {
     expect(() => feed(1003)).to.throw('too much data is waiting for missing segments (limit: 3000 bytes)')
   })
 
-  it('Connections.push() evicts the least recently active connection above maxConnections', () => {
+  it('Connections.push() evicts the least recently active TCP connection when maxConnections is exceeded', () => {
     const connections = new Connections({ maxConnections: 2, maxHeldBytes: 3000 })
     const captured = [1001, 1002, 1003].flatMap(port =>
       segmentsFrom(port, [['client', Buffer.concat([banner, banner.subarray(0, 5)])]]).flatMap(segment =>

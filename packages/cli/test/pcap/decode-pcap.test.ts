@@ -59,7 +59,7 @@ describe('cephwire decode --pcap', () => {
       })
     }
 
-    it('the recorded captures cover msgr1, crc mode and secure mode', () => {
+    it('the recorded pcap fixtures cover msgr1, msgr2 crc mode and msgr2 secure mode', () => {
       expect(captures.map(name => name.split('-')[1])).to.have.members(['crc', 'msgr1', 'secure'])
     })
   })
@@ -86,7 +86,7 @@ describe('cephwire decode --pcap', () => {
     ])
   })
 
-  it('`cephwire decode --pcap` prints message headers when the snapshot length truncates packets', async () => {
+  it("`cephwire decode --pcap` still prints message headers when packets were truncated by the capture's snaplen", async () => {
     // Ethernet, IP and TCP take 58 bytes; the preamble, the header and its CRC take 77.
     expect(await lines(statusSession(), { snapLen: 58 + 80 })).to.deep.equal([
       ...status.slice(0, 2),

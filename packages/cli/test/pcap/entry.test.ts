@@ -24,7 +24,7 @@ function nameOf(protocol: RecordedFrame['protocol'], type: number, peers: Record
 describe('entryOf()', () => {
   const { Mon, Osd } = EntityType
 
-  it('`cephwire decode --pcap` uses the peer types and protocol to name message types 76 and 77, whose numbers Ceph has reused', () => {
+  it('`cephwire decode --pcap` tells the old and new meanings of the reused message types 76 and 77 apart by peer type and msgr version', () => {
     expect([76, 77].map(type => nameOf('msgr1', type, [Osd, Osd]))).to.deep.equal(['MOSDSubOp', 'MOSDSubOpReply'])
     expect(nameOf('msgr1', 76, [Osd, undefined])).to.equal('MOSDSubOp')
     expect(nameOf('msgr1', 76, [Osd, Mon])).to.equal('MMonGetPurgedSnaps')

@@ -37,7 +37,7 @@ describe('TcpStream', () => {
     expect(chunk!.bytes.buffer.byteLength).to.equal(1)
   })
 
-  it('TCP reassembly skips a gap only after the peer has acknowledged it', () => {
+  it('TCP reassembly skips bytes missing from a capture only after the receiver has acknowledged them', () => {
     const stream = begun()
     expect([push(stream, 0, 'ab'), push(stream, 5, 'fg')]).to.deep.equal(['ab', ''])
     stream.acknowledge((first + 7) >>> 0)

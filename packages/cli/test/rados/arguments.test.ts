@@ -33,7 +33,7 @@ describe('the command line of rados', () => {
     expect(await extractToolArgv(radosTool, ['-p', 'data', 'rados', 'ls'])).to.deep.equal(['-p', 'data', 'ls'])
   })
 
-  it('extractToolArgv() finds the `rados` command when it follows a pool name that is also "rados"', async () => {
+  it('extractToolArgv() distinguishes the `rados` command from a pool named "rados" in `-p rados rados ls`', async () => {
     expect(await extractToolArgv(radosTool, ['-p', 'rados', 'rados', 'ls'])).to.deep.equal(['-p', 'rados', 'ls'])
   })
 

@@ -122,7 +122,7 @@ describe('cephwire rados bench', () => {
     expect(await rados('ls --all')).to.equal('= 0')
   })
 
-  it('rados bench prints its summary and removes its objects on ^C', async () => {
+  it('`rados bench` prints its summary and removes its objects when interrupted by ^C', async () => {
     const stop = new AbortController()
     setTimeout(() => stop.abort(), 1500)
     expect(await rados('bench 0 write -b 100', stop.signal)).to.match(

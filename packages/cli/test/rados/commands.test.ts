@@ -36,7 +36,7 @@ describe('cephwire rados', () => {
     return stdout.text()
   }
 
-  it('rados put, get and append transfer a file in multiple blocks', async () => {
+  it('`rados put`, `rados get` and `rados append` transfer a file in multiple blocks', async () => {
     const content = randomBytes(100_001)
     await printed(`-b 4K put large ${file('in', content)}`)
     await printed(`-b 1000 get large ${file('out')}`)
@@ -67,7 +67,7 @@ describe('cephwire rados', () => {
     await printed('rm kept')
   })
 
-  it('rados getomapval writes the raw value to stdout if FILE is -', async () => {
+  it('`rados getomapval` writes the raw value to stdout if the output file is `-`', async () => {
     await printed('setomapval keyed key value')
     expect(await printed('getomapval keyed key -')).to.equal('value')
     await printed('rm keyed')
@@ -115,7 +115,7 @@ describe('cephwire rados', () => {
     })
   }
 
-  it('rados rejects an invalid --block-size', async () => {
+  it('`cephwire rados` rejects an invalid --block-size', async () => {
     const { code, stderr } = await rados('-b 4k get a -')
     expect([code, stderr.text()]).to.deep.equal([1, "Invalid value for block-size: '4k'\n"])
   })
@@ -127,7 +127,7 @@ describe('cephwire rados', () => {
     await printed('rm words')
   })
 
-  it('rados accepts "ls -" and "rm --force-full", which scripts commonly use', async () => {
+  it('`cephwire rados` accepts `ls -` and `rm --force-full`, which scripts commonly use', async () => {
     await printed('create habit')
     expect(await printed('ls -')).to.equal(await printed('ls'))
     await printed('rm habit --force-full')
@@ -147,7 +147,7 @@ describe('cephwire rados', () => {
     expect(readFileSync(file('empty-too'), 'utf8')).to.equal('')
   })
 
-  it('rados get creates no file if the object does not exist', async () => {
+  it('`rados get` creates no output file if the object does not exist', async () => {
     const { code, stderr } = await rados(`get nothing ${file('none')}`)
     expect([code, stderr.text()]).to.deep.equal([1, 'error getting data/nothing: (2) No such file or directory\n'])
     expect(existsSync(file('none'))).to.equal(false)
@@ -165,7 +165,7 @@ describe('cephwire rados', () => {
     expect(io.stdout.text()).to.include('\tlarge\n')
   })
 
-  it('rados watch prints and acknowledges notifications until ^C', async () => {
+  it('`rados watch` prints and acknowledges notifications until it is interrupted by ^C', async () => {
     await printed('create bell')
     const stop = new AbortController()
     const io = fakeIo({ signal: stop.signal })
@@ -230,7 +230,7 @@ describe('cephwire rados', () => {
     })
   }
 
-  it('rados ls requires a pool, but rados --help does not', async () => {
+  it('`rados ls` requires a pool, but `rados --help` does not', async () => {
     const io = fakeIo()
     expect(await run(['rados', '-c', conf, 'ls'], io)).to.equal(1)
     expect(io.stderr.text()).to.match(/^ls needs a pool\nusage: cephwire rados -p POOL ls \[-\]\n$/)

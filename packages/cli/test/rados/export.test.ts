@@ -60,7 +60,7 @@ describe('cephwire rados export and import', () => {
   })
   after(() => cluster.destroy())
 
-  it('rados export followed by import reproduces a pool exactly', async () => {
+  it('`rados export` followed by `rados import` reproduces a pool exactly', async () => {
     const exported = await rados('full', 'export')
     const imported = await rados('empty', 'import -', exported.out)
     expect([exported.errors, imported.code, imported.errors]).to.deep.equal(['', 0, ''])
@@ -72,7 +72,7 @@ describe('cephwire rados export and import', () => {
     expect(readFileSync(file('again')).equals(exported.out)).to.equal(true)
   })
 
-  it('rados import replaces existing objects, except with --no-overwrite or --dry-run', async () => {
+  it('`rados import` replaces existing objects, except with --no-overwrite or --dry-run', async () => {
     const { out } = await rados('small', 'export')
     writeFileSync(file('small'), out)
     const name = '#-9223372036854775808:00000000:::a:head#\n'
@@ -124,7 +124,7 @@ describe('cephwire rados export and import', () => {
     )
   })
 
-  it('rados export fails with one error line if an OSD does not reply', async () => {
+  it('`rados export` fails with a one-line error if an OSD does not reply', async () => {
     for (const osd of cluster.osds) osd.faults = { silent: true }
     const { code, errors } = await rados('full', `--rados-osd-op-timeout 1 export ${file('none')}`)
     for (const osd of cluster.osds) osd.faults = {}

@@ -102,7 +102,7 @@ describe('cephwire rados list-inconsistent-obj', () => {
     ])
   })
 
-  it('`rados list-inconsistent-obj` prints only the errors for a missing shard, and prints corrupt attributes as raw text', () => {
+  it('`rados list-inconsistent-obj` prints nothing but the error list for a missing shard, and prints corrupt attributes as raw text', () => {
     const missing = { ...shard, errors: ['missing'] } as const
     expect(shardsOf({ shards: [missing] })).to.deep.equal([{ osd: 1, primary: true, shard: 2, errors: ['missing'] }])
     const corrupted = { ...shard, errors: ['snapset_corrupted'], attributes: new Map([['snapset', Buffer.from('x')]]) }

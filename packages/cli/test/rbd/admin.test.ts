@@ -58,11 +58,11 @@ describe('cephwire rbd: arguments, errors and administration', () => {
     })
   }
 
-  it('`rbd help COMMAND` prints the help for a three-word command that is given by its alias', async () => {
+  it("`rbd help COMMAND` resolves an alias of a three-word command and prints that command's help", async () => {
     expect(await script('help group snap remove')).to.match(/^usage: cephwire rbd group snap rm GROUP@SNAP/)
   })
 
-  it('rbd clone takes its destination from flags, and its object size from --order', async () => {
+  it('`rbd clone` takes its destination from flags, and its object size from --order', async () => {
     await script('create base -s1M', 'snap create base@s', 'snap protect base@s')
     const { stderr } = await rbd('clone base@s --dest-pool vms --dest child --order 23')
     expect(stderr).to.equal('rbd: --order is deprecated, use --object-size\n')
@@ -81,7 +81,7 @@ describe('cephwire rbd: arguments, errors and administration', () => {
     })
   })
 
-  it('rbd snap ls --all shows a removed snapshot that a clone still needs', async () => {
+  it('`rbd snap ls --all` shows a removed snapshot that a clone still needs', async () => {
     await script('create parent -s 1', 'snap create parent@s', 'clone parent@s kid --rbd-default-clone-format 2')
     expect(await script('snap rm parent@s', 'snap ls parent')).to.equal('')
     expect(await script('snap ls parent --all')).to.match(/NAMESPACE *\n.* trash \(user s\)\n$/)
@@ -111,7 +111,7 @@ describe('cephwire rbd: arguments, errors and administration', () => {
     )
   })
 
-  it('rbd lock rm removes the lock that rbd lock ls shows', async () => {
+  it('`rbd lock rm` removes a lock listed by `rbd lock ls`', async () => {
     const listed = await script('create locked -s 1', 'lock add locked backup', 'lock ls locked --format json')
     const [{ id, locker }] = JSON.parse(listed) as [{ id: string; locker: string }]
     expect(await script(`lock rm locked ${id} ${locker}`, 'lock ls locked')).to.equal('')

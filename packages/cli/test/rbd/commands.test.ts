@@ -70,7 +70,7 @@ describe('cephwire rbd without Ceph', () => {
   })
   after(() => cluster.destroy())
 
-  it('rbd export writes a sparse file and never overwrites an existing one', async () => {
+  it('`rbd export` writes a sparse file and never overwrites an existing file', async () => {
     const exported = await rbd(`export disk ${file('disk')}`)
     expect([exported.code, exported.stderr.text()]).to.deep.equal([0, ''])
     expect(readFileSync(file('disk')).equals(content)).to.equal(true)
@@ -153,7 +153,7 @@ describe('cephwire rbd without Ceph', () => {
     }
   })
 
-  it('rbd prints its help for --help, or if no command is given', async () => {
+  it('`cephwire rbd` prints its help when given --help or no subcommand', async () => {
     for (const args of [['--help'], [], ['ls', '-h']]) {
       const io = fakeIo()
       expect(await run(['rbd', ...args], io)).to.equal(0)

@@ -66,7 +66,7 @@ describe('cephwire rbd import, import-diff, merge-diff and copy', () => {
       expect(await succeed(`export ${spec} -`), spec).to.equal('monday')
   })
 
-  it('`rbd import-diff` fails with the same messages and exit codes as Ceph, and explains why it rejects a modified image', async () => {
+  it("`rbd import-diff` fails with Ceph's messages and exit codes, and explains the error if the target image has been modified", async () => {
     expect(await failure('import-diff ./b.diff other')).to.deep.equal([
       22,
       "start snapshot 'a' does not exist in the image, aborting\nrbd: import-diff failed: (22) Invalid argument\n"

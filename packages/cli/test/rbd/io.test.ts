@@ -59,7 +59,7 @@ describe('cephwire rbd bench and serve', () => {
     await cluster.close()
   })
 
-  it("`rbd bench --io-type write` fills the image with its pattern byte, and prints its report in Ceph's format", async () => {
+  it("`rbd bench --io-type write` fills the image with the pattern byte, and prints the benchmark results in Ceph's format", async () => {
     const { code, stdout } = await rbd('bench disk --io-type write --io-threads 3 --io-total 64K --pattern-byte 7')
     expect(code).to.equal(0)
     const lines = stdout.split('\n')

@@ -87,7 +87,7 @@ for (const release of releasesUnderTest()) {
         })
       }
 
-      it('cephwire accepts a JSON command with its input on stdin', async () => {
+      it("cephwire accepts a command written as JSON and reads the command's input data from stdin", async () => {
         const data = randomBytes(300)
         const json = '{"prefix": "config-key set", "key": "k"}'
         expect(await ours([json, '-i', '-'], data)).to.include({ exitCode: 0 })

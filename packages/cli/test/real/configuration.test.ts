@@ -98,7 +98,7 @@ for (const release of releasesUnderTest()) {
 
     const put = ['-p', 'rbd', 'put', 'object', '-']
 
-    it('secure mode encrypts object data even when ceph.conf selects crc mode', async () => {
+    it('explicitly requesting secure mode encrypts object data even when ceph.conf selects crc mode', async () => {
       expect(await isWriteReadable({})).to.equal(true)
       expect(await isWriteReadable({ msMode: 'secure' })).to.equal(false)
       expect(await isWriteReadable({ config: { ms_mode: 'secure' } })).to.equal(false)

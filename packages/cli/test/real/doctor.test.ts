@@ -37,7 +37,7 @@ for (const release of releasesUnderTest()) {
       const keys = (): readonly string[] => (auth === 'cephx' ? ['-k', cluster.keyring] : [])
       const modes = auth === 'cephx' ? ['legacy', 'crc', 'secure', 'prefer-crc', 'prefer-secure'] : ['legacy', 'crc']
       for (const mode of modes) {
-        it(`\`cephwire doctor\` finds no problem on a healthy cluster, other than an unencrypted session (${mode})`, async () => {
+        it(`"cephwire doctor" reports at most an unencrypted session on a healthy cluster (${mode})`, async () => {
           const { exitCode, checks, problems } = await diagnose(['-c', cluster.conf, ...keys(), '--ms-mode', mode])
           expect(problems).to.deep.equal(mode.endsWith('secure') ? [] : ['connection-mode: not-encrypted'])
           expect(exitCode).to.equal(0)

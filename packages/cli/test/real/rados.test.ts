@@ -313,7 +313,7 @@ for (const release of releasesUnderTest()) {
         })
       }
 
-      it("rados df, listsnaps and bench print the same XML elements as Ceph's rados", async () => {
+      it("`rados df`, `rados listsnaps` and `rados bench` print the same XML elements in cephwire as in Ceph's rados", async () => {
         await own(['put', 'kept', '-'], 'hello')
         await own(['mksnap', 'xml'])
         await own(['append', 'kept', '-'], '!')
@@ -359,7 +359,7 @@ for (const release of releasesUnderTest()) {
         expect(await theirs(['-p', pools.own, '--striper', 'rm', 'held'])).to.include({ code: 0 })
       })
 
-      it("rados lock break breaks a lock taken by Ceph's rados, and vice versa", async () => {
+      it("`cephwire rados lock break` breaks a lock taken by Ceph's rados, and vice versa", async () => {
         await own(['create', 'locked'])
         const words = ['-p', pools.own, 'lock']
         for (const [first, second] of [

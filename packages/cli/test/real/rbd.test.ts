@@ -187,7 +187,7 @@ for (const release of releasesUnderTest()) {
       }
     })
 
-    it("rbd create, resize, snap and clone produce the same output and have the same effect as in Ceph's rbd", async () => {
+    it("`cephwire rbd create`, `resize`, `snap` and `clone` produce the same output and have the same effect as in Ceph's rbd", async () => {
       const ours: string[] = []
       const theirs: string[] = []
       for (const line of changes) {

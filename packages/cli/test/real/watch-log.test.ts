@@ -91,7 +91,7 @@ for (const release of releasesUnderTest()) {
       await cluster.stop()
     })
 
-    it('cephwire -w prints the status and the same log lines as ceph -w while a monitor restarts', async () => {
+    it('`cephwire -w` prints the cluster status and the same log lines as `ceph -w` while a monitor restarts', async () => {
       pairs = watches.map(args => new Pair(cluster, args))
       // The status is printed before the log, so all watchers are ready once each has printed a later marker.
       let begin = ''

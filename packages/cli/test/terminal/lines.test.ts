@@ -40,7 +40,7 @@ describe('TerminalLines', () => {
     lines.close()
   })
 
-  it('^C clears the whole line at the prompt, wherever the cursor is', async () => {
+  it('^C clears the whole line at the interactive prompt, regardless of the cursor position', async () => {
     const { lines, type } = terminal()
     const line = lines.next()
     type('abc\x1b[D\x03xyz\r')
@@ -78,7 +78,7 @@ describe('TerminalLines', () => {
     expect(killed).to.deep.equal([process.pid, 'SIGHUP'])
   })
 
-  it('^C calls the interrupt callback while a command from the prompt is running', async () => {
+  it('^C invokes the interrupt callback while a command entered at the interactive prompt is running', async () => {
     const { lines, type } = terminal()
     type('long\r')
     await lines.next()
@@ -88,7 +88,7 @@ describe('TerminalLines', () => {
     lines.close()
   })
 
-  it('Tab inserts a completion at the prompt, and a failing completer is ignored', async () => {
+  it('Tab inserts a completion at the interactive prompt, and errors from the completer function are ignored', async () => {
     const { lines, type } = terminal(line =>
       line === 'osd du' ? Promise.resolve([['dump '], 'du']) : Promise.reject(new Error('no'))
     )

@@ -33,7 +33,7 @@ describe('Terminal', () => {
     expect(Terminal.of(io, events)).to.equal(undefined)
   })
 
-  it('Terminal returns to full-screen mode after ^Z if the process was not suspended', () => {
+  it('Terminal re-enters full-screen mode if ^Z fails to suspend the process', () => {
     const clock = FakeTimers.install()
     const kill = process.kill.bind(process)
     try {
@@ -95,7 +95,7 @@ describe('Terminal', () => {
 })
 
 describe('Canvas', () => {
-  it('Canvas draws every line of the first frame, and only the changed lines of later frames', () => {
+  it('Canvas draws every terminal line for the first frame, and only the changed lines for later frames', () => {
     const canvas = new Canvas()
     expect(canvas.draw(['one', 'two', ''])).to.equal('\x1b[1;1H\x1b[Kone\x1b[2;1H\x1b[Ktwo\x1b[3;1H\x1b[K')
     expect(canvas.draw(['one', 'two', ''])).to.equal('')
@@ -123,7 +123,7 @@ describe('Throttle', () => {
   })
   afterEach(() => clock.uninstall())
 
-  it('Throttle coalesces repeated requests into one call per interval', () => {
+  it('Throttle coalesces repeated requests into one callback invocation per interval', () => {
     throttle.request()
     throttle.request()
     clock.tick(1)
@@ -133,7 +133,7 @@ describe('Throttle', () => {
     expect(calls).to.deep.equal([0, 200])
   })
 
-  it('Throttle keeps its minimum interval under continuous requests', () => {
+  it('Throttle keeps the minimum interval between callback invocations when requests arrive continuously', () => {
     for (let i = 0; i < 999; i++) {
       throttle.request()
       clock.tick(1)

@@ -15,7 +15,7 @@ import {
 const line = [span('osd.3 ', 'bold'), span('down', 'bad'), span(' for 3m')]
 
 describe('a line of spans', () => {
-  it("lineWidth() sums the display widths of a line's spans", () => {
+  it('lineWidth() sums the display widths of the text spans in a line', () => {
     expect(lineWidth(line)).to.equal(17)
     expect(lineWidth([span('日本'), span('!')])).to.equal(5)
   })
@@ -39,7 +39,7 @@ describe('a line of spans', () => {
     expect(paint(line, true)).to.equal('\x1b[1mosd.3 \x1b[0m\x1b[1;31mdown\x1b[0m for 3m')
   })
 
-  it('spread() right-aligns the second part, or drops it if it does not fit', () => {
+  it('spread() puts one text on the left of a line and one on the right, and drops the right text if both do not fit', () => {
     expect(plainText(spread([span('left')], [span('right')], 12))).to.equal('left   right')
     expect(plainText(spread([span('left')], [span('right')], 10))).to.equal('left')
   })

@@ -29,13 +29,13 @@ describe('table()', () => {
     ])
   })
 
-  it('table() truncates shrinkable columns first, then drops the lowest-ranked column', () => {
+  it('on a narrow terminal, table() first truncates the shrinkable columns, then drops the least important column', () => {
     expect(drawn(21)).to.deep.equal(['POOL      ID     USED', 'rbd        2  1.5 GiB', 'cephfs.…  13      0 B'])
     expect(drawn(18)).to.deep.equal(['POOL          USED', 'rbd        1.5 GiB', 'cephfs.…       0 B'])
     expect(drawn(9)).to.deep.equal(['POOL', 'rbd', 'cephfs.…'])
   })
 
-  it('table() keeps a column at its reserved width when its content is shorter', () => {
+  it("table() keeps a column at its `reservedWidth` even when the column's content is narrower", () => {
     const reserved = columns.map(column => (column.title === 'USED' ? { ...column, reservedWidth: 10 } : column))
     expect(plainText(table(pools.slice(0, 1), reserved, 80)[1]!)).to.equal('rbd    2     1.5 GiB')
   })

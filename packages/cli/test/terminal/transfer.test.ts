@@ -41,7 +41,7 @@ describe('the progress of a transfer', () => {
     expect([io.stderr.text(), lookups]).to.deep.equal(['', 0])
   })
 
-  it('formatRate() omits the remaining time if no bytes or more than the expected bytes have been transferred', () => {
+  it('formatRate() omits the remaining time if nothing has been transferred yet or the expected total has been exceeded', () => {
     expect(formatRate(0, MIB, 1000)).to.equal('0 B/s')
     expect(formatRate(2 * MIB, MIB, 1000)).to.equal('2 MiB/s')
   })

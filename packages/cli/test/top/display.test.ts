@@ -47,7 +47,7 @@ describe('top: full-screen view', () => {
     expect(tty.listeners()).to.equal(0)
   })
 
-  it('`cephwire top` draws immediately, and restores the terminal on close', () => {
+  it('`cephwire top` draws its first frame immediately, and restores the terminal when it closes', () => {
     expect(tty.written().startsWith(`${ENTER}\x1b[1;1H\x1b[K`)).to.equal(true)
     expect(tty.newOutput()).to.include('4180c1ff').and.include('\x1b[7;31m')
     display.close()
@@ -114,7 +114,7 @@ describe('top: full-screen view', () => {
 })
 
 describe('top without a terminal', () => {
-  it('`cephwire top` without a terminal suggests that caps may be missing after 10 s without a health report', () => {
+  it('when stdout is not a terminal, `cephwire top` warns that caps may be missing if no health report arrives for 10 s', () => {
     const clock = FakeTimers.install()
     try {
       const io = fakeIo()
@@ -138,7 +138,7 @@ describe('top without a terminal', () => {
     }
   })
 
-  it('`cephwire top` without a terminal omits PG states when there are no PGs', () => {
+  it('when stdout is not a terminal, `cephwire top` omits PG states if there are no PGs', () => {
     const clock = FakeTimers.install()
     try {
       const io = fakeIo()
@@ -160,7 +160,7 @@ describe('top without a terminal', () => {
     }
   })
 
-  it('`cephwire top` without a terminal prints STALE once the last health report is 12 s old', () => {
+  it('when stdout is not a terminal, `cephwire top` prints STALE once the last health report is 12 s old', () => {
     const clock = FakeTimers.install()
     try {
       const io = fakeIo()
@@ -178,7 +178,7 @@ describe('top without a terminal', () => {
     }
   })
 
-  it('`cephwire top` without a terminal prints one line per change, at most once per second', () => {
+  it('when stdout is not a terminal, `cephwire top` prints one status line per change, at most once per second', () => {
     const clock = FakeTimers.install()
     try {
       const io = fakeIo()

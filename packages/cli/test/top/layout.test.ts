@@ -14,7 +14,7 @@ const sections = [section('log', 3, 1, 9), section('head', 0, 1, 1), section('he
 const drawn = (rows: number): string => allot(sections, rows).map(plainText).join(' ')
 
 describe('allot()', () => {
-  it('the `cephwire top` layout gives sections their minimum heights in priority order', () => {
+  it('`cephwire top` gives each screen section its minimum height, in priority order', () => {
     expect([0, 1, 2, 3, 4].map(drawn)).to.deep.equal([
       '',
       'head0',
@@ -24,13 +24,13 @@ describe('allot()', () => {
     ])
   })
 
-  it('the `cephwire top` layout distributes spare rows round-robin once every section has reached its minimum height', () => {
+  it('`cephwire top` distributes spare rows round-robin once every screen section has its minimum height', () => {
     expect(drawn(5)).to.equal('log0 head0 health0 health1 health2')
     expect(drawn(6)).to.equal('log0 log1 head0 health0 health1 health2')
     expect(drawn(9)).to.equal('log0 log1 log2 log3 head0 health0 health1 health2 health3')
   })
 
-  it('the `cephwire top` layout leaves rows unused once every section has reached its maximum height', () => {
+  it('`cephwire top` leaves rows unused once every screen section has its maximum height', () => {
     expect(drawn(99).split(' ')).to.have.length(14)
   })
 })

@@ -101,7 +101,7 @@ describe('top: list and detail views', () => {
     expect(await press('\x1b')).to.equal(false)
   })
 
-  it('`cephwire top` scrolls back up when the warning list shrinks', async () => {
+  it('`cephwire top` scrolls back up when the list of health warnings shrinks', async () => {
     const raised = (modules: number): ClusterModel => {
       const detail = Array.from({ length: modules }, (_, i) => `Module ${i} has failed`)
       const check = { code: 'MGR_MODULE_ERROR', severity: 'HEALTH_ERR', message: 'modules', detail, muted: false }

@@ -40,7 +40,7 @@ describe('healthChanges()', () => {
   const down = (message: string, ...detail: string[]): Health =>
     health('HEALTH_WARN', { MON_DOWN: check(message, detail) })
 
-  it('healthChanges() lists the status and all checks for the first report', () => {
+  it('healthChanges() lists the overall status and every health check when there is no previous health report', () => {
     expect(healthChanges(undefined, health('HEALTH_OK', {}))).to.deep.equal(['HEALTH_OK'])
     expect(healthChanges(undefined, down('1/3 mons down', 'mon.c is down'))).to.deep.equal([
       'HEALTH_WARN',
@@ -49,7 +49,7 @@ describe('healthChanges()', () => {
     ])
   })
 
-  it('healthChanges() reports failed, updated and cleared checks with their new details', () => {
+  it('healthChanges() reports failed, updated and cleared health checks with their new details', () => {
     const [ok, one] = [health('HEALTH_OK', {}), down('1/3 mons down', 'mon.c is down')]
     expect(healthChanges(ok, one)).to.deep.equal([
       'HEALTH_OK → HEALTH_WARN',
@@ -66,7 +66,7 @@ describe('healthChanges()', () => {
     ])
   })
 
-  it('healthChanges() reports muted and unmuted checks', () => {
+  it('healthChanges() reports health checks that were muted or unmuted', () => {
     const [loud, muted] = [false, true].map(muted => health('HEALTH_OK', { X: check('x', [], { muted }) })) as [
       Health,
       Health
@@ -75,7 +75,7 @@ describe('healthChanges()', () => {
     expect(healthChanges(muted, loud)).to.deep.equal(['Health check unmuted: X'])
   })
 
-  it('healthChanges() handles check codes named constructor and __proto__', () => {
+  it('healthChanges() handles health checks whose codes are `constructor` and `__proto__`', () => {
     const odd = health('HEALTH_WARN', JSON.parse('{"constructor": {}, "__proto__": 7}') as object)
     expect(healthChanges(health('HEALTH_OK', {}), odd)).to.deep.equal([
       'HEALTH_OK → HEALTH_WARN',
@@ -98,7 +98,7 @@ describe('monmap and quorum changes', () => {
   }
   const three = monmap({ a: '10.0.0.1:3300', b: '10.0.0.2:3300', c: '10.0.0.3:3300' })
 
-  it('monMapChanges() lists all monitors for the first monmap', () => {
+  it('monMapChanges() lists all monitors when there is no previous monmap', () => {
     const two = monmap({ a: '10.0.0.1:3300', b: '10.0.0.2:3300' })
     expect(monMapChanges(undefined, two)).to.deep.equal(['mons a at v2:10.0.0.1:3300/0, b at v2:10.0.0.2:3300/0'])
   })
@@ -149,7 +149,7 @@ describe('osdmap changes', () => {
     createOsdMap({ fsid: FSID, epoch, osdState: states, osdWeight: [0x10000, 0, 0x10000] })
   const [before, after] = [map([EXISTS | UP, EXISTS | UP, 0]), map([EXISTS, EXISTS | UP, 0], 2)]
 
-  it('osdMapChanges() prints OSD counts for the first osdmap and for epochs without changes', () => {
+  it('osdMapChanges() returns the OSD counts when there is no previous osdmap or an epoch changes nothing', () => {
     expect(osdMapChanges(before, undefined)).to.deep.equal(['2 total, 2 up, 1 in'])
     expect(osdMapChanges(before, diffOsdMaps(before, before))).to.deep.equal(['2 total, 2 up, 1 in'])
     expect(osdMapChanges(after, diffOsdMaps(before, after))).to.deep.equal(['osd.0 down'])
@@ -187,12 +187,12 @@ describe('mgrMapChanges()', () => {
   const y = { gid: 8n, name: 'y', availableModules: [], mgrFeatures: 0n }
   const two = { ...blank, standbys: new Map([[8n, y]]) }
 
-  it('mgrMapChanges() lists the active and standby managers for the first mgrmap', () => {
+  it('mgrMapChanges() lists the active and standby managers when there is no previous mgrmap', () => {
     expect(mgrMapChanges(undefined, two)).to.deep.equal(['mgr.x is active, standbys: y'])
     expect(mgrMapChanges(undefined, { ...blank, activeGid: 0n, activeName: '' })).to.deep.equal(['no active mgr'])
   })
 
-  it('mgrMapChanges() reports failovers, standbys, modules and service URLs', () => {
+  it('mgrMapChanges() reports manager failovers and changes to standbys, modules and service URLs', () => {
     const over = { ...blank, activeGid: 8n, activeName: 'y', available: false }
     expect(mgrMapChanges(two, over)).to.deep.equal(['mgr.y is active (starting)'])
     expect(mgrMapChanges(over, { ...over, available: true })).to.deep.equal(['mgr.y is active'])

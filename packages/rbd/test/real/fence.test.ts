@@ -96,7 +96,7 @@ for (const release of releasesUnderTest()) {
         await cluster.stop()
       })
 
-      it('a writer that resumes after SIGSTOP can still write if no other client has requested the lock', async () => {
+      it('an image writer that resumes after SIGSTOP can still write if no client requested its exclusive lock in the meantime', async () => {
         expect([outcomes.idle, await contentOf('idle')]).to.deep.equal(['written', 'late!'])
       })
 

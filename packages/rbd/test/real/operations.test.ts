@@ -482,7 +482,7 @@ for (const release of releasesUnderTest()) {
       expect(await blocklist()).to.equal(before)
     })
 
-    it('createSnapshot() breaks a stale lock left by the same client without blocklisting that client', async () => {
+    it('createSnapshot() breaks a stale exclusive lock that the calling client itself left behind, without blocklisting itself', async () => {
       const image = await rbd.create('rbd/kept', 2 ** 20)
       const pool = await rados!.openPool('rbd')
       const before = await blocklist()
@@ -493,7 +493,7 @@ for (const release of releasesUnderTest()) {
       expect(await blocklist()).to.equal(before)
     })
 
-    it('createSnapshot() still completes the snapshot if it is aborted after creation has begun', async () => {
+    it('createSnapshot() completes the snapshot even if the signal is aborted after snapshot creation has begun', async () => {
       const image = await rbd.create('rbd/aborted', 2 ** 20)
       const stop = new AbortController()
       let watchers = 0

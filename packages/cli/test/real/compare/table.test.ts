@@ -10,7 +10,7 @@ describe('command comparison table', () => {
     .flatMap(group => group.commands)
     .filter((entry): entry is Command => typeof entry !== 'string')
 
-  it('every known difference from ceph is exercised by a command and documented in REFERENCE.md', () => {
+  it('every known difference between cephwire and the `ceph` CLI is exercised by a test command and documented in REFERENCE.md', () => {
     const reference = readFileSync(new URL('../../../../cephwire/REFERENCE.md', import.meta.url), 'utf8').replace(
       /\s+/g,
       ' '
@@ -20,12 +20,12 @@ describe('command comparison table', () => {
     expect([...new Set(met)]).to.have.members(Object.keys(differences))
   })
 
-  it('every output normalization rule is used by at least one command in the comparison with ceph', () => {
+  it('every output normalization rule in the cephwire-versus-ceph comparison suite is used by at least one command', () => {
     const needed = commands.flatMap(({ rules: names = [] }) => names)
     expect([...new Set(needed)]).to.have.members(Object.keys(rules))
   })
 
-  it('the comparison with ceph covers at least 8 commands per group and 120 in total', () => {
+  it('the cephwire-versus-ceph comparison suite has at least 8 commands in each command group and 120 in total', () => {
     expect(groups.every(group => group.commands.length >= 8)).to.equal(true)
     expect(groups.flatMap(group => group.commands).length).to.be.at.least(120)
   })
