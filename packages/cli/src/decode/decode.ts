@@ -9,7 +9,7 @@ import { decodableTypes } from './types.js'
 import type { Io } from '../io.js'
 import type { Decodable, Decoded } from './types.js'
 
-/** Output mode for each object: JSON, JSON with a re-encoding check, or a field table. */
+/** Output mode of `cephwire decode`: JSON, JSON with a re-encoding check, or a table of the encoded fields. */
 type Mode = 'json' | 'check' | 'explain'
 
 /**
@@ -46,8 +46,8 @@ export async function decodeCommand(args: readonly string[], io: Io): Promise<nu
 }
 
 /**
- * Decodes and prints one file. Returns true if decoding succeeded. In `check` mode, the value must also re-encode to
- * the same bytes.
+ * Decodes and prints one input file of `cephwire decode`. Returns true on success. In `check` mode, success also
+ * requires that the decoded value re-encodes to the original bytes.
  */
 async function decodeFile(type: Decodable, file: string, mode: Mode, io: Io): Promise<boolean> {
   try {
@@ -70,7 +70,11 @@ async function decodeFile(type: Decodable, file: string, mode: Mode, io: Io): Pr
   }
 }
 
-/** Peer feature sets that select different encodings: current, pre-Nautilus, pre-MSG_ADDR2, and none. */
+/**
+ * Ceph feature masks with which `cephwire decode` tries to re-encode a value, since an encoding can depend on the
+ * peer's features. They stand for a current peer, a pre-Nautilus peer, a pre-MSG_ADDR2 peer and a peer without
+ * features.
+ */
 const peerFeatureSets = [
   CEPH_FEATURES_ALL,
   CEPH_FEATURES_ALL & ~CephFeature.SERVER_NAUTILUS,
@@ -79,8 +83,8 @@ const peerFeatureSets = [
 ]
 
 /**
- * Re-encodes a value with each feature set. Returns undefined if one encoding matches the input, otherwise the offset
- * of the first differing byte in the closest encoding.
+ * Checks that a decoded value re-encodes to its original bytes, trying several Ceph feature masks.
+ * @returns undefined if any encoding matches, otherwise the offset of the first differing byte in the closest encoding
  */
 function firstDifference(decoded: Decoded): number | undefined {
   const { bytes } = decoded

@@ -19,7 +19,7 @@ interface Row {
 }
 
 /**
- * Returns the lines of the `decode --explain` table, which lists the offset, bytes, name and value of each field. A
+ * Builds the table that `cephwire decode --explain` prints, with the offset, bytes, name and value of each field. A
  * struct is shown with its length, followed by its fields. For a secret, only the length is shown. Any undecoded bytes
  * appear in the last row.
  */

@@ -11,11 +11,11 @@ import type { EncodedMessage, MessageCodec } from '@cephwire/messages'
 export interface Decoded {
   readonly json: Json
   /**
-   * Re-encodes the value for a peer with the given features.
+   * Re-encodes the decoded value for a peer with the given Ceph feature bits.
    * @throws CodecError if the value has no encoding for these features
    */
   encode(features: Features): Uint8Array
-  /** Original bytes, which `encode()` is expected to reproduce. */
+  /** Input bytes from which the value was decoded. Re-encoding the value is expected to reproduce them. */
   readonly bytes: Uint8Array
 }
 
@@ -24,13 +24,13 @@ export interface Decodable {
   /** Ceph's type name, such as `entity_addr_t`. */
   readonly name: string
   /**
-   * Decodes one object of this type.
+   * Decodes one value from its Ceph binary encoding.
    * @throws CodecError if the bytes are malformed
    */
   decode(bytes: Uint8Array): Decoded
   /**
-   * Decodes an object and describes its fields, stopping at the first decoding error. On success, the first field spans
-   * the whole object.
+   * Decodes a value and describes each encoded field, for `cephwire decode --explain`. Stops at the first decoding
+   * error. On success, the first entry of the result covers the whole value.
    */
   explain(bytes: Uint8Array): Explanation
   /**
@@ -41,7 +41,7 @@ export interface Decodable {
 }
 
 /**
- * Wraps a codec as a {@link Decodable}.
+ * Wraps a codec as a type that `cephwire decode` can print.
  * @param print converts the value to JSON; by default every field is printed under its name
  */
 function decodable<T>(name: string, codec: Codec<T>, print: (value: T) => object | Json = toJson): Decodable {
@@ -55,7 +55,10 @@ function decodable<T>(name: string, codec: Codec<T>, print: (value: T) => object
   }
 }
 
-/** Complete message with header and footer, as `ceph-dencoder` reads it. See encode_message() in src/msg/Message.cc. */
+/**
+ * Codec for a complete Ceph message with header and footer, in the format that `ceph-dencoder` reads. See
+ * encode_message() in src/msg/Message.cc.
+ */
 const encodedMessage = record({
   seq: u64,
   tid: u64,
@@ -81,8 +84,9 @@ const encodedMessage = record({
 })
 
 /**
- * Wraps a message codec as a {@link Decodable}. The input may be a complete message or only its front section. A front
- * section alone is decoded as the message's HEAD_VERSION.
+ * Wraps the codec of a Ceph message as a type that `cephwire decode` can print. The bytes to decode may be a complete
+ * message or only its front section. A front section alone is assumed to have the message's current encoding version
+ * (HEAD_VERSION).
  */
 function messageType(codec: MessageCodec<unknown>): Decodable {
   const { name, type, headVersion: version, compatVersion } = codec

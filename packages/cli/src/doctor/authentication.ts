@@ -124,7 +124,9 @@ function rejectionProblem(
   }
 }
 
-/** Builds the doctor finding for a key whose cipher type the monitors do not allow. */
+/**
+ * Builds the problem that `cephwire doctor` reports when the monitors do not allow the cipher type of the client's key.
+ */
 function keyTypeProblem(type: number, { ciphers = [], release }: MonMapSummary, name: string): Problem {
   const allowedType = ciphers[0]!
   const finding = {
@@ -163,8 +165,8 @@ function keyTypeProblem(type: number, { ciphers = [], release }: MonMapSummary, 
 const KEY_PREFIXES: Readonly<Record<number, string>> = { 1: 'AQ', 2: 'Ag' }
 
 /**
- * Builds the doctor finding for an entity without mon caps. Monitors reject such an entity with EACCES, the same errno
- * as for a wrong key.
+ * Builds the problem that `cephwire doctor` reports when the client has no mon caps. Monitors reject such a client with
+ * EACCES, the same errno as for a wrong key.
  */
 function capsProblem(name: string): Problem {
   return {

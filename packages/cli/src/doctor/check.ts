@@ -3,7 +3,7 @@ import { MessengerError } from '@cephwire/messenger'
 import { messageOf } from '../errors.js'
 import type { EntityAddr } from '@cephwire/codec'
 
-/** Names of the checks of `cephwire doctor`, in report order. */
+/** Name of a `cephwire doctor` check. The names are listed in the order in which the results are printed. */
 export type CheckName =
   | 'node'
   | 'configuration'
@@ -26,25 +26,35 @@ export type CheckName =
 
 export type CheckResult = 'ok' | 'warning' | 'failed' | 'skipped'
 
-/** Result of one doctor check, with an explanation and advice if it found a problem. Never contains a secret. */
+/**
+ * Result of one `cephwire doctor` check, with an explanation and advice if the check found a problem. Never contains a
+ * secret.
+ */
 export interface Check {
   readonly check: CheckName
-  /** Address of the monitor that this result applies to, if the check runs against several monitors. */
+  /**
+   * Address of the monitor that a `cephwire doctor` result applies to. Set by checks that run against several monitors.
+   */
   readonly subject?: string
   readonly result: CheckResult
   /** Machine-readable problem code, such as `wrong-fsid`. */
   readonly problem?: string
-  /** One-line description of the finding. */
+  /** One-line description of what a `cephwire doctor` check found. */
   readonly summary: string
-  /** Supporting details, one per line. */
+  /** Extra lines that `cephwire doctor` prints below the summary of a check. */
   readonly details?: readonly string[]
-  /** Likely cause or consequence of the problem. */
+  /** Likely cause or consequence of the problem that a `cephwire doctor` check found. */
   readonly explanation?: string
-  /** Remediation steps, one per line. Shell commands and configuration lines are indented by two spaces. */
+  /**
+   * Steps that `cephwire doctor` suggests to fix a problem, one per line. Shell commands and configuration lines are
+   * indented by two spaces.
+   */
   readonly advice?: readonly string[]
 }
 
-/** Description of a problem: a {@link Check} without its name and result. */
+/**
+ * Description of a problem that `cephwire doctor` found: a {@link Check} without the check name and the result status.
+ */
 export type Problem = Omit<Check, 'check' | 'result'> & Required<Pick<Check, 'problem' | 'explanation' | 'advice'>>
 
 export function ok(check: CheckName, summary: string, more: Pick<Check, 'subject' | 'details'> = {}): Check {
@@ -78,7 +88,9 @@ export function address(addr: EntityAddr): string {
   return formatEntityAddr(addr).replace(/\/0$/, '')
 }
 
-/** Returns an error message without the peer address and connection phase, which the report shows separately. */
+/**
+ * Returns an error's message without the peer address and connection phase, which `cephwire doctor` prints separately.
+ */
 export function reason(error: unknown): string {
   return messageOf(error).replace(/ \(v[12]:[^()]*, [A-Z_0-9]+\).*$/s, '')
 }
@@ -95,7 +107,7 @@ export function cipherName(type: number): string {
   return ciphers[type] ?? `type ${type}`
 }
 
-/** Describes the source of a configuration value for the report, such as `the command line`. */
+/** Describes where a configuration value came from, such as `the command line`, for the output of `cephwire doctor`. */
 export function source(from: string | undefined): string {
   return from === undefined || from === 'default' ? 'the default' : from === 'options' ? 'the command line' : from
 }

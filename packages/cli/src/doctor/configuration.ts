@@ -7,8 +7,9 @@ import type { ConfigErrorFields } from '../errors.js'
 import type { Check, Problem } from './check.js'
 
 /**
- * Resolves the Ceph configuration in the same way as other commands, and reports where each value came from.
- * @returns the check results and the resolved configuration, or undefined in place of an invalid configuration
+ * Resolves the Ceph configuration for `cephwire doctor`, and reports where each value came from. The rules are the same
+ * as for every `cephwire` command.
+ * @returns the check results and the resolved configuration. The configuration is undefined if it is invalid.
  */
 export async function checkConfiguration(
   options: MonClientOptions,

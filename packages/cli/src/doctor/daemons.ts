@@ -33,9 +33,9 @@ function short(version: string): string {
 }
 
 /**
- * Checks that a manager is active, since monitors forward some commands to it. A new cluster without OSDs passes even
- * without a manager. Once OSDs exist, this check warns at once, whereas the monitors wait two minutes
- * (mon_mgr_mkfs_grace).
+ * Checks that a Ceph manager is active, since monitors forward some commands to it. A missing manager is tolerated only
+ * in a new cluster without OSDs, or if MGR_DOWN is muted. Unlike the monitors, this check has no two-minute grace
+ * period (mon_mgr_mkfs_grace).
  */
 export function checkManager({
   mgrStat,
@@ -66,11 +66,17 @@ export function checkManager({
   return downCheck?.severity === 'HEALTH_ERR' ? failed('manager', finding) : warning('manager', finding)
 }
 
-/** Commonly used manager commands, which the report lists first as examples. */
+/**
+ * Well-known mgr commands. When no manager is active, `cephwire doctor` names these first as examples of commands that
+ * will block.
+ */
 const commonCommands: readonly string[] = ['df', 'pg stat', 'osd df']
 const MAX_EXAMPLES = 3
 
-/** Summarizes the commands that need a manager: `"ceph pg stat", "ceph osd df" and 48 other commands`. */
+/**
+ * Summarizes the Ceph commands that need an active manager. Example result: `"ceph pg stat", "ceph osd df" and 48 other
+ * commands`.
+ */
 function describeManagerCommands(commands: QueryResult): string {
   const names = Object.values(fields('value' in commands ? commands.value : undefined)).flatMap(description => {
     const { sig, flags } = fields(description)
@@ -88,7 +94,10 @@ function describeManagerCommands(commands: QueryResult): string {
   return formatList(others === 0 ? examples : [...examples, formatCount(others, 'other command')])
 }
 
-/** Checks for OSDs that are down/in. Monitors do not warn about down/out OSDs, whose data has been remapped. */
+/**
+ * Checks for OSDs that are down but still marked in. OSDs that are down and out raise no health warning, because their
+ * data has been remapped.
+ */
 export function checkOsds({ osdStat, health }: Pick<QueryResults, 'osdStat' | 'health'>): Check {
   if (!('value' in osdStat)) return skipped('osds', 'The query failed or was denied')
   const { num_osds: osds, num_up_osds: up } = fields(osdStat.value)

@@ -54,7 +54,7 @@ export async function doctorCommand(line: CommandLine, io: Io): Promise<number> 
   return checks.some(({ result }) => result === 'failed') ? ExitCode.Failed : ExitCode.Ok
 }
 
-/** Runs all checks and returns the plain-text report of `cephwire doctor`, with secrets redacted. */
+/** Runs all `cephwire doctor` checks and returns the results as plain text, with secrets redacted. */
 export async function doctorReport(line: CommandLine, io: Pick<Io, 'env' | 'signal'>): Promise<string> {
   return formatReport(redactStrings(await runChecks(line, io)), { colour: false })
 }
@@ -64,23 +64,25 @@ function formatReport(checks: readonly Check[], options: { readonly colour: bool
 }
 
 /**
- * Default time budget for a whole `cephwire doctor` run, used if `--connect-timeout` is absent or 0. A longer timeout
- * in ceph.conf is ignored.
+ * Default time limit for a whole `cephwire doctor` run, used if `--connect-timeout` is absent or 0. A timeout in
+ * ceph.conf cannot raise this limit.
  */
 const DEFAULT_TIMEOUT_MS = 10_000
-/**
- * Deadline for DNS resolution, as a fraction of the total time budget of `cephwire doctor`. The probe deadlines are
- * also fractions of that budget.
- */
+/** Deadline for DNS resolution, as a fraction of the total time limit of `cephwire doctor`. */
 const DNS_DEADLINE = 0.3
+/** Deadline for probing the configured monitors, as a fraction of the total time limit of `cephwire doctor`. */
 const PROBES_DEADLINE = 0.6
+/** Deadline for probing monitors found only in the monmap, as a fraction of the time limit of `cephwire doctor`. */
 const MONMAP_PROBES_DEADLINE = 0.8
 /** Minimum time allowed for each stage of `cephwire doctor`, even if the total time budget is exhausted. */
 const MIN_STAGE_MS = 500
-/** Maximum number of monitor addresses to probe. No real cluster has more. */
+/** Maximum number of monitor addresses that `cephwire doctor` probes. No real cluster has more. */
 const MAX_ADDRESSES = 1024
 
-/** Runs all checks in order, from the local configuration to cluster health. Skips checks whose prerequisite failed. */
+/**
+ * Runs all `cephwire doctor` checks in order, from the local configuration to cluster health. A check is skipped if its
+ * prerequisite failed.
+ */
 async function runChecks(line: CommandLine, { env, signal }: Pick<Io, 'env' | 'signal'>): Promise<readonly Check[]> {
   const { proxy, checks: proxyChecks, isInvalid } = await checkProxy(line.flags, env)
   const options = { ...connectionOptions(line, env), ...(proxy && { dial: proxy.dial }) }
@@ -172,7 +174,9 @@ function checkProbes(
   ]
 }
 
-/** Doctor checks that evaluate the replies to monitor commands. They require a monitor session. */
+/**
+ * Checks of `cephwire doctor` that evaluate the replies to monitor commands, and therefore require a monitor session.
+ */
 const clusterChecks: readonly [CheckName, (results: QueryResults, entity: string) => Check | readonly Check[]][] = [
   ['caps', checkCaps],
   ['clocks', checkClocks],

@@ -5,7 +5,7 @@ import type { HealthCheck } from '@cephwire/observe/json'
 import type { QueryResult, QueryResults } from './queries.js'
 import type { Check, Problem } from './check.js'
 
-/** Returns the active health checks, including muted ones. */
+/** Returns the health checks that a `ceph health detail` reply lists, including muted ones. */
 function activeChecks(health: QueryResult): readonly HealthCheck[] {
   return 'value' in health ? checksOf({ checks: fields(health.value)['checks'] }) : []
 }
@@ -15,19 +15,25 @@ export function healthCheck(health: QueryResult, code: string): HealthCheck | un
   return activeChecks(health).find(check => check.code === code)
 }
 
-/** Maximum number of detail lines shown per health check. */
+/** Maximum number of detail lines that `cephwire doctor` prints per Ceph health check. */
 const MAX_DETAILS = 5
-/** Maximum length of a health check message in the report, in characters. */
+/** Maximum length in characters of a Ceph health message that `cephwire doctor` prints. */
 const MAX_TEXT_LENGTH = 512
 
 export function detailsOf({ detail }: HealthCheck): readonly string[] {
   return detail.slice(0, MAX_DETAILS).map(text => cut(text, MAX_TEXT_LENGTH))
 }
 
-/** Health check codes that the `clocks` and `quorum` checks already report. */
+/**
+ * Ceph health codes that `cephwire doctor` omits from its general `health` check, because its `clocks` and `quorum`
+ * checks already report them.
+ */
 const reportedElsewhere: ReadonlySet<string> = new Set(['MON_CLOCK_SKEW', 'MON_DOWN'])
 
-/** Reports the MON_* and AUTH_* health checks. Other health checks do not affect connectivity. */
+/**
+ * Converts the cluster's MON_* and AUTH_* health warnings to `cephwire doctor` results. Only these two groups of
+ * warnings affect connectivity.
+ */
 export function checkHealth({ health }: Pick<QueryResults, 'health'>): readonly Check[] {
   if (!('value' in health)) return [skipped('health', 'The query failed or was denied')]
   const found = activeChecks(health).filter(
@@ -107,7 +113,10 @@ const explanations: Readonly<Record<string, Explanation>> = {
   ]
 }
 
-/** Checks for clock skew between the monitors. The client's clock is irrelevant. */
+/**
+ * Checks for clock skew between the monitors. The client's own clock is not checked, because it does not affect
+ * connecting.
+ */
 export function checkClocks({ timeSync, health }: Pick<QueryResults, 'timeSync' | 'health'>): Check {
   if (!('value' in timeSync)) return skipped('clocks', 'The query failed or was denied')
   const off = Object.entries(fields(fields(timeSync.value)['time_skew_status'])).flatMap(([name, status]) => {

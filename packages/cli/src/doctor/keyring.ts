@@ -7,7 +7,8 @@ import type { Credentials, KeySource, ResolvedConfig } from '@cephwire/mon-clien
 import type { Check, Problem } from './check.js'
 
 /**
- * Loads the client's key and checks the keyring. The report shows the key's type, never its secret.
+ * Loads the client's key and checks the keyring for `cephwire doctor`. The results show the key's type, never its
+ * secret.
  * @returns the check results and the credentials. The credentials are undefined if a required key cannot be loaded.
  */
 export async function checkKeyring(
@@ -30,8 +31,8 @@ export async function checkKeyring(
 }
 
 /**
- * Returns the first readable key file on the search path. If none is readable, returns the first file that failed with
- * EACCES.
+ * Returns the path of the first readable file among the configured keyring or keyfile paths. If none is readable,
+ * returns the first path that failed with EACCES.
  */
 async function fileOf(key: KeySource): Promise<string | undefined> {
   const paths = key.kind === 'key' ? [] : key.kind === 'keyfile' ? [key.path] : key.paths

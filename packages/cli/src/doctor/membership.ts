@@ -9,7 +9,8 @@ import type { ClusterView, Probe } from './probe.js'
 
 /**
  * Checks that at least one monitor establishes a session and sends its monmap.
- * @param options.isExplained whether another check already reports why there is no session
+ * @param options.isExplained whether a different `cephwire doctor` check, such as authentication, already explains a
+ *   missing session
  */
 export function checkSession(
   probes: readonly Probe[],

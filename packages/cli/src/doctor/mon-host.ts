@@ -98,22 +98,25 @@ function srvAdvice({ names }: DnsError): readonly string[] {
   ]
 }
 
-/** Monitor address to probe. */
+/** Monitor address that `cephwire doctor` tries to connect to. */
 export interface Target {
   readonly addr: EntityAddr
-  /** Address in mon_host syntax. */
+  /** Monitor address in mon_host syntax, such as `v2:10.0.0.1:3300`. */
   readonly text: string
   /** Monitor name, shared by all addresses of the same monitor. */
   readonly monitor: string
-  /** Whether the protocol was guessed because mon_host gives no `v1:` or `v2:` prefix. */
+  /**
+   * Whether the messenger version of a monitor address was guessed, because mon_host gives no `v1:` or `v2:` prefix.
+   */
   readonly guessed: boolean
   /**
-   * Role of the address under the configured ms_mode: tried first, used as a fallback if msgr2 fails, or never used.
+   * Role of a monitor address under the configured ms_mode: tried first, used as a fallback if msgr2 fails, or never
+   * used.
    */
   readonly use: 'first' | 'fallback' | 'never'
 }
 
-/** Returns the distinct addresses of the monitors as probe targets. */
+/** Returns the distinct addresses of the given monitors, for `cephwire doctor` to probe. */
 export function targetsOf(monitors: readonly NamedMonitor[], msMode: MsMode): readonly Target[] {
   // An address without protocol and port expands to two monitors: `noname-a` and `noname-a-legacy`.
   const nameOf = ({ name }: NamedMonitor): string => name.replace(/-legacy$/, '')

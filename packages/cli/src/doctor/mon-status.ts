@@ -11,7 +11,7 @@ export interface MonMapSummary {
   readonly epoch: number
   /** Monitors in rank order. */
   readonly monitors: readonly MonitorInfo[]
-  /** Allowed CEPH_CRYPTO_* key types, or undefined if the monitor does not report them. */
+  /** Cephx key types (CEPH_CRYPTO_*) that the monmap allows, or undefined if the monitor does not report them. */
   readonly ciphers: readonly number[] | undefined
   /** `min_mon_release` of the monmap, or 0 if the monitor does not report it. */
   readonly release: number

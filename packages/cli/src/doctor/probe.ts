@@ -11,28 +11,31 @@ import type { Proxy } from '../proxy.js'
 import type { Target } from './mon-host.js'
 import type { MonMapSummary, MonitorInfo, MonStatus } from './mon-status.js'
 
-/** State collected while probing one monitor address. */
+/** Information that `cephwire doctor` collects during a test connection (probe) to one monitor address. */
 interface ProbeState {
   readonly target: Target
   readonly method: AuthMethod
   /**
-   * Last phase that the probe reached. The messenger's handshake phases come first, then `PING`, `MAUTH`, `MAUTH_MORE`,
-   * `MONMAP` and finally `DONE`.
+   * Last phase that a test connection to a monitor reached. The messenger's handshake phases come first, then `PING`,
+   * `MAUTH`, `MAUTH_MORE`, `MONMAP` and finally `DONE`.
    */
   phase: string
   /** Negotiated protocol, such as `msgr2.1`. Undefined until the handshake completes. */
   protocol: string | undefined
   conMode: ConMode | undefined
-  /** Parsed ping reply. Over msgr1, monitors reply to pings without authentication. */
+  /**
+   * Monitor status, parsed from the monitor's reply to a ping. Over msgr1, monitors reply to pings without
+   * authentication.
+   */
   status: MonStatus | undefined
-  /** Summary of the monmap received in the session. */
+  /** Summary of the monmap that the probed monitor sent. */
   cluster: MonMapSummary | undefined
 }
 
 export interface Probe extends Readonly<ProbeState> {
-  /** Error that ended the probe early, if any. */
+  /** Error that ended the test connection to the monitor, if any. */
   readonly error: unknown
-  /** Whether the probe timed out. */
+  /** Whether the test connection to the monitor timed out. */
   readonly timedOut: boolean
   readonly millis: number
   /** Whether the connection went through a proxy. */
@@ -46,14 +49,14 @@ interface ProbeInit {
   readonly msMode: MsMode
   /** SOCKS5 proxy to connect through, or undefined for a direct connection. */
   readonly proxy: Proxy | undefined
-  /** Timeout for each auth method, in milliseconds. */
+  /** Timeout in milliseconds for one connection attempt. Each auth method is tried in a separate attempt. */
   readonly timeout: number
   readonly signal: AbortSignal
 }
 
 /**
- * Probes one monitor address, trying each auth method until the monitor supports one. A failure is reported in the
- * result's `error` field, not thrown.
+ * Makes a test connection to one monitor address, trying the client's auth methods in turn until the monitor supports
+ * one. A connection failure is returned in the result's `error` field.
  * @throws the abort reason if `init.signal` is aborted
  */
 export async function probe(target: Target, init: ProbeInit): Promise<Probe> {
@@ -146,7 +149,7 @@ async function runProbe(state: ProbeState, init: ProbeInit, signal: AbortSignal)
   }
 }
 
-/** Maximum number of unrelated messages to skip while waiting for a reply. */
+/** Maximum number of unrelated messages that `cephwire doctor` skips while waiting for a monitor's reply. */
 const MAX_SKIPPED_MESSAGES = 64
 
 async function nextMessage(messages: AsyncIterator<Message>, type: number): Promise<Message> {
@@ -158,7 +161,7 @@ async function nextMessage(messages: AsyncIterator<Message>, type: number): Prom
   throw new CodecError('The monitor sent other messages, but not the expected reply')
 }
 
-/** Cluster state aggregated from all probes. */
+/** Cluster state that `cephwire doctor` combines from the replies of all probed monitors. */
 export interface ClusterView {
   /** Summary of the newest monmap, or undefined if no monitor replied. */
   readonly cluster: MonMapSummary | undefined
@@ -182,7 +185,10 @@ export function viewOf(probes: readonly Probe[]): ClusterView {
   }
 }
 
-/** Returns whether a probe authenticated: during the handshake on msgr2, or through MAuth messages on msgr1. */
+/**
+ * Returns whether a test connection to a monitor completed authentication. Authentication is part of the handshake on
+ * msgr2, and uses MAuth messages on msgr1.
+ */
 export function isAuthenticated({ phase, protocol }: Probe): boolean {
   return protocol === 'msgr1' ? phase === 'MONMAP' || phase === 'DONE' : protocol !== undefined
 }

@@ -9,7 +9,7 @@ import type { Probe } from './probe.js'
 
 const SSH_COMMANDS = ['  ssh -N -D 1080 BASTION', '  cephwire --proxy socks5://127.0.0.1:1080 …']
 
-/** Advice to use a bastion host, shown when a monitor address cannot be reached directly. */
+/** Advice to connect through a bastion host, which `cephwire doctor` prints when it cannot reach a monitor directly. */
 export const bastionAdvice: readonly string[] = [
   'If this host is outside the public network of the cluster, connect through a bastion host:',
   ...SSH_COMMANDS
@@ -18,14 +18,17 @@ export const bastionAdvice: readonly string[] = [
 /** Proxy through which `cephwire doctor` probes the monitors, with the check results for that proxy. */
 interface ProxySetup {
   readonly proxy: Proxy | undefined
-  /** Returns the proxy checks for the completed probes, or an empty array if no proxy is configured. */
+  /**
+   * Returns the `cephwire doctor` results about the SOCKS5 proxy, given the outcome of the monitor connections. Returns
+   * an empty array if no proxy is configured.
+   */
   readonly checks: (probes: readonly Probe[]) => readonly Check[]
   /** Whether the proxy setting is malformed, in which case no connection may be attempted. */
   readonly isInvalid: boolean
 }
 
 /**
- * Resolves the proxy setting from the flags and the environment.
+ * Resolves the SOCKS5 proxy for `cephwire doctor` from the command line and the environment.
  * @throws UsageError for a malformed `--proxy`
  */
 export async function checkProxy(flags: Flags, env: Environment): Promise<ProxySetup> {
@@ -60,15 +63,15 @@ function unusable(error: ProxyError): Check {
   })
 }
 
-/** Returns the error from a monitor probe if the proxy itself caused the failure, otherwise undefined. */
+/** Returns the error of a failed monitor connection if the SOCKS5 proxy caused the failure, otherwise undefined. */
 export function proxyErrorOf({ error }: Probe): ProxyError | undefined {
   const cause = (error as { readonly cause?: unknown } | undefined)?.cause
   return cause instanceof ProxyError ? cause : undefined
 }
 
 /**
- * Builds the doctor finding for a monitor that sent no banner through the proxy. The exact cause is unknown, because
- * `ssh -D` reports success before it has connected to the target.
+ * Builds the problem that `cephwire doctor` reports when a monitor sends no banner through the SOCKS5 proxy. The exact
+ * cause is unknown, because an `ssh -D` proxy reports success before it has connected to the monitor.
  */
 export function unreachableThroughProxy({ target, timedOut, millis }: Probe, failure: string): Problem {
   return {

@@ -20,14 +20,17 @@ const queries = {
   commands: { prefix: 'get_command_descriptions' }
 } as const
 
-/** Replies by query name. `entity` is the reply to `auth get`, which contains the secret key. */
+/**
+ * Results of the monitor commands that `cephwire doctor` sends, keyed by a short name. The `entity` property holds the
+ * reply to `auth get`, which contains the client's secret key.
+ */
 export type QueryResults = Readonly<Record<keyof typeof queries | 'entity', QueryResult>>
 
 /**
- * Opens a monitor session and sends all diagnostic commands concurrently.
+ * Opens a monitor session and concurrently sends the diagnostic commands of `cephwire doctor`, such as `quorum_status`.
  * @param timeout total time for connecting and for all commands, in milliseconds
  * @returns the replies and the session, or `{ failure }` with an error message if no session can be established
- * @throws the signal's reason
+ * @throws the abort reason if `signal` is aborted
  */
 export async function queryCluster(
   options: MonClientOptions,
@@ -72,7 +75,7 @@ async function query(client: MonClient, command: { readonly prefix: string }, ti
   }
 }
 
-/** Checks that the entity has the mon and mgr caps needed to read the cluster status. */
+/** Checks that the client has the mon and mgr caps needed to read the cluster status. */
 export function checkCaps({ quorumStatus, entity: auth }: QueryResults, entity: string): Check {
   if ('denied' in quorumStatus) {
     return failed('caps', {

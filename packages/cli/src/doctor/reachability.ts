@@ -6,8 +6,8 @@ import type { Check, Problem } from './check.js'
 import type { ClusterView, Probe } from './probe.js'
 
 /**
- * Pattern of the probe phases that follow the banner and hello exchange. Reaching one of them proves that the peer is a
- * monitor.
+ * Pattern for the names of the connection phases that follow the messenger's banner and hello exchange. If a test
+ * connection reaches such a phase, `cephwire doctor` knows that the peer is a monitor.
  */
 const POST_HELLO_PHASES = /^(AUTH|SESSION|READY|PING|MAUTH|MONMAP|DONE)/
 
@@ -18,8 +18,8 @@ export function isReached(probe: Probe): boolean {
 }
 
 /**
- * Returns whether the probed address differs from the monitor's own address. Over msgr2, a monitor silently disconnects
- * a client in that case.
+ * Returns whether a connection failed because the dialed address differs from the address that the monitor advertises.
+ * Over msgr2, a monitor silently disconnects a client in that case.
  */
 function isAddressMismatch({ error, phase, timedOut }: Probe): boolean {
   const code = errorCode(error)
@@ -28,16 +28,19 @@ function isAddressMismatch({ error, phase, timedOut }: Probe): boolean {
   )
 }
 
-/** Returns whether a reachable monitor failed to establish a session for a reason other than rejecting the client. */
+/**
+ * Returns whether the connection to a reachable monitor failed or timed out before a session was established. A
+ * rejection of the client by the monitor does not count.
+ */
 export function isSessionFailure({ error, timedOut }: Probe): boolean {
   if (error === undefined || error instanceof AuthMethodRejectedError) return false
   return timedOut || !/MODE|FEATURES/.test(errorCode(error))
 }
 
 /**
- * Returns whether a probe suggests an MTU problem: it timed out waiting for the first reply larger than 1 KB, which is
- * AUTH_DONE or the ping reply. A lost quorum cannot be the cause, because monitors send both replies even without a
- * quorum.
+ * Returns whether a monitor connection shows signs of an MTU problem. The sign is a timeout while waiting for the first
+ * reply larger than 1 KB (AUTH_DONE or the ping reply). A lost quorum cannot cause that timeout, because monitors send
+ * both replies even without a quorum.
  */
 export function dropsLargePackets({ timedOut, phase }: Probe): boolean {
   return timedOut && (phase === 'PING' || phase.endsWith('_MORE'))
@@ -80,7 +83,7 @@ export function monitorsNotInMonMap(probes: readonly Probe[], { cluster, fsids }
   return new Set(all.map(({ target }) => target.monitor).filter(monitor => !known.has(monitor)))
 }
 
-/** Returns one `monitor` check for each probed address. */
+/** Returns one `cephwire doctor` result per probed monitor address, stating whether a monitor was reached there. */
 export function checkAddresses(probes: readonly Probe[], view: ClusterView): readonly Check[] {
   const reached = new Set(probes.filter(isReached).map(({ target }) => target.monitor))
   const works = probes.some(({ phase, target }) => phase === 'DONE' && target.use !== 'never')
@@ -132,7 +135,7 @@ function systemCode(error: unknown): string | undefined {
   return (error as { readonly cause?: NodeJS.ErrnoException } | undefined)?.cause?.code
 }
 
-/** Describes why no monitor was reached at the probed address. */
+/** Explains why `cephwire doctor` could not reach a monitor at an address. */
 function problemOf(probe: Probe, name = 'ID'): Problem {
   const { error, timedOut, phase, target } = probe
   const summary = reason(error)
@@ -189,8 +192,8 @@ function problemOf(probe: Probe, name = 'ID'): Problem {
 }
 
 /**
- * Builds the doctor finding for a port whose banner shows the wrong messenger version. Returns undefined for any other
- * failure.
+ * Builds the problem that `cephwire doctor` reports when a port speaks the wrong messenger version, such as msgr1 at a
+ * `v2:` address. Returns undefined if the connection failed for a different reason.
  */
 function wrongVersionProblem({ error, target }: Probe): Problem | undefined {
   const speaks = /speaks (msgr[12])/.exec(reason(error))?.[1]

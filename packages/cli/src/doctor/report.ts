@@ -4,7 +4,7 @@ import { formatCount, formatList } from './check.js'
 import type { Style } from '../terminal/span.js'
 import type { Check, CheckResult } from './check.js'
 
-/** Status labels by check result. They are ASCII and readable without colour. */
+/** Label that `cephwire doctor` prints for each check status. The labels are ASCII and readable without colour. */
 const labels: Readonly<Record<CheckResult, { readonly word: string; readonly style: Style }>> = {
   ok: { word: 'ok  ', style: 'good' },
   warning: { word: 'warn', style: 'warning' },
@@ -15,14 +15,14 @@ const labels: Readonly<Record<CheckResult, { readonly word: string; readonly sty
 const WIDTH = 80
 const INDENT = 5
 
-/** Formats the checks as report lines, without the final verdict. */
+/** Formats the check results of `cephwire doctor` as output lines, without the closing summary line. */
 export function formatChecks(checks: readonly Check[], { colour }: { readonly colour: boolean }): readonly string[] {
   return mergeSkipped(checks).flatMap(check => formatCheck(check, colour))
 }
 
 type Entry = Omit<Check, 'check'> & { readonly check: string }
 
-/** Merges checks that were skipped for the same reason into one entry. */
+/** Merges the `cephwire doctor` checks that were skipped for the same reason into one entry. */
 function mergeSkipped(checks: readonly Check[]): readonly Entry[] {
   const isLike = (a: Check, b: Check): boolean =>
     a.result === 'skipped' && b.result === 'skipped' && a.subject === undefined && a.summary === b.summary
@@ -49,7 +49,7 @@ function formatCheck(
   ]
 }
 
-/** Wraps a line of advice. Commands stay on one line so that they can be copied. */
+/** Word-wraps a line of advice from `cephwire doctor`. Shell commands are not wrapped, so that they can be copied. */
 function formatAdvice(text: string): readonly string[] {
   const line = escapeLine(text)
   if (line.startsWith('  ')) return [indented(`    ${line.slice(2)}`)]
@@ -58,7 +58,7 @@ function formatAdvice(text: string): readonly string[] {
 
 const indented = (line: string): string => ' '.repeat(INDENT) + line
 
-/** Word-wraps text to `width` columns. A longer word gets a line of its own. */
+/** Word-wraps text to `width` columns. A word longer than `width` gets a line of its own. */
 function wrap(text: string, width: number): readonly string[] {
   const lines: string[] = []
   let line = ''
@@ -73,7 +73,10 @@ function wrap(text: string, width: number): readonly string[] {
   return [...lines, line]
 }
 
-/** Returns the last line of the report: whether the cluster is usable, and which problem to fix first. */
+/**
+ * Returns the closing line of `cephwire doctor`, which states whether the cluster is usable and which problem to fix
+ * first.
+ */
 export function verdict(checks: readonly Check[]): string {
   const of = (wanted: CheckResult): readonly Check[] => checks.filter(({ result }) => result === wanted)
   const [failures, warnings] = [of('failed'), of('warning')]

@@ -146,10 +146,13 @@ const prefixes: ReadonlySet<string> = new Set(
   Object.entries(permitted).flatMap(([first, rests]) => rests.map(rest => `${first} ${rest}`.trimEnd()))
 )
 
-/** Commands that print config option values. settings.ts redacts the values that could be secrets. */
+/** Ceph commands that print config option values. The MCP server redacts possible secrets in their output. */
 export const settingsCommands: ReadonlySet<string> = new Set(['config dump', 'config get', 'config show'])
 
-/** Arguments that are forced, by command prefix, to keep secrets out of the output. The caller cannot override them. */
+/**
+ * Argument values that the MCP server forces on certain Ceph commands to keep secrets out of their output, keyed by
+ * command prefix. The AI assistant cannot override them.
+ */
 const forcedArguments: Readonly<Record<string, Readonly<Record<string, ArgValue>>>> = {
   // The audit log contains other clients' commands, including the values that they set.
   'log last': { channel: 'cluster' },
@@ -159,12 +162,19 @@ const forcedArguments: Readonly<Record<string, Readonly<Record<string, ArgValue>
   'orch ps': { format: 'plain' }
 }
 
-/** Returns whether a command is read-only, not obsolete, and on the allowlist for AI assistants. */
+/**
+ * Returns whether the MCP server may run a Ceph command. The command must be allowlisted and read-only, and must not be
+ * obsolete.
+ */
 export function isPermitted({ sig, perm, flags }: CommandDescription): boolean {
   return perm === 'r' && (flags & CommandFlag.Obsolete) === 0 && prefixes.has(prefixOf(sig).join(' '))
 }
 
-/** Applies the allowlist. Returns the command with its forced arguments, or the reason for denying it. */
+/**
+ * Checks a Ceph command against the MCP server's allowlist.
+ * @returns the reason for a refusal, or else the command to run, with any arguments added that keep secrets out of its
+ *   output
+ */
 export function permit(
   command: CommandObject,
   description: CommandDescription,

@@ -31,13 +31,14 @@ type Client = Pick<MonClient, 'command'>
 export interface CephToolInput extends Paging {
   /** Command line without the leading `ceph`, such as `osd pool get rbd size`. */
   readonly command: string
-  /** Additional arguments by name. Use an array for a repeated argument. */
+  /** Named arguments to add to the Ceph command line. Use an array for a repeated argument. */
   readonly arguments?: Readonly<Record<string, unknown>> | undefined
   readonly format?: 'plain' | 'json' | undefined
 }
 
 /**
- * Validates a command, runs it if it is on the allowlist, and returns its output as a tool result.
+ * Runs a Ceph command for the `ceph` MCP tool and returns its output as a tool result. The command is first validated
+ * and checked against the allowlist.
  * @throws any error of `client.command()`
  */
 export async function runCommand(
@@ -72,7 +73,7 @@ export async function runCommand(
 }
 
 /**
- * Lists the cluster's commands that are on the allowlist, with usage and help.
+ * Lists the Ceph commands that the MCP server allows on this cluster, with their usage and help text.
  * @throws any error of `client.command()`
  */
 export async function listCommands(client: Client, paging: Paging, signal: AbortSignal): Promise<ToolResult> {
@@ -88,7 +89,7 @@ async function describe(client: Client, signal: AbortSignal): Promise<readonly C
 }
 
 /**
- * Converts the tool input to argv.
+ * Converts the input of the `ceph` MCP tool to an argv array.
  * @throws ArgumentError for an unterminated quote
  */
 function toArgv({ command, arguments: more = {} }: CephToolInput): readonly string[] {
@@ -101,7 +102,7 @@ function toArgv({ command, arguments: more = {} }: CephToolInput): readonly stri
   return [...words, ...named]
 }
 
-/** Reduces JSON indentation from Ceph's four spaces to one, to save tokens. */
+/** Reduces the indentation of Ceph's JSON output from four spaces to one, to save LLM tokens. */
 function compactJson(json: string): string {
   return json.replace(/^ +/gm, indent => ' '.repeat(indent.length / 4))
 }

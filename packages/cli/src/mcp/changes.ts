@@ -5,12 +5,12 @@ import type { MonClient } from '@cephwire/mon-client'
 import type { Change } from '../watch/kinds.js'
 
 /**
- * Cluster state that the MCP change history watches: health and the cluster maps. The cluster log is excluded because
- * its audit channel contains other clients' commands.
+ * Subscriptions whose changes the MCP server records: health and the cluster maps. The cluster log is excluded because
+ * its audit channel contains the commands of all clients.
  */
 const watched = ['health', 'monmap', 'osdmap', 'mgrmap', 'fsmap', 'servicemap'] as const
 
-/** Maximum number of changes kept in the history. */
+/** Maximum number of recent cluster changes that the MCP server keeps. */
 export const MAX_CHANGES = 1000
 
 /** Description of a cluster change, together with its sequence number in the change history. */
@@ -25,12 +25,12 @@ export class ChangeHistory {
   #last = 0
   readonly #listeners = new Set<() => void>()
   /**
-   * Names of the watched maps and reports whose first update has not arrived yet. The servicemap is excluded, since a
-   * cluster may have no services.
+   * Names of the monitor subscriptions, such as `health` or `osdmap`, whose first update has not arrived yet. The
+   * servicemap is never awaited, since a cluster may have no services.
    */
   readonly #expected = new Set<string>(watched.filter(name => name !== 'servicemap'))
 
-  /** Sequence number of the newest change, or 0 if there is none. */
+  /** Sequence number of the newest recorded cluster change, or 0 if there is none. */
   get last(): number {
     return this.#last
   }
@@ -40,7 +40,10 @@ export class ChangeHistory {
     return this.#expected.size === 0
   }
 
-  /** Records changes until the signal aborts. The first entries describe the initial state of the cluster. */
+  /**
+   * Records health and cluster map changes until `signal` is aborted. The first entries describe the initial state of
+   * the cluster.
+   */
   async follow(client: MonClient, signal: AbortSignal): Promise<void> {
     const watching = { client, signal, now: Date.now, warn: () => Promise.resolve() }
     const follow = (name: (typeof watched)[number]): Promise<void> => {
@@ -67,13 +70,13 @@ export class ChangeHistory {
     for (const listener of this.#listeners) listener()
   }
 
-  /** Registers a listener that is called after each change. Returns an unsubscribe function. */
+  /** Registers a listener that is called after each recorded cluster change. Returns an unsubscribe function. */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener)
     return () => void this.#listeners.delete(listener)
   }
 
-  /** Returns the retained changes with a sequence number above `number`, oldest first. */
+  /** Returns the recorded cluster changes with a sequence number above `number`, oldest first. */
   after(number: number): readonly NumberedChange[] {
     return this.#changes.filter(change => change.number > number)
   }

@@ -10,8 +10,8 @@ import type { CommandLine } from '../client.js'
 import type { Io } from '../io.js'
 
 /**
- * Default timeout for a monitor command, overridden by `--rados-mon-op-timeout`. The resulting error explains why the
- * command timed out.
+ * Default timeout for a monitor command sent by the MCP server. `--rados-mon-op-timeout` overrides it. On expiry, the
+ * command fails with an error that explains the cause.
  */
 const COMMAND_TIMEOUT_MS = 20_000
 
@@ -23,8 +23,8 @@ export interface Connected {
 }
 
 /**
- * Lazy cluster connection of the MCP server. It connects on first use, and a failed attempt is retried on the next
- * call, so the server survives a cluster outage.
+ * The MCP server's connection to the cluster, opened on first use. A failed connection attempt is retried on the next
+ * tool call, so the server survives a cluster outage.
  */
 export class Cluster {
   readonly #line: CommandLine
@@ -38,8 +38,8 @@ export class Cluster {
   }
 
   /**
-   * Returns the shared connection, connecting first if necessary.
-   * @throws any error of mon-client's `connect()`, or the signal's reason
+   * Returns the cluster connection that all MCP tool calls share, connecting first if necessary.
+   * @throws any error from connecting to the monitors, or the abort reason if `signal` is aborted
    */
   connected(signal: AbortSignal): Promise<Connected> {
     this.#connected ??= this.#connect()
@@ -81,9 +81,10 @@ export class Cluster {
 }
 
 /**
- * Waits until a condition is true or the timeout expires. The condition is evaluated after each change of `subject`.
+ * Waits until `condition()` returns true or the timeout expires. The condition is evaluated again whenever `subject`
+ * reports a change.
  * @param timeout maximum wait in milliseconds
- * @throws the signal's reason
+ * @throws the abort reason if `signal` is aborted
  */
 export async function until(
   condition: () => boolean,

@@ -10,8 +10,8 @@ import type { CommandLine } from '../client.js'
 import type { Io } from '../io.js'
 
 /**
- * Runs `cephwire mcp`, a Model Context Protocol server on stdin and stdout, until stdin closes or the signal aborts.
- * The server starts even if the cluster is unreachable; the tools then report the error.
+ * Runs `cephwire mcp`, a Model Context Protocol server on stdin and stdout, until stdin closes or `io.signal` is
+ * aborted. The server starts even if the cluster is unreachable. Tool calls then return the connection error.
  */
 export async function mcpCommand(line: CommandLine, io: Io): Promise<number> {
   const { args } = line

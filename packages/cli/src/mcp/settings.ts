@@ -4,7 +4,7 @@ import type { CommandObject } from '@cephwire/commands/words'
 import type { MonClient } from '@cephwire/mon-client'
 
 /**
- * Config option types whose values cannot be a password or key. String options are excluded, because they can. Mgr
+ * Ceph config option types whose values can never be a password or key, so the MCP server does not redact them. Mgr
  * module options use the same type names. See Option::type_to_c_type_str() in src/common/options.h.
  */
 const nonSecretTypes: ReadonlySet<string> = new Set([

@@ -6,21 +6,20 @@ import type { Stage } from '../errors.js'
 /** Result of an MCP tool call, in the shape of the protocol's `CallToolResult`. */
 export type ToolResult = { content: { type: 'text'; text: string }[]; isError?: boolean }
 
-/** Filter and paging options for a long tool result. */
+/** Filter and paging options for a long MCP tool result. */
 export interface Paging {
-  /** Case-insensitive substring that a line must contain to be returned. */
+  /** Filter for an MCP tool result: only lines that contain this text are returned. Case-insensitive. */
   readonly contains?: string | undefined
-  /** Number of the first line to return, starting at 1. */
+  /** Number of the first line of an MCP tool result to return, starting at 1. */
   readonly from_line?: number | undefined
 }
 
-/** Maximum length of a tool result in characters, about 10,000 tokens. */
+/** Maximum length of an MCP tool result in characters, about 10,000 LLM tokens. */
 export const MAX_RESULT_LENGTH = 30_000
 
 /**
  * Builds an MCP tool result of bounded size. A truncated result ends with a note that explains how to fetch the rest.
- * @param narrowHint an additional way to narrow the result, such as `command arguments`, for the truncation note to
- *   suggest
+ * @param narrowHint suggestion in that note for getting less output, such as `command arguments`
  */
 export function toolResult(
   text: string,
@@ -62,10 +61,13 @@ export function errorResult(text: string): ToolResult {
   return { ...toolResult(text), isError: true }
 }
 
-/** Error kinds that need no extra advice: the cluster rejected the command, or its arguments are invalid. */
+/**
+ * Kinds of errors that an MCP tool returns without troubleshooting advice: a command that the cluster rejected, and
+ * invalid arguments.
+ */
 const selfExplanatory: ReadonlySet<unknown> = new Set(['command', 'ERR_CEPH_ARGUMENT'])
 
-/** Converts a thrown error to an error result, with advice on which tool to call next. */
+/** Converts a thrown error to an MCP error result, with advice on which tool the AI assistant should call next. */
 export function failureResult(error: unknown, stage: Stage): ToolResult {
   if (selfExplanatory.has(kindOf(error))) return errorResult(`Error: ${withoutErrnoText(error as Error)}`)
   const advice =
@@ -76,8 +78,8 @@ export function failureResult(error: unknown, stage: Stage): ToolResult {
 }
 
 /**
- * Escapes control characters and redacts cephx keys. Even an allowlisted command can return a key, for example inside a
- * log line.
+ * Escapes control characters and redacts cephx keys in the text of an MCP tool result. Even an allowlisted Ceph command
+ * can print a key, for example inside a log line.
  */
 function sanitize(text: string): string {
   return redactKeys(escapeText(text))

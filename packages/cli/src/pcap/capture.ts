@@ -9,7 +9,7 @@ export interface Packet {
   /** Link-layer header type (LINKTYPE_*). */
   readonly linkType: number
   readonly bytes: Uint8Array
-  /** Packet length on the wire. `bytes` is shorter if the snapshot length truncated the packet. */
+  /** Packet length on the wire. The captured bytes are shorter if the capture's snaplen truncated the packet. */
   readonly originalLength: number
 }
 
@@ -33,7 +33,7 @@ const IF_TSRESOL = 9
 
 /**
  * Yields the packets of a pcap or pcapng file.
- * @throws FileError if the file has another format, is malformed or is truncated
+ * @throws FileError if the file is neither pcap nor pcapng, is malformed or is truncated
  */
 export async function* packetsOf(input: ByteReader): AsyncGenerator<Packet, void> {
   const first = await input.read(headers.magic.little.size)
@@ -149,7 +149,9 @@ function enhancedPacket(body: Uint8Array, order: Order, interfaces: readonly Int
   return { at: Number((time * 1_000_000n) / units), linkType, bytes, originalLength: fields.originalLength }
 }
 
-/** Parses a pcapng Simple Packet Block. It has no timestamp, so it inherits that of the previous packet. */
+/**
+ * Parses a pcapng Simple Packet Block. This block type has no timestamp, so the previous packet's timestamp is used.
+ */
 function simplePacket(body: Uint8Array, order: Order, first: Interface | undefined, at: number): Packet {
   const originalLength = headers.magic[order].read(body)?.magic
   if (first === undefined || originalLength === undefined)

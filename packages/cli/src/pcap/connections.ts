@@ -8,7 +8,9 @@ import type { RecordedEvent } from '@cephwire/messenger/recorded'
 import type { Endpoint, Segment } from './segment.js'
 import type { Chunk } from './stream.js'
 
-/** Messenger event in a capture, with the addresses of its sender and receiver. */
+/**
+ * Ceph messenger event, such as a decoded frame, in a packet capture, with the addresses of its sender and receiver.
+ */
 export interface CapturedEvent {
   readonly event: RecordedEvent
   /** Sender address, such as `10.0.0.1:50000`. */
@@ -16,23 +18,29 @@ export interface CapturedEvent {
   readonly to: string
 }
 
-/** Resource limits for decoding a capture (see docs/limits.md). */
+/** Resource limits for decoding a packet capture (see docs/limits.md). */
 interface ConnectionLimits {
-  /** Maximum number of tracked connections. Beyond it, the least recently active connection is evicted. */
+  /**
+   * Maximum number of TCP connections tracked while decoding a packet capture. When the limit is exceeded, the least
+   * recently active connection is evicted.
+   */
   readonly maxConnections: number
-  /** Maximum number of bytes buffered across all connections, in out-of-order segments and incomplete frames. */
+  /**
+   * Maximum number of bytes buffered while decoding a packet capture. It covers the out-of-order segments and
+   * incomplete frames of all TCP connections.
+   */
   readonly maxHeldBytes: number
 }
 
 const defaultLimits: ConnectionLimits = { maxConnections: 10_000, maxHeldBytes: 512 * 1024 * 1024 }
 
-/** One TCP connection with its two directions. */
+/** State of one TCP connection in a packet capture, covering both directions. */
 interface Connection {
   readonly client: Endpoint
   readonly names: Readonly<Record<Side, string>>
   readonly streams: Readonly<Record<Side, TcpStream>>
   readonly session: RecordedSession
-  /** Initial sequence number of the client, if its SYN was captured. */
+  /** Initial TCP sequence number of the client, if its SYN was captured. */
   readonly syn: number | undefined
   heldBytes: number
 }
@@ -43,7 +51,7 @@ export class Connections {
   readonly #open = new Map<string, Connection>()
   readonly #limits: ConnectionLimits
   #heldBytes = 0
-  /** Number of connections identified as msgr1 or msgr2. */
+  /** Number of TCP connections in the packet capture that were identified as msgr1 or msgr2. */
   cephConnectionCount = 0
 
   constructor(limits: ConnectionLimits = defaultLimits) {
@@ -51,7 +59,8 @@ export class Connections {
   }
 
   /**
-   * Processes a TCP segment and returns the events that it completes.
+   * Processes a captured TCP segment and returns the messenger events, such as complete frames, that can now be
+   * decoded.
    * @throws FileError if the buffered bytes exceed `maxHeldBytes`
    */
   push(segment: Segment): readonly CapturedEvent[] {
@@ -79,7 +88,10 @@ export class Connections {
     return captured
   }
 
-  /** Closes all connections and returns the events for their remaining buffered data. */
+  /**
+   * Closes all tracked TCP connections at the end of a packet capture, and returns the messenger events decoded from
+   * their remaining buffered data.
+   */
   end(): readonly CapturedEvent[] {
     return [...this.#open].flatMap(([key, connection]) => this.#end(key, connection))
   }
@@ -136,7 +148,7 @@ function named({ names }: Connection, event: RecordedEvent): CapturedEvent {
   return { event, from: names[event.from], to: names[event.from === 'client' ? 'server' : 'client'] }
 }
 
-/** Creates the state of a connection from its first captured segment. */
+/** Creates the tracking state for a TCP connection from its first captured segment. */
 function open(segment: Segment): Connection {
   const { source, destination, sequence, flags } = segment
   const isSyn = (flags & TcpFlag.Syn) !== 0
@@ -156,7 +168,7 @@ function open(segment: Segment): Connection {
   }
 }
 
-/** Returns a connection key that is the same for both directions. */
+/** Returns a map key that identifies the TCP connection of a segment. Both directions yield the same key. */
 function keyOf({ source, destination }: Segment): string {
   const a = textOf(source)
   const b = textOf(destination)

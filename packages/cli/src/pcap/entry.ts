@@ -8,7 +8,7 @@ import type { CapturedEvent } from './connections.js'
 
 /** Fields of one output line of `decode --pcap`. Undefined fields are omitted. */
 interface Entry {
-  /** Seconds since the first packet. */
+  /** Time in seconds since the first packet of the capture. */
   readonly time: number
   readonly from: string
   readonly to: string
@@ -21,7 +21,7 @@ interface Entry {
   /** Message type name, such as `MMonCommand`. */
   readonly message?: string | undefined
   readonly summary?: string | undefined
-  /** Remark about data that could not be decoded, with the reason. */
+  /** Remark that explains why part of the captured data could not be decoded. */
   readonly note?: string | undefined
 }
 
@@ -29,7 +29,7 @@ interface Entry {
 const MAX_SUMMARY_LENGTH = 500
 
 /**
- * Converts a captured event to the fields of an output line.
+ * Converts a captured messenger event to the fields of one output line of `cephwire decode --pcap`.
  * @param time seconds since the first packet
  */
 export function entryOf({ event, from, to }: CapturedEvent, time: number): Entry {
@@ -64,8 +64,8 @@ function frameEntry(frame: RecordedFrame): Omit<Entry, 'time' | 'from' | 'to'> {
 }
 
 /**
- * Former names of message type numbers that Ceph has reused. Up to Luminous these numbers were OSD-to-OSD messages;
- * later releases use them between OSDs and monitors.
+ * Former names of the message type numbers that Ceph has reused. Up to Luminous, these numbers identified messages
+ * between OSDs. In later releases they identify messages between OSDs and monitors.
  */
 const reused: ReadonlyMap<number, string> = new Map([
   [76, 'MOSDSubOp'],
@@ -84,7 +84,10 @@ function textOf({ protocol, tag, segments, message }: RecordedFrame): string {
   return protocol === 'msgr2' && tag !== 0 ? frameText(tag, segments[0]!) : ''
 }
 
-/** Formats an entry as text: `0.001234 10.0.0.1:50000 > 10.0.0.2:3300 MESSAGE [41, 79] seq=3 tid=1 MMonCommand …`. */
+/**
+ * Formats one line of `cephwire decode --pcap` output as text:
+ * `0.001234 10.0.0.1:50000 > 10.0.0.2:3300 MESSAGE [41, 79] seq=3 tid=1 MMonCommand …`.
+ */
 export function plainLine({ time, from, to, frame, sizes, seq, tid, message, summary, note }: Entry): string {
   const words = [
     `${time.toFixed(6)} ${from} > ${to}`,
@@ -98,7 +101,7 @@ export function plainLine({ time, from, to, frame, sizes, seq, tid, message, sum
   return escapeLine(words.filter(word => typeof word === 'string').join(' '))
 }
 
-/** Formats an entry as one line of JSON. */
+/** Formats one line of `cephwire decode --pcap` output as JSON. */
 export function jsonLine(entry: Entry): string {
   return stringify({ ...entry })
 }

@@ -23,7 +23,10 @@ export function authMethodName(method: number): string {
 
 const seq = (bytes: Uint8Array): string => `seq=${decode(seqCodec, bytes)}`
 
-/** Summary formatters for msgr2 control frames, by tag. For cephx payloads they show only the size. */
+/**
+ * Functions that summarize a msgr2 control frame in one line, keyed by frame tag. A cephx payload is shown only as its
+ * size.
+ */
 const texts: Readonly<Partial<Record<number, (bytes: Uint8Array) => string>>> = {
   [Tag.Hello]: bytes => entityTypeName(decode(helloCodec, bytes).entityType),
   [Tag.AuthRequest](bytes) {

@@ -87,16 +87,22 @@ function range(epochs: readonly number[]): string {
   return first === last ? `${first}` : `${first}..${last}`
 }
 
-/** Pattern for commands that may carry a secret, such as `config-key set`, `registry-login` or `rgw_secret` options. */
+/**
+ * Pattern that detects Ceph commands which may contain a secret, such as `config-key set`, `registry-login`, or a
+ * command that sets an `rgw_secret` option.
+ */
 const SENSITIVE = /pass|secret|key|token|cred|cert/i
 
 /**
- * Command arguments that are never redacted, because they hold only identifiers. The `key` argument of `config-key`
- * commands is not redacted either.
+ * Names of the Ceph command arguments that `cephwire decode --pcap` never redacts, because their values are only
+ * identifiers.
  */
 const names: ReadonlySet<string> = new Set(['prefix', 'name', 'who', 'entity', 'format', 'target'])
 
-/** Formats a command as JSON. If it may contain a secret, argument values are replaced by their length. */
+/**
+ * Formats a captured Ceph command as JSON. If the command may contain a secret, its argument values are replaced by
+ * their lengths. Identifiers, such as the `key` of a `config-key` command, stay visible.
+ */
 function commandText(cmd: readonly string[]): string {
   return cmd.map(formatCommand).join(' ')
 }

@@ -13,10 +13,10 @@ export interface Segment {
   readonly destination: Endpoint
   readonly sequence: number
   readonly acknowledgment: number
-  /** A mask of {@link TcpFlag}. */
+  /** TCP header flags, as a bit mask of {@link TcpFlag}. */
   readonly flags: number
   readonly payload: Uint8Array
-  /** Number of payload bytes that were cut off by the snapshot length. */
+  /** Number of TCP payload bytes that the capture's snaplen cut off. */
   readonly missing: number
 }
 

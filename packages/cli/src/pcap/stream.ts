@@ -1,6 +1,6 @@
 import { copyBytes } from '@cephwire/codec'
 
-/** In-order stream bytes, followed by a gap of `missing` bytes that were not captured. */
+/** Contiguous bytes of a reassembled TCP stream, followed by a gap of `missing` bytes that were not captured. */
 export interface Chunk {
   readonly bytes: Uint8Array
   readonly missing: number
@@ -11,9 +11,9 @@ interface BufferedSegment extends Chunk {
   readonly sequence: number
 }
 
-/** Maximum number of out-of-order bytes buffered per direction. */
+/** Maximum number of out-of-order bytes buffered for each direction of a captured TCP connection. */
 const MAX_BUFFERED_BYTES = 4 * 1024 * 1024
-/** Estimated memory overhead per buffered segment, in bytes. */
+/** Estimated memory overhead per buffered TCP segment, in bytes. */
 const SEGMENT_OVERHEAD_BYTES = 256
 
 const EMPTY = new Uint8Array(0)
@@ -26,7 +26,7 @@ const distance = (a: number, b: number): number => (a - b) | 0
  * that the peer acknowledged but the capture lacks are reported as a gap.
  */
 export class TcpStream {
-  /** Next expected sequence number, once known. */
+  /** Next expected TCP sequence number, once known. */
   #next: number | undefined
   /** Out-of-order segments, sorted by sequence number. */
   #buffered: BufferedSegment[] = []
@@ -40,17 +40,17 @@ export class TcpStream {
     return this.#heldBytes
   }
 
-  /** Whether all bytes up to the FIN have arrived. */
+  /** Whether all bytes of the TCP stream up to its FIN have arrived. */
   get finished(): boolean {
     return this.#end !== undefined && this.#next !== undefined && distance(this.#end, this.#next) <= 0
   }
 
-  /** Sets the initial sequence number, unless data has already been seen. */
+  /** Sets the initial sequence number of the TCP stream. Has no effect if the stream has already received data. */
   begin(sequence: number): void {
     this.#next ??= sequence >>> 0
   }
 
-  /** Records the sequence number of the FIN. */
+  /** Records the sequence number of the TCP FIN that ends the stream. */
   finish(sequence: number): void {
     this.#end = sequence >>> 0
   }
@@ -61,7 +61,7 @@ export class TcpStream {
     this.#acknowledged = isAfterFin ? this.#end : sequence
   }
 
-  /** Adds a TCP segment and returns the bytes that are now in order. */
+  /** Adds a captured TCP segment to the stream, and returns the bytes that can now be delivered in order. */
   push(sequence: number, payload: Uint8Array, missing: number): readonly Chunk[] {
     const length = payload.length + missing
     if (this.#next === undefined) {
@@ -82,7 +82,7 @@ export class TcpStream {
     return chunks
   }
 
-  /** Flushes the stream: returns all buffered bytes, with the gaps between them. */
+  /** Ends the TCP stream and returns all bytes that are still buffered, with the gaps between them. */
   end(): readonly Chunk[] {
     const chunks: Chunk[] = []
     while (this.#buffered.length > 0) this.#skipTo(this.#buffered[0]!.sequence, chunks)
@@ -90,7 +90,10 @@ export class TcpStream {
     return chunks
   }
 
-  /** Appends the unseen bytes of a segment that starts at or before the next expected sequence number. */
+  /**
+   * Appends a TCP segment to the reassembled stream, dropping any bytes that were already delivered. The segment must
+   * start at or before the next expected sequence number.
+   */
   #append({ sequence, bytes, missing }: BufferedSegment, chunks: Chunk[]): void {
     const known = -distance(sequence, this.#next!)
     const length = bytes.length + missing
@@ -123,7 +126,7 @@ export class TcpStream {
     if (taken > 0) this.#buffered.splice(0, taken)
   }
 
-  /** Advances to `sequence`, reporting the missing bytes as gaps. */
+  /** Advances the TCP stream to `sequence`, and reports the bytes that were never captured as gaps. */
   #skipTo(sequence: number, chunks: Chunk[]): void {
     for (;;) {
       const first = this.#buffered[0]?.sequence

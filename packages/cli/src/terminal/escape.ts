@@ -3,14 +3,14 @@ import { redactSecrets } from '../redact.js'
 import type { Json } from '@cephwire/codec'
 
 /**
- * Characters unsafe for a terminal: controls except newline and tab, line separators, bidirectional controls, invisible
- * characters and lone surrogates.
+ * Pattern of the characters that are unsafe to print on a terminal: control characters (except newline and tab), line
+ * separators, bidirectional controls, invisible characters and lone surrogates.
  */
 const unsafe =
   // eslint-disable-next-line no-control-regex -- the pattern exists to find control characters
   /[\0-\x08\x0b-\x1f\x7f-\x9f\xad\u061c\u200b\u200e\u200f\u2028\u2029\u202a-\u202e\u2066-\u2069\ufeff\p{Cs}]/gu
 
-/** Escapes characters in untrusted text that could control a terminal, in the form `\u{1b}`. */
+/** Escapes the characters in untrusted text that could control a terminal. For example, ESC becomes `\u{1b}`. */
 export function escapeText(text: string): string {
   return text.replace(unsafe, char => `\\u{${char.codePointAt(0)!.toString(16)}}`)
 }
@@ -29,14 +29,18 @@ export function escapeJson(json: string): string {
 export const stringify = (json: Json): string => escapeJson(stringifyJson(json))
 
 /**
- * Truncates long text with an ellipsis. Secrets are redacted first, because a partial secret would not be recognized.
+ * Truncates long text with an ellipsis. Secrets are redacted before truncating, because redaction would not recognize a
+ * secret that has been cut short.
  */
 export function cut(raw: string, length = 64): string {
   const text = redactSecrets(raw)
   return text.length > length ? `${text.slice(0, length)}…` : text
 }
 
-/** Decodes cluster output as text, and escapes control characters if the stream is a terminal. */
+/**
+ * Decodes the output of a Ceph command as text. Control characters are escaped if the text will be written to a
+ * terminal.
+ */
 export function forTerminal(
   output: { readonly isTTY?: boolean },
   text: string | Uint8Array,

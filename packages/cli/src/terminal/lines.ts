@@ -20,7 +20,7 @@ export class TerminalLines {
   /** Callback for a ^C that arrives while a command is running. */
   interrupted: () => void = () => undefined
 
-  /** Opens the prompt. Both stdin and stdout of `io` must be terminals. */
+  /** Opens an interactive readline prompt. Both `io.stdin` and `io.stdout` must be terminals. */
   constructor(io: Io, prompt: string, complete: Completer) {
     this.#readline = createInterface({
       input: io.stdin as unknown as NodeJS.ReadableStream,

@@ -12,8 +12,8 @@ const SPINNER_FRAMES = ['|', '/', '-', '\\']
 const ERASE = '\r\x1b[K'
 
 /**
- * Awaits a promise while showing a spinner with a label and the elapsed time. The spinner appears on stderr, only on a
- * terminal and only after a delay, and is erased at the end.
+ * Awaits a promise while showing a spinner with a label and the elapsed time on stderr. The spinner appears after a
+ * delay, and only if stderr is a terminal. It is erased when the promise settles.
  * @param label text such as `waiting for the cluster`, or a function that builds the whole text from the elapsed
  *   milliseconds
  */

@@ -1,6 +1,6 @@
 import type { Io, Output } from '../io.js'
 
-/** The subset of `tty.WriteStream` that the full-screen view uses. */
+/** The subset of `tty.WriteStream` that `cephwire top` needs to draw its screen. */
 interface TtyOutput extends Output {
   readonly isTTY: true
   readonly columns: number
@@ -9,7 +9,7 @@ interface TtyOutput extends Output {
   off(event: 'resize', listener: () => void): unknown
 }
 
-/** The subset of `tty.ReadStream` that the full-screen view uses. */
+/** The subset of `tty.ReadStream` that `cephwire top` needs to read key presses. */
 interface TtyInput {
   readonly isTTY: true
   setRawMode(raw: boolean): unknown
@@ -22,7 +22,10 @@ interface TtyInput {
 interface TerminalEvents {
   /** Callback for a key press. It receives the character or escape sequence, such as `q`, `\x03` or `\x1b[A`. */
   readonly key: (key: string) => void
-  /** Callback for when the screen must be redrawn: after a resize, or when the process resumes from suspension. */
+  /**
+   * Callback that requests a redraw. It runs after the terminal is resized, and when the process resumes from
+   * suspension.
+   */
   readonly resized: () => void
   readonly hungUp: () => void
 }
@@ -87,7 +90,7 @@ export class Terminal {
     if (this.#open && text !== '') this.#output.write(text, () => undefined)
   }
 
-  /** Restores the original screen and removes all listeners. Idempotent. */
+  /** Leaves the terminal's alternate screen and removes all event listeners. Idempotent. */
   close(): void {
     clearTimeout(this.#suspendCheck)
     this.#leave()
@@ -128,8 +131,8 @@ const keys = /\x1b\[[\d;]*[A-Za-z~]|\x1bO[A-Z]|[^]/gu
 
 const SUSPEND = '\x1a'
 /**
- * Time in milliseconds to wait after sending SIGTSTP. If the process is still running by then, the signal is assumed to
- * have been ignored.
+ * Time in milliseconds that the process waits after sending itself SIGTSTP for ^Z. If the process has not been
+ * suspended by then, the signal is assumed to have been ignored.
  */
 const SUSPEND_CHECK_MS = 100
 
@@ -159,7 +162,7 @@ export class Canvas {
   #lines: readonly string[] = []
   #needsRepaint = true
 
-  /** Forces the next draw() to repaint every line. */
+  /** Forgets the previously drawn screen, so that the next `draw()` repaints every line. */
   clear(): void {
     this.#needsRepaint = true
   }
@@ -179,7 +182,7 @@ export class Canvas {
   }
 }
 
-/** Throttle that runs a callback on request, at most once per `interval` milliseconds. */
+/** Rate limiter that runs a callback when requested, but at most once per `interval` milliseconds. */
 export class Throttle {
   readonly #interval: number
   readonly #callback: () => void
@@ -198,7 +201,7 @@ export class Throttle {
     this.#timer = setTimeout(() => this.runNow(), Math.max(0, wait))
   }
 
-  /** Runs the callback immediately, bypassing the throttle. */
+  /** Runs the throttled callback immediately, ignoring the rate limit. */
   runNow(): void {
     clearTimeout(this.#timer)
     this.#timer = undefined
@@ -213,7 +216,7 @@ export class Throttle {
   }
 }
 
-/** Returns the terminal size of stdout or else stderr, or 80 × 25 if neither is a terminal. */
+/** Returns the size of the terminal on stdout, falling back to stderr. Returns 80 × 25 if neither is a terminal. */
 export function terminalSize({ stdout, stderr }: Pick<Io, 'stdout' | 'stderr'>): {
   readonly rows: number
   readonly columns: number

@@ -4,7 +4,10 @@ import type { Output } from '../io.js'
 /** Semantic style of a text span, which determines its colour. */
 export type Style = 'plain' | 'good' | 'warning' | 'bad' | 'dim' | 'bold' | 'alarm'
 
-/** A run of text in one style. Text from the cluster must already be escaped. */
+/**
+ * A run of terminal text in one style. Control characters in text received from the cluster must be escaped before it
+ * is put in a span.
+ */
 export interface Span {
   readonly text: string
   readonly style: Style
@@ -75,14 +78,17 @@ export function sgr(parameters: string, text: string): string {
 
 type Env = Readonly<Record<string, string | undefined>>
 
-/** Returns whether NO_COLOR is set. It disables all colours, including those that `ceph` prints unconditionally. */
+/**
+ * Returns whether the NO_COLOR environment variable is set. NO_COLOR disables all colours, even where the original
+ * `ceph` tool always prints them.
+ */
 export function forbidsColour(env: Env): boolean {
   return (env['NO_COLOR'] ?? '') !== ''
 }
 
 /**
- * Returns whether to use colours. NO_COLOR disables them. Otherwise FORCE_COLOR decides if it is set. By default,
- * colours are used on a TTY that supports them.
+ * Returns whether output should be coloured. The default is true on a TTY that supports colours. FORCE_COLOR overrides
+ * the default, and NO_COLOR overrides both.
  */
 export function wantsColour(output: Output, env: Env): boolean {
   if (forbidsColour(env)) return false
@@ -95,7 +101,8 @@ const ELLIPSIS = '…'
 const graphemes = new Intl.Segmenter(undefined, { granularity: 'grapheme' })
 
 /**
- * Returns the display width of text in terminal cells. East Asian characters and emoji take two, combining marks none.
+ * Returns the display width of text in terminal cells. East Asian characters and emoji are two cells wide, and
+ * combining marks have zero width.
  */
 export function widthOf(text: string): number {
   return isPrintableAscii(text) ? text.length : truncatedWidth(text).width

@@ -7,18 +7,22 @@ export interface Column<Row> {
   readonly style?: (row: Row) => Style
   /** Alignment of the column's cells. Default: left. */
   readonly align?: 'left' | 'right'
-  /** Priority of an optional column. If the table is too wide, ranked columns are dropped, lowest rank first. */
+  /**
+   * Priority that marks a table column as optional. If the table is too wide, optional columns are dropped, lowest
+   * priority value first.
+   */
   readonly rank?: number
   /** Minimum width to which the column may shrink by truncating its cells. By default the column does not shrink. */
   readonly minWidth?: number
-  /** Width reserved for the column, so that the layout stays stable when its numbers change. */
+  /** Width reserved for a table column, so that the layout stays stable when the values in the column change. */
   readonly reservedWidth?: number
 }
 
 const GAP = 2
 
 /**
- * Lays out a table with a header line. To fit into `columns`, optional columns are dropped and long cells truncated.
+ * Lays out a text table with a header line. If the table is wider than `columns` terminal cells, optional columns are
+ * dropped and long cells are truncated.
  */
 export function table<Row>(rows: readonly Row[], given: readonly Column<Row>[], columns: number): Line[] {
   let shown = given.map(column => {

@@ -4,11 +4,14 @@ import type { Io } from '../io.js'
 import type { SpinnerTiming } from './progress.js'
 
 interface Transfer {
-  /** Label of the progress line: a verb and an object name, such as `putting report`. */
+  /** Label of the progress line for a transfer: a verb and an object name, such as `putting backup.tar`. */
   readonly label: string
   /** Returns the number of bytes transferred so far. */
   readonly bytes: () => number
-  /** Returns the total number of bytes, if it can be known. Called once, and only if progress is shown. */
+  /**
+   * Returns the total size of the transfer in bytes, or undefined if it is unknown. Called at most once, when the
+   * progress line first appears.
+   */
   readonly total?: () => Promise<number | undefined>
 }
 
@@ -16,8 +19,8 @@ interface Transfer {
 const MAX_LABEL_LENGTH = 30
 
 /**
- * Awaits a transfer while showing bytes, rate and time left on a terminal: `putting a: 1 GiB of 4 GiB, 100 MiB/s, 31s
- * left`.
+ * Awaits an upload or download while showing its progress on a terminal. Example line:
+ * `putting backup.tar: 1 GiB of 4 GiB, 100 MiB/s, 31s left`.
  */
 export function withTransferProgress<T>(
   transfer: Transfer,
@@ -42,7 +45,7 @@ export function withTransferProgress<T>(
   return withSpinner(text, io, work, times)
 }
 
-/** Formats the average rate and, if it can be estimated, the time left: `100 MiB/s, 31s left`. */
+/** Formats the average rate of a transfer and, if it can be estimated, the remaining time: `100 MiB/s, 31s left`. */
 export function formatRate(bytes: number, total: number | undefined, elapsedMs: number): string {
   const bytesPerSecond = (bytes * 1000) / Math.max(1, elapsedMs)
   const rate = `${formatBytes(bytesPerSecond)}/s`

@@ -6,7 +6,9 @@ import type { Utime } from '@cephwire/codec'
 */
 const byteUnits = [' B', ' KiB', ' MiB', ' GiB', ' TiB', ' PiB', ' EiB']
 const siUnits = ['', 'k', 'M', 'G', 'T', 'P', 'E']
-/** Maximum length of a formatted fractional number, including its unit. */
+/**
+ * Maximum length in characters of a size or count that is printed with decimals, including its unit, as in `1.5 GiB`.
+ */
 const MAX_LENGTH = 7
 
 /** Formats a byte count with a binary unit, like Ceph's `byte_u_t`: `1.5 GiB`. */
@@ -50,7 +52,10 @@ export function formatShort(value: number, width: number): string {
 }
 
 const DAY_SECONDS = 24 * 3600
-/** Time units with their lengths in seconds. Each unit is used for durations shorter than `below` seconds. */
+/**
+ * Units for formatting a duration, each with its length in seconds. A unit is used for durations shorter than its
+ * `below` value, also in seconds.
+ */
 const steps: readonly (readonly [below: number, length: number, unit: string])[] = [
   [120, 1, 's'],
   [120 * 60, 60, 'm'],

@@ -8,7 +8,7 @@ import type { Section } from './layout.js'
 import type { MonitorView, ClusterModel, DownView, OsdsView } from '@cephwire/observe'
 
 const RANK = 2
-/** Maximum number of lines for the compact monitor list. */
+/** Maximum number of lines that `cephwire top` uses for its compact list of monitors. */
 const MAX_MONITOR_LINES = 4
 
 export function monitorSection(
@@ -84,7 +84,7 @@ export function mgrLine({ mgr, now }: ClusterModel): Line[] {
   return [[escapedSpan(mgr.active, 'bold'), escapedSpan(`(${state})${standbys}`)]]
 }
 
-/** Maximum number of lines for listing down OSDs. */
+/** Maximum number of lines that `cephwire top` uses to list the OSDs that are down. */
 const MAX_OSD_LINES = 12
 
 export function osdSection({ osds, now }: ClusterModel, columns: number): Section {

@@ -10,10 +10,13 @@ import type { Section } from './layout.js'
 import type { RecoveryView, ClusterModel, IoView, PoolView } from '@cephwire/observe'
 
 const PG_RANK = 3
-/** Maximum number of lines for PG states. */
+/** Maximum number of lines that `cephwire top` uses for PG states. */
 const MAX_LINES = 6
 
-/** Builds the `top` section with PG counts by state, and degraded, misplaced and unfound objects. */
+/**
+ * Builds the PG section of the `cephwire top` screen. It shows PG counts by state, and the degraded, misplaced and
+ * unfound objects.
+ */
 export function pgSection(model: ClusterModel, columns: number): Section {
   const { usage, usageError } = model
   if (usage === undefined) {
@@ -61,7 +64,10 @@ function recoveryPieces({ degraded, degradedTotal, misplaced, misplacedTotal, un
   ]
 }
 
-/** Builds the `data` lines (objects and capacity) and the `io` lines (client and recovery rates) of `top`. */
+/**
+ * Builds two parts of the `cephwire top` screen: the `data` lines (objects and capacity) and the `io` lines (client and
+ * recovery rates).
+ */
 export function dataLines(model: ClusterModel): { readonly data: Line[]; readonly io: Line[] } {
   const { usage } = model
   if (usage === undefined) return { data: [], io: [] }
@@ -105,10 +111,11 @@ const rate =
     io === undefined ? '-' : text(io)
 
 /**
- * Minimum width of a table column that shows a size, enough for `1023 MiB`. Columns that show counts are likewise wide
- * enough for `999k`. Fixed minimums keep the table from shifting as values change.
+ * Minimum width of a `cephwire top` table column that shows a size, enough for `1023 MiB`. It keeps the table from
+ * shifting as values change.
  */
 const BYTES_COLUMNS = 8
+/** Minimum width of a `cephwire top` table column that shows a count, enough for `999k`. */
 const COUNT_COLUMNS = 5
 
 export const poolColumns: readonly Column<PoolView>[] = [
@@ -145,7 +152,7 @@ export const poolColumns: readonly Column<PoolView>[] = [
   }
 ]
 
-/** Builds the pool table of `top`, busiest pool first. */
+/** Builds the pool table of `cephwire top`, busiest pool first. */
 export function poolSection({ usage }: ClusterModel, columns: number): Section {
   if (usage === undefined || usage.pools.length === 0)
     return { rank: POOL_RANK, minRows: 0, maxRows: 0, lines: () => [] }

@@ -11,14 +11,14 @@ import type { Io } from '../io.js'
 import type { ClusterModel } from '@cephwire/observe'
 import type { ClusterSource } from './views.js'
 
-/** Minimum interval between two redraws. */
+/** Minimum interval between two redraws of the `cephwire top` screen. */
 const REDRAW_INTERVAL_MS = 200
-/** Interval at which the on-screen clock is updated. */
+/** Interval at which the clock on the `cephwire top` screen is updated. */
 const CLOCK_TICK_MS = 1000
 
-/** Output of `top`: the full-screen view, or one line per change. */
+/** Output of `cephwire top`: a full-screen view on a terminal, otherwise one status line per change. */
 export interface Display {
-  /** Schedules a redraw. Must be called whenever the model changes. */
+  /** Schedules a redraw of `cephwire top`. Must be called whenever the cluster state changes. */
   changed: () => void
   close: () => void
 }
@@ -26,7 +26,7 @@ export interface Display {
 interface DisplayInit {
   readonly io: Io
   readonly cluster: ClusterSource
-  /** Called when the user quits. */
+  /** Called when the user quits `cephwire top`. */
   readonly quit: () => void
   /** Called when a write to stdout fails. */
   readonly fail: (error: unknown) => void
@@ -37,7 +37,7 @@ interface DisplayInit {
 const QUIT: ReadonlySet<string> = new Set(['q', 'Q', '\x03', '\x04'])
 const REDRAW = '\x0c'
 
-/** Opens the full-screen view of `top`. Returns undefined if stdout is not a terminal. */
+/** Opens the full-screen view of `cephwire top`. Returns undefined if stdout is not a terminal. */
 export function openLiveScreen({ io, cluster, quit, hungUp }: DisplayInit): Display | undefined {
   const canvas = new Canvas()
   const views = new Views(cluster, () => pace.request())
@@ -74,13 +74,18 @@ export function openLiveScreen({ io, cluster, quit, hungUp }: DisplayInit): Disp
   }
 }
 
-/** Minimum interval between two output lines. */
+/** Minimum interval between the status lines that `cephwire top` prints when stdout is not a terminal. */
 const LINE_INTERVAL_MS = 1000
-/** Time to wait for a health report before `top` suggests that the client may lack the required caps. */
+/**
+ * Time that `cephwire top` waits for the first health report before it suggests that the client may lack the required
+ * caps.
+ */
 const NO_HEALTH_TIMEOUT_MS = 10_000
 const NO_HEALTH_HINT = 'No health report yet: monitors send none to a client without the caps "mon r"'
 
-/** Opens the non-terminal output of `top`, which prints one status line per change. */
+/**
+ * Starts the output mode that `cephwire top` uses when stdout is not a terminal: one status line per cluster change.
+ */
 export function openLineDisplay({ io, cluster, quit, fail }: DisplayInit): Display {
   let before: string | undefined
   const pace = new Throttle(LINE_INTERVAL_MS, () => {
@@ -103,7 +108,7 @@ export function openLineDisplay({ io, cluster, quit, fail }: DisplayInit): Displ
   }
 }
 
-/** Returns the parts of the one-line cluster status. */
+/** Returns the fields of the status line that `cephwire top` prints when stdout is not a terminal. */
 function partsOf(model: ClusterModel): string[] {
   const { health, session, monitors, mgr, osds, usage } = model
   const checks = (health?.checks ?? []).filter(({ muted }) => !muted).map(({ code }) => code)

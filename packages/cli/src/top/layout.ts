@@ -2,14 +2,17 @@ import { escapeLine } from '../terminal/escape.js'
 import { clipLine, span } from '../terminal/span.js'
 import type { Line, Span, Style } from '../terminal/span.js'
 
-/** Section of the `top` screen, whose height adapts to the available rows. */
+/** Section of the `cephwire top` screen. Its height adapts to the available rows. */
 export interface Section {
-  /** Priority of the section when the terminal has too few rows for all sections. 0 is the highest priority. */
+  /**
+   * Priority of a `cephwire top` screen section when the terminal has too few rows for all sections. 0 is the highest
+   * priority.
+   */
   readonly rank: number
-  /** Minimum useful height in rows. */
+  /** Minimum number of rows that a screen section needs to be useful. */
   readonly minRows: number
   readonly maxRows: number
-  /** Renders the section into at most `rows` lines. */
+  /** Renders a screen section into at most `rows` lines. */
   readonly lines: (rows: number) => readonly Line[]
 }
 
@@ -18,7 +21,9 @@ export function fixed(rank: number, lines: readonly Line[]): Section {
   return { rank, minRows: lines.length, maxRows: lines.length, lines: rows => lines.slice(0, rows) }
 }
 
-/** Creates a section of static lines that ends with `… N more lines` when it is truncated. */
+/**
+ * Creates a screen section with fixed content. If too few rows are available, the section ends with `… N more lines`.
+ */
 export function shortened(rank: number, minRows: number, lines: readonly Line[], what = 'lines'): Section {
   return {
     rank,
@@ -35,7 +40,7 @@ export function shortened(rank: number, minRows: number, lines: readonly Line[],
 
 const GUTTER_COLUMNS = 9
 
-/** Wraps a section in a left gutter that shows its title on the first line. */
+/** Adds a left margin to a screen section, and shows the section's title in that margin on the first line. */
 export function gutter(title: string, columns: number, inner: (columns: number) => Section): Section {
   const space = Math.max(0, columns - GUTTER_COLUMNS)
   const section = inner(space)
@@ -65,7 +70,10 @@ export function allot(sections: readonly Section[], rows: number): Line[] {
   return sections.flatMap(({ lines }, i) => (given.get(i) === 0 ? [] : lines(given.get(i)!).slice(0, given.get(i))))
 }
 
-/** Distributes rows round-robin until none are left or every section has reached its maximum. */
+/**
+ * Distributes terminal rows round-robin among screen sections, until no rows are left or every section has reached its
+ * maximum height.
+ */
 export function share(rows: number, maxRows: readonly number[], minRows = maxRows.map(() => 0)): readonly number[] {
   const given = [...minRows]
   for (let left = rows; left > 0;) {
@@ -77,7 +85,7 @@ export function share(rows: number, maxRows: readonly number[], minRows = maxRow
   return given
 }
 
-/** Renders the key bindings for the footer. */
+/** Renders the footer line of `cephwire top`, which lists the key bindings. */
 export function keysLine(keys: Readonly<Record<string, string>>): Line {
   return Object.entries(keys).flatMap(([key, what], i) => [
     span(`${i === 0 ? ' ' : '  '}${key}`, 'bold'),
@@ -85,7 +93,7 @@ export function keysLine(keys: Readonly<Record<string, string>>): Line {
   ])
 }
 
-/** Creates a span from untrusted cluster text, escaping terminal control characters. */
+/** Creates a styled text span from untrusted text that the cluster sent, escaping terminal control characters. */
 export function escapedSpan(text: string, style: Style = 'plain'): Span {
   return span(escapeLine(text), style)
 }

@@ -5,7 +5,7 @@ import { byActivity, poolColumns } from './data-lines.js'
 import type { ClusterModel, OsdTree, PoolView, TreeNode } from '@cephwire/observe'
 import type { Column } from '../terminal/table.js'
 
-/** Data from which the pool and OSD lists are built. */
+/** Cluster data from which `cephwire top` builds its pool and OSD lists. */
 export interface Sources {
   readonly model: ClusterModel
   readonly tree: OsdTree | undefined
@@ -13,7 +13,7 @@ export interface Sources {
   readonly osdDf: unknown
 }
 
-/** Read-only monitor command that a view sends to fetch details. */
+/** Read-only monitor command that `cephwire top` sends to fetch details, for example of a pool or an OSD. */
 export type Query = Readonly<Record<string, string | number>> & { readonly prefix: string }
 
 interface Order<Row> {
@@ -21,16 +21,16 @@ interface Order<Row> {
   readonly compare: (a: Row, b: Row) => number
 }
 
-/** Definition of a full-screen list in `top`, such as the pools or the OSDs. */
+/** Definition of a full-screen list in `cephwire top`, such as the pool list or the OSD list. */
 export interface List<Row> {
   readonly title: string
   readonly columns: readonly Column<Row>[]
-  /** Sort orders that the `s` key cycles through. */
+  /** Sort orders of a `cephwire top` list. The `s` key cycles through them. */
   readonly orders: readonly Order<Row>[]
   readonly rows: (sources: Sources) => readonly Row[]
   /** Returns the display name of a row, such as `pool rbd` or `osd.1`. */
   readonly nameOf: (row: Row) => string
-  /** Returns the command that fetches the details of a row. */
+  /** Returns the monitor command that fetches the details of the pool or OSD in a list row. */
   readonly details: (row: Row) => Query
 }
 
@@ -51,7 +51,10 @@ export const poolList: List<PoolView> = {
   details: ({ name }) => ({ prefix: 'osd pool get', pool: name, var: 'all' })
 }
 
-/** Row of the OSD list, from the CRUSH map and, if a manager is active, from `osd df`. */
+/**
+ * Row of the OSD list in `cephwire top`. Its data comes from the CRUSH map and, if a manager is active, from `ceph osd
+ * df`.
+ */
 interface OsdRow {
   readonly id: number
   readonly host: string

@@ -16,10 +16,15 @@ interface RenderOptions {
   readonly colour: boolean
 }
 
-/** Minimum terminal height for blank separator lines and the monitor table. */
+/**
+ * Minimum terminal height at which `cephwire top` adds blank lines between sections and shows the monitors as a table.
+ */
 const MIN_SPACIOUS_ROWS = 40
 
-/** Minimum terminal height at which the footer is shown. A smaller terminal uses every row for the cluster status. */
+/**
+ * Minimum terminal height at which `cephwire top` shows its footer with the key bindings. A smaller terminal uses every
+ * row for the cluster status.
+ */
 const MIN_ROWS_WITH_FOOTER = 8
 
 const FOOTER = keysLine({ p: 'pools', o: 'OSDs', w: 'all warnings', '^L': 'redraw', q: 'quit' })
@@ -35,7 +40,7 @@ export function render(model: ClusterModel, { columns, rows, colour }: RenderOpt
     .map(line => paint(clipLine(line, columns), colour))
 }
 
-/** Returns the sections of the overview from top to bottom. */
+/** Returns the sections of the main `cephwire top` screen, from top to bottom. */
 function sectionsOf(
   model: ClusterModel,
   columns: number,
@@ -93,7 +98,10 @@ function sessionLine({ session, now }: ClusterModel): Line {
 
 const HEALTH_RANK = 1
 
-/** Builds the health section in the format of `ceph health detail`. Details are dropped first when rows are scarce. */
+/**
+ * Builds the health section of `cephwire top` in the format of `ceph health detail`. If the terminal has too few rows,
+ * the detail lines are dropped first.
+ */
 function healthSection({ health }: ClusterModel): Section {
   if (health === undefined) return shortened(HEALTH_RANK, 1, [[span('waiting for data', 'dim')]])
   const checks = bySeverity(health.checks)
@@ -140,7 +148,7 @@ const styles: ReadonlyMap<string, Style> = new Map([
   ['[ERR]', 'bad']
 ])
 
-/** Builds the section with the tail of the cluster log. */
+/** Builds the section of `cephwire top` that shows the latest cluster log entries. */
 function logSection({ log, utcOffset }: ClusterModel): Section {
   const title: Line = [span('LOG', 'dim')]
   return {

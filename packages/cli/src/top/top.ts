@@ -8,7 +8,10 @@ import type { MonClient } from '@cephwire/mon-client'
 import type { CommandLine } from '../client.js'
 import type { Io } from '../io.js'
 
-/** Runs `cephwire top`, a full-screen cluster view, until `q` or ^C. Without a terminal it prints a line per change. */
+/**
+ * Runs `cephwire top`, a full-screen view of the cluster, until the user presses `q` or ^C. If stdout is not a
+ * terminal, prints one status line per cluster change instead.
+ */
 export async function topCommand(line: CommandLine, io: Io): Promise<number> {
   const { args } = line
   if (args.length > 1) throw new UsageError(`top: unexpected argument: ${args.slice(1).join(' ')}`)

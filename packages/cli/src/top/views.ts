@@ -8,7 +8,7 @@ import type { List, Query, Sources } from './lists.js'
 
 /** Interface through which the views of `cephwire top` read cluster state and send commands. */
 export interface ClusterSource {
-  /** Returns the current cluster model and OSD tree. */
+  /** Returns the current cluster state and OSD tree for `cephwire top` to display. */
   readonly sources: () => Omit<Sources, 'osdDf'>
   /** Sends a monitor command and resolves with its output. */
   readonly send: (query: Query) => Promise<string>
@@ -19,14 +19,19 @@ interface Size {
   readonly rows: number
 }
 
-/** Full-screen view below the health header, such as a list or a detail page. */
+/**
+ * Page of `cephwire top`, such as the pool list or the details of one OSD. It fills the screen below the health header.
+ */
 interface View {
   readonly keys: Readonly<Record<string, string>>
-  /** Renders the lines that are visible at the given size. */
+  /** Renders the lines of a `cephwire top` view that fit into the given screen area. */
   readonly lines: (space: Size) => readonly Line[]
-  /** Handles a key press. Returns either a new view to open, or a boolean that indicates whether a redraw is needed. */
+  /**
+   * Handles a key press in a `cephwire top` view.
+   * @returns a new view to open, or a boolean that indicates whether a redraw is needed
+   */
   readonly press: (key: string) => View | boolean
-  /** Optional callback that runs before each redraw of the view. */
+  /** Optional callback that runs before each redraw of a `cephwire top` view. */
   readonly refresh?: () => void
 }
 
@@ -36,26 +41,32 @@ const BACK: ReadonlySet<string> = new Set(['\x1b', '\x7f', '\b', '\x1b[D', '\x1b
 const ENTER: ReadonlySet<string> = new Set(['\r', '\n', '\x1b[C', '\x1bOC'])
 const PAGE: Readonly<Record<string, number>> = { '\x1b[5~': -10, '\x1b[6~': 10 }
 
-/** Returns the number of rows that a navigation key moves, or undefined for other keys. */
+/**
+ * Returns the number of rows by which an up, down or page key scrolls, negative for upwards. Returns undefined for any
+ * other key.
+ */
 function stepOf(key: string): number | undefined {
   return UP.has(key) ? -1 : DOWN.has(key) ? 1 : PAGE[key]
 }
 
-/** Interval between two `osd df` requests. */
+/** Interval at which `cephwire top` refreshes its OSD list with `ceph osd df`. */
 const OSD_DF_INTERVAL_MS = 5000
 
-/** Navigation state of `top`: the overview, and the stack of views opened from it. */
+/** Navigation state of `cephwire top`: the overview screen, and the stack of lists and detail pages opened from it. */
 export class Views {
   readonly #cluster: ClusterSource
   readonly #changed: () => void
-  /** Stack of open views. The last one is shown; an empty stack shows the overview. */
+  /**
+   * Stack of the open `cephwire top` views, of which the last is displayed. If the stack is empty, the overview screen
+   * is displayed.
+   */
   #open: readonly View[] = []
   #osdDf: unknown
   #requestedAt = -Infinity
 
   /**
-   * Creates the navigation state, starting at the overview.
-   * @param changed called when a command reply requires a redraw
+   * Creates the navigation state of `cephwire top`, starting at the overview screen.
+   * @param changed called when the reply to a monitor command requires a redraw
    */
   constructor(cluster: ClusterSource, changed: () => void) {
     this.#cluster = cluster
@@ -135,7 +146,7 @@ export class Views {
     }
   }
 
-  /** Creates the detail page of a list row, and requests its details from the cluster. */
+  /** Creates the `cephwire top` detail page for a pool or an OSD, and requests its details from the cluster. */
   #page<Row>(list: List<Row>, row: Row): View {
     const name = list.nameOf(row)
     let output: readonly Line[] = [[span('loading…', 'dim')]]
@@ -177,7 +188,7 @@ export class Views {
   }
 }
 
-/** Creates a view that scrolls through lines. */
+/** Creates a `cephwire top` view that shows scrollable lines of text. */
 function scrolled(linesOf: (columns: number) => readonly Line[]): View {
   let at = 0
   let last = 0

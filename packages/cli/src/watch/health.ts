@@ -14,8 +14,8 @@ export function severityTag(severity: string): string {
 }
 
 /**
- * Describes the changes between two health reports in cluster log wording, or the whole report if `before` is
- * undefined.
+ * Describes the changes between two Ceph health reports, worded as in the cluster log. If `before` is undefined,
+ * describes all of `after`.
  */
 export function healthChanges(before: Health | undefined, after: Health): string[] {
   const old = new Map((before === undefined ? [] : checksOf(before)).map(check => [check.code, check]))

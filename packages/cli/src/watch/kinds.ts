@@ -20,13 +20,16 @@ import type { KVUpdate, LogLevel, MapUpdate, MonClient, WatchOptions } from '@ce
 
 /** Cluster change for `cephwire watch` to print, as text and as JSON. */
 export interface Change {
-  /** Local time as Ceph prints it: `2026-11-22T15:22:44.190457+0000`. */
+  /** Timestamp of a cluster change in local time, as Ceph prints it: `2026-11-22T15:22:44.190457+0000`. */
   readonly stamp: string
-  /** Source of the change, such as `health` or `osdmap e31`. */
+  /** Name of the cluster state that changed, such as `health` or `osdmap e31`. */
   readonly subject: string
-  /** Human-readable description, one unescaped line per difference. */
+  /**
+   * Human-readable description of a cluster change, one line per difference. The lines are not yet escaped for a
+   * terminal.
+   */
   readonly lines: readonly string[]
-  /** State of the watched map or report after the change, in Ceph's JSON format. */
+  /** New state of the watched cluster map or health report, in Ceph's JSON format. */
   readonly json: Json
 }
 
@@ -40,12 +43,12 @@ interface WatchContext {
   readonly warn: (text: string) => Promise<void>
 }
 
-/** Source that `cephwire watch` can follow, such as health, a map or the cluster log. */
+/** Kind of cluster state that `cephwire watch` can follow, such as health, a cluster map or the cluster log. */
 export interface Kind {
   /**
-   * Emits each change until the client closes.
+   * Emits each change of the watched cluster state until the monitor client closes.
    * @throws MonCommandError if the client lacks the required caps
-   * @throws the signal's reason
+   * @throws the abort reason if the watch is aborted
    */
   readonly watch: (context: WatchContext) => Promise<void>
 }
@@ -57,7 +60,8 @@ function report({ now, emit }: WatchContext, subject: string, lines: readonly st
 }
 
 /**
- * Creates a `cephwire watch` source for a cluster map that the monitors always send in full, never as an incremental.
+ * Creates the `cephwire watch` handler for a cluster map that the monitors always send in full, never as an
+ * incremental.
  */
 function mapKind<T>(
   name: string,
@@ -118,7 +122,10 @@ const kinds: Readonly<Record<string, Kind>> = {
   }
 }
 
-/** Watches the monmap. The quorum is watched separately, because the monmap does not contain it. */
+/**
+ * Emits monmap changes and quorum changes for `cephwire watch`. The quorum needs its own watch, because the monmap does
+ * not contain it.
+ */
 async function watchMonMap(context: WatchContext): Promise<void> {
   const { client } = context
   let map = client.monmap
@@ -180,7 +187,10 @@ const KV = 'kv:'
 /** Arguments that `cephwire watch` accepts, for error messages and shell completion. */
 export const kindNames = [...Object.keys(kinds), `${KV}PREFIX`, 'log [LEVEL]'] as const
 
-/** Returns the watch source with the given name, or undefined if the name is unknown. */
+/**
+ * Returns the handler for a `cephwire watch` argument such as `health` or `osdmap`, or undefined if the argument is
+ * unknown.
+ */
 export function kindOf(word: string, level: LogLevel): Kind | undefined {
   if (word === 'log') return logKind(level)
   if (word.startsWith(KV)) return kvKind(word.slice(KV.length))

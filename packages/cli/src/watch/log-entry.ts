@@ -29,7 +29,7 @@ export function logEntryToJson({ name, rank, addrs, stamp, seq, channel, prio, m
   }
 }
 
-/** Returns the stderr warning about log entries that were dropped or trimmed before they could be printed. */
+/** Returns the warning that cluster log entries were dropped or trimmed before they could be printed. */
 export function lostWarning(lost: number): string {
   return `Warning: ${lost} log entries were lost: they arrived too fast, or the monitors trimmed them\n`
 }

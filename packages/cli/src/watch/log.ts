@@ -8,7 +8,10 @@ import { formatLogEntry, logEntryToJson, lostWarning } from './log-entry.js'
 import type { CommandLine } from '../client.js'
 import type { Io } from '../io.js'
 
-/** Implements `ceph -w`: prints the status, then follows the cluster log until ^C, across monitor failovers. */
+/**
+ * Implements `ceph -w`: prints the cluster status, then follows the cluster log until ^C. It keeps following after a
+ * monitor failover.
+ */
 export async function watchLog(line: CommandLine, io: Io): Promise<number> {
   const { watch = { level: 'info', channel: 'cluster' }, format } = line.flags
   if (line.args.length > 0) throw new UsageError(`-w: unexpected argument: ${line.args.join(' ')}`)

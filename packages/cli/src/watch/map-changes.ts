@@ -38,8 +38,9 @@ function differences<K, V>(
 }
 
 /**
- * Diffs two objects field by field: `name 1 → 2`, `features.optional changed`.
- * @param ignored fields that are reported separately or change in every epoch
+ * Compares two objects field by field, and returns one line per difference, such as `size 2 → 3` or `features.optional
+ * changed`.
+ * @param ignored fields to skip, because they are reported separately or change in every map epoch
  */
 export function fieldChanges(before: object, after: object, ignored: readonly string[] = []): string[] {
   const [old, now] = [fields(before), fields(after)]
@@ -53,7 +54,10 @@ export function fieldChanges(before: object, after: object, ignored: readonly st
   })
 }
 
-/** Maximum combined length of an old and a new value. Longer values are omitted so that other changes stay visible. */
+/**
+ * Maximum combined length of the two values in a `cephwire watch` message such as `size 2 → 3`. If the values are
+ * longer, the message says only that the field changed, which keeps the output readable.
+ */
 const MAX_VALUES_LENGTH = 160
 
 const jsonOf = (value: unknown = null): string => stringify(value as Json)
@@ -61,7 +65,10 @@ const jsonOf = (value: unknown = null): string => stringify(value as Json)
 const isObject = (value: unknown): value is object =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
-/** Formats a field value compactly: arrays are joined with commas, and named objects are shown by name. */
+/**
+ * Formats the value of a cluster map field compactly. Arrays are joined with commas, and an object that has a name is
+ * shown as that name.
+ */
 function formatValue(value: unknown): string {
   if (Array.isArray(value)) return value.length === 0 ? '(none)' : value.map(formatValue).join(',')
   if (isObject(value)) return text(fields(value)['name']) || jsonOf(value)
@@ -114,7 +121,7 @@ interface Named {
   readonly name: string
 }
 
-/** Describes the changed fields of the daemons that are in both lists: `mon.a weight 0 → 10`. */
+/** Compares two lists of daemons, matched by name, and describes each changed field: `mon.a weight 0 → 10`. */
 function changesByName(
   before: readonly Named[],
   after: readonly Named[],
@@ -184,7 +191,10 @@ function countOsds({ osdState, osdWeight }: OSDMap): { total: number; up: number
   return counts
 }
 
-/** Mgrmap fields that the generic field diff skips, because they are reported separately or change in every epoch. */
+/**
+ * Mgrmap fields that `cephwire watch` skips when it compares two epochs field by field. These fields have their own
+ * messages or change in every epoch.
+ */
 const MGR_IGNORED_FIELDS = [
   'epoch',
   'active_gid',
@@ -233,7 +243,8 @@ function describeActiveMgr({ activeName, activeGid, available }: MgrMap): string
 }
 
 /**
- * File system fields that the generic field diff skips, because they are reported separately or change in every epoch.
+ * File system fields that `cephwire watch` skips when it compares two fsmap epochs field by field. These fields have
+ * their own messages or change in every epoch.
  */
 const FS_IGNORED_FIELDS = [
   'epoch',
@@ -247,7 +258,8 @@ const FS_IGNORED_FIELDS = [
   'info'
 ]
 /**
- * MDS daemon fields that the generic field diff skips, because they are reported separately or change in every epoch.
+ * MDS daemon fields that `cephwire watch` skips when it compares two fsmap epochs field by field. These fields have
+ * their own messages or change in every epoch.
  */
 const MDS_IGNORED_FIELDS = ['name', 'rank', 'incarnation', 'state', 'state_seq', 'laggy_since']
 

@@ -44,7 +44,7 @@ export async function watchCommand(line: CommandLine, io: Io): Promise<number> {
 
 interface WatchArguments {
   readonly kind: Kind
-  /** Number of changes after which to exit (`--count`). */
+  /** Number of changes that `cephwire watch` prints before it exits (`--count`). */
   readonly count: number
   readonly print: (change: Change) => string
 }
