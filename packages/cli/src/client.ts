@@ -15,12 +15,12 @@ export interface CommandLine {
   readonly flags: Flags
   /** Ceph configuration options set on the command line, in the order given. */
   readonly overrides: readonly ConfigOverride[]
-  /** The command and its arguments, such as `['osd', 'pool', 'ls']`. */
+  /** Words of a command without its flags, such as `['osd', 'pool', 'ls']`. */
   readonly args: readonly string[]
 }
 
 /**
- * Separates Ceph configuration options from the command and its arguments.
+ * Splits the remaining arguments of a `ceph` command line into Ceph configuration options and the command to run.
  * @throws ConfigError for an option without a value
  * @throws UsageError for a misspelled `--proxy`
  */
@@ -34,12 +34,15 @@ export async function commandLine(flags: Flags): Promise<CommandLine> {
   return { flags, overrides, args: flags.status ? ['status', ...args] : args }
 }
 
-/** Abbreviations of `--proxy`, and its names in other tools, such as curl's `--socks5-hostname`. */
+/**
+ * Pattern for flags that were probably meant as `--proxy`: abbreviations, and equivalents from other programs, such as
+ * curl's `--socks5-hostname`.
+ */
 const PROXY_SYNONYM = /^(?:pro?|proxy[-_]?url|(?:all|socks5?)[-_]?proxy|socks(?:5h?)?(?:[-_]hostname)?)$/i
 
 /**
- * Rejects a flag that looks like a misspelling of `--proxy`. Otherwise the unknown flag would be validated against the
- * cluster's command descriptions, and fetching those would open a direct connection that bypasses the intended proxy.
+ * Rejects a flag that looks like a misspelling of `--proxy`. Without this check, cephwire would connect to the cluster
+ * to look up the unknown flag, and that connection would bypass the intended proxy.
  */
 function rejectMisspelledProxy(args: readonly string[]): void {
   for (const [i, arg] of args.entries()) {
@@ -53,15 +56,15 @@ function rejectMisspelledProxy(args: readonly string[]): void {
   }
 }
 
-/** Removes the first `--`, which ends the flags and is not a command argument. */
+/** Removes the first `--` from a command line. It only marks the end of the flags and is not a command argument. */
 function withoutDashes(args: readonly string[]): readonly string[] {
   const dashes = args.indexOf('--')
   return dashes < 0 ? args : args.toSpliced(dashes, 1)
 }
 
 /**
- * Returns the connect() options for a command line. The options stop the client from reading CEPH_ARGS, because the
- * variable has already been merged into the command line with the same precedence as in `ceph`, `rados` or `rbd`.
+ * Returns the connect() options for a command line. The options tell the client to ignore CEPH_ARGS, because the CLI
+ * has already merged that variable into the command line.
  */
 export function connectionOptions(
   { flags, overrides }: Pick<CommandLine, 'flags' | 'overrides'>,

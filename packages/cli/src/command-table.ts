@@ -5,21 +5,21 @@ import type { OwnCommandName, ToolName } from './own-commands.js'
 
 /** Grammar and help text of a built-in command, shared by the parser, the help pages and shell completion. */
 export interface OwnCommand {
-  /** One-line summary for the general help page. */
+  /** One-line summary of a built-in command, shown by `cephwire --help`. */
   readonly summary: string
-  /** Synopsis lines, without the command's name. */
+  /** Synopsis lines of a built-in command, without the command's name. */
   readonly usage: readonly string[]
   /** Paragraphs of the command's help page. */
   readonly description: readonly string[]
   readonly arguments?: readonly Row[]
-  /** Flags specific to this command, keyed by long name. `--format` also has the short form `-f`. */
+  /** Flags specific to one built-in command, keyed by long name. If `--format` is listed, `-f` is accepted too. */
   readonly flags: Readonly<Record<string, FlagHelp>>
   /**
-   * Global `ceph` flags that the command accepts besides the connection flags. Absent for a command that does not read
-   * the Ceph configuration.
+   * Global `ceph` flags that a built-in command accepts in addition to connection flags such as `--conf`. Absent if the
+   * command does not read the Ceph configuration.
    */
   readonly globalFlags?: readonly CommandFlag[]
-  /** Allowed values of the global `--format`. Default: all. */
+  /** Values of the global `--format` flag that a built-in command accepts. By default it accepts every format. */
   readonly formats?: readonly Format[]
   /** Example command lines, without the program name. */
   readonly examples: readonly string[]
@@ -29,7 +29,10 @@ const plainOrJson = ['plain', 'json'] as const
 const outputFlags = ['outFile', 'setUser', 'setGroup'] as const
 const daemonArgument: Row = ['DAEMON', 'Path of the admin socket, or a name such as osd.0 to look the path up']
 
-/** Built-in commands, in the order of the help page. `rados` and `rbd` have their own tables. */
+/**
+ * Definitions of cephwire's built-in commands, in the order that `cephwire --help` lists them. `rados` and `rbd` are
+ * defined in separate tables.
+ */
 export const commandTable = {
   top: {
     summary: 'Show a live, full-screen view of the cluster',

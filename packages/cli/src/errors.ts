@@ -60,12 +60,15 @@ export function withoutErrnoText(error: Error): string {
 }
 
 /**
- * Classifies an error for lookup in the exit code tables. Three kinds of error use an errno name as their `code`, so
- * they are given fixed keys: `auth` for an authentication failure, `command` for a command that the cluster rejected,
- * and `target` for an error about the daemon that a command is addressed to. For any other CephError the key is its
- * `code`, and for all remaining errors it is ''.
+ * Returns the key under which an error is looked up in the CLI's exit code tables:
+ * - `auth` for an authentication failure
+ * - `command` for a command that the cluster rejected
+ * - `target` for an error about the daemon that a command is addressed to
+ * - the error's `code` for any other CephError
+ * - '' for an error that is not a CephError
  *
- * Error classes are recognized by their fields, because importing the classes would load the client.
+ * The first three have fixed keys because their `code` is an errno name. Error classes are recognized by their fields,
+ * because importing the classes would load the client.
  */
 export function kindOf(error: unknown): string {
   if (isInvalidOption(error)) return 'ERR_CEPH_CONFIG'
@@ -133,7 +136,7 @@ const CONNECTING = 'Error connecting to the cluster'
 const PERMISSION_DENIED = 'Permission denied'
 const denied: Rule = { exitCode: ExitCode.PermissionDenied, prefix: 'Error EACCES' }
 
-/** Exit code and message prefix for each error kind that kindOf() returns. */
+/** Exit code and message prefix for each kind of error. The keys are the values that kindOf() returns. */
 const rules: Readonly<Record<string, Rule>> = {
   ERR_CEPH_CLI_USAGE: { exitCode: ExitCode.Usage, prefix: 'cephwire: error' },
   ERR_CEPH_ARGUMENT: { exitCode: ExitCode.Usage, prefix: 'cephwire: error' },
@@ -153,8 +156,8 @@ const rules: Readonly<Record<string, Rule>> = {
 }
 
 /**
- * Exit codes and message prefixes for errors that occur after the monitor session is established. They override the
- * general `rules`.
+ * Exit codes and message prefixes for errors that occur after the monitor session is established. An error that is not
+ * listed here is looked up in the `rules` table.
  */
 const commandRules: Readonly<Record<string, Rule>> = {
   ERR_CEPH_CONFIG: { exitCode: ExitCode.InvalidCommand, prefix: 'Error EINVAL' },
@@ -166,7 +169,7 @@ interface Failure {
   readonly exitCode: number
   /** Error line to print on stderr. */
   readonly line: string
-  /** Whether to suggest `cephwire doctor`: a monitor was unreachable or rejected the credentials. */
+  /** Whether to suggest running `cephwire doctor`. True if a monitor was unreachable or rejected the credentials. */
   readonly needsDoctor: boolean
 }
 
@@ -198,8 +201,8 @@ function ruleOf(error: unknown, stage: Stage): Rule {
 }
 
 /**
- * Returns whether any monitor rejected the credentials. As with `ceph`, a rejection is reported even if other monitors
- * were unreachable.
+ * Returns whether a connection error shows that at least one monitor rejected the credentials. As with `ceph`, such a
+ * rejection is reported even if the remaining monitors were unreachable.
  */
 function hasAuthRejection(error: unknown): boolean {
   const attempts: unknown = (error as { readonly attempts?: unknown } | null)?.attempts
@@ -210,7 +213,10 @@ function hasAuthRejection(error: unknown): boolean {
   })
 }
 
-/** Returns whether an error reports a keyring without a key for the entity. `ceph` treats that as a wrong key. */
+/**
+ * Returns whether an error reports that the keyring has no key for the client's name. `ceph` treats a missing key like
+ * a wrong key.
+ */
 function hasNoKey(error: unknown): boolean {
   return CephError.isCephError(error) && (error as { readonly missingEntity?: unknown }).missingEntity !== undefined
 }

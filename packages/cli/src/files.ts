@@ -31,9 +31,9 @@ export async function inputOf({ inFile }: Flags, io: Io): Promise<Uint8Array | u
 /** Destination of command output: stdout or the `-o` file. */
 export interface Sink {
   /**
-   * Writes the output of one command. The output may be empty.
-   * @param prefix name of the daemon, if the command addresses several daemons. It is printed before the output on
-   *   stdout, but not in a file.
+   * Writes the output of one command to stdout or the `-o` file. The output may be empty.
+   * @param prefix name of the daemon that replied, if the command addresses several daemons. The prefix is printed only
+   *   on stdout.
    */
   put(output: Uint8Array, prefix?: string): Promise<void>
   close(): Promise<void>

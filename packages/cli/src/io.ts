@@ -28,8 +28,8 @@ export interface Io {
 }
 
 /**
- * Returns a copy of `io` whose abort signal also fires when the given signal is aborted. The streams are still opened
- * lazily.
+ * Returns a copy of `io` whose abort signal also fires when the given signal is aborted. Making the copy does not open
+ * the standard streams.
  */
 export function withSignal(io: Io, signal: AbortSignal): Io {
   return {
@@ -47,7 +47,10 @@ export function withSignal(io: Io, signal: AbortSignal): Io {
   }
 }
 
-/** Returns an Io that redacts secrets on stderr. Error messages quote arguments, which may be misplaced secrets. */
+/**
+ * Returns a copy of `io` that redacts secrets on stderr. This is needed because error messages quote command-line
+ * arguments, and a user may pass a secret in the wrong place.
+ */
 export function withRedactedStderr(io: Io): Io {
   const stderr: Output = {
     get isTTY() {
@@ -95,7 +98,7 @@ export async function write(output: Output, bytes: string | Uint8Array): Promise
   await writeUnlessClosed(output, bytes)
 }
 
-/** Writes like write(), and returns false if the reader has closed the pipe (EPIPE). */
+/** Writes to an output stream. Returns false instead of throwing if the reader has closed the pipe (EPIPE). */
 export async function writeUnlessClosed(output: Output, bytes: string | Uint8Array): Promise<boolean> {
   try {
     await writeData(output, bytes)

@@ -32,8 +32,8 @@ process.on('SIGTERM', () => onSignal(128 + 15))
 const withoutErrors = (stream: Writable): Writable => stream.on('error', () => undefined)
 
 /**
- * Opens stdin. `process.stdin` is empty for a block device or a directory, so these are read through the descriptor: a
- * block device then yields its data, and a directory fails with EISDIR instead of looking like empty input.
+ * Opens stdin. A block device or directory is read through file descriptor 0, because `process.stdin` would present it
+ * as empty input. A block device then yields its data, and a directory fails with EISDIR.
  */
 function openStdin(): Readable {
   const kind = fstatSync(0)
@@ -41,8 +41,8 @@ function openStdin(): Readable {
 }
 
 /**
- * Opens stdout. `process.stdout` discards output to a block device and ignores short writes to a file, so both get a
- * synchronous writer.
+ * Opens stdout. A block device or file gets a synchronous writer, because `process.stdout` discards output to a block
+ * device and ignores short writes to a file.
  */
 function openStdout(): Writable {
   const kind = fstatSync(1)

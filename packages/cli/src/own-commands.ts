@@ -31,7 +31,10 @@ export function isStandaloneCommand(name: string): name is StandaloneCommandName
   return (standaloneCommandNames as readonly string[]).includes(name)
 }
 
-/** Prefixes of the manager commands that start with `rbd`. These go to the cluster, not to the `rbd` tool. */
+/**
+ * Prefixes of the manager commands that start with `rbd`, such as `rbd task list`. cephwire sends such commands to the
+ * cluster instead of treating them as subcommands of its `rbd` tool.
+ */
 export const managerCommands: readonly string[] = [
   'rbd perf image stats',
   'rbd perf image counters',

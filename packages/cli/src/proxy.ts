@@ -14,13 +14,16 @@ import type { SocksProxy } from 'socks'
 
 /** The SOCKS5 proxy selected by `--proxy` or ALL_PROXY. */
 export interface Proxy {
-  /** Address and origin of the setting, without credentials: `socks5://127.0.0.1:1080 (ALL_PROXY)`. */
+  /**
+   * Proxy description for messages: its URL without credentials, and the flag or variable that selected it. Example:
+   * `socks5://127.0.0.1:1080 (ALL_PROXY)`.
+   */
   readonly name: string
   /** Returns whether connections to an address go through the proxy. */
   readonly isUsedFor: (addr: EntityAddr) => boolean
   /**
-   * Function that opens a connection to a daemon. It rejects with ProxyError if the proxy is at fault, and never falls
-   * back to a direct connection.
+   * Function that opens a connection to a daemon when a proxy is configured. If the proxy fails, the function rejects
+   * with ProxyError instead of falling back to a direct connection.
    */
   readonly dial: Dial
 }
@@ -82,7 +85,10 @@ function ignoredProxy(source: string, isExempt: (addr: EntityAddr) => boolean, w
 
 type SocksServer = SocksProxy & { readonly host: string }
 
-/** Parses a SOCKS5 URL. `socks5h` is equivalent, because Ceph addresses are always numeric. */
+/**
+ * Parses a `socks5://` or `socks5h://` URL. The two schemes are equivalent here, because Ceph addresses are numeric and
+ * need no DNS lookup.
+ */
 function parseSocksUrl(text: string): SocksServer | undefined {
   try {
     const { protocol, hostname, port, username, password, pathname, search, hash } = new URL(text)
@@ -111,8 +117,9 @@ function hostAndPort({ host, port }: { readonly host: string; readonly port: num
 }
 
 /**
- * Returns a test for the addresses that NO_PROXY exempts. Entries are `*`, addresses, CIDR ranges and `localhost`. Other
- * host names never match, because daemons are dialled by address.
+ * Parses the NO_PROXY variable into a predicate that returns true for addresses that bypass the proxy. Supported
+ * entries are `*`, IP addresses, CIDR ranges and `localhost`. Any other host name is ignored, because daemons are
+ * dialled by IP address.
  */
 function parseNoProxy(list: string): (addr: EntityAddr) => boolean {
   const entries = list.toLowerCase().split(/[\s,]+/)

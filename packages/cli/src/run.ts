@@ -102,7 +102,8 @@ async function runWithCephFlags(argv: readonly string[], io: Io): Promise<number
 }
 
 /**
- * Runs a built-in command that uses the global `ceph` flags. Any flag that the command would ignore is rejected first.
+ * Runs a built-in command that uses the global `ceph` flags, such as `cephwire top`. A flag that would have no effect
+ * on the command causes a usage error.
  */
 function runOwnCommand(
   name: string,
@@ -135,7 +136,7 @@ function hasHelpFlag(argv: readonly string[]): boolean {
 }
 
 /**
- * Loads the handler for a command line that is also valid for `ceph`.
+ * Loads the handler for a command line that Ceph's own `ceph` CLI would also accept, such as `osd tree`.
  *
  * @throws UsageError if global `ceph` flags precede a command that parses its own command line, such as `decode`
  */

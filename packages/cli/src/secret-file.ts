@@ -13,7 +13,7 @@ const SECRET_COMMAND = /auth|key|secret|passw|token|bootstrap/
  */
 const OWN_DESCRIPTOR = /^\/(?:dev\/std(?:out|err)|(?:dev|proc\/self)\/fd\/\d+)$/
 
-/** Returns whether the output of a command may contain a key. */
+/** Returns whether the output of a command may contain a secret, such as a cephx key. */
 export const mayPrintSecret = (args: readonly string[]): boolean => args.some(arg => SECRET_COMMAND.test(arg))
 
 /**

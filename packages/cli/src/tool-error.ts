@@ -5,7 +5,10 @@ import type { CephErrorOptions } from '@cephwire/codec'
 /** `ERR_CEPH_CLI_RADOS`: a `rados` or `rbd` command failed. The message is printed on stderr as it is. */
 export class ToolError extends CephError {
   override readonly code = 'ERR_CEPH_CLI_RADOS'
-  /** Exit code for `rbd`, which exits with the errno. `rados` always exits with 1. */
+  /**
+   * Exit code to use if the failed command is an `rbd` command, normally an errno. `rados` ignores this field and exits
+   * with 1.
+   */
   readonly exitCode: number
 
   constructor(message: string, { exitCode = 1, ...options }: CephErrorOptions & { readonly exitCode?: number } = {}) {

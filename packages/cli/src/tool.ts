@@ -16,7 +16,7 @@ interface CommonFlags {
 
 /**
  * Merges CEPH_ARGS into a `rados` or `rbd` command line, like Ceph's `env_to_vec()`. The options from CEPH_ARGS come
- * first, so the command line overrides them. In `ceph`, CEPH_ARGS wins instead.
+ * first, so the command line overrides them. This is the opposite of the order that `ceph` uses.
  */
 function withCephArgsFirst(argv: readonly string[], cephArgs = ''): readonly string[] {
   const split = (args: readonly string[]): readonly [options: readonly string[], positional: readonly string[]] =>

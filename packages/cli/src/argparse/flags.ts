@@ -1,7 +1,7 @@
 import { UsageError } from '../errors.js'
 import type { LogLevel } from '@cephwire/mon-client'
 
-/** Spellings of the flags that take a value, keyed by flag name. */
+/** Spellings of the `ceph` flags that take a value, such as `-o` and `--out-file`, keyed by flag name. */
 const valueFlags = {
   inFile: ['-i', '--in-file'],
   outFile: ['-o', '--out-file'],
@@ -21,7 +21,7 @@ const valueFlags = {
   proxy: ['--proxy']
 } as const
 
-/** Spellings of the boolean flags, keyed by flag name. */
+/** Spellings of the `ceph` flags that take no value, such as `-s` and `--status`, keyed by flag name. */
 const booleanFlags = {
   completion: ['--completion'],
   help: ['-h', '--help'],
@@ -64,7 +64,7 @@ export const msModes = ['legacy', 'crc', 'secure', 'prefer-crc', 'prefer-secure'
 /** Cluster log filter selected by `-w`, `-W` and `--watch-LEVEL`. */
 interface WatchFlags {
   readonly level: LogLevel
-  /** Log channel to follow, or `*` for all channels. */
+  /** Cluster log channel to follow, or `*` for all channels. */
   readonly channel: string
 }
 
@@ -76,7 +76,7 @@ export interface Flags {
   readonly status: boolean
   /** Whether to print shell completions instead of running the command. */
   readonly completion: boolean
-  /** Whether to wait until a requested scrub has finished (`--block`). */
+  /** Whether `--block` was given, which makes a scrub command wait until the scrub has finished. */
   readonly block: boolean
   readonly watch: WatchFlags | undefined
   /** Path of the admin socket to send the command to (`--admin-daemon`). */
@@ -86,13 +86,13 @@ export interface Flags {
   /** User who will own the `-o` output file. */
   readonly setUser: string | undefined
   readonly setGroup: string | undefined
-  /** Path on the daemon's host to which the daemon writes its output. */
+  /** Value of `--daemon-output-file`: a path on a daemon's host to which that daemon writes a command's output. */
   readonly daemonOutputFile: string | undefined
   readonly format: Format | undefined
   readonly msMode: (typeof msModes)[number] | undefined
   /** URL of a SOCKS5 proxy, or `none` to ignore ALL_PROXY. May contain a password. */
   readonly proxy: string | undefined
-  /** Connect timeout in seconds. */
+  /** Timeout in seconds for connecting to the cluster (`--connect-timeout`). */
   readonly connectTimeout: number | undefined
   /**
    * Interval in seconds between runs of a polling command such as `iostat`. If zero or negative, the command runs once.
@@ -102,7 +102,10 @@ export interface Flags {
    * The `--conf`, `--id`, `--name` and `--cluster` flags with their values, in the form that parseCephArgs() accepts.
    */
   readonly connection: readonly string[]
-  /** Remaining arguments in their original order, including `--` and everything after it. */
+  /**
+   * Command-line arguments that are not recognized as `ceph` flags, in their original order. They include `--` and
+   * everything after it.
+   */
   readonly rest: readonly string[]
 }
 
@@ -153,8 +156,8 @@ export function givenFlags(argv: readonly string[]): readonly FlagName[] {
 }
 
 /**
- * Returns the effective `--ms-mode`. If any occurrence is `secure`, including one from CEPH_ARGS, the result is
- * `secure`. Otherwise the last occurrence wins.
+ * Returns the `--ms-mode` value to use if the flag is repeated. `secure` wins wherever it occurs, even in CEPH_ARGS.
+ * Without `secure`, the last value wins.
  */
 function msModeOf(given: readonly FlagValue[]): Flags['msMode'] {
   const modes = given.filter(({ name }) => name === 'msMode').map(({ value }) => oneOf('msMode', msModes, value))
@@ -192,7 +195,10 @@ interface FlagMatch {
   readonly name: FlagName
   /** Value attached to the flag: `json` in `-fjson` and in `--format=json`. */
   readonly value: string | undefined
-  /** Whether the characters after a short flag may be more short flags instead of a value, like the `v` in `-sv`. */
+  /**
+   * Whether the characters after a short flag may be more short flags instead of a value. For example, `-sv` means `-s
+   * -v`.
+   */
   readonly bundle: boolean
 }
 
@@ -202,8 +208,9 @@ interface FlagValue {
 }
 
 /**
- * Separates flags from other arguments like Python's argparse, which `ceph` uses. Flags may appear anywhere, with the
- * value attached or in the next argument. Short flags can be bundled and long flags abbreviated. `--` ends the flags.
+ * Separates flags from other arguments in the same way as Python's argparse, which `ceph` uses. Flags may appear
+ * anywhere, with the value attached or in the next argument. Short flags can be bundled and long flags abbreviated.
+ * `--` ends the flags.
  */
 function splitFlags(args: readonly string[]): {
   readonly given: readonly FlagValue[]
@@ -265,19 +272,21 @@ function findFlag(arg: string): FlagMatch | undefined {
   return only && { name: only[1], value, bundle: false }
 }
 
-/** Returns whether an argument is a flag. Negative numbers and text with spaces are values, despite a leading dash. */
+/**
+ * Returns whether an argument looks like a flag. A negative number or text with spaces is not a flag, even if it starts
+ * with a dash.
+ */
 function looksLikeFlag(arg: string): boolean {
   if (!arg.startsWith('-') || arg === '-') return false
   return findFlag(arg) !== undefined || !/^-\d+$|^-\d*\.\d+$|\s/.test(arg)
 }
 
 /**
- * Merges CEPH_ARGS into a command line. As with `ceph`, the arguments from CEPH_ARGS come last and therefore win.
+ * Merges the CEPH_ARGS environment variable into a command line. As with `ceph`, the arguments from CEPH_ARGS come last
+ * and therefore win. The exception is cephwire's own `--proxy` flag, for which the command line wins.
  *
- * They are inserted before any `injectargs` or `--`. After those words, `--ms-mode secure` or `--id` would be treated
- * as a command argument and would not affect the connection.
- *
- * `--proxy`, which `ceph` does not have, is the exception: a proxy named on the command line overrides CEPH_ARGS.
+ * If the command line contains `injectargs` or `--`, CEPH_ARGS is inserted before that word. Otherwise a flag such as
+ * `--id` would be treated as a command argument and would not affect the connection.
  */
 export function withCephArgs(argv: readonly string[], cephArgs = ''): readonly string[] {
   const args = cephArgs.split(/\s+/).filter(arg => arg !== '')

@@ -1,13 +1,14 @@
 import { UsageError } from '../errors.js'
 
-/** Address that a server command binds to. A part that was not specified is undefined. */
+/** Address and port that a server such as `cephwire serve` listens on. Each is undefined if not specified. */
 interface ListenAddress {
   readonly host: string | undefined
   readonly port: number | undefined
 }
 
 /**
- * Parses `--listen` (`PORT`, `ADDRESS`, `ADDRESS:PORT` or `[ADDRESS]:PORT`) and `--port PORT`, which takes precedence.
+ * Parses the `--listen` and `--port` flags. `--listen` takes `PORT`, `ADDRESS`, `ADDRESS:PORT` or `[ADDRESS]:PORT`. If
+ * both flags specify a port, `--port` wins.
  * @throws UsageError for a malformed address or a port above 65535
  */
 export function listenAddress(

@@ -7,31 +7,33 @@ import type { AnyTool } from './tool-line.js'
 export interface ToolCommand<Flag extends string = string> {
   /** Synopsis of the subcommand's arguments, in which `[NAME]` is optional and `NAME...` can be repeated. */
   readonly args: string
-  /** One-line summary for the command list, without a full stop. */
+  /** One-line summary of a `rados` or `rbd` subcommand, shown in the help's list of commands. It has no full stop. */
   readonly summary: string
-  /** Additional sentences for the command's help page. */
+  /** Sentences that a subcommand's help page shows in addition to its one-line summary. */
   readonly details?: string
-  /** Flags that the subcommand accepts. Any other flag is an error. */
+  /** Flags that a `rados` or `rbd` subcommand accepts. Passing a flag that is not listed is a usage error. */
   readonly flags: readonly Flag[]
-  /** Per-flag help texts that replace the default text, for flags that have a special meaning in this subcommand. */
+  /**
+   * Help texts for flags that have a special meaning in this subcommand. Each replaces the flag's default help text.
+   */
   readonly flagHelp?: { readonly [Name in Flag]?: string }
 }
 
 /** Table of all subcommands of `rados` or `rbd`. */
 export interface CommandTable<Command extends ToolCommand> {
   readonly tool: AnyTool
-  /** Commands keyed by name. A name has one to three words, such as `ls` or `snap ls`. */
+  /** Subcommands of `rados` or `rbd`, keyed by name. A name has one to three words, such as `ls` or `snap ls`. */
   readonly commands: Readonly<Record<string, Command>>
   /** Map from alias to canonical command name. */
   readonly aliases: Readonly<Record<string, string>>
-  /** Returns the synopsis of a command, starting with the tool's name. */
+  /** Returns the synopsis of a subcommand, starting with `rados` or `rbd`. */
   synopsis(name: string, command: Command): string
 }
 
 interface Found<Command> {
   readonly name: string
   readonly command: Command
-  /** Arguments that follow the command name. */
+  /** Command-line arguments that follow the name of a `rados` or `rbd` subcommand. */
   readonly operands: readonly string[]
 }
 
@@ -61,7 +63,7 @@ export function findCommand<Command extends ToolCommand>(
   throw new UsageError(unavailableCommand(table.tool, args) ?? unknownCommand(table, args))
 }
 
-/** Returns the names of the commands in a group such as `snap`. */
+/** Returns the names of the subcommands that start with a given word, such as all `rbd snap` subcommands. */
 export function subcommandsOf({ commands }: CommandTable<ToolCommand>, arg: string): readonly string[] {
   return Object.keys(commands).filter(name => name.startsWith(`${arg} `))
 }
@@ -83,7 +85,10 @@ function unknownCommand(table: CommandTable<ToolCommand>, args: readonly string[
   return suggestion === undefined ? message : `${message}\nDid you mean "${suggestion}"?`
 }
 
-/** Returns the name and the long spelling of the first flag that a command does not accept, or undefined. */
+/**
+ * Finds the first given flag that a `rados` or `rbd` subcommand does not accept, and returns its name and long
+ * spelling. Returns undefined if all flags are accepted.
+ */
 export function refusedFlag(
   { valueFlags, booleanFlags }: AnyTool,
   command: ToolCommand,

@@ -16,12 +16,15 @@ type Spellings = Readonly<Record<string, readonly string[]>>
 /** Command-line grammar of `rados` or `rbd`. */
 export interface Tool<ValueFlags extends Spellings, BooleanFlags extends Spellings> {
   readonly name: string
-  /** Spellings of the flags that take a value. */
+  /** Spellings of the `rados` or `rbd` flags that take a value, keyed by flag name. */
   readonly valueFlags: ValueFlags
   readonly booleanFlags: BooleanFlags
   /** Allowed values by flag name. Flags that are not listed accept any text. */
   readonly choices: { readonly [Name in keyof ValueFlags]?: readonly string[] }
-  /** Commands (or command prefixes), flags and `--format` values of Ceph's tool that cephwire does not implement. */
+  /**
+   * Commands, flags and `--format` values that Ceph's `rados` or `rbd` has but cephwire does not implement. A command
+   * entry may be just the first words of a command.
+   */
   readonly unimplemented: Readonly<Record<'commands' | 'flags' | 'formats', readonly string[]>>
   /** Returns the error message for a flag whose value is missing. */
   readonly needsValue: (flag: string) => string
@@ -41,14 +44,18 @@ export type ToolFlags<ValueFlags, BooleanFlags> = { readonly [Name in keyof Valu
 
 export interface ToolLine<Flags> {
   readonly flags: Flags
-  /** Connection settings, and the subcommand with its arguments. */
+  /**
+   * Parsed `rados` or `rbd` command line without the tool's own flags: the connection settings, the subcommand and its
+   * arguments.
+   */
   readonly line: CommandLine
 }
 
-/** Connection flags that are passed on to mon-client's parseCephArgs(). */
+/** Connection flags that shell completion offers for `rados` and `rbd`. */
 const connectionFlags = ['-c', '--conf', '-n', '--name', '--id', '-k', '--keyring', '-m', '--mon-host']
 /**
- * The `--connect-timeout` flag. Like `--proxy`, it is not a Ceph configuration option, so parseFlags() reads its value.
+ * The `--connect-timeout` flag of `rados` and `rbd`. Its value is read by parseFlags(), because it is not a Ceph
+ * configuration option.
  */
 const CONNECT_TIMEOUT = '--connect-timeout'
 const PROXY = '--proxy'
@@ -78,6 +85,7 @@ export async function parseToolLine<ValueFlags extends Spellings, BooleanFlags e
     const isRepeated = previous !== undefined && flag !== undefined && repeated !== undefined
     given[name] = isRepeated ? repeated(name, flag, String(previous), String(value)) : value
   }
+  // The subcommand, its arguments and Ceph options such as `-c FILE`. commandLine() separates them below.
   const others: string[] = []
   for (let i = 0; i < end; i++) {
     const arg = argv[i]!
@@ -118,14 +126,14 @@ export async function parseToolLine<ValueFlags extends Spellings, BooleanFlags e
   }
 }
 
-/** Returns the error message for a command or flag of Ceph's tool that cephwire does not implement. */
+/** Returns the error message for a command or flag that Ceph's `rados` or `rbd` has but cephwire does not implement. */
 export function notImplemented({ name }: Pick<AnyTool, 'name'>, feature: string): string {
   return `${name}: cephwire does not implement "${feature}"; use Ceph's ${name} for it`
 }
 
 /**
- * Returns an error message if the arguments name a valid Ceph command that this tool cannot run. Otherwise returns
- * undefined.
+ * Returns an error message if the arguments name a valid Ceph command that `cephwire rados` or `cephwire rbd` cannot
+ * run, such as an unimplemented subcommand. Otherwise returns undefined.
  */
 export function unavailableCommand(
   tool: Pick<AnyTool, 'name' | 'unimplemented'>,
@@ -159,7 +167,7 @@ export function flagValuesOf({
 
 /**
  * Extracts the arguments of `rados` or `rbd` from a command line in which flags precede the tool name, as in `-c
- * ceph.conf rados ls`. Returns undefined if the command line does not invoke this tool.
+ * ceph.conf rados ls`. Returns undefined if the command line does not invoke the given tool.
  */
 export async function extractToolArgv(tool: AnyTool, argv: readonly string[]): Promise<readonly string[] | undefined> {
   // The name can also be the value of a flag: `-p rbd rbd ls`.

@@ -88,9 +88,9 @@ class AdminSocketError extends CephError {
 
 interface AdminSocketOptions {
   readonly signal?: AbortSignal
-  /** Idle timeout in milliseconds. Default: 5 minutes, because some commands are slow. */
+  /** Idle timeout of an admin socket request, in milliseconds. Default: 5 minutes, because some commands are slow. */
   readonly timeout?: number
-  /** Maximum reply size in bytes. Default: 256 MiB. */
+  /** Maximum size of an admin socket reply, in bytes. Default: 256 MiB. */
   readonly maxLength?: number
 }
 

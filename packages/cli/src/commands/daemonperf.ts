@@ -12,7 +12,7 @@ import type { Flags } from '../argparse/flags.js'
 import type { Io } from '../io.js'
 import type { Counter } from './perf-counters.js'
 
-/** Number of terminal rows taken by the column headings. */
+/** Number of terminal rows taken by the column headings of `cephwire daemonperf`. */
 const HEADING_ROWS = 2
 /** Maximum delay that setTimeout() supports, in milliseconds. */
 const MAX_TIMEOUT_MS = 2 ** 31 - 1
@@ -80,19 +80,22 @@ async function show(path: string, counters: readonly Counter[], options: PerfArg
 }
 
 interface PerfArguments {
-  /** Whether to list the available counters instead of printing their values. */
+  /** Whether `cephwire daemonperf` lists the available perf counters instead of printing their values. */
   readonly list: boolean
-  /** Minimum priority of the counters to show. */
+  /** Minimum priority of the perf counters that `cephwire daemonperf` shows. */
   readonly priority: number
-  /** Glob patterns that select counters by NAME or SECTION.NAME. */
+  /** Glob patterns that select perf counters by NAME or SECTION.NAME. */
   readonly patterns: readonly string[] | undefined
   /** Sampling interval in seconds. */
   readonly interval: number
-  /** Number of lines to print before exiting. Undefined for no limit. */
+  /** Number of samples that `cephwire daemonperf` prints before exiting. Undefined for no limit. */
   readonly count: number | undefined
 }
 
-/** Perf counter priorities from src/common/perf_counters.h. A name can be abbreviated; the first match wins. */
+/**
+ * Numeric perf counter priorities by name, from src/common/perf_counters.h. The order matters: an abbreviated name on
+ * the command line selects the first entry that it matches.
+ */
 const priorities = { critical: 10, interesting: 8, useful: 5, uninteresting: 2, debugonly: 0 } as const
 
 /**
@@ -132,14 +135,14 @@ const UNDERLINED = '\x1b[4m'
 
 const widthOf = ({ nick }: Counter): number => Math.max(nick.length, 4)
 
-/** Returns the longest prefix of the counter list whose columns fit within the terminal width. */
+/** Returns as many perf counters from the start of the list as fit side by side within the terminal width. */
 export function countersThatFit(counters: readonly Counter[], columns: number): readonly Counter[] {
   let width = 0
   const end = counters.findIndex(counter => (width += widthOf(counter) + 1) > columns)
   return end < 0 ? counters : counters.slice(0, end)
 }
 
-/** Formats the two heading lines: section names, then counter nicknames. */
+/** Formats the two heading lines of `cephwire daemonperf`: section names, then counter nicknames. */
 export function headings(counters: readonly Counter[], style: PerfStyle): string {
   const paint = (parameters: string, text: string): string => (style.headings ? sgr(parameters, text) : text)
   const sections = bySection(counters)
@@ -156,7 +159,7 @@ export function headings(counters: readonly Counter[], style: PerfStyle): string
   return `${paint(SGR.above, `${above.join('')}\n`)}${below.join('')}\n`
 }
 
-/** Formats one line of counter values, in the order of the counters. */
+/** Formats one output line of `cephwire daemonperf`, with one column for each perf counter's value. */
 export function valueLine(counters: readonly Counter[], values: readonly number[], style: PerfStyle): string {
   const valueText = (counter: Counter): string => {
     const value = values[counters.indexOf(counter)]!

@@ -7,7 +7,7 @@ import type { Flags } from '../argparse/flags.js'
 import type { CommandReply, MonClient } from '@cephwire/mon-client'
 import type { Io } from '../io.js'
 
-/** A command as typed by the user, with its flags and input. */
+/** A `ceph` command as typed by the user, with its flags and input data. */
 export interface CommandRequest {
   readonly args: readonly string[]
   readonly flags: Pick<Flags, 'format' | 'daemonOutputFile' | 'verbose' | 'period'>
@@ -26,13 +26,12 @@ export interface CommandResult {
 
 /** Destination for commands: the cluster through its monitors, or a single daemon. */
 export interface Endpoint {
-  /** Name of the endpoint as shown in messages, such as `osd.0`, or `mon.` for the cluster. */
+  /** Name of a command's destination as shown in messages, such as `osd.0`, or `mon.` for the cluster. */
   readonly name: string
   /**
    * Sends a command and returns its result.
    * @param json the command as JSON text
-   * @param isMgrCommand whether the command descriptions mark the command as a manager command. If omitted, the client
-   *   determines this itself.
+   * @param isMgrCommand whether the command must go to the manager. If omitted, the client determines this itself.
    */
   send(json: string, input: Uint8Array | undefined, signal: AbortSignal, isMgrCommand?: boolean): Promise<CommandResult>
 }

@@ -16,7 +16,7 @@ import type { CommandLine } from '../client.js'
 import type { Page } from '../help/page.js'
 import type { Io } from '../io.js'
 
-/** Default timeout for fetching the command list, in seconds. */
+/** Default timeout in seconds when `--help` fetches the list of commands from the cluster. */
 const TIMEOUT_SECONDS = 5
 
 /**
@@ -60,7 +60,10 @@ export async function reportUsageError(name: string | undefined, message: string
   return ExitCode.Usage
 }
 
-/** Lists the cluster commands that start with the arguments, or a daemon's commands after `tell`. */
+/**
+ * Prints help for the cluster commands that start with the given words. For `tell DAEMON`, it lists that daemon's
+ * commands instead.
+ */
 async function listCommands(line: CommandLine, io: Io): Promise<number> {
   const { args, flags } = line
   await printPage(commandListPage, io)

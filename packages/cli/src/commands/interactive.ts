@@ -18,7 +18,10 @@ const PROMPT = 'ceph> '
 /** Commands that exit the interactive prompt. */
 const exitCommands: ReadonlySet<string> = new Set(['q', 'quit', 'Q', 'exit'])
 
-/** Runs one command per line of stdin, all in one monitor session. A failed command does not end the loop. */
+/**
+ * Runs interactive mode, which executes one command per line of stdin, all in one monitor session. If a command fails,
+ * the following lines are still executed.
+ */
 export async function interactive(line: CommandLine, io: Io): Promise<number> {
   const input = await inputOf(line.flags, io)
   return withClient(line, io, async client => {
@@ -70,7 +73,7 @@ function parseLineFlags(args: readonly string[]): Flags {
   throw new UsageError(`${spellings[refused].join('/')} cannot be used in interactive mode`)
 }
 
-/** Prompts for commands until the user exits. ^C aborts the running command, not the prompt. */
+/** Prompts for commands until the user exits. ^C aborts the running command and returns to the prompt. */
 async function promptLoop(lines: TerminalLines, run: (text: string, io: Io) => Promise<void>, io: Io): Promise<void> {
   try {
     for (;;) {

@@ -41,7 +41,7 @@ function inFile<T>(file: string, read: () => T): T {
   }
 }
 
-/** Converts a diff to JSON. Only the address and expiry time of blocklist entries need conversion. */
+/** Converts the differences between two osdmaps to JSON. */
 function diffToJson({ from, to, changes }: ReturnType<typeof diffOsdMaps>): Json {
   const printed = changes.map(change => ({
     ...change,

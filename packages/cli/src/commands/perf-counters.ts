@@ -8,7 +8,10 @@ export interface Counter {
   /** Short name of the counter, used as its column heading. */
   readonly nick: string
   readonly priority: number
-  /** Whether the counter is monotonic (PERFCOUNTER_COUNTER), so that the delta per interval is shown. */
+  /**
+   * Whether a perf counter only increases (PERFCOUNTER_COUNTER). `cephwire daemonperf` shows the increase per interval
+   * for such a counter.
+   */
   readonly isMonotonic: boolean
   /**
    * Whether the counter is a PERFCOUNTER_LONGRUNAVG: a sum of durations with a sample count. It is shown as a mean in

@@ -9,7 +9,10 @@ import type { CommandObject } from '@cephwire/commands/words'
 import type { Io } from '../io.js'
 import type { CommandResult, CommandRequest, Endpoint } from './endpoint.js'
 
-/** Number of terminal rows taken by the heading and the shell prompt. */
+/**
+ * Number of terminal rows to reserve for the column headings of a polling command such as `iostat`, and for the shell
+ * prompt.
+ */
 const HEADING_ROWS = 3
 /** Maximum delay that setTimeout() supports, in milliseconds. */
 const MAX_TIMEOUT_MS = 2 ** 31 - 1

@@ -67,7 +67,10 @@ async function commandOf(
   return result.errno > 0 ? { refused: result } : findCommand(result.output, args, added)
 }
 
-/** Appends arguments to a command given as JSON. The text is not reparsed, so 64-bit integers keep their precision. */
+/**
+ * Adds fields to a command that the user typed as JSON. The fields are spliced into the text without parsing it, so
+ * 64-bit integers keep their precision.
+ */
 function jsonCommand([text = '', ...more]: readonly string[], added: readonly (readonly [string, string])[]): string {
   if (more.length > 0) throw new UsageError(`a JSON command must be a single argument; unexpected '${more[0]!}'`)
   const end = text.lastIndexOf('}')

@@ -14,12 +14,12 @@ interface PgDump {
 }
 
 /**
- * Implements `--block`. Records the scrub timestamps of the PGs whose primary is the given OSD. The returned `wait()`
- * resolves when all of those PGs have been scrubbed again.
+ * Implements `--block` for a scrub command. Records the last scrub timestamps of the PGs whose primary is the given
+ * OSD. The returned `wait()` resolves when all of those PGs have been scrubbed again.
  * @param scrub `scrub` or `deep-scrub`
  * @param who an OSD, or `all`
  * @param pollIntervalMs delay between two `pg dump` requests
- * @throws UsageError if `who` is not an OSD
+ * @throws UsageError if `who` is neither an OSD nor `all`
  */
 export async function waitForScrub(
   client: Pick<MonClient, 'command'>,

@@ -11,11 +11,11 @@ import type { AddressInfo } from 'node:net'
 import type { CommandLine } from '../client.js'
 import type { Io } from '../io.js'
 
-/** Default port of `serve`: the port after 9283, which Ceph's Prometheus module uses. */
+/** Default port of `cephwire serve`. It is one above 9283, the port of Ceph's Prometheus module. */
 const DEFAULT_PORT = 9284
 const LOOPBACK = '127.0.0.1'
 
-/** Runs `serve`, which serves a live web page and Prometheus metrics until SIGINT or SIGTERM. */
+/** Runs `cephwire serve`, which serves a live web page and Prometheus metrics until SIGINT or SIGTERM. */
 export async function serveCommand(line: CommandLine, io: Io): Promise<number> {
   const { args } = line
   const { values, positionals: others } = parseOwnFlags('serve', args.slice(1))

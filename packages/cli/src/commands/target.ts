@@ -10,9 +10,12 @@ import type { Endpoint } from './endpoint.js'
 /** Recipient of a command: the monitors, one daemon, or all daemons of a type. */
 type Target =
   | { readonly kind: 'monitors' }
-  /** A single daemon, or the primary OSD of a PG. `target` is a name that client.tell() accepts. */
+  /**
+   * Command recipient that is a single daemon, or the primary OSD of a PG. `target` is a name that client.tell()
+   * accepts.
+   */
   | { readonly kind: 'daemon'; readonly target: string }
-  /** All daemons of a type, such as `osd.*`. */
+  /** Command recipient that stands for all daemons of a type, such as `osd.*`. */
   | { readonly kind: 'wildcard'; readonly target: string }
 
 /**
@@ -31,9 +34,7 @@ export function targetOf([verb, recipient]: readonly string[]): Target {
   return { kind: recipient.endsWith('*') ? 'wildcard' : 'daemon', target: recipient }
 }
 
-/**
- * Determines the recipient of a command like targetOf(), but prints an error and returns undefined if it is invalid.
- */
+/** Determines the recipient of a command. For an invalid recipient, prints an error and returns undefined. */
 export async function tryTarget(args: readonly string[], io: Io): Promise<Target | undefined> {
   try {
     return targetOf(args)

@@ -61,7 +61,8 @@ async function tellEach(
 }
 
 /**
- * Runs a command, turning an unreachable daemon into an ETIMEDOUT result so that the remaining daemons are still tried.
+ * Runs a `tell` command on one daemon. An unreachable daemon yields an ETIMEDOUT result instead of an exception, so
+ * that a command such as `tell osd.*` continues with the next daemon.
  */
 async function runReportingTimeout(endpoint: Endpoint, request: CommandRequest, io: Io): Promise<CommandResult> {
   try {

@@ -9,10 +9,10 @@ const MAX_MONITORS = 26
 const MAX_OSDS = 255
 
 /**
- * Runs an in-memory cluster until SIGINT or SIGTERM, with sample data unless `--empty` is given. Prints one line of
- * JSON when the cluster is ready.
+ * Runs `cephwire test-monitor`, which serves an in-memory cluster until SIGINT or SIGTERM. The cluster has sample data
+ * unless `--empty` is given. Prints one line of JSON when the cluster is ready.
  * @throws UsageError
- * @throws TestMonitorError if the port is in use or the directory belongs to a real cluster or a running test monitor
+ * @throws TestMonitorError if the port is in use, or if `--dir` belongs to a real cluster or a running test monitor
  */
 export async function testMonitorCommand(argv: readonly string[], io: Io): Promise<number> {
   const { values, positionals } = parseOwnFlags('test-monitor', argv)

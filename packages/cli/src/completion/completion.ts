@@ -46,7 +46,7 @@ export async function runCompletion(args: readonly string[], io: Io): Promise<nu
   return completion({ ...line, args: [...words, partial] }, io, [...flags, ...firstWords(words, before)])
 }
 
-/** Parses the words that precede the word being completed. Returns undefined if their flags are invalid. */
+/** Parses the command line up to the word that the shell is completing. Returns undefined if it has invalid flags. */
 async function lineOf(before: readonly string[], io: Io): Promise<CommandLine | undefined> {
   try {
     return await commandLine(parseFlags(withCephArgs(before, io.env['CEPH_ARGS'])))
@@ -57,26 +57,29 @@ async function lineOf(before: readonly string[], io: Io): Promise<CommandLine | 
 }
 
 /**
- * Returns the built-in command names to offer as the first word of a command line. After a flag, commands that parse
- * their own command line, such as `decode`, are left out.
+ * Returns the built-in command names that shell completion offers as the first word of a command. If a flag has already
+ * been typed, the list omits commands that do not accept the global `ceph` flags, such as `decode`.
  */
 function firstWords(words: readonly string[], before: readonly string[]): readonly string[] {
   if (words.length > 0) return []
   return before.length === 0 ? ownCommandNames : ownCommandNames.filter(name => !isStandaloneCommand(name))
 }
 
-/** Timeout in seconds for connecting and for each reply during completion. It is short because the user is waiting. */
+/**
+ * Timeout in seconds for connecting and for each reply during shell completion. It is short because the user is
+ * waiting.
+ */
 const TIMEOUT_SECONDS = 3
 
-/** Completion candidates, and a hint to show if there are none. */
+/** Shell completion candidates, and a hint to show if there are none. */
 interface Completions {
   readonly candidates: readonly Candidate[]
   readonly hint: string
 }
 
 /**
- * Prints completion candidates taken from the cluster's command descriptions and from names such as pools and OSDs.
- * Handles `--completion` anywhere on the command line.
+ * Prints shell completion candidates for a command line that contains `--completion`. The candidates come from the
+ * cluster: its command descriptions, and the names of pools, OSDs and the like.
  * @param own additional candidates, which are printed even if the cluster is unreachable
  */
 export async function completion(line: CommandLine, io: Io, own: readonly string[] = []): Promise<number> {
@@ -119,7 +122,10 @@ async function fetchCompletions(
   return { candidates: withNames(found, names.flat(), partial), hint }
 }
 
-/** Pattern of words without shell metacharacters. The shell inserts candidates unquoted, so only these are offered. */
+/**
+ * Pattern of words without shell metacharacters. Only matching words are offered as completions, because the shell
+ * inserts them unquoted.
+ */
 const SHELL_SAFE = /^[\w.:@%+,/=-]+$/
 
 /**

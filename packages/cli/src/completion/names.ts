@@ -31,8 +31,8 @@ const lists: Readonly<Record<ValueKind, readonly [prefix: string, names: (reply:
 }
 
 /**
- * Fetches the names of one kind, such as pools, from the cluster. A failed or malformed reply yields an empty list.
- * Names with a leading dash are omitted, because they would be parsed as flags.
+ * Fetches the names of all pools, OSDs or similar items from the cluster, for shell completion. A failed or malformed
+ * reply yields an empty list. Names with a leading dash are omitted, because they would be parsed as flags.
  */
 export async function namesOf(kind: ValueKind, cluster: Endpoint, signal: AbortSignal): Promise<readonly string[]> {
   const [prefix, names] = lists[kind]

@@ -39,7 +39,10 @@ const own: Readonly<Record<string, (before: readonly string[]) => Promise<readon
   daemonperf: () => []
 }
 
-/** Returns a map from each command-specific flag to its allowed values. A boolean flag maps to undefined. */
+/**
+ * Returns the flags of a built-in command for shell completion, as a map from flag to allowed values. A boolean flag
+ * maps to undefined.
+ */
 async function flagsOf(name: string): Promise<Readonly<Record<string, readonly string[] | undefined>>> {
   if (isTool(name)) return flagValuesOf((await toolTables[name]()).tool)
   return Object.fromEntries(
@@ -99,13 +102,18 @@ export function formatsOf(name = ''): readonly Format[] {
 const keyFiles = ['-k', '--keyring', '-K', '--keyfile']
 const options = [...keyFiles, '--key', '-m', '--mon-host']
 
-/** Flags that take a value, as a map from spelling to flag name. A Ceph configuration option maps to undefined. */
+/**
+ * Flags that shell completion knows to take a value, as a map from spelling to flag name. The name is undefined for a
+ * Ceph configuration option such as `--keyring`.
+ */
 const valuedFlags: ReadonlyMap<string, FlagName | undefined> = new Map<string, FlagName | undefined>([
   ...flagNames.filter(takesValue).flatMap(name => spellings[name].map(flag => [flag, name] as const)),
   ...options.map(flag => [flag, undefined] as const)
 ])
 
-/** Boolean flags that completion offers. `--completion` is omitted, because only the shell scripts use it. */
+/**
+ * Boolean flags that shell completion offers. `--completion` is omitted, because only the completion scripts use it.
+ */
 export const booleanFlags: readonly string[] = flagNames
   .filter(name => !takesValue(name) && name !== 'completion')
   .flatMap(name => spellings[name])

@@ -4,8 +4,8 @@ import type { FlagName } from '../argparse/flags.js'
 import type { FlagHelp, Row } from './page.js'
 
 /**
- * Help texts for the global `ceph` flags other than the connection flags. A built-in command accepts only those listed
- * in its command table entry.
+ * Help texts for global `ceph` flags such as `--format` and `--out-file`. Connection flags such as `--conf` are
+ * described separately. Each built-in command declares which of these global flags it accepts.
  */
 export const commandFlags = {
   format: { value: formats, help: 'Output format' },
@@ -54,7 +54,7 @@ const rowsOf = (flags: Partial<Record<FlagName, FlagHelp>>): readonly Row[] =>
 
 export const commandFlagRows = rowsOf(commandFlags)
 
-/** Help rows for the connection flags. They include `-m` and `-k`, which are parsed by mon-client's parseCephArgs(). */
+/** Help rows for the connection flags, including `-m` and `-k`. */
 export const connectionFlagRows: readonly Row[] = [
   flagRow(['-m', '--mon-host'], { value: 'ADDRESSES', help: 'Monitor addresses, as in mon_host' }),
   flagRow(['-k', '--keyring'], { value: 'FILE', help: 'Path of the keyring' }),

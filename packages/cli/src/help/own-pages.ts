@@ -99,12 +99,12 @@ export function ownPage(name: string, command: OwnCommand): Page {
   }
 }
 
-/** Returns the spellings of a flag from the command table. */
+/** Returns the short and long spellings of a built-in command's flag. */
 export const spellingsOf = (flag: string): readonly string[] => (flag === 'format' ? ['-f', '--format'] : [`--${flag}`])
 
 /**
- * Returns the synopsis to print before a usage error: the named command's synopsis if it has one, otherwise the general
- * synopsis.
+ * Returns the synopsis to print before a usage error. If the named command has no synopsis, returns the general
+ * synopsis of `cephwire`.
  */
 export function shortUsage(name: string | undefined): string {
   const command = ownCommand(name)

@@ -3,7 +3,10 @@ import type { Io } from '../io.js'
 
 /** Help text and value placeholder of one flag. */
 export interface FlagHelp {
-  /** Placeholder of the value, such as `FILE`, or the list of allowed values. Absent for a boolean flag. */
+  /**
+   * Placeholder for a flag's value in the help, such as `FILE`, or the list of allowed values. Absent for a boolean
+   * flag.
+   */
   readonly value?: string | readonly string[]
   readonly help: string
 }
@@ -11,8 +14,8 @@ export interface FlagHelp {
 export type Row = readonly [term: string, description: string]
 
 /**
- * A section of a help page: a paragraph, a list of terms with descriptions, or unwrapped lines. Empty lists are
- * omitted.
+ * A section of a help page: a paragraph, a list of terms with descriptions, or preformatted lines. An empty list is not
+ * printed.
  */
 export type Block =
   | string
@@ -21,17 +24,20 @@ export type Block =
 
 /** A help page: synopsis lines followed by blocks of text. */
 export interface Page {
-  /** Synopsis lines, without the program's name. */
+  /** Synopsis lines of a help page, without the program's name. */
   readonly usage: readonly string[]
   readonly blocks: readonly Block[]
 }
 
 const MAX_COLUMNS = 100
 const MIN_COLUMNS = 60
-/** Maximum width of a term in a help list, such as a flag name, for its description to start on the same line. */
+/**
+ * Maximum width of the left column of a help list, which holds terms such as flag names. The description of a wider
+ * term starts on the next line.
+ */
 const MAX_TERM_COLUMNS = 30
 
-/** Prints a page on stdout, wrapped to the terminal's width and to at most 100 columns. */
+/** Prints a help page on stdout, wrapped to the terminal's width and to at most 100 columns. */
 export function printPage({ usage, blocks }: Page, { stdout }: Io): Promise<void> {
   const columns = Math.max(MIN_COLUMNS, Math.min(MAX_COLUMNS, stdout.columns || MAX_COLUMNS))
   const terms = blocks.flatMap(block => (typeof block !== 'string' && 'rows' in block ? block.rows : []))
@@ -40,12 +46,12 @@ export function printPage({ usage, blocks }: Page, { stdout }: Io): Promise<void
   return write(stdout, [formatUsage(usage), ...paragraphs.map(lines => `${lines.join('\n')}\n`)].join('\n'))
 }
 
-/** Formats synopsis lines below one `usage:`. */
+/** Formats the synopsis lines of a help page under a single `usage:` label. */
 export function formatUsage(usage: readonly string[]): string {
   return usage.map((line, i) => `${i === 0 ? 'usage:' : '      '} cephwire ${line.trimEnd()}\n`).join('')
 }
 
-/** Returns the help row for a flag. Long flags are aligned whether or not they have a short form. */
+/** Returns the help row for a flag. A flag without a short form is indented, so that all long forms line up. */
 export function flagRow(spellings: readonly string[], { value, help }: FlagHelp): Row {
   const long = spellings.filter(flag => flag.startsWith('--'))
   const short = spellings.filter(flag => !long.includes(flag))
@@ -56,7 +62,7 @@ export function flagRow(spellings: readonly string[], { value, help }: FlagHelp)
   return [`${names} ${placeholder}`, `${help}: ${alternatives(value)}`]
 }
 
-/** Joins words as in `a, b or c`. */
+/** Joins words into a list of alternatives, such as `a, b or c`. */
 export function alternatives(words: readonly string[]): string {
   return words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} or ${words.at(-1)!}`
 }

@@ -4,7 +4,7 @@ import { flagRow } from './page.js'
 import type { CommandTable, ToolCommand } from '../argparse/tool-commands.js'
 import type { Block, FlagHelp, Page, Row } from './page.js'
 
-/** Help for the flags of a tool. `--help` and `--version` need none. */
+/** Help texts for every flag of `rados` or `rbd` except `--help` and `--version`. */
 export type ToolFlagHelp<Flags> = Readonly<Record<Exclude<keyof Flags, 'help' | 'version'>, FlagHelp>>
 
 /** Help for the flags that mean the same in `rados` and `rbd`. */
@@ -19,13 +19,13 @@ const TIMEOUT_NOTE =
 /** Help texts of `rados` or `rbd` that are not specific to one subcommand. */
 export interface ToolHelp {
   readonly table: CommandTable<ToolCommand>
-  /** Blocks of the overview that precede the list of commands. */
+  /** Text that `rados --help` or `rbd --help` prints before the list of subcommands. */
   readonly introduction: readonly Block[]
-  /** Subcommands listed in the overview, grouped by heading. */
+  /** Subcommands that `rados --help` or `rbd --help` lists, grouped by heading. */
   readonly groups: Readonly<Record<string, Readonly<Record<string, ToolCommand>>>>
-  /** Blocks of the overview that follow the list of commands. */
+  /** Text that `rados --help` or `rbd --help` prints after the list of subcommands. */
   readonly notes?: readonly Block[]
-  /** Sentence about the tool's exit codes, for the overview. */
+  /** Sentence about exit codes that `rados --help` or `rbd --help` prints. */
   readonly exitCodeNote: string
   /** Descriptions of placeholders such as `FILE`. A help page shows the placeholders that occur in its synopsis. */
   readonly placeholders: Readonly<Record<string, string>>
@@ -33,9 +33,9 @@ export interface ToolHelp {
 }
 
 /**
- * Builds the help page for the arguments: the overview, the list for a command group such as `snap`, or one command's
- * page.
- * @throws UsageError if the arguments name no command
+ * Builds a help page of `rados` or `rbd`. Depending on the arguments, the page describes the whole tool, a group of
+ * subcommands such as `snap`, or one subcommand.
+ * @throws UsageError if the arguments name an unknown subcommand
  */
 export function toolPage(help: ToolHelp, words: readonly string[]): Page {
   const { table, introduction, groups, notes = [], exitCodeNote } = help

@@ -5,8 +5,8 @@ import { ownCommandNames } from '../own-commands.js'
 import type { Io } from '../io.js'
 
 /**
- * Prints a "Did you mean" suggestion if a word looks like a misspelled built-in command. No connection is needed,
- * because no real Ceph command is that similar to a built-in command.
+ * Prints a "Did you mean" suggestion if a word looks like a misspelled built-in command. The cluster is not consulted,
+ * because no real Ceph command could be mistaken for such a typo.
  * @returns the exit code, or undefined if the word is not such a typo
  */
 export async function reportTypo(word: string | undefined, io: Io): Promise<number | undefined> {

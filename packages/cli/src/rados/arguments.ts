@@ -2,8 +2,8 @@ import { parseToolLine } from '../argparse/tool-line.js'
 import type { ToolFlags, ToolLine } from '../argparse/tool-line.js'
 
 /**
- * Flag grammar of `rados`, from main() in src/tools/rados/rados.cc. Unlike in `ceph`, `-p` is a pool and `-s` a
- * snapshot.
+ * Flag grammar of `rados`, from main() in src/tools/rados/rados.cc. Note that `-p` selects a pool and `-s` a snapshot,
+ * although both mean something else in `ceph`.
  */
 export const radosTool = {
   name: 'rados',

@@ -2,7 +2,7 @@ import { utimeFromMillis } from '@cephwire/codec'
 import { formatLocal } from '../terminal/units.js'
 
 const MB = 1024 * 1024
-/** Number of progress lines after which the column headings are repeated. */
+/** Number of progress lines after which `rados bench` repeats its column headings. */
 const LINES_PER_HEADING = 20
 const titles = ['sec', 'Cur ops', 'started', 'finished', 'avg MB/s', 'cur MB/s', 'last lat(s)', 'avg lat(s)']
 const widths = [5, 8, 10, 10, 10, 10, 12, 12]
@@ -50,7 +50,7 @@ export class BenchReport {
   readonly #startedAt = performance.now()
   /** Op latencies in seconds. */
   readonly #latency = new Statistics()
-  /** Number of ops completed in each second. */
+  /** Statistics of the number of benchmark ops completed per second. */
   readonly #perSecond = new Statistics()
   #lastLatency = 0
   #endedAt = 0
@@ -62,7 +62,7 @@ export class BenchReport {
     this.#objectSize = objectSize
   }
 
-  /** Records the start of an op, and returns a function to call when the op completes. */
+  /** Records the start of a benchmark op, and returns a function to call when the op completes. */
   begin(): () => void {
     const startedAt = performance.now()
     this.started++
@@ -75,8 +75,8 @@ export class BenchReport {
   }
 
   /**
-   * Starts printing one progress line per second, and returns a function that stops it. With `json`, the samples are
-   * collected for toJson() instead.
+   * Starts printing one `rados bench` progress line per second, and returns a function that stops the printing. For
+   * JSON output, each second's statistics are saved for toJson() instead of being printed.
    *
    * @param linePrefix returns the text that precedes each line
    */
@@ -129,7 +129,7 @@ export class BenchReport {
     return lines.join('')
   }
 
-  /** Returns the report in the JSON shape of `rados bench`, in which all numbers are strings. */
+  /** Returns the benchmark results in the JSON format of `rados bench`, in which all numbers are strings. */
   toJson(mode: 'write' | 'read'): object {
     const seconds = this.#seconds.map(second =>
       Object.fromEntries(
@@ -175,7 +175,7 @@ export class BenchReport {
   }
 }
 
-/** Benchmark statistics for one second, in column order. The first four fields are integers. */
+/** Statistics for one second of `rados bench`. The fields are in the order of the columns of a progress line. */
 interface Second {
   readonly sec: number
   readonly cur_ops: number

@@ -26,9 +26,9 @@ import type { PoolContext } from './context.js'
 /** Codec for the metadata of a benchmark run, which is stored in a separate RADOS object. */
 const metadataCodec = record({
   objectSize: u64,
-  /** Number of writes that the run completed. */
+  /** Number of writes that a `rados bench` run completed. */
   ops: s32,
-  /** Process id of the writer, which is part of the object names. */
+  /** Process id of the `rados bench` run that wrote the benchmark objects. It is part of their names. */
   pid: s32,
   opSize: u64
 })
@@ -50,8 +50,8 @@ function locationOf(metadata: RunMetadata, index: number): { readonly oid: strin
 }
 
 /**
- * Returns the header of a benchmark block, a string that contains the op's index. The rest of the block is filled with
- * `z`.
+ * Returns the text at the start of a block that `rados bench` writes. The text contains the index of the write op. The
+ * rest of the block is filled with `z`.
  */
 function blockHeader(index: number, size: number): Uint8Array {
   return Buffer.from(`${`I'm the ${String(index).padStart(16)}th op!`.slice(0, size - 1)}\0`)
@@ -244,7 +244,10 @@ function save(path: string, text: string): Promise<void> {
   return withErrorPrefix(`error writing ${path}`, writeFile(path, text))
 }
 
-/** Returns a function that produces the line prefix: a timestamp with `--show-time`, otherwise ''. */
+/**
+ * Returns a function that produces the prefix of each `rados bench` output line. The prefix is a timestamp with
+ * `--show-time`, and otherwise empty.
+ */
 function linePrefixFor({ flags }: PoolContext): () => string {
   return () => (flags.showTime === true ? `${formatLocal(utimeFromMillis(Date.now()))} ` : '')
 }
@@ -288,8 +291,8 @@ async function removeObjects(
 }
 
 /**
- * Runs `rados cleanup`, which removes the objects of the last benchmark run as recorded in its metadata. Without
- * metadata, it scans the pool for objects with the prefix.
+ * Runs `rados cleanup`, which removes the objects that `rados bench` wrote. The object names are derived from the
+ * benchmark's metadata object. If that object is missing, the pool is scanned for names with the benchmark prefix.
  */
 export async function cleanUp(context: PoolContext): Promise<void> {
   const { pool, flags, io } = context

@@ -18,7 +18,10 @@ import type { CommandTable, ToolCommand } from '../argparse/tool-commands.js'
 import type { RadosFlags } from './arguments.js'
 import type { RadosContext, PoolContext } from './context.js'
 
-/** A `rados` subcommand. It requires `-p POOL` unless its scope is the cluster. */
+/**
+ * Definition of a `rados` subcommand. Every subcommand requires `-p POOL`, except those that apply to the whole
+ * cluster.
+ */
 export type Command = ToolCommand<keyof RadosFlags> &
   (
     | { readonly scope: 'cluster'; readonly run: (context: RadosContext) => Promise<void> }
@@ -31,7 +34,10 @@ const pool = ['pool', 'createPool'] as const
 const object = [...pool, 'namespace', 'objectLocator', 'objectNameFile'] as const
 const read = [...object, 'snap', 'snapid'] as const
 const json = ['format', 'prettyFormat'] as const
-/** Help for `-p` on cluster-wide commands, which accept the flag because scripts pass it to every command. */
+/**
+ * Help text of `-p` for `rados` subcommands that do not use a pool. They accept the flag anyway, because scripts pass
+ * it to every command.
+ */
 const unusedPool = { pool: 'Accepted for compatibility with rados; the pool must exist' } as const
 
 const pools: Commands = {

@@ -10,7 +10,7 @@ import type { RadosFlags } from './arguments.js'
 /** Context passed to a `rados` subcommand: the connected client, arguments, flags and streams. */
 export interface RadosContext {
   readonly rados: Rados
-  /** Arguments after the subcommand name. Their count has been checked against the synopsis. */
+  /** Positional arguments of a `rados` subcommand. Their number has already been checked against its synopsis. */
   readonly args: readonly string[]
   readonly flags: RadosFlags
   readonly io: Io
@@ -20,22 +20,24 @@ export interface RadosContext {
 
 /** Context passed to a `rados` subcommand that requires `-p POOL`. */
 export interface PoolContext extends RadosContext {
-  /** The pool, with the namespace, locator key and snapshot that the flags select. */
+  /** Pool that a `rados` subcommand operates on, with the namespace, locator key and snapshot from the command line. */
   readonly pool: Pool
   /** Target of object I/O: the pool itself, or a Striper over it with `--striper`. */
   readonly objects: Pool | Striper
 }
 
-/** Returns whether a command applies to all namespaces (`--all`). `-N` and `--default` override `--all`. */
+/**
+ * Returns whether a `rados` command applies to all namespaces. True if `--all` is given without `-N` or `--default`.
+ */
 export const isAllNamespaces = (flags: RadosFlags): boolean =>
   flags.all === true && flags.default !== true && flags.namespace === undefined
 
-/** Prints cluster output on stdout: unchanged to a file or pipe, escaped on a terminal. Ignores EPIPE. */
+/** Prints cluster output on stdout, ignoring EPIPE. Control characters are escaped only if stdout is a terminal. */
 export async function print(io: Io, output: string | Uint8Array): Promise<void> {
   await printUnlessClosed(io, output)
 }
 
-/** Prints cluster output like print(), and returns false if the reader has closed the pipe. */
+/** Prints cluster output on stdout, and returns false if the reader has closed the pipe. */
 export function printUnlessClosed({ stdout }: Io, output: string | Uint8Array): Promise<boolean> {
   return writeUnlessClosed(stdout, printable(stdout, output))
 }
@@ -96,7 +98,7 @@ export function parseInteger(name: string, text: string): number {
 const CLOSE_TIMEOUT_MS = 2000
 
 /**
- * Closes the RADOS client with a short timeout. Commands await their own writes, so ops can only still be in flight
- * after an error or ^C.
+ * Closes the RADOS client at the end of a command, with a short timeout. A successful command has already awaited its
+ * writes, so the timeout can abandon ops only after an error or ^C.
  */
 export const closeRados = (rados: Rados): Promise<void> => rados.close({ timeout: CLOSE_TIMEOUT_MS })

@@ -31,7 +31,7 @@ const VERSION = 2
 const SUPER_HEADER_BYTES = 16
 const HEADER_BYTES = 18
 const FOOTER_BYTES = 10
-/** Maximum size in bytes of an export file section that is read into memory. */
+/** Maximum size in bytes of one section that `rados import` reads from an export file into memory. */
 const MAX_SECTION_BYTES = 256 * 1024 * 1024
 
 const superHeaderCodec = record({ magic: u32, version: u32, headerSize: u32, footerSize: u32 })
@@ -39,13 +39,13 @@ const headerCodec = versioned({ v: 1, compat: 1 }, { type: u32, size: s64 })
 const footerCodec = versioned({ v: 1, compat: 1 }, { magic: u32 })
 
 /**
- * Codec for the PgBegin section of a `ceph-objectstore-tool` export. The field `more` holds the bytes after the PG id,
- * and its last byte is the shard id.
+ * Codec for the PgBegin section of a `ceph-objectstore-tool` export. The field `more` holds all bytes after the PG id.
+ * The last of those bytes is the shard id.
  */
 export const pgBeginCodec = versioned({ v: 3, compat: 2 }, { pgid: pgIdCodec, more: rest })
 /**
- * Codec for the ObjectBegin section of an export file. The fields that `rados` adds in version 3 are never read, so
- * they are omitted.
+ * Codec for the ObjectBegin section of a `rados export` file. It omits the fields added in encoding version 3, which
+ * cephwire does not need.
  */
 export const objectBeginCodec = versioned({ v: 2, compat: 1 }, { object: hobjectCodec, generation: u64, shard: s8 })
 export const dataCodec = versioned({ v: 1, compat: 1 }, { offset: u64, len: u64, data: blob })
@@ -58,7 +58,10 @@ export const superHeader = (): Uint8Array =>
 
 const FOOTER = encode(footerCodec, { magic: END_MAGIC })
 
-/** Returns the type field of a section header: the type byte twice, followed by the 16-bit magic number. */
+/**
+ * Returns the 32-bit type field of a section header in a `rados export` file. The field holds the section type byte
+ * twice, followed by a 16-bit magic number.
+ */
 const typeWithMagic = (type: number): number => ((type << 24) | (type << 16) | SHORT_MAGIC) >>> 0
 
 export function section(type: SectionType, content?: Uint8Array): readonly Uint8Array[] {

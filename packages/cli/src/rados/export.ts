@@ -13,7 +13,7 @@ import type { PoolContext } from './context.js'
 const DATA_SECTION_BYTES = 4 * 1024 * 1024
 /** Maximum number of entries in one Omap section of an export file. */
 const OMAP_SECTION_ENTRIES = 512
-/** Number of objects that are prefetched while the current object is written. */
+/** Number of objects that `rados export` reads ahead while it writes the current object. */
 const PREFETCH_OBJECTS = 8
 /** Sentinel generation number for an object without a generation: `ghobject_t::NO_GEN`. */
 const NO_GEN = 2n ** 64n - 1n
@@ -59,8 +59,8 @@ interface PrefetchedObject {
   readonly pool: Pool
   readonly errorPrefix: string
   /**
-   * Results of the first read op on the object: data, xattrs, omap header and omap entries. A small object needs no
-   * further reads.
+   * Results of the first read op that `rados export` sends for an object: data, xattrs, omap header and omap entries. A
+   * small object needs no further reads.
    */
   readonly first: Awaited<ReturnType<typeof readFirst>>
 }
@@ -76,7 +76,10 @@ const readFirst = async (pool: Pool, oid: string, op: PoolContext['op']) =>
       .run(op)
   ).results
 
-/** Starts the first read of an object. Resolves to undefined if the object was removed after it was listed. */
+/**
+ * Starts reading an object ahead of time for `rados export`. Resolves to undefined if the object has been removed since
+ * the pool was listed.
+ */
 function prefetch(all: Pool, object: ListedObject, op: PoolContext['op']): Promise<PrefetchedObject | undefined> {
   const { oid, namespace, locator } = object
   const pool = all.with({ namespace, locator })

@@ -12,7 +12,7 @@ export type Format = Exclude<(typeof radosTool.choices.format)[number], 'plain'>
 export const formatOf = ({ format }: RadosFlags): Format | undefined =>
   format === 'plain' ? undefined : (format as Format | undefined)
 
-/** Returns the output format for a command that has no plain-text output. Default: JSON. */
+/** Returns the `--format` value, or `json` by default, for a `rados` subcommand that has no plain-text output. */
 export const formatOrJson = (flags: RadosFlags): Format =>
   formatOf(flags) ?? (flags.prettyFormat === true ? 'json-pretty' : 'json')
 
@@ -56,8 +56,8 @@ export async function* formattedList(
 }
 
 /**
- * XML element names for list items, keyed by list name. For any other list, the element name is the list name without
- * its trailing `s`.
+ * XML element names for the items of a list, keyed by the list's name. If a list has no entry here, its items are named
+ * after the list, without the trailing `s`.
  */
 const itemNames: Readonly<Record<string, string>> = {
   cumulative_shard_hashes: 'hash',

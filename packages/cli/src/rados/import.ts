@@ -21,7 +21,7 @@ import type { Pool } from '@cephwire/rados'
 import type { Section } from './dump.js'
 import type { PoolContext } from './context.js'
 
-/** Number of buffered bytes at which a write op is sent. */
+/** Number of bytes that `rados import` buffers for an object before it sends a write op. */
 const FLUSH_BYTES = 4 * 1024 * 1024
 /** Default of `osd_hit_set_namespace`, where OSDs store the hit sets of a cache tier. */
 const HIT_SET_NAMESPACE = '.ceph-internal'
@@ -48,8 +48,8 @@ export async function importPool(context: PoolContext): Promise<void> {
 type Sections = AsyncGenerator<Section, void, undefined>
 
 /**
- * Returns the next section of the export file. There is always one, because the generator throws if the input ends
- * before the closing section.
+ * Returns the next section of a `rados export` file. If the file ends prematurely, the `sections` generator throws, so
+ * the result is never undefined.
  */
 const next = async (sections: Sections): Promise<Section> => (await sections.next()).value as Section
 
@@ -97,8 +97,8 @@ interface ImportDecision {
 }
 
 /**
- * Decides whether an object should be imported and, if so, creates it empty, replacing any existing object with the
- * same name.
+ * Decides whether `rados import` should write an object. If so, creates an empty object of that name, replacing any
+ * existing object.
  */
 async function prepareObject(
   { flags, op }: PoolContext,
@@ -122,16 +122,19 @@ async function prepareObject(
   return { message: isCreated ? '***Overwrite***' : 'Skipping in-use object', shouldWrite: isCreated }
 }
 
-/** Writer for the sections of one imported object. Small sections are batched into one op. */
+/** Writer that stores one object for `rados import`. It batches small sections of the export file into one write op. */
 class ObjectWriter {
   readonly #job: PoolContext
   readonly #pool: Pool
   readonly #oid: string
   #op
   #pendingBytes = 0
-  /** Offset of the next write. */
+  /** Byte offset in the imported object at which the next write starts. */
   #offset = 0
-  /** Data that belongs at `#offset` but is held back because it does not yet fill a whole stripe. */
+  /**
+   * Object data that is not yet written because it does not fill a whole stripe of an erasure-coded pool. It starts at
+   * `#offset`.
+   */
   #remainder = Buffer.alloc(0)
 
   constructor(context: PoolContext, pool: Pool, oid: string) {

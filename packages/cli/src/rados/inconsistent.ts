@@ -70,8 +70,8 @@ export function objectToJson(object: InconsistentObject): object {
 const OBJECT_INFO = '_'
 
 /**
- * Internal xattrs that an OSD stores with each object. Each entry lists the scrub errors that cause the xattr to be
- * printed.
+ * Internal xattrs that an OSD stores with each object, such as the object info. Each entry lists the scrub errors for
+ * which `rados list-inconsistent-obj` prints that xattr.
  */
 const internalXattrs: readonly {
   readonly name: string
@@ -131,7 +131,7 @@ function shardToJson(shard: InconsistentShard, object: InconsistentObject): obje
   }
 }
 
-/** Returns the user xattrs of a shard, which OSDs store with a leading underscore. */
+/** Returns the user-defined xattrs of an object shard. OSDs store their names with a leading underscore. */
 const userXattrs = (attributes: InconsistentShard['attributes']): readonly object[] =>
   Array.from(attributes)
     .filter(([name]) => name !== OBJECT_INFO && name.startsWith('_'))

@@ -10,7 +10,7 @@ import type { PoolContext } from './context.js'
 /** Runs `rados stat OBJECT`, which prints an object's size and its mtime truncated to seconds. */
 export const stat = (context: PoolContext): Promise<void> => printStat(context, 'seconds')
 
-/** Runs `rados stat2 OBJECT`, which prints an object's size and its mtime in microseconds. */
+/** Runs `rados stat2 OBJECT`, which prints an object's size and its mtime with microsecond precision. */
 export const stat2 = (context: PoolContext): Promise<void> => printStat(context, 'microseconds')
 
 async function printStat(

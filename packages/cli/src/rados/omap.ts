@@ -8,7 +8,7 @@ import { print, printData } from './context.js'
 import type { PoolContext } from './context.js'
 import type { Io } from '../io.js'
 
-/** Pattern of omap keys that are printed as text. Any other key is printed as a hex dump. */
+/** Pattern of printable ASCII text. An omap key that does not match is printed as a hex dump. */
 const printable = /^[ -~]*$/
 
 /** Runs `rados listomapkeys OBJECT`, which prints one omap key per line. */
@@ -70,7 +70,7 @@ export async function setHeader({ pool, args: [oid = '', given = ''], flags, op 
 
 const dumped = (what: string, bytes: Uint8Array): string => `${what} (${bytes.length} bytes) :\n${hexdump(bytes)}\n`
 
-/** Writes bytes to a file, or raw to stdout for `-`. Without a path, prints a hex dump. */
+/** Writes an omap value or header to a file, or to stdout if the path is `-`. Without a path, prints a hex dump. */
 async function put(what: string, bytes: Uint8Array, path: string | undefined, io: Io): Promise<void> {
   if (path === undefined) return print(io, dumped(what, bytes))
   if (path === '-') return printData(io, bytes)

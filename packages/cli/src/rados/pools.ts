@@ -36,7 +36,7 @@ export async function poolOfPg(rados: Rados, pgid: string, invalidMessage: strin
   throw new ToolError(`error opening pool with id ${id}: (2) No such file or directory`)
 }
 
-/** Number of listing lines that are batched into one write. */
+/** Number of output lines that `rados ls` batches into one write. */
 const LINES_PER_WRITE = 1000
 
 /** Runs `rados ls`, which streams the object names of a pool or PG to stdout or to `--output`. */
@@ -104,7 +104,7 @@ export const DEFAULT_CONCURRENT_IOS = 16
 
 type Objects = AsyncIterable<ListedObject> | Iterable<ListedObject>
 
-/** Removes objects concurrently and returns the number removed, counting objects that were already gone. */
+/** Removes objects concurrently and returns their number. The count includes objects that no longer existed. */
 export function removeAll(pool: Pool, objects: Objects, flags: RadosContext['flags']): Promise<number> {
   const concurrency = parseSize('concurrent-ios', flags.concurrentIos, DEFAULT_CONCURRENT_IOS)
   if (concurrency === 0) throw new ToolError("Invalid value for concurrent-ios: '0'")

@@ -54,7 +54,10 @@ export async function runRados({ flags, line }: RadosLine, io: Io): Promise<numb
   )
 }
 
-/** Opens the pool that the flags select, creating it first with `--create`, and calls the subcommand's handler. */
+/**
+ * Runs a `rados` subcommand's handler, after opening the pool named on the command line. With `--create`, the pool is
+ * created first.
+ */
 async function execute(command: Command, context: RadosContext): Promise<void> {
   const { rados, flags, io, op } = context
   if (flags.createPool === true) {
@@ -120,7 +123,8 @@ function checkUtf8(args: readonly (string | undefined)[]): void {
 }
 
 /**
- * Inserts the contents of `--obj-name-file` and `--omap-key-file` at the positions of OBJECT and KEY in the synopsis.
+ * Returns the arguments of a `rados` subcommand, with the OBJECT argument read from `--obj-name-file` and the KEY
+ * argument read from `--omap-key-file` if those flags are given.
  * @throws ToolError if a file cannot be read
  */
 async function withArgsFromFiles(
@@ -141,7 +145,7 @@ async function withArgsFromFiles(
 }
 
 /**
- * Returns the name of the pool that contains the PG of `--pgid`.
+ * Returns the name of the pool that contains the PG given with `--pgid`.
  * @throws ToolError if `-p` names a different pool
  */
 async function poolOfPgid(rados: Rados, pgid: string, { pool }: RadosFlags, io: Io): Promise<string> {

@@ -11,13 +11,19 @@ import type { PoolContext } from './context.js'
 /** Default size of one read or write request, in bytes. */
 const DEFAULT_BLOCK_BYTES = 4 * 1024 * 1024
 
-/** Returns the request size in bytes: `--block-size`, rounded up to the write alignment of an erasure-coded pool. */
+/**
+ * Returns the size in bytes of each read or write request. It is `--block-size`, rounded up to the write alignment if
+ * the pool is erasure-coded.
+ */
 export function blockSize({ pool, flags }: PoolContext): number {
   const size = Math.max(1, parseSize('block-size', flags.blockSize, DEFAULT_BLOCK_BYTES))
   return Math.ceil(size / pool.alignment) * pool.alignment
 }
 
-/** Runs `rados get OBJECT FILE`. The file is created only after the first read has succeeded. */
+/**
+ * Runs `rados get OBJECT FILE`, which saves an object to a file. The file is created only after the first read has
+ * succeeded.
+ */
 export async function get(context: PoolContext): Promise<void> {
   const source = context.objects.createReadStream(context.args[0]!, {
     start: parseSize('offset', context.flags.offset, 0),
@@ -64,8 +70,8 @@ async function receive(context: PoolContext, source: Readable): Promise<void> {
 }
 
 /**
- * Runs `rados put OBJECT FILE`. Without `--offset`, the first block replaces the object, so an object that fits into one
- * block is replaced atomically.
+ * Runs `rados put OBJECT FILE`, which uploads a file in blocks. Without `--offset`, the first write replaces the whole
+ * object. A file that fits into one block therefore replaces the object atomically.
  */
 export async function put(context: PoolContext): Promise<void> {
   const { objects, flags, op } = context
@@ -93,7 +99,8 @@ export async function append(context: PoolContext): Promise<void> {
 }
 
 /**
- * Reads the FILE argument in blocks. Calls `writeBlock` sequentially with each block and its offset in the input.
+ * Reads the input file of `rados put` or `rados append` in blocks. Calls `writeBlock` sequentially with each block and
+ * its offset in the file.
  *
  * @param verb the activity, such as `putting`, for the progress line and error messages
  */

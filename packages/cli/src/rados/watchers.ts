@@ -14,7 +14,10 @@ export async function listWatchers({ pool, args: [oid = ''], io, op }: PoolConte
   await print(io, lines.join(''))
 }
 
-/** Runs `rados watch OBJECT`, which prints notifications until ^C and acknowledges each with its own payload. */
+/**
+ * Runs `rados watch OBJECT`, which prints notifications until ^C. Each acknowledgement echoes the notification's
+ * payload.
+ */
 export async function watch({ pool, args: [oid = ''], io }: PoolContext): Promise<void> {
   const watch = pool.watch(oid)
   // Unwatches on ^C, so that notifiers stop waiting for this watcher.

@@ -120,7 +120,7 @@ const longOf = (flag: string): string => (flag === '-p' ? '--pool' : flag)
 
 const valueSpellings: readonly string[] = Object.values(rbdTool.valueFlags).flat()
 
-/** Separates short flags from their values, as in `-s10G`. */
+/** Splits a short flag with an attached value into two arguments: `-s10G` becomes `-s` and `10G`. */
 function splitShortFlags(argv: readonly string[]): readonly string[] {
   const end = argv.includes('--') ? argv.indexOf('--') : argv.length
   return argv.flatMap((arg, i) => {

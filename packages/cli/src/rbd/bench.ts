@@ -19,20 +19,23 @@ import type { RbdFlags } from './arguments.js'
 import type { RbdContext } from './context.js'
 import type { Operand } from './operands.js'
 
-/** Number of progress lines over which the rates are averaged. */
+/** Number of recent progress lines over which `rbd bench` averages its I/O rates. */
 const WINDOW_LINES = 5
 const patternNames = { rand: 'random', seq: 'sequential', 'full-seq': 'full sequential' } as const
 
 export interface Workload {
   readonly type: 'read' | 'write' | 'readwrite'
-  /** Size of each I/O in bytes. */
+  /** Size of each `rbd bench` I/O in bytes. */
   readonly size: number
-  /** Number of I/Os in flight. */
+  /** Number of I/Os that `rbd bench` keeps in flight (`--io-threads`). */
   readonly threads: number
   readonly totalBytes: number
   readonly pattern: keyof typeof patternNames
   readonly readPercent: number
-  /** Content of the writes: a byte value, `rand` for one random value, or `rand-str` for random bytes. */
+  /**
+   * Data that `rbd bench` writes (`--pattern-byte`). A number is a byte value to repeat, `rand` repeats one randomly
+   * chosen byte, and `rand-str` writes random bytes.
+   */
   readonly fill: number | 'rand' | 'rand-str'
 }
 
@@ -75,9 +78,9 @@ function countOf(text: string, flag: string): number {
 }
 
 /**
- * Returns the image block accessed by the nth benchmark I/O. With the `seq` pattern, each thread has its own contiguous
- * range of the image, and the leftover blocks come last. With `full-seq`, all threads advance through the image
- * together.
+ * Returns the index of the image block that the nth I/O of `rbd bench` accesses. With `--io-pattern seq`, the image is
+ * divided equally among the threads, and any leftover blocks are accessed last. With `full-seq`, all threads advance
+ * through the image together.
  */
 export function blockOf(
   { pattern, threads }: Pick<Workload, 'pattern' | 'threads'>,
@@ -162,7 +165,7 @@ class Report {
     return (performance.now() - this.#start) / 1000
   }
 
-  /** Counts a completed I/O. Returns a progress line for the first I/O of each second. */
+  /** Counts a completed `rbd bench` I/O. Returns a progress line to print if this is the first I/O of a new second. */
   complete(isRead: boolean): string | undefined {
     if (isRead) this.#reads++
     else this.#writes++

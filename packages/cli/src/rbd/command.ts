@@ -5,21 +5,24 @@ import type { Operand } from './operands.js'
 
 /** Grammar, help and handler of an `rbd` subcommand. */
 export interface Command extends ToolCommand<keyof RbdFlags> {
-  /** Alternative names for the command, each spelled out in full, such as `snap list`. */
+  /** Alternative names for an `rbd` subcommand. Each is a complete name, such as `snap list` for `snap ls`. */
   readonly aliases?: readonly string[]
   /** Parsers for the command's positional arguments, in order. */
   readonly operands: readonly Operand[]
-  /** Flags that Ceph's `rbd` accepts for this command, but that cephwire implements only for other commands. */
+  /**
+   * Flags that Ceph's `rbd` accepts for this subcommand but cephwire does not. Only flags that cephwire supports in
+   * some other subcommand are listed here.
+   */
   readonly unimplementedFlags?: readonly (keyof RbdFlags)[]
   readonly run: (context: RbdContext) => Promise<void>
 }
 
-/** A command that does not connect to the cluster. */
+/** An `rbd` subcommand that does not connect to the cluster, such as `rbd merge-diff`. */
 export interface LocalCommand extends Omit<Command, 'run'> {
   readonly runLocally: (context: Pick<RbdContext, 'flags' | 'io' | 'op' | 'path' | 'values'>) => Promise<void>
 }
 
-/** Commands keyed by name. */
+/** Definitions of `rbd` subcommands, keyed by name. */
 export type Commands = Readonly<Record<string, Command | LocalCommand>>
 
 export const poolFlags = ['pool', 'namespace'] as const

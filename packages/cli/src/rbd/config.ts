@@ -35,7 +35,10 @@ export const key: Operand = input => {
   return operands
 }
 
-/** Appends the next command-line argument to `Operands.values`, or an empty string if there is none. */
+/**
+ * Parses the optional VALUE argument of an `rbd config` command and appends it to `Operands.values`. A missing value
+ * becomes an empty string.
+ */
 export const optionalValue: Operand = ({ operands, next }) => ({ values: [...operands.values, next() ?? ''] })
 
 /**
@@ -69,7 +72,7 @@ async function withMonitorReason<T>(prefix: string, work: Promise<T>): Promise<T
   }
 }
 
-/** Returns the handler of `rbd config LEVEL get`. */
+/** Returns the handler of `rbd config global|pool|image get` for one of those three levels. */
 export const getOption =
   (level: Level) =>
   async (context: RbdContext): Promise<void> => {
@@ -80,7 +83,7 @@ export const getOption =
     await print(context.io, `${found}\n`)
   }
 
-/** Returns the handler of `rbd config LEVEL set`. */
+/** Returns the handler of `rbd config global|pool|image set` for one of those three levels. */
 export const setOption =
   (level: Level) =>
   async (context: RbdContext): Promise<void> => {
@@ -92,7 +95,7 @@ export const setOption =
     await withRbdErrorPrefix(`rbd: failed to set ${name}`, setting)
   }
 
-/** Returns the handler of `rbd config LEVEL rm`. */
+/** Returns the handler of `rbd config global|pool|image rm` for one of those three levels. */
 export const removeOption =
   (level: Level) =>
   async (context: RbdContext): Promise<void> => {
@@ -104,7 +107,7 @@ export const removeOption =
     await withRbdErrorPrefix(`rbd: failed to remove ${name}`, removing)
   }
 
-/** Returns the handler of `rbd config LEVEL ls`. */
+/** Returns the handler of `rbd config global|pool|image ls` for one of those three levels. */
 export const listOptions =
   (level: Level) =>
   async (context: RbdContext): Promise<void> => {

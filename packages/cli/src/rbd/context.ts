@@ -43,7 +43,7 @@ export async function openPool({ rados, target, op }: RbdContext): Promise<Pool>
 export const isMissing = (error: unknown): boolean => isErrno(error, 'ENOENT')
 
 /**
- * Opens the HEAD of the target image, by name or by `--image-id`.
+ * Opens the HEAD of the image that an `rbd` command operates on, by name or by `--image-id`.
  * @throws ToolError
  */
 export async function openHead(context: RbdContext, options: Parameters<Rbd['open']>[1] = {}): Promise<Image> {
@@ -91,7 +91,10 @@ export async function withRbdErrorPrefix<T>(what: string | ((error: unknown) => 
   }
 }
 
-/** Like withRbdErrorPrefix(), but prints a specific message for each of the given errnos, such as `EBUSY`. */
+/**
+ * Awaits an RBD call and rethrows its error in the format of Ceph's `rbd`. `messages` supplies the text to print for
+ * specific errnos, such as `EBUSY`.
+ */
 export async function withMessages<T>(
   prefix: string,
   messages: { readonly [Name in keyof typeof Errno]?: string },

@@ -25,7 +25,10 @@ const ISO_DATE = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(Z|[
 const RELATIVE_ITEM =
   /\s*(?:now|([+-]?)\s*(\d+)\s*(sec|min|hour|day|week|month|year)(?:(?<=sec)ond|(?<=min)ute)?s?( ago)?)\s*/giy
 
-/** Parses `@SECONDS`, an ISO 8601 date, or relative items such as `now + 2 hours`. Returns undefined for anything else. */
+/**
+ * Parses a date given as `@SECONDS`, in ISO 8601 format, or as a relative time such as `now + 2 hours`. Returns
+ * undefined for any other format.
+ */
 export function parseCommonDate(text: string, now = new Date()): Date | undefined {
   if (/^@\d+$/.test(text)) return new Date(Number(text.slice(1)) * 1000)
   const [, day, time = '00:00', zone = ''] = ISO_DATE.exec(text) ?? []

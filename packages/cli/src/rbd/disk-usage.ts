@@ -18,7 +18,8 @@ interface Usage {
 }
 
 /**
- * Runs `rbd du [IMAGE[@SNAP]]`. The usage of each snapshot and of HEAD is the data written since the previous snapshot.
+ * Runs `rbd du [IMAGE[@SNAP]]`, which prints disk usage. Each snapshot, and the HEAD, counts only the data written
+ * since the preceding snapshot.
  */
 export async function diskUsage(context: RbdContext): Promise<void> {
   const { rbd, target, flags, op } = context

@@ -25,7 +25,7 @@ export async function exportDiff(context: RbdContext): Promise<void> {
 }
 
 /**
- * Runs an export to the FILE argument or stdout, showing its progress.
+ * Writes the output of `rbd export` or `rbd export-diff` to a file or stdout, and shows a progress line.
  * @param what prefix of the error message
  */
 async function save(

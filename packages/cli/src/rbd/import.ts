@@ -24,7 +24,10 @@ export async function importImage(context: RbdContext): Promise<void> {
   await until(withRbdErrorPrefix(prefix, importing).catch(withTruncationAsEdom))
 }
 
-/** Runs `rbd import-diff FILE IMAGE`, which applies a diff to HEAD and creates its end snapshot. */
+/**
+ * Runs `rbd import-diff FILE IMAGE`, which applies a diff to an image. If the diff names an end snapshot, that snapshot
+ * is created too.
+ */
 export async function importDiff(context: RbdContext): Promise<void> {
   const { flags, path, op } = context
   const options = { sparseSize: sparseSizeOf(flags), force: flags.force, ...op }

@@ -45,7 +45,10 @@ export function sizeOf({ size }: RbdFlags): number {
 export const sparseSizeOf = ({ sparseSize }: RbdFlags): number | undefined =>
   sparseSize === undefined ? undefined : bytesOf(sparseSize, '--sparse-size', 'B')
 
-/** Returns the object size for `--order` or `--object-size`. The latter is rounded to a power of two. */
+/**
+ * Returns the object size in bytes that `--order` or `--object-size` selects. An `--object-size` value is rounded to a
+ * power of two.
+ */
 function objectSizeOf({ order, objectSize }: RbdFlags): number | undefined {
   const isValid = (bytes: number): boolean => bytes >= 2 ** 12 && bytes <= 2 ** 25
   if (order !== undefined) {
@@ -57,8 +60,9 @@ function objectSizeOf({ order, objectSize }: RbdFlags): number | undefined {
 }
 
 /**
- * Returns the layout and features of a new image, as selected by the flags.
- * @throws UsageError for an invalid value; ToolError for an incomplete stripe
+ * Returns the layout and features of a new image, as selected by the `rbd` flags.
+ * @throws UsageError for an invalid value
+ * @throws ToolError if only one of `--stripe-unit` and `--stripe-count` is given
  */
 export function layoutOf(flags: RbdFlags): CreateOptions {
   const { stripeUnit, stripeCount, dataPool, imageFeature, imageShared } = flags

@@ -8,14 +8,17 @@ import { definedParts, emptyTarget, hasSeparator, invalidArgumentError, parseSpe
 import type { RbdFlags, ValueFlag } from './arguments.js'
 import type { Target, Validation } from './target.js'
 
-/** The parsed positional arguments of a command. Fields that the command does not use are empty. */
+/** Parsed positional arguments of an `rbd` subcommand. Fields that the subcommand does not use are empty. */
 export interface Operands {
   readonly target: Target
   /** The second image or group spec on the command line, such as the new image in `rbd clone`. */
   readonly destination: Target
   /** Path of a file, or `-` for stdin or stdout. */
   readonly path: string
-  /** Positional arguments other than specs and paths, such as a lock ID or a config key, in order. */
+  /**
+   * Plain positional arguments of an `rbd` subcommand, such as a lock ID or a config key, in order. Image specs and
+   * file paths are not included.
+   */
   readonly values: readonly string[]
 }
 
@@ -23,9 +26,9 @@ interface Input {
   readonly flags: RbdFlags
   /** The positional arguments that have been parsed so far. */
   readonly operands: Operands
-  /** Whether names in specs are validated. False if the `rbd_validate_names` option is disabled. */
+  /** Whether the names in an image spec are validated. False if the `rbd_validate_names` option is disabled. */
   readonly validatesNames: boolean
-  /** Consumes the next positional argument. */
+  /** Consumes and returns the next positional argument, or undefined if none is left. */
   readonly next: () => string | undefined
 }
 
@@ -34,7 +37,7 @@ interface Input {
  */
 export interface Operand {
   (input: Input): Partial<Operands>
-  /** Whether the operand consumes all remaining arguments. */
+  /** Whether this argument parser consumes all remaining command-line arguments. */
   readonly isVariadic?: true
 }
 
@@ -58,8 +61,8 @@ export function readOperands(
 const notSpecified = (what: string): Error => invalidArgumentError(`${what} was not specified`)
 
 /**
- * Throws if a spec argument is a URL. This check runs before parsing, because an error message that quoted only part of
- * the URL would bypass password redaction.
+ * Throws if a pool or image argument of `rbd` is a URL. The check runs before the argument is split at `/` and `@`,
+ * because password redaction would not recognize part of a URL in an error message.
  */
 function refuseUrl(spec: string | undefined): void {
   if (spec?.includes('://') === true) throw invalidArgumentError(`expected a pool or an image, not the URL '${spec}'`)
@@ -82,9 +85,9 @@ export const pool =
   }
 
 export interface SpecRules {
-  /** Whether the spec may or must include `@SNAP`. By default it must not. */
+  /** Whether an image or group spec may or must include `@SNAP`. If undefined, `@SNAP` is not allowed. */
   readonly snap?: 'optional' | 'required' | undefined
-  /** Whether the whole spec may be omitted. */
+  /** Whether an image or group spec may be omitted from the command line. */
   readonly isOptional?: boolean
   readonly validation?: Validation
 }
@@ -100,8 +103,8 @@ export interface SpecKind {
 }
 
 /**
- * Parses an image or group spec from flags such as `--pool` and from the next positional argument, which takes
- * precedence. Missing parts are taken from `defaults`.
+ * Parses an image or group spec from the next positional argument. Parts that the argument omits are taken from flags
+ * such as `--pool`, and then from `defaults`.
  */
 export function readSpec(input: Input, kind: SpecKind, rules: SpecRules, defaults = emptyTarget): Target {
   const { noun, prefix } = kind
@@ -178,8 +181,8 @@ export const destination =
   }
 
 /**
- * Parses the spec of the image that `rbd import` creates, and stores it in `Operands.target`. The spec defaults to
- * `--pool` and `--image`, and then to the name of the input file.
+ * Parses the spec of the image that `rbd import` creates, and stores it in `Operands.target`. If the spec is omitted,
+ * `--pool` and `--image` are used. Without `--image`, the image is named after the input file.
  */
 export const importedImage: Operand = input => {
   const { flags, operands, validatesNames } = input

@@ -31,10 +31,7 @@ export async function initPool(context: RbdContext): Promise<void> {
   }
 }
 
-/**
- * Parses a `[POOL/]NAMESPACE` argument and stores it in `Operands.target`. Unlike with `pool()`, the namespace is
- * required.
- */
+/** Parses a `[POOL/]NAMESPACE` argument, in which the namespace is required, and stores it in `Operands.target`. */
 export const namespace: Operand = input => {
   const operands = pool({ isStrict: true })(input)
   if (operands.target?.namespace === '') throw invalidArgumentError('namespace name was not specified')

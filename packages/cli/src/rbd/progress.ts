@@ -5,13 +5,13 @@ import type { RbdContext } from './context.js'
 interface Progress {
   /** Updates the progress line with the completed fraction of the work, from 0 to 1. */
   readonly show: (fraction: number) => void
-  /** Awaits the work and prints the final progress line, `done` or `failed`. */
+  /** Awaits an operation's promise, and then ends the progress line with `done` or `failed`. */
   readonly until: <T>(work: Promise<T>) => Promise<T>
 }
 
 /**
- * Time in milliseconds before the transfer rate is first shown. It is also the minimum interval between redraws while
- * the percentage is unchanged.
+ * Interval in milliseconds at which the transfer rate in an `rbd` progress line is refreshed while the percentage is
+ * unchanged. No rate is shown during the first interval.
  */
 const RATE_INTERVAL_MS = 1000
 
@@ -56,7 +56,8 @@ export function progressOf({ flags, io }: Pick<RbdContext, 'flags' | 'io'>, labe
 }
 
 /**
- * Runs an RBD call while showing a progress line, and rethrows its error like withRbdErrorPrefix().
+ * Runs an RBD call while showing a progress line. If the call fails, its error is rethrown in the format of Ceph's
+ * `rbd`.
  * @param work function that makes the call. It receives the `signal` and `progress` options to pass on.
  */
 export function withProgress<T>(

@@ -16,8 +16,8 @@ import type { RbdContext } from './context.js'
 import type { Operand } from './operands.js'
 
 /**
- * Minimum interval in milliseconds between two reports of the same error. During a cluster outage, every NBD request
- * fails.
+ * Minimum interval in milliseconds before `rbd serve` prints the same error again. Without this limit, a cluster outage
+ * would print one error for every NBD request.
  */
 const REPEAT_INTERVAL_MS = 10_000
 

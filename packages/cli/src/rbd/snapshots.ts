@@ -22,7 +22,7 @@ function u64Of(text: string, flag: string): bigint {
   throw new ToolError(`rbd: the argument ('${text}') for option '${flag}' is invalid`)
 }
 
-/** Returns the snapshot that the spec or `--snap-id` selects. */
+/** Returns the snapshot that an `rbd` command selects, either with `@SNAP` or with `--snap-id`. */
 const snapshotRefOf = ({ target, flags }: RbdContext): string | bigint | undefined =>
   flags.snapId === undefined ? target.snap : u64Of(flags.snapId, '--snap-id')
 

@@ -6,10 +6,16 @@ import { ToolError } from '../tool-error.js'
 
 /** The pool, namespace, image and snapshot that an `rbd` command operates on. */
 export interface Target {
-  /** Pool name. If the command line does not specify a pool, it is empty until the default pool has been resolved. */
+  /**
+   * Name of the pool that an `rbd` command operates on. If the command line names no pool, this is empty at first and
+   * is later set to the default pool.
+   */
   readonly pool: string
   readonly namespace: string
-  /** Name of the image, or of the group in a group spec. Undefined for a pool, or for an image selected by id. */
+  /**
+   * Name of the image or group that an `rbd` command operates on. Undefined if the command operates on a pool, or
+   * selects the image by ID.
+   */
   readonly image: string | undefined
   readonly snap: string | undefined
   /** Image ID, if the image is selected by ID rather than by name. */
@@ -22,7 +28,10 @@ export const emptyTarget: Target = { pool: '', namespace: '', image: undefined, 
 export const invalidArgumentError = (message: string): ToolError =>
   new ToolError(`rbd: ${message}`, { exitCode: Errno.EINVAL })
 
-/** Selects which names in a spec must not contain `/` or `@`: all names, only the snapshot name, or none. */
+/**
+ * Validation mode for an image spec. It says which names must not contain `/` or `@`: all names, only the snapshot
+ * name, or none.
+ */
 export type Validation = 'all' | 'snapshot' | 'none'
 
 /**
@@ -47,13 +56,13 @@ export function parseSpec(spec: string, validation: Validation): Partial<Target>
 export const hasSeparator = (name: string | undefined): boolean => /[/@]/.test(name ?? '')
 
 /**
- * Returns a partial target without its undefined properties, so that spreading it does not overwrite existing values
- * with undefined.
+ * Returns a copy of a partial `Target` without its undefined properties. The copy can be spread over defaults without
+ * erasing them.
  */
 export const definedParts = (parts: { readonly [Part in keyof Target]?: string | undefined }): Partial<Target> =>
   Object.fromEntries(Object.entries(parts).filter(([, part]) => part !== undefined))
 
-/** Converts the target of an image command to the spec that `@cephwire/rbd` takes. */
+/** Converts the parsed image argument of an `rbd` command to the image spec that `@cephwire/rbd` takes. */
 export const imageSpecOf = ({
   pool,
   namespace,

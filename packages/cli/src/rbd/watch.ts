@@ -42,7 +42,10 @@ function opNameOf(payload: Buffer): string {
   return OP_NAMES[op] ?? `Unknown (${op})`
 }
 
-/** Runs `rbd watch IMAGE`, which prints the notifications on an image's header until input arrives or stdin ends. */
+/**
+ * Runs `rbd watch IMAGE`, which prints the notifications on an image's header until the user presses Enter or stdin
+ * ends.
+ */
 export async function watchImage(context: RbdContext): Promise<void> {
   const { io, op } = context
   const [image, pool] = [await openHead(context), await openPool(context)]

@@ -4,8 +4,8 @@ import type { Image } from '@cephwire/rbd'
 import type { RbdContext } from './context.js'
 
 /**
- * Opens the target image or snapshot with a watch on its header, calls `use`, and closes the image. A client with
- * read-only caps is not allowed to watch, so the image is then opened read-only and without a watch.
+ * Opens the image or snapshot that an `rbd` command operates on, calls `use`, and closes the image. The image header is
+ * watched if the client's caps allow it. With read-only caps, the image is opened read-only and without a watch.
  */
 export async function withWatchedImage(
   context: RbdContext,
@@ -30,8 +30,8 @@ export async function withWatchedImage(
 }
 
 /**
- * Opens the target image with a watch on its header, as Ceph's `rbd` does before modifying an image, and calls `use`.
- * Requires write caps.
+ * Opens an image with a watch on its header, and calls `use`. Ceph's `rbd` likewise registers a watch before it
+ * modifies an image. Requires write caps.
  */
 export async function withWatch(context: RbdContext, use: (image: Image) => Promise<void>): Promise<void> {
   const image = await openHead(context, { watch: true })
