@@ -23,7 +23,10 @@ export const imageLockKinds = { ...opKinds, sharedTag: 'string' } as const satis
 
 /** Options of `Image#breakLock()`. */
 export interface BreakLockOptions extends OpOptions {
-  /** Whether to blocklist the holder first, so that it can no longer write. Default: `rbd_blocklist_on_break_lock`, or true. */
+  /**
+   * Whether to blocklist the lock holder before breaking its lock, so that the holder can no longer write. Default:
+   * `rbd_blocklist_on_break_lock`, or true.
+   */
   readonly blocklist?: boolean | undefined
 }
 

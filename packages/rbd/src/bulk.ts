@@ -18,7 +18,7 @@ export interface BulkOptions extends OpOptions {
 
 /** Default maximum number of objects in flight. */
 export const DEFAULT_CONCURRENCY = 10
-/** Number of objects after which a scan yields to the event loop. */
+/** Number of objects that a loop over an image's data objects visits before it yields to the event loop. */
 const OBJECTS_PER_TURN = 2 ** 14
 
 export const bulkKinds = {
@@ -46,9 +46,9 @@ export interface ObjectRange {
   readonly start?: number
   /** End of the range: the first object number that is not included. */
   readonly end: number
-  /** Returns whether to run the task for an object. Default: the task runs for every object. */
+  /** Returns whether to process the data object with the given number. By default, every object is processed. */
   readonly filter?: ((object: number) => boolean) | undefined
-  /** Returns true to skip all remaining objects. Called just before each task starts. */
+  /** Returns true to skip all remaining data objects. Called just before each object is processed. */
   readonly isStopped?: (() => boolean) | undefined
 }
 

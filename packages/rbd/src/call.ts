@@ -24,9 +24,9 @@ export interface RbdOpTrace {
   readonly offset?: number
   /** Length of the requested range in bytes, clipped to the end of the image. */
   readonly length?: number
-  /** Result of the call, set by `diagnostics_channel` on success. */
+  /** Return value of the traced method, set by `diagnostics_channel` on success. */
   readonly result?: unknown
-  /** Error of the call, set by `diagnostics_channel` on failure. */
+  /** Error thrown by the traced method, set by `diagnostics_channel` on failure. */
   readonly error?: unknown
 }
 
@@ -87,7 +87,10 @@ export async function* runIteration<T>(
 
 /** Trace span of an iterator or a stream. Only the first call to `end()` or `fail()` has an effect. */
 interface Span {
-  /** Binds an iterator to the async context of the span, so that its RADOS ops are traced as children. */
+  /**
+   * Binds an iterator to the async context of a trace span, so that the iterator's RADOS ops are traced as children of
+   * the span.
+   */
   bind<T>(iterator: AsyncGenerator<T, void, undefined>): AsyncIterable<T>
   end(): void
   fail(error: unknown): void

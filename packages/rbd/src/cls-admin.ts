@@ -90,7 +90,7 @@ export const leaveGroup = update('image_group_remove', groupSpec)
 const memberSpec = versioned(HEADER, { id: string, poolId: s64 })
 export type MemberSpec = Value<typeof memberSpec>
 export const MemberState = { Attached: 0, Incomplete: 1 } as const
-/** A member image and its membership state: `cls::rbd::GroupImageStatus`. */
+/** An image in a group, with its membership state: `cls::rbd::GroupImageStatus`. */
 const member = versioned(HEADER, { image: memberSpec, state: u8 })
 export type Member = Value<typeof member>
 

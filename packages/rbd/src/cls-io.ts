@@ -28,7 +28,10 @@ export function updateMap(start: number, end: number, state: number, current?: n
 
 const flagsUpdate = record({ flags: u64, mask: u64, snapshot: u64 })
 
-/** Sets the image flags on HEAD or a snapshot: 1 marks the object map invalid, 2 marks fast-diff invalid. */
+/**
+ * Builds the cls method call that sets the image flags of HEAD or a snapshot. Flag 1 marks the object map as invalid,
+ * and flag 2 marks fast-diff as invalid.
+ */
 export const setFlags = (flags: bigint, mask: bigint, snapshot: bigint): Update => ({
   method: 'set_flags',
   input: encode(flagsUpdate, { flags, mask, snapshot })
@@ -48,7 +51,9 @@ export function sparseCopyup(parts: readonly { readonly offset: number; readonly
 
 const sparsifyInput = record({ grain: u64, mayRemove: bool })
 
-/** Deallocates the all-zero blocks of `grain` bytes in a data object. */
+/**
+ * Builds the cls method call that deallocates the all-zero blocks of a data object. `grain` is the block size in bytes.
+ */
 export const sparsify = (grain: number, { mayRemove }: { readonly mayRemove: boolean }): Update => ({
   method: 'sparsify',
   input: encode(sparsifyInput, { grain: BigInt(grain), mayRemove })
@@ -56,13 +61,16 @@ export const sparsify = (grain: number, { mayRemove }: { readonly mayRemove: boo
 
 const newSnapshot = record({ name: byteString, id: u64 })
 
-/** Adds a snapshot to the header. `kind` is its encoded snapshot namespace. */
+/** Builds the cls method call that adds a snapshot to an image header. `kind` is the encoded snapshot namespace. */
 export const addSnapshotTo = (kind: Uint8Array, name: string, id: bigint): Update => ({
   method: 'snapshot_add',
   input: Buffer.concat([encode(newSnapshot, { name, id }), kind])
 })
 
-/** cls method call that detaches HEAD from the parent image. With deep-flatten, it detaches the snapshots too. */
+/**
+ * The cls method call that detaches a clone's HEAD from its parent image. If the clone has the `deep-flatten` feature,
+ * its snapshots are detached too.
+ */
 export const detachParent: Update = { method: 'parent_detach', input: EMPTY }
-/** cls method call that sets the image's modification timestamp to the OSD's current time. */
+/** The cls method call that sets an image's modification timestamp to the OSD's current time. */
 export const setModifyTimestamp: Update = { method: 'set_modify_timestamp', input: EMPTY }

@@ -23,7 +23,10 @@ export const renameImage = update('dir_rename_image', record({ from: byteString,
 
 /** States of a namespace's image directory: `cls::rbd::DirectoryState`. */
 export const DirectoryState = { Ready: 0, AddDisabled: 1 } as const
-/** Sets the state of an image directory. AddDisabled fails with EBUSY unless the directory is empty. */
+/**
+ * Sets the state of a namespace's image directory. Setting the state `AddDisabled` fails with EBUSY if the directory
+ * still lists images.
+ */
 export const setDirectoryState = update('dir_state_set', u8)
 export const addNamespace = update('namespace_add', byteString)
 export const removeNamespace = update('namespace_remove', byteString)
@@ -39,7 +42,10 @@ export const removeFromTrash = update('trash_remove', string)
 /** Sets the state of a trash entry. Fails with ESTALE unless the current state equals `expected` or the new `state`. */
 export const setTrashState = update('trash_state_set', record({ id: string, state: u8, expected: u8 }))
 
-/** Moves a snapshot to the trash namespace, where no clone can be attached to it. Fails with EBUSY if it is protected. */
+/**
+ * Moves a snapshot to the trash namespace, so that it can no longer be cloned. Fails with EBUSY if the snapshot is
+ * protected.
+ */
 export const trashSnapshot = update('snapshot_trash_add', u64)
 export const removeSnapshot = update('snapshot_remove', u64)
 export const renameSnapshot = update('snapshot_rename', record({ id: u64, name: byteString }))

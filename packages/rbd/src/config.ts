@@ -32,8 +32,9 @@ export interface ConfigOption {
   readonly name: string
   readonly value: string
   /**
-   * Source of the value. For a pool or image scope, this is `image`, `pool`, or `config` (this client's configuration
-   * or the default). For an entity scope, it is the section of the configuration database.
+   * Origin of the config option's value. When a pool or an image is listed, this is `image`, `pool`, or `config` (this
+   * client's configuration or the default). When an entity such as `client` is listed, it is the section of the
+   * monitors' configuration database.
    */
   readonly source: string
 }
@@ -41,7 +42,7 @@ export interface ConfigOption {
 /** Accessors for the config options stored at one level: entity, pool or image. */
 interface Level {
   list(): Promise<readonly ConfigOption[]>
-  /** The `source` reported for config options that are set at this level. */
+  /** Name of this configuration level, as `Config#list()` reports it in `ConfigOption#source`. */
   readonly source: string
   set(name: OptionName, value: string): Promise<void>
   remove(name: OptionName): Promise<void>

@@ -31,8 +31,8 @@ import type { ParsedImage } from './spec.js'
 /** Options of `Image#deepCopy()`. */
 export interface DeepCopyOptions extends CopyOptions {
   /**
-   * Whether to copy the parent's data into the destination instead of making it a clone of the same parent. Applies
-   * only if the source is a clone. Default: false.
+   * Whether a deep copy of a clone includes the data inherited from the parent image. If false, the copy is a clone of
+   * the same parent. Default: false.
    */
   readonly flatten?: boolean | undefined
 }
@@ -49,7 +49,10 @@ export function deepCopyImage(source: ImageCtx, spec: ParsedImage, options: Deep
   return copyViews(source, spec, snapshots, options)
 }
 
-/** Copies the given snapshots, and then the source's selected snapshot or HEAD, each as a diff from its predecessor. */
+/**
+ * Copies a sequence of snapshots to the destination image, ending with the snapshot or HEAD that the source has open.
+ * Each step copies only the changes since the previous snapshot.
+ */
 async function copyViews(
   source: ImageCtx,
   spec: ParsedImage,
@@ -91,15 +94,18 @@ async function copyViews(
   })
 }
 
-/** Yields the extents below offset `end` that changed since a snapshot, followed by all allocated extents beyond it. */
+/**
+ * Yields the extents that a deep copy must transfer. Below offset `end`, these are the extents that changed since
+ * snapshot `from`. From `end` onwards, they are all allocated extents.
+ */
 async function* changesUpTo(image: ImageAt, from: bigint, end: number, options: OpOptions): AsyncGenerator<DiffExtent> {
   yield* diffSince(image, from, { ...options, length: end })
   if (end < image.view.size) yield* diffSince(image, 0n, { ...options, offset: end })
 }
 
 /**
- * Creates the destination image for a copy. If `size` is given, it is an empty image; otherwise it is a clone of the
- * source's parent.
+ * Creates the destination image of a copy. If `size` is given, the destination is an empty image of that size.
+ * Otherwise it is a clone of the source image's parent.
  */
 async function createCopy(
   source: ImageCtx,

@@ -47,7 +47,10 @@ export interface CreateOptions extends OpOptions {
    * with `rbd`, object-map implies fast-diff, and the options `stripe` and `dataPool` imply striping and data-pool.
    */
   readonly features?: readonly Feature[] | undefined
-  /** Whether to omit the single-writer features: exclusive-lock and the features that depend on it. Default: false. */
+  /**
+   * Whether to create the image for use by several writers at once. If true, `exclusive-lock` and the features that
+   * depend on it are left disabled. Default: false.
+   */
   readonly shared?: boolean | undefined
 }
 
@@ -60,7 +63,10 @@ export const createKinds = {
   shared: 'boolean'
 } as const satisfies OptionKinds<CreateOptions>
 
-/** Features that a caller can select. The other features are implied by these and by the layout. */
+/**
+ * Image features that a caller can request when creating an image. All remaining features follow from the requested
+ * features and from the image layout.
+ */
 const SELECTABLE_FEATURES = ['layering', 'exclusive-lock', 'object-map', 'deep-flatten'] as const
 /** Features that allow only one writer at a time: RBD_FEATURES_SINGLE_CLIENT. */
 const SINGLE_CLIENT_FEATURES: readonly Feature[] = ['exclusive-lock', 'object-map', 'fast-diff', 'journaling']
@@ -98,9 +104,12 @@ export function checkCreateOptions(
  */
 export type Undo = (() => Promise<unknown>)[]
 
-/** Hooks into image creation that turn the new image into a clone. */
+/** Callbacks that `createImage()` runs to make the new image a clone of a parent snapshot. */
 export interface Origin {
-  /** Checks the request against the destination pool and its settings, before anything is created. */
+  /**
+   * Verifies that a clone can be created in the destination pool with that pool's settings. Runs before any object is
+   * created.
+   */
   check(pool: Pool, settings: Settings): Promise<void>
   attach(image: NamedImage, undo: Undo): Promise<void>
 }

@@ -18,7 +18,10 @@ import type { BulkOptions } from './bulk.js'
 import type { DiffReader, DiffRecord } from './diff-format.js'
 import type { ImageAt, SnapshotState } from './header.js'
 
-/** All or part of a diff record that has been read but not yet applied. If `data` is undefined, it zeroes its range. */
+/**
+ * A record of an `rbd export-diff` stream, or part of a record, that has been read but not yet applied to the image. A
+ * record without `data` zeroes its range.
+ */
 export interface HeldRecord extends Extent {
   readonly data: Buffer | undefined
 }
@@ -32,7 +35,10 @@ export interface Consumed {
 
 /** Estimated memory overhead in bytes of each buffered diff record, in addition to its data. */
 const RECORD_OVERHEAD_BYTES = 256
-/** Number of bytes that the diff record buffer may grow by before already applied records are pruned. */
+/**
+ * Number of bytes by which the buffer of diff records may grow before it is pruned. Pruning drops the records whose
+ * data the image already contains.
+ */
 const PRUNE_BYTES = 16 * 1024 * 1024
 
 const costOf = ({ data }: HeldRecord): number => (data?.length ?? 0) + RECORD_OVERHEAD_BYTES
@@ -120,7 +126,10 @@ async function* contentOf(
   }
 }
 
-/** Returns the data that a range would hold after applying the diff records and truncating the image to `size`. */
+/**
+ * Returns the bytes that an image range would contain after the given diff records are applied and the image is
+ * truncated to `size`.
+ */
 function applyTo(base: Buffer, range: Extent, records: readonly HeldRecord[], size: number): Buffer {
   const result = Buffer.from(base)
   const first = records.findLastIndex(record => endOf(record) <= range.offset) + 1
@@ -134,7 +143,10 @@ function applyTo(base: Buffer, range: Extent, records: readonly HeldRecord[], si
   return result
 }
 
-/** Drops the buffered diff records that end at or before `end` and are already applied to HEAD. */
+/**
+ * Filters a list of buffered diff records, dropping those whose data the image already contains. Only records that end
+ * at or before offset `end` are checked.
+ */
 async function withoutApplied(
   head: ImageAt,
   records: readonly HeldRecord[],

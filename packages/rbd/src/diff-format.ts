@@ -26,7 +26,10 @@ export type Version = 1 | 2
 export const encodeNumber = (value: number | bigint): Uint8Array => encode(u64, BigInt(value))
 export const encodeName = (value: string): Uint8Array => encode(byteString, value)
 
-/** Encodes a tagged record. `dataLength` is the size of the payload that follows the fields. */
+/**
+ * Encodes one record of an `rbd export-diff` or `rbd export` stream. `dataLength` is the size of the payload that
+ * follows the record's fields.
+ */
 export function encodeRecord(version: Version, tag: string, fields: readonly Uint8Array[], dataLength = 0): Uint8Array {
   const length = version === 1 ? [] : [encodeNumber(fields.reduce((sum, { length }) => sum + length, dataLength))]
   return Buffer.concat([Buffer.from(tag), ...length, ...fields])
@@ -36,7 +39,9 @@ export function encodeRecord(version: Version, tag: string, fields: readonly Uin
 const MAX_NAME_BYTES = 4096
 /** Maximum total size in bytes of the metadata records of an exported image. */
 const MAX_METADATA_BYTES = 16 * 1024 * 1024
-/** Number of bytes after the end record of a diff that are checked. Any bytes there must be zero padding. */
+/**
+ * Number of bytes after a diff's end record that are checked for trailing garbage. Only zero padding is allowed there.
+ */
 const PADDING_BYTES = 4096
 
 const byteField = createParser({ value: 'u8' })
@@ -74,15 +79,18 @@ async function readBanner(input: Input, banner: string): Promise<void> {
   throw streamError('EINVAL', `The stream has another format: expected the banner "${banner.trim()}"`)
 }
 
-/** Header of a record in a diff or export stream. In version 2, `end` is the record's declared end position. */
+/**
+ * Header of a record in a diff or export stream. `end` is the stream position at which the record ends; only format
+ * version 2 declares it.
+ */
 interface Tag {
   readonly tag: string
   readonly end?: number
 }
 
 /**
- * Reads the next record tag listed in `known`. In version 2, unknown records are skipped, because a later release may
- * have added them.
+ * Reads the header of the next record in a diff or export stream. In format version 2, records whose tag is not in
+ * `known` are skipped, because a later Ceph release may have added them.
  */
 async function readTag(input: Input, version: Version, known: string, endTag: string): Promise<Tag> {
   for (;;) {
@@ -102,8 +110,8 @@ function checkLength(input: Input, { tag, end }: Tag, dataLength = 0): void {
 }
 
 /**
- * Verifies that nothing but zero padding follows the end record. Anything else means that a corrupt byte was mistaken
- * for the end record, or that several streams were concatenated.
+ * Verifies that only zero padding follows the end record of a diff stream. Non-zero bytes mean that a corrupt byte was
+ * mistaken for the end record, or that several streams were concatenated.
  */
 export async function checkEnd(input: Input): Promise<void> {
   const rest = Buffer.alloc(PADDING_BYTES)
@@ -113,21 +121,24 @@ export async function checkEnd(input: Input): Promise<void> {
 
 /** Metadata records at the start of a diff stream, before the data records. */
 export interface DiffHeader {
-  /** Name of the start snapshot; undefined for a diff from an empty image. */
+  /** Name of the snapshot at which the diff starts; undefined if the diff starts from an empty image. */
   readonly from: string | undefined
-  /** Name of the end snapshot; undefined for a diff to HEAD. */
+  /** Name of the snapshot at which the diff ends; undefined if the diff ends at the image's HEAD. */
   readonly to: string | undefined
   readonly isProtected: boolean
   /** Size of the image in bytes after the diff is applied. */
   readonly size: number
 }
 
-/** A diff record: a write (`w`), whose data follows in the input, or a zeroed range (`z`). */
+/**
+ * A data record of an `rbd export-diff` stream: either a write (tag `w`), whose data follows in the stream, or a zeroed
+ * range (tag `z`).
+ */
 export interface DiffRecord extends Extent {
   readonly hasData: boolean
 }
 
-/** A diff whose header has been read. */
+/** Reader for the records of an `rbd export-diff` stream whose header has already been parsed. */
 export interface DiffReader extends DiffHeader {
   readonly input: Input
   /**
@@ -180,7 +191,7 @@ export interface ImageHeader {
   readonly stripeUnit: number | undefined
   readonly stripeCount: number | undefined
   readonly metadata: ReadonlyMap<string, Uint8Array>
-  /** Number of diffs that follow: one for each snapshot, and one for HEAD. */
+  /** Number of diffs in a format 2 image export: one for each snapshot, and one for HEAD. */
   readonly diffs: number
 }
 

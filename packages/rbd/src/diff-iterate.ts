@@ -43,9 +43,9 @@ export interface DiffOptions extends ListExtentsOptions {
   /** Whether to report whole objects instead of exact byte ranges. Default: false. */
   readonly wholeObject?: boolean | undefined
   /**
-   * Whether to trust the clean state in the object maps of a `fast-diff` image. Combined with `wholeObject`, this
-   * avoids querying any data object. Not suitable for backups, because it misses changes made by `rbd snap rollback`.
-   * Default: false.
+   * Whether to skip the objects that the object maps of a `fast-diff` image mark as unchanged. Together with
+   * `wholeObject`, this computes the diff without querying any data object. Do not use it for backups, because it
+   * misses changes made by `rbd snap rollback`. Default: false.
    */
   readonly fastDiff?: boolean | undefined
   /** Whether to include the data that a clone inherits from its parent. Default: true. */
@@ -76,7 +76,7 @@ export function checkDiffOptions<T extends DiffOptions>(options: T, kinds: Optio
 }
 
 interface Comparison {
-  /** ID of the start snapshot; 0 to compare with an empty image. */
+  /** ID of the snapshot at which the diff starts; 0 to compare with an empty image. */
   readonly from: bigint
   /** Granularity of the diff: changed bytes, changed objects, or all existing objects (including empty ones). */
   readonly unit: 'byte' | 'object' | 'existing-object'
@@ -85,12 +85,15 @@ interface Comparison {
   readonly options: OpOptions
 }
 
-/** Changes within one object set. `range` is the part of the set that the diff covers. */
+/**
+ * Changed extents within one object set (the group of objects that a stripe spans). `range` is the part of the object
+ * set that the diff covers.
+ */
 interface SetChanges {
   readonly range: Extent
   readonly changed: readonly Extent[]
   readonly zeros: readonly Extent[]
-  /** Numbers of the clone's objects that contain data and therefore hide the parent's data. */
+  /** Object numbers at which a clone has its own data, which hides the data of its parent image. */
   readonly opaque: readonly number[]
 }
 
@@ -168,7 +171,7 @@ async function* changesIn(
 
   const parent = changesIn(await image.openParent(options), overlap, comparison)
   const own = singly(ownChanges(image, range, comparison))
-  /** Prefetched extents of the parent image that lie in the current object set or after it. */
+  /** Extents of the parent image that have been fetched ahead and not yet merged into the clone's diff. */
   let inherited: readonly Extent[] = []
   let hasMore = true
   const fetchUpTo = async (end: number): Promise<void> => {
@@ -199,7 +202,9 @@ async function* singly<T>(batches: AsyncIterable<readonly T[]>): AsyncGenerator<
   for await (const batch of batches) yield* batch
 }
 
-/** Returns the part of `range` that lies in the same object set as `offset`. */
+/**
+ * Returns the part of `range` that lies in the same object set (the group of objects that a stripe spans) as `offset`.
+ */
 function objectSetAt(layout: Layout, offset: number, range: Extent): Extent {
   const period = periodOf(layout)
   return clip([{ offset: offset - (offset % period), length: period }], range)[0]!
@@ -221,8 +226,8 @@ function sorted(changed: readonly Extent[], zeros: readonly Extent[]): readonly 
 }
 
 /**
- * Yields the changes in the image's own objects, one object set at a time. Skips the sets that the object maps show as
- * unchanged.
+ * Yields the changes in an image's own data objects, ignoring its parent image. Yields one object set at a time, and
+ * skips the object sets that the object maps show as unchanged.
  */
 async function* ownChanges(
   image: ImageAt,
@@ -266,7 +271,10 @@ async function* ownChanges(
   )
 }
 
-/** Returns the changes in a range that lies within one object set. */
+/**
+ * Returns the changed extents of an image range that lies within one object set (the group of objects that a stripe
+ * spans).
+ */
 async function changesOfSet(
   image: ImageAt,
   range: Extent,

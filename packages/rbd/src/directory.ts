@@ -19,7 +19,7 @@ export const DIRECTORY_OID = 'rbd_directory'
 /** An image whose ID and name are both known. Its header object may be missing. */
 export interface NamedImage {
   readonly rados: Rados
-  /** Pool of the image header, set to the image's namespace. */
+  /** I/O context (pool and namespace) of the image header. */
   readonly pool: Pool
   readonly id: string
   readonly name: string
@@ -42,8 +42,8 @@ export const openDirectory = async (
 ): Promise<Pool> => (await rados.openPool(pool, { signal, timeout })).with({ namespace })
 
 /**
- * Yields the entries of a paged cls_rbd listing. A missing object counts as empty, because it is only created when the
- * first entry is added.
+ * Yields the entries of a paged cls_rbd listing. If the RADOS object that stores the entries is missing, the listing is
+ * empty, because that object is only created with the first entry.
  */
 export async function* entriesOf<T>(
   pool: Pool,

@@ -5,14 +5,20 @@ import type { Pool } from '@cephwire/rados'
 /** Returns whether the error reports a missing object. A missing pool does not match. */
 export const isMissing = (error: unknown): boolean => isErrno(error, 'ENOENT')
 
-/** Resolves to undefined on PoolNotFoundError, since a pool that an image refers to may have been deleted. */
+/**
+ * Awaits `work`, and resolves to undefined if it rejects with PoolNotFoundError. An image may refer to a pool that has
+ * since been deleted.
+ */
 export const ignoreMissingPool = <T>(work: Promise<T>): Promise<T | undefined> =>
   work.catch((error: unknown) => {
     if (!(error instanceof PoolNotFoundError)) throw error
     return undefined
   })
 
-/** Creates a RadosError with the errno that librbd reports in the same situation. */
+/**
+ * Creates the RadosError for a failed image operation. Callers pass the errno that librbd would report for that
+ * failure.
+ */
 export const imageError = (errno: keyof typeof Errno, pool: Pool, oid: string, what: string): RadosError =>
   new RadosError(Errno[errno], { pool: pool.name, oid }, what)
 

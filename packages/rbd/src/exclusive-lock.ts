@@ -14,7 +14,10 @@ import { objectMapOid } from './object-map.js'
 import { NOTIFY_TIMEOUT_MS, NotifyOp, requestMessage, resultOf } from './watch-notify.js'
 import type { Locker, ObjectLock, OpOptions, Pool, Rados, WriteOp } from '@cephwire/rados'
 
-/** Name of the lock on the header and on the object map. Advisory locks of `rbd lock add` use it too. */
+/**
+ * Name of the cls_lock lock that RBD takes on an image header and on an object map. The advisory locks of `rbd lock
+ * add` have the same name.
+ */
 export const LOCK_NAME = 'rbd_lock'
 const TAG = 'internal'
 const EXCLUSIVE = 1
@@ -66,7 +69,10 @@ export async function lockLoss(pool: Pool, id: string, watch: bigint, options: O
 /** Formats the name and the address of a lock holder for an error message. */
 export const nameOf = ({ client, addr }: Locker): string => `client.${client} at ${formatEntityAddr(addr)}`
 
-/** Swallows EBUSY (another client holds the lock) and EEXIST (this client still holds it), and rethrows other errors. */
+/**
+ * Error handler for an attempt to take a lock. Ignores EBUSY (another client holds the lock) and EEXIST (this client
+ * already holds it), and rethrows all other errors.
+ */
 const ignoreBusy = (error: unknown): undefined => {
   if (!isErrno(error, 'EBUSY', 'EEXIST')) throw error
 }
@@ -155,8 +161,8 @@ export async function requestLock(image: LockedImage, owner: Locker, watch: bigi
 }
 
 /**
- * Locks the object map, breaking any existing lock on it. Such a lock is stale, since only the owner of the exclusive
- * lock may lock the map.
+ * Locks an image's object map, breaking any existing lock on the map. An existing lock must be stale, because only the
+ * owner of the image's exclusive lock may lock the map.
  */
 export async function lockObjectMap(pool: Pool, id: string, options: OpOptions): Promise<ObjectLock> {
   const oid = objectMapOid(id)

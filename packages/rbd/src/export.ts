@@ -60,7 +60,7 @@ export function checkExportOptions(
 export const exportImage = (image: ImageAt, { format = 1, ...options }: ExportOptions): Exported =>
   format === 1 ? exportContent(image, options, { offset: 0, length: image.view.size }) : exportFormat2(image, options)
 
-/** Exports the raw bytes of a range. */
+/** Yields the raw bytes of an image range, for an export. */
 export async function* exportContent(
   image: ImageAt,
   { progress, concurrency, ...options }: Omit<ExportOptions, 'format'>,

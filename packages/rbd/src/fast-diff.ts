@@ -9,13 +9,17 @@ import type { ImageAt } from './header.js'
 import type { ObjectMap, ObjectSpan } from './object-map.js'
 import type { ObjectChanges } from './snap-set-diff.js'
 
-/** Per-object changes between two snapshots, to the extent that the object maps reveal them. */
+/** Diff between two snapshots at object granularity, computed from their object maps. */
 export interface MapDiff {
   /**
-   * Returns the first object from `start` up to `end` that may have changed. Returns `end` if there is no such object.
+   * Returns the number of the first data object in the range `start` to `end` that may have changed. Returns `end` if
+   * none has changed.
    */
   next(start: number, end: number): number
-  /** Returns an object's changes at whole-object granularity, or undefined if the object itself must be queried. */
+  /**
+   * Returns the changes of a data object at whole-object granularity. Returns undefined if the object maps are
+   * inconclusive, in which case the caller must query the object.
+   */
   changesOf(object: number): ObjectChanges | undefined
 }
 

@@ -83,7 +83,10 @@ export async function updateFeatures(
 const flagUpdates = ({ head, snapshots }: Header, flags: bigint): readonly cls.Update[] =>
   [head, ...snapshots].map(({ id }) => setFlags(flags, INVALID_MAP_FLAGS, id))
 
-/** Creates an empty object map for HEAD and for each snapshot, replacing any left over from an interrupted attempt. */
+/**
+ * Creates an empty object map for HEAD and for each snapshot. Replaces any maps left by an interrupted attempt to
+ * enable the `object-map` feature.
+ */
 async function createMaps({ image: { pool }, header, options }: Held): Promise<void> {
   await forEachConcurrent([header.head, ...header.snapshots], async ({ id, size }) => {
     const oid = objectMapOid(header.id, id)

@@ -1,18 +1,23 @@
 /**
- * A FIFO readers-writer lock. Image writes hold it in shared mode; maintenance operations and releasing the exclusive
- * lock hold it in exclusive mode.
+ * An in-process FIFO readers-writer lock for one image. Writes to the image take it in shared mode. Maintenance
+ * operations, such as a resize or the release of the RBD exclusive lock, take it in exclusive mode.
  */
 export class Gate {
-  /** Number of shared holders; -1 while the gate is held exclusively. */
+  /** Number of tasks that hold this readers-writer lock in shared mode; -1 while it is held in exclusive mode. */
   #holders = 0
   readonly #waiting: { readonly isExclusive: boolean; readonly enter: () => void }[] = []
 
-  /** Runs `work` with the gate held in shared mode, after all previously queued exclusive work has finished. */
+  /**
+   * Runs `work` while holding this readers-writer lock in shared mode. Waits for all exclusive work that was queued
+   * earlier.
+   */
   shared<T>(work: () => Promise<T>): Promise<T> {
     return this.#run(work, { isExclusive: false })
   }
 
-  /** Runs `work` with the gate held in exclusive mode, after all previously queued work has finished. */
+  /**
+   * Runs `work` while holding this readers-writer lock in exclusive mode. Waits for all work that was queued earlier.
+   */
   exclusive<T>(work: () => Promise<T>): Promise<T> {
     return this.#run(work, { isExclusive: true })
   }

@@ -30,7 +30,10 @@ export async function updateGroup(group: Group, update: cls.Update, options: OpO
   await cls.addUpdates(group.pool.writeOp(groupOid(group)).assertExists(), update).run(options)
 }
 
-/** Returns all entries of a paged listing on a group's header object. The result is empty if the header was removed. */
+/**
+ * Returns all entries of a paged cls_rbd listing, such as member images, from a group's header object. Returns no
+ * entries if the header was removed.
+ */
 export async function listEntries<T>(
   group: Group,
   page: (last: T | undefined) => cls.Query<readonly T[]>,

@@ -73,7 +73,10 @@ async function openMembers(group: Group, members: readonly MemberSpec[], options
   return images
 }
 
-/** Nests one `enter` scope per image, then runs `work` in the innermost scope with the values from all scopes. */
+/**
+ * Runs `work` while holding a resource, such as the exclusive lock, on every image. `enter` acquires the resource for
+ * one image and holds it while its callback runs. `work` receives the values from all `enter` calls.
+ */
 function nested<Value, T>(
   images: readonly ImageCtx[],
   enter: (image: ImageCtx, inner: (value: Value) => Promise<T>) => Promise<T>,

@@ -27,8 +27,8 @@ export type GroupSpec = NewImageSpec
 /** A member image of a group: `rbd_group_image_info_t`. */
 export interface GroupImage extends LinkedImage {
   /**
-   * Membership state. `incomplete` means that adding or removing the image was interrupted; call `addImage()` or
-   * `removeImage()` again to finish.
+   * State of the image's membership in the group. `incomplete` means that adding or removing the image was interrupted;
+   * call `addImage()` or `removeImage()` again to finish.
    */
   readonly state: 'attached' | 'incomplete'
 }
@@ -42,7 +42,7 @@ export interface GroupSnapshot {
    * snapshot can only be removed.
    */
   readonly state: 'complete' | 'incomplete'
-  /** Name of the corresponding snapshot in each member image. */
+  /** Name of the snapshot that this group snapshot created in each member image. */
   readonly imageSnapshotName: string
   /** Member images in the group snapshot, each with a snapshot ID that can be passed to `image.at()`. */
   readonly images: readonly (LinkedImage & { readonly snapshotId: bigint })[]

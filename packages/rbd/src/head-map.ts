@@ -15,7 +15,7 @@ import type { Header } from './header.js'
 import type { ImageCtx } from './image-ctx.js'
 import type { ObjectMap } from './object-map.js'
 
-/** Image flags: RBD_FLAG_OBJECT_MAP_INVALID and RBD_FLAG_FAST_DIFF_INVALID. */
+/** Bits of the image flags RBD_FLAG_OBJECT_MAP_INVALID and RBD_FLAG_FAST_DIFF_INVALID. */
 const MAP_INVALID = 1n
 const FAST_DIFF_INVALID = 2n
 
@@ -25,7 +25,7 @@ export function invalidateMap({ features }: Header, snapshot: bigint): cls.Updat
   return setFlags(flags, flags, snapshot)
 }
 
-/** A pending change of one object's state in the object map. It is sent with the next batch. */
+/** A queued update of one object's state in the object map. Queued updates are sent to the OSD in batches. */
 interface Mark {
   readonly object: number
   readonly state: number
@@ -100,8 +100,8 @@ export class HeadMap {
   }
 
   /**
-   * Sends the queued object map updates, coalescing adjacent objects into one op. Updates queued in the meantime form
-   * the next batch.
+   * Sends the queued object map updates to the OSD, coalescing adjacent objects into one op. Updates that are queued
+   * during the send go into the next batch.
    */
   async #flush(): Promise<void> {
     this.#isFlushing = true

@@ -6,17 +6,21 @@ import { onAbort, setTimer, systemClock } from '@cephwire/internal'
 import { NotifyOp, notifyMessage, response, tryDecode } from './watch-notify.js'
 import type { Watch } from '@cephwire/rados'
 
-/** A notification on the header with its {@link NotifyOp}, or a gap in which notifications may have been lost. */
+/**
+ * An event from the watch on an image header: either a notification with its {@link NotifyOp}, or a gap during which
+ * notifications may have been lost.
+ */
 export interface HeaderEvent {
   readonly op: number | 'gap'
   readonly payload: Uint8Array
 }
 
-/** Callbacks of a header watch. */
+/** Callbacks for the events and errors of a watch on an image header. */
 export interface WatchHandler {
   /**
-   * Handles an event before it is acknowledged. Must not reject.
-   * @returns the result to reply with; undefined for an empty acknowledgement
+   * Handles a notification on the image header, or a gap in the watch. A notification is acknowledged after this
+   * callback resolves. Must not reject.
+   * @returns the result code for the acknowledgement; undefined for an empty acknowledgement
    */
   readonly onEvent: (event: HeaderEvent) => Promise<number | undefined>
   /** Called if the watch fails permanently, for example when the client is blocklisted or the image is removed. */
@@ -89,7 +93,7 @@ export class HeaderWatch {
     await this.#watch.close().catch(() => undefined)
   }
 
-  /** Resolves once the watch has ended and its last event is handled. */
+  /** Promise that resolves once the watch on the image header has ended and its last event has been handled. */
   get ended(): Promise<void> {
     return this.#consumed
   }

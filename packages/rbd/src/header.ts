@@ -28,9 +28,14 @@ export type Feature = (typeof FEATURES)[number]
 export const bitsOf = (names: Iterable<Feature>): bigint =>
   [...names].reduce((bits, name) => bits | (1n << BigInt(FEATURES.indexOf(name))), 0n)
 
-/** Features that affect reads (librbd's incompatible features) and that this package implements. */
+/**
+ * Image features that change how data is read and that this package supports. librbd calls such features incompatible.
+ */
 const READABLE_FEATURES: readonly Feature[] = ['layering', 'striping', 'data-pool']
-/** Image features that this package supports for writing. Images with any other feature are treated as read-only. */
+/**
+ * Image features that this package supports for writing. An image with a feature outside this list is treated as
+ * read-only.
+ */
 export const WRITABLE_FEATURES: readonly Feature[] = [
   ...READABLE_FEATURES,
   ...(['exclusive-lock', 'object-map', 'fast-diff', 'deep-flatten', 'operations'] as const)
@@ -82,15 +87,18 @@ export interface ImageAt {
   readonly view: SnapshotView
   readonly openParent: (options?: OpOptions) => Promise<ImageAt>
   /**
-   * Returns whether a header watch confirms that the cached header is up to date. If so, reads can skip checking
-   * whether the image was removed.
+   * Returns whether the image's cached header is known to be up to date, because the header is being watched. If so,
+   * reads can skip checking whether the image was removed.
    */
   readonly isCurrent?: (() => boolean) | undefined
 }
 
 export const opKinds = { signal: 'signal', timeout: 'number' } as const satisfies OptionKinds<OpOptions>
 
-/** Maximum number of attempts to read a header whose snapshots are being removed concurrently. */
+/**
+ * Maximum number of attempts to read an image header. A read is retried if a snapshot is removed while the header is
+ * being read.
+ */
 const MAX_HEADER_ATTEMPTS = 10
 
 export const headerOid = (id: string): string => `rbd_header.${id}`

@@ -38,7 +38,7 @@ function checkText(value: unknown, what: string, method: string): void {
   if (typeof value !== 'string' || value === '') throw invalidArgument(method, `expected ${what} that is not empty`)
 }
 
-/** Methods of an `Image`: metadata, features, advisory locks and object maps. */
+/** Base class of `Image` with the methods for metadata, features, advisory locks and object maps. */
 export abstract class ImageAdmin extends ImageSnapshots {
   /** Returns all image metadata as a key-value map, like `rbd image-meta list`. Implements `rbd_metadata_list()`. */
   async listMetadata<E extends Encoding = undefined>(

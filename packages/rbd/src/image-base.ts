@@ -34,7 +34,7 @@ export type ImageProperties = Pick<
 /** Returns the internal state of an Image. */
 export let handleOf: (image: ImageBase) => ImageHandle
 
-/** Properties and lifecycle of an `Image`. */
+/** Base class of `Image` with its properties and the methods that refresh and close it. */
 export abstract class ImageBase implements AsyncDisposable {
   readonly #handle: ImageHandle
 

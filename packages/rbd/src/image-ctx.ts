@@ -25,9 +25,14 @@ export interface ImageCtx {
   readonly rados: Rados
   /** I/O context (pool and namespace) of the image header. */
   readonly pool: Pool
-  /** I/O context of the data objects. If `hasDataPool` is false, any use of it throws ENODEV. */
+  /**
+   * I/O context of the image's data objects. If the data pool has been deleted, any use of this context throws ENODEV.
+   */
   readonly data: Pool
-  /** False if the separate data pool has been deleted. Such an image can be inspected and removed, but not read. */
+  /**
+   * Whether the pool that holds the image's data still exists. An image whose data pool was deleted can be inspected
+   * and removed, but not read.
+   */
   readonly hasDataPool: boolean
   readonly name: string
   /**
@@ -36,7 +41,10 @@ export interface ImageCtx {
   readonly spec: string
   readonly header: Header
   readonly view: SnapshotView
-  /** Lazily opened parent image, shared by all snapshots of the same header. */
+  /**
+   * Cache for the parent image of a clone, which is opened on first use. The contexts for all snapshots of the clone
+   * share this cache.
+   */
   readonly cache: { parent?: ImageCtx }
 }
 
@@ -54,7 +62,10 @@ export async function openImageCtx(rados: Rados, location: ImageLocation, option
 const noDataPoolError = (pool: Pool, { id, dataPool }: Header): Error =>
   imageError('ENODEV', pool, headerOid(id), `The image's data pool (id ${dataPool}) has been deleted`)
 
-/** Returns a stand-in for a deleted data pool. Any use of it throws ENODEV, as I/O does in librbd. */
+/**
+ * Returns a placeholder `Pool` for an image whose data pool has been deleted. Any use of the placeholder throws ENODEV,
+ * which matches librbd.
+ */
 const deletedDataPool = (pool: Pool, header: Header): Pool =>
   new Proxy(pool, {
     get() {
@@ -115,8 +126,8 @@ export function atSnapshot(state: ImageCtx, snapshot: SnapshotRef): ImageCtx {
 }
 
 /**
- * Returns a copy of the image context that sends its ops through the given client, so that `Rados#close()` treats them
- * as part of a single pending API call.
+ * Returns a copy of an image context that sends its ops through the given `Rados` client. Each API call has its own
+ * such client, which lets `Rados#close()` wait for the whole call.
  */
 export const bindImageCtx = (state: ImageCtx, rados: Rados): ImageCtx => ({
   ...state,
@@ -139,8 +150,9 @@ export async function openParent(state: ImageCtx, options?: OpOptions): Promise<
 }
 
 /**
- * Runs a read. If it fails with ENOENT while using cached parent images, reopens the parents and retries. Parents are
- * not watched, so a parent may have been flattened and its own parent removed without notice.
+ * Runs a read on an image. If the read fails with ENOENT while using cached parent images, reopens the parents and
+ * retries. The cache can be stale because parents are not watched: a parent may have been flattened, and the
+ * grandparent removed.
  */
 export async function withCurrentParents<T>(state: ImageCtx, read: (image: ImageAt) => Promise<T>): Promise<T> {
   const wasCached = state.cache.parent !== undefined

@@ -66,12 +66,18 @@ export async function startWatching(image: ImageCtx, options: OpenOptions): Prom
 export class ImageHandle {
   readonly client: Rados
   readonly isWritable: boolean
+  /**
+   * Manager of the image's header watch and exclusive lock. Set if the image was opened with `writable` or `watch`,
+   * even while this client does not hold the lock.
+   */
   readonly #owner: ImageOwner | undefined
   #state: ImageCtx
-  /** The last image header that was copied from the `ImageOwner` into the state of this handle. */
+  /**
+   * Image header that this handle most recently took over from its `ImageOwner`, which watches the header for changes.
+   */
   #followed: Header | undefined
   #refreshesStarted = 0
-  /** Sequence number of the refresh that produced the current state. */
+  /** Sequence number of the most recent `refresh()` call whose header was stored in this handle. */
   #refreshApplied = 0
   /** Pending `Image` method calls. Only tracked if the image was opened with `writable` or `watch`. */
   readonly #calls = new Set<Promise<unknown>>()

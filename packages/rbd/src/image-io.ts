@@ -27,7 +27,7 @@ import type { RangeOptions, WriteOptions, WriteStreamOptions } from './image-wri
 import type { ResizeOptions } from './resize.js'
 import type { SparsifyOptions } from './sparsify.js'
 
-/** Methods of an `Image`: reads, writes and operations on all data objects. */
+/** Base class of `Image` with the methods that read, write, resize, flatten, sparsify and roll back image data. */
 export abstract class ImageIo extends ImageBase {
   /**
    * Reads a range of the image, including data that a clone inherits from its parents. Unallocated ranges read as

@@ -34,30 +34,33 @@ import type { WriteContext } from './object-writer.js'
  * that an OSD takes to time out a dead owner's watch.
  */
 const DEFAULT_LOCK_TIMEOUT_MS = 60_000
-/** Delay in milliseconds between successive requests to the lock owner. */
+/** Delay in milliseconds before this client repeats a request to the owner of an image's exclusive lock. */
 const RETRY_DELAY_MS = 200
 /**
  * Maximum time in milliseconds to wait, after releasing the exclusive lock, for the requesting client to acquire it.
  */
 const HANDOVER_MS = 1000
 /**
- * Time in milliseconds that `destroy()` waits for in-flight ops, so that the next lock owner does not have to fence
- * this client.
+ * Time in milliseconds that `Image#destroy()` waits for in-flight ops. If they complete in time, the exclusive lock is
+ * released cleanly, and the next lock owner need not blocklist this client.
  */
 const DESTROY_TIMEOUT_MS = 1000
 /** Minimum interval in milliseconds between updates of the image's modification time: rbd_mtime_update_interval. */
 const MTIME_INTERVAL_MS = 60_000
 
 /**
- * Callback that decides what to do when another live client owns the exclusive lock. Returns `request` to request the
- * lock, `retry` to try again, `progress` to reset the deadline and try again, or `stop` if the lock is no longer
- * needed.
+ * Callback that decides what to do when another live client owns an image's exclusive lock. It returns one of:
+ *
+ * - `request`: ask the owner to release the lock.
+ * - `retry`: try to acquire the lock again.
+ * - `progress`: reset the deadline, and try again.
+ * - `stop`: give up, because the lock is no longer needed.
  */
 export type OnBusy = (owner: Locker) => Promise<'request' | 'retry' | 'progress' | 'stop'>
 
 /**
- * Manages the header watch, exclusive lock and lease for one image. Lives as long as an open `Image`, or for a single
- * maintenance operation.
+ * Manages the header watch and the exclusive lock of one image, and re-verifies both periodically while writing. An
+ * instance lives as long as an open `Image`, or for a single maintenance operation.
  */
 export class ImageOwner {
   readonly lease: Lease
@@ -72,7 +75,8 @@ export class ImageOwner {
   #lock: ObjectLock | undefined
   #mapLock: ObjectLock | undefined
   /**
-   * Whether the exclusive lock is held and both the osdmap and the header have been refreshed since it was acquired.
+   * Whether this client holds the exclusive lock and has refreshed both the osdmap and the image header since acquiring
+   * it.
    */
   #isLockReady = false
   #isReleaseQueued = false
@@ -84,8 +88,8 @@ export class ImageOwner {
   /** In-flight modifications of data objects. */
   readonly #inFlight = new Set<Promise<unknown>>()
   /**
-   * Whether a failed write op might still be executed by an OSD. If so, the exclusive lock is never released, and the
-   * next client has to break it.
+   * Whether a failed write op might still be executed by an OSD. If so, this client never releases the exclusive lock,
+   * so the next client that needs the lock has to break it.
    */
   #hasUnknownOutcome = false
   #mtimeUpdatedAt = -Infinity
@@ -174,7 +178,8 @@ export class ImageOwner {
   }
 
   /**
-   * Returns the write context, creating it if needed. It is reused while the lock is held and the header is unchanged.
+   * Returns the `WriteContext` that all writes to the image share, creating it if needed. The context is reused while
+   * the exclusive lock is held and the image header is unchanged.
    */
   async #loadContext(rados: Rados, options: OpOptions): Promise<WriteContext> {
     const image = bindImageCtx(this.lease.image, rados)
@@ -249,7 +254,8 @@ export class ImageOwner {
   }
 
   /**
-   * Refreshes the header, and locks the object map if the feature is now enabled. Must be called within `exclusive()`.
+   * Re-reads the image header, and locks the object map if the `object-map` feature is now enabled. Must be called
+   * within `exclusive()`.
    */
   async refresh(rados: Rados, options: OpOptions): Promise<void> {
     this.#context = undefined
@@ -282,8 +288,8 @@ export class ImageOwner {
   // The exclusive lock
 
   /**
-   * Acquires the exclusive lock if that feature is enabled. The caller must hold the `Gate`. On return, the header
-   * lease is valid.
+   * Acquires the image's exclusive lock if the `exclusive-lock` feature is enabled. On return, the cached image header
+   * has been verified recently enough to write. The caller must hold the in-process readers-writer lock (`Gate`).
    *
    * @returns false if `onBusy` cancelled the attempt
    * @throws RadosError with EBUSY if the owner does not release the lock in time; with EROFS if it refuses to; with
@@ -397,8 +403,8 @@ export class ImageOwner {
   }
 
   /**
-   * Releases the exclusive lock for a client that has requested it. Delays further writes, so that they do not
-   * reacquire the lock immediately.
+   * Releases the exclusive lock because another client has requested it. Delays this client's next writes, so that they
+   * do not take the lock back immediately.
    */
   async #handOver(): Promise<void> {
     this.#isReleaseQueued = true
@@ -419,7 +425,9 @@ export class ImageOwner {
 
   // Shutdown
 
-  /** Waits for the writes in flight, releases the lock, and unregisters the watch. */
+  /**
+   * Waits for the writes in flight, releases the image's exclusive lock, and unregisters the watch on the image header.
+   */
   async close(options: OpOptions = {}): Promise<void> {
     const closed = new RadosError(Errno.EBADF, this.lease.ref, 'The image handle is closed')
     this.#closing.abort(closed)
@@ -433,8 +441,8 @@ export class ImageOwner {
   }
 
   /**
-   * Stops sending data ops, and releases the exclusive lock once the ops in flight have completed. If they take too
-   * long, the watch is unregistered first, so that another client can fence this client.
+   * Stops sending writes, and releases the exclusive lock once the ops in flight have completed. If those ops take too
+   * long, the header watch is unregistered first, so that another client can blocklist this client and break the lock.
    */
   async destroy(reason: unknown): Promise<void> {
     this.lease.end(reason)

@@ -30,7 +30,10 @@ interface ReadRange {
   readonly imageOffset: number
   /** Destination buffer, whose size is the length of the range. */
   readonly into: Uint8Array
-  /** Output: the allocated extents that were read into the buffer, with their image offsets, in any order. */
+  /**
+   * List to which the read appends each allocated extent that it copied into the destination buffer. The extents have
+   * image offsets and are in no particular order.
+   */
   readonly stored: DataExtent[]
 }
 
@@ -39,7 +42,7 @@ interface ObjectReadRange extends ReadRange {
   readonly objectOffset: number
 }
 
-/** An extent, or a slice of it that fits into one read batch. */
+/** A slice of an image extent that is small enough for one batch of reads. A small extent is a single slice. */
 interface Part<Whole> extends Extent {
   /** The original extent that this part was split from. */
   readonly extent: Whole
@@ -51,7 +54,10 @@ interface ReadPart<Whole> extends Part<Whole> {
 
 /** Maximum size of a read batch, in bytes and in extents. */
 const MAX_BATCH = { bytes: 4 * 1024 * 1024, parts: 128 } as const
-/** Number of batches after which a reader yields to the event loop. Holes are produced without any I/O. */
+/**
+ * Number of read batches after which an image reader yields to the event loop. Batches that contain only holes need no
+ * I/O, and would otherwise block the loop.
+ */
 const BATCHES_PER_TURN = 64
 /** Maximum number of sparse reads in one OSD op. */
 const MAX_READS_PER_OP = 128
@@ -135,8 +141,8 @@ export class ImageReader {
   }
 
   /**
-   * Splits ranges by object, and reads all objects concurrently. Each read copies its data into the range's `into`, and
-   * appends views of that data to the range's `stored`. Bytes that `stored` does not cover are holes.
+   * Reads ranges of the image into their `into` buffers, reading all affected objects concurrently. The extents that
+   * contain data are appended to each range's `stored` list. All remaining bytes are holes.
    */
   async #fill(ranges: readonly ReadRange[]): Promise<void> {
     const byObject = new Map<number, ObjectReadRange[]>()
@@ -204,7 +210,10 @@ export class ImageReader {
   }
 }
 
-/** A ReadOp with any number of sparse reads, whose tuple type would otherwise grow with each step. */
+/**
+ * A `ReadOp` that contains any number of sparse reads. This simplified type avoids the result tuple of `ReadOp`, which
+ * grows with each added step.
+ */
 interface SparseReads {
   sparseRead(options: { readonly offset: number; readonly into: Uint8Array }): SparseReads
   run(options: OpOptions): Promise<{ readonly results: readonly (readonly DataExtent[])[] }>
@@ -234,7 +243,7 @@ async function* batchesOf<Whole extends Extent>(
   if (batch.length > 0) yield batch
 }
 
-/** Converts a completed read to alternating holes and data, in offset order. */
+/** Converts an image range that has been read into a list of data buffers and hole lengths, in offset order. */
 function piecesOf({ imageOffset, into, stored }: ReadRange): readonly Piece[] {
   const pieces: Piece[] = []
   let done = imageOffset

@@ -22,7 +22,10 @@ import type { LinkedImage } from './linked-images.js'
 import type { OpenImage } from './maintenance.js'
 import type { CreateSnapshotOptions } from './operations.js'
 
-/** Options of `Image#removeSnapshot()`. `concurrency` and `progress` apply when clones are flattened. */
+/**
+ * Options of `Image#removeSnapshot()`. `concurrency` and `progress` apply only when `force` flattens the snapshot's
+ * clones.
+ */
 export interface RemoveSnapshotOptions extends BulkOptions {
   /** Whether to flatten the snapshot's clones and unprotect it before removing it. Default: false. */
   readonly force?: boolean | undefined
@@ -41,7 +44,7 @@ const removeKinds = { ...bulkKinds, force: 'boolean' } as const satisfies Option
 const purgeKinds = { ...opKinds, progress: 'function' } as const satisfies OptionKinds<PurgeSnapshotsOptions>
 const childrenKinds = { ...opKinds, descendants: 'boolean' } as const satisfies OptionKinds<ListChildrenOptions>
 
-/** Methods of an `Image`: snapshots, parents and children. */
+/** Base class of `Image` with the methods that manage snapshots and list parent and child images. */
 export abstract class ImageSnapshots extends ImageIo {
   /** Refreshes the handle, and returns the user snapshots, oldest first. Implements `rbd_snap_list()`. */
   async listSnapshots(options: OpOptions = {}): Promise<readonly Snapshot[]> {

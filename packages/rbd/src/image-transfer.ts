@@ -23,7 +23,7 @@ import type { ImportDiffOptions } from './import-diff.js'
 import type { Source } from './input.js'
 import type { Destination, DestinationOptions, Exported } from './output.js'
 
-/** Methods of an `Image`: diffs, exports and imports. */
+/** Base class of `Image` with the methods that compute diffs, export images and import diffs. */
 export abstract class ImageTransfer extends ImageAdmin {
   /**
    * Iterates over the allocated extents in ascending order, including those inherited from a clone's parents. All other

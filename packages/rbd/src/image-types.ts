@@ -13,7 +13,7 @@ export interface Snapshot {
   readonly name: string
   /** Size of the image in bytes when the snapshot was taken. */
   readonly size: number
-  /** Creation time. */
+  /** Time at which the snapshot was created. */
   readonly time: Date
   /** Whether the snapshot is protected from removal. */
   readonly protected: boolean
@@ -41,7 +41,7 @@ export interface ListMetadataOptions<E extends Encoding = undefined> extends OpO
 
 /** Options of `Image#read()`. */
 export interface ReadOptions<E extends Encoding = undefined> extends OpOptions, EncodingOptions<E> {
-  /** Offset of the first byte. Default: 0. */
+  /** Image offset of the first byte to read. Default: 0. */
   readonly offset?: number | undefined
   /** Maximum number of bytes to read. Defaults to the rest of the image, but is required if that exceeds 2 GiB. */
   readonly length?: number | undefined
@@ -60,9 +60,9 @@ export interface StreamOptions extends OpOptions {
 
 /** Options of `Image#createReadStream()`. */
 export interface ReadStreamOptions extends StreamOptions, EncodingOptions<Encoding> {
-  /** Offset of the first byte. Default: 0. */
+  /** Image offset of the first byte to read. Default: 0. */
   readonly start?: number | undefined
-  /** Offset of the last byte, inclusive. Default: the end of the image. */
+  /** Image offset of the last byte to read, inclusive. Default: the end of the image. */
   readonly end?: number | undefined
 }
 

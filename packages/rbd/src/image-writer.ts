@@ -20,7 +20,7 @@ import type { ObjectWriter } from './object-writer.js'
 
 /** Options of `Image#write()`. */
 export interface WriteOptions extends OpOptions {
-  /** Offset of the first byte. Default: 0. */
+  /** Image offset of the first byte to modify. Default: 0. */
   readonly offset?: number | undefined
 }
 
@@ -32,7 +32,7 @@ export interface RangeOptions extends WriteOptions {
 
 /** Options of `Image#createWriteStream()`. */
 export interface WriteStreamOptions extends StreamOptions {
-  /** Offset of the first byte. Default: 0. */
+  /** Image offset at which the stream starts writing. Default: 0. */
   readonly start?: number | undefined
 }
 
@@ -106,7 +106,10 @@ export function bytesBefore(layout: Layout, object: number, offset: number): num
   return Math.floor(inSet / stripeWidth) * stripeUnit + Math.min(stripeUnit, Math.max(0, inUnit))
 }
 
-/** Submits a write request to the `ImageOwner`. `signal` and `timeout` cancel the caller's wait, but not the write. */
+/**
+ * Submits a write to an image and waits for it to complete. `signal` and `timeout` cancel the caller's wait, but not
+ * the write.
+ */
 async function submit(
   { rados, pool, header, owner }: OwnedImage,
   { offset, length }: Extent,

@@ -28,8 +28,9 @@ import type { SparseOptions } from './sparse-writer.js'
 /** Options of `Image#importDiff()`. */
 export interface ImportDiffOptions extends BulkOptions, SparseOptions {
   /**
-   * Whether to apply the diff even if the image has changed since the start snapshot, as `rbd import-diff` does. Those
-   * changes survive wherever the diff does not overwrite them. Default: false.
+   * Whether to apply a diff even if the image has changed since the snapshot at which the diff starts. `rbd
+   * import-diff` always does so. The image keeps those changes wherever the diff does not overwrite them. Default:
+   * false.
    */
   readonly force?: boolean | undefined
 }
@@ -40,7 +41,9 @@ export const importDiffKinds = {
   force: 'boolean'
 } as const satisfies OptionKinds<ImportDiffOptions>
 
-/** Applies a version 1 diff to HEAD and creates its end snapshot. */
+/**
+ * Applies an `rbd export-diff` stream (format version 1) to an image, and creates the snapshot at which the diff ends.
+ */
 export async function importDiff(image: OpenImage, input: Input, options: ImportDiffOptions): Promise<void> {
   assertHead(image)
   const { signal, timeout, concurrency, force = false } = options

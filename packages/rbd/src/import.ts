@@ -45,7 +45,10 @@ export const copyKinds = {
 } as const satisfies OptionKinds<CopyOptions>
 const importKinds = { ...copyKinds, format: 'number' } as const satisfies OptionKinds<ImportOptions>
 
-/** Features that reflect the state of a particular image and are therefore not inherited by copies. */
+/**
+ * Features that reflect the state of a particular image, such as `operations`. A copy of the image does not inherit
+ * them.
+ */
 const STATE_FEATURES: readonly Feature[] = ['operations', 'migrating', 'non-primary', 'dirty-cache']
 
 /** Returns the subset of the copy options that `createImage()` accepts. */
@@ -97,7 +100,10 @@ export function inheritLayout(
   return { ...createOptionsOf(options), objectSize, stripe, features }
 }
 
-/** Populates a newly created image and returns its refreshed context. Removes the image on failure. */
+/**
+ * Runs a callback that fills a newly created image with data, and returns the refreshed image context. Removes the
+ * image if the callback fails.
+ */
 export async function populate(
   rados: Rados,
   location: ImageLocation,

@@ -16,18 +16,21 @@ import type { Readable } from 'node:stream'
  */
 export type Source = string | URL | AsyncIterable<Uint8Array>
 
-/** Size of the buffer for short reads from a file. Longer reads go directly to their destination. */
+/** Size in bytes of the buffer that an import uses for small reads from a file. Larger reads bypass this buffer. */
 const FILE_BUFFER_BYTES = 256 * 1024
 
 const NO_OBJECT = { pool: '', oid: '' }
 
-/** Creates the error for a stream that is truncated, damaged or unsuitable. */
+/** Creates the error for an import stream that is truncated, corrupt or unsuitable. */
 export const streamError = (errno: keyof typeof Errno, what: string): RadosError =>
   new RadosError(Errno[errno], NO_OBJECT, what)
 
 export const isPath = (source: Source): source is string | URL => typeof source === 'string' || source instanceof URL
 
-/** Streams and iterators that an import has already consumed. A second import would read them as empty. */
+/**
+ * Streams and iterators that an import has already consumed. They are tracked because a second import would see them as
+ * empty.
+ */
 const usedSources = new WeakSet<object>()
 
 /**
@@ -43,7 +46,7 @@ export function checkSource(source: Source, method: string): void {
   }
 }
 
-/** Opens a source for the duration of `work`. A stream is destroyed afterwards. */
+/** Opens the file or stream to import, and runs `work` on it. If the source is a stream, it is destroyed afterwards. */
 export async function withInput<T>(
   source: Source,
   signal: AbortSignal | undefined,
@@ -100,9 +103,12 @@ async function withFile<T>(
 
 /** Reads an import source sequentially, buffering one chunk at a time. */
 export class Input {
-  /** Size of a regular file in bytes; undefined for streams, pipes and devices. */
+  /** Size of the import source in bytes if it is a regular file; undefined for streams, pipes and devices. */
   readonly size: number | undefined
-  /** Returns the next chunk, which may have been read directly into `rest`; undefined at the end. */
+  /**
+   * Returns the next chunk of the import source, or undefined at its end. The chunk may be read directly into the
+   * buffer `rest`.
+   */
   readonly #next: (rest: Uint8Array) => Promise<Uint8Array | undefined>
   readonly #signal: AbortSignal | undefined
   #chunk: Uint8Array | undefined = new Uint8Array(0)
@@ -118,7 +124,7 @@ export class Input {
     this.#signal = signal
   }
 
-  /** Number of bytes consumed. */
+  /** Number of bytes consumed from the import source so far. */
   get position(): number {
     return this.#position
   }
@@ -143,7 +149,7 @@ export class Input {
   }
 
   /**
-   * Fills a buffer completely.
+   * Reads from the import source until the buffer is full.
    * @throws RadosError with EBADMSG if the source ends first
    */
   async readInto(into: Uint8Array): Promise<void> {

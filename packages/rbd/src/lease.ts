@@ -19,21 +19,22 @@ import type { Header } from './header.js'
 import type { ImageCtx } from './image-ctx.js'
 
 /**
- * Lease duration in milliseconds. It is shorter than the 5 s that librbd waits for watchers to acknowledge a header
- * update, after which librbd considers a snapshot taken.
+ * Time in milliseconds for which this client may write to an image without verifying its exclusive lock and the image
+ * header again. It is shorter than the 5 s that librbd waits for watchers to acknowledge a new snapshot.
  */
 const LEASE_MS = 4000
 /**
- * Maximum duration of the lease in milliseconds, on a cluster that is too slow for LEASE_MS. OSDs drop a watch that is
- * not pinged for 30 s.
+ * Upper limit in milliseconds on how long this client may write without verifying its exclusive lock again. On a slow
+ * cluster, that period grows from LEASE_MS up to this limit. The limit is below the 30 s after which OSDs drop a watch
+ * that is not pinged.
  */
 const MAX_LEASE_MS = 20_000
 /** Polling interval in milliseconds while waiting for the header watch to be re-registered. */
 const WATCH_POLL_MS = 100
 
 /**
- * A point in time on both the wall clock and the monotonic clock. The monotonic clock stops while the machine is
- * suspended.
+ * A point in time on both the wall clock and the monotonic clock. Both are needed because the monotonic clock stops
+ * while the machine is suspended.
  */
 interface Instant {
   readonly monotonic: number
@@ -53,35 +54,42 @@ export const writesAlike = (a: Header, b: Header): boolean =>
     // Other clients set the feature `operations` without the lock, when they clone the image.
     ((a.featureBits ^ b.featureBits) & ~bitsOf(['operations'])) === 0n)
 
-/** The subset of `ImageOwner` that a `Lease` depends on. */
+/** The parts of `ImageOwner` that a `Lease` needs to verify an image's watch, exclusive lock and header. */
 interface LeaseHost {
-  /** I/O context of the header, for ops that must not queue behind writes that are waiting for the lease. */
+  /**
+   * I/O context for the ops that verify the image's watch, lock and header. These ops must not queue behind the writes
+   * that are waiting for that verification.
+   */
   readonly control: Pool
   readonly watch: Watch
-  /** Verifies that the exclusive lock is still held, if it was acquired. */
+  /** Verifies that this client still holds the image's exclusive lock. Does nothing if the lock was not acquired. */
   readonly verifyLock: (options: OpOptions) => Promise<void>
 }
 
 /**
- * Cached header of a watched image, with a lease: the period during which the header may be used without another check.
+ * Cached header of a watched image, together with its lease. The lease is the period for which this client may rely on
+ * the cached header and its exclusive lock without verifying them again.
  */
 export class Lease {
   /** Image context for HEAD, based on the most recently read header. */
   image: ImageCtx
   readonly #host: LeaseHost
   readonly #ended = new AbortController()
-  /** Time at which the last successful renewal was started. */
+  /** Start time of the last successful verification of the image's watch, exclusive lock and header. */
   #renewedAt = now()
   #duration = LEASE_MS
   #nextDuration = LEASE_MS
   /**
-   * Number of times the cached header has been invalidated. `#covered` is the value seen by the last successful
-   * renewal.
+   * Number of times the cached image header has been marked as outdated. The header must be read again while this count
+   * differs from `#covered`.
    */
   #invalidations = 1
   #covered = 0
   #renewal: { readonly done: Promise<void>; readonly timeout: number | undefined } | undefined
-  /** Promise shared by all data ops that are waiting for the lease to be renewed. */
+  /**
+   * Promise that delays writes until the image's watch, exclusive lock and header have been verified again. All waiting
+   * writes share it.
+   */
   #hold: Promise<void> | undefined
 
   constructor(image: ImageCtx, host: LeaseHost) {
@@ -90,7 +98,10 @@ export class Lease {
     this.#host = host
   }
 
-  /** Signal that is aborted when the lease ends permanently. All subsequent operations fail with its abort reason. */
+  /**
+   * Signal that is aborted when this client may no longer use the image, for example after losing the exclusive lock.
+   * All subsequent operations fail with the abort reason.
+   */
   get ended(): AbortSignal {
     return this.#ended.signal
   }
@@ -105,12 +116,18 @@ export class Lease {
     return { pool: this.image.pool.name, oid: headerOid(this.image.header.id) }
   }
 
-  /** Marks the header as outdated, after a notification or a gap in the watch. */
+  /**
+   * Marks the cached image header as outdated. Called after a header notification, or when notifications may have been
+   * lost.
+   */
   invalidate(): void {
     this.#invalidations++
   }
 
-  /** Ends the lease permanently. If called more than once, the first reason is kept. */
+  /**
+   * Permanently stops this client from using the image: subsequent operations fail with `reason`. If called more than
+   * once, the first reason is kept.
+   */
   end(reason: unknown): void {
     this.#ended.abort(reason)
   }
@@ -123,8 +140,9 @@ export class Lease {
   }
 
   /**
-   * Resolves once the lease is valid.
-   * @throws the error that ended the lease; RadosError; the signal's reason
+   * Resolves once the cached image header and the exclusive lock can be relied on. Verifies them with the OSD first if
+   * the last verification has expired.
+   * @throws the reason passed to `end()`; RadosError; the signal's reason
    */
   async ensure(options: OpOptions): Promise<void> {
     while (!this.isValid) {
@@ -140,8 +158,9 @@ export class Lease {
   }
 
   /**
-   * Returns a guard that runs before every send or resend of a data op prepared against `header`. The guard delays the
-   * op while the lease is being renewed, and fails it with ESTALE if the header has changed.
+   * Returns a guard that runs before every send or resend of a write that was prepared for the given image header. The
+   * guard delays the write if the exclusive lock and the header must first be verified again. It fails the write with
+   * ESTALE if the header has changed.
    */
   guardFor(header: Header): SendGuard {
     return () => {
@@ -153,12 +172,18 @@ export class Lease {
     }
   }
 
-  /** Renews the lease once half of its duration has passed, so that a busy handle never waits for a renewal. */
+  /**
+   * Verifies the exclusive lock and the image header in the background once the last verification is halfway to
+   * expiring. Continuous writes therefore never have to wait for a verification.
+   */
   #renewEarly(): void {
     if (this.#renewal === undefined && elapsedSince(this.#renewedAt) > this.#duration / 2) this.#renew(undefined)
   }
 
-  /** Starts a renewal, or returns the renewal in flight. */
+  /**
+   * Starts verifying the image's watch, exclusive lock and header. If a verification is already in flight, returns that
+   * one instead.
+   */
   #renew(timeout: number | undefined): { readonly done: Promise<void>; readonly timeout: number | undefined } {
     if (this.#renewal !== undefined) return this.#renewal
     // Deferred, since the guard runs while the objecter is sending.
@@ -170,8 +195,8 @@ export class Lease {
   }
 
   /**
-   * Renews the lease by checking the watch first, then the lock and the header. This order ensures that no subsequent
-   * header change is missed.
+   * Verifies that the watch on the image header is registered, then checks the exclusive lock and the header. The watch
+   * is checked first so that no later header change can be missed.
    */
   async #check(options: OpOptions): Promise<void> {
     const { control, watch, verifyLock } = this.#host
@@ -202,8 +227,8 @@ export class Lease {
   }
 
   /**
-   * Returns whether the header fields that affect reads and writes are unchanged. Needs one op, whereas reading the
-   * whole header needs an op per snapshot.
+   * Returns whether the image header still matches the cached copy in all fields that affect reads and writes. This
+   * check takes one op, whereas reading the whole header takes one op per snapshot.
    */
   async #isUnchanged(options: OpOptions): Promise<boolean> {
     const { snapSeq, snapshots, head, featureBits } = this.image.header

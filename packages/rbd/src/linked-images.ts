@@ -21,12 +21,12 @@ export interface LinkedImage {
   readonly pool: string
   readonly namespace: string
   readonly id: string
-  /** Name of the image; empty if it is neither in the directory nor in the trash. */
+  /** Name of the image; empty if its ID is listed neither in the pool's image directory nor in the trash. */
   readonly name: string
   readonly inTrash: boolean
 }
 
-/** Object that lists the format 1 clones in a pool and namespace, by parent. */
+/** Name of the RADOS object that lists the format 1 clones in a pool and namespace, keyed by parent snapshot. */
 export const CHILDREN_OID = 'rbd_children'
 
 /**
@@ -63,7 +63,7 @@ export async function linkedImage(rados: Rados, ids: ImageIds, options?: OpOptio
 /** A snapshot that may have clones. */
 export interface ParentSnapshot {
   readonly rados: Rados
-  /** Pool of the image header, set to the image's namespace. */
+  /** I/O context (pool and namespace) of the image header. */
   readonly pool: Pool
   readonly id: string
   readonly snapshot: bigint
@@ -90,9 +90,9 @@ export async function format1Children(parent: ParentSnapshot, options: OpOptions
 }
 
 /**
- * Returns whether the child record of a snapshot is stale. A record is stale if the clone's pool or header is gone, or
- * if a flatten was interrupted before it removed the record. A new clone is never stale, since its parent link is set
- * before the record is added.
+ * Returns whether an entry in a snapshot's list of clones is stale. An entry is stale if the clone's pool or header is
+ * gone, or if a flatten was interrupted before it removed the entry. A clone that is still being created never looks
+ * stale, because its parent is set before the entry is added.
  */
 export async function isStaleChild(parent: ParentSnapshot, child: ImageIds, options: OpOptions): Promise<boolean> {
   const pool = await poolOf(parent.rados, child, options)

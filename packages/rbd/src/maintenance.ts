@@ -30,7 +30,10 @@ import type { OwnerRequest } from './owner-requests.js'
 export interface OpenImage extends ImageCtx {
   /** Manager of the header watch and exclusive lock. Set for a writable image and inside `withOwner()`. */
   readonly owner?: ImageOwner | undefined
-  /** Exclusive lock held by the enclosing maintenance operation. Nested operations reuse it. */
+  /**
+   * Access to the image under its exclusive lock. Set while a maintenance operation holds the lock, so that nested
+   * operations do not acquire it again.
+   */
   readonly held?: Held | undefined
 }
 
@@ -41,12 +44,12 @@ export interface OwnedImage extends OpenImage {
 
 /** Access to the image header and object map, for operations that do not require the exclusive lock. */
 export interface HeaderAccess {
-  /** State of HEAD when the operation started, or at the last `refresh()`. */
+  /** Context of the image's HEAD, as read when the maintenance operation started or last called `refresh()`. */
   readonly image: OpenImage
   readonly header: Header
   /**
-   * Options for the operation's RADOS ops. They carry no abort signal, because a short operation runs to completion
-   * once it has started.
+   * Options for the RADOS ops of a maintenance operation. They carry no abort signal, because a short operation runs to
+   * completion once it has started.
    */
   readonly options: OpOptions
   /** Returns a write op on the image header, guarded by the exclusive lock if one is held. */
@@ -58,19 +61,19 @@ export interface HeaderAccess {
 }
 
 /**
- * Access to an image while this client holds its exclusive lock. If the `exclusive-lock` feature is disabled, the
- * client only watches the header.
+ * Access to an image while this client holds its exclusive lock. For an image without the `exclusive-lock` feature, no
+ * lock is taken, and the client only watches the image header.
  */
 export interface Held extends HeaderAccess {
   /** Cookie of this client's watch on the header. */
   readonly watchCookie: bigint
-  /** Returns a data object writer based on the current header. */
+  /** Returns a writer for the image's data objects that uses the current image header. */
   writer(): Promise<ObjectWriter>
 }
 
 /**
- * Default time in milliseconds that a failed operation waits for its writes in flight. After that, the exclusive lock
- * is not released, and the next client has to break it.
+ * Default time in milliseconds that a failed maintenance operation waits for its in-flight writes. If they do not
+ * complete in time, the exclusive lock is not released, and the next client has to break it.
  */
 const DRAIN_TIMEOUT_MS = 30_000
 
@@ -80,8 +83,8 @@ export function assertHead({ pool, header, view }: ImageCtx): void {
 }
 
 /**
- * Runs `work` with the `ImageOwner` of a writable handle. For other handles, opens a temporary owner and closes it
- * afterwards.
+ * Runs `work` with an `ImageOwner`, which manages the image's header watch and exclusive lock. A writable handle
+ * already has one. Otherwise a temporary `ImageOwner` is opened, and closed afterwards.
  */
 export async function withOwner<T>(
   image: OpenImage,
@@ -228,8 +231,8 @@ export async function withoutLock<T>(
 }
 
 /**
- * Runs an operation, then notifies the header's watchers, even if it failed. Otherwise a writer could keep using a
- * stale snapshot context and modify a snapshot.
+ * Runs an operation on an image, then notifies the watchers of the image header, even if the operation failed. Without
+ * the notification, a writer could keep using a stale snapshot context and modify a snapshot.
  */
 async function notifying<T>(image: ImageCtx, options: OpOptions, steps: () => Promise<T>): Promise<T> {
   let result: T

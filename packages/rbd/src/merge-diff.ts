@@ -79,7 +79,10 @@ async function* merge(older: Input, newer: Input, progress: MergeDiffOptions['pr
   // The first diff may have shrunk the image. Beyond that size, anything the second diff does not write must be zeroed.
   const records = ascending(first, size > first.size ? { offset: first.size, length: size - first.size } : undefined)
   let current = (await records.next()).value
-  /** Yields the remaining parts of the first diff's records below `end`. */
+  /**
+   * Yields the not yet merged records of the older diff, up to image offset `end`. A record that crosses `end` is
+   * split.
+   */
   async function* partsBelow(end: number): AsyncGenerator<DiffRecord> {
     while (current !== undefined && current.offset < end) {
       const length = Math.min(current.length, end - current.offset)
@@ -102,8 +105,8 @@ async function* merge(older: Input, newer: Input, progress: MergeDiffOptions['pr
 }
 
 /**
- * Yields the records of a diff, verifying that their offsets are in ascending order. If `tail` is given, finishes with
- * a record that zeroes that range.
+ * Yields the records of a diff, verifying that their offsets are in ascending order. If the range `tail` is given,
+ * yields a final record that zeroes it.
  */
 async function* ascending(
   diff: DiffReader,

@@ -14,7 +14,10 @@ export interface Mirroring {
   readonly state: 'disabling' | 'enabled' | 'disabled' | 'creating' | 'unknown'
   /** Global ID that identifies the image across all peer clusters. */
   readonly globalId: string
-  /** Whether the image is the mirroring primary. Only rbd-mirror modifies a non-primary image. */
+  /**
+   * Whether this cluster holds the primary copy of the mirrored image. Only the `rbd-mirror` daemon modifies a
+   * non-primary copy.
+   */
   readonly primary: boolean
 }
 
@@ -24,8 +27,8 @@ const MODES = ['journal', 'snapshot'] as const
 const STATES = ['disabling', 'enabled', 'disabled', 'creating'] as const
 
 /**
- * A journal tag: `cls::journal::Tag`. Its data starts with the mirror UUID of the writing cluster, which is empty for
- * the local one.
+ * A tag in an image's journal: `cls::journal::Tag`. The tag's data starts with the mirror UUID of the cluster that
+ * wrote it. That UUID is empty for the local cluster.
  */
 const journalTag = versioned({ v: 1, compat: 1 }, { tid: u64, tagClass: u64, data: blob })
 

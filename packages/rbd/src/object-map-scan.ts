@@ -21,14 +21,17 @@ import type { Header, SnapshotView } from './header.js'
 import type { HeaderAccess, OpenImage } from './maintenance.js'
 import type { ObjectMap } from './object-map.js'
 
-/** RBD_FLAG_OBJECT_MAP_INVALID and RBD_FLAG_FAST_DIFF_INVALID. */
+/** Bit mask of the image flags RBD_FLAG_OBJECT_MAP_INVALID and RBD_FLAG_FAST_DIFF_INVALID. */
 export const INVALID_MAP_FLAGS = 3n
 
 /** Returns the ID of the snapshot that precedes a snapshot or HEAD, if there is one. */
 const previousOf = ({ snapshots }: Header, snapshot: bigint): bigint | undefined =>
   snapshots.findLast(({ id }) => id < snapshot)?.id
 
-/** Derives the object map state that an object should have in a snapshot or HEAD from its RADOS clones. */
+/**
+ * Returns the state that a data object should have in the object map of a snapshot or HEAD. The state is derived from
+ * the object's RADOS clones.
+ */
 function actualState(header: Header, snapshot: bigint, snapSet: SnapSet | undefined): number {
   if (snapSet === undefined) return ObjectState.None
   const { seq, clones } = snapSet
@@ -64,8 +67,9 @@ async function scan({ image, header }: HeaderAccess, view: SnapshotView, options
 }
 
 /**
- * Builds an object map by scanning all objects, and rescans if the preceding snapshot was removed in the meantime. That
- * can happen when the exclusive lock is not held, and it changes which objects count as clean.
+ * Builds the object map of a snapshot or HEAD by querying all data objects. Starts over if the preceding snapshot is
+ * removed during the scan, because that changes which objects count as clean. Such a removal is possible when the
+ * exclusive lock is not held.
  */
 async function stableScan(access: HeaderAccess, snapshot: bigint, options: BulkOptions): Promise<ObjectMap> {
   for (;;) {
@@ -78,12 +82,12 @@ async function stableScan(access: HeaderAccess, snapshot: bigint, options: BulkO
 }
 
 /**
- * Returns whether scanning an object map requires the exclusive lock, which is the case if writers can modify the map.
- * Writes update HEAD's map, and copy-ups also update the maps of a clone's snapshots.
+ * Returns whether checking or rebuilding an object map requires the exclusive lock. The lock is required for every map
+ * that writers can modify: the map of HEAD, and the maps of a clone's snapshots, which copy-ups update.
  */
 const needsLock = ({ view }: OpenImage): boolean => view.id === cls.HEAD || view.overlap > 0
 
-/** Replaces the object map of the selected snapshot or HEAD with the result of a scan, and flags it as valid. */
+/** Rebuilds the object map of a snapshot or HEAD by querying all data objects, and flags the map as valid. */
 export async function rebuildObjectMap(image: OpenImage, options: BulkOptions): Promise<void> {
   const { pool } = image
   const snapshot = image.view.id
@@ -105,7 +109,10 @@ export async function rebuildObjectMap(image: OpenImage, options: BulkOptions): 
   else await (needsLock(image) ? withExclusiveLock : withoutLock)(image, options, steps)
 }
 
-/** Compares the object map of the selected snapshot or HEAD with a scan, and flags it as invalid if it is wrong. */
+/**
+ * Compares the object map of a snapshot or HEAD with the actual data objects, and flags the map as invalid if they
+ * disagree.
+ */
 export function checkObjectMap(image: OpenImage, options: BulkOptions): Promise<boolean> {
   const snapshot = image.view.id
   const steps = async (access: HeaderAccess): Promise<boolean> => {
@@ -122,8 +129,8 @@ export function checkObjectMap(image: OpenImage, options: BulkOptions): Promise<
 }
 
 /**
- * Returns whether a stored object map agrees with a scan. The map may mark missing objects as existing, since it is
- * updated before an object is written.
+ * Returns whether a stored object map is consistent with the actual state of the data objects. A missing object that is
+ * marked as existing is tolerated, because the map is updated before an object is written.
  */
 function agrees(stored: ObjectMap, actual: ObjectMap): boolean {
   for (let object = 0; object < actual.count; object++) {

@@ -33,11 +33,11 @@ export interface ObjectSpan {
 /** Size in bytes of the encoded object map header, which precedes the object states. */
 const MAP_HEADER_BYTES = 18
 /**
- * Size in bytes of the object map fields between the states and their checksums: the footer length, the header checksum
- * and the checksum count.
+ * Size in bytes of the fixed fields in an encoded object map's footer: the footer length, the header checksum and the
+ * checksum count.
  */
 const FOOTER_FIELDS_BYTES = 12
-/** Number of state bytes that one checksum covers. */
+/** Size in bytes of one block of an encoded object map. Each block has its own checksum. */
 const BLOCK_BYTES = 4096
 
 const vectorHead = versioned({ v: 1, compat: 1 }, { count: u64 })

@@ -25,20 +25,25 @@ import type { HeadMap } from './head-map.js'
 import type { Header, ImageAt } from './header.js'
 import type { ImageCtx } from './image-ctx.js'
 
-/** State that all writers of an image share while the lock is held and the header does not change. */
+/** State that all writes to an image share while the exclusive lock is held and the image header is unchanged. */
 export interface WriteContext {
   readonly image: ImageCtx
   readonly map: HeadMap
-  /** I/O context of the data objects, configured with the image's snapshot context and the lease guard. */
+  /**
+   * I/O context for writing the image's data objects. It carries the image's snapshot context, and sends an op only if
+   * the exclusive lock and the header were verified recently.
+   */
   readonly data: Pool
   /**
-   * Per-object ordering: maps the number of each object being modified to a promise that its next modification awaits.
+   * Promises that keep the modifications of each data object in order, keyed by object number. The next modification of
+   * an object awaits that object's promise.
    */
   readonly turns: Map<number, Promise<void>>
   /** Objects within the parent overlap that are known to exist in the clone, and so need no copy-up. */
   readonly copiedUp: Set<number>
   /**
-   * Registers a modification with the `ImageOwner`, which holds the exclusive lock until the modification has settled.
+   * Registers an in-flight modification of a data object, so that the exclusive lock is not released before the
+   * modification has settled.
    */
   readonly track: <T>(work: Promise<T>) => Promise<T>
 }
@@ -62,14 +67,14 @@ export function createWriteContext(
 }
 
 /**
- * Options for all data ops: no timeout and no abort signal, because an OSD could still execute an op that has timed out
- * or been aborted.
+ * Options for ops that modify data objects: no timeout and no abort signal. Cancelling such an op is unsafe, because an
+ * OSD could still execute it.
  */
 const UNLIMITED: OpOptions = { timeout: 0 }
 const NO_SNAPSHOTS = { seq: 0n, snaps: [] }
 /**
- * Maximum size of the set of objects known to be copied up. Evicting an object only reduces the concurrency of its
- * writes.
+ * Maximum number of a clone's objects that are remembered as already copied up from the parent. Forgetting an object is
+ * safe, and only reduces the concurrency of writes to it.
  */
 const MAX_COPIED_UP = 2 ** 18
 
@@ -78,7 +83,10 @@ interface Change {
   readonly addSteps: (op: WriteOp) => WriteOp
   /** Whether the modification overwrites the entire object. */
   readonly replacesAll: boolean
-  /** Whether to treat ENOENT as success for an object outside the parent overlap. */
+  /**
+   * Whether the modification counts as successful if the data object does not exist (ENOENT). Applies only to objects
+   * that no parent image backs.
+   */
   readonly allowsMissing?: boolean
 }
 
@@ -161,7 +169,10 @@ export class ObjectWriter {
     })
   }
 
-  /** Removes an object. Within the parent overlap, reads then return the parent's data until the overlap is reduced. */
+  /**
+   * Removes a data object. If the object lies within a clone's parent overlap, reads of its range then return the
+   * parent's data until the overlap is reduced.
+   */
   remove(object: number): Promise<void> {
     return this.#inTurn(object, async () => {
       // The snapshots keep their overlap, but a later flatten would not reach this object.
@@ -232,8 +243,8 @@ export class ObjectWriter {
   }
 
   /**
-   * Runs a modification after all earlier modifications of the same object. `modify` calls `passTurn` as soon as later
-   * ops can no longer overtake the ops it has sent.
+   * Runs a modification of a data object after all earlier modifications of that object. `modify` calls `passTurn` to
+   * let the next modification start, as soon as its own ops can no longer be overtaken.
    */
   #inTurn(object: number, modify: (passTurn: () => void) => Promise<void>): Promise<void> {
     const { turns, track } = this.#context
@@ -286,7 +297,10 @@ export class ObjectWriter {
     else await cls.addUpdates(this.#data.writeOp(oid), sparseCopyup(inherited)).run(UNLIMITED)
   }
 
-  /** Copies up an object using an empty snapshot context, so that the data also appears in all existing snapshots. */
+  /**
+   * Copies the parent's data into an object of a clone. The op uses an empty snapshot context, so that the data also
+   * appears in all existing snapshots of the clone.
+   */
   async #copyUpIntoSnapshots(object: number, inherited: readonly DataExtent[]): Promise<void> {
     const { features, snapshots, layout } = this.header
     const mapped = features.has('object-map') ? snapshots.filter(({ size }) => object < countObjects(layout, size)) : []

@@ -70,7 +70,7 @@ export async function createSnapshot(
  * Creates a snapshot and saves a copy of the object map for it. The exclusive lock must be held.
  *
  * @param kind encoded snapshot namespace
- * @param assertQuiesced throws if the quiesce has expired
+ * @param assertQuiesced throws if a quiesced client may have timed out and resumed I/O
  */
 export async function takeSnapshot(
   held: Held,

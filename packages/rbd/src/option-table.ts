@@ -12,7 +12,7 @@ interface Option {
 
 const text = (value = ''): Option => ({ default: value, normalize: given => given })
 
-/** Declares an enum option. The first value is the default. */
+/** Declares a config option that accepts one of the given strings. The first string is the default. */
 const oneOf = (...values: readonly [string, ...string[]]): Option => ({
   default: values[0],
   normalize: given => (values.includes(given) ? given : undefined)
@@ -26,7 +26,10 @@ const flag = (value: boolean): Option => ({
   }
 })
 
-/** Returns a factory that declares integer options. `pattern` captures the digits and the unit prefix. */
+/**
+ * Returns a function that declares integer config options. `pattern` parses a value into its digits and its unit
+ * prefix, such as `K`.
+ */
 const integer =
   (pattern: RegExp, base: bigint) =>
   (value: number, min = 0, max = 2 ** 64): Option => ({
@@ -198,7 +201,7 @@ export type OptionName = keyof typeof OPTIONS
 
 export const isOptionName = (name: string): name is OptionName => Object.hasOwn(OPTIONS, name)
 
-/** Options that neither a pool nor an image can override. */
+/** Config options that can only be set for a client. Neither a pool nor an image can override them. */
 const CLIENT_ONLY: readonly OptionName[] = [
   'rbd_auto_exclusive_lock_until_manual_request',
   'rbd_config_pool_override_update_timestamp',

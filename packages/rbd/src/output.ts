@@ -15,7 +15,10 @@ import type { OpOptions } from '@cephwire/rados'
 import type { Piece } from './image-reader.js'
 import type { StreamOptions } from './image-types.js'
 
-/** An export as an async sequence of batches. The buffers of a batch are reused once the next batch is requested. */
+/**
+ * Content of an image export, as an async sequence of batches of data and holes. The buffers of a batch are reused once
+ * the next batch is requested.
+ */
 export type Exported = AsyncGenerator<readonly Piece[], void, undefined>
 
 /**
@@ -30,9 +33,9 @@ type ParsedDestination = Exclude<Destination, URL>
 /** Options shared by `Image#exportTo()` and `Image#exportDiffTo()`. */
 export interface DestinationOptions {
   /**
-   * Whether to pass the callback views into reused buffers, which avoids a copy. The callback must not modify a chunk
-   * or use it after the returned promise settles. With `stream.write(chunk)`, wait for the write callback. Default:
-   * false.
+   * Whether the chunks passed to an export's destination callback may share reused buffers, which avoids a copy. If
+   * true, the callback must not modify a chunk, or use it after the callback's promise has settled. A callback that
+   * calls `stream.write(chunk)` must therefore wait for that write to finish. Default: false.
    */
   readonly reuseChunks?: boolean | undefined
 }
@@ -42,7 +45,7 @@ export const destinationKinds = { reuseChunks: 'boolean' } as const satisfies Op
 const ZEROS = Buffer.alloc(1024 * 1024)
 /** Granularity of hole detection in an exported file: a block of this many zero bytes is not written. */
 const HOLE_BLOCK_BYTES = 64 * 1024
-/** Number of written bytes after which a background `fdatasync` is started. */
+/** Number of bytes written to an export file after which a background `fdatasync` is started. */
 const SYNC_BYTES = 32 * 1024 * 1024
 
 export function isZero(piece: Piece): boolean {
@@ -64,8 +67,8 @@ async function* chunksOf(exported: Exported): AsyncGenerator<Uint8Array, void, u
 }
 
 /**
- * Yields the export as Buffers that the consumer owns. They are kept small, so that the garbage collector frees them
- * quickly.
+ * Yields the content of an image export as newly allocated Buffers, which the consumer may keep. The Buffers are small,
+ * so that the garbage collector frees them quickly.
  */
 async function* copiesOf(exported: Exported): AsyncGenerator<Buffer, void, undefined> {
   const size = 4 * HOLE_BLOCK_BYTES
@@ -74,7 +77,7 @@ async function* copiesOf(exported: Exported): AsyncGenerator<Buffer, void, undef
   }
 }
 
-/** Returns a Readable of the export, with Buffers that the consumer owns. */
+/** Returns a Readable of an image export. Its chunks are copies, which the consumer may keep. */
 export function streamOf(exported: Exported, { signal, highWaterMark }: StreamOptions): Readable {
   // An explicit undefined would override the default of Readable.from().
   const limit = highWaterMark === undefined ? {} : { highWaterMark }
@@ -161,7 +164,10 @@ async function writeSparse(file: FileHandle, exported: Exported): Promise<void> 
   await Promise.all([syncing, file.datasync()])
 }
 
-/** Groups a batch into runs of data for `writev()`, each followed by a hole. All-zero blocks become holes. */
+/**
+ * Groups the buffers and holes of an image export into runs of data for `writev()`, each followed by a hole. All-zero
+ * blocks become holes.
+ */
 function runsOf(pieces: readonly Piece[]): readonly { readonly data: Uint8Array[]; readonly zeros: number }[] {
   const runs = [{ data: [] as Uint8Array[], zeros: 0 }]
   const add = (piece: Piece): void => {

@@ -14,7 +14,7 @@ import type { Pool } from '@cephwire/rados'
 import type { BulkOptions } from './bulk.js'
 import type { HeaderWatch } from './header-watch.js'
 
-/** ID of a request to the lock owner: `AsyncRequestId`. */
+/** ID of a request to the owner of an image's exclusive lock: librbd's `AsyncRequestId`. */
 const requestId = record({ client: u64, watch: u64, request: u64 })
 export type RequestId = Value<typeof requestId>
 
@@ -26,8 +26,8 @@ export const USER_NAMESPACE: Uint8Array = encode(versioned({ v: 1, compat: 1 }, 
   kind: SnapshotKind.User
 })
 /**
- * Snapshot creation flag that tells the lock owner not to quiesce, because the requester does so itself:
- * SNAP_CREATE_FLAG_SKIP_NOTIFY_QUIESCE.
+ * Snapshot creation flag SNAP_CREATE_FLAG_SKIP_NOTIFY_QUIESCE. It tells the owner of the exclusive lock not to quiesce
+ * the image's watchers, because the requesting client does that itself.
  */
 const SKIP_QUIESCE = 2n
 
@@ -45,7 +45,10 @@ const metadataRemove = versioned(NOTIFY, { op: u32, key: byteString, isSet: bool
 const progressMessage = versioned(NOTIFY, { op: u32, id: requestId, done: u64, total: u64 })
 const completeMessage = versioned(NOTIFY, { op: u32, id: requestId, result: s32 })
 
-/** Encoders for the requests that a librbd lock owner handles. `kind` is an encoded snapshot namespace. */
+/**
+ * Encoders for the maintenance requests that can be sent to a librbd client that owns an image's exclusive lock. The
+ * parameter `kind` is an encoded snapshot namespace.
+ */
 export const requests = {
   flatten: (): OwnerRequest => id => encode(plain, { op: NotifyOp.Flatten, id }),
   resize:
@@ -85,7 +88,10 @@ export const requests = {
         : encode(metadataSet, { op: NotifyOp.MetadataUpdate, key, isSet: true, value, id })
 } as const
 
-/** Time in milliseconds without progress after which a request is sent again: rbd_request_timed_out_seconds. */
+/**
+ * Time in milliseconds after which a request to the exclusive lock owner is resent if the owner reports no progress:
+ * `rbd_request_timed_out_seconds`.
+ */
 const REQUEST_TIMEOUT_MS = 30_000
 /** Result code that a lock owner returns when it cannot handle a request right now: -ERESTART. */
 const RESTART = -85

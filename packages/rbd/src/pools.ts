@@ -11,9 +11,9 @@ import { POOL_INFO_OID, readSettings } from './settings.js'
 import { TRASH_OID } from './trash-entries.js'
 import type { OpOptions, Pool, Rados } from '@cephwire/rados'
 
-/** Object in the default namespace that lists the other namespaces. */
+/** Name of the RADOS object that lists a pool's RBD namespaces. It is stored in the default namespace. */
 export const NAMESPACES_OID = 'rbd_namespace'
-/** Content of `rbd_info` in a pool that has been validated. */
+/** Marker that is written to the object `rbd_info` once a pool has been verified to support image data. */
 const VALIDATED = 'overwrite validated'
 /** Names of the RADOS objects that may be left in an RBD namespace after its last image is removed. */
 const NAMESPACE_OIDS = ['rbd_children', 'rbd_group_directory', POOL_INFO_OID, 'rbd_mirroring', 'rbd_task', TRASH_OID]

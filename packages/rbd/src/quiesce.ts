@@ -26,9 +26,15 @@ export const defaultQuiesceMode = async (
   options: OpOptions
 ): Promise<QuiesceMode> => (await readSettings(scope, options)).get('rbd_default_snapshot_quiesce_mode') as QuiesceMode
 
-/** Maximum number of quiesce notifications to send: the default of rbd_quiesce_notification_attempts. */
+/**
+ * Maximum number of attempts to notify an image's watchers to quiesce: the default of
+ * `rbd_quiesce_notification_attempts`.
+ */
 const MAX_ATTEMPTS = 10
-/** Time in milliseconds after the last quiesce notification before a watcher unquiesces automatically. */
+/**
+ * Time in milliseconds after which a quiesced watcher resumes I/O on its own, counted from the last quiesce
+ * notification.
+ */
 const EXPIRY_MS = 2 * NOTIFY_TIMEOUT_MS
 const RENEWAL_INTERVAL_MS = 2000
 
@@ -61,7 +67,8 @@ export async function whileQuiesced<T>(
 }
 
 /**
- * One quiesce/unquiesce cycle. All its notifications share a request ID, so that watchers run their hooks only once.
+ * A request that an image's watchers pause I/O for a snapshot and resume afterwards. All its notifications share a
+ * request ID, so that watchers run their quiesce hooks only once.
  */
 class QuiesceRequest {
   readonly #pool: Pool
@@ -93,8 +100,8 @@ class QuiesceRequest {
   }
 
   /**
-   * Renews the quiesce periodically, since acquiring the exclusive lock can outlast the watchers' timers. Never
-   * rejects.
+   * Resends the quiesce notification periodically until `signal` is aborted. Otherwise the image's watchers could time
+   * out and resume I/O while this client is still acquiring the exclusive lock. Never rejects.
    */
   async renewUntil(signal: AbortSignal): Promise<void> {
     try {

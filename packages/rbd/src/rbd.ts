@@ -33,7 +33,7 @@ import type { ListOptions } from './trash.js'
 /** An entry of `Rbd#list()`. */
 export interface ListedImage {
   readonly name: string
-  /** Image ID; empty for a format 1 image, which cannot be opened. */
+  /** Image ID. It is empty for a format 1 image, which this package cannot open. */
   readonly id: string
 }
 
@@ -53,7 +53,7 @@ const initPoolKinds = { ...opKinds, force: 'boolean' } as const satisfies Option
  * a RangeError.
  */
 export class Rbd {
-  /** Groups of images, and their snapshots. */
+  /** API for image groups and their snapshots, the counterpart of `rbd group`. */
   readonly groups: Groups
   /** Trash operations, the counterpart of `rbd trash`. */
   readonly trash: Trash

@@ -35,7 +35,10 @@ import type { HeaderAccess, Held, OpenImage } from './maintenance.js'
 /** Operation feature bit of a format 2 clone: RBD_OPERATION_FEATURE_CLONE_CHILD. */
 export const CLONE_CHILD = 2n
 
-/** Returns a copy of the image context whose ops are allowed on a full pool, because they free space. */
+/**
+ * Returns a copy of an image context whose ops are allowed even if the pool is full. Used for removals, which free
+ * space.
+ */
 const freeing = <T extends { readonly pool: Pool }>(image: T): T => ({
   ...image,
   pool: image.pool.with({ full: 'try' })
@@ -60,8 +63,8 @@ export async function removeSnapshot(given: OpenImage, snapshot: SnapshotRef, op
 }
 
 /**
- * Finds a trashed snapshot by its original name if its removal was interrupted. Returns undefined if a user snapshot
- * with that name exists.
+ * Finds a snapshot that an interrupted removal left in the trash namespace, by the snapshot's original name. Returns
+ * undefined if a user snapshot currently has that name.
  */
 async function findInterrupted(
   { pool, header }: ImageCtx,
@@ -103,7 +106,10 @@ export async function removeFoundSnapshot(
   await runMaintenance(image, requests.removeSnapshot(name, encoded), options, steps)
 }
 
-/** Moves a snapshot to the trash and, unless it has clones, deletes it. Returns whether it was deleted. */
+/**
+ * Moves a snapshot to the trash namespace, then deletes it if it has no clones. Returns whether the snapshot was
+ * deleted.
+ */
 async function deleteSnapshot(access: HeaderAccess, snapshot: SnapshotState): Promise<boolean> {
   const { image, header, options } = access
   const { rados, pool } = image
@@ -142,8 +148,8 @@ async function isLastUseOfParent({ image, header, options }: HeaderAccess, id: b
 }
 
 /**
- * Merges the changes recorded in a snapshot's object map into the next newer map. If that is not possible, flags the
- * newer map as invalid.
+ * Merges the changes recorded in the object map of a snapshot being removed into the map of the next snapshot or HEAD.
+ * If the merge is not possible, flags that newer map as invalid.
  */
 async function passOnChanges(access: HeaderAccess, id: bigint): Promise<void> {
   const {
@@ -179,8 +185,8 @@ export interface ParentLink {
 }
 
 /**
- * Reads a clone's parent link, which must be done before `parent_detach` erases it. Returns undefined if the image is
- * not a clone.
+ * Reads the parent spec and clone format of a clone. Returns undefined if the image is not a clone. Must be called
+ * before the cls method `parent_detach` erases the parent spec.
  */
 export async function readParentLink(
   { pool, header }: ImageCtx,
@@ -192,8 +198,8 @@ export async function readParentLink(
 }
 
 /**
- * Removes the child record of a clone. Also removes the parent snapshot and the parent image if they were kept only for
- * that clone.
+ * Removes a clone from its parent snapshot's list of children. Also removes the parent snapshot and the parent image if
+ * they were kept only for that clone.
  */
 export async function detachChild(
   image: ImageCtx,

@@ -61,7 +61,8 @@ export async function resizeHeld(held: Held, size: number, options: ResizeOption
 }
 
 /**
- * Updates the image size in the header. Returns false if a client that does not hold the lock changed the size first.
+ * Updates the image size in the header. Returns false if another client changed the size concurrently, without holding
+ * the exclusive lock.
  */
 async function setSize(held: Held, oldSize: number, size: number): Promise<boolean> {
   const { pool, header } = held.image

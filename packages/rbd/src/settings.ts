@@ -12,9 +12,9 @@ import { canOverride, OPTIONS } from './option-table.js'
 import type { OpOptions, Pool, Rados } from '@cephwire/rados'
 import type { OptionName } from './option-table.js'
 
-/** Object in the default namespace that holds the metadata of a pool. */
+/** Name of the RADOS object that holds a pool's RBD metadata. It is stored in the default namespace. */
 export const POOL_INFO_OID = 'rbd_info'
-/** Key prefix of the metadata entries that override an option. */
+/** Key prefix of the pool and image metadata entries that override an `rbd_*` config option. */
 export const OVERRIDE_PREFIX = 'conf_'
 
 /** The raw value of a config option and the level that it comes from: `rbd_config_source_t`. */
@@ -65,7 +65,7 @@ export class Settings {
   }
 }
 
-/** Reads the options that apply to a pool, or to the image with the given ID. */
+/** Reads the `rbd_*` config options that apply to a pool, or to the image with the given ID. */
 export async function readSettings(
   { rados, pool, id }: { readonly rados: Rados; readonly pool: Pool; readonly id?: string | undefined },
   { signal, timeout }: OpOptions

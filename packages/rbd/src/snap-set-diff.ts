@@ -51,12 +51,18 @@ export function wholeObject(changes: ObjectChanges, snapSet: SnapSet, to: bigint
   return existsAt(snapSet, to) ? { data: whole(size), zeros: [] } : { data: [], zeros: whole(size) }
 }
 
-/** Returns whether an object exists at a snapshot or at HEAD. A clone without snapshot IDs may cover any snapshot. */
+/**
+ * Returns whether a RADOS object exists at a snapshot or at HEAD. An object clone that lists no snapshot IDs is treated
+ * as possibly covering any snapshot.
+ */
 export const existsAt = ({ seq, clones }: SnapSet, at: bigint): boolean =>
   clones.some(clone => isUnplaced(clone) || (firstOf(clone, seq) <= at && at <= lastOf(clone)))
 
 const isUnplaced = ({ id, snapshots }: Clone): boolean => id !== undefined && snapshots.length === 0
 
-/** Returns the first snapshot ID that a clone covers. The head object covers all IDs after the snapset's `seq`. */
+/**
+ * Returns the first snapshot ID that a clone of a RADOS object covers. The head object covers all IDs after the
+ * snapset's `seq`.
+ */
 export const firstOf = ({ id, snapshots }: Clone, seq: bigint): bigint => (id === undefined ? seq + 1n : snapshots[0]!)
 export const lastOf = ({ id, snapshots }: Clone): bigint => (id === undefined ? HEAD : snapshots.at(-1)!)

@@ -22,7 +22,8 @@ export type SnapshotNamespace =
   | {
       readonly type: 'group'
       /**
-       * Name of the group's pool, or empty if the pool no longer exists. The same applies to `group` and `snapshot`.
+       * Name of the pool that holds the image group; empty if the pool no longer exists. The fields `group` and
+       * `snapshot` are likewise empty if the group or its snapshot no longer exists.
        */
       readonly pool: string
       readonly group: string
@@ -38,12 +39,10 @@ export type SnapshotNamespace =
       readonly state: 'primary' | 'primary-demoted' | 'non-primary' | 'non-primary-demoted' | 'unknown'
       readonly complete: boolean
       readonly peerUuids: readonly string[]
-      /**
-       * Mirror UUID of the primary from which a non-primary snapshot is copied. `lastCopiedObject` is the number of the
-       * last object copied so far.
-       */
+      /** Mirror UUID of the primary cluster from which this non-primary mirror snapshot is copied. */
       readonly primaryMirrorUuid: string
       readonly primarySnapshotId: bigint
+      /** Number of the last data object copied so far to this non-primary mirror snapshot. */
       readonly lastCopiedObject: number
     }
 

@@ -52,8 +52,9 @@ export async function withSparseWriter<T>(
 }
 
 /**
- * Writes ranges in chunks of at most one object, with a sliding window of `concurrency` chunks. The window bounds both
- * the memory use and the gaps that an interrupted import leaves.
+ * Writer for imports and copies that leaves all-zero blocks unallocated. It writes chunks of at most one object, in a
+ * sliding window of `concurrency` chunks. The window limits memory use, and limits how much data an interrupted import
+ * can leave missing.
  */
 export class SparseWriter {
   readonly #image: OwnedImage
@@ -123,7 +124,10 @@ export class SparseWriter {
     this.#inFlight.push(write)
   }
 
-  /** Issues a write for each run of non-zero blocks. Runs of zero blocks are zeroed unless the destination is empty. */
+  /**
+   * Issues a write for each run of non-zero blocks in a buffer. Each run of all-zero blocks is zeroed in the
+   * destination image, or skipped if that image is known to be empty.
+   */
   #writeRuns(offset: number, data: Buffer): readonly Promise<void>[] {
     const { sparseSize = DEFAULT_SPARSE_BYTES, isEmpty = false } = this.#options
     const blockEnd = (at: number): number => Math.min(data.length, at + sparseSize - ((offset + at) % sparseSize))

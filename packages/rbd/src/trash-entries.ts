@@ -45,8 +45,8 @@ export async function getEntry(pool: Pool, id: string, options: OpOptions): Prom
 }
 
 /**
- * Returns whether a trash entry's deferment period has expired by the given time. Compares whole seconds, as librbd's
- * purge does.
+ * Returns whether the deferment period of a trashed image has expired by the given time. Compares whole seconds, as
+ * `rbd trash purge` does.
  */
 export const hasExpired = ({ until }: TrashEntry, millis = Date.now()): boolean =>
   Math.floor(utimeToMillis(until) / 1000) <= Math.floor(millis / 1000)

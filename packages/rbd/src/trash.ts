@@ -85,9 +85,9 @@ export interface TrashPurgeOptions extends BulkOptions, ListOptions {
   /** Cutoff time: images whose deferment period has expired by then are purged. Default: now. */
   readonly expiredBefore?: Date | undefined
   /**
-   * Target pool usage, from 0 to 1. If usage is at or below the target, nothing is removed. Otherwise all expired
-   * images are removed, followed by more images **regardless of their deferment period** until the target is reached,
-   * in order of expiration.
+   * Target pool usage for a trash purge, from 0 to 1. If the pool's usage is at or below the target, nothing is
+   * removed. Otherwise all expired images are removed first. Then **images whose deferment period has not expired** are
+   * removed too, earliest expiry first, until the target is reached.
    */
   readonly threshold?: number | undefined
 }
@@ -270,8 +270,8 @@ function millisOf(date: Date | undefined, option: string, method: string): numbe
 }
 
 /**
- * Removes images from the trash. A parent can be removed only after its clones, so the pass is repeated while it makes
- * progress.
+ * Removes the given images from the trash. A parent image can be removed only after its clones, so failed removals are
+ * retried as long as each pass removes at least one image.
  */
 async function removeAll(rados: Rados, pool: Pool, doomed: Map<string, TrashEntry>, bulk: BulkOptions): Promise<void> {
   const { progress, ...options } = bulk
@@ -309,8 +309,8 @@ interface PoolUsage {
 }
 
 /**
- * Selects the images to remove so that the usage of their data pools falls to the threshold. Images whose deferment
- * ends first are selected first.
+ * Selects the trashed images to purge so that the usage of their data pools falls to a threshold. Images are selected
+ * in the order in which their deferment periods end.
  */
 async function selectExcess(
   rados: Rados,

@@ -15,7 +15,8 @@ import type { ImageAt } from './header.js'
 const REMOVING = 2
 
 /**
- * Verifies that an image or a snapshot still exists. Only then can a missing object be treated as a hole.
+ * Verifies that an image or a snapshot still exists. A reader needs this check before treating a missing data object as
+ * a hole, because the object may have been deleted with the image.
  *
  * @param snapshot snapshot ID, or HEAD
  * @throws RadosError with ENOENT
@@ -44,7 +45,10 @@ export async function verifyExists(
   throw removed(`Snapshot ${name} was removed after the image was opened`)
 }
 
-/** Verifies that all ancestors of a clone still exist. They can be removed once the clone has been flattened. */
+/**
+ * Verifies that all ancestors of a clone still exist. Another client may have flattened the clone and then removed
+ * them.
+ */
 export async function verifyParentsExist(image: ImageAt, options: OpOptions): Promise<void> {
   if (image.view.overlap === 0) return
   const parent = await image.openParent(options)

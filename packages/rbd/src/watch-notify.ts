@@ -6,8 +6,8 @@ import { bool, s32, u32, u64, versioned } from '@cephwire/codec/struct'
 import type { Codec } from '@cephwire/codec'
 
 /**
- * Opcodes of header notifications: librbd's `NotifyOp`. Those after HeaderUpdate are requests to the lock owner and
- * progress reports.
+ * Opcodes of the notifications on an image header: librbd's `NotifyOp`. The opcodes after `HeaderUpdate` are requests
+ * to the exclusive lock owner, or progress updates for such requests.
  */
 export const NotifyOp = {
   AcquiredLock: 0,
@@ -33,7 +33,7 @@ export const NotifyOp = {
   MetadataUpdate: 20
 } as const
 
-/** Version header of all notifications. */
+/** Encoding version and compat version of all notifications on an image header. */
 export const NOTIFY = { v: 7, compat: 1 } as const
 
 /** Common prefix of all header notifications: librbd's `NotifyMessage` without its payload. */

@@ -6,7 +6,10 @@ import type { Extent } from '@cephwire/rados/layout'
 import type { BlockDevice, ExtentLister } from './device.js'
 import type { Descriptor } from './protocol.js'
 
-/** A metadata context: a list of extents, and the status flags of the bytes inside and outside of them. */
+/**
+ * An NBD metadata context, such as `base:allocation`. `list` yields extents of the export. Bytes within those extents
+ * have the status flags `inside`, and all remaining bytes have the flags `outside`.
+ */
 export interface MetaContext {
   readonly name: string
   readonly list: ExtentLister
@@ -20,11 +23,14 @@ const STATE_DIRTY = 1
 
 const SECTOR_BYTES = 512
 /**
- * Maximum number of descriptors per metadata context in one reply. The client sends another request for the rest of the
- * range.
+ * Maximum number of extent descriptors per metadata context in one NBD block status reply. If the reply is cut short,
+ * the client requests the rest of its range separately.
  */
 export const MAX_DESCRIPTORS = 8192
-/** Factor by which a block status scan enlarges its range until it finds the end of the first descriptor. */
+/**
+ * Factor by which the scanned range grows at each step while an NBD block status request searches for the end of its
+ * first extent.
+ */
 const SCAN_GROWTH = 8
 
 /** Returns the metadata contexts that a block device currently offers. */
@@ -48,17 +54,17 @@ export function isProtocolString(text: string): boolean {
 }
 
 interface StatusQuery {
-  /** Requested range, which is not empty. */
+  /** Byte range whose block status the NBD client has requested. Never empty. */
   readonly range: Extent
-  /** Whether the client wants only the first descriptor: REQ_ONE. */
+  /** Whether the NBD client wants the block status of only the first extent: NBD_CMD_FLAG_REQ_ONE. */
   readonly onlyFirst: boolean
   readonly device: Pick<BlockDevice, 'size' | 'extentGranularity'>
   readonly signal: AbortSignal
 }
 
 /**
- * Returns block status descriptors for a range, or for a prefix of it. Extents are rounded outwards to sector
- * boundaries, so a sector that contains any data is not a hole, and a partially changed sector is dirty.
+ * Returns NBD block status descriptors for a byte range, or for a prefix of the range. Extents are rounded outwards to
+ * sector boundaries: a sector with any data counts as allocated, and a partially changed sector counts as dirty.
  */
 export async function blockStatus(
   { list, inside, outside }: MetaContext,
@@ -70,8 +76,8 @@ export async function blockStatus(
   let described = range.offset
 
   /**
-   * Extends the list of descriptors up to an offset. Collects one descriptor more than the limit, which proves that the
-   * earlier descriptors are complete.
+   * Records that the bytes up to offset `upTo` have the given NBD block status flags. One descriptor beyond the reply's
+   * limit is collected, because a descriptor's length is only final once the next one has started.
    */
   function describe(upTo: number, flags: number): void {
     const length = Math.min(upTo, end) - described

@@ -40,7 +40,10 @@ export class Channel {
     return bytes
   }
 
-  /** Sends a message. Resolves when the socket no longer holds its buffers: they were sent, or the socket has closed. */
+  /**
+   * Writes an NBD message to the socket. Resolves when the message's buffers can be reused, because they have been sent
+   * or the socket has closed.
+   */
   send(parts: readonly Uint8Array[]): Promise<void> {
     const socket = this.#socket
     if (!socket.writable) return Promise.resolve()

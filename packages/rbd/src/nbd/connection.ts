@@ -10,7 +10,7 @@ import type { Duplex } from 'node:stream'
 import type { Clock } from '@cephwire/internal'
 import type { Export } from './handshake.js'
 
-/** Time in which a client must complete the handshake. */
+/** Time in milliseconds within which a client must complete the NBD handshake. */
 export const HANDSHAKE_TIMEOUT_MS = 30_000
 /** Time in milliseconds that a client is given to read the remaining replies when its connection is closing. */
 export const LINGER_TIMEOUT_MS = 5000
@@ -22,7 +22,7 @@ export interface ConnectionInit {
   readonly onError: (error: Error) => void
 }
 
-/** Serves one client on a socket that allows half-open connections. */
+/** Connection to one NBD client. Its socket must allow half-open connections. */
 export class Connection {
   /** Promise that resolves when the socket has closed and the device has completed all requests of the client. */
   readonly closed: Promise<void>

@@ -8,9 +8,12 @@ export type ExtentLister = (range: Extent, signal: AbortSignal) => AsyncIterable
  * is durable and visible to all reads once it has resolved. The server relies on that for FUA and multi-conn.
  */
 export interface BlockDevice {
-  /** Size in bytes. Existing connections keep the size that they negotiated. */
+  /** Current size of the block device in bytes. Existing NBD connections keep the size that they negotiated. */
   readonly size: number
-  /** Smallest range in bytes for which to list extents. Listing a shorter range is no cheaper. */
+  /**
+   * Minimum useful length in bytes of a range whose extents are listed. Listing the extents of a shorter range costs
+   * just as much.
+   */
   readonly extentGranularity: number
   /** Reads exactly `into.length` bytes at `offset`, or rejects. */
   read(into: Uint8Array, offset: number, signal: AbortSignal): Promise<void>

@@ -30,27 +30,30 @@ export interface Export {
   readonly writable: boolean
 }
 
-/** Result of a handshake. */
+/** Settings that an NBD client and the server agreed on during the handshake. */
 export interface Negotiated {
   /** Export size in bytes that was reported to the client. */
   readonly size: number
   readonly structuredReplies: boolean
-  /** Selected metadata contexts, indexed by ID. */
+  /** NBD metadata contexts that the client selected, indexed by context ID. */
   readonly contexts: readonly MetaContext[]
 }
 
-/** Maximum size in bytes of an option's data. */
+/** Maximum size in bytes of the payload of an NBD handshake option. */
 const MAX_OPTION_BYTES = 64 * 1024
-/** Maximum number of metadata contexts that a client can select. Each costs a scan for every block status request. */
+/**
+ * Maximum number of metadata contexts that an NBD client can select. The limit exists because every block status
+ * request scans the image once per selected context.
+ */
 const MAX_SELECTED_CONTEXTS = 16
 const PREFERRED_BLOCK_BYTES = 4096
-/** Length of the padding after the reply to EXPORT_NAME. */
+/** Length in bytes of the zero padding that ends the reply to NBD_OPT_EXPORT_NAME. */
 const PADDING_BYTES = 124
 
-/** A reply to an option: its type and fields. */
+/** The server's reply to an NBD handshake option: the reply type, followed by its fields. */
 type Reply = readonly [type: number, ...fields: Buffer[]]
 
-/** An error reply to an option, after which the negotiation continues. */
+/** Error that is sent to the client as the reply to an NBD handshake option. The handshake continues afterwards. */
 class OptionError extends Error {
   readonly type: number
 
@@ -61,7 +64,7 @@ class OptionError extends Error {
 }
 
 /**
- * Negotiates with a new client.
+ * Performs the NBD handshake with a new client.
  *
  * @returns undefined if the client aborts the negotiation
  * @throws NbdProtocolError; EndOfStream
@@ -107,7 +110,10 @@ class Negotiation implements Negotiated {
     this.size = exported.device.size
   }
 
-  /** Applies an option, and returns its replies. The last one is an acknowledgement or an error. */
+  /**
+   * Handles one NBD handshake option, and returns the replies to send. The last reply is an acknowledgement or an
+   * error.
+   */
   reply(option: number, data: OptionData): readonly Reply[] {
     try {
       return [...this.#apply(option, data), [Rep.Ack]]
@@ -117,7 +123,7 @@ class Negotiation implements Negotiated {
     }
   }
 
-  /** Encodes the size and the transmission flags. */
+  /** Encodes the size and the transmission flags of the NBD export. */
   describeExport(): readonly Buffer[] {
     const { HasFlags, CanMultiConn, SendDf, ReadOnly } = TransmissionFlag
     const { SendFlush, SendFua, SendTrim, SendWriteZeroes, SendFastZero } = TransmissionFlag
@@ -202,7 +208,7 @@ class Negotiation implements Negotiated {
   }
 }
 
-/** A reader of an option's data. Its methods throw OptionError if the data is malformed. */
+/** Reader for the payload of an NBD handshake option. Its methods throw OptionError if the payload is malformed. */
 class OptionData {
   #rest: Buffer
 

@@ -3,12 +3,15 @@ import { handleOf } from '../image-base.js'
 import type { Image } from '../image.js'
 import type { BlockDevice, ExtentLister } from './device.js'
 
-/** Wraps an image or a snapshot as a block device, with one dirty bitmap for the diff from each earlier snapshot. */
+/**
+ * Wraps an image or a snapshot as a block device for the NBD server. For each earlier snapshot, the device offers a
+ * dirty bitmap of the changes since that snapshot.
+ */
 export function deviceOf(image: Image): BlockDevice {
   const { header, view } = handleOf(image).state
   /**
-   * Returns a lister of the extents that changed since a snapshot. Takes the snapshot's ID, since another snapshot may
-   * reuse its name while a client is connected.
+   * Returns a function that lists the extents changed since a snapshot. The snapshot is identified by ID, because its
+   * name may be reused while an NBD client is connected.
    */
   const changesSince =
     (from: bigint): ExtentLister =>

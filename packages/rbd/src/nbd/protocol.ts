@@ -14,12 +14,12 @@ const STRUCTURED_REPLY_MAGIC = 0x668e33ef
 
 export const OPTION_HEADER_BYTES = 16
 export const REQUEST_HEADER_BYTES = 28
-/** Maximum size in bytes of a name or an error message. */
+/** Maximum size in bytes of a string in the NBD protocol, such as an export name or an error message. */
 export const MAX_STRING_BYTES = 4096
-/** Maximum length in bytes of a read or a write. Clients assume this value unless they negotiate another. */
+/** Maximum length in bytes of an NBD read or write. This is the limit that clients assume if none is negotiated. */
 export const MAX_PAYLOAD_BYTES = 32 * 1024 * 1024
 
-/** Flags of the server's greeting, and of the client's reply to it. */
+/** NBD handshake flags, used in the server's greeting and in the client's reply. */
 export const HandshakeFlag = { FixedNewstyle: 1, NoZeroes: 2 } as const
 
 export const TransmissionFlag = {
@@ -45,7 +45,7 @@ export const Opt = {
   SetMetaContext: 10
 } as const
 
-/** Types of the replies to an option. */
+/** Reply types for NBD handshake options: NBD_REP_*. */
 export const Rep = {
   Ack: 1,
   Server: 2,
@@ -66,7 +66,7 @@ export const CmdFlag = { Fua: 1 << 0, NoHole: 1 << 1, Df: 1 << 2, ReqOne: 1 << 3
 const ReplyType = { None: 0, OffsetData: 1, BlockStatus: 5, Error: 0x8001 } as const
 const REPLY_FLAG_DONE = 1
 
-/** Error values of replies. They are the same on all platforms. */
+/** Error codes in NBD replies. Unlike system errno values, they are the same on all platforms. */
 export const NbdErrno = {
   EPERM: 1,
   EIO: 5,
@@ -83,14 +83,14 @@ export class NbdProtocolError extends Error {
   readonly code = 'ERR_CEPH_NBD_PROTOCOL'
 }
 
-/** Header of a request in the transmission phase. */
+/** Header of an NBD request, such as a read or a write. */
 export interface Request extends Extent {
   readonly flags: number
   readonly type: number
   readonly cookie: bigint
 }
 
-/** A run of bytes with the same flags in a metadata context. */
+/** An entry of an NBD block status reply: a run of bytes that have the same status flags. */
 export interface Descriptor {
   readonly length: number
   readonly flags: number
@@ -162,7 +162,7 @@ function encodeChunkHeader(cookie: bigint, type: number, length: number, flags =
   return bytes
 }
 
-/** Encodes the structured reply to a read as one chunk, which does not copy `data`. */
+/** Encodes the structured reply to an NBD read as a single chunk. `data` is not copied. */
 export function encodeDataReply({ cookie, offset }: Request, data: Uint8Array): readonly Uint8Array[] {
   // A data chunk must not be empty.
   if (data.length === 0) return [encodeChunkHeader(cookie, ReplyType.None, 0)]

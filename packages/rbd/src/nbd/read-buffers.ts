@@ -2,8 +2,9 @@
 const MIN_POOLED_BYTES = 64 * 1024
 
 /**
- * Per-connection pool of read buffers. Bulk readers use a constant request size, so the pool keeps only buffers of the
- * most recent size, and never more than were in flight at once. The process-wide pool is too small for these reads.
+ * Pool of read buffers for one NBD connection, whose reads are too large for the process-wide buffer pool. It keeps
+ * only buffers of the most recently requested size, because bulk readers use a constant request size. It never holds
+ * more buffers than were in flight at once.
  */
 export class ReadBuffers {
   #length = 0

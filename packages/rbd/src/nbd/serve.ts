@@ -8,7 +8,10 @@ import type { NbdServer } from './server.js'
 
 /** Options of `serveNbd()`. */
 export interface ServeNbdOptions {
-  /** Path of a Unix socket to create, instead of `host` and `port`. Its permissions follow the umask. */
+  /**
+   * Path of a Unix socket to create and listen on, instead of `host` and `port`. The socket's permissions follow the
+   * umask.
+   */
   readonly path?: string | undefined
   /** Address to listen on. Every host that can reach it has access to the image. Default: 127.0.0.1. */
   readonly host?: string | undefined
@@ -18,11 +21,15 @@ export interface ServeNbdOptions {
   readonly writable?: boolean | undefined
   /** Export name. Clients can also select the export with the empty name. Default: `image.spec`. */
   readonly name?: string | undefined
-  /** Maximum number of connections. Each buffers up to 16 MiB, or one request of up to 32 MiB. Default: 32. */
+  /**
+   * Maximum number of NBD connections. Each connection buffers up to 16 MiB of requests, or a single request of up to
+   * 32 MiB. Default: 32.
+   */
   readonly maxConnections?: number | undefined
   /**
-   * Callback for non-fatal errors: image I/O errors, which are also reported to the client, and dropped clients (code
-   * `ERR_CEPH_NBD_PROTOCOL`). If the callback throws, the result is an uncaught exception.
+   * Callback for errors that do not stop the NBD server. It receives image I/O errors, which are also reported to the
+   * NBD client. It also receives protocol errors (code `ERR_CEPH_NBD_PROTOCOL`), which disconnect the client. If the
+   * callback throws, the result is an uncaught exception.
    */
   readonly onError?: ((error: Error) => void) | undefined
 }

@@ -30,7 +30,10 @@ export interface NbdServer extends AsyncDisposable {
 
 /** Options of `NbdServer#close()`. */
 export interface NbdCloseOptions {
-  /** Signal that cuts a graceful close short. Aborting it is equivalent to calling `destroy()`. */
+  /**
+   * Signal that interrupts the graceful shutdown of the NBD server. Aborting it is equivalent to calling
+   * `NbdServer#destroy()`.
+   */
   readonly signal?: AbortSignal | undefined
   /** Time in milliseconds after which `destroy()` is called to drop the remaining connections. Default: no timeout. */
   readonly timeout?: number | undefined
@@ -127,7 +130,10 @@ class ListeningServer implements NbdServer {
   }
 }
 
-/** Returns the URI of the default export at an address: doc/uri.md of NBD. */
+/**
+ * Returns the NBD URI of the default export at a server address. The format is specified in doc/uri.md of the NBD
+ * project.
+ */
 function formatUri(address: AddressInfo | string): string {
   if (typeof address === 'string')
     return `nbd+unix:///?socket=${encodeURIComponent(resolve(address)).replaceAll('%2F', '/')}`

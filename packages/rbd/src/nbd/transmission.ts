@@ -28,13 +28,16 @@ import type { Request } from './protocol.js'
 /** Maximum number of in-flight requests per connection. */
 export const MAX_IN_FLIGHT_REQUESTS = 128
 /**
- * Maximum total buffer size in bytes of the in-flight requests on one connection. A larger request is run by itself.
+ * Maximum total buffer size in bytes of the in-flight requests on one NBD connection. A single request that exceeds
+ * this limit runs while no other request is in flight.
  */
 export const MAX_IN_FLIGHT_BYTES = 16 * 1024 * 1024
-/** Size of the writes that fill a range with allocated zeros. */
+/**
+ * Size in bytes of each write that is used to zero a range when the NBD client requires the range to stay allocated.
+ */
 const ZERO_FILL_BYTES = 4 * 1024 * 1024
 
-/** Flags accepted by each supported command, in addition to FUA, which every command accepts. */
+/** Flags that each supported NBD command accepts. FUA is not listed, because every command accepts it. */
 const COMMAND_FLAGS: ReadonlyMap<number, number> = new Map([
   [Cmd.Read, CmdFlag.Df],
   [Cmd.Write, 0],
@@ -44,7 +47,10 @@ const COMMAND_FLAGS: ReadonlyMap<number, number> = new Map([
   [Cmd.BlockStatus, CmdFlag.ReqOne]
 ])
 
-/** NBD error values, keyed by the `code` of the device's error. Any other code becomes EIO. */
+/**
+ * NBD error codes, keyed by the `code` of the block device's error. An error whose `code` is not listed is reported as
+ * EIO.
+ */
 const DEVICE_ERRNOS: ReadonlyMap<unknown, number> = new Map([
   ['EPERM', NbdErrno.EPERM],
   ['EACCES', NbdErrno.EPERM],
@@ -68,7 +74,7 @@ interface TransmissionInit {
 /** Transmission phase of one NBD connection: reads the requests, executes them and sends the replies. */
 export class Transmission {
   readonly #init: TransmissionInit
-  /** Requests that the device has not completed yet. */
+  /** NBD requests that the block device has not completed yet. */
   readonly #running = new Set<Promise<Reply>>()
   readonly #inFlight = { requests: 0, bytes: 0 }
   readonly #readBuffers = new ReadBuffers()
@@ -100,7 +106,9 @@ export class Transmission {
     }
   }
 
-  /** Refuses further requests, and waits until those in flight have completed and their replies are queued. */
+  /**
+   * Refuses further NBD requests, and waits until the in-flight requests have completed and their replies are queued.
+   */
   async drain(): Promise<void> {
     this.#isDraining = true
     await Promise.all(this.#running)
@@ -198,7 +206,7 @@ export class Transmission {
     return [encodeSimpleReply(cookie)]
   }
 
-  /** Zeroes a range and leaves it allocated, as NO_HOLE requires. */
+  /** Writes zeros to a range so that it stays allocated, as the NBD flag NO_HOLE requires. */
   async #fillWithZeros({ offset, length }: Extent): Promise<void> {
     const zeros = Buffer.alloc(Math.min(length, ZERO_FILL_BYTES))
     for (let done = 0; done < length; done += zeros.length) {
