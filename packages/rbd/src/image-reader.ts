@@ -203,8 +203,10 @@ export class ImageReader {
    */
   async #verifyExists(): Promise<void> {
     const { id } = this.#image.view
-    // Watchers are notified of a snapshot removal only after the OSDs have started reporting its objects as missing.
+    // A watched header already shows a removal (exports never set `isCurrent`). The exception is a snapshot with a missing
+    // object: OSDs report its objects as missing before watchers are notified.
     if (this.#image.isCurrent?.() === true && (id === cls.HEAD || !this.#sawMissingObject)) return
+    // HEAD needs the check only if an object was missing. A snapshot always does: OSDs serve some reads after its removal.
     if (this.#sawMissingObject || id !== cls.HEAD) await verifyExists(this.#image, id, this.#options)
     if (this.#parent !== undefined) await (await this.#parent).#verifyExists()
   }

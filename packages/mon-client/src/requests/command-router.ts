@@ -48,6 +48,7 @@ export class CommandRouter {
    */
   run(given: CommandInput, options: CommandOptions, trace?: CommandTrace): Promise<CommandReply> {
     const match = matchBuiltinSignature(given)
+    // Every command line with arguments, such as 'osd pool create k8s 128', needs the descriptions to be parsed.
     if (match.kind === 'needs-descriptions') return this.#runDescribed(given, undefined, options, trace)
     // A malformed command takes the same path as a matched one: prepareCommand() throws the error for it.
     const builtIn = match.command as MonCommand
