@@ -86,8 +86,8 @@ export class CommandRouter {
       }
     }
     const { command: resolved, isMgrCommand } = described
-    // A string that has passed validation is a bare prefix without secret arguments, so errors and diagnostics may show
-    // it.
+    // Errors and diagnostics shorten a plain string, since it may contain secrets. A validated string is a bare prefix,
+    // so it is passed as an object, which they show in full.
     const command = isCommandLine(resolved) ? { prefix: resolved } : resolved
     if (trace !== undefined) {
       trace.operation = prepareCommand(command, undefined).prefix
