@@ -3,6 +3,7 @@
  * releases; `--short` runs a representative subset. Ends with a table and `N passed, N failed`.
  */
 import { spawnSync } from 'node:child_process'
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { forbiddenSkips, formatSkips, sumResults } from './results.mjs'
@@ -23,7 +24,7 @@ const whole = {
 /** Subset: sessions in each mode, commands, subscriptions, the release's maps, and Ceph's own clients. */
 const short = {
   maps: ['test/fsmap/real.test.ts', 'test/osdmap/real.test.ts', 'test/real/mgrmap.test.ts'],
-  'mon-client': ['releases', 'sessions', 'pushes'].map(name => `test/real/${name}.test.ts`),
+  'mon-client': ['releases', 'sessions', 'interop'].map(name => `test/real/${name}.test.ts`),
   commands: ['test/real/lines.test.ts'],
   cli: ['test/real/commands.test.ts'],
   'test-monitor': ['test/real/clients.test.ts']
@@ -40,6 +41,9 @@ for (const release of releases) {
   console.log(version === undefined ? `${release} is not installed: ${install.stderr}` : `${release}: Ceph ${version}`)
   for (const [name, files] of Object.entries(values.short ? short : whole)) {
     const cwd = join(root, 'packages', name)
+    // Mocha only warns about a file that does not exist.
+    const missing = files.find(file => !file.includes('*') && !existsSync(join(cwd, file)))
+    if (missing !== undefined) throw new Error(`packages/${name}/${missing} does not exist`)
     const directory = emptyResults(`${release}-${name}`)
     // One release at a time, so that each count belongs to one.
     const env = { CEPHWIRE_RELEASES: release, CEPHWIRE_REQUIRE_CEPH: release, CEPHWIRE_TEST_RESULTS: directory }

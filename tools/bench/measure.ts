@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { basename, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import blankTypes from 'ts-blank-space'
 import { startCluster } from '../ceph/index.js'
@@ -26,7 +26,7 @@ export async function makeDirectory(checkout: string): Promise<string> {
   symlinkSync(resolve(checkout, 'node_modules'), join(directory, 'node_modules'))
   // Each checkout has the programs for its own API.
   const programs = resolve(checkout, 'tools/programs/bench')
-  for (const name of ['client', 'import', 'nbd', 'rbd']) {
+  for (const name of readdirSync(programs).map(file => basename(file, '.mts'))) {
     writeFileSync(join(directory, `${name}.mjs`), blankTypes(readFileSync(join(programs, `${name}.mts`), 'utf8')))
   }
   const source = join(import.meta.dirname, 'librados.c')

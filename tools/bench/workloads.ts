@@ -34,7 +34,7 @@ const objects = (options: string, name: string): Workload =>
 
 /** The cost of tracing: the same program with and without a subscriber that does nothing. */
 const traced = (options: string, name: string): Workload => ({
-  rows: { [`${name}, traced`]: 'rate', [`${name}, traced, CPU time of each`]: 'cpu' },
+  rows: { [`${name}, traced`]: 'rate', [`${name}, traced, CPU time per op`]: 'cpu' },
   ours: `node client.mjs ${options} --traced`,
   other: `node client.mjs ${options}`,
   isOwnBaseline: true
