@@ -1,12 +1,15 @@
 // Mocha finds this file from any directory of the repository. Without a file argument it runs ./test.
 const { join } = require('node:path')
 
+// With `node-option` set, mocha would silently drop these flags instead of passing them to Node.
+const inspectFlags = process.argv.filter(argument => argument.startsWith('--inspect')).map(flag => flag.slice(2))
+
 module.exports = {
   extension: ['test.ts'],
   recursive: true,
   require: [join(__dirname, 'tools/test-hooks.mjs')],
   reporter: join(__dirname, 'tools/reporter.mjs'),
-  'node-option': ['conditions=@cephwire/source', 'import=@cephwire/tools/typescript'],
+  'node-option': ['conditions=@cephwire/source', 'import=@cephwire/tools/typescript', ...inspectFlags],
   slow: 2000,
   timeout: 180_000,
   'forbid-only': Boolean(process.env.CI),

@@ -15,7 +15,7 @@ async function measure({ directory }) {
   const reports = join(root, 'coverage', directory)
   const profiles = join(reports, 'tmp')
   rmSync(reports, { recursive: true, force: true })
-  const sources = ['--all', '--src=src', '--include=src/**', '--merge-async']
+  const sources = ['--all', '--src=src', '--include=src/**', '--exclude=**/generated/**', '--merge-async']
   const output = [
     '--reporter=json-summary',
     '--reporter=html',
