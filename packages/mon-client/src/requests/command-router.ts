@@ -118,6 +118,8 @@ export class CommandRouter {
   #afterFetch({ input, signal, timeout }: CommandOptions, validate: () => ResolvedCommand): Promise<ResolvedCommand> {
     const { requests, monmaps } = this.#context
     const { fsid } = monmaps.monmap
+    // The request that #fetch() really sends: one `get_command_descriptions` for all waiting commands. It has no timeout
+    // or signal, so that one caller giving up does not fail the others.
     const shared = this.#fetching ?? { ...commandRequest(fsid, DESCRIBE, { timeout: 0 }), background: true }
     // A placeholder that is never sent: it gives this caller its own timeout and signal. When #fetch() has parsed the
     // descriptions, requests.release() calls `validate`, and `waiting` resolves to the caller's validated command.
