@@ -24,7 +24,7 @@ import type { QuiesceMode } from './quiesce.js'
 /** Options of `Image#createSnapshot()`. */
 export interface CreateSnapshotOptions extends OpOptions {
   /**
-   * How to handle the quiesce hooks of clients that have the image open, such as `rbd-nbd --quiesce`. With `required`,
+   * Policy for the quiesce hooks of clients that have the image open, such as `rbd-nbd --quiesce`. With `required`,
    * snapshot creation fails if a hook fails or takes more than 50 s. `ignore-error` creates the snapshot anyway, and
    * `skip` runs no hooks. Default: `rbd_default_snapshot_quiesce_mode`, normally `required`.
    */

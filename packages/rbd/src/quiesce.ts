@@ -17,7 +17,7 @@ import type { LockedImage } from './exclusive-lock.js'
 
 /** Values of Ceph's option rbd_default_snapshot_quiesce_mode. */
 export const quiesceModes = ['required', 'ignore-error', 'skip'] as const
-/** How to handle quiesce hooks when creating a snapshot. See `CreateSnapshotOptions`. */
+/** Policy for quiesce hooks when creating a snapshot. See `CreateSnapshotOptions`. */
 export type QuiesceMode = (typeof quiesceModes)[number]
 
 /** Returns the value of rbd_default_snapshot_quiesce_mode for a pool, or for the image with the given ID. */
