@@ -18,6 +18,7 @@ const layers = {
   'mon-client': ['codec', 'internal', 'messenger', 'auth', 'messages', 'maps', 'commands'],
   rados: ['codec', 'internal', 'messenger', 'messages', 'maps', 'mon-client'],
   rbd: ['codec', 'internal', 'rados'],
+  fs: ['codec', 'internal', 'messenger', 'messages', 'maps', 'mon-client', 'rados'],
   observe: ['codec', 'internal', 'auth', 'messages', 'maps', 'commands', 'mon-client'],
   cli: [
     'codec',
@@ -30,6 +31,7 @@ const layers = {
     'mon-client',
     'rados',
     'rbd',
+    'fs',
     'observe',
     'test-monitor'
   ],
@@ -47,6 +49,7 @@ const layers = {
     'mon-client',
     'rados',
     'rbd',
+    'fs',
     'observe',
     'test-monitor',
     'cli',

@@ -18,6 +18,7 @@ const whole = {
   'mon-client': everything,
   rados: ['test/real/**/*.test.ts'],
   rbd: ['test/real/**/*.test.ts'],
+  fs: ['test/real/**/*.test.ts'],
   cli: everything,
   'test-monitor': everything
 }
