@@ -102,3 +102,22 @@ export function decodeFront<T>(
     return codec.decode(r, version)
   })
 }
+
+/** A message that one of the codecs `C` has decoded, discriminated by `name`. */
+export type DecodedOf<C> =
+  C extends MessageCodec<infer T, infer Name>
+    ? { readonly name: Name; readonly type: number; readonly value: T }
+    : never
+
+/** Creates a function that decodes a message with the codec for its type, or returns undefined if there is none. */
+export function createDecoder<C extends Pick<MessageCodec<unknown>, 'type' | 'name'>>(
+  codecs: readonly C[]
+): (message: EncodedMessage, limits?: Partial<ReaderLimits>) => DecodedOf<C> | undefined {
+  const byType = new Map(codecs.map(codec => [codec.type, codec as unknown as MessageCodec<unknown>]))
+  return (message, limits) => {
+    const codec = byType.get(message.type)
+    if (codec === undefined) return undefined
+    // `name` and `value` come from the same codec, but TypeScript cannot correlate them across a union.
+    return { name: codec.name, type: codec.type, value: decodeFront(codec, message, limits) } as DecodedOf<C>
+  }
+}

@@ -30,8 +30,9 @@ import {
 import { hobjectCodec } from './hobject.js'
 import { message } from './message.js'
 import { eversionCodec, osdReqidCodec } from './op-ids.js'
+import { cUnion } from './wire-types.js'
 import type { Message } from './message.js'
-import type { Bytes, Irregular, Value, WireType } from '@cephwire/codec/struct'
+import type { Irregular, Value } from '@cephwire/codec/struct'
 
 /** `spg_t`: a PG ID and, in an erasure-coded pool, the shard. */
 const shardedPg = versioned(
@@ -72,12 +73,7 @@ const UNION_BYTES = 28
  * Codec for the opcode-specific arguments of a `ceph_osd_op` (src/include/rados.h), which form a C union, as raw bytes.
  * Shorter arguments are padded with zeros to the size of the union.
  */
-const union: WireType<Bytes, string> = {
-  ...blob,
-  decode: r => r.bytes(UNION_BYTES),
-  encode: (w, bytes) => void w.bytes(bytes).zeros(UNION_BYTES - bytes.length),
-  min: UNION_BYTES
-}
+const union = cUnion(UNION_BYTES)
 
 /** Codec for `ceph_osd_op`: a single op, such as a read or a setxattr, within an MOSDOp. */
 const osdStep = record({

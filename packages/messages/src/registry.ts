@@ -1,12 +1,12 @@
 import * as cluster from './cluster.js'
 import * as commands from './commands.js'
 import * as maps from './maps.js'
-import { decodeFront } from './message.js'
+import { createDecoder } from './message.js'
 import * as mgr from './mgr.js'
 import * as osd from './osd.js'
 import * as session from './session.js'
 import type { ReaderLimits } from '@cephwire/codec'
-import type { EncodedMessage, MessageCodec } from './message.js'
+import type { DecodedOf, EncodedMessage } from './message.js'
 
 /** All exports of the message modules: codecs and constants. */
 type Declared = typeof session & typeof commands & typeof cluster & typeof maps & typeof mgr & typeof osd
@@ -16,11 +16,6 @@ type CodecOf = Extract<Declared[keyof Declared], { readonly headVersion: number 
 export const messageCodecs: readonly CodecOf[] = [session, commands, cluster, maps, mgr, osd]
   .flatMap((file): unknown[] => Object.values(file))
   .filter((value): value is CodecOf => typeof value === 'object' && value !== null && 'headVersion' in value)
-
-type DecodedOf<C> =
-  C extends MessageCodec<infer T, infer Name>
-    ? { readonly name: Name; readonly type: number; readonly value: T }
-    : never
 
 /** A decoded message of any supported type, discriminated by `name`. */
 export type DecodedMessage = DecodedOf<CodecOf>
@@ -32,15 +27,14 @@ export function messageCodec(type: number): CodecOf | undefined {
   return byType.get(type)
 }
 
+const decodeByType = createDecoder(messageCodecs)
+
 /**
- * Decodes a message with the codec for its type. Returns undefined if the type is not supported.
+ * Decodes a message with the codec for its type. Returns undefined if the type is not supported, and for the messages of
+ * CephFS, which `decodeMdsMessage()` of `@cephwire/messages/mds` decodes.
  * @throws IncompatibleVersionError if `header.compat_version` is newer than the codec
  * @throws CodecError if the front is malformed
  */
 export function decodeMessage(message: EncodedMessage, limits?: Partial<ReaderLimits>): DecodedMessage | undefined {
-  const codec = byType.get(message.type)
-  if (codec === undefined) return undefined
-  const { name, type } = codec
-  // `name` and `value` come from the same codec, but TypeScript cannot correlate them across a union.
-  return { name, type, value: decodeFront<unknown>(codec as MessageCodec<unknown>, message, limits) } as DecodedMessage
+  return decodeByType(message, limits)
 }
