@@ -4,8 +4,10 @@ import { appendFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from '
 import { join } from 'node:path'
 import type { ChildProcessByStdio } from 'node:child_process'
 import type { Readable, Writable } from 'node:stream'
-import { clientConf, daemonConf } from './conf.js'
-import { startDaemons } from './daemons.js'
+import { BLUESTORE_SETTINGS, clientConf, daemonConf, MDS_SETTINGS } from './conf.js'
+import { startDaemons, startMds } from './daemons.js'
+import type { FileSystemInit } from './file-system.js'
+import { FileSystem } from './file-system.js'
 import { Home } from './home.js'
 import { Monitor } from './monitor.js'
 import { freePorts } from './ports.js'
@@ -13,6 +15,7 @@ import type { Daemon, Finished, RunOptions } from './process.js'
 import { killOnExit, mustRun, removeDirectory, run } from './process.js'
 import type { Program, Release } from './releases.js'
 import { cephInstalled, inside, prepareRoot } from './releases.js'
+import { Shell } from './shell.js'
 import { until } from './until.js'
 
 /** Options of {@link startCluster}. */
@@ -30,8 +33,12 @@ export interface ClusterInit {
   readonly settings?: Readonly<Record<string, string>>
   /** Whether to start a manager, `mgr.x`. */
   readonly mgr?: boolean
-  /** Number of OSDs. They use memstore. */
+  /** Number of OSDs. */
   readonly osds?: number
+  /** Object store of the OSDs. Default: memstore, which starts faster and loses its data on SIGKILL. */
+  readonly objectstore?: 'memstore' | 'bluestore'
+  /** Number of MDS daemons, `mds.a`, `mds.b`, …. They are standbys until `createFileSystem()`. */
+  readonly mds?: number
 }
 
 /** A running cluster. */
@@ -49,15 +56,20 @@ export interface Cluster {
   /** client.admin's key in base64. */
   readonly adminKey: string
   readonly monitors: readonly Monitor[]
-  /** `mgr.x` and the OSDs by name. */
+  /** `mgr.x`, the OSDs and the MDS daemons by name. */
   readonly daemons: ReadonlyMap<string, Daemon>
   /** Runs this release's `ceph` against the cluster. */
   ceph: (args: readonly string[], options?: RunOptions) => Promise<Finished>
+  /**
+   * Runs a monitor command in a `ceph` that stays open, which is much faster than `ceph()`. Returns its JSON output, and
+   * throws if it fails.
+   */
+  ask: (line: string) => Promise<Record<string, unknown>>
   /** Runs this release's `rados` against the cluster; `-` for a file is the input or the output. */
   rados: (args: readonly string[], options?: RunOptions) => Promise<Finished>
   /** Runs this release's `rbd` against the cluster. */
   rbd: (args: readonly string[], options?: RunOptions) => Promise<Finished>
-  /** Starts a Python program with this release's python3-rados. Its argument is the path of ceph.conf. */
+  /** Starts a Python program with this release's Ceph bindings. Its argument is the path of ceph.conf. */
   python: (program: string) => ChildProcessByStdio<Writable, Readable, null>
   /**
    * Restarts a daemon of `daemons`. The default, SIGTERM, shuts it down cleanly, so that a memstore OSD keeps its data.
@@ -65,6 +77,10 @@ export interface Cluster {
   restart: (name: string, signal?: 'SIGTERM' | 'SIGKILL') => Promise<void>
   /** Adds a monitor, named by the next letter, to the running cluster. Resolves before it joins the quorum. */
   addMonitor: () => Promise<Monitor>
+  /** Starts another MDS, named by the next letter, and returns its name. Resolves before it is a standby. */
+  addMds: () => Promise<string>
+  /** Creates a file system with its pools, and resolves when its ranks are active. Each rank takes a standby MDS. */
+  createFileSystem: (name: string, init?: FileSystemInit) => Promise<FileSystem>
   /** Recreates the stores of all monitors with the same fsid, monmap and keys. All monitors must be stopped. */
   recreateStores: () => Promise<void>
   /** Resolves when the named monitors (default: all) form the quorum. */
@@ -84,6 +100,7 @@ export async function startCluster(init: ClusterInit = {}): Promise<Cluster> {
   const programs: Program[] = ['ceph-mon', 'ceph']
   if (init.mgr === true) programs.push('ceph-mgr')
   if ((init.osds ?? 0) > 0) programs.push('ceph-osd')
+  if ((init.mds ?? 0) > 0) programs.push('ceph-mds')
   for (const program of programs) {
     if (!cephInstalled(release, program)) throw new Error(`${program} (${release}) is not installed`)
   }
@@ -110,6 +127,8 @@ class RealCluster implements Cluster {
   readonly monitors: Monitor[]
   readonly daemons = new Map<string, Daemon>()
   readonly #home: Home
+  #shell: Shell | undefined
+  #mdsCount = 0
   adminKey = ''
 
   constructor(release: Release, init: ClusterInit, ports: readonly number[]) {
@@ -119,15 +138,20 @@ class RealCluster implements Cluster {
     this.conf = join(home.host, 'ceph.conf')
     this.keyring = join(home.host, 'keyring')
     this.monitors = Array.from({ length: ports.length / 2 }, (_, i) => {
-      return new Monitor(home, monitorName(i), { v2: ports[2 * i]!, v1: ports[2 * i + 1]! }, init.msgr2)
+      return new Monitor(home, letter(i), { v2: ports[2 * i]!, v1: ports[2 * i + 1]! }, init.msgr2)
     })
     this.monHost = this.monitors.map(monitor => monitor.addrvec).join(' ')
     const names = this.monitors.map(monitor => monitor.name)
     const { auth = 'cephx' } = init
     const settings = init.msgr2 === false ? { ms_bind_msgr2: 'false', ...init.settings } : (init.settings ?? {})
     const conf = { fsid: this.fsid, names, monHost: this.monHost, auth, settings }
+    const forDaemons = {
+      ...(init.objectstore === 'bluestore' ? BLUESTORE_SETTINGS : {}),
+      ...((init.mds ?? 0) > 0 ? MDS_SETTINGS : {}),
+      ...settings
+    }
     writeFileSync(this.conf, clientConf({ ...conf, dir: home.host }))
-    writeFileSync(join(home.host, 'daemons.conf'), daemonConf({ ...conf, dir: home.inner }))
+    writeFileSync(join(home.host, 'daemons.conf'), daemonConf({ ...conf, dir: home.inner, settings: forDaemons }))
   }
 
   get dir(): string {
@@ -141,7 +165,23 @@ class RealCluster implements Cluster {
     for (const monitor of [...this.monitors].reverse()) await monitor.start()
     await this.waitForQuorum()
     const { mgr = false, osds = 0 } = init
-    if (mgr || osds > 0) await startDaemons(this, this.#home, { mgr, osds })
+    const mds = Array.from({ length: init.mds ?? 0 }, () => letter(this.#mdsCount++))
+    if (mgr || osds > 0 || mds.length > 0) await startDaemons(this, this.#home, { mgr, osds, mds })
+  }
+
+  async ask(line: string): Promise<Record<string, unknown>> {
+    this.#shell ??= new Shell(this.#home.command('ceph'), this.fsid)
+    return await this.#shell.ask(line)
+  }
+
+  async addMds(): Promise<string> {
+    const id = letter(this.#mdsCount++)
+    await startMds(this, this.#home, this, id)
+    return `mds.${id}`
+  }
+
+  async createFileSystem(name: string, init: FileSystemInit = {}): Promise<FileSystem> {
+    return await FileSystem.create(this, this.#home, name, init)
   }
 
   async ceph(args: readonly string[], options: RunOptions = {}): Promise<Finished> {
@@ -186,7 +226,7 @@ class RealCluster implements Cluster {
 
   async addMonitor(): Promise<Monitor> {
     const [v2, v1] = (await freePorts(2)) as [number, number]
-    const monitor = new Monitor(this.#home, monitorName(this.monitors.length), { v2, v1 })
+    const monitor = new Monitor(this.#home, letter(this.monitors.length), { v2, v1 })
     const monmap = `monmap.${monitor.name}`
     await mustRun(this.#home.command('ceph', 'mon', 'getmap', '-o', `${this.#home.inner}/${monmap}`))
     // With public_addrv the monitor joins by itself. In some releases `ceph mon add` accepts no addrvec.
@@ -237,7 +277,8 @@ class RealCluster implements Cluster {
   }
 
   async stop(): Promise<void> {
-    await Promise.all([...this.daemons.values()].map(daemon => daemon.end()))
+    await this.#shell?.kill()
+    await Promise.all([...this.daemons].map(([name, daemon]) => daemon.end(stopSignal(name))))
     await Promise.all(this.monitors.map(monitor => monitor.kill('SIGTERM')))
     removeDirectory(this.dir)
   }
@@ -269,7 +310,12 @@ class RealCluster implements Cluster {
   }
 }
 
+/** Returns the signal that stops a daemon. On SIGTERM an MDS would wait for the OSDs, which are stopping too. */
+function stopSignal(name: string): NodeJS.Signals {
+  return name.startsWith('mds.') ? 'SIGKILL' : 'SIGTERM'
+}
+
 /** a, b, c, … */
-function monitorName(index: number): string {
+function letter(index: number): string {
   return String.fromCharCode(97 + index)
 }

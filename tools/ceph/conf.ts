@@ -22,6 +22,24 @@ const unusedModules = [
   ...['restful', 'rgw', 'rook', 'selftest', 'smb', 'snap_schedule', 'stats', 'telegraf', 'test_orchestrator', 'zabbix']
 ]
 
+/** Settings for OSDs with bluestore, on a sparse file of 16 GiB. */
+export const BLUESTORE_SETTINGS: Readonly<Record<string, string>> = {
+  osd_objectstore: 'bluestore',
+  bluestore_block_size: String(16 * 2 ** 30),
+  osd_memory_target: String(2 ** 30),
+  // Since Quincy an OSD with bluestore benchmarks its disk at start-up, for mClock.
+  osd_mclock_skip_benchmark: 'true'
+}
+
+/** Settings for a cluster with MDS daemons. */
+export const MDS_SETTINGS: Readonly<Record<string, string>> = {
+  mds_cache_memory_limit: String(2 ** 29),
+  // Tests replace an MDS with `mds fail`. The monitors must not replace one that is only slow on a busy machine.
+  mds_beacon_grace: '60',
+  // CephFS needs overwrites in an erasure-coded pool, which monitors otherwise allow only with bluestore.
+  mon_debug_no_require_bluestore_for_ec_overwrites: 'true'
+}
+
 /** Returns the ceph.conf for the daemons and Ceph's tools. Every path is inside the cluster directory. */
 export function daemonConf(init: ConfInit): string {
   const { dir } = init
@@ -37,6 +55,7 @@ export function daemonConf(init: ConfInit): string {
     ['mon_data', `${dir}/mon.$id`],
     ['mgr_data', `${dir}/mgr.$id`],
     ['osd_data', `${dir}/osd.$id`],
+    ['mds_data', `${dir}/mds.$id`],
     // The data does not outlive the test, so low disk space is no reason for a health warning.
     ['mon_data_avail_warn', '1'],
     ['mon_data_avail_crit', '0'],

@@ -16,11 +16,21 @@ interface Owner {
 /** Polling interval in milliseconds while a daemon starts. */
 const POLL_INTERVAL_MS = 50
 
-/** Starts `mgr.x` and OSDs at the same time. Resolves when the manager is active and the OSDs are up. */
-export async function startDaemons(owner: Owner, home: Home, wanted: { mgr: boolean; osds: number }): Promise<void> {
+/** The daemons to start. `mds` has the ids of the MDS daemons. */
+interface Wanted {
+  readonly mgr: boolean
+  readonly osds: number
+  readonly mds: readonly string[]
+}
+
+/** Starts `mgr.x`, OSDs and MDS daemons at the same time. Resolves when the manager is active and the OSDs are up. */
+export async function startDaemons(owner: Owner, home: Home, wanted: Wanted): Promise<void> {
   const shell = new Shell(home.command('ceph'), owner.fsid)
   try {
-    const starts = [startOsds(owner, home, shell, wanted.osds)]
+    const starts = [
+      startOsds(owner, home, shell, wanted.osds),
+      ...wanted.mds.map(id => startMds(owner, home, shell, id))
+    ]
     if (wanted.mgr) starts.push(startManager(owner, home, shell))
     // Wait for every start to settle: a daemon that starts after the cluster was stopped would leak.
     for (const result of await Promise.allSettled(starts)) if (result.status === 'rejected') throw result.reason
@@ -36,7 +46,12 @@ async function startManager(owner: Owner, home: Home, shell: Shell): Promise<voi
   await until('mgr.x is active', active, { interval: POLL_INTERVAL_MS, log: () => home.logTail('mgr.x') })
 }
 
-/** Starts memstore OSDs. */
+/** Starts `mds.ID`, which becomes a standby shortly afterwards. */
+export async function startMds(owner: Owner, home: Home, shell: Pick<Shell, 'ask'>, id: string): Promise<void> {
+  const caps = "mon 'allow profile mds' mgr 'allow profile mds' osd 'allow *' mds 'allow *'"
+  start(owner, home, `mds.${id}`, 'ceph-mds', '-i', id, '--keyring', await makeKey(home, shell, `mds.${id}`, caps))
+}
+
 async function startOsds(owner: Owner, home: Home, shell: Shell, count: number): Promise<void> {
   const ids = Array.from({ length: count }, (_, id) => id)
   const starts = ids.map(async id => {
@@ -59,7 +74,7 @@ function start(owner: Owner, home: Home, name: string, program: string, ...optio
 }
 
 /** Creates the daemon's data directory and keyring. Returns the keyring's path as the daemon sees it. */
-async function makeKey(home: Home, shell: Shell, entity: string, caps: string): Promise<string> {
+async function makeKey(home: Home, shell: Pick<Shell, 'ask'>, entity: string, caps: string): Promise<string> {
   mkdirSync(join(home.host, entity))
   const [{ key }] = (await shell.ask(`auth get-or-create ${entity} ${caps}`)) as unknown as [{ key: string }]
   writeFileSync(join(home.host, entity, 'keyring'), `[${entity}]\nkey = ${key}\n`, { flag: 'wx', mode: 0o600 })

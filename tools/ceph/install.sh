@@ -8,7 +8,7 @@
 set -euo pipefail
 
 directory=${CEPH_RELEASES_DIR:-/var/lib/ceph-releases}
-packages=(ceph-mon ceph-common ceph-mgr ceph-osd ceph-mds python3-rbd)
+packages=(ceph-mon ceph-common ceph-mgr ceph-osd ceph-mds python3-rbd python3-cephfs)
 export DEBIAN_FRONTEND=noninteractive
 
 die() {
@@ -25,7 +25,7 @@ esac
 release=$1
 
 inside() { if [ -z "$root" ]; then "$@"; else chroot "$root" "$@"; fi; }
-installed() { inside sh -c 'for p in ceph-mon ceph ceph-mgr ceph-osd ceph-mds; do command -v $p || exit 1; done; /usr/bin/python3 -c "import rbd"' >/dev/null 2>&1; }
+installed() { inside sh -c 'for p in ceph-mon ceph ceph-mgr ceph-osd ceph-mds; do command -v $p || exit 1; done; /usr/bin/python3 -c "import rbd, cephfs"' >/dev/null 2>&1; }
 
 # Runs a command, and shows its output only if it fails.
 quietly() {

@@ -51,6 +51,12 @@ export class Shell {
     await this.#closed
   }
 
+  /** Ends `ceph` at once, also while it waits for monitors that are down. */
+  async kill(): Promise<void> {
+    this.#child.kill('SIGKILL')
+    await this.#closed
+  }
+
   async #ask(line: string): Promise<Record<string, unknown>> {
     this.#stdout = this.#stderr = ''
     this.#child.stdin!.write(`${line}\nfsid\n`)
