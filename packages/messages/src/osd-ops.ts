@@ -108,6 +108,12 @@ export const SNAP_DIR = 2n ** 64n - 1n
 export const extentUnion = record({ offset: u64, length: u64 })
 
 /**
+ * The whole `extent` member, with the last truncation of the CephFS file that the object belongs to. A `truncateSeq` of
+ * 0 means none.
+ */
+export const truncatedExtentUnion = record({ offset: u64, length: u64, truncateSize: u64, truncateSeq: u32 })
+
+/**
  * Arguments of CEPH_OSD_OP_WRITESAME in the `ceph_osd_op` union. The op repeats its input until `length` bytes are
  * written.
  */

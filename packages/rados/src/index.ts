@@ -1,6 +1,6 @@
 /** RADOS client: reads and writes objects in Ceph pools, without librados. */
 export { connect, Rados } from './rados.js'
-export type { CreatePoolOptions, ListedPool, RadosOptions } from './rados.js'
+export type { CreatePoolOptions, ListedPool, OpenPoolOptions, RadosOptions } from './rados.js'
 export type { CloseOptions } from './lifecycle.js'
 export { Pool } from './pool.js'
 export type { CopySource, PoolRef } from './pool.js'
@@ -28,7 +28,7 @@ export type {
 export type { ReadPolicy } from './replica-read.js'
 export { Striper } from './striper/striper.js'
 export type { StripedReadOptions, StripedStat } from './striper/striper.js'
-export type { Layout } from './layout.js'
+export type { Layout, Truncation } from './layout.js'
 export { Watch } from './watch.js'
 export type { Notification, WatchEvent, WatchGap } from './watch.js'
 export type { ListOptions } from './list.js'

@@ -166,6 +166,7 @@ export class IoContext {
     trace?: RadosOpTrace
   ): Promise<T> {
     const { client, view } = this
+    const { truncation } = view
     const ref = this.refOf(oid)
     // The opcode of a class method call does not show whether it writes, so its caller says so.
     const writes = overrides.writes ?? opSteps.some(steps.writes)
@@ -178,7 +179,7 @@ export class IoContext {
         ref,
         locator: overrides.locator ?? this.locator,
         oid,
-        steps: opSteps,
+        steps: truncation === undefined ? opSteps : opSteps.map(step => steps.withTruncation(step, truncation)),
         writes,
         freesSpace: overrides.freesSpace ?? false,
         // Reads of a background handle bypass the throttle and blocked ops, as watch pings do.
@@ -212,10 +213,17 @@ export function checkPoolRef(pool: unknown): void {
  */
 export function findPool(client: RadosClient, pool: string | bigint | number): IoContext {
   checkPoolRef(pool)
+  const io = lookUpPool(client, pool)
+  if (io === undefined) throw new PoolNotFoundError({ pool: String(pool), oid: '' })
+  return io
+}
+
+/** Returns an IoContext for a pool, or undefined if the pool is not in the client's current osdmap. */
+export function lookUpPool(client: RadosClient, pool: string | bigint | number): IoContext | undefined {
   for (const [id, name] of client.objecter.osdmap.newest?.poolNames ?? []) {
     if (pool === name || pool === id || pool === Number(id)) return new IoContext(client, id, name)
   }
-  throw new PoolNotFoundError({ pool: String(pool), oid: '' })
+  return undefined
 }
 
 /** Throws a TypeError unless the name of an object, pool or lock is a string. */

@@ -1,7 +1,8 @@
 /*
   Ceph's file layout        src/osdc/Striper.cc
 
-  In this file, "image" means any byte range that is striped over numbered objects: an RBD image or a striped object.
+  In this file, "image" means any byte range that is striped over numbered objects: an RBD image, a striped object or a
+  CephFS file.
 */
 
 /** Striping parameters of an RBD image or a striped object: `file_layout_t`. */
@@ -68,3 +69,30 @@ export function* toImage(
     at += part
   }
 }
+
+/** Returns the size in bytes of an object of a fully allocated image of `size` bytes: `Striper::object_truncate_size()`. */
+export function objectSizeAt(layout: Layout, object: number, size: number): number {
+  const { objectSize, stripeUnit, stripeCount } = layout
+  const inSet = size - Math.floor(object / stripeCount) * periodOf(layout)
+  if (inSet <= 0) return 0
+  if (inSet >= periodOf(layout)) return objectSize
+  const stripe = stripeUnit * stripeCount
+  const inLastUnit = (inSet % stripe) - (object % stripeCount) * stripeUnit
+  return Math.floor(inSet / stripe) * stripeUnit + Math.min(Math.max(inLastUnit, 0), stripeUnit)
+}
+
+/** The last truncation of a CephFS file or of one of its objects: `truncate_seq` and `truncate_size`. */
+export interface Truncation {
+  /** Sequence number, which the MDS increments at each truncation. */
+  readonly seq: number
+  /** Size in bytes that was left; 2⁶⁴ − 1 if there has been no truncation. */
+  readonly size: bigint
+}
+
+const NEVER_TRUNCATED = 2n ** 64n - 1n
+
+/** Converts the truncation of a file to that of one of its objects, for the option `truncation` of `Pool#with()`. */
+export const objectTruncation = (layout: Layout, object: number, { seq, size }: Truncation): Truncation => ({
+  seq,
+  size: size === NEVER_TRUNCATED ? size : BigInt(objectSizeAt(layout, object, Number(size)))
+})

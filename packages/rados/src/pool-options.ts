@@ -1,5 +1,6 @@
 import { checkOptions } from '@cephwire/internal'
 import type { OptionKind, OptionKinds } from '@cephwire/internal'
+import type { Truncation } from './layout.js'
 import type { ReadPolicy } from './replica-read.js'
 import type { SendGuard, SnapContext } from './op.js'
 import type { SnapshotRef } from './pool-snapshots.js'
@@ -102,6 +103,12 @@ export interface PoolView {
   /** Snapshot context of writes, in a pool with self-managed snapshots. */
   readonly snapContext?: SnapContext | undefined
   /**
+   * Last truncation of the object's CephFS file, which `read`, `sparseRead` and `write` then carry. An MDS truncates
+   * objects in the background; the OSD uses `seq` to order these ops before or after that truncation. `size` is specific
+   * to one object: see `objectTruncation()` of `@cephwire/rados/layout`. Default: none.
+   */
+  readonly truncation?: Truncation | undefined
+  /**
    * Behaviour of writes in a full pool. With `try`, a write that needs space fails with ENOSPC or EDQUOT; with `force`, it is
    * executed. Default: writes wait for space.
    */
@@ -156,6 +163,7 @@ export const viewKinds = {
   locator: 'string',
   snapshot: 'any',
   snapContext: { seq: 'bigint', snaps: 'object' },
+  truncation: { seq: 'size', size: 'bigint' },
   full: ['try', 'force'],
   readPolicy: readPolicies
 } as const satisfies OptionKinds<PoolView>
@@ -182,6 +190,17 @@ export function checkSnapContext({ seq, snaps }: SnapContext): void {
   }
   const invalid = [seq, ...(snaps as bigint[])].find(id => id !== BigInt.asUintN(64, id))
   if (invalid !== undefined) throw new RangeError(`The snapshot id ${invalid} is not an unsigned 64-bit integer`)
+}
+
+/** Throws a TypeError unless the truncation has a `seq` and a `size`, and a RangeError if either is out of range. */
+export function checkTruncation({ seq, size }: Partial<Truncation>): void {
+  if (seq === undefined || size === undefined) {
+    throw new TypeError('The option truncation must be { seq: number, size: bigint }')
+  }
+  if (seq > 0xffff_ffff) throw new RangeError(`The truncation seq ${seq} is not an unsigned 32-bit integer`)
+  if (size !== BigInt.asUintN(64, size)) {
+    throw new RangeError(`The truncation size ${size} is not an unsigned 64-bit integer`)
+  }
 }
 
 /** Throws a TypeError if a method with one parameter was given a second argument, which it would ignore. */

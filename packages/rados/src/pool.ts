@@ -126,6 +126,7 @@ export class Pool {
   with(view: PoolView): Pool {
     checkOptions(view, schemas.viewKinds, 'pool.with')
     if (view.snapContext !== undefined) schemas.checkSnapContext(view.snapContext)
+    if (view.truncation !== undefined) schemas.checkTruncation(view.truncation)
     const io = this.#io
     const merged = { ...io.view, ...view }
     const snapshot = merged.snapshot === undefined ? undefined : snapshotId(io, merged.snapshot)

@@ -209,6 +209,21 @@ export class RadosClient {
   }
 
   /**
+   * Waits for an osdmap with at least the given epoch, without a request to the monitors.
+   *
+   * @param pool pool name for error messages
+   */
+  async waitForEpoch(epoch: number, pool: string, { signal, timeout = this.timeout }: OpOptions = {}): Promise<OSDMap> {
+    const ref = { pool, oid: '' }
+    this.#throwIfClosing(ref)
+    signal?.throwIfAborted()
+    const { newest } = this.objecter.osdmap
+    if (newest !== undefined && newest.epoch >= epoch) return newest
+    const since = systemClock.now()
+    return this.#runOnMonitors(ref, { signal }, signal => this.#mapOf(epoch, pool, { since, signal, timeout }))
+  }
+
+  /**
    * Sends a pool op to the monitors, and waits for the osdmap that contains the change.
    *
    * @param pool pool name for error messages

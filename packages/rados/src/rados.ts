@@ -1,12 +1,13 @@
 import { checkOptions, optionError } from '@cephwire/internal'
 import { connect as connectToMonitors, monClientOptionKinds } from '@cephwire/mon-client'
 import { PoolDeletedError } from './errors.js'
-import { checkName, checkPoolRef, findPool } from './io-context.js'
+import { checkName, checkPoolRef, findPool, lookUpPool } from './io-context.js'
 import { Lifecycle } from './lifecycle.js'
 import { Objecter } from './objecter.js'
 import { contextOf, Pool } from './pool.js'
 import { opKinds, readPolicies } from './pool-options.js'
 import { RadosClient, readPolicy } from './rados-client.js'
+import { toUint64 } from './steps/step.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { MonClient, MonClientOptions } from '@cephwire/mon-client'
 import type { ThrottleLimits } from './throttle.js'
@@ -33,6 +34,15 @@ export interface RadosOptions extends MonClientOptions, Partial<ThrottleLimits> 
   readonly crushLocation?: string | undefined
 }
 
+/** Options of `Rados#openPool()`. */
+export interface OpenPoolOptions extends OpOptions {
+  /**
+   * Whether to skip the request to the monitors if the pool is in the client's current osdmap. The pool may then have
+   * been deleted or renamed a moment ago. Default: false.
+   */
+  readonly cached?: boolean | undefined
+}
+
 /** Options of `Rados#createPool()`. */
 export interface CreatePoolOptions extends OpOptions {
   /** ID of the pool's CRUSH rule. Default: the cluster's default rule. */
@@ -55,6 +65,7 @@ export const optionKinds = {
   maxInflightBytes: 'size'
 } as const satisfies OptionKinds<RadosOptions>
 
+const openPoolKinds = { ...opKinds, cached: 'boolean' } as const satisfies OptionKinds<OpenPoolOptions>
 const createPoolKinds = { ...opKinds, crushRule: 'size' } as const satisfies OptionKinds<CreatePoolOptions>
 
 const DEFAULT_TIMEOUT_MS = 30_000
@@ -146,17 +157,40 @@ export class Rados implements AsyncDisposable {
    *
    * @throws PoolNotFoundError; MonTimeoutError; RadosTimeoutError; RadosClosedError; the signal's reason
    */
-  async openPool(pool: PoolRef, options?: OpOptions): Promise<Pool> {
-    checkOptions(options, opKinds, 'rados.openPool')
+  async openPool(pool: PoolRef, options?: OpenPoolOptions): Promise<Pool> {
+    checkOptions(options, openPoolKinds, 'rados.openPool')
     if (pool instanceof Pool) {
       const bound = this.bind(pool)
-      await this.#client.latestMap(pool.name, options)
+      await this.#awaitMapFor(pool.id, pool.name, options)
       if (bound.isDeleted) throw new PoolDeletedError({ pool: pool.name, oid: '' })
       return bound
     }
     checkPoolRef(pool)
-    await this.#client.latestMap(String(pool), options)
+    await this.#awaitMapFor(pool, String(pool), options)
     return new Pool(findPool(this.#client, pool))
+  }
+
+  /** Waits for the osdmap in which `openPool()` looks a pool up. */
+  #awaitMapFor(pool: string | bigint | number, name: string, options: OpenPoolOptions | undefined): Promise<unknown> {
+    const isKnown = options?.cached === true && lookUpPool(this.#client, pool) !== undefined
+    return isKnown ? this.#client.waitForEpoch(0, name, options) : this.#client.latestMap(name, options)
+  }
+
+  /** Epoch of the client's current osdmap; 0 until the first osdmap has arrived. */
+  get epoch(): number {
+    return this.#client.objecter.osdmap.newest?.epoch ?? 0
+  }
+
+  /**
+   * Waits until the client has an osdmap of at least this epoch, with which all later ops are sent. Sends no request.
+   * CephFS uses this for its epoch barrier: `Objecter::set_epoch_barrier()`.
+   *
+   * @throws TypeError or RangeError for an invalid epoch; RadosTimeoutError; RadosClosedError; the signal's reason
+   */
+  async waitForEpoch(epoch: number, options?: OpOptions): Promise<void> {
+    checkOptions(options, opKinds, 'rados.waitForEpoch')
+    toUint64(epoch, 'The epoch')
+    await this.#client.waitForEpoch(epoch, '', options)
   }
 
   /** Returns the pools in the latest osdmap, sorted by ID. Implements `rados_pool_list()`. */

@@ -167,7 +167,8 @@ export const clientCaps: MessageCodec<MClientCaps, 'MClientCaps'> = {
   decode(r, version = CAPS_VERSION) {
     if (version < 4) r.fail(`Version ${version} is older than 4, the oldest supported version`)
     const { snapTraceLen, ...caps } = head.decode(r)
-    const exported = caps.op === CapOp.Export ? { peer: r.field('peer', r => r.within(body.min, peer.decode)) } : undefined
+    const exported =
+      caps.op === CapOp.Export ? { peer: r.field('peer', r => r.within(body.min, peer.decode)) } : undefined
     const inode = exported === undefined ? body.decode(r) : body.zero
     const snapTrace = r.field('snap_trace', r => r.bytes(snapTraceLen))
     r.field('flock', blob.decode)

@@ -76,7 +76,10 @@ export function decodeReplyTrace(reply: Pick<MClientReply, 'isDentry' | 'isTarge
 }
 
 /** Encodes a trace, and returns the fields of MClientReply that carry it. */
-export function encodeReplyTrace({ dentry, target }: ReplyTrace): Pick<MClientReply, 'isDentry' | 'isTarget' | 'trace'> {
+export function encodeReplyTrace({
+  dentry,
+  target
+}: ReplyTrace): Pick<MClientReply, 'isDentry' | 'isTarget' | 'trace'> {
   const w = new Writer()
   if (dentry !== undefined) traceDentry.encode(w, dentry, 0n)
   if (target !== undefined) inodeStatCodec.encode(w, target, 0n)

@@ -4,20 +4,7 @@
   The tid of a request, and of the reply or the forward that answers it, is in the message header.
 */
 import { utimeCodec } from '@cephwire/codec'
-import {
-  bool,
-  byteString,
-  like,
-  list,
-  padded,
-  record,
-  s32,
-  u16,
-  u32,
-  u64,
-  u8,
-  unused
-} from '@cephwire/codec/struct'
+import { bool, byteString, like, list, padded, record, s32, u16, u32, u64, u8, unused } from '@cephwire/codec/struct'
 import { message } from '../message.js'
 import { cUnion } from '../wire-types.js'
 import type { Reader } from '@cephwire/codec'

@@ -9,15 +9,18 @@ import {
   assertVerUnion,
   ChecksumType,
   checksumUnion,
+  extentUnion,
   mapExtOutput,
   OsdOpCode,
   OsdOpFlag,
   sparseReadOutput,
   statOutput,
+  truncatedExtentUnion,
   writeSameUnion
 } from '@cephwire/messages/osd-ops'
 import { EMPTY, stepWithoutOutput, stepWithOutput, decode, decoderOf, extent, toUint64 } from './step.js'
 import type { BytesLike } from '@cephwire/codec'
+import type { Truncation } from '../layout.js'
 import type { Decoded, Encoding, Step } from './step.js'
 
 interface ReadRequest<E extends Encoding> {
@@ -175,6 +178,15 @@ export const setAllocHint = ({ objectSize = 0, writeSize = 0, flags = 0 }: Alloc
 function put(op: number, data: BytesLike, offset: number): Step<undefined> {
   const bytes = toBytes(data)
   return stepWithoutOutput(op, extent(offset, bytes.length), bytes)
+}
+
+const CARRIES_TRUNCATION = new Set<number>([OsdOpCode.Read, OsdOpCode.SparseRead, OsdOpCode.Write])
+
+/** Adds the truncation of a CephFS file to a READ, SPARSE_READ or WRITE step. Returns any other step unchanged. */
+export function withTruncation<T>(step: Step<T>, { seq, size }: Truncation): Step<T> {
+  if (!CARRIES_TRUNCATION.has(step.op)) return step
+  const { offset, length } = decode(extentUnion, step.union)
+  return { ...step, union: encode(truncatedExtentUnion, { offset, length, truncateSize: size, truncateSeq: seq }) }
 }
 
 export function truncate(size: number): Step<undefined> {
