@@ -6,6 +6,7 @@ import { FrameStream } from './frames/frame-stream.js'
 import { handshakeV2 } from './handshake/client.js'
 import { establish } from './handshake/establish.js'
 import { withDefaults } from './handshake/init.js'
+import { SessionState } from './lossless/session-state.js'
 import { handshakeV1 } from './v1/client.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { Connection } from './connection.js'
@@ -22,6 +23,7 @@ const connectKinds = {
   features: 'any',
   requiredFeatures: 'any',
   acceptLossless: 'any',
+  session: 'any',
   verifyCrc: 'any',
   globalSeq: 'any',
   dial: 'any',
@@ -44,16 +46,21 @@ const isAddr = (value: unknown): boolean => typeof value === 'object' && value !
 export function connect(init: ConnectInit): Promise<Connection> {
   const wrong = wrongOption(init, connectKinds)
   if (wrong !== undefined) return Promise.reject(optionError('connect', wrong))
-  const { addr, dialAddr = addr, dial = dialTcp, onPhase } = init
+  const { addr, dialAddr = addr, dial = dialTcp, onPhase, session } = init
   if (!isAddr(addr) || !isAddr(dialAddr)) {
     const option = isAddr(addr) ? 'dialAddr' : 'addr'
     const expected = "an EntityAddr, such as parseEntityAddr('v2:10.0.0.1:3300/0')"
     return Promise.reject(new TypeError(`The ${option} option must be ${expected}`))
   }
+  if (session !== undefined && !((session as unknown) instanceof SessionState && init.acceptLossless !== false)) {
+    const text = 'The session option must come from openLosslessSession(), and excludes acceptLossless: false'
+    return Promise.reject(new TypeError(text))
+  }
   return establish(init, {
     addr,
     phase: 'CONNECTING',
     onPhase,
+    session,
     open: (context, signal) => openTransport(dial, dialAddr, context, signal),
     handshake: stream =>
       addr.type === 'legacy'

@@ -1,6 +1,9 @@
 export { connect } from './connect.js'
 export type { ConnectInit, Self } from './handshake/init.js'
 export type { Connection, ConnectionState } from './connection.js'
+export { openLosslessSession } from './lossless/session.js'
+export type { LosslessSession, LosslessSessionInit, LosslessSessionState, SessionAttempt } from './lossless/session.js'
+export type { SessionState } from './lossless/session-state.js'
 export type { Established, Peer } from './wire.js'
 export type { Message, OutgoingMessage } from './frames/message.js'
 export { socketTransport } from './dial/duplex.js'
@@ -27,6 +30,8 @@ export {
   MalformedFrameError,
   MessengerError,
   PeerMismatchError,
+  SessionFullError,
+  SessionResetError,
   UnexpectedFrameError,
   formatFrameRecord
 } from './errors.js'

@@ -20,6 +20,8 @@ describe('@cephwire/messenger', () => {
       'MessagePriority',
       'MessengerError',
       'PeerMismatchError',
+      'SessionFullError',
+      'SessionResetError',
       'Tag',
       'UnexpectedFrameError',
       'conModeName',
@@ -29,6 +31,7 @@ describe('@cephwire/messenger', () => {
       'defaultMessengerLimits',
       'dialTcp',
       'formatFrameRecord',
+      'openLosslessSession',
       'socketTransport',
       'systemClock',
       'tagName'

@@ -5,6 +5,7 @@ import { requestOptions, waitOptions } from './call-options.js'
 import { monClientOptionKinds } from './options.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { ConnectToOptions } from './daemons/connection.js'
+import type { ConnectToMdsOptions } from './daemons/mds.js'
 import type { BlocklistAddOptions } from './requests/blocklist.js'
 import type { CommandOptions, TellOptions } from './requests/command.js'
 import type { GetConfigOptions } from './requests/get-config.js'
@@ -31,13 +32,20 @@ export const blocklistOptions = {
   expire: 'number',
   range: 'boolean'
 } as const satisfies OptionKinds<BlocklistAddOptions>
-export const connectToOptions = {
+const connectionOptions = {
   ...waitOptions,
   limits: monClientOptionKinds.limits,
   keepalive: monClientOptionKinds.keepalive,
-  osdmap: 'object',
   background: 'boolean'
+} as const
+export const connectToOptions = {
+  ...connectionOptions,
+  osdmap: 'object'
 } as const satisfies OptionKinds<ConnectToOptions>
+export const connectToMdsOptions = {
+  ...connectionOptions,
+  onFault: 'function'
+} as const satisfies OptionKinds<ConnectToMdsOptions>
 export const getConfigOptions = {
   ...waitOptions,
   entity: 'string',

@@ -143,6 +143,13 @@ describe('the API conventions in @cephwire/mon-client', () => {
       waitForMap: { call: (mon, options) => mon.waitForMap('monmap', 1, options) },
       ping: { call: (mon, options) => mon.ping('a', options), refused: ['ENOENT', mon => mon.ping('z')] },
       connectTo: { call: async (mon, options) => (await mon.connectTo('mon.a', options)).close() },
+      connectToMds: {
+        // The test cluster has no MDS, so a call with valid options ends at the missing address.
+        call: (mon, options) =>
+          mon.connectToMds({ name: 'a', addrs: [] }, options).catch((error: unknown) => {
+            if (!(error instanceof api.ConfigError)) throw error
+          })
+      },
       registerService: {
         call: (mon, options) => mon.registerService({ service: 'gateway', daemon: 'a', ...options }),
         options: 'checked'

@@ -6,6 +6,7 @@
     client: AUTH_REQUEST_MORE                         AUTH_BAD_METHOD, which is final
                                                       AUTH_DONE and, without waiting, AUTH_SIGNATURE
     client: AUTH_SIGNATURE
+    client: SESSION_RECONNECT                         SESSION_RESET, as this side keeps no sessions; optional
     client: CLIENT_IDENT                              IDENT_MISSING_FEATURES; the client may retry
                                                       SERVER_IDENT
 */
@@ -100,7 +101,7 @@ async function authenticate(
 async function identify(stream: FrameStream, init: AcceptHandshakeInit): Promise<ClientIdent> {
   const { addrs, name, globalSeq, features, requiredFeatures } = init
   for (let idents = 1; ; idents++) {
-    const { value: ident } = await stream.read(Tag.ClientIdent)
+    const ident = await readIdent(stream)
     checkAddrs(ident, addrs, stream.context)
     const missing = requiredFeatures & ~ident.supportedFeatures
     if (missing === 0n) {
@@ -120,6 +121,14 @@ async function identify(stream: FrameStream, init: AcceptHandshakeInit): Promise
     await waitForRetry(stream, error)
     if (idents === MAX_IDENTS) throw error
   }
+}
+
+/** Reads a CLIENT_IDENT. A SESSION_RECONNECT before it is answered with a full reset. */
+async function readIdent(stream: FrameStream): Promise<ClientIdent> {
+  const { tag, value } = await stream.read(Tag.ClientIdent, Tag.SessionReconnect)
+  if (tag === Tag.ClientIdent) return value
+  await stream.write(Tag.SessionReset, true)
+  return (await stream.read(Tag.ClientIdent)).value
 }
 
 function checkAddrs({ addrs, targetAddr }: ClientIdent, own: EntityAddrvec, context: ErrorContext): void {

@@ -112,6 +112,12 @@ const controlFrames = {
   [Tag.ClientIdent]: clientIdentCodec,
   [Tag.ServerIdent]: serverIdentCodec,
   [Tag.IdentMissingFeatures]: identMissingFeaturesCodec,
+  [Tag.SessionReconnect]: sessionReconnectCodec,
+  [Tag.SessionReset]: sessionResetCodec,
+  [Tag.SessionRetry]: seqCodec,
+  [Tag.SessionRetryGlobal]: seqCodec,
+  [Tag.SessionReconnectOk]: seqCodec,
+  [Tag.Wait]: record({}),
   [Tag.Keepalive2]: utimeCodec,
   [Tag.Keepalive2Ack]: utimeCodec,
   [Tag.Ack]: seqCodec

@@ -8,6 +8,7 @@ import { resolveLimits } from '../limits.js'
 import { tagV1Name } from '../v1/frames.js'
 import type { EntityAddr } from '@cephwire/codec'
 import type { StreamInit } from '../frames/byte-stream.js'
+import type { SessionState } from '../lossless/session-state.js'
 import type { Transport } from '../transport.js'
 import type { Wire } from '../wire.js'
 import type { SessionInit } from './init.js'
@@ -19,6 +20,7 @@ interface Attempt {
   /** The initial protocol state. */
   readonly phase: string
   readonly onPhase?: ((phase: string) => void) | undefined
+  readonly session?: SessionState | undefined
   readonly open: (context: ConnectionContext, signal: AbortSignal) => Promise<Transport>
   readonly handshake: (init: StreamInit) => Promise<Wire>
 }
@@ -26,7 +28,7 @@ interface Attempt {
 /** Opens a transport and runs the handshake within `handshakeTimeout`. Destroys the transport on failure. */
 export async function establish(
   { clock = systemClock, limits: overrides, keepalive2, signal }: SessionInit,
-  { addr, phase, onPhase, open, handshake }: Attempt
+  { addr, phase, onPhase, session, open, handshake }: Attempt
 ): Promise<Connection> {
   signal?.throwIfAborted()
   const limits = resolveLimits(overrides)
@@ -51,5 +53,5 @@ export async function establish(
       stopWaiting()
     }
   })
-  return new Connection({ wire, clock, limits, keepalive2 })
+  return new Connection({ wire, clock, limits, keepalive2, session })
 }

@@ -1,11 +1,13 @@
 import { randomBytes } from 'node:crypto'
 import { CEPH_FEATURES_ALL, CephFeature, EntityType } from '@cephwire/codec'
 import { ConMode } from '../constants.js'
+import { nextGlobalSeq } from '../lossless/session-state.js'
 import type { EntityAddr, Features } from '@cephwire/codec'
 import type { Clock } from '@cephwire/internal'
 import type { ClientAuthenticator } from '../authenticator.js'
 import type { Keepalive2Options } from '../keepalive.js'
 import type { MessengerLimits } from '../limits.js'
+import type { SessionState } from '../lossless/session-state.js'
 import type { Dial } from '../transport.js'
 
 /** Options that `connect` and `accept` share. */
@@ -14,7 +16,10 @@ export interface SessionInit {
   readonly features?: Features
   /** Whether to verify payload CRCs. Set to false for a peer with `ms_crc_data = false`. Default: true. */
   readonly verifyCrc?: boolean
-  /** The global_seq of the handshake, a counter that should increase with each connection. Default: 1. */
+  /**
+   * The global_seq of the handshake, a counter that should increase with each connection. Default: 1, or the next value
+   * of a process-wide counter if a lossless session is accepted.
+   */
   readonly globalSeq?: bigint
   readonly clock?: Clock
   /** Enables periodic KEEPALIVE2 frames, and faults the connection if the peer stops responding. Default: off. */
@@ -57,10 +62,12 @@ export interface ConnectInit extends SessionInit {
   /** Feature bits that the peer must support. Default: MSG_ADDR2. */
   readonly requiredFeatures?: Features
   /**
-   * Whether to accept a lossless session, as an MDS requires. The session is still not resumed after a connection
-   * fault. Default: false.
+   * Whether to accept a lossless session, as an MDS requires. This alone does not resume it after a connection fault:
+   * see `openLosslessSession()`. Default: false, or true with `session`.
    */
   readonly acceptLossless?: boolean
+  /** The lossless session to start or resume, as `openLosslessSession()` passes it to its `connect` callback. */
+  readonly session?: SessionState
   /** Opens the byte stream: any Duplex, a pair of web streams or a Transport. Default: TCP. */
   readonly dial?: Dial
   /**
@@ -83,13 +90,15 @@ export type HandshakeInit = ConnectInit &
 const SERVER_UMBRELLA = 1n << 52n
 
 export function withDefaults(init: ConnectInit): HandshakeInit {
+  const { acceptLossless = init.session !== undefined } = init
   return Object.assign({}, init, {
+    acceptLossless,
     self: { type: EntityType.Client, ...init.self },
     features: init.features ?? CEPH_FEATURES_ALL & ~SERVER_UMBRELLA,
     requiredFeatures: init.requiredFeatures ?? CephFeature.MSG_ADDR2,
     preferredModes: init.preferredModes ?? [ConMode.Secure, ConMode.Crc],
     verifyCrc: init.verifyCrc ?? true,
-    globalSeq: init.globalSeq ?? 1n
+    globalSeq: init.globalSeq ?? (acceptLossless ? nextGlobalSeq() : 1n)
   })
 }
 

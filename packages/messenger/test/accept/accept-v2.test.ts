@@ -21,7 +21,9 @@ import {
   clientIdentCodec,
   encodeBanner,
   encodeMessageV2,
-  identMissingFeaturesCodec
+  identMissingFeaturesCodec,
+  sessionReconnectCodec,
+  sessionResetCodec
 } from '@cephwire/messenger/frames'
 import { accept } from '@cephwire/messenger/accept'
 import { createFakeClock, transportPair } from '@cephwire/messenger/testing'
@@ -398,6 +400,33 @@ describe('accept() on msgr2', () => {
       expect(error).to.be.instanceOf(FeatureMismatchError).and.to.include({ missing: CephFeature.CRUSH_V4 })
     })
 
+    const reconnect = {
+      addrs: [clientAddr],
+      clientCookie: 1n,
+      serverCookie: 2n,
+      globalSeq: 2n,
+      connectSeq: 1n,
+      msgSeq: 0n
+    }
+
+    it('accept() answers SESSION_RECONNECT with a full reset, and then accepts a CLIENT_IDENT', async () => {
+      const { client, accepting } = accepted()
+      await client.upTo('ident')
+      await client.control(Tag.SessionReconnect, sessionReconnectCodec, reconnect)
+      expect(decode(sessionResetCodec, (await client.read(Tag.SessionReset)).segments[0]!)).to.equal(true)
+      await client.control(Tag.ClientIdent, clientIdentCodec, goodIdent)
+      await client.read(Tag.ServerIdent)
+      ;(await accepting).destroy()
+    })
+
+    it('accept() rejects a second SESSION_RECONNECT after its reset', async () => {
+      const error = await attackServer('ident', async client => {
+        await client.control(Tag.SessionReconnect, sessionReconnectCodec, reconnect)
+        await client.control(Tag.SessionReconnect, sessionReconnectCodec, reconnect)
+      })
+      expect(error).to.be.instanceOf(UnexpectedFrameError).and.to.include({ tag: Tag.SessionReconnect })
+    })
+
     it('accept() rejects an oversized MESSAGE before CLIENT_IDENT by its preamble alone', async () => {
       const error = await attackServer('ident', client => {
         const [preamble] = client.seal.seal(Tag.Message, encodeMessageV2({ type: 4, front: pattern(70_000) }, 1n, 0n))
@@ -413,7 +442,7 @@ describe('accept() on msgr2', () => {
       auth: [Tag.AuthRequest],
       more: [Tag.AuthRequestMore],
       sign: [Tag.AuthSignature],
-      ident: [Tag.ClientIdent],
+      ident: [Tag.ClientIdent, Tag.SessionReconnect],
       ready: [Tag.Message, Tag.Keepalive2, Tag.Keepalive2Ack, Tag.Ack]
     }
     for (const [phase, tags] of Object.entries(allowed) as [Exclude<Phase, 'banner'>, readonly number[]][]) {

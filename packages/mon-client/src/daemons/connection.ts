@@ -7,7 +7,7 @@ import { addrFor } from '../session/targets.js'
 import { DaemonMaps } from './maps.js'
 import type { Ticket, TicketStore } from '@cephwire/auth'
 import type { OSDMap } from '@cephwire/maps'
-import type { Clock, Connection, Keepalive2Options, MessengerLimits } from '@cephwire/messenger'
+import type { Clock, Connection, Keepalive2Options, MessengerLimits, SessionState } from '@cephwire/messenger'
 import type { ResolvedConfig } from '../config/resolve-config.js'
 import type { ClientContext } from '../context.js'
 import type { MsMode } from '../options.js'
@@ -69,7 +69,7 @@ export class Daemons implements TellOwner {
    */
   async connectAsClient(
     daemon: Daemon,
-    options: ConnectToOptions,
+    options: DaemonConnectOptions,
     signal: AbortSignal,
     session = this.#context.sessionInit
   ): Promise<Connection> {
@@ -116,6 +116,9 @@ export interface ConnectToOptions extends WaitOptions {
   readonly background?: boolean | undefined
 }
 
+/** Options of one connection to a daemon. `session` is the lossless session that the connection starts or resumes. */
+type DaemonConnectOptions = ConnectToOptions & { readonly session?: SessionState }
+
 /** Connection mode for a manager, OSD or MDS, and the option that selected it. */
 export interface DaemonMode {
   readonly msMode: MsMode
@@ -158,7 +161,7 @@ export async function connectToDaemon(
   { msMode, option }: DaemonMode,
   { globalId, tickets }: DaemonCredentials,
   signal: AbortSignal,
-  { limits, keepalive }: ConnectToOptions = {}
+  { limits, keepalive, session }: DaemonConnectOptions = {}
 ): Promise<Connection> {
   const { service } = daemon
   const addr = addrFor(daemon.addrs, msMode)
@@ -179,6 +182,7 @@ export async function connectToDaemon(
         : cephxService({ tickets, service, clock: init.clock }),
     preferredModes: conModesFor(msMode, tickets === undefined ? 'none' : 'cephx', option),
     ...(keepalive === undefined ? {} : { keepalive2: keepalive }),
+    ...(session === undefined ? {} : { session }),
     // An MDS session is lossless: the MDS keeps it across reconnects.
     acceptLossless: service === ServiceId.Mds
   })

@@ -7,6 +7,7 @@ import { nextOf } from '../watch/watcher.js'
 import { daemonsOf } from './connection.js'
 import { allMds, mdsIn, osdIn, primaryIn, withActiveMgr } from './locate.js'
 import { MonSessionError } from '../errors.js'
+import { mdsTellOwner, throwIfSessionOpen } from './mds.js'
 import { mgrSessionOf } from './mgr-session.js'
 import { parseTellTarget, parseTellWildcard, withPgid } from './target.js'
 import { NO_MGR, tellDaemon, TellProgress } from './tell-daemon.js'
@@ -22,6 +23,8 @@ import type { TimeoutCause } from '../requests/timeout-cause.js'
 import type { ConnectToOptions } from './connection.js'
 import type { ActiveMgr, Daemon } from './locate.js'
 import type { TellTarget, TellWildcard } from './target.js'
+
+export { connectToMds } from './mds.js'
 
 export type TellContext = MgrContext & Pick<ClientContext, 'service' | 'loadMonConfig'>
 
@@ -47,7 +50,7 @@ export async function tellOtherDaemon(
   const run = (signal: AbortSignal): Promise<CommandReply> =>
     tellDaemon(
       { operation, prefix, line, locate, encode, resend: options.resend },
-      daemonsOf(context),
+      target.type === 'mds' ? mdsTellOwner(context) : daemonsOf(context),
       progress,
       signal
     )
@@ -164,6 +167,7 @@ export async function connectTo(context: TellContext, to: string, options: Conne
         : target.type === 'osd' && options.osdmap !== undefined
           ? osdIn(options.osdmap, target.id)
           : await locateIn(context, target, signal)
+    if (target.type === 'mds') throwIfSessionOpen(context, daemon)
     progress.daemon = daemon.name
     progress.stage = 'connecting'
     // The service registration uses the client's address, and a second connection from that address would evict it.

@@ -132,7 +132,8 @@ for (const release of releasesUnderTest()) {
             const seen = await connections(async () => {
               expect((await client.tell(target, json)).json(), target).to.deep.equal(cephOutputs.get(target))
             })
-            expect(seen, target).to.deep.equal([negotiated])
+            // A command to an MDS first gets a global_id of its own from a monitor.
+            expect(seen, target).to.deep.equal(target.startsWith('mds.') ? [negotiated, negotiated] : [negotiated])
           }
           expect((await client.tell(`mds.${gid}`, { prefix: 'version', format: 'json' })).json()).to.deep.equal(
             cephOutputs.get('mds.a')

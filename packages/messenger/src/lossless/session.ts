@@ -1,0 +1,334 @@
+/*
+  A lossless session as a client: a sequence of connections that share one SessionState.
+
+    ready ── fault ──▶ reconnecting ── SESSION_RECONNECT_OK ──▶ ready
+      └─────────────────────┴── close(), destroy(), a reset, an error that is not retryable ──▶ closed
+*/
+import { CephError, formatEntityAddrvec } from '@cephwire/codec'
+import { abortable, checkOptions, onAbort, systemClock } from '@cephwire/internal'
+import { ConnectionClosedError, MAX_LISTED_ENTRIES, SessionFullError, SessionResetError } from '../errors.js'
+import { encodeMessageV2 } from '../frames/message.js'
+import { bytesOf } from '../receive-queue.js'
+import { SessionState } from './session-state.js'
+import type { Clock, OptionKinds } from '@cephwire/internal'
+import type { Connection } from '../connection.js'
+import type { ErrorContext } from '../errors.js'
+import type { Message, OutgoingMessage } from '../frames/message.js'
+import type { Peer } from '../wire.js'
+import type { RetainedMessage } from './session-state.js'
+
+/** Arguments of one connection attempt of a lossless session. Both are options of `connect()`. */
+export interface SessionAttempt {
+  readonly session: SessionState
+  /** Signal that is aborted when the session no longer needs the connection. */
+  readonly signal: AbortSignal
+}
+
+/** Options of `openLosslessSession()`. */
+export interface LosslessSessionInit {
+  /**
+   * Opens one connection: `attempt => connect({ addr, authenticator, ...attempt })`. It is called for each attempt, so
+   * that each gets a new authenticator and current tickets. Errors whose `retryable` is true are retried.
+   */
+  readonly connect: (attempt: SessionAttempt) => Promise<Connection>
+  /** Called with each error that leads to another attempt. If the callback throws, the session ends with its error. */
+  readonly onFault?: ((error: Error) => void) | undefined
+  /** Maximum number of unacknowledged messages. Default: 65,536. */
+  readonly maxUnacknowledgedMessages?: number | undefined
+  /** Maximum total size of unacknowledged messages in bytes. A single message may be larger. Default: 64 MiB. */
+  readonly maxUnacknowledgedBytes?: number | undefined
+  /** The clock for the backoff. Default: `systemClock`. */
+  readonly clock?: Clock | undefined
+  /** Signal that aborts the attempts to open the session. It has no effect on an open session. */
+  readonly signal?: AbortSignal | undefined
+}
+
+/** State of a lossless session. `closed` is final. */
+export type LosslessSessionState = 'ready' | 'reconnecting' | 'closed'
+
+const initKinds = {
+  connect: 'function',
+  onFault: 'function',
+  maxUnacknowledgedMessages: 'size',
+  maxUnacknowledgedBytes: 'size',
+  clock: 'object',
+  signal: 'signal'
+} as const satisfies OptionKinds<LosslessSessionInit>
+
+const MAX_UNACKNOWLEDGED_MESSAGES = 65_536
+const MAX_UNACKNOWLEDGED_BYTES = 64 * 1024 * 1024
+/** Delay before the second attempt in a row. It doubles with each further attempt; the first has no delay. */
+const INITIAL_BACKOFF_MS = 100
+const MAX_BACKOFF_MS = 5000
+/** Lifetime after which a connection ends the backoff even if it carried no message. */
+const STABLE_CONNECTION_MS = 1000
+/** Size from which a section is retained without a copy, as in `Connection#send()`. */
+const MIN_UNCOPIED_BYTES = 64 * 1024
+
+/**
+ * Opens a session that survives connection faults, as an MDS expects of its clients. Retries an unreachable peer with
+ * backoff until the signal is aborted. Corresponds to Ceph's `Policy::lossless_client()`.
+ *
+ * @throws the first error of `init.connect` that is not retryable; the signal's reason
+ * @throws TypeError or RangeError for an invalid option
+ */
+export async function openLosslessSession(init: LosslessSessionInit): Promise<LosslessSession> {
+  checkOptions(init, initKinds, 'openLosslessSession')
+  if ((init.connect as unknown) === undefined) throw new TypeError('openLosslessSession requires the connect option')
+  init.signal?.throwIfAborted()
+  const session = new LosslessSession(init)
+  await session.open(init.signal)
+  return session
+}
+
+/**
+ * A messenger session that delivers each message exactly once and in order, in both directions. After a connection
+ * fault it reconnects, for as long as it takes, and resends the messages that the peer has not received.
+ *
+ * Iterate over the session once to receive messages. The session ends with a SessionResetError if the peer no longer
+ * has it. On msgr1, and with a peer that only offers a lossy session, every connection fault is such a reset.
+ */
+export class LosslessSession implements AsyncIterable<Message> {
+  readonly #init: LosslessSessionInit
+  readonly #clock: Clock
+  readonly #state = new SessionState(() => this.#wake())
+  /** Aborts the current attempt or backoff when the session ends. */
+  readonly #controller = new AbortController()
+  /** Callbacks of the pending `acknowledged()` calls. */
+  readonly #waiters = new Set<() => void>()
+  /** The latest connection, which is closed while the session is reconnecting. */
+  #connection: Connection | undefined
+  #backoff = 0
+  #isClosing = false
+  #isClosed = false
+  #lastError: Error | undefined
+
+  /** Resolves when the session has closed: with the error that caused it, or with undefined after `close()`. */
+  readonly closed: Promise<Error | undefined>
+  #resolveClosed!: (error: Error | undefined) => void
+
+  /** @internal Use `openLosslessSession()`. */
+  constructor(init: LosslessSessionInit) {
+    this.#init = init
+    this.#clock = init.clock ?? systemClock
+    this.closed = new Promise(resolve => (this.#resolveClosed = resolve))
+  }
+
+  get state(): LosslessSessionState {
+    return this.#isClosed ? 'closed' : this.#connection?.state === 'ready' ? 'ready' : 'reconnecting'
+  }
+
+  get peer(): Peer {
+    return this.#connection!.peer
+  }
+
+  /** The latest fault while the session is reconnecting, or the error that closed it. Otherwise undefined. */
+  get lastError(): Error | undefined {
+    return this.#lastError
+  }
+
+  /** Total size of the messages that the peer has not acknowledged, in bytes. Use it to apply backpressure. */
+  get unacknowledgedBytes(): number {
+    return this.#state.unacknowledgedBytes
+  }
+
+  /**
+   * Queues a message for sending, also while the session is reconnecting. Sections of 64 KiB or more are not copied and
+   * must not be modified until `acknowledged()` resolves.
+   *
+   * @throws SessionFullError if too much is unacknowledged. The message is not queued, and the session stays open.
+   * @throws ConnectionClosedError, or the error that closed the session
+   * @throws RangeError if a header field is out of range
+   */
+  send(message: OutgoingMessage): void {
+    if (this.#isClosed || this.#isClosing) throw this.#closedError()
+    const retained = toRetained(message)
+    this.#checkCapacity(retained)
+    this.#state.retain(retained)
+    this.#transmit(retained)
+  }
+
+  /**
+   * Resolves when the peer's messenger has acknowledged all messages queued so far. The peer may not have processed
+   * them yet. If the session cannot be resumed, a message counts as acknowledged once it is written to the transport.
+   *
+   * @throws ConnectionClosedError or the error that closed the session; the signal's reason
+   */
+  async acknowledged(options: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
+    checkOptions(options, { signal: 'signal' }, 'session.acknowledged')
+    options.signal?.throwIfAborted()
+    const seq = this.#state.outSeq
+    while (this.#isClosed || this.#state.ackedSeq < seq) {
+      if (this.#isClosed) throw this.#closedError()
+      await abortable<undefined>(options.signal, resolve => {
+        const wake = (): void => resolve(undefined)
+        this.#waiters.add(wake)
+        return () => void this.#waiters.delete(wake)
+      })
+      // The last acknowledgement may be followed at once by the end of the session.
+      if (this.#state.ackedSeq >= seq) return
+    }
+  }
+
+  /**
+   * Iterates over received messages in order, across connections. The iteration finishes after `close()`; otherwise it
+   * throws the error that closed the session, after the messages that were received before it.
+   */
+  [Symbol.asyncIterator](): AsyncIterableIterator<Message> {
+    return this.#state.received.messages
+  }
+
+  /**
+   * Closes the current connection gracefully and ends the session. It does not wait for a reconnect: await
+   * `acknowledged()` first to be sure of delivery. Idempotent.
+   */
+  async close(): Promise<void> {
+    this.#isClosing = true
+    this.#controller.abort(this.#closedError())
+    await this.#connection?.close()
+    this.destroy()
+  }
+
+  /** Ends the session immediately and drops the unacknowledged messages. Idempotent. */
+  destroy(cause?: Error): void {
+    if (this.#isClosed) return
+    this.#isClosed = true
+    this.#lastError = cause
+    this.#controller.abort(this.#closedError())
+    this.#connection?.destroy(cause)
+    this.#state.end(cause)
+    this.#wake()
+    this.#resolveClosed(cause)
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  /** @internal Opens the first connection. */
+  async open(signal: AbortSignal | undefined): Promise<void> {
+    const unsubscribe = onAbort(signal, () => this.#controller.abort(signal!.reason))
+    try {
+      await this.#connect()
+    } finally {
+      unsubscribe()
+    }
+    this.#run().catch((error: unknown) => this.destroy(this.#isClosing ? undefined : (error as Error)))
+  }
+
+  /** Replaces each connection that faults. Rejects with the error that ends the session. */
+  async #run(): Promise<void> {
+    for (;;) {
+      const [openedAt, progress] = [this.#clock.now(), this.#progress]
+      const error = await this.#connection!.closed
+      if (error === undefined || this.#isClosed || this.#isClosing) return this.destroy()
+      if (!isRetryable(error)) throw error
+      if (this.#state.resumable === undefined) {
+        const text = 'The connection failed, and only a lossless session on msgr2 can be resumed'
+        throw new SessionResetError(text, this.#context, { cause: error })
+      }
+      if (this.#progress > progress || this.#clock.now() - openedAt >= STABLE_CONNECTION_MS) this.#backoff = 0
+      this.#fault(error)
+      await this.#connect()
+    }
+  }
+
+  /** Makes attempts until a connection is ready, and sends the unacknowledged messages on that connection. */
+  async #connect(): Promise<void> {
+    const { signal } = this.#controller
+    for (;;) {
+      if (this.#backoff > 0) await this.#clock.sleep(this.#backoff, { signal })
+      signal.throwIfAborted()
+      this.#backoff = Math.min(Math.max(2 * this.#backoff, INITIAL_BACKOFF_MS), MAX_BACKOFF_MS)
+      try {
+        return this.#attach(await this.#init.connect({ session: this.#state, signal }))
+      } catch (error) {
+        signal.throwIfAborted()
+        if (!isRetryable(error)) throw error
+        this.#fault(error)
+      }
+    }
+  }
+
+  #attach(connection: Connection): void {
+    if (this.#controller.signal.aborted || !connection.belongsTo(this.#state)) {
+      connection.destroy()
+      this.#controller.signal.throwIfAborted()
+      throw new TypeError('The connect callback must pass its session to connect()')
+    }
+    if (this.#connection === undefined) this.#backoff = 0
+    this.#connection = connection
+    this.#lastError = undefined
+    for (const message of this.#state.unacknowledged) this.#transmit(message)
+  }
+
+  /** Writes a message to the current connection, if there is one. */
+  #transmit(message: RetainedMessage): void {
+    const connection = this.#connection!
+    if (!isReady(connection)) return
+    try {
+      connection.send(message)
+    } catch (error) {
+      // Later messages must not overtake this one. #run() decides whether to reconnect.
+      connection.destroy(error as Error)
+    }
+    if (this.#state.resumable !== undefined) return
+    // A lossy peer sends no acknowledgements.
+    const seq = this.#state.outSeq
+    void connection.flushed().then(() => {
+      if (isReady(connection)) this.#state.acknowledge(seq)
+    })
+  }
+
+  #checkCapacity(message: RetainedMessage): void {
+    const { maxUnacknowledgedMessages: maxCount = MAX_UNACKNOWLEDGED_MESSAGES } = this.#init
+    const { maxUnacknowledgedBytes: maxBytes = MAX_UNACKNOWLEDGED_BYTES } = this.#init
+    const { unacknowledged, unacknowledgedBytes: bytes } = this.#state
+    const count = unacknowledged.length
+    if (count === 0 || (count < maxCount && bytes + bytesOf(message) <= maxBytes)) return
+    const text = `The peer has not acknowledged ${count} messages of ${bytes} bytes: await acknowledged() and send again`
+    throw new SessionFullError(text, this.#context)
+  }
+
+  #fault(error: Error): void {
+    this.#lastError = error
+    this.#init.onFault?.(error)
+  }
+
+  #wake(): void {
+    for (const wake of this.#waiters) wake()
+    this.#waiters.clear()
+  }
+
+  /** Number of messages that have been delivered, in both directions. */
+  get #progress(): bigint {
+    return this.#state.received.inSeq + this.#state.ackedSeq
+  }
+
+  get #context(): ErrorContext {
+    const addrs = this.peer.addrs.slice(0, MAX_LISTED_ENTRIES)
+    return { peer: formatEntityAddrvec(addrs), phase: this.state === 'reconnecting' ? 'STANDBY' : 'READY' }
+  }
+
+  #closedError(): Error {
+    const cause = this.#isClosed ? this.#lastError : undefined
+    return cause ?? new ConnectionClosedError('The session was closed', this.#context)
+  }
+}
+
+const isReady = ({ state }: Connection): boolean => state === 'ready'
+
+const isRetryable = (error: unknown): error is Error =>
+  CephError.isCephError(error) && (error as { readonly retryable?: boolean }).retryable === true
+
+/**
+ * Validates a message and copies its small sections, so that the caller may reuse their buffers.
+ *
+ * @throws RangeError or TypeError now, as the message may only be encoded after a reconnect
+ */
+function toRetained(message: OutgoingMessage): RetainedMessage {
+  const [front, middle, data] = encodeMessageV2(message, 0n, 0n)
+    .slice(1)
+    .map(section => (section.length < MIN_UNCOPIED_BYTES ? new Uint8Array(section) : section))
+  return { ...message, front: front!, middle: middle!, data: data! }
+}

@@ -1,0 +1,26 @@
+import { Queue } from '@cephwire/internal'
+import type { Message } from './frames/message.js'
+
+/** Returns the total size of a message's sections in bytes. */
+export const bytesOf = ({ front, middle, data }: Pick<Message, 'front' | 'middle' | 'data'>): number =>
+  front.length + middle.length + data.length
+
+/** Received messages that the consumer has not read yet. All connections of a lossless session share one queue. */
+export class ReceiveQueue {
+  readonly messages: Queue<Message> = new Queue<Message>(message => {
+    this.bytes -= bytesOf(message)
+    this.onDequeue()
+  })
+  /** Total size of the queued messages. */
+  bytes = 0
+  /** Sequence number of the last message that was queued: Ceph's in_seq. */
+  inSeq = 0n
+  /** Wakes the paused receive loop when the consumer dequeues a message. */
+  onDequeue = (): void => undefined
+
+  push(message: Message): void {
+    this.inSeq = message.seq
+    this.bytes += bytesOf(message)
+    this.messages.push(message)
+  }
+}

@@ -1,0 +1,134 @@
+/*
+  Connections to MDS daemons
+
+  An MDS finds a client's session by global_id and gives it to the newest connection. The client's own global_id
+  therefore has one connection to each MDS, and commands use another global_id.
+*/
+import { ServiceId, TicketStore } from '@cephwire/auth'
+import { formatEntityAddrvec } from '@cephwire/codec'
+import { onAbort } from '@cephwire/internal'
+import { openLosslessSession } from '@cephwire/messenger'
+import { invalidArgument, MonSessionError, printable, TargetError } from '../errors.js'
+import { openConnection, withFreshNonce } from '../session/mon-connection.js'
+import { daemonsOf } from './connection.js'
+import { TellProgress } from './tell-daemon.js'
+import type { MdsInfo } from '@cephwire/maps'
+import type { LosslessSession } from '@cephwire/messenger'
+import type { ClientContext } from '../context.js'
+import type { TimeoutCause } from '../requests/timeout-cause.js'
+import type { ConnectToOptions, DaemonContext } from './connection.js'
+import type { Daemon } from './locate.js'
+import type { DaemonCredentials, TellOwner } from './tell-daemon.js'
+
+type MdsContext = DaemonContext & Pick<ClientContext, 'explainer' | 'loadMonConfig'>
+
+/** Options of `MonClient.connectToMds()`. `signal` and `timeout` apply only until the session is open. */
+export interface ConnectToMdsOptions extends Omit<ConnectToOptions, 'osdmap'> {
+  /** Called with each error after which the client connects again, also before the session is open. */
+  readonly onFault?: ((error: Error) => void) | undefined
+}
+
+/** The addresses of an MDS, as `mdsInfo` of an mdsmap has them, and its name for error messages. */
+export type MdsTarget = Pick<MdsInfo, 'name' | 'addrs'>
+
+/** The use of the client's global_id at one MDS, by a session or by the attempt to open one. */
+interface Claim {
+  isActive: () => boolean
+}
+
+/** Claims of each client, by the addresses of the MDS. */
+const claims = new WeakMap<DaemonContext, Map<string, Claim>>()
+
+/**
+ * Checks that a new connection would not take over a session from `connectToMds()`.
+ *
+ * @throws TargetError with EBUSY
+ */
+export function throwIfSessionOpen(context: DaemonContext, { name, addrs }: Daemon): void {
+  if (claims.get(context)?.get(formatEntityAddrvec(addrs))?.isActive() !== true) return
+  const text = `This client already has a session with ${name}: close it first, or use another client`
+  throw new TargetError('EBUSY', name, text)
+}
+
+/** Opens a lossless session with an MDS, from the client's own address and global_id. */
+export async function connectToMds(
+  context: MdsContext,
+  mds: MdsTarget,
+  options: ConnectToMdsOptions
+): Promise<LosslessSession> {
+  const daemon = toDaemon(mds)
+  throwIfSessionOpen(context, daemon)
+  const key = formatEntityAddrvec(daemon.addrs)
+  const own = claims.get(context) ?? new Map<string, Claim>()
+  const claim: Claim = { isActive: () => options.signal?.aborted !== true }
+  claims.set(context, own.set(key, claim))
+  const release = (): void => {
+    if (own.get(key) === claim) own.delete(key)
+  }
+  try {
+    const session = await openSession(context, daemon, options)
+    claim.isActive = () => session.state !== 'closed'
+    const { closing } = context.requests
+    const end = (): void => session.destroy(closing.reason as Error)
+    if (closing.aborted) end()
+    void session.closed.then(onAbort(closing.aborted ? undefined : closing, end)).then(release)
+    return session
+  } catch (error) {
+    release()
+    throw error
+  }
+}
+
+function toDaemon(mds: MdsTarget): Daemon {
+  const { name, addrs } = (mds as Partial<MdsTarget> | null | undefined) ?? {}
+  if (typeof name !== 'string' || !Array.isArray(addrs)) {
+    throw invalidArgument('mds', 'The mds must be an entry of mdsInfo in an mdsmap, with a name and addrs')
+  }
+  return { name: printable(`mds.${name}`, 128), service: ServiceId.Mds, addrs: mds.addrs }
+}
+
+function openSession(context: MdsContext, daemon: Daemon, options: ConnectToMdsOptions): Promise<LosslessSession> {
+  const operation = `connect to ${daemon.name}`
+  const progress = new TellProgress()
+  progress.daemon = daemon.name
+  const explain = (): TimeoutCause | undefined => context.explainer.explain({ operation, hints: {}, attempts: 0 })
+  const run = async (signal: AbortSignal): Promise<LosslessSession> => {
+    // The configuration database may require secure mode.
+    await context.loadMonConfig(signal)
+    progress.stage = 'connecting'
+    return openLosslessSession({
+      connect: ({ session, signal }) => daemonsOf(context).connectAsClient(daemon, { ...options, session }, signal),
+      onFault: error => {
+        progress.failed(error)
+        options.onFault?.(error)
+      },
+      clock: context.clock,
+      signal
+    })
+  }
+  return context.requests.withTimeout(operation, options, run, () => progress.timeoutDetails(explain))
+}
+
+/** Returns the owner for commands to an MDS. Each attempt authenticates again, to get a global_id of its own. */
+export function mdsTellOwner(context: DaemonContext): TellOwner {
+  const daemons = daemonsOf(context)
+  return {
+    clock: context.clock,
+    credentials: (_service, _rejected, signal) => freshCredentials(context, signal),
+    connect: (daemon, credentials, signal) => daemons.connect(daemon, credentials, signal)
+  }
+}
+
+async function freshCredentials(context: DaemonContext, signal: AbortSignal): Promise<DaemonCredentials> {
+  const target = context.keeper.session?.target
+  if (target === undefined) throw new MonSessionError('There is no monitor session')
+  const tickets = new TicketStore()
+  const { connection, globalId, method } = await openConnection(
+    target,
+    withFreshNonce(context.sessionInit),
+    tickets,
+    signal
+  )
+  connection.destroy()
+  return { globalId, tickets: method === 'none' ? undefined : tickets }
+}

@@ -1,0 +1,75 @@
+import { ServiceId } from '@cephwire/auth'
+import { command, encodeMessage } from '@cephwire/messages'
+import { SessionResetError } from '@cephwire/messenger'
+import { MonClientClosedError, MonTimeoutError, TargetError, connect } from '@cephwire/mon-client'
+import { createTestCluster } from '@cephwire/test-monitor'
+import { expect } from 'chai'
+import { rejection } from '../support/canary.js'
+import { fakeDaemons } from './support/fake-daemon.js'
+import type { MdsTarget, MonClient } from '@cephwire/mon-client'
+import type { TestCluster } from '@cephwire/test-monitor'
+import type { FakeDaemon } from './support/fake-daemon.js'
+
+describe('MonClient#connectToMds()', () => {
+  const start = fakeDaemons()
+  let cluster: TestCluster
+  let client: MonClient
+  let daemon: FakeDaemon
+  let mds: MdsTarget
+
+  beforeEach(async () => {
+    cluster = await createTestCluster({ monitors: 1, auth: 'none' })
+    client = await connect({ monHost: cluster.monHost, config: { auth_client_required: 'none' }, commandTimeout: 5000 })
+    daemon = await start({ type: ServiceId.Mds })
+    mds = { name: 'a', addrs: [daemon.addr] }
+  })
+  afterEach(async () => {
+    await client.destroy()
+    await cluster.destroy()
+  })
+
+  it("connectToMds() reaches an MDS that is in no map, from the client's own address", async () => {
+    const session = await client.connectToMds(mds)
+    session.send({ ...encodeMessage(command, { fsid: client.fsid, cmd: ['{}'] }), tid: 7n })
+    expect((await session[Symbol.asyncIterator]().next()).value).to.include({ tid: 7n })
+    const { host, nonce } = daemon.connections[0]!.peer.addrs[0]!
+    expect(`${host}:0/${nonce}`).to.equal(client.addr)
+  })
+
+  it('connectToMds() rejects with EBUSY while another call or session has the MDS, and not afterwards', async () => {
+    const opening = client.connectToMds(mds)
+    expect(await rejection(client.connectToMds(mds), TargetError)).to.include({ code: 'EBUSY', target: 'mds.a' })
+    const session = await opening
+    expect(await rejection(client.connectToMds(mds), TargetError)).to.include({ code: 'EBUSY' })
+    session.destroy()
+    const next = await client.connectToMds(mds)
+    expect(await rejection(client.connectToMds(mds), TargetError)).to.include({ code: 'EBUSY' })
+    daemon.connections.at(-1)!.destroy()
+    expect(await next.closed).to.be.instanceOf(SessionResetError)
+    expect((await client.connectToMds(mds)).state).to.equal('ready')
+  })
+
+  it('connectToMds() reports each failed attempt, and its timeout says that the MDS cannot be reached', async () => {
+    await daemon.stop()
+    const faults: Error[] = []
+    const options = { timeout: 500, onFault: (error: Error) => faults.push(error) }
+    const error = await rejection(client.connectToMds(mds, options), MonTimeoutError)
+    expect(error.reason).to.equal('unreachable')
+    expect(error.message).to.include('mds.a cannot be reached').and.to.include('ECONNREFUSED')
+    expect(faults.length).to.be.within(1, 3)
+  })
+
+  it('the signal of connectToMds() does not end an open session, but closing the client does', async () => {
+    const controller = new AbortController()
+    const session = await client.connectToMds(mds, { signal: controller.signal })
+    controller.abort()
+    expect(await rejection(client.connectToMds(mds), TargetError)).to.include({ code: 'EBUSY' })
+    expect(session.state).to.equal('ready')
+    await client.close()
+    expect(await session.closed).to.be.instanceOf(MonClientClosedError)
+  })
+
+  it('connectToMds() rejects with TypeError for a name instead of an mdsmap entry', async () => {
+    expect((await rejection(client.connectToMds('mds.a' as never), TypeError)).message).to.include('mdsInfo')
+  })
+})
