@@ -38,7 +38,7 @@ class Cutter {
   }
 }
 
-function send(session: LosslessSession, op: SessionOp, seq = 0n): void {
+function send(session: LosslessSession, op: number, seq = 0n): void {
   // Feature 16 makes the MDS answer an open of a session that is already open.
   const supportedFeatures = 0x1bbffn
   session.send(encodeMessage(clientSession, { op, seq, metadata: new Map([['root', '/']]), supportedFeatures }))
@@ -54,8 +54,8 @@ async function nextReply(session: LosslessSession): Promise<{ readonly op: numbe
 }
 
 async function expectRenewal(session: LosslessSession, seq: bigint): Promise<void> {
-  send(session, SessionOp.RequestRenewCaps, seq)
-  expect(await nextReply(session)).to.deep.equal({ op: SessionOp.RenewCaps, seq })
+  send(session, SessionOp.RequestRenewcaps, seq)
+  expect(await nextReply(session)).to.deep.equal({ op: SessionOp.Renewcaps, seq })
 }
 
 for (const release of releasesUnderTest()) {
@@ -100,9 +100,9 @@ for (const release of releasesUnderTest()) {
         let seq = 0n
         while (faults.length < cuts) {
           const burst = Array.from({ length: 5 }, () => ++seq)
-          for (const each of burst) send(session, SessionOp.RequestRenewCaps, each)
+          for (const each of burst) send(session, SessionOp.RequestRenewcaps, each)
           for (const each of burst)
-            expect(await nextReply(session)).to.deep.equal({ op: SessionOp.RenewCaps, seq: each })
+            expect(await nextReply(session)).to.deep.equal({ op: SessionOp.Renewcaps, seq: each })
         }
         await expectRenewal(session, ++seq)
         await session.acknowledged()
