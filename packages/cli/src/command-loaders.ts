@@ -13,6 +13,7 @@ type Loaders<Name extends string, T> = Readonly<Record<Name, () => Promise<T>>>
 type StandaloneCommand = (argv: readonly string[], io: Io) => Promise<number>
 
 export const standaloneCommands: Loaders<StandaloneCommandName, StandaloneCommand> = {
+  cephfs: async () => (await import('./cephfs/cephfs.js')).cephfsCommand,
   completion: async () => (await import('./completion/scripts.js')).completionScript,
   decode: async () => (await import('./decode/decode.js')).decodeCommand,
   osdmap: async () => (await import('./commands/osdmap-diff.js')).osdMapDiffCommand,
@@ -22,10 +23,11 @@ export const standaloneCommands: Loaders<StandaloneCommandName, StandaloneComman
 }
 
 /**
- * Lazy loaders for the `rados` and `rbd` flag grammars. The grammars are needed to recognize command lines such as `-c
- * ceph.conf rados ls`, where flags precede the tool name.
+ * Lazy loaders for the flag grammars of `rados`, `rbd` and `cephfs`. They are needed to recognize command lines such as
+ * `-c ceph.conf rados ls`, where flags precede the tool name.
  */
 export const tools: Loaders<ToolName, AnyTool> = {
+  cephfs: async () => (await import('./cephfs/arguments.js')).cephfsTool,
   rados: async () => (await import('./rados/arguments.js')).radosTool,
   rbd: async () => (await import('./rbd/arguments.js')).rbdTool
 }

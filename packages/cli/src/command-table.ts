@@ -211,7 +211,8 @@ export const commandTable = {
 
 export const toolSummaries: Readonly<Record<ToolName, string>> = {
   rados: "Read and write objects, like Ceph's rados",
-  rbd: 'Inspect, export, create, snapshot and clone block images'
+  rbd: 'Inspect, export, create, snapshot and clone block images',
+  cephfs: 'List, copy and sync the files of CephFS, without a mount'
 }
 
 /** Returns the table entry of a built-in command, or undefined for `rados`, `rbd` and cluster commands. */

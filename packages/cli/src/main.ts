@@ -81,12 +81,13 @@ class ProcessIo implements Io {
 }
 
 /**
- * Returns the command-line arguments. Node replaces bytes that are not valid UTF-8, but image names may contain such
- * bytes, so for `rbd` on Linux the original arguments are recovered from /proc/self/cmdline.
+ * Returns the command-line arguments. Node replaces bytes that are not valid UTF-8, but names of images and files may
+ * contain such bytes, so for `rbd` and `cephfs` on Linux the original arguments are recovered from /proc/self/cmdline.
  */
 function programArguments(): readonly string[] {
   const args = process.argv.slice(2)
-  if (process.platform !== 'linux' || !args.includes('rbd') || !args.some(arg => arg.includes('\uFFFD'))) return args
+  const takesBytes = args.includes('rbd') || args.includes('cephfs')
+  if (process.platform !== 'linux' || !takesBytes || !args.some(arg => arg.includes('\uFFFD'))) return args
   try {
     const raw = decodeByteString(readFileSync('/proc/self/cmdline'))
       .split('\0')

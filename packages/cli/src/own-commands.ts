@@ -4,13 +4,13 @@
 */
 
 /**
- * Names of the built-in commands that replace Ceph's `rados` and `rbd` tools. They have their own flags, which may
+ * Names of the built-in commands that have a table of subcommands. They have their own flags, which may
  * precede the tool name.
  */
-export type ToolName = 'rados' | 'rbd'
+export type ToolName = 'rados' | 'rbd' | 'cephfs'
 
 /** Built-in commands that parse their own command line and do not accept the global `ceph` flags. */
-const standaloneCommandNames = ['completion', 'decode', 'osdmap', 'rados', 'rbd', 'test-monitor'] as const
+const standaloneCommandNames = ['cephfs', 'completion', 'decode', 'osdmap', 'rados', 'rbd', 'test-monitor'] as const
 /** Built-in commands that accept the global `ceph` flags and connect to the cluster. */
 const clusterCommandNames = ['doctor', 'mcp', 'ping', 'serve', 'tell', 'top', 'watch'] as const
 /** Commands that use the admin socket of a local daemon. */

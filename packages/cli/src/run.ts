@@ -55,7 +55,7 @@ interface StandaloneInvocation {
 }
 
 /**
- * Finds a built-in command that parses its own command line, such as `decode`. For `rados` and `rbd`, flags may precede
+ * Finds a built-in command that parses its own command line, such as `decode`. For a tool such as `rados`, flags may precede
  * the command name: `-c ceph.conf rados ls`.
  */
 async function findStandaloneCommand(argv: readonly string[]): Promise<StandaloneInvocation | undefined> {
@@ -64,7 +64,7 @@ async function findStandaloneCommand(argv: readonly string[]): Promise<Standalon
   const [first = '', ...rest] = argv
   if (isStandaloneCommand(first)) return { name: first, argv: rest }
   if (!first.startsWith('-')) return undefined
-  for (const name of (['rados', 'rbd'] as const).filter(name => argv.includes(name))) {
+  for (const name of (['rados', 'rbd', 'cephfs'] as const).filter(name => argv.includes(name))) {
     const { extractToolArgv } = await import('./argparse/tool-line.js')
     const toolArgv = await extractToolArgv(await tools[name](), argv)
     if (toolArgv !== undefined) return { name, argv: toolArgv }
@@ -73,7 +73,7 @@ async function findStandaloneCommand(argv: readonly string[]): Promise<Standalon
 }
 
 async function runStandaloneCommand({ name, argv }: StandaloneInvocation, io: Io): Promise<number> {
-  // `rados` and `rbd` handle --help themselves, because they have a page for each subcommand.
+  // The tools handle --help themselves, because they have a page for each subcommand.
   if (!Object.hasOwn(tools, name) && hasHelpFlag(argv)) {
     return (await import('./commands/help.js')).printHelp(parseFlags([name]), io)
   }

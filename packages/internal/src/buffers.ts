@@ -14,3 +14,15 @@ export function fromBytes(bytes: Uint8Array, encoding?: BufferEncoding | null): 
   const buffer = toBuffer(bytes)
   return encoding === undefined || encoding === null ? buffer : buffer.toString(encoding)
 }
+
+let zeros: Buffer | undefined
+
+/** Returns whether all bytes are zero. */
+export function isAllZero(bytes: Uint8Array): boolean {
+  zeros ??= Buffer.alloc(64 * 1024)
+  for (let at = 0; at < bytes.length; at += zeros.length) {
+    const length = Math.min(zeros.length, bytes.length - at)
+    if (bytes[at] !== 0 || zeros.compare(bytes, at, at + length, 0, length) !== 0) return false
+  }
+  return true
+}

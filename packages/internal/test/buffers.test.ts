@@ -1,4 +1,4 @@
-import { fromBytes, toBuffer } from '@cephwire/internal'
+import { fromBytes, isAllZero, toBuffer } from '@cephwire/internal'
 import { expect } from 'chai'
 
 describe('toBuffer()', () => {
@@ -15,5 +15,15 @@ describe('fromBytes()', () => {
     const bytes = Uint8Array.of(0x68, 0x69)
     expect(fromBytes(bytes, 'utf8')).to.equal('hi')
     expect([fromBytes(bytes), fromBytes(bytes, null)].every(result => Buffer.isBuffer(result))).to.equal(true)
+  })
+})
+
+describe('isAllZero()', () => {
+  it('isAllZero() finds one byte that is not zero at the start, at a block boundary and at the end', () => {
+    const length = 200_000
+    expect(isAllZero(new Uint8Array(length))).to.equal(true)
+    for (const at of [0, 1, 65_535, 65_536, length - 1]) {
+      expect(isAllZero(new Uint8Array(length).fill(1, at, at + 1)), `at ${at}`).to.equal(false)
+    }
   })
 })

@@ -7,7 +7,7 @@ import { link, open, rename, rm } from 'node:fs/promises'
 import { constants } from 'node:os'
 import { Readable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
-import { onAbort, toBuffer } from '@cephwire/internal'
+import { isAllZero, onAbort, toBuffer } from '@cephwire/internal'
 import { invalidArgument } from './spec.js'
 import type { FileHandle } from 'node:fs/promises'
 import type { OptionKinds } from '@cephwire/internal'
@@ -48,14 +48,7 @@ const HOLE_BLOCK_BYTES = 64 * 1024
 /** Number of bytes written to an export file after which a background `fdatasync` is started. */
 const SYNC_BYTES = 32 * 1024 * 1024
 
-export function isZero(piece: Piece): boolean {
-  if (typeof piece === 'number') return true
-  for (let at = 0; at < piece.length; at += ZEROS.length) {
-    const length = Math.min(ZEROS.length, piece.length - at)
-    if (piece[at] !== 0 || ZEROS.compare(piece, at, at + length, 0, length) !== 0) return false
-  }
-  return true
-}
+export const isZero = (piece: Piece): boolean => typeof piece === 'number' || isAllZero(piece)
 
 async function* chunksOf(exported: Exported): AsyncGenerator<Uint8Array, void, undefined> {
   for await (const pieces of exported) {

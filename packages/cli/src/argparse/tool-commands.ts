@@ -98,3 +98,13 @@ export function refusedFlag(
   if (name === undefined) return undefined
   return { name, spelling: (valueFlags[name] ?? booleanFlags[name]!).find(flag => flag.startsWith('--'))! }
 }
+
+/** Compares the argument count with a synopsis. Returns an error message, or undefined if the count is valid. */
+export function argumentCountError(args: readonly string[], usage: string): string | undefined {
+  // Flags in the synopsis are not positional arguments.
+  const placeholders = usage.split(' ').filter(placeholder => !/^(?:\[?--.*)?$/.test(placeholder))
+  if (args.length < placeholders.filter(placeholder => !placeholder.startsWith('[')).length)
+    return 'needs more arguments'
+  const hasTooMany = args.length > placeholders.length && !usage.includes('...')
+  return hasTooMany ? `does not accept the extra argument ${JSON.stringify(args[placeholders.length])}` : undefined
+}

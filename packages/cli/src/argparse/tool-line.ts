@@ -5,7 +5,7 @@ import { msModes, parseFlags } from './flags.js'
 import type { CommandLine } from '../client.js'
 
 /*
-  Command-line parsing for `rados` and `rbd`, whose flags differ from those of `ceph`.
+  Command-line parsing for `rados`, `rbd` and `cephfs`, whose flags differ from those of `ceph`.
 
   Flags may appear anywhere and cannot be abbreviated.
 */

@@ -34,6 +34,7 @@ export async function printHelp(flags: Flags, io: Io): Promise<number> {
     return ExitCode.Ok
   }
   if (first === 'rados') return (await import('../rados/rados.js')).radosCommand(['--help', ...rest], io)
+  if (first === 'cephfs') return (await import('../cephfs/cephfs.js')).cephfsCommand(['--help', ...rest], io)
   if (first === 'rbd' && !isManagerCommand(args)) {
     return (await import('../rbd/rbd.js')).rbdCommand(['--help', ...rest], io)
   }

@@ -8,6 +8,7 @@ import type { CommandTable, ToolCommand } from '../argparse/tool-commands.js'
 import type { ToolName } from '../own-commands.js'
 
 const toolTables: Readonly<Record<ToolName, () => Promise<CommandTable<ToolCommand>>>> = {
+  cephfs: async () => (await import('../cephfs/commands.js')).cephfsTable,
   rados: async () => (await import('../rados/commands.js')).radosTable,
   rbd: async () => (await import('../rbd/commands.js')).rbdTable
 }
@@ -19,6 +20,7 @@ const isTool = (name: string): name is ToolName => Object.hasOwn(toolTables, nam
  * so far, without flags and flag values.
  */
 const own: Readonly<Record<string, (before: readonly string[]) => Promise<readonly string[]> | readonly string[]>> = {
+  cephfs: before => commandWords('cephfs', before),
   completion: ([shell]) => (shell === undefined ? ['bash', 'fish', 'zsh'] : []),
   async decode([type]) {
     return type === undefined ? [...(await import('../decode/types.js')).decodableTypes.keys()] : []

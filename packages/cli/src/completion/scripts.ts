@@ -41,7 +41,7 @@ _cephwire() {
             ;;
     esac
     case @{words[1]} in
-        decode|osdmap) compopt -o default 2> /dev/null ;;
+        cephfs|decode|osdmap) compopt -o default 2> /dev/null ;;
     esac
     cur=@{COMP_WORDS[COMP_CWORD]}
     [[ $cur == [=:] ]] && cur=
@@ -75,7 +75,7 @@ _cephwire() {
     done
     if (( @{#candidates} )); then
         _describe cephwire candidates
-    elif [[ @{words[2]} == (decode|osdmap) ]]; then
+    elif [[ @{words[2]} == (cephfs|decode|osdmap) ]]; then
         _files
     fi
 }
@@ -97,7 +97,7 @@ function __cephwire_at_file
     contains -- (commandline -opc)[-1] @FILES @
 end
 function __cephwire_reads_files
-    __cephwire_at_file; or contains -- (commandline -opc)[2] decode osdmap
+    __cephwire_at_file; or contains -- (commandline -opc)[2] cephfs decode osdmap
 end
 complete -c cephwire -f -n 'not __cephwire_at_file' -a '(__cephwire_words)'
 complete -c cephwire -F -n __cephwire_reads_files

@@ -2,11 +2,13 @@ import { formatAuthEntity } from '@cephwire/auth'
 import { decode, formatPgId, toJson } from '@cephwire/codec'
 import { mgrMapCodec, monMapCodec, serviceMapCodec } from '@cephwire/maps'
 import { decodeMessage } from '@cephwire/messages'
+import { CapOp, decodeMdsMessage, MdsOp, SessionOp } from '@cephwire/messages/mds'
 import { OsdOpCode } from '@cephwire/messages/osd-ops'
 import { stringify } from '../terminal/escape.js'
 import { authMethodName } from './frame-text.js'
 import type { JsonObject } from '@cephwire/codec'
 import type { DecodedMessage, MOSDMap } from '@cephwire/messages'
+import type { DecodedMdsMessage } from '@cephwire/messages/mds'
 import type { Message } from '@cephwire/messenger'
 
 /**
@@ -14,14 +16,21 @@ import type { Message } from '@cephwire/messenger'
  * size.
  */
 type Texts = {
-  readonly [D in DecodedMessage as D['name']]?: (value: D['value'], message: Message) => string
+  readonly [D in DecodedMessage | DecodedMdsMessage as D['name']]?: (value: D['value'], message: Message) => string
 }
 
 const reply = ({ r }: { readonly r: number }, { data }: Message): string => `r=${r} ${data.length} bytes`
 const command = ({ cmd }: { readonly cmd: readonly string[] }): string => commandText(cmd)
-/** Names of OSD op codes, such as `OmapGetVals`. */
-const stepNames = new Map(Object.entries(OsdOpCode).map(([name, code]): readonly [number, string] => [code, name]))
-const stepName = (op: number): string => stepNames.get(op) ?? `0x${op.toString(16)}`
+
+/** Creates a function that returns the name of an op code, such as `OmapGetVals`, or else the code in hex. */
+function namesOf(codes: Readonly<Record<string, number>>): (op: number) => string {
+  const names = new Map(Object.entries(codes).map(([name, code]) => [code, name]))
+  return op => names.get(op) ?? `0x${op.toString(16)}`
+}
+const stepName = namesOf(OsdOpCode)
+const mdsOpName = namesOf(MdsOp)
+const capOpName = namesOf(CapOp)
+const sessionOpName = namesOf(SessionOp)
 
 const epoch = (map: { readonly epoch: number }): string => `epoch ${map.epoch}`
 
@@ -29,6 +38,12 @@ const texts: Texts = {
   MAuth: ({ protocol, authPayload }) => `${authMethodName(protocol)} ${authPayload.length} bytes`,
   MAuthReply: ({ protocol, result, globalId, resultBl }) =>
     `${authMethodName(protocol)} result=${result} global_id=${globalId} ${resultBl.length} bytes`,
+  MClientCapRelease: ({ caps }) => `${caps.length} caps`,
+  MClientCaps: ({ op, ino, caps }) => `${capOpName(op)} #0x${ino.toString(16)} caps=0x${caps.toString(16)}`,
+  MClientReply: ({ op, result, safe }) => `${mdsOpName(op)} r=${result} ${safe ? 'safe' : 'unsafe'}`,
+  MClientRequest: ({ op, path }) => `${mdsOpName(op)} #0x${path.ino.toString(16)}/${path.path}`,
+  MClientRequestForward: ({ destMds }) => `to mds.${destMds}`,
+  MClientSession: ({ op, seq }) => `${sessionOpName(op)} seq=${seq}`,
   MCommand: command,
   MCommandReply: reply,
   MConfig: ({ config }) => `${config.size} options`,
@@ -66,7 +81,7 @@ const texts: Texts = {
  * @throws CodecError if the message is malformed
  */
 export function messageText(message: Message): string {
-  const decoded = decodeMessage(message)
+  const decoded = decodeMessage(message) ?? decodeMdsMessage(message)
   if (decoded === undefined) return ''
   // TypeScript cannot correlate `name` and `value` across the union.
   const text = texts[decoded.name] as ((value: unknown, message: Message) => string) | undefined

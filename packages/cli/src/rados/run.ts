@@ -1,6 +1,6 @@
 import { decodeByteString } from '@cephwire/codec'
 import { connect as connectRados, ignoreErrno, Striper } from '@cephwire/rados'
-import { findCommand, refusedFlag } from '../argparse/tool-commands.js'
+import { argumentCountError, findCommand, refusedFlag } from '../argparse/tool-commands.js'
 import { withClient } from '../client.js'
 import { ExitCode, UsageError } from '../errors.js'
 import { printStderr } from '../io.js'
@@ -152,16 +152,6 @@ async function poolOfPgid(rados: Rados, pgid: string, { pool }: RadosFlags, io: 
   const name = await poolOfPg(rados, pgid, 'invalid pgid', io)
   if (name === (pool ?? name)) return name
   throw new ToolError('invalid pgid')
-}
-
-/** Compares the argument count with a synopsis. Returns an error message, or undefined if the count is valid. */
-function argumentCountError(args: readonly string[], usage: string): string | undefined {
-  // Flags in the synopsis are not positional arguments.
-  const placeholders = usage.split(' ').filter(placeholder => !/^(?:\[?--.*)?$/.test(placeholder))
-  if (args.length < placeholders.filter(placeholder => !placeholder.startsWith('[')).length)
-    return 'needs more arguments'
-  const hasTooMany = args.length > placeholders.length && placeholders.at(-1)?.endsWith('...') !== true
-  return hasTooMany ? `does not accept the extra argument ${JSON.stringify(args[placeholders.length])}` : undefined
 }
 
 async function snapshotById(pool: Pool, id: number, { signal }: Io): Promise<PoolSnapshot> {

@@ -1,5 +1,5 @@
 import { printResult, openImage, withRbdErrorPrefix } from './context.js'
-import { textTable } from './text.js'
+import { textTable } from '../terminal/text-table.js'
 import type { RbdContext } from './context.js'
 
 /** Runs `rbd diff IMAGE[@SNAP]`, which lists the allocated extents, or those changed since `--from-snap`. */

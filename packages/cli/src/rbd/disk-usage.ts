@@ -4,7 +4,7 @@ import { formatBytes } from '../terminal/units.js'
 import { printResult, withSummaryLine, notFoundError, openHead, openPool, withRbdErrorPrefix } from './context.js'
 import { forEachImage } from './list.js'
 import { invalidArgumentError } from './target.js'
-import { textTable } from './text.js'
+import { textTable } from '../terminal/text-table.js'
 import type { Image, ListedImage } from '@cephwire/rbd'
 import type { RbdContext } from './context.js'
 

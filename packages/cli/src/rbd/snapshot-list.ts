@@ -3,10 +3,11 @@
 */
 import { formatBytes } from '../terminal/units.js'
 import { openHead, printResult } from './context.js'
-import { formatTime, textTable } from './text.js'
+import { textTable } from '../terminal/text-table.js'
+import { formatTime } from './text.js'
 import type { Snapshot, SnapshotNamespace } from '@cephwire/rbd'
 import type { RbdContext } from './context.js'
-import type { Column } from './text.js'
+import type { Column } from '../terminal/text-table.js'
 
 type MirrorNamespace = Extract<SnapshotNamespace, { type: 'mirror' }>
 

@@ -11,6 +11,14 @@ export interface SpinnerTiming {
 const SPINNER_FRAMES = ['|', '/', '-', '\\']
 const ERASE = '\r\x1b[K'
 
+/** Terminals on which the last line is a spinner. */
+const spinning = new WeakSet<Io['stderr']>()
+
+/** Erases the spinner, if one is shown, so that a line can be printed. The spinner returns with its next frame. */
+export function eraseSpinner({ stderr }: Pick<Io, 'stderr'>): void {
+  if (spinning.delete(stderr)) stderr.write(ERASE, () => undefined)
+}
+
 /**
  * Awaits a promise while showing a spinner with a label and the elapsed time on stderr. The spinner appears after a
  * delay, and only if stderr is a terminal. It is erased when the promise settles.
@@ -30,6 +38,7 @@ export async function withSpinner<T>(
     const elapsedMs = Date.now() - started
     const text = typeof label === 'string' ? `${label}, ${Math.floor(elapsedMs / 1000)} s` : label(elapsedMs)
     const line = `${SPINNER_FRAMES[shown++ % SPINNER_FRAMES.length]!} ${escapeLine(text)}`
+    spinning.add(io.stderr)
     // Terminals wrap after the last column.
     io.stderr.write(`${ERASE}${line.slice(0, (io.stderr.columns || 80) - 1)}`, () => undefined)
   }
@@ -45,6 +54,6 @@ export async function withSpinner<T>(
   } finally {
     clearTimeout(waiting)
     clearInterval(ticking)
-    if (shown > 0) io.stderr.write(ERASE, () => undefined)
+    if (shown > 0) eraseSpinner(io)
   }
 }

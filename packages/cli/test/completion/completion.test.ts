@@ -73,11 +73,14 @@ describe('--completion without a cluster', () => {
     expect(await offered('osdmap', 'diff', '--format', '')).to.deep.equal(['json', 'plain'])
   })
 
-  it('shell completion offers only the flags that a rados or rbd subcommand accepts', async () => {
+  it('shell completion offers only the flags that a rados, rbd or cephfs subcommand accepts', async () => {
     expect(await offered('rados', 'import', '--'))
       .to.include('--dry-run')
       .and.not.include('--striper')
     expect(await offered('rbd', 'snap', 'create', '--s')).to.deep.equal(['--skip-quiesce', '--snap'])
+    expect(await offered('cephfs', 'sync', '')).to.deep.equal(['get', 'put'])
+    expect(await offered('cephfs', 'sync', 'get', '--d')).to.deep.equal(['--delete', '--dry-run'])
+    expect(await offered('cephfs', 'get', '--d')).to.deep.equal([])
     expect(await offered('rados', 'lock', '')).to.deep.equal(['break', 'get', 'info', 'list'])
   })
 

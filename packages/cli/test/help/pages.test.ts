@@ -4,6 +4,7 @@ import { run } from '@cephwire/cli'
 import { parseDescriptions, prefixOf } from '@cephwire/commands/words'
 import { expect } from 'chai'
 import { flagNames, spellings, takesValue } from '../../src/argparse/flags.js'
+import { cephfsTable } from '../../src/cephfs/commands.js'
 import { commandTable, ownCommand } from '../../src/command-table.js'
 import { commandFlags } from '../../src/help/global-flags.js'
 import { reportTypo } from '../../src/help/typos.js'
@@ -42,7 +43,7 @@ async function page(line: string): Promise<string> {
 const flagsOn = (text: string): readonly string[] =>
   Array.from(text.matchAll(/^ {2}(?: {4})?(-[\w-]+(?:, -[\w-]+)*)/gm), ([, flags]) => flags!.split(', ')).flat()
 
-const toolTables: readonly CommandTable<ToolCommand>[] = [radosTable, rbdTable]
+const toolTables: readonly CommandTable<ToolCommand>[] = [radosTable, rbdTable, cephfsTable]
 
 /** Returns the prefixes of all commands in the recorded descriptions of each Ceph release. */
 function describedCommands(): readonly (readonly string[])[] {
@@ -66,7 +67,8 @@ describe('the general help', () => {
   })
 
   it('help pages wrap to a terminal of 80 columns', async () => {
-    for (const line of ['--help', 'help flags', 'rados --help', 'rados bench --help', 'rbd create --help']) {
+    const tools = ['rados --help', 'rados bench --help', 'rbd create --help', 'cephfs --help', 'cephfs sync get --help']
+    for (const line of ['--help', 'help flags', ...tools]) {
       expect(widthOf((await cephwire(line, 80)).stdout), line).to.be.at.most(80)
     }
   })
@@ -184,6 +186,9 @@ for (const { tool, commands, aliases } of toolTables) {
         expect(stderr, name).to.include(`Did you mean "${name}"?`)
       }
     })
+
+    // cephfs mirrors no program of Ceph.
+    if (tool.unimplemented.commands.length === 0) return
 
     it(`an unimplemented ${tool.name} subcommand is reported as not implemented, regardless of its flags`, async () => {
       for (const name of tool.unimplemented.commands) {

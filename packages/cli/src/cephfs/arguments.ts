@@ -1,0 +1,43 @@
+import { UsageError } from '../errors.js'
+import type { ToolFlags, ToolLine } from '../argparse/tool-line.js'
+
+/** Command-line grammar of `cephwire cephfs`. */
+export const cephfsTool = {
+  name: 'cephfs',
+  valueFlags: {
+    fs: ['--fs'],
+    root: ['--root'],
+    subvolume: ['--subvolume'],
+    uid: ['--uid'],
+    gid: ['--gid'],
+    format: ['-f', '--format'],
+    maxBytes: ['--max-bytes'],
+    maxFiles: ['--max-files']
+  },
+  booleanFlags: {
+    help: ['-h', '--help'],
+    version: ['--version'],
+    long: ['-l', '--long'],
+    recursive: ['-r', '--recursive'],
+    parents: ['-p', '--parents'],
+    force: ['--force'],
+    delete: ['--delete'],
+    dryRun: ['--dry-run'],
+    remove: ['-x', '--remove'],
+    verbose: ['--verbose'],
+    noProgress: ['--no-progress']
+  },
+  choices: { format: ['plain', 'json', 'json-pretty'] },
+  // Ceph has no program that this one mirrors.
+  unimplemented: { commands: [], flags: [], formats: [] },
+  needsValue: (flag: string) => `cephfs: ${flag} needs a value`,
+  unknown: (flag: string) => `cephfs: unknown flag ${flag}`,
+  repeated(_name: string, flag: string, previous: string, next: string) {
+    // Of two roots, the wrong one could be emptied.
+    if (previous === next) return next
+    throw new UsageError(`cephfs: ${flag} is given twice`)
+  }
+} as const
+
+export type CephfsFlags = ToolFlags<(typeof cephfsTool)['valueFlags'], (typeof cephfsTool)['booleanFlags']>
+export type CephfsLine = ToolLine<CephfsFlags>

@@ -1,0 +1,85 @@
+/*
+  Commands on single paths: cat, mkdir, mv and rm
+*/
+import { Errno } from '@cephwire/codec'
+import { printData } from '../rados/context.js'
+import { withSpinner } from '../terminal/progress.js'
+import { withTransferProgress } from '../terminal/transfer.js'
+import { ToolError } from '../tool-error.js'
+import { baseName, forEachPath, printResult, refuseSnapshotPath, shown } from './context.js'
+import { ifExists, joinPath } from './tree/file-system.js'
+import { remoteFileSystem } from './tree/remote.js'
+import { removeTree } from './tree/walk.js'
+import type { CephfsContext } from './context.js'
+
+/** Runs `cephfs cat PATH...`. */
+export function cat(context: CephfsContext): Promise<void> {
+  const { fs, flags, io, op } = context
+  return forEachPath(context, context.args, path => {
+    let bytes = 0
+    const copy = async (): Promise<void> => {
+      for await (const chunk of fs.createReadStream(path, op) as AsyncIterable<Uint8Array>) {
+        await printData(io, chunk)
+        bytes += chunk.length
+      }
+    }
+    if (io.stdout.isTTY === true || flags.noProgress === true) return copy()
+    const total = async (): Promise<number> => (await fs.stat(path, op)).size
+    return withTransferProgress({ label: `reading ${baseName(path)}`, bytes: () => bytes, total }, io, copy())
+  })
+}
+
+/** Runs `cephfs mkdir DIR...`. */
+export function makeDirectories(context: CephfsContext): Promise<void> {
+  const { fs, flags, op } = context
+  return forEachPath(context, context.args, path => fs.mkdir(path, { ...op, recursive: flags.parents === true }))
+}
+
+/** Runs `cephfs mv PATH... DEST`. */
+export async function move(context: CephfsContext): Promise<void> {
+  const { fs, args, op } = context
+  const [sources, destination] = [args.slice(0, -1), args.at(-1)!]
+  const isDirectory = (await ifExists(fs.stat(destination, op)))?.isDirectory() === true
+  if (!isDirectory && sources.length > 1) throw notDirectoryError(destination)
+  const moved = new Set<string>()
+  await forEachPath(context, sources, async path => {
+    const target = isDirectory ? joinPath(destination, baseName(path)) : destination
+    if (moved.has(target)) {
+      throw new ToolError(`cannot move ${path}: another file was moved to ${target}`, { exitCode: Errno.EEXIST })
+    }
+    await fs.rename(path, target, op)
+    moved.add(target)
+  })
+}
+
+export const notDirectoryError = (path: string): ToolError =>
+  new ToolError(`${path} is not a directory`, { exitCode: Errno.ENOTDIR })
+
+export const needsRecursiveError = (path: string): ToolError =>
+  new ToolError(`${path} is a directory; -r includes directories`, { exitCode: Errno.EISDIR })
+
+/** Runs `cephfs rm PATH...`. */
+export function remove(context: CephfsContext): Promise<void> {
+  const { fs, flags, io, op } = context
+  let count = 0
+  const onRemoved = async (path: string): Promise<void> => {
+    count++
+    if (flags.verbose === true) await printResult(context, {}, `delete ${shown(io, path)}\n`)
+  }
+  const removing = forEachPath(context, context.args, async (given, walk) => {
+    if (/^\.{0,2}$/.test(baseName(given))) {
+      throw new ToolError(`refusing to remove ${given}: name the directory itself`, { exitCode: Errno.EINVAL })
+    }
+    // With a slash at the end, a symbolic link would stand for the directory that it points to.
+    const path = given.replace(/\/+$/, '')
+    const stats = await (flags.force === true ? ifExists(fs.lstat(path, op)) : fs.lstat(path, op))
+    if (stats === undefined) return
+    const isDirectory = stats.isDirectory()
+    if (isDirectory && flags.recursive !== true) throw needsRecursiveError(path)
+    if (isDirectory) await refuseSnapshotPath(context, path)
+    await removeTree({ fs: remoteFileSystem(fs), walk, dryRun: false, onRemoved }, path, { isDirectory })
+  })
+  if (flags.noProgress === true) return removing
+  const label = (elapsedMs: number): string => `removing: ${count} files, ${Math.round((count * 1000) / elapsedMs)}/s`
+  return withSpinner(label, io, removing)
+}

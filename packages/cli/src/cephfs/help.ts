@@ -1,0 +1,41 @@
+import { sharedFlagHelp } from '../help/tool-pages.js'
+import { cephfsTable, groups } from './commands.js'
+import type { ToolFlagHelp, ToolHelp } from '../help/tool-pages.js'
+import type { CephfsFlags } from './arguments.js'
+
+const flags: ToolFlagHelp<CephfsFlags> = {
+  fs: { value: 'NAME', help: 'Name of the file system, if it is not the default one' },
+  root: { value: 'DIR', help: 'Directory that becomes /, such as the path that the key is limited to' },
+  subvolume: { value: '[GROUP/]NAME', help: 'Subvolume that becomes /. The manager is asked for its path' },
+  uid: { value: 'N', help: 'User id of the requests and of new files. Default: that of this process' },
+  gid: { value: 'N', help: 'Group id of the requests and of new files. Default: that of this process' },
+  format: sharedFlagHelp.format,
+  maxBytes: { value: 'SIZE', help: 'Set the limit of bytes, such as 10G; 0 removes it' },
+  maxFiles: { value: 'N', help: 'Set the limit of files and directories; 0 removes it' },
+  long: { help: 'Also show mode, links, uid, gid, size and mtime' },
+  recursive: { help: 'Include directories with everything in them' },
+  parents: { help: 'Create missing parents, and accept a directory that exists' },
+  force: { help: 'Accept a path that does not exist' },
+  delete: { help: 'Delete what the source does not have, or has with another type' },
+  dryRun: { help: 'Print the changes without making them' },
+  remove: { help: 'Remove the attribute' },
+  verbose: { help: 'Print each change' },
+  noProgress: { help: 'Show no progress' }
+}
+
+export const cephfsHelp: ToolHelp = {
+  table: cephfsTable,
+  introduction: [
+    'Reads and writes the files of CephFS without a mount. The caps of the key decide what is allowed, not the modes ' +
+      'of the files. To manage file systems, see "cephwire fs --help".'
+  ],
+  groups,
+  exitCodeNote: 'The exit code is the errno of the first failure.',
+  placeholders: {
+    PATH: 'Path in CephFS',
+    DIR: 'Path of a directory in CephFS',
+    DEST: 'New path in CephFS, or an existing directory',
+    LOCAL: 'Path on this machine'
+  },
+  flags
+}

@@ -1,0 +1,157 @@
+/*
+  Commands that print metadata: ls, stat and du
+*/
+import { printUnlessClosed } from '../rados/context.js'
+import { formattedList } from '../rados/format.js'
+import { escapeJson } from '../terminal/escape.js'
+import { textTable } from '../terminal/text-table.js'
+import { formatBytes } from '../terminal/units.js'
+import { forEachPath, jsonFormatOf, printResult, shown } from './context.js'
+import { typeLetterOf, typeOf } from './tree/file-system.js'
+import type { Stats } from '@cephwire/fs'
+import type { Io } from '../io.js'
+import type { CephfsContext } from './context.js'
+
+/** Number of entries that `ls` sorts, aligns and prints at a time. */
+const BATCH_ENTRIES = 10_000
+/** Number of characters of JSON that `ls` collects for one write. */
+const JSON_CHUNK_LENGTH = 64 * 1024
+
+interface Listed {
+  readonly name: string
+  readonly stats: Stats
+  readonly target: string | undefined
+}
+
+/** Runs `cephfs ls [PATH]`. */
+export async function list(context: CephfsContext): Promise<void> {
+  const { flags, io } = context
+  const batches = batchesOf(await entriesOf(context, context.args[0] ?? '/'), io.signal)
+  const format = jsonFormatOf(flags)
+  if (format !== undefined) return printJsonList(io, format, batches)
+  for await (const batch of batches) {
+    const lines = flags.long === true ? longLines(io, batch) : batch.map(({ name }) => shown(io, name))
+    if (!(await printUnlessClosed(io, lines.map(line => `${line}\n`).join('')))) return
+  }
+}
+
+/** Returns the entries of a directory, or the path itself if it is no directory. */
+async function entriesOf(context: CephfsContext, path: string): Promise<AsyncIterable<Listed> | Iterable<Listed>> {
+  const { fs, flags, op } = context
+  const entry = await describe(context, path)
+  // As in ls(1), a link to a directory is followed unless the link's own details are asked for.
+  const follows = entry.target !== undefined && flags.long !== true
+  const stats = follows ? await fs.stat(path, op).catch(() => entry.stats) : entry.stats
+  return stats.isDirectory() ? fs.opendir(path, op) : [entry]
+}
+
+async function describe({ fs, op }: CephfsContext, path: string): Promise<Listed> {
+  const stats = await fs.lstat(path, op)
+  return { name: path, stats, target: stats.isSymbolicLink() ? await fs.readlink(path, op) : undefined }
+}
+
+async function* batchesOf(
+  entries: AsyncIterable<Listed> | Iterable<Listed>,
+  signal: AbortSignal
+): AsyncGenerator<readonly Listed[], void, undefined> {
+  const batch: Listed[] = []
+  const take = (): Listed[] => batch.splice(0).sort((a, b) => (a.name < b.name ? -1 : 1))
+  for await (const entry of entries) {
+    signal.throwIfAborted()
+    if (batch.push(entry) === BATCH_ENTRIES) yield take()
+  }
+  yield take()
+}
+
+async function printJsonList(
+  io: Io,
+  format: 'json' | 'json-pretty',
+  batches: AsyncIterable<readonly Listed[]>
+): Promise<void> {
+  async function* items(): AsyncGenerator<object, void, undefined> {
+    for await (const batch of batches) for (const entry of batch) yield jsonOf(entry)
+  }
+  let text = ''
+  for await (const part of formattedList(format, 'entries', items())) {
+    text += part
+    if (text.length < JSON_CHUNK_LENGTH) continue
+    if (!(await printUnlessClosed(io, escapeJson(text)))) return
+    text = ''
+  }
+  await printUnlessClosed(io, `${escapeJson(text).trimEnd()}\n`)
+}
+
+function jsonOf({ name, stats, target }: Listed): Readonly<Record<string, string | number>> {
+  return {
+    name,
+    type: typeOf(stats),
+    ...(target === undefined ? {} : { target }),
+    size: stats.size,
+    mode: (stats.mode & 0o7777).toString(8).padStart(4, '0'),
+    uid: stats.uid,
+    gid: stats.gid,
+    nlink: stats.nlink,
+    ino: stats.ino,
+    atime: stats.atime.toISOString(),
+    mtime: stats.mtime.toISOString(),
+    ctime: stats.ctime.toISOString(),
+    btime: stats.birthtime.toISOString()
+  }
+}
+
+function longLines(io: Io, entries: readonly Listed[]): readonly string[] {
+  const numbers = entries.map(({ stats }) => [stats.nlink, stats.uid, stats.gid, stats.size].map(String))
+  const widths = [0, 1, 2, 3].map(i => numbers.reduce((max, row) => Math.max(max, row[i]!.length), 0))
+  return entries.map(({ name, stats, target }, row) => {
+    const columns = numbers[row]!.map((text, i) => text.padStart(widths[i]!))
+    const label = shown(io, target === undefined ? name : `${name} -> ${target}`)
+    return [formatMode(stats.mode), ...columns, formatMinute(stats.mtime), label].join(' ')
+  })
+}
+
+/** Formats a mode like `ls -l`: `drwxr-sr-x`. */
+export function formatMode(mode: number): string {
+  const triple = (shift: number, specialBit: number, letter: string): string => {
+    const [read, write, execute] = [4, 2, 1].map(bit => ((mode >> shift) & bit) !== 0) as [boolean, boolean, boolean]
+    const [withExecute, without] = (mode & specialBit) === 0 ? ['x', '-'] : [letter, letter.toUpperCase()]
+    return `${read ? 'r' : '-'}${write ? 'w' : '-'}${execute ? withExecute : without}`
+  }
+  return typeLetterOf({ mode }) + triple(6, 0o4000, 's') + triple(3, 0o2000, 's') + triple(0, 0o1000, 't')
+}
+
+/** Formats a local time: `2026-12-24 21:29`. */
+export function formatMinute(time: Date): string {
+  return new Date(time.getTime() - time.getTimezoneOffset() * 60_000).toISOString().slice(0, 16).replace('T', ' ')
+}
+
+/** Formats fields as aligned lines of name and value. */
+export function formatFields(io: Io, fields: Readonly<Record<string, string | number>>): string {
+  const width = Math.max(...Object.keys(fields).map(name => name.length)) + 2
+  return Object.entries(fields)
+    .map(([name, value]) => `${`${name}:`.padEnd(width)}${shown(io, String(value))}\n`)
+    .join('')
+}
+
+/** Runs `cephfs stat PATH`. */
+export async function stat(context: CephfsContext): Promise<void> {
+  const fields = jsonOf(await describe(context, context.args[0]!))
+  await printResult(context, fields, formatFields(context.io, fields))
+}
+
+/** Runs `cephfs du [PATH...]`, which prints the recursive statistics that the MDS keeps. */
+export async function diskUsage(context: CephfsContext): Promise<void> {
+  const { fs, args, io, op } = context
+  const rows: { path: string; bytes: number; files: number; directories: number; last_change: string }[] = []
+  await forEachPath(context, args.length === 0 ? ['/'] : args, async path => {
+    const stats = await fs.stat(path, op)
+    const { bytes, files, directories, lastChange } = stats.isDirectory()
+      ? await fs.getUsage(path, op)
+      : { bytes: stats.size, files: 1, directories: 0, lastChange: stats.ctime }
+    rows.push({ path, bytes, files, directories, last_change: lastChange.toISOString() })
+  })
+  const text = textTable(
+    [['SIZE', '>'], ['FILES', '>'], ['DIRS', '>'], ['PATH']],
+    rows.map(row => [formatBytes(row.bytes), String(row.files), String(row.directories), shown(io, row.path)])
+  )
+  await printResult(context, rows, text)
+}

@@ -1,0 +1,160 @@
+import { connect } from '@cephwire/fs'
+import { onAbort } from '@cephwire/internal'
+import { argumentCountError, findCommand, refusedFlag } from '../argparse/tool-commands.js'
+import { withClient } from '../client.js'
+import { ExitCode, UsageError } from '../errors.js'
+import { alternatives } from '../help/page.js'
+import { parseSize, timeoutOf } from '../rados/context.js'
+import { withSpinner } from '../terminal/progress.js'
+import { printToolHelp } from '../tool.js'
+import { cephfsTool } from './arguments.js'
+import { cephfsTable } from './commands.js'
+import { Failures } from './context.js'
+import type { CephFs, CephFsOptions } from '@cephwire/fs'
+import type { MonClient } from '@cephwire/mon-client'
+import type { Io } from '../io.js'
+import type { CephfsFlags, CephfsLine } from './arguments.js'
+import type { Command } from './commands.js'
+
+/** Time in milliseconds that a command has after ^C to finish its calls and remove its temporary files. */
+const INTERRUPT_GRACE_MS = 5000
+const CLEANUP_GRACE_MS = 500
+const MAX_ID = 2 ** 32 - 2
+
+/**
+ * Runs a `cephfs` subcommand: validates the command line, connects, and calls the handler from the command table.
+ * @returns the exit code
+ * @throws UsageError or ToolError for an invalid command line, before any connection is made
+ */
+export async function runCephfs({ flags, line }: CephfsLine, io: Io): Promise<number> {
+  if (line.args.length === 0) {
+    await printToolHelp((await import('./help.js')).cephfsHelp, [], io)
+    return ExitCode.Ok
+  }
+  const { name, command, operands: args } = findCommand(cephfsTable, line.args)
+  checkFlags(name, command, flags)
+  checkArguments(name, command, args, flags)
+  checkOverrides(line)
+  const options = { ...selectionOf(flags), timeout: timeoutOf(line) }
+  const failures = new Failures(io)
+  const op = { signal: io.signal }
+
+  const execute = async (mon: MonClient): Promise<number> => {
+    try {
+      await withFileSystem({ ...options, mon }, io, fs => command.run({ fs, args, flags, io, op, failures }))
+    } catch (error) {
+      io.signal.throwIfAborted()
+      await failures.report('', error)
+    }
+    return failures.exitCode
+  }
+  // Closing the MDS session after ^C needs the client.
+  return withClient(line, io, execute, { keepOpenOnInterrupt: true })
+}
+
+/**
+ * Opens the file system, calls `use`, and closes the MDS sessions however that ends. A session that stays behind delays
+ * the next failover for every client.
+ */
+async function withFileSystem(options: CephFsOptions, io: Io, use: (fs: CephFs) => Promise<void>): Promise<void> {
+  // The signal of connect() also covers the life of the client, which has to outlast ^C.
+  const connecting = new AbortController()
+  io.signal.throwIfAborted()
+  const unsubscribe = onAbort(io.signal, () => connecting.abort(io.signal.reason))
+  const connected = connect({ ...options, signal: connecting.signal }).finally(unsubscribe)
+  const fs = await withSpinner('waiting for the MDS', io, connected)
+  const work = use(fs)
+  try {
+    await withGrace(io.signal, INTERRUPT_GRACE_MS, work)
+  } finally {
+    // Every change that succeeded is durable already, so there is nothing to drain.
+    await fs.destroy()
+    // A command whose calls were just aborted still has to remove its local temporary files.
+    await withGrace(io.signal, CLEANUP_GRACE_MS, work).catch(() => undefined)
+  }
+}
+
+/** Awaits a command, but at most for a grace period after ^C: the cluster, or the reader of stdout, may be stuck. */
+async function withGrace(signal: AbortSignal, graceMs: number, work: Promise<void>): Promise<void> {
+  let timer: NodeJS.Timeout | undefined
+  let unsubscribe: (() => void) | undefined
+  const expired = new Promise<never>((_resolve, reject) => {
+    const start = (): void => {
+      timer = setTimeout(() => reject(signal.reason as Error), graceMs)
+    }
+    if (signal.aborted) start()
+    else unsubscribe = onAbort(signal, start)
+  })
+  try {
+    await Promise.race([work, expired])
+  } finally {
+    unsubscribe?.()
+    clearTimeout(timer)
+  }
+}
+
+/** Returns the connect() options that the flags select. */
+function selectionOf({ fs, root, subvolume, uid, gid }: CephfsFlags): CephFsOptions {
+  const options = {
+    fs,
+    root,
+    subvolume,
+    uid: uid === undefined ? undefined : Number(uid),
+    gid: gid === undefined ? undefined : Number(gid)
+  }
+  return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined))
+}
+
+/**
+ * Checks that a subcommand accepts all given flags, and that their values are valid.
+ * @throws UsageError, or ToolError for an invalid size
+ */
+function checkFlags(name: string, command: Command, flags: CephfsFlags): void {
+  const refused = refusedFlag(cephfsTool, command, flags)
+  if (refused !== undefined) {
+    throw new UsageError(`cephfs: ${name} does not take ${refused.spelling}; see "cephwire cephfs ${name} --help"`)
+  }
+  const formats: readonly string[] = cephfsTool.choices.format
+  if (!formats.includes(flags.format ?? 'plain'))
+    throw new UsageError(`cephfs: --format takes ${alternatives(formats)}`)
+  // An unset shell variable must not select the whole file system.
+  for (const flag of ['fs', 'root', 'subvolume'] as const) {
+    if (flags[flag] === '') throw new UsageError(cephfsTool.needsValue(`--${flag}`))
+  }
+  const maxima = { uid: MAX_ID, gid: MAX_ID, maxFiles: Number.MAX_SAFE_INTEGER }
+  for (const flag of ['uid', 'gid', 'maxFiles'] as const) {
+    const text = flags[flag] ?? '0'
+    if (/^\d+$/.test(text) && Number(text) <= maxima[flag]) continue
+    throw new UsageError(`cephfs: ${cephfsTool.valueFlags[flag][0]} takes a number from 0 to ${maxima[flag]}`)
+  }
+  parseSize('--max-bytes', flags.maxBytes, 0)
+}
+
+/** Options with which Ceph's own clients select the files, each with the flag that does so here. */
+const flagsByOption: Readonly<Record<string, string>> = {
+  client_fs: '--fs',
+  client_mds_namespace: '--fs',
+  client_mountpoint: '--root'
+}
+
+/**
+ * Refuses the options of libcephfs that select the files. Ignoring one would make a command work on other files.
+ * @throws UsageError
+ */
+function checkOverrides({ overrides }: CephfsLine['line']): void {
+  const option = overrides.find(({ option }) => Object.hasOwn(flagsByOption, option))?.option
+  if (option !== undefined)
+    throw new UsageError(`cephfs: use ${flagsByOption[option]!} instead of the option ${option}`)
+}
+
+/**
+ * Checks the positional arguments against the synopsis.
+ * @throws UsageError
+ */
+function checkArguments(name: string, command: Command, args: readonly string[], flags: CephfsFlags): void {
+  const synopsis = flags.remove === true ? command.args.replace(' [VALUE]', '') : command.args
+  const names = synopsis.endsWith('[VALUE]') ? args.slice(0, 2) : args
+  const problem = argumentCountError(args, synopsis) ?? (names.includes('') ? 'has an empty argument' : undefined)
+  if (problem === undefined) return
+  throw new UsageError(`cephfs: ${name} ${problem}\nusage: cephwire ${cephfsTable.synopsis(name, command)}`)
+}

@@ -1,0 +1,205 @@
+/*
+  Commands that copy between the local disk and CephFS: get, put and sync
+*/
+import platformPath, { posix } from 'node:path'
+import { Errno } from '@cephwire/codec'
+import { blocksOf } from '../blocks.js'
+import { withSpinner } from '../terminal/progress.js'
+import { formatRate, withTransferProgress } from '../terminal/transfer.js'
+import { formatBytes } from '../terminal/units.js'
+import { ToolError } from '../tool-error.js'
+import { printResult, refuseSnapshotPath, shown, startWalk } from './context.js'
+import { cat, needsRecursiveError, notDirectoryError } from './files.js'
+import { TreeCopy } from './tree/copy.js'
+import { ifExists, typeOf } from './tree/file-system.js'
+import { READ_BYTES, localFileSystem } from './tree/local.js'
+import { remoteFileSystem } from './tree/remote.js'
+import { replaceFile } from './tree/replace.js'
+import { measureTrees } from './tree/walk.js'
+import type { PlatformPath } from 'node:path'
+import type { CephfsContext } from './context.js'
+import type { Action, Source } from './tree/copy.js'
+import type { Extent, FileSystem } from './tree/file-system.js'
+
+/** One end of a copy, with the syntax of its paths on the command line. */
+export interface Side {
+  readonly fs: FileSystem
+  readonly path: Pick<PlatformPath, 'basename' | 'dirname' | 'sep'>
+}
+
+/** The part of a command's context that a copy needs. It works between any two file systems. */
+export type CopyContext = Pick<CephfsContext, 'args' | 'flags' | 'io' | 'failures'>
+
+const remote = ({ fs }: CephfsContext): Side => ({ fs: remoteFileSystem(fs), path: posix })
+const local = (): Side => ({ fs: localFileSystem(), path: platformPath })
+
+/** Runs `cephfs get PATH... LOCAL`. */
+export function get(context: CephfsContext): Promise<void> {
+  const { args } = context
+  if (args.at(-1) === '-') return cat({ ...context, args: args.slice(0, -1) })
+  return copy(context, 'getting', remote(context), local())
+}
+
+/** Runs `cephfs put LOCAL... PATH`. */
+export async function put(context: CephfsContext): Promise<void> {
+  const { args } = context
+  await refuseSnapshotPath(context, args.at(-1)!)
+  if (args.length === 2 && args[0] === '-') return putStdin(context, remote(context))
+  return copy(context, 'putting', local(), remote(context))
+}
+
+/** Runs `cephfs sync get DIR LOCAL`. */
+export const syncGet = (context: CephfsContext): Promise<void> => sync(context, remote(context), local())
+
+/** Runs `cephfs sync put LOCAL DIR`. */
+export async function syncPut(context: CephfsContext): Promise<void> {
+  await refuseSnapshotPath(context, context.args[1]!)
+  return sync(context, local(), remote(context))
+}
+
+/** Copies the sources to the last argument, or into it if that is a directory, like cp(1). */
+export async function copy(context: CopyContext, verb: string, from: Side, to: Side): Promise<void> {
+  const { args, flags } = context
+  const [paths, destination] = [args.slice(0, -1), args.at(-1)!]
+  const isIntoDirectory = await isDirectory(to, destination)
+  if (!isIntoDirectory && paths.length > 1) throw notDirectoryError(destination)
+  const walk = startWalk(context)
+  const tree = new TreeCopy({ source: from.fs, destination: to.fs, walk, onChange: changePrinter(context) })
+
+  const sources: Required<Source>[] = []
+  await walk.forEach(
+    paths.map((path, i) => ({ path, i, isDirectory: false })),
+    () => '',
+    async ({ path, i }) => {
+      const stats = await from.fs.stat(path)
+      const isDirectory = typeOf(stats) === 'directory'
+      if (isDirectory && flags.recursive !== true) throw needsRecursiveError(path)
+      sources[i] = { path, name: from.path.basename(path), isDirectory, stats }
+    }
+  )
+  const found = Object.values(sources)
+
+  const copyAll = async (): Promise<void> => {
+    // The root, `.` and `..` have no name of their own, so their content is copied.
+    const isContent = ({ name, isDirectory }: Source): boolean =>
+      isDirectory && (!isIntoDirectory || /^\.{0,2}$/.test(name))
+    for (const { path } of found.filter(isContent)) await tree.copyContent(path, destination)
+    const named = found.filter(source => !isContent(source))
+    if (named.length === 0) return
+    if (isIntoDirectory) return tree.copyInto(named, destination)
+    await checkFileTarget(to, destination)
+    await tree.copyInto([{ ...named[0]!, name: to.path.basename(destination) }], to.path.dirname(destination))
+  }
+  const measure = (signal: AbortSignal): Promise<number> =>
+    measureTrees(
+      from.fs,
+      found.map(({ path }) => path),
+      signal
+    )
+  await withCopyProgress(context, { verb, tree, measure }, copyAll())
+}
+
+async function isDirectory({ fs }: Side, path: string): Promise<boolean> {
+  const stats = await ifExists(fs.stat(path))
+  return stats !== undefined && typeOf(stats) === 'directory'
+}
+
+/**
+ * Checks that a path on the command line can be replaced by a file. Renaming over a name such as /dev/stdout would
+ * replace the link, not write to it.
+ *
+ * @returns whether the file exists
+ * @throws ToolError
+ */
+async function checkFileTarget({ fs, path: { sep } }: Side, path: string): Promise<boolean> {
+  if (path.endsWith('/') || path.endsWith(sep)) throw notDirectoryError(path)
+  const stats = await ifExists(fs.lstat(path))
+  if (stats === undefined || typeOf(stats) === 'file') return stats !== undefined
+  throw new ToolError(`${path} is a ${typeOf(stats)}; name a regular file`, { exitCode: Errno.EEXIST })
+}
+
+/** Writes stdin to the file that the last argument names. */
+export async function putStdin(context: CopyContext, to: Side): Promise<void> {
+  const { flags, io } = context
+  const path = context.args[1]!
+  const replaces = await checkFileTarget(to, path)
+  let size = 0
+  async function* extents(): AsyncGenerator<Extent, void, undefined> {
+    for await (const data of blocksOf(io.stdin, READ_BYTES)) {
+      yield { offset: size, data }
+      size += data.length
+    }
+  }
+  const target = { fs: to.fs, directory: to.path.dirname(path), path }
+  const content = { mode: 0o666, extents: extents(), finish: () => Promise.resolve({ size }), replaces }
+  const writing = replaceFile(target, content, io.signal)
+  const isQuiet = flags.noProgress === true || io.stdin.isTTY === true
+  await (isQuiet ? writing : withTransferProgress({ label: 'putting', bytes: () => size }, io, writing))
+  await changePrinter(context)('copy', path)
+}
+
+/** Makes the second argument a copy of the first, and prints a summary. */
+export async function sync(context: CopyContext, from: Side, to: Side): Promise<void> {
+  const { flags, failures } = context
+  const [source = '', destination = ''] = context.args
+  const dryRun = flags.dryRun === true
+  const tree = new TreeCopy({
+    source: from.fs,
+    destination: to.fs,
+    walk: startWalk(context),
+    skipUnchanged: true,
+    delete: flags.delete === true,
+    dryRun,
+    onChange: changePrinter(context)
+  })
+  const measure = (signal: AbortSignal): Promise<number> => measureTrees(from.fs, [source], signal)
+  const verb = dryRun ? 'comparing' : 'syncing'
+  await withCopyProgress(context, { verb, tree, measure }, tree.copyContent(source, destination))
+  const { files, bytes, directories, unchanged, deleted } = tree.totals
+  const failed = failures.count
+  const text = `${files} copied (${formatBytes(bytes)}), ${unchanged} unchanged, ${deleted} deleted, ${failed} failed`
+  const json = { copied: files, bytes, directories, unchanged, deleted, failed, dry_run: dryRun }
+  await printResult(context, json, `${dryRun ? 'dry run: ' : ''}${text}\n`)
+}
+
+/** Returns a function that prints one change if `--verbose` or `--dry-run` is given. */
+function changePrinter(context: CopyContext): (action: Action, path: string) => Promise<void> {
+  const { flags, io } = context
+  if (flags.verbose !== true && flags.dryRun !== true) return () => Promise.resolve()
+  return (action, path) => printResult(context, { action, path }, `${action} ${shown(io, path)}\n`)
+}
+
+interface CopyProgress {
+  readonly verb: string
+  readonly tree: TreeCopy
+  /** Returns the size of the source in bytes. It walks the source, and is called only if progress is shown. */
+  readonly measure: (signal: AbortSignal) => Promise<number>
+}
+
+/** Awaits a copy while showing a line such as `getting: 120 files, 1 GiB of 4 GiB, 100 MiB/s, 31s left`. */
+async function withCopyProgress(
+  { flags, io }: CopyContext,
+  { verb, tree, measure }: CopyProgress,
+  work: Promise<void>
+): Promise<void> {
+  if (flags.noProgress === true) return work
+  const done = new AbortController()
+  let sourceBytes: number | undefined
+  let measuring: Promise<unknown> | undefined
+  const text = (elapsedMs: number): string => {
+    // If measuring fails, only the estimate is lost. The copy reports its own errors.
+    measuring ??= measure(done.signal).then(
+      size => (sourceBytes = size),
+      () => undefined
+    )
+    const { files, unchanged, bytes, unchangedBytes } = tree.totals
+    const total = sourceBytes === undefined ? undefined : Math.max(bytes, sourceBytes - unchangedBytes)
+    const amount = formatBytes(bytes) + (total === undefined ? '' : ` of ${formatBytes(total)}`)
+    return `${verb}: ${files + unchanged} files, ${amount}, ${formatRate(bytes, total, elapsedMs)}`
+  }
+  try {
+    await withSpinner(text, io, work)
+  } finally {
+    done.abort()
+  }
+}

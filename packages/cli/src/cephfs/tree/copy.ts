@@ -1,0 +1,246 @@
+/*
+  Copying and synchronizing trees between two file systems
+
+  Why no write leaves the destination: a path is a directory that this copy has created, or has seen with lstat(), plus
+  one checked name. Such a directory stays one, because the copy replaces entries only by rename(), which cannot put a
+  symbolic link in the place of a directory, and because it deletes in a directory only before it copies into it. Of
+  two names that the destination takes for the same, the second is refused.
+*/
+import { Errno } from '@cephwire/codec'
+import { forEachConcurrent } from '@cephwire/internal'
+import { ToolError } from '../../tool-error.js'
+import { childPath, ifExists, joinPath, typeOf } from './file-system.js'
+import { READ_BYTES } from './local.js'
+import { replaceFile, replaceWith } from './replace.js'
+import { Semaphore, removeTree } from './walk.js'
+import type { Entry, Extent, FileStats, FileSystem } from './file-system.js'
+import type { Target } from './replace.js'
+import type { Walk } from './walk.js'
+
+/** Number of files larger than one read that are copied at a time. Each has several reads and writes in memory. */
+const LARGE_FILE_CONCURRENCY = 4
+/** Mtimes that differ by less than this count as equal, because file systems round them differently. */
+const MTIME_TOLERANCE_MS = 1
+/** Bits of the mode that are copied. Setuid, setgid and sticky are not among them. */
+const PERMISSION_BITS = 0o777
+
+export type Action = 'copy' | 'mkdir' | 'delete'
+
+export interface CopyOptions {
+  readonly source: FileSystem
+  readonly destination: FileSystem
+  readonly walk: Walk
+  /** Whether to skip files with the same size and mtime, and symbolic links with the same target. */
+  readonly skipUnchanged?: boolean
+  /** Whether to delete the entries of the destination that the source lacks, or has with another type. */
+  readonly delete?: boolean
+  /** Whether only to report the changes. */
+  readonly dryRun?: boolean
+  /** Called after each change of the destination. */
+  readonly onChange?: (action: Action, path: string) => Promise<void>
+}
+
+/** An entry of the source, with its path there and its name in the destination. */
+export interface Source extends Entry {
+  /** Path of the entry. Default: its name in the directory that was listed. */
+  readonly path?: string
+}
+
+interface Directories {
+  readonly from: string
+  readonly to: string
+  /** Whether this copy has created the destination, which therefore has no old entries. */
+  readonly isNew: boolean
+}
+
+const refusal = (message: string, exitCode: number): ToolError => new ToolError(message, { exitCode })
+
+/** Code points that HFS+ ignores in names. */
+const IGNORED = /[\u200c-\u200f\u202a-\u202e\u206a-\u206f\ufeff]/g
+
+/** Returns a key that is equal for the names that a case-insensitive disk takes for the same. */
+const fold = (name: string): string => name.replace(IGNORED, '').normalize('NFD').toLowerCase().toUpperCase()
+
+/** Returns whether an entry of the destination has to be deleted before a source of this type can take its place. */
+function isInTheWay(existing: FileStats, source: FileStats): boolean {
+  const type = typeOf(existing)
+  return typeOf(source) === 'directory' ? type !== 'directory' : type !== 'file' && type !== 'symlink'
+}
+
+const isCopyable = (stats: FileStats): boolean => ['file', 'directory', 'symlink'].includes(typeOf(stats))
+
+/** One copy of files and trees. Errors of single files go to the Walk, and the methods throw the others. */
+export class TreeCopy {
+  /** Running totals. `files` counts the copied files and symbolic links, and `bytes` includes holes. */
+  readonly totals = { files: 0, bytes: 0, directories: 0, unchanged: 0, unchangedBytes: 0, deleted: 0 }
+  readonly #options: CopyOptions
+  readonly #largeFiles = new Semaphore(LARGE_FILE_CONCURRENCY)
+
+  constructor(options: CopyOptions) {
+    this.#options = options
+  }
+
+  /** Copies files and directories into an existing directory. */
+  copyInto(sources: readonly Required<Source>[], directory: string): Promise<void> {
+    return this.#copyEntries(sources, { from: '', to: directory, isNew: false }, true)
+  }
+
+  /**
+   * Copies the content of one directory into another, which is created if it is missing. The two paths themselves may be
+   * symbolic links.
+   */
+  async copyContent(from: string, to: string): Promise<void> {
+    const { source, destination } = this.#options
+    const stats = await source.stat(from)
+    if (typeOf(stats) !== 'directory') throw refusal(`${from} is not a directory`, Errno.ENOTDIR)
+    const existing = await ifExists(destination.stat(to))
+    if (existing !== undefined && typeOf(existing) !== 'directory') {
+      throw refusal(`${to} is not a directory`, Errno.ENOTDIR)
+    }
+    await this.#copyDirectory({ from, to, isNew: existing === undefined }, stats)
+  }
+
+  async #copyDirectory(directories: Directories, stats: FileStats): Promise<void> {
+    const { source, destination, dryRun = false } = this.#options
+    const { from, to, isNew } = directories
+    if (isNew) {
+      // The owner must be able to fill the directory, also in a later sync.
+      if (!dryRun) await destination.mkdir(to, (stats.mode & PERMISSION_BITS) | 0o700)
+      this.totals.directories++
+      await this.#options.onChange?.('mkdir', to)
+    } else if (this.#options.delete === true) await this.#deleteExtraneous(directories, stats)
+    await this.#copyEntries(source.list(from), directories, false)
+    if (isNew && !dryRun) await destination.setMtime(to, stats.mtimeMs)
+  }
+
+  /** @param mayRepeat whether the same name may occur twice, which it cannot in a listing */
+  async #copyEntries(
+    entries: AsyncIterable<Source> | Iterable<Source>,
+    directories: Directories,
+    mayRepeat: boolean
+  ): Promise<void> {
+    const { source, destination, walk, dryRun = false } = this.#options
+    const { from, to } = directories
+    const folds = await destination.foldsNames(to, { dryRun })
+    // Names are remembered only where they can collide, so that a huge directory needs no memory.
+    const taken = folds || mayRepeat ? new Set<string>() : undefined
+    await walk.forEach(
+      entries,
+      ({ name, path = joinPath(from, name) }) => `cannot copy ${path}`,
+      async entry => {
+        const path = childPath(destination, to, entry.name)
+        const key = folds ? fold(entry.name) : entry.name
+        if (taken?.has(key) === true) throw refusal(`another file is copied to ${path}`, Errno.EEXIST)
+        taken?.add(key)
+        await this.#copyEntry(entry, entry.path ?? childPath(source, from, entry.name), path, directories)
+      }
+    )
+  }
+
+  async #copyEntry(entry: Entry, from: string, to: string, parent: Directories): Promise<void> {
+    const { source, destination, dryRun = false } = this.#options
+    const stats = entry.stats ?? (await source.lstat(from))
+    const type = typeOf(stats)
+    if (!isCopyable(stats)) throw refusal(`it is a ${type}`, Errno.EOPNOTSUPP)
+    if ((type === 'directory') !== entry.isDirectory) throw changedError()
+    let existing = parent.isNew ? undefined : await ifExists(destination.lstat(to))
+    if (existing !== undefined && isInTheWay(existing, stats)) {
+      if (!dryRun || this.#options.delete !== true) {
+        throw refusal(`${to} is a ${typeOf(existing)}, which a ${type} does not replace`, Errno.EEXIST)
+      }
+      // A real run would have deleted it by now.
+      existing = undefined
+    }
+    if (type === 'directory') return this.#copyDirectory({ from, to, isNew: existing === undefined }, stats)
+    if (existing !== undefined && (await this.#isUnchanged(from, stats, to, existing))) {
+      this.totals.unchanged++
+      if (type === 'file') this.totals.unchangedBytes += stats.size
+      return
+    }
+    const target = { fs: destination, directory: parent.to, path: to }
+    if (dryRun) this.totals.bytes += type === 'file' ? stats.size : 0
+    else if (type === 'file') await this.#copyFile(from, stats, target, existing)
+    else await replaceWith(target, async temporary => destination.symlink(await source.readlink(from), temporary))
+    this.totals.files++
+    await this.#options.onChange?.('copy', to)
+  }
+
+  async #isUnchanged(from: string, stats: FileStats, to: string, existing: FileStats): Promise<boolean> {
+    const { source, destination, skipUnchanged = false } = this.#options
+    if (!skipUnchanged || typeOf(stats) !== typeOf(existing)) return false
+    if (typeOf(stats) === 'symlink') return (await source.readlink(from)) === (await destination.readlink(to))
+    return stats.size === existing.size && Math.abs(stats.mtimeMs - existing.mtimeMs) < MTIME_TOLERANCE_MS
+  }
+
+  async #copyFile(from: string, listed: FileStats, target: Target, existing: FileStats | undefined): Promise<void> {
+    const { source, walk } = this.#options
+    const slots = listed.size > READ_BYTES ? this.#largeFiles : undefined
+    await slots?.acquire()
+    try {
+      walk.signal.throwIfAborted()
+      const file = await source.open(from)
+      try {
+        // The size in a listing may be behind that of a writer.
+        const before = await file.stat()
+        if (typeOf(before) !== 'file') throw changedError()
+        const finish = async (): Promise<FileStats> => {
+          const after = await file.stat()
+          if (after.size !== before.size || after.mtimeMs !== before.mtimeMs) throw changedError()
+          return before
+        }
+        const extents = this.#counted(file.read(before.size), before.size)
+        const mode = before.mode & PERMISSION_BITS
+        await replaceFile(target, { mode, extents, finish, replaces: existing !== undefined }, walk.signal)
+      } finally {
+        await file.close()
+      }
+    } finally {
+      slots?.release()
+    }
+  }
+
+  async *#counted(extents: AsyncIterable<Extent>, size: number): AsyncGenerator<Extent, void, undefined> {
+    let position = 0
+    for await (const extent of extents) {
+      const end = extent.offset + extent.data.length
+      if (end > size) throw changedError()
+      yield extent
+      this.totals.bytes += end - position
+      position = end
+    }
+    this.totals.bytes += size - position
+  }
+
+  /**
+   * Deletes the entries of one directory that the source does not have. The evidence is the ENOENT for that very name,
+   * from a directory that can be listed and is still in its place. Absence from a listing is never the reason.
+   */
+  async #deleteExtraneous({ from, to }: Directories, directory: FileStats): Promise<void> {
+    const { source, destination, walk, dryRun = false } = this.#options
+    const onRemoved = async (path: string): Promise<void> => {
+      this.totals.deleted++
+      await this.#options.onChange?.('delete', path)
+    }
+    let listing: Promise<void> | undefined
+    await walk.forEach(
+      destination.list(to),
+      ({ name }) => `not deleting ${joinPath(to, name)}`,
+      async entry => {
+        const path = childPath(destination, to, entry.name)
+        const original = await ifExists(source.lstat(childPath(source, from, entry.name)))
+        if (original !== undefined) {
+          if (!isCopyable(original) || !isInTheWay(entry.stats ?? (await destination.lstat(path)), original)) return
+        }
+        await (listing ??= readToEnd(source.list(from), walk.signal))
+        if ((await source.stat(from)).ino !== directory.ino) throw refusal(`${from} was replaced`, Errno.ESTALE)
+        await removeTree({ fs: destination, walk, dryRun, onRemoved }, path, entry)
+      }
+    )
+  }
+}
+
+const changedError = (): ToolError => refusal('it changed while it was being copied', Errno.EAGAIN)
+
+async function readToEnd(entries: AsyncIterable<Entry>, signal: AbortSignal): Promise<void> {
+  await forEachConcurrent(entries, () => (signal.aborted ? Promise.reject(signal.reason as Error) : Promise.resolve()))
+}

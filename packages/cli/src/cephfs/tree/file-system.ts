@@ -1,0 +1,109 @@
+/*
+  The operations that copying and removing a tree needs. local.ts and remote.ts implement them.
+*/
+import { Errno } from '@cephwire/codec'
+import { ToolError } from '../../tool-error.js'
+
+/** The subset of `fs.Stats` that the tree operations read. */
+export interface FileStats {
+  readonly ino: number
+  readonly mode: number
+  readonly size: number
+  readonly mtimeMs: number
+}
+
+export interface Entry {
+  readonly name: string
+  readonly isDirectory: boolean
+  /** Result of `lstat`, if the listing includes it. */
+  readonly stats?: FileStats
+}
+
+/** A range of a file's data. */
+export interface Extent {
+  readonly offset: number
+  readonly data: Uint8Array
+}
+
+export interface SourceFile {
+  stat(): Promise<FileStats>
+  /** Yields the first `size` bytes in ascending order. Holes may be left out. */
+  read(size: number): AsyncIterable<Extent>
+  close(): Promise<void>
+}
+
+export interface NewFile {
+  /** Writes all bytes of an extent. Several writes may be in flight. */
+  write(extent: Extent): Promise<void>
+  truncate(size: number): Promise<void>
+  sync(): Promise<void>
+  close(): Promise<void>
+}
+
+/** The local disk or CephFS. Paths and names are byte strings, as `decodeByteString()` returns them. */
+export interface FileSystem {
+  /** Returns the reason why an entry cannot have this name, or undefined if it can. */
+  refuseName(name: string): string | undefined
+  /**
+   * Returns whether a directory takes names that differ in case or Unicode normalization for the same name. A dry run gets
+   * a guess, because finding out takes a write.
+   */
+  foldsNames(directory: string, options: { readonly dryRun: boolean }): Promise<boolean>
+  list(directory: string): AsyncIterable<Entry>
+  stat(path: string): Promise<FileStats>
+  lstat(path: string): Promise<FileStats>
+  readlink(path: string): Promise<string>
+  open(path: string): Promise<SourceFile>
+  /** Creates a file. Fails with EEXIST if the name exists, also as a symbolic link. */
+  create(path: string, mode: number): Promise<NewFile>
+  symlink(target: string, path: string): Promise<void>
+  mkdir(path: string, mode: number): Promise<void>
+  setMtime(path: string, mtimeMs: number): Promise<void>
+  rename(from: string, to: string): Promise<void>
+  unlink(path: string): Promise<void>
+  rmdir(path: string): Promise<void>
+}
+
+/** File types by the S_IFMT bits of the mode, each with its letter in `ls -l`. */
+const fileTypes = {
+  0o010000: ['fifo', 'p'],
+  0o020000: ['character device', 'c'],
+  0o040000: ['directory', 'd'],
+  0o060000: ['block device', 'b'],
+  0o100000: ['file', '-'],
+  0o120000: ['symlink', 'l'],
+  0o140000: ['socket', 's']
+} as const
+const S_IFMT = 0o170000
+
+export type FileType = (typeof fileTypes)[keyof typeof fileTypes][0] | 'special file'
+
+const lookUpType = ({ mode }: Pick<FileStats, 'mode'>): readonly [FileType, string] =>
+  (fileTypes as Readonly<Record<number, readonly [FileType, string]>>)[mode & S_IFMT] ?? ['special file', '?']
+
+export const typeOf = (stats: Pick<FileStats, 'mode'>): FileType => lookUpType(stats)[0]
+export const typeLetterOf = (stats: Pick<FileStats, 'mode'>): string => lookUpType(stats)[1]
+
+/** Appends a name to a path. Unlike `path.join()` it keeps `..`, whose meaning depends on symbolic links. */
+export const joinPath = (directory: string, name: string): string =>
+  directory.endsWith('/') ? directory + name : `${directory}/${name}`
+
+/**
+ * Returns the path of an entry of a directory. Every name from a listing becomes a path only through this function.
+ * @throws ToolError if the name would lead anywhere else, or the file system cannot have it
+ */
+export function childPath(fs: FileSystem, directory: string, name: string): string {
+  const reason = /^\.{0,2}$|[/\0]/.test(name) ? 'it is not a file name' : fs.refuseName(name)
+  if (reason === undefined) return joinPath(directory, name)
+  throw new ToolError(`refusing the name ${JSON.stringify(name)}: ${reason}`, { exitCode: Errno.EINVAL })
+}
+
+/** Awaits a call, and returns undefined if it fails with ENOENT. */
+export async function ifExists<T>(call: Promise<T>): Promise<T | undefined> {
+  try {
+    return await call
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
+    throw error
+  }
+}

@@ -1,0 +1,108 @@
+import { randomBytes } from 'node:crypto'
+import { constants, promises as fs } from 'node:fs'
+import { decodeByteString, encodeByteString } from '@cephwire/codec'
+import { toBuffer } from '@cephwire/internal'
+import { ifExists, joinPath } from './file-system.js'
+import type { FileHandle } from 'node:fs/promises'
+import type { Extent, FileSystem, NewFile } from './file-system.js'
+
+/** Size of one read of a local file in bytes. It is the default object size of CephFS. */
+export const READ_BYTES: number = 4 * 1024 * 1024
+
+// eslint-disable-next-line no-control-regex -- Windows forbids control characters
+const WINDOWS_FORBIDDEN = /[\0-\x1f\\:*?"<>|]|[. ]$|\p{Cs}/u
+const WINDOWS_DEVICE = /^(?:con|prn|aux|nul|conin\$|conout\$|(?:com|lpt)[\d¹²³]) *(?:\.|$)/i
+
+/** Converts a path to bytes, because Node would replace the bytes of a string that are not valid UTF-8. */
+const raw = (path: string): Buffer => toBuffer(encodeByteString(path))
+
+/**
+ * Returns the local disk as a FileSystem.
+ * @param platform the platform whose rules for names apply
+ */
+export function localFileSystem(platform: NodeJS.Platform = process.platform): FileSystem {
+  const foldsByDevice = new Map<number, Promise<boolean>>()
+  return {
+    refuseName(name) {
+      const isForbidden = platform === 'win32' && (WINDOWS_FORBIDDEN.test(name) || WINDOWS_DEVICE.test(name))
+      return isForbidden ? 'Windows does not allow it' : undefined
+    },
+    async foldsNames(directory, { dryRun }) {
+      const usually = platform === 'win32' || platform === 'darwin'
+      if (dryRun) return usually
+      const { dev } = await fs.stat(raw(directory))
+      // The probe fails in a read-only directory, in which a copy reports its own errors.
+      const folds = foldsByDevice.get(dev) ?? probeFolding(directory).catch(() => usually)
+      foldsByDevice.set(dev, folds)
+      return folds
+    },
+    async *list(directory) {
+      // Node's types lack this encoding for opendir().
+      for await (const entry of await fs.opendir(raw(directory), { encoding: 'buffer' as BufferEncoding })) {
+        yield { name: decodeByteString(entry.name as unknown as Buffer), isDirectory: entry.isDirectory() }
+      }
+    },
+    stat: path => fs.stat(raw(path)),
+    lstat: path => fs.lstat(raw(path)),
+    readlink: async path => decodeByteString(await fs.readlink(raw(path), 'buffer')),
+    async open(path) {
+      // Opening would block if the file has been replaced by a FIFO. Windows has no such flag, which then counts as 0.
+      const file = await fs.open(raw(path), constants.O_RDONLY | constants.O_NONBLOCK)
+      return { stat: () => file.stat(), read: size => readExtents(file, size), close: () => file.close() }
+    },
+    create: async (path, mode) => newFile(await fs.open(raw(path), 'wx', mode)),
+    // Without a type, Node on Windows visits the target, which may be a share on another host.
+    symlink: (target, path) => fs.symlink(raw(target), raw(path), 'file'),
+    mkdir: (path, mode) => fs.mkdir(raw(path), mode),
+    // Node takes a negative number, but not a negative string, for the current time.
+    setMtime: (path, mtimeMs) => fs.utimes(raw(path), new Date(), String(mtimeMs / 1000)),
+    rename: (from, to) => fs.rename(raw(from), raw(to)),
+    unlink: path => fs.unlink(raw(path)),
+    rmdir: path => fs.rmdir(raw(path))
+  }
+}
+
+/** Creates a file, and returns whether it is also found in another case or Unicode normalization. */
+async function probeFolding(directory: string): Promise<boolean> {
+  const name = `.cephwire-${randomBytes(8).toString('hex')}-\u00e9.partial`
+  const pathOf = (spelling: string): Buffer => raw(joinPath(directory, spelling))
+  await fs.writeFile(pathOf(name), '', { flag: 'wx' })
+  try {
+    const spellings = [name.replace('partial', 'PARTIAL'), name.normalize('NFD')]
+    const found = await Promise.all(spellings.map(spelling => ifExists(fs.lstat(pathOf(spelling)))))
+    return found.some(stats => stats !== undefined)
+  } finally {
+    await fs.unlink(pathOf(name))
+  }
+}
+
+async function* readExtents(file: FileHandle, size: number): AsyncGenerator<Extent, void, undefined> {
+  for (let offset = 0; ;) {
+    // Files such as those in /proc have more bytes than their size says. One more byte reveals that.
+    const length = size - offset > READ_BYTES ? READ_BYTES : size - offset + 1
+    const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(length), 0, length, offset)
+    if (bytesRead === 0) return
+    yield { offset, data: buffer.subarray(0, bytesRead) }
+    offset += bytesRead
+    if (offset >= size) return
+  }
+}
+
+/** The methods for writing that a FileHandle of Node and one of CephFS share. */
+interface WritableHandle extends Omit<NewFile, 'write'> {
+  write(data: Uint8Array, offset: number, length: number, position: number): Promise<{ bytesWritten: number }>
+}
+
+/** Wraps a handle so that a short write, as on a disk that is almost full, is continued. */
+export function newFile(handle: WritableHandle): NewFile {
+  return {
+    async write({ offset, data }) {
+      for (let at = 0; at < data.length;) {
+        at += (await handle.write(data, at, data.length - at, offset + at)).bytesWritten
+      }
+    },
+    truncate: size => handle.truncate(size),
+    sync: () => handle.sync(),
+    close: () => handle.close()
+  }
+}

@@ -1,0 +1,43 @@
+import { newFile } from './local.js'
+import type { CephFs } from '@cephwire/fs'
+import type { FileSystem } from './file-system.js'
+
+export const SNAPSHOT_DIRECTORY = '.snap'
+
+/** Returns CephFS as a FileSystem. */
+export function remoteFileSystem(fs: CephFs): FileSystem {
+  return {
+    // Creating and removing directories below this name would create and remove snapshots.
+    refuseName: name => (name === SNAPSHOT_DIRECTORY ? 'CephFS reserves it for snapshots' : undefined),
+    // The MDS refuses this client's changes in directories that ignore case.
+    foldsNames: () => Promise.resolve(false),
+    async *list(directory) {
+      for await (const entry of await fs.opendir(directory)) {
+        yield { name: entry.name, isDirectory: entry.isDirectory(), stats: entry.stats }
+      }
+    },
+    stat: path => fs.stat(path),
+    lstat: path => fs.lstat(path),
+    readlink: path => fs.readlink(path),
+    async open(path) {
+      const file = await fs.open(path, 'r')
+      return {
+        stat: () => file.stat(),
+        async *read(size) {
+          if (size > 0) yield* file.readSparse({ end: size - 1 })
+        },
+        close: () => file.close()
+      }
+    },
+    create: async (path, mode) => newFile(await fs.open(path, 'wx', mode)),
+    symlink: (target, path) => fs.symlink(target, path),
+    async mkdir(path, mode) {
+      await fs.mkdir(path, { mode })
+    },
+    // CephFS has no times before 1970.
+    setMtime: (path, mtimeMs) => fs.utimes(path, new Date(), Math.max(0, mtimeMs) / 1000),
+    rename: (from, to) => fs.rename(from, to),
+    unlink: path => fs.unlink(path),
+    rmdir: path => fs.rmdir(path)
+  }
+}

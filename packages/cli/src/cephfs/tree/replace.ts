@@ -1,0 +1,91 @@
+/*
+  Atomic replacement of one file: the new file gets its name only when it is complete
+*/
+import { randomBytes } from 'node:crypto'
+import { forEachConcurrent, isAllZero } from '@cephwire/internal'
+import { joinPath } from './file-system.js'
+import type { Extent, FileSystem } from './file-system.js'
+
+/** Granularity of hole detection: a block of this many zero bytes is not written. */
+const HOLE_BLOCK_BYTES = 64 * 1024
+/** Number of writes in flight for one file. */
+const WRITE_CONCURRENCY = 4
+
+/** Location of a file that is about to be written. */
+export interface Target {
+  readonly fs: FileSystem
+  readonly directory: string
+  readonly path: string
+}
+
+export interface Content {
+  /** Permission bits, before the umask. */
+  readonly mode: number
+  readonly extents: AsyncIterable<Extent>
+  /** Called after the last extent. Returns the size and mtime of the file, or throws to discard it. */
+  readonly finish: () => Promise<{ readonly size: number; readonly mtimeMs?: number }>
+  /** Whether an old file is replaced, in which case the new file is flushed to disk first. */
+  readonly replaces: boolean
+}
+
+/** Writes a file under a temporary name and renames it. After an error or an abort, the old file is unchanged. */
+export function replaceFile(target: Target, content: Content, signal: AbortSignal): Promise<void> {
+  const { fs } = target
+  return replaceWith(target, async temporary => {
+    const file = await fs.create(temporary, content.mode)
+    let mtimeMs: number | undefined
+    try {
+      let end = 0
+      const write = (extent: Extent): Promise<void> => {
+        end = extent.offset + extent.data.length
+        return file.write(extent)
+      }
+      await forEachConcurrent(withoutZeros(content.extents, signal), write, WRITE_CONCURRENCY)
+      // An interrupted stdin looks like one that has ended.
+      signal.throwIfAborted()
+      const result = await content.finish()
+      mtimeMs = result.mtimeMs
+      if (end < result.size) await file.truncate(result.size)
+      if (content.replaces) await file.sync()
+    } catch (error) {
+      await file.close().catch(() => undefined)
+      throw error
+    }
+    await file.close()
+    // Closing may write, so the time is set afterwards.
+    if (mtimeMs !== undefined) await fs.setMtime(temporary, mtimeMs)
+  })
+}
+
+/** Calls `create` with a temporary path beside the target, and renames that path to the target. */
+export async function replaceWith(
+  { fs, directory, path }: Target,
+  create: (temporary: string) => Promise<void>
+): Promise<void> {
+  const temporary = joinPath(directory, `.cephwire-${randomBytes(8).toString('hex')}.partial`)
+  try {
+    await create(temporary)
+    await fs.rename(temporary, path)
+  } catch (error) {
+    // The first error is the one to report. A file that stays behind is recognizable by its name.
+    await fs.unlink(temporary).catch(() => undefined)
+    throw error
+  }
+}
+
+/** Splits extents at blocks of zeros, and leaves those blocks out. */
+async function* withoutZeros(
+  extents: AsyncIterable<Extent>,
+  signal: AbortSignal
+): AsyncGenerator<Extent, void, undefined> {
+  for await (const { offset, data } of extents) {
+    signal.throwIfAborted()
+    let start = 0
+    for (let at = 0; at < data.length; at += HOLE_BLOCK_BYTES) {
+      if (!isAllZero(data.subarray(at, at + HOLE_BLOCK_BYTES))) continue
+      if (at > start) yield { offset: offset + start, data: data.subarray(start, at) }
+      start = at + HOLE_BLOCK_BYTES
+    }
+    if (start < data.length) yield { offset: offset + start, data: data.subarray(start) }
+  }
+}

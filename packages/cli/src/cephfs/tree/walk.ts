@@ -1,0 +1,161 @@
+/*
+  Concurrency and error handling of the operations on a tree
+*/
+import { ToolError } from '../../tool-error.js'
+import { childPath, joinPath, typeOf } from './file-system.js'
+import type { FileSystem } from './file-system.js'
+
+/** Number of files that are worked on at a time. */
+const FILE_CONCURRENCY = 32
+/** Number of directories that are walked at a time. */
+const DIRECTORY_CONCURRENCY = 16
+/** Errors that the remaining files would get too. */
+const FATAL_CODES: readonly string[] = ['ENOSPC', 'EDQUOT', 'EROFS']
+
+/** A counting semaphore whose waiters are served in order. */
+export class Semaphore {
+  #free: number
+  readonly #waiters: (() => void)[] = []
+
+  constructor(count: number) {
+    this.#free = count
+  }
+
+  tryAcquire(): boolean {
+    if (this.#free === 0) return false
+    this.#free--
+    return true
+  }
+
+  async acquire(): Promise<void> {
+    if (!this.tryAcquire()) await new Promise<void>(resolve => this.#waiters.push(resolve))
+  }
+
+  release(): void {
+    const next = this.#waiters.shift()
+    if (next === undefined) this.#free++
+    else next()
+  }
+}
+
+/** Returns whether an error concerns only one file, unlike a timeout, an eviction or a full disk. */
+function concernsOneFile(error: unknown): boolean {
+  const { code = '' } = error as NodeJS.ErrnoException
+  return error instanceof ToolError || (/^E[A-Z\d]+$/.test(code) && !FATAL_CODES.includes(code))
+}
+
+/** Receives the error of one file. `what` is a phrase such as `cannot copy /a`. */
+export type FailureHandler = (what: string, error: unknown) => Promise<void> | void
+
+/** One run over a tree. It continues after the error of a file, and stops after any other error or an abort. */
+export class Walk {
+  /** Signal that is aborted when the walk has to stop. Its reason is the error. */
+  readonly signal: AbortSignal
+  readonly #stop = new AbortController()
+  readonly #onFailure: FailureHandler
+  readonly #files = new Semaphore(FILE_CONCURRENCY)
+  readonly #directories = new Semaphore(DIRECTORY_CONCURRENCY - 1)
+
+  constructor(signal: AbortSignal, onFailure: FailureHandler) {
+    this.signal = AbortSignal.any([signal, this.#stop.signal])
+    this.#onFailure = onFailure
+  }
+
+  /**
+   * Runs a task for each entry of a listing, and waits for all of them, also after an error. The listing is read only as
+   * fast as tasks start. Only the task of a directory may call this method again.
+   *
+   * @param describe returns the phrase with which the error of an entry is reported
+   * @throws the error of the listing, or the error that stopped the walk
+   */
+  async forEach<T extends { readonly isDirectory: boolean }>(
+    entries: AsyncIterable<T> | Iterable<T>,
+    describe: (entry: T) => string,
+    task: (entry: T) => Promise<unknown>
+  ): Promise<void> {
+    const running = new Set<Promise<void>>()
+    const attempt = async (entry: T): Promise<void> => {
+      try {
+        this.signal.throwIfAborted()
+        await task(entry)
+      } catch (error) {
+        await this.#report(describe(entry), error)
+      }
+    }
+    const start = (entry: T, slots: Semaphore): void => {
+      const done: Promise<void> = attempt(entry).then(() => {
+        slots.release()
+        running.delete(done)
+      })
+      running.add(done)
+    }
+    try {
+      for await (const entry of entries) {
+        if (this.signal.aborted) break
+        if (!entry.isDirectory) {
+          await this.#files.acquire()
+          start(entry, this.#files)
+        } else if (this.#directories.tryAcquire()) start(entry, this.#directories)
+        // Waiting for a slot would deadlock, because the ancestors of this directory may hold all of them.
+        else await attempt(entry)
+      }
+    } finally {
+      await Promise.all(running)
+    }
+    this.signal.throwIfAborted()
+  }
+
+  async #report(what: string, error: unknown): Promise<void> {
+    if (this.signal.aborted) return
+    try {
+      if (concernsOneFile(error)) await this.#onFailure(what, error)
+      else this.#stop.abort(error)
+    } catch (outputError) {
+      this.#stop.abort(outputError)
+    }
+  }
+}
+
+export interface Removal {
+  readonly fs: FileSystem
+  readonly walk: Walk
+  /** Whether only to report what would be removed. */
+  readonly dryRun: boolean
+  readonly onRemoved: (path: string) => Promise<void> | void
+}
+
+/** Removes a file, or a directory with everything in it. Symbolic links are not followed. */
+export async function removeTree(removal: Removal, path: string, entry: { isDirectory: boolean }): Promise<void> {
+  const { fs, walk, dryRun, onRemoved } = removal
+  if (entry.isDirectory) {
+    await walk.forEach(
+      fs.list(path),
+      ({ name }) => `cannot remove ${joinPath(path, name)}`,
+      child => removeTree(removal, childPath(fs, path, child.name), child)
+    )
+  }
+  if (!dryRun) await (entry.isDirectory ? fs.rmdir(path) : fs.unlink(path))
+  await onRemoved(path)
+}
+
+/** Returns the total size in bytes of the regular files at and below some paths. Unreadable files are left out. */
+export async function measureTrees(fs: FileSystem, paths: readonly string[], signal: AbortSignal): Promise<number> {
+  const walk = new Walk(signal, () => undefined)
+  let bytes = 0
+  const measure = (directory: string): Promise<void> =>
+    walk.forEach(fs.list(directory), String, async entry => {
+      const path = childPath(fs, directory, entry.name)
+      if (entry.isDirectory) await measure(path)
+      else {
+        const stats = entry.stats ?? (await fs.lstat(path))
+        if (typeOf(stats) === 'file') bytes += stats.size
+      }
+    })
+  for (const path of paths) {
+    signal.throwIfAborted()
+    const stats = await fs.stat(path)
+    if (typeOf(stats) === 'directory') await measure(path)
+    else bytes += stats.size
+  }
+  return bytes
+}

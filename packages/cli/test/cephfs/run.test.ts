@@ -1,0 +1,53 @@
+import { run } from '@cephwire/cli'
+import { createTestCluster } from '@cephwire/test-monitor'
+import { expect } from 'chai'
+import { formatMode } from '../../src/cephfs/list.js'
+import { temporaryDirectory } from '../support/files.js'
+import { fakeIo } from '../support/io.js'
+
+describe('the command line of cephwire cephfs', () => {
+  const mistakes: readonly (readonly [args: readonly string[], message: string])[] = [
+    [['get', '/a'], 'get needs more arguments\nusage: cephwire cephfs get PATH... LOCAL'],
+    [['ls', '/a', '/b'], 'ls does not accept the extra argument "/b"'],
+    [['sync', 'put', 'a', '', '--delete'], 'sync put has an empty argument'],
+    [['sync'], 'sync needs a subcommand: sync get, sync put'],
+    [['setfattr', '-x', '/a', 'user.a', 'value'], 'setfattr does not accept the extra argument "value"'],
+    [['rm', '-r', '/a', '--root', ''], '--root needs a value'],
+    [['rm', '-r', '/a', '--root', '/b', '--root', '/c'], '--root is given twice'],
+    [['rm', '/a', '--client_mountpoint=/b'], 'use --root instead of the option client_mountpoint'],
+    [['rm', '-rf', '/a'], 'unknown flag -rf'],
+    [['ls', '-f', 'xml'], '--format takes plain, json or json-pretty'],
+    [['ls', '--uid', '4294967295'], '--uid takes a number from 0 to 4294967294'],
+    [['quota', '/a', '--max-bytes', '1.5G'], "Invalid value for --max-bytes: '1.5G'"]
+  ]
+  for (const [args, message] of mistakes) {
+    it(`"cephfs ${args.join(' ')}" is refused before a connection is made`, async () => {
+      const io = fakeIo({ env: { CEPH_CONF: '/nowhere/ceph.conf' } })
+      expect(await run(['cephfs', ...args], io)).to.equal(1)
+      expect(io.stderr.text()).to.include(message)
+    })
+  }
+})
+
+describe('cephwire cephfs on a cluster without a file system', () => {
+  const path = temporaryDirectory()
+
+  it('`cephfs ls` says at once that the cluster has no file system', async () => {
+    const cluster = await createTestCluster({ monitors: 1 })
+    try {
+      const io = fakeIo()
+      expect(await run(['-c', await cluster.writeConf(path('.')), 'cephfs', 'ls'], io), io.stderr.text()).to.equal(2)
+      expect(io.stderr.text()).to.match(/^cephfs: .*no file system.*\n$/i)
+    } finally {
+      await cluster.close()
+    }
+  }).timeout(5000)
+})
+
+describe('formatMode()', () => {
+  it('formatMode() prints the type, the permissions, setuid, setgid and sticky as `ls -l` does', () => {
+    const modes = [0o100644, 0o42755, 0o41777, 0o120777, 0o107000, 0o10600]
+    const texts = ['-rw-r--r--', 'drwxr-sr-x', 'drwxrwxrwt', 'lrwxrwxrwx', '---S--S--T', 'prw-------']
+    expect(modes.map(formatMode)).to.deep.equal(texts)
+  })
+})

@@ -1,0 +1,151 @@
+import { spawn } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import * as fs from 'node:fs'
+import { run } from '@cephwire/cli'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { expect } from 'chai'
+import { temporaryDirectory } from '../support/files.js'
+import { brokenOutput, fakeIo } from '../support/io.js'
+import { readTree, writeTree } from '../support/trees.js'
+import type { Cluster } from '@cephwire/tools/ceph'
+
+const main = new URL('../../src/main.ts', import.meta.url).pathname
+const MIB = 1024 * 1024
+const programs = ['ceph-mon', 'ceph-osd', 'ceph-mds'] as const
+
+for (const release of releasesUnderTest()) {
+  describeWithCeph(`cephwire cephfs (${release})`, { release, programs }, function () {
+    this.timeout(120_000)
+    const local = temporaryDirectory()
+    let cluster: Cluster
+    let sessions: () => Promise<unknown>
+    let connection: readonly string[]
+
+    before(async () => {
+      cluster = await startCluster({ release, monitors: 1, osds: 1, mds: 1 })
+      const fileSystem = await cluster.createFileSystem('a')
+      sessions = () => fileSystem.admin(0, 'session ls')
+      connection = ['-c', cluster.conf, '-k', cluster.keyring]
+    })
+    afterEach(async () => expect(await sessions(), 'sessions left behind').to.deep.equal([]))
+    after(() => cluster.stop())
+
+    /** Runs a command line, checks its exit code, and returns stdout, or stderr after a failure. */
+    async function cephfs(line: string, exitCode = 0, io = fakeIo()): Promise<string> {
+      expect(await run([...connection, 'cephfs', ...line.split(' ')], io), `${line}: ${io.stderr.text()}`).to.equal(
+        exitCode
+      )
+      return (exitCode === 0 ? io.stdout : io.stderr).text()
+    }
+    const json = async (line: string): Promise<unknown> => JSON.parse(await cephfs(`${line} -f json`)) as unknown
+    const write = (path: string, content: string | Uint8Array, exitCode = 0): Promise<string> =>
+      cephfs(`put - ${path}`, exitCode, fakeIo({ stdin: Buffer.from(content) }))
+
+    it('a tree survives put -r and get -r with its links, holes and mtimes, and libcephfs reads the same', async () => {
+      const many = Object.fromEntries(Array.from({ length: 50 }, (_, i) => [`f${i}`, `file ${i}`]))
+      writeTree(local('tree'), { many, empty: '', none: {}, link: '-> many/f1' })
+      const large = Buffer.concat([randomBytes(5 * MIB), Buffer.alloc(9 * MIB), Buffer.from('end'), Buffer.alloc(MIB)])
+      fs.writeFileSync(local('tree/large'), large)
+      await cephfs(`put -r ${local('tree')} /tree`)
+      await cephfs(`get -r /tree ${local('back')}`)
+      expect(fs.readFileSync(local('back/large')).equals(large)).to.equal(true)
+      expect(fs.statSync(local('back/large')).blocks * 512).to.be.below(6 * MIB)
+      expect(await cephfs(`sync get /tree ${local('tree')}`)).to.match(/^0 copied \(0 B\), 53 unchanged/)
+      expect(await cephfs(`sync put ${local('back')} /tree`)).to.match(/^0 copied \(0 B\), 53 unchanged/)
+      for (const name of ['tree/large', 'back/large']) fs.rmSync(local(name))
+      expect(readTree(local('back'))).to.deep.equal(readTree(local('tree')))
+      const { stdout } = await cluster.python(`
+import cephfs, sys
+fs = cephfs.LibCephFS(conffile=sys.argv[1])
+fs.mount()
+print(fs.read(fs.open('/tree/link', 'r'), 0, 100), fs.stat('/tree/large').st_size)
+fs.shutdown()`)
+      expect(stdout.toString()).to.equal(`b'file 1' ${large.length}\n`)
+    })
+
+    it('mkdir, mv, ls, stat, cat, du and rm work on files, and report each path that fails', async () => {
+      await cephfs('mkdir -p /files/d /files/e')
+      await write('/files/a', 'hello')
+      await cephfs('mv /files/a /files/d')
+      await cephfs('mv /files/d/a /files/b\x1b')
+      expect(await cephfs('ls /files')).to.equal('b\x1b\nd\ne\n')
+      expect(await cephfs('ls -l /files', 0, fakeIo({ isTTY: true }))).to.match(
+        /^-rw-r--r-- .* 5 \S+ \S+ b\\u\{1b\}\nd/
+      )
+      expect(await json('ls /files')).to.have.lengthOf(3)
+      expect(await json('stat /files/b\x1b')).to.include({ type: 'file', size: 5, mode: '0644' })
+      expect(await cephfs('cat --root /files b\x1b ../b\x1b')).to.equal('hellohello')
+      expect(await cephfs('du /files/b\x1b /files')).to.match(/^SIZE +FILES +DIRS +PATH *\n +5 B +1 +0 .*\n.*\/files/)
+      expect(await cephfs('rm /files/missing /files/d /files/b\x1b', 2)).to.match(/^.*ENOENT.*\n.*is a directory.*\n$/)
+      expect(await cephfs('rm -r --root /files /', 22)).to.include('refusing to remove /')
+      expect(await cephfs('ls /files')).to.equal('d\ne\n')
+      await cephfs('rm -r --force /files /missing')
+      await cephfs('stat /files', 2)
+    })
+
+    it('sync --delete updates a directory, and the old files are restored from its snapshot', async () => {
+      const old = { a: 'old', gone: { b: 'b' } }
+      writeTree(local('v1'), old)
+      writeTree(local('v2'), { a: 'newer', '.snap': { evil: {} } })
+      await cephfs(`sync put ${local('v1')} /sync`)
+      await cephfs('snap create /sync first')
+      expect(await cephfs(`sync put --delete ${local('v2')} /sync`, 22)).to.include('reserves it for snapshots')
+      expect(await cephfs('ls /sync')).to.equal('a\n')
+      await cephfs('rm -r /sync/.snap/first', 30)
+      expect(await cephfs('snap ls /sync')).to.match(/^SNAPID .*\n +\d+ .* first\n$/)
+      await cephfs(`sync get --delete /sync/.snap/first ${local('restored')}`)
+      expect(readTree(local('restored'))).to.deep.equal(old)
+      await cephfs('snap rm /sync first')
+      expect(await json('snap ls /sync')).to.deep.equal([])
+    })
+
+    it('attributes are set, listed and removed, and a put beyond the quota keeps the old file', async () => {
+      await cephfs('mkdir /limited')
+      await cephfs('setfattr /limited user.text hello')
+      await cephfs('setfattr /limited user.binary', 0, fakeIo({ stdin: Uint8Array.of(0, 255) }))
+      expect(await cephfs('getfattr /limited')).to.equal('user.binary=0sAP8=\nuser.text=hello\n')
+      expect(await cephfs('getfattr /limited user.text')).to.equal('hello')
+      await cephfs('setfattr -x /limited user.text')
+      await cephfs('getfattr /limited user.text', 61)
+      expect(await json('quota /limited --max-bytes 1M')).to.include({ max_bytes: MIB, max_files: 0 })
+      await write('/limited/a', 'old')
+      await write('/limited/a', Buffer.alloc(2 * MIB, 1), 122)
+      expect([await cephfs('ls /limited'), await cephfs('cat /limited/a')]).to.deep.equal(['a\n', 'old'])
+    })
+
+    it('a missing file system and a missing root are named in the error', async () => {
+      expect(await cephfs('ls --fs other', 2)).to.include('other')
+      expect(await cephfs('ls --root /nowhere', 2)).to.include('/nowhere')
+    })
+
+    it('a closed pipe fails cat with EPIPE, ends ls quietly, and leaves no session', async () => {
+      await write('/piped', 'data')
+      const closed = (): ReturnType<typeof fakeIo> => {
+        const io = fakeIo()
+        return { ...io, stdout: { ...io.stdout, ...brokenOutput('EPIPE') } }
+      }
+      await cephfs('cat /piped', 32, closed())
+      await cephfs('ls /', 0, closed())
+    })
+
+    it('^C during a put keeps the old file, and leaves neither a temporary file nor a session', async () => {
+      await cephfs('mkdir /interrupted')
+      await write('/interrupted/a', 'old')
+      const node = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', main]
+      const child = spawn(process.execPath, [...node, ...connection, 'cephfs', 'put', '-', '/interrupted/a'])
+      try {
+        const closed = once(child, 'close')
+        // The pipe takes this much only after the command has created its file and begun to read.
+        await new Promise(resolve => child.stdin.write(Buffer.alloc(5 * MIB, 1), resolve))
+        expect(await sessions()).to.have.lengthOf(1)
+        child.kill('SIGINT')
+        expect(await closed).to.deep.equal([4, null])
+      } finally {
+        child.kill('SIGKILL')
+      }
+      expect(await sessions()).to.deep.equal([])
+      expect([await cephfs('ls /interrupted'), await cephfs('cat /interrupted/a')]).to.deep.equal(['a\n', 'old'])
+    })
+  })
+}
