@@ -1,4 +1,4 @@
-import { ServiceId } from '@cephwire/auth'
+import { AuthMethodRejectedError, ServiceId } from '@cephwire/auth'
 import { command, encodeMessage } from '@cephwire/messages'
 import { SessionResetError } from '@cephwire/messenger'
 import { MonClientClosedError, MonTimeoutError, TargetError, connect } from '@cephwire/mon-client'
@@ -57,6 +57,18 @@ describe('MonClient#connectToMds()', () => {
     expect(error.reason).to.equal('unreachable')
     expect(error.message).to.include('mds.a cannot be reached').and.to.include('ECONNREFUSED')
     expect(faults.length).to.be.within(1, 3)
+  })
+
+  it('connectToMds() rejects without a retry if the MDS refuses the client', async () => {
+    const refusal = { kind: 'bad_method', result: -13, allowedMethods: [1], allowedModes: [1] } as const
+    const authenticator = { begin: () => refusal, more: () => refusal }
+    const { addr } = await start({ type: ServiceId.Mds, authenticator: () => authenticator })
+    const onFault = (): never => expect.fail('The client retried')
+    const error = await rejection(
+      client.connectToMds({ name: 'b', addrs: [addr] }, { onFault }),
+      AuthMethodRejectedError
+    )
+    expect(error.code).to.equal('EACCES')
   })
 
   it('the signal of connectToMds() does not end an open session, but closing the client does', async () => {
