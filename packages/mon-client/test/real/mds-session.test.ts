@@ -44,13 +44,21 @@ function send(session: LosslessSession, op: number, seq = 0n): void {
   session.send(encodeMessage(clientSession, { op, seq, metadata: new Map([['root', '/']]), supportedFeatures }))
 }
 
+/** Time after which a reply counts as lost. */
+const REPLY_TIMEOUT_MS = 30_000
+
 async function nextReply(session: LosslessSession): Promise<{ readonly op: number; readonly seq: bigint }> {
-  for await (const message of session) {
-    if (message.type !== clientSession.type) continue
-    const { op, seq } = decodeFront(clientSession, message)
-    return { op, seq }
+  const timer = setTimeout(() => session.destroy(new Error('The MDS did not reply')), REPLY_TIMEOUT_MS)
+  try {
+    for await (const message of session) {
+      if (message.type !== clientSession.type) continue
+      const { op, seq } = decodeFront(clientSession, message)
+      return { op, seq }
+    }
+    throw new Error('The session was closed')
+  } finally {
+    clearTimeout(timer)
   }
-  throw new Error('The session was closed')
 }
 
 async function expectRenewal(session: LosslessSession, seq: bigint): Promise<void> {
