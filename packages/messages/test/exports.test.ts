@@ -1,4 +1,5 @@
 import * as messages from '@cephwire/messages'
+import * as mds from '@cephwire/messages/mds'
 import * as osdOps from '@cephwire/messages/osd-ops'
 import { expect } from 'chai'
 
@@ -63,6 +64,58 @@ describe('@cephwire/messages', () => {
     ])
   })
 
+  it('@cephwire/messages/mds exports exactly the expected names', () => {
+    expect(Object.keys(mds).sort()).to.deep.equal([
+      'CAP_FLAG_AUTH',
+      'Cap',
+      'CapOp',
+      'CapsFlag',
+      'CephfsFeature',
+      'EMPTY_CLIENT_CAPS',
+      'INLINE_NONE',
+      'INO_ROOT',
+      'LeaseAction',
+      'MDS_OP_WRITE',
+      'MdsOp',
+      'OpenFlag',
+      'READDIR_REPLY_BITFLAGS',
+      'ReaddirFlag',
+      'STAT_RSTAT',
+      'SessionOp',
+      'SetattrMask',
+      'SnapOp',
+      'XattrFlag',
+      'clientCapRelease',
+      'clientCaps',
+      'clientLease',
+      'clientQuota',
+      'clientReconnect',
+      'clientReply',
+      'clientRequest',
+      'clientRequestForward',
+      'clientSession',
+      'clientSnap',
+      'decodeMdsMessage',
+      'decodeReplyTrace',
+      'encodeReplyTrace',
+      'fileLayoutCodec',
+      'filepathCodec',
+      'getattrArgs',
+      'getvxattrReplyCodec',
+      'inodeStatCodec',
+      'mdsMessageCodecs',
+      'mkdirArgs',
+      'openArgs',
+      'quotaInfoCodec',
+      'readdirArgs',
+      'readdirReplyCodec',
+      'reconnectDataCodec',
+      'setattrArgs',
+      'setxattrArgs',
+      'snapTraceCodec'
+    ])
+  })
+
   it('@cephwire/messages/osd-ops exports exactly the expected names', () => {
     expect(Object.keys(osdOps).sort()).to.deep.equal([
       'AllocHintFlag',
@@ -113,6 +166,7 @@ describe('@cephwire/messages', () => {
       'snapSetCodec',
       'sparseReadOutput',
       'statOutput',
+      'truncatedExtentUnion',
       'valuesByKey',
       'watchUnion',
       'writeSameUnion',

@@ -9,6 +9,7 @@ import { traceOp } from './tracing.js'
 import type { PgPool } from '@cephwire/maps'
 import type { ObjectLocator } from '@cephwire/messages'
 import type { ObjectRef } from './errors.js'
+import type { Truncation } from './layout.js'
 import type { Outcome, Request } from './op.js'
 import type { OpOptions, PoolView, ReadOpOptions, WriteOpOptions, WriteResult } from './pool-options.js'
 import type { ChangePools, OpenCall, RadosClient } from './rados-client.js'
@@ -157,6 +158,11 @@ export class IoContext {
     return { client: client.rados(), operation, pool, namespace: locator.nspace, oid, bytesSent, bytesReceived: 0 }
   }
 
+  #withTruncation(opSteps: readonly Step<unknown>[], truncation: Truncation): readonly Step<unknown>[] {
+    const osdRelease = this.client.objecter.osdmap.newest?.requireOsdRelease ?? 0
+    return opSteps.map(step => steps.withTruncation(step, truncation, osdRelease))
+  }
+
   #submit<T>(
     oid: string,
     opSteps: readonly Step<unknown>[],
@@ -166,7 +172,6 @@ export class IoContext {
     trace?: RadosOpTrace
   ): Promise<T> {
     const { client, view } = this
-    const { truncation } = view
     const ref = this.refOf(oid)
     // The opcode of a class method call does not show whether it writes, so its caller says so.
     const writes = overrides.writes ?? opSteps.some(steps.writes)
@@ -179,7 +184,7 @@ export class IoContext {
         ref,
         locator: overrides.locator ?? this.locator,
         oid,
-        steps: truncation === undefined ? opSteps : opSteps.map(step => steps.withTruncation(step, truncation)),
+        steps: view.truncation === undefined ? opSteps : this.#withTruncation(opSteps, view.truncation),
         writes,
         freesSpace: overrides.freesSpace ?? false,
         // Reads of a background handle bypass the throttle and blocked ops, as watch pings do.

@@ -89,7 +89,8 @@ export interface Truncation {
   readonly size: bigint
 }
 
-const NEVER_TRUNCATED = 2n ** 64n - 1n
+/** The `size` of a {@link Truncation} if there has been none. */
+export const NEVER_TRUNCATED = 2n ** 64n - 1n
 
 /** Converts the truncation of a file to that of one of its objects, for the option `truncation` of `Pool#with()`. */
 export const objectTruncation = (layout: Layout, object: number, { seq, size }: Truncation): Truncation => ({

@@ -105,7 +105,8 @@ export interface PoolView {
   /**
    * Last truncation of the object's CephFS file, which `read`, `sparseRead` and `write` then carry. An MDS truncates
    * objects in the background; the OSD uses `seq` to order these ops before or after that truncation. `size` is specific
-   * to one object: see `objectTruncation()` of `@cephwire/rados/layout`. Default: none.
+   * to one object: see `objectTruncation()` of `@cephwire/rados/layout`. Before Reef, `sparseRead` of a truncated
+   * file returns holes as zeros. Default: none.
    */
   readonly truncation?: Truncation | undefined
   /**

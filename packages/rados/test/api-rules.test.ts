@@ -78,6 +78,8 @@ describe('the API conventions in @cephwire/rados', () => {
     subject: () => layout,
     members: {
       countObjects: plain(() => layout.countObjects(stripes, 9)),
+      objectSizeAt: plain(() => layout.objectSizeAt(stripes, 1, 9)),
+      objectTruncation: { ...plain(() => layout.objectTruncation(stripes, 1, { seq: 2, size: 9n })), wire: ['size'] },
       periodOf: plain(() => layout.periodOf(stripes)),
       toImage: plain(() => [...layout.toImage(stripes, 1, { offset: 0, length: 8 })]),
       toObjects: plain(() => [...layout.toObjects(stripes, { offset: 0, length: 9 })])
@@ -100,6 +102,8 @@ describe('the API conventions in @cephwire/rados', () => {
         call: (_, options) => rados.openPool('data', options),
         refused: ['ENOENT', () => rados.openPool('none')]
       },
+      epoch: 'property',
+      waitForEpoch: { call: (_, options) => rados.waitForEpoch(1, options) },
       listPools: { call: (_, options) => rados.listPools(options) },
       createPool: {
         call: (_, options) => rados.createPool(unique(), options),

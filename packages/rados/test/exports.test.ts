@@ -31,8 +31,16 @@ describe('@cephwire/rados', () => {
     ])
   })
 
-  it('@cephwire/rados/layout exports exactly the four striping functions', () => {
-    expect(Object.keys(layout).sort()).to.deep.equal(['countObjects', 'periodOf', 'toImage', 'toObjects'])
+  it('@cephwire/rados/layout exports exactly the striping functions', () => {
+    expect(Object.keys(layout).sort()).to.deep.equal([
+      'NEVER_TRUNCATED',
+      'countObjects',
+      'objectSizeAt',
+      'objectTruncation',
+      'periodOf',
+      'toImage',
+      'toObjects'
+    ])
   })
 })
 

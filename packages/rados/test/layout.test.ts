@@ -1,4 +1,4 @@
-import { countObjects, toImage, toObjects } from '@cephwire/rados/layout'
+import { countObjects, objectSizeAt, objectTruncation, toImage, toObjects } from '@cephwire/rados/layout'
 import { expect } from 'chai'
 
 describe('Striping arithmetic', () => {
@@ -30,5 +30,26 @@ describe('Striping arithmetic', () => {
     const layout = { objectSize: 8, stripeUnit: 2, stripeCount: 3 }
     expect([0, 1, 2, 3, 5, 24, 25, 28].map(size => countObjects(layout, size))).to.deep.equal([0, 1, 1, 2, 3, 3, 4, 5])
     expect(countObjects({ objectSize: 8, stripeUnit: 8, stripeCount: 1 }, 17)).to.equal(3)
+  })
+
+  it('objectSizeAt() equals the bytes that toObjects() puts into each object, for every file size', () => {
+    for (const stripeCount of [1, 3]) {
+      const layout = { objectSize: 8, stripeUnit: 2, stripeCount }
+      for (let size = 0; size <= 60; size++) {
+        const sizes = new Array<number>(10).fill(0)
+        for (const { object, length } of toObjects(layout, { offset: 0, length: size })) sizes[object]! += length
+        expect(
+          sizes.map((_, object) => objectSizeAt(layout, object, size)),
+          `size ${size}`
+        ).to.deep.equal(sizes)
+      }
+    }
+  })
+
+  it('objectTruncation() converts the size to that of the object, but keeps the all-ones size of a file that was never truncated', () => {
+    const layout = { objectSize: 8, stripeUnit: 8, stripeCount: 1 }
+    const never = { seq: 1, size: 2n ** 64n - 1n }
+    expect(objectTruncation(layout, 1, { seq: 2, size: 11n })).to.deep.equal({ seq: 2, size: 3n })
+    expect(objectTruncation(layout, 1, never)).to.deep.equal(never)
   })
 })

@@ -1,4 +1,5 @@
 import { command, encodeMessage } from '@cephwire/messages'
+import { clientCaps, CapOp, EMPTY_CLIENT_CAPS } from '@cephwire/messages/mds'
 import { expect } from 'chai'
 import { messageText } from '../../src/pcap/message-text.js'
 import type { Message } from '@cephwire/messenger'
@@ -12,5 +13,10 @@ describe('messageText()', () => {
     expect(messageText({ ...message, middle: new Uint8Array(0), data: new Uint8Array(0) })).to.include(
       `${deep.length} characters`
     )
+  })
+
+  it('messageText() names the op and the inode of a cap message of CephFS', () => {
+    const message = encodeMessage(clientCaps, { ...EMPTY_CLIENT_CAPS, op: CapOp.Revoke, ino: 0x1abn, caps: 0x801 })
+    expect(messageText(message as unknown as Message)).to.equal('Revoke #0x1ab caps=0x801')
   })
 })

@@ -38,7 +38,7 @@ const dirStat = versioned(
   {
     /** `frag_t`: the number of significant bits in the high 8 bits, and the first hash in the low 24 bits. */
     frag: u32,
-    /** Authoritative rank. */
+    /** Authoritative rank; -1 if it is that of the directory's inode. */
     auth: s32,
     dist: list(s32, { max: 4096, noun: 'ranks' })
   }

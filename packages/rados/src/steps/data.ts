@@ -18,6 +18,7 @@ import {
   truncatedExtentUnion,
   writeSameUnion
 } from '@cephwire/messages/osd-ops'
+import { NEVER_TRUNCATED } from '../layout.js'
 import { EMPTY, stepWithoutOutput, stepWithOutput, decode, decoderOf, extent, toUint64 } from './step.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { Truncation } from '../layout.js'
@@ -182,11 +183,27 @@ function put(op: number, data: BytesLike, offset: number): Step<undefined> {
 
 const CARRIES_TRUNCATION = new Set<number>([OsdOpCode.Read, OsdOpCode.SparseRead, OsdOpCode.Write])
 
-/** Adds the truncation of a CephFS file to a READ, SPARSE_READ or WRITE step. Returns any other step unchanged. */
-export function withTruncation<T>(step: Step<T>, { seq, size }: Truncation): Step<T> {
-  if (!CARRIES_TRUNCATION.has(step.op)) return step
+/** First release whose OSDs all accept a SPARSE_READ with a truncation: Reef. Earlier OSDs may reply with EINVAL. */
+const SPARSE_TRUNCATION_RELEASE = 18
+
+/**
+ * Adds the truncation of a CephFS file to a READ, SPARSE_READ or WRITE step. Returns any other step unchanged.
+ *
+ * @param osdRelease `require_osd_release` of the osdmap
+ */
+export function withTruncation<T>(step: Step<T>, { seq, size }: Truncation, osdRelease: number): Step<T> {
+  // To an OSD, the initial values of an inode mean the same as no truncation.
+  const isInitial = seq === 0 || (seq === 1 && size === NEVER_TRUNCATED)
+  if (isInitial || !CARRIES_TRUNCATION.has(step.op)) return step
   const { offset, length } = decode(extentUnion, step.union)
-  return { ...step, union: encode(truncatedExtentUnion, { offset, length, truncateSize: size, truncateSeq: seq }) }
+  const union = encode(truncatedExtentUnion, { offset, length, truncateSize: size, truncateSeq: seq })
+  if (step.op !== OsdOpCode.SparseRead || osdRelease >= SPARSE_TRUNCATION_RELEASE) return { ...step, union }
+  // Read the range as one extent instead, as an erasure-coded pool does.
+  const read = (data: Uint8Array, result: number): T => {
+    const extents = new Map(data.length === 0 ? [] : [[offset, BigInt(data.length)]])
+    return step.read(encode(sparseReadOutput, { extents, data }), result)
+  }
+  return { ...step, op: OsdOpCode.Read, union, read }
 }
 
 export function truncate(size: number): Step<undefined> {

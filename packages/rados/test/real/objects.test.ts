@@ -60,6 +60,30 @@ for (const release of releasesUnderTest()) {
       await cluster.stop()
     })
 
+    it('a write with a newer truncation first truncates the object, and a write with the same truncation does not', async () => {
+      await pool.with({ truncation: { seq: 1, size: 2n ** 64n - 1n } }).write('truncated', 'abcdefgh')
+      const after = pool.with({ truncation: { seq: 2, size: 2n } })
+      await after.write('truncated', 'X', { offset: 4 })
+      await after.write('truncated', 'Y', { offset: 5 })
+      expect(await pool.read('truncated', 'latin1')).to.equal('ab\0\0XY')
+    })
+
+    it('a write with an older truncation does not extend the object beyond the newer truncation', async () => {
+      await pool.with({ truncation: { seq: 3, size: 4n } }).write('late', 'abcd')
+      await pool.with({ truncation: { seq: 2, size: 8n } }).write('late', 'WXYZ', { offset: 2 })
+      expect(await pool.read('late', 'latin1')).to.equal('abWX')
+    })
+
+    it('read and sparseRead with a newer truncation do not return the bytes that the MDS has yet to remove', async () => {
+      await pool.with({ truncation: { seq: 2, size: 8n } }).write('pending', 'abcdefgh')
+      const after = pool.with({ truncation: { seq: 3, size: 3n } })
+      expect(await after.read('pending', { length: 8, encoding: 'latin1' })).to.equal('abc')
+      const { results } = await after.readOp('pending').sparseRead({ length: 8 }).run()
+      expect(results[0].map(({ offset, data }) => [offset, data.toString()])).to.deep.equal([[0, 'abc']])
+      expect((await after.readOp('pending').sparseRead({ offset: 4, length: 4 }).run()).results).to.deep.equal([[]])
+      expect(await pool.read('pending', 'latin1')).to.equal('abcdefgh')
+    })
+
     it('objects written by Pool are read by the `rados` command, and vice versa', async () => {
       const content = Uint8Array.from({ length: 300_000 }, (_, i) => i * 7)
       await pool.writeFull('ours', content)

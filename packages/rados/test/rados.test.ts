@@ -1,0 +1,55 @@
+import { PoolNotFoundError, RadosClosedError, RadosTimeoutError } from '@cephwire/rados'
+import { expect } from 'chai'
+import { rejectionOf } from './support/errors.js'
+import { useFixture } from './support/fixture.js'
+
+describe('Rados and its osdmap', () => {
+  const fixture = useFixture()
+
+  it('waitForEpoch() times out for a future epoch, and resolves once that osdmap arrives', async () => {
+    const { rados } = await fixture.open()
+    const next = rados.epoch + 1
+    const waiting = rados.waitForEpoch(next)
+    expect(await rejectionOf(rados.waitForEpoch(next, { timeout: 20 }))).to.be.instanceOf(RadosTimeoutError)
+    fixture.cluster.state.osdmap.addPool('more')
+    await waiting
+    expect(rados.epoch).to.be.at.least(next)
+  })
+
+  it('waitForEpoch() rejects with RadosClosedError when the client is destroyed, and afterwards', async () => {
+    const { rados } = await fixture.open()
+    const waiting = rejectionOf(rados.waitForEpoch(rados.epoch + 1))
+    await rados.destroy()
+    expect(await waiting).to.be.instanceOf(RadosClosedError)
+    expect(await rejectionOf(rados.waitForEpoch(1))).to.be.instanceOf(RadosClosedError)
+  })
+
+  it('waitForEpoch() rejects an epoch that is not a whole number', async () => {
+    const { rados } = await fixture.open()
+    expect(await rejectionOf(rados.waitForEpoch(NaN))).to.be.instanceOf(RangeError)
+  })
+
+  it('openPool() with cached asks the monitors only for a pool that is not in the current osdmap', async () => {
+    const { rados, pool } = await fixture.open()
+    const getVersion = rados.mon.getVersion.bind(rados.mon)
+    let requests = 0
+    rados.mon.getVersion = (...args) => {
+      requests++
+      return getVersion(...args)
+    }
+    expect(await rados.openPool(pool.id, { cached: true })).to.include({ name: 'data' })
+    expect(await rados.openPool(pool, { cached: true })).to.include({ name: 'data' })
+    expect(requests).to.equal(0)
+    fixture.cluster.state.osdmap.addPool('more')
+    expect(await rados.openPool('more', { cached: true })).to.include({ name: 'more' })
+    expect(await rejectionOf(rados.openPool(99, { cached: true }))).to.be.instanceOf(PoolNotFoundError)
+    expect(requests).to.equal(2)
+  })
+
+  it('pool.with() rejects a truncation that lacks a field or does not fit its wire type', async () => {
+    const { pool } = await fixture.open()
+    expect(() => pool.with({ truncation: { seq: 1 } as never })).to.throw(TypeError, 'size: bigint')
+    expect(() => pool.with({ truncation: { seq: 2 ** 32, size: 0n } })).to.throw(RangeError, '32-bit')
+    expect(() => pool.with({ truncation: { seq: 1, size: -1n } })).to.throw(RangeError, '64-bit')
+  })
+})
