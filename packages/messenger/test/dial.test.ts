@@ -327,7 +327,7 @@ describe('the dial option', () => {
 
 describe('node:net', () => {
   it('only the default TCP dial and the NBD server import node:net in the client libraries', () => {
-    const users = ['internal', 'messenger', 'auth', 'mon-client', 'rados', 'rbd'].flatMap(name => {
+    const users = ['internal', 'messenger', 'auth', 'mon-client', 'rados', 'rbd', 'fs'].flatMap(name => {
       const src = new URL(`../../${name}/src/`, import.meta.url)
       return readdirSync(src, { recursive: true, encoding: 'utf8' })
         .filter(file => file.endsWith('.ts'))

@@ -137,7 +137,9 @@ function dataExtentsOf(output: Uint8Array): readonly DataExtent[] {
   const { extents, data: bytes } = decode(sparseReadOutput, output)
   const data = toBuffer(bytes)
   let at = 0
-  return extentsOf(extents).map(({ offset, length }) => ({ offset, data: data.subarray(at, (at += length)) }))
+  // With memstore, a range beyond a pending truncation has an extent of length 0.
+  const filled = extentsOf(extents).filter(({ length }) => length > 0)
+  return filled.map(({ offset, length }) => ({ offset, data: data.subarray(at, (at += length)) }))
 }
 
 /**
