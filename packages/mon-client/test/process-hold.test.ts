@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { ProcessHold } from '../src/process-hold.js'
+import { ProcessHold } from '@cephwire/internal'
 import { rejection } from './support/canary.js'
 import { deferred } from './support/targets.js'
 
