@@ -1,0 +1,176 @@
+/*
+  Calls: the paths, the signal and the timeout of one public method, and the waits that they limit
+*/
+import { Errno } from '@cephwire/codec'
+import { onAbort, ProcessHold, setTimer } from '@cephwire/internal'
+import { CephFsError, CephFsTimeoutError, closedError } from './errors.js'
+import type { Clock } from '@cephwire/internal'
+import type { CallRef, ErrorFactory, TimeoutCause } from './errors.js'
+
+/** Options of every call that does I/O. */
+export interface CallOptions {
+  /** Aborts the call, which rejects with the signal's reason. A change that was sent may still be executed. */
+  readonly signal?: AbortSignal | undefined
+  /**
+   * Milliseconds that the call waits for each reply of the cluster; 0 for no limit. A call that makes progress, such
+   * as the copy of a large file, does not time out. Default: the `timeout` of `connect()`.
+   */
+  readonly timeout?: number | undefined
+}
+
+/** The two ways to end a wait. */
+export interface Waiter<T> {
+  readonly resolve: (value: T) => void
+  readonly fail: (error: ErrorFactory) => void
+}
+
+/** One call of a public method, or one step of a recursive call. */
+export class Call implements CallRef {
+  readonly syscall: string
+  readonly path: string | undefined
+  readonly dest: string | undefined
+  readonly signal: AbortSignal | undefined
+  readonly timeout: number
+  readonly #calls: Calls
+  /** Number of changes that have been sent and not refused. The steps of a call share the counter. */
+  #changes = { count: 0 }
+
+  constructor(calls: Calls, { syscall, path, dest }: CallRef, { signal, timeout = calls.timeout }: CallOptions = {}) {
+    this.#calls = calls
+    this.syscall = syscall
+    this.path = path
+    this.dest = dest
+    this.signal = signal
+    this.timeout = timeout
+  }
+
+  get mayHaveExecuted(): boolean {
+    return this.#changes.count > 0
+  }
+
+  /** Records that a change has been sent (1), or that the cluster has refused it (-1). */
+  countChange(delta: 1 | -1): void {
+    this.#changes.count += delta
+  }
+
+  /** Returns a step of this call whose errors name another system call and other paths. */
+  step(syscall: string, path?: string, dest?: string): Call {
+    const step = new Call(this.#calls, { syscall, path, dest }, this)
+    step.#changes = this.#changes
+    return step
+  }
+
+  /** Creates the error of this call for an errno. `reason` replaces the errno's description. */
+  error(code: keyof typeof Errno, reason?: string): CephFsError {
+    return new CephFsError(Errno[code], this, { reason })
+  }
+
+  /**
+   * Waits for the cluster, until the signal is aborted, the timeout expires or the client stops.
+   *
+   * @param start starts the work, and returns a function that is called if the wait is given up
+   * @param diagnose explains a timeout; undefined if the work enforces the timeout itself
+   */
+  wait<T>(start: (waiter: Waiter<T>) => (() => void) | undefined, diagnose?: () => TimeoutCause): Promise<T> {
+    const { signal, timeout } = this
+    const { waits, clock, stopped } = this.#calls
+    return new Promise((resolve, reject) => {
+      signal?.throwIfAborted()
+      if (stopped !== undefined) throw stopped(this)
+      const work: { cancel?: (() => void) | undefined } = {}
+      const end = (): boolean => {
+        unsubscribe()
+        cancelTimer?.()
+        return waits.delete(giveUp)
+      }
+      const giveUp = (error: ErrorFactory): void => {
+        if (!end()) return
+        reject(error(this))
+        work.cancel?.()
+      }
+      const unsubscribe = onAbort(signal, () => giveUp(() => signal?.reason as Error))
+      const cancelTimer =
+        diagnose === undefined || timeout === 0
+          ? undefined
+          : setTimer(clock, timeout, () => giveUp(call => new CephFsTimeoutError(call, timeout, diagnose())))
+      waits.add(giveUp)
+      try {
+        work.cancel = start({
+          resolve: value => {
+            if (end()) resolve(value)
+          },
+          fail: error => {
+            if (end()) reject(error(this))
+          }
+        })
+      } catch (error) {
+        giveUp(() => error as Error)
+      }
+    })
+  }
+
+  /** Waits for a promise as `wait()` does. Giving up does not cancel the work. */
+  waitFor<T>(work: Promise<T>, diagnose?: () => TimeoutCause): Promise<T> {
+    work.catch(() => undefined)
+    return this.wait<T>(({ resolve, fail }) => {
+      work.then(resolve, (error: unknown) => fail(() => error as Error))
+      return undefined
+    }, diagnose)
+  }
+}
+
+/** Tracks the calls in flight, so that `close()` can wait for them and `destroy()` can abort them. */
+export class Calls {
+  readonly clock: Clock
+  /** Default timeout in milliseconds. */
+  readonly timeout: number
+  /** Functions that give up the current waits. */
+  readonly waits = new Set<(error: ErrorFactory) => void>()
+  /** Keeps the process alive, since the sockets and timers of the client do not. */
+  readonly hold = new ProcessHold({ enabled: true })
+  /** Factory of the error of all further calls, set once the client is evicted or destroyed. */
+  stopped: ErrorFactory | undefined
+  #count = 0
+  isDraining = false
+  #onDrained: (() => void) | undefined
+
+  constructor(clock: Clock, timeout: number) {
+    this.clock = clock
+    this.timeout = timeout
+  }
+
+  get isIdle(): boolean {
+    return this.#count === 0
+  }
+
+  /** Runs a call. While the client drains, only a call that continues a stream is accepted. */
+  async run<T>(call: Call, work: (call: Call) => Promise<T>, { continues = false } = {}): Promise<T> {
+    call.signal?.throwIfAborted()
+    const refusal = this.stopped ?? (this.isDraining && !continues ? closedError : undefined)
+    if (refusal !== undefined) throw refusal(call)
+    this.#count++
+    this.hold.acquire()
+    try {
+      return await work(call)
+    } finally {
+      this.hold.release()
+      if (--this.#count === 0) this.#onDrained?.()
+    }
+  }
+
+  /** Refuses new calls, and resolves when no call has been in flight for a turn of the event loop. */
+  async drain(): Promise<void> {
+    this.isDraining = true
+    do {
+      if (!this.isIdle) await new Promise<void>(resolve => (this.#onDrained = resolve))
+      // A stream starts its next call after the previous one has ended, and a write stream one turn later.
+      for (let turn = 0; turn < 2; turn++) await new Promise(resolve => setImmediate(resolve))
+    } while (!this.isIdle)
+  }
+
+  /** Fails all current and future calls. */
+  stop(error: ErrorFactory): void {
+    this.stopped ??= error
+    for (const giveUp of [...this.waits]) giveUp(error)
+  }
+}

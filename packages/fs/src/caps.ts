@@ -1,0 +1,91 @@
+/*
+  The caps of the client. Each inode of each reply carries a cap, asked for or not. An open file keeps one; all others are
+  released in the same turn of the event loop. Grants and revokes of a released cap are ignored: the release answers them.
+*/
+import { CapOp } from '@cephwire/messages/mds'
+import { NO_SNAP } from '@cephwire/messages/osd-ops'
+import { OpenFile } from './open-file.js'
+import { checkFile } from './reply.js'
+import type { InodeStat, MClientCaps } from '@cephwire/messages/mds'
+import type { Access, OpenFileHost } from './open-file.js'
+import type { Reply } from './reply.js'
+import type { Session } from './session.js'
+
+/** The open files of a client, and the dispatch of caps to them. */
+export class Caps {
+  /** Highest osdmap epoch that an MDS has required. That osdmap blocklists the previous holders of the caps. */
+  epochBarrier = 0
+  readonly #files = new Map<bigint, OpenFile>()
+  readonly #fileHost: OpenFileHost
+  /** Number of cap references by session. */
+  readonly #refs = new Map<Session, number>()
+  #onRefsReleased: (() => void)[] = []
+
+  constructor(host: Pick<OpenFileHost, 'clock' | 'reopen' | 'getRealms' | 'diagnose'>) {
+    this.#fileHost = {
+      ...host,
+      epochBarrier: () => this.epochBarrier,
+      countRef: (session, delta) => this.#countRef(session, delta),
+      onClosed: file => void this.#files.delete(file.ino)
+    }
+  }
+
+  get files(): readonly OpenFile[] {
+    return [...this.#files.values()]
+  }
+
+  /** Counts a new handle of a file, whose cap is then kept. */
+  open(inode: InodeStat, access: Access): OpenFile {
+    const file = this.#files.get(inode.ino) ?? new OpenFile(this.#fileHost, inode)
+    this.#files.set(inode.ino, file)
+    file.countHandle(access, 1)
+    return file
+  }
+
+  /** Keeps or releases the caps of a reply. Returns the reply with the sizes that open files have not flushed yet. */
+  takeReply(session: Session, reply: Reply, isOpen: boolean): Reply {
+    const take = (inode: InodeStat, realms: Reply['realms'] = []): InodeStat => {
+      const { ino, cap } = inode
+      const file = inode.snapid === NO_SNAP ? this.#files.get(ino) : undefined
+      const isKept = file?.takeReply(session, inode, realms, isOpen) ?? false
+      if (!isKept && cap.capId !== 0n) {
+        session.release({ ino, capId: cap.capId, migrateSeq: cap.mseq, issueSeq: cap.seq })
+      }
+      return file?.withUnflushed(inode) ?? inode
+    }
+    const { dir, inode, page, realms } = reply
+    // The MDS issues the caps of a listing before the cap of its directory.
+    const entries = page?.entries.map(entry => ({ name: entry.name, inode: take(entry.inode) })) ?? []
+    return { ...reply, dir: dir && take(dir), inode: inode && take(inode, realms), page: page && { ...page, entries } }
+  }
+
+  /** @throws CodecError for a malformed message */
+  handleCaps(session: Session, message: MClientCaps, tid: bigint): void {
+    const { op, ino, capId, migrateSeq, seq } = message
+    this.epochBarrier = Math.max(this.epochBarrier, message.osdEpochBarrier)
+    const file = this.#files.get(ino)
+    if (file !== undefined && op !== CapOp.Export && op !== CapOp.FlushAck) checkFile(message)
+    const isKept = file?.takeCaps(session, message, tid) ?? false
+    if (op === CapOp.Import && !isKept) session.release({ ino, capId, migrateSeq, issueSeq: seq })
+  }
+
+  /** Makes every open file ask for its snap context before its next write. The client keeps no tree of realms. */
+  invalidateSnapContexts(): void {
+    for (const file of this.files) file.invalidateSnapContext()
+  }
+
+  /** Resolves when no read or write that relies on an ended session is in flight. */
+  async drainIo(): Promise<void> {
+    while ([...this.#refs.keys()].some(({ state }) => state === 'ended')) {
+      await new Promise<void>(resolve => this.#onRefsReleased.push(resolve))
+    }
+  }
+
+  #countRef(session: Session, delta: 1 | -1): void {
+    const count = (this.#refs.get(session) ?? 0) + delta
+    if (count > 0) return void this.#refs.set(session, count)
+    this.#refs.delete(session)
+    for (const resolve of this.#onRefsReleased) resolve()
+    this.#onRefsReleased = []
+  }
+}

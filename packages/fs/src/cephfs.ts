@@ -1,0 +1,347 @@
+/*
+  The public client: the methods of node:fs/promises, the streams of node:fs, and what only CephFS has
+*/
+import { Errno } from '@cephwire/codec'
+import { checkOptions, fromBytes } from '@cephwire/internal'
+import { MdsOp, STAT_RSTAT } from '@cephwire/messages/mds'
+import * as args from './arguments.js'
+import * as attributes from './attributes.js'
+import { isDirectory } from './constants.js'
+import { changeSnapshot } from './entries.js'
+import { CephFsError } from './errors.js'
+import { bindMethods, FsPromises } from './fs-promises.js'
+import { Listing } from './listing.js'
+import { openFile } from './open.js'
+import * as kinds from './options.js'
+import { isEntryName, SNAP_DIR_NAME } from './resolver.js'
+import { toDate } from './stats.js'
+import { endOf, ReadStream, sparseData, WriteStream } from './streams.js'
+import type { BytesLike } from '@cephwire/codec'
+import type { MonClient } from '@cephwire/mon-client'
+import type { DataExtent } from '@cephwire/rados'
+import type { Kinds, PathLike } from './arguments.js'
+import type { FileLayout } from './attributes.js'
+import type { Call, CallOptions } from './call.js'
+import type { Client } from './client.js'
+import type * as Options from './options.js'
+import type { Resolved } from './resolver.js'
+import type { StreamSource } from './streams.js'
+
+/** Recursive statistics of a directory. They are up to half a minute late, and not reliable in snapshots. */
+export interface Usage {
+  /** Sum of the sizes of all files below the directory, holes included. */
+  readonly bytes: number
+  /** Number of entries below the directory that are not directories. */
+  readonly files: number
+  /** Number of directories below the directory, without itself. */
+  readonly directories: number
+  /** Latest ctime below the directory. */
+  readonly lastChange: Date
+}
+
+/** Limits on everything below a directory; 0 for no limit. */
+export interface Quota {
+  readonly maxBytes: number
+  /** Maximum number of files and directories, the directory itself included. */
+  readonly maxFiles: number
+}
+
+/** A snapshot that includes a directory. */
+export interface Snapshot {
+  /** Name in the directory's `.snap`. That of an inherited snapshot is `_NAME_INODE`. */
+  readonly name: string
+  readonly id: bigint
+  readonly created: Date
+  /** Whether the snapshot was taken of a directory above. */
+  readonly isInherited: boolean
+}
+
+/** Fields that may be omitted or undefined. */
+type Changes<T> = { readonly [Name in keyof T]?: T[Name] | undefined }
+type AsBuffer = Options.GetXattrOptions & { readonly encoding?: null | undefined }
+type AsString = (Options.GetXattrOptions & { readonly encoding: BufferEncoding }) | BufferEncoding
+
+const quotaKinds = { maxBytes: 'size', maxFiles: 'size' } as const
+const layoutKinds = {
+  stripeUnit: 'size',
+  stripeCount: 'size',
+  objectSize: 'size',
+  pool: 'string',
+  namespace: 'string'
+} as const
+
+function parseSnapshotName(name: string): string {
+  const parsed = args.parsePath(name, 'name')
+  if (!isEntryName(parsed) || parsed.includes('/')) throw args.invalidValue('name', 'a file name without a slash')
+  return parsed
+}
+
+/** Throws a TypeError unless the argument is an object with valid fields. */
+function checkChanges(changes: unknown, known: Kinds, name: string, method: string): void {
+  if (changes === undefined) throw args.invalidType(name, 'an object')
+  checkOptions(changes, known, method)
+}
+
+/** A client of one CephFS file system: `ceph_mount_info` of libcephfs. Created by `connect()`. */
+export class CephFs extends FsPromises implements AsyncDisposable {
+  /** The underlying monitor client. */
+  readonly mon: MonClient
+  /** Name of the file system. */
+  readonly name: string
+  /** Path in the file system of the directory that this client sees as `/`. */
+  readonly root: string
+  /** The methods of `node:fs/promises` alone, for libraries that take an `fs`. As in Node, they ignore unknown options. */
+  readonly promises: FsPromises
+  readonly #client: Client
+
+  /** @internal use connect() */
+  constructor(client: Client) {
+    super(client, { ignoresUnknownOptions: false })
+    this.#client = client
+    this.mon = client.rados.mon
+    this.name = client.ranks.map.fsName
+    this.root = `/${client.resolver.root.join('/')}`
+    this.promises = new FsPromises(client, { ignoresUnknownOptions: true })
+    client.owner = this
+    bindMethods(this, CephFs.prototype)
+    for (const name of [...Object.keys(this.promises), 'exists'].filter(
+      name => name !== 'constants' && name !== 'watch'
+    )) {
+      const syscall = `${name}Sync`
+      const value = (): never => {
+        throw new CephFsError(Errno.ENOTSUP, { syscall }, { reason: 'there are no synchronous calls' })
+      }
+      Object.defineProperty(this, syscall, { value, writable: true, configurable: true })
+    }
+  }
+
+  /** Returns a stream of a file's data, from `start` to `end` inclusive. It reads four objects at a time. */
+  createReadStream(path: PathLike, options?: Options.ReadStreamOptions | BufferEncoding): ReadStream {
+    const checked = args.parseOptions<Options.ReadStreamOptions>(options, kinds.readStreamKinds, 'fs.createReadStream')
+    return new ReadStream(this.#source('createReadStream', 'read', path, checked), checked)
+  }
+
+  /** Returns a stream into a file. It writes four objects at a time, and emits `finish` when everything is durable. */
+  createWriteStream(path: PathLike, options?: Options.WriteStreamOptions | BufferEncoding): WriteStream {
+    const checked = args.parseOptions<Options.WriteStreamOptions>(
+      options,
+      kinds.writeStreamKinds,
+      'fs.createWriteStream'
+    )
+    return new WriteStream(this.#source('createWriteStream', 'write', path, checked), checked)
+  }
+
+  /**
+   * Yields the data of a file in ascending order, without its holes and without aligned blocks of 64 KiB that consist of
+   * zeros. A file can end in a hole, so take its size from `stat()`.
+   */
+  readSparse(path: PathLike, options?: Options.RangeOptions): AsyncGenerator<DataExtent, void, undefined> {
+    const checked = args.parseOptions(options, kinds.rangeKinds, 'fs.readSparse')
+    return sparseData(this.#source('readSparse', 'read', path, checked), checked.start ?? 0, endOf(checked))
+  }
+
+  /**
+   * Returns the value of an xattr, also of one that CephFS computes, such as `ceph.dir.rbytes`. Implements `ceph_getxattr()`.
+   * @throws CephFsError with ENODATA if the xattr does not exist
+   */
+  getXattr(path: PathLike, name: string, options?: AsBuffer): Promise<Buffer>
+  getXattr(path: PathLike, name: string, options: AsString): Promise<string>
+  getXattr(path: PathLike, name: string, options?: Options.GetXattrOptions | BufferEncoding): Promise<Buffer | string>
+  async getXattr(
+    path: PathLike,
+    name: string,
+    options?: Options.GetXattrOptions | BufferEncoding
+  ): Promise<Buffer | string> {
+    const checked = args.parseOptions<Options.GetXattrOptions>(options, kinds.getXattrKinds, 'fs.getXattr')
+    const key = args.parsePath(name, 'name')
+    return this.#run('getXattr', path, checked, attributes.xattrMask(key), async (call, target) =>
+      fromBytes(await attributes.getXattr(this.#client, call, target, key), checked.encoding)
+    )
+  }
+
+  /** Returns the stored xattrs of a file. Implements `ceph_listxattr()`. */
+  getXattrs(path: PathLike, options?: AsBuffer): Promise<Map<string, Buffer>>
+  getXattrs(path: PathLike, options: AsString): Promise<Map<string, string>>
+  async getXattrs(path: PathLike, options?: Options.GetXattrOptions | BufferEncoding): Promise<Map<string, unknown>> {
+    const checked = args.parseOptions<Options.GetXattrOptions>(options, kinds.getXattrKinds, 'fs.getXattrs')
+    return this.#run('getXattrs', path, checked, attributes.xattrMask(), (_call, { inode }) => {
+      return new Map(
+        Array.from(inode.xattrs ?? [], ([name, value]) => [name, fromBytes(Buffer.from(value), checked.encoding)])
+      )
+    })
+  }
+
+  /** Sets an xattr whose name begins with `user.`, `trusted.`, `security.` or `ceph.`. Implements `ceph_setxattr()`. */
+  async setXattr(path: PathLike, name: string, value: BytesLike, options?: Options.SetXattrOptions): Promise<void> {
+    const checked = args.parseOptions(options, kinds.setXattrKinds, 'fs.setXattr')
+    const [key, bytes] = [args.parsePath(name, 'name'), args.parseData(value, 'utf8', 'value')]
+    return this.#run('setXattr', path, checked, 0, (call, target) =>
+      attributes.changeXattr(this.#client, call, target, key, bytes, checked.flag)
+    )
+  }
+
+  /** Removes an xattr, or rejects with ENODATA. Implements `ceph_removexattr()`. */
+  async removeXattr(path: PathLike, name: string, options?: Options.XattrOptions): Promise<void> {
+    const checked = args.parseOptions(options, kinds.xattrKinds, 'fs.removeXattr')
+    const key = args.parsePath(name, 'name')
+    return this.#run('removeXattr', path, checked, 0, (call, target) =>
+      attributes.changeXattr(this.#client, call, target, key, undefined)
+    )
+  }
+
+  /** Returns the bytes, files and directories below a directory, in one request: `ceph.dir.rbytes` and its siblings. */
+  getUsage(dir: PathLike, options?: CallOptions): Promise<Usage> {
+    return this.#runOnDirectory('getUsage', dir, options, (_call, { inode }) => ({
+      bytes: Number(inode.rbytes),
+      files: Number(inode.rfiles),
+      directories: Math.max(0, Number(inode.rsubdirs) - 1),
+      lastChange: toDate(inode.rctime)
+    }))
+  }
+
+  /** Returns the quota that is set on a directory itself: `ceph.quota`. */
+  getQuota(dir: PathLike, options?: CallOptions): Promise<Quota> {
+    return this.#runOnDirectory('getQuota', dir, options, (_call, { inode: { quota } }) => ({
+      maxBytes: Number(quota.maxBytes),
+      maxFiles: Number(quota.maxFiles)
+    }))
+  }
+
+  /** Sets the given limits of a directory; 0 removes a limit. The key needs the MDS cap `p`. */
+  async setQuota(dir: PathLike, quota: Changes<Quota>, options?: CallOptions): Promise<void> {
+    checkChanges(quota, quotaKinds, 'quota', 'fs.setQuota')
+    const limits = Object.entries({ max_bytes: quota.maxBytes, max_files: quota.maxFiles })
+    return this.#runOnDirectory('setQuota', dir, options, async (call, target) => {
+      for (const [name, limit] of limits) {
+        if (limit === undefined) continue
+        await attributes.changeXattr(this.#client, call, target, `ceph.quota.${name}`, Buffer.from(String(limit)))
+      }
+    })
+  }
+
+  /** Returns the layout of a file, or the layout that new files get in a directory. */
+  async getLayout(path: PathLike, options?: CallOptions): Promise<FileLayout> {
+    const checked = args.parseOptions(options, args.callKinds, 'fs.getLayout')
+    return this.#run('getLayout', path, checked, STAT_RSTAT, (call, target) =>
+      attributes.getLayout(this.#client, call, target)
+    )
+  }
+
+  /**
+   * Sets the given fields of the layout of a directory, or of a file that has never had data. The key needs the MDS cap `p`.
+   * @throws CephFsError with ENOTEMPTY for a file with data, with EINVAL for an invalid layout or a pool that is not a
+   *   data pool of the file system
+   */
+  async setLayout(path: PathLike, layout: Changes<FileLayout>, options?: CallOptions): Promise<void> {
+    checkChanges(layout, layoutKinds, 'layout', 'fs.setLayout')
+    const checked = args.parseOptions(options, args.callKinds, 'fs.setLayout')
+    return this.#run('setLayout', path, checked, 0, (call, target) =>
+      attributes.setLayout(this.#client, call, target, layout as Partial<FileLayout>)
+    )
+  }
+
+  /** Returns the snapshots that include a directory, oldest first. Each is the directory `DIR/.snap/NAME`. */
+  listSnapshots(dir: PathLike, options?: CallOptions): Promise<readonly Snapshot[]> {
+    return this.#runOnDirectory('listSnapshots', dir, options, async (call, { names }) => {
+      const { resolver, mds } = this.#client
+      const snapDir = await resolver.lookUp(call, [...names, SNAP_DIR_NAME])
+      const snapshots: Snapshot[] = []
+      for await (const { name, inode } of new Listing(mds, snapDir).entries(call)) {
+        snapshots.push({ name, id: inode.snapid, created: toDate(inode.snapBtime), isInherited: name.startsWith('_') })
+      }
+      return snapshots
+    })
+  }
+
+  /**
+   * Takes a snapshot of a directory and everything below it. The key needs the MDS cap `s`. Implements `ceph_mksnap()`.
+   * @throws CephFsError with EEXIST for a name in use, with EINVAL for a name that begins with `_`, with EPERM inside a subvolume
+   */
+  async createSnapshot(dir: PathLike, name: string, options?: CallOptions): Promise<void> {
+    const parsed = parseSnapshotName(name)
+    return this.#runOnDirectory('createSnapshot', dir, options, (call, target) => {
+      attributes.checkWritable(call, target)
+      return changeSnapshot(this.#client, call, target, parsed, MdsOp.Mksnap)
+    })
+  }
+
+  /** Removes a snapshot that was taken of this directory, or rejects with ENOENT. Implements `ceph_rmsnap()`. */
+  async removeSnapshot(dir: PathLike, name: string, options?: CallOptions): Promise<void> {
+    const parsed = parseSnapshotName(name)
+    return this.#runOnDirectory('removeSnapshot', dir, options, (call, target) => {
+      attributes.checkWritable(call, target)
+      return changeSnapshot(this.#client, call, target, parsed, MdsOp.Rmsnap)
+    })
+  }
+
+  /**
+   * Closes the client gracefully: refuses new calls, waits for those in flight, flushes the open files, closes the
+   * sessions, and closes the MonClient unless it was passed to `connect()`. Idempotent. Implements `ceph_unmount()`.
+   *
+   * @param options `signal` and `timeout` (default: none) destroy the client
+   * @throws the signal's reason; CephFsTimeoutError if an open file could not be flushed. The client is closed in both cases
+   */
+  async close(options?: CallOptions): Promise<void> {
+    return this.#client.close(args.parseOptions(options, args.callKinds, 'fs.close'))
+  }
+
+  /**
+   * Rejects all calls with CephFsClosedError at once, and then spends at most 2 s on closing the sessions. Call it on
+   * SIGINT and SIGTERM. Idempotent.
+   */
+  destroy(): Promise<void> {
+    return this.#client.destroy()
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  #run<T>(
+    operation: string,
+    given: PathLike,
+    options: Options.XattrOptions,
+    mask: number,
+    work: (call: Call, target: Resolved) => T | Promise<T>
+  ): Promise<T> {
+    const path = args.parsePath(given)
+    return this.#client.run({ operation, syscall: operation, path }, options, async call =>
+      work(call, await this.#client.resolver.resolve(call, path, { follow: options.follow, mask }))
+    )
+  }
+
+  async #runOnDirectory<T>(
+    operation: string,
+    path: PathLike,
+    options: CallOptions | undefined,
+    work: (call: Call, target: Resolved) => T | Promise<T>
+  ): Promise<T> {
+    const checked = args.parseOptions(options, args.callKinds, `fs.${operation}`)
+    return this.#run(operation, path, checked, STAT_RSTAT, (call, target) => {
+      if (!isDirectory(target.inode)) throw call.error('ENOTDIR')
+      return work(call, target)
+    })
+  }
+
+  #source(
+    operation: string,
+    syscall: 'read' | 'write',
+    given: PathLike,
+    options: Options.ReadStreamOptions
+  ): StreamSource {
+    const client = this.#client
+    const path = args.parsePath(given)
+    const flags = args.parseFlags(options.flags, syscall === 'read' ? 'r' : 'w')
+    const mode = args.parseMode(options.mode, 0o666)
+    // A write stream that exists when close() is called may finish.
+    const continues = syscall === 'write' && !client.calls.isDraining
+    const open = (call: Call): Promise<Awaited<ReturnType<StreamSource['open']>>> =>
+      openFile(client, call, path, flags, mode).then(io => ({ io, position: 0 }))
+    return {
+      path,
+      open: () => client.run({ operation, syscall: 'open', path, continues }, options, open),
+      run: work => client.run({ operation, syscall, path, continues }, options, work),
+      release: io => io.abandon()
+    }
+  }
+}

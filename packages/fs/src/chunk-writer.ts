@@ -1,0 +1,107 @@
+import { CHUNK_BYTES, CHUNKS_IN_FLIGHT } from './file-io.js'
+
+/** Size of the first buffer. Most files are small. */
+const FIRST_BUFFER_BYTES = 64 * 1024
+
+/**
+ * Joins small pieces of data to chunks, and keeps several chunks in flight. A chunk that is not full is written as soon
+ * as no other is in flight, so the data of a slow source does not stay in memory.
+ */
+export class ChunkWriter {
+  /** Number of bytes that the OSDs have acknowledged. */
+  bytesWritten = 0
+  /** Offset after the last byte that was accepted. */
+  position: number
+  readonly #write: (data: Uint8Array, position: number) => Promise<unknown>
+  readonly #onError: ((error: Error) => void) | undefined
+  readonly #inFlight = new Set<Promise<void>>()
+  readonly #free: Buffer[] = []
+  #buffer: Buffer | undefined
+  #filled = 0
+  #error: { readonly value: unknown } | undefined
+  #isTurnScheduled = false
+
+  constructor(
+    position: number,
+    write: (data: Uint8Array, position: number) => Promise<unknown>,
+    onError?: (error: Error) => void
+  ) {
+    this.position = position
+    this.#write = write
+    this.#onError = onError
+  }
+
+  /** Copies the data, and resolves when the writer can take more. Calls must not overlap. */
+  async add(data: Uint8Array): Promise<void> {
+    for (let at = 0; at < data.length;) {
+      while (this.#inFlight.size >= CHUNKS_IN_FLIGHT) await Promise.race(this.#inFlight)
+      this.#throwIfFailed()
+      const length = Math.min(data.length - at, CHUNK_BYTES - (this.position % CHUNK_BYTES))
+      this.#reserve(length).set(data.subarray(at, at + length), this.#filled)
+      this.#filled += length
+      this.position += length
+      at += length
+      if (this.position % CHUNK_BYTES === 0) this.#send()
+    }
+    this.#sendWhenIdle()
+  }
+
+  /** Writes the rest, and resolves when everything is acknowledged. */
+  async finish(): Promise<void> {
+    this.#send()
+    await Promise.all(this.#inFlight)
+    this.#throwIfFailed()
+  }
+
+  /** Drops the data that is not in flight, and resolves when no write is. */
+  async cancel(): Promise<void> {
+    this.#error ??= { value: new Error('The writer was cancelled') }
+    await Promise.all(this.#inFlight)
+  }
+
+  #throwIfFailed(): void {
+    if (this.#error !== undefined) throw this.#error.value
+  }
+
+  /** Returns the buffer, with space for `length` more bytes. */
+  #reserve(length: number): Buffer {
+    const needed = this.#filled + length
+    if (this.#buffer !== undefined && needed <= this.#buffer.length) return this.#buffer
+    const buffer =
+      this.#free.pop() ?? Buffer.allocUnsafe(needed <= FIRST_BUFFER_BYTES ? FIRST_BUFFER_BYTES : CHUNK_BYTES)
+    this.#buffer?.copy(buffer, 0, 0, this.#filled)
+    return (this.#buffer = buffer)
+  }
+
+  #send(): void {
+    if (this.#filled === 0 || this.#error !== undefined) return
+    const buffer = this.#buffer!
+    const length = this.#filled
+    this.#buffer = undefined
+    this.#filled = 0
+    const write: Promise<void> = this.#write(buffer.subarray(0, length), this.position - length).then(
+      () => {
+        this.#inFlight.delete(write)
+        this.bytesWritten += length
+        if (buffer.length === CHUNK_BYTES) this.#free.push(buffer)
+        this.#sendWhenIdle()
+      },
+      (error: unknown) => {
+        this.#inFlight.delete(write)
+        if (this.#error !== undefined) return
+        this.#error = { value: error }
+        this.#onError?.(error as Error)
+      }
+    )
+    this.#inFlight.add(write)
+  }
+
+  #sendWhenIdle(): void {
+    if (this.#filled === 0 || this.#inFlight.size > 0 || this.#isTurnScheduled) return
+    this.#isTurnScheduled = true
+    setImmediate(() => {
+      this.#isTurnScheduled = false
+      if (this.#inFlight.size === 0) this.#send()
+    })
+  }
+}

@@ -1,0 +1,215 @@
+import { Errno } from '@cephwire/codec'
+import { checkOptions, createSystemClock, onAbort, optionError } from '@cephwire/internal'
+import { MonCommandError, monClientOptionKinds } from '@cephwire/mon-client'
+import { connect as connectToRados } from '@cephwire/rados'
+import { parsePath } from './arguments.js'
+import { Call, Calls } from './call.js'
+import { CephFs } from './cephfs.js'
+import { Client } from './client.js'
+import { isDirectory } from './constants.js'
+import { CephFsError, closedError, hasCode } from './errors.js'
+import { namesOf } from './resolver.js'
+import type { OptionKinds } from '@cephwire/internal'
+import type { MonClient, WatchIterator } from '@cephwire/mon-client'
+import type { Rados, RadosOptions } from '@cephwire/rados'
+import type { Identity } from './mds-client.js'
+
+/** Options of `connect()`, which extend the options of rados and mon-client. */
+export interface CephFsOptions extends RadosOptions {
+  /**
+   * Name of the file system. A MonClient can serve one client of each file system. Default: the cluster's default file
+   * system, or the only one that the key may see.
+   */
+  readonly fs?: string | undefined
+  /**
+   * Directory that the client sees as `/`; with `subvolume`, a directory of that subvolume. A key that is limited to a
+   * path needs that path here. Default: `/`.
+   */
+  readonly root?: string | undefined
+  /** Subvolume that the client sees as `/`: `NAME` or `GROUP/NAME`. The manager is asked for its path. Default: none. */
+  readonly subvolume?: string | undefined
+  /** Owner of new files. Default: the uid of the process, or 0 on Windows. */
+  readonly uid?: number | undefined
+  /** Group of new files. Default: the gid of the process, or 0 on Windows. */
+  readonly gid?: number | undefined
+  /** Supplementary groups, which the MDS checks for a key with `uid=`. Default: none if `uid` is given, else those of the process. */
+  readonly groups?: readonly number[] | undefined
+  /** Permission bits that new files and directories do not get. Default: 0o022. */
+  readonly umask?: number | undefined
+  /** Whether the client keeps the process alive while no call is in flight. Default: false, as with `node:fs`. */
+  readonly ref?: boolean
+}
+
+const optionKinds = {
+  ...monClientOptionKinds,
+  mon: 'object',
+  timeout: 'number',
+  readPolicy: 'string',
+  crushLocation: 'string',
+  maxInflightOps: 'size',
+  maxInflightBytes: 'size',
+  fs: 'string',
+  root: 'string',
+  subvolume: 'string',
+  uid: 'size',
+  gid: 'size',
+  groups: 'object',
+  umask: 'size'
+} as const satisfies OptionKinds<CephFsOptions>
+
+const DEFAULT_TIMEOUT_MS = 30_000
+const MAX_ID = 0xffff_fffe
+
+/** IDs of the file systems that each MonClient serves. An MDS has one session for each global id. */
+const inUse = new WeakMap<MonClient, Set<number>>()
+
+const invalid = (option: string, message: string): Error =>
+  optionError('connect', { option, message, code: 'ERR_INVALID_ARG_VALUE' })
+
+function identityOf({ uid, gid, groups }: CephFsOptions): Identity {
+  const isId = (id: unknown): boolean => Number.isInteger(id) && (id as number) >= 0 && (id as number) <= MAX_ID
+  for (const [option, id = 0] of Object.entries({ uid, gid })) {
+    if (!isId(id))
+      throw optionError('connect', { option, message: `expected at most ${MAX_ID}`, code: 'ERR_OUT_OF_RANGE' })
+  }
+  if (groups !== undefined && !(Array.isArray(groups) && groups.every(isId)))
+    throw invalid('groups', 'expected an array of gids')
+  return {
+    uid: uid ?? process.geteuid?.() ?? 0,
+    gid: gid ?? process.getegid?.() ?? 0,
+    groups: [...(groups ?? (uid === undefined ? process.getgroups?.() : undefined) ?? [])]
+  }
+}
+
+/** Returns the next update of a subscription, within the timeout of the call. */
+async function nextOf<T>(call: Call, updates: WatchIterator<T>, name: string): Promise<T> {
+  const hint = `the monitors have not sent the ${name}`
+  const next = await call.waitFor(updates.next(), () => ({ reason: 'unreachable', hint }))
+  if (next.done === true) throw closedError(call)
+  return next.value
+}
+
+async function findFileSystem(call: Call, mon: MonClient, name: string | undefined): Promise<number> {
+  const updates = mon.watch.fsmapUser()
+  try {
+    const { filesystems, legacyClientFscid } = (await nextOf(call, updates, 'list of file systems')).map
+    const all = [...filesystems.values()]
+    const byDefault = filesystems.get(legacyClientFscid) ?? (all.length === 1 ? all[0] : undefined)
+    const found = name === undefined ? byDefault : all.find(each => each.name === name)
+    if (found !== undefined) return found.cid
+    const known =
+      all.length === 0 ? 'the key sees none' : `set the option fs to one of ${all.map(each => each.name).join(', ')}`
+    throw call.error(
+      'ENOENT',
+      `there is no ${name === undefined ? 'default file system' : `file system ${name}`}: ${known}`
+    )
+  } finally {
+    await updates[Symbol.asyncDispose]()
+  }
+}
+
+/** Asks the manager for the path of a subvolume. */
+async function findSubvolume(call: Call, mon: MonClient, fsName: string, subvolume: string): Promise<string> {
+  const [name, group] = subvolume.split('/').reverse()
+  const command = { prefix: 'fs subvolume getpath', vol_name: fsName, sub_name: name!, group_name: group }
+  try {
+    const reply = await mon.mgrCommand(command, { timeout: call.timeout, ...(call.signal && { signal: call.signal }) })
+    return reply.text().trim()
+  } catch (cause) {
+    if (!(cause instanceof MonCommandError)) throw cause
+    const advice = cause.code === 'ENOENT' ? '' : ': pass its path as the option root instead'
+    const reason = `the manager has not found the subvolume ${subvolume} (${cause.message})${advice}`
+    throw new CephFsError(cause.errno, call, { reason, cause })
+  }
+}
+
+/**
+ * Connects to a CephFS file system, and checks that the root directory exists. Implements `ceph_mount()`.
+ *
+ * @throws CephFsError with ENOENT for an unknown file system, subvolume or root; with EACCES if the key does not allow
+ *   the root; with EBUSY if the MonClient already serves this file system
+ * @throws CephFsTimeoutError if no MDS is active; TypeError or RangeError for an invalid option; the errors of
+ *   mon-client's `connect()`
+ */
+export async function connect(options: CephFsOptions = {}): Promise<CephFs> {
+  checkOptions(options, optionKinds, 'connect')
+  const { fs, root = '/', subvolume, uid, gid, groups, umask = 0o022, signal, ...forRados } = options
+  const identity = identityOf({ uid, gid, groups })
+  const rootNames = namesOf(parsePath(root, 'root'))
+  if (rootNames.includes('..')) throw invalid('root', 'expected a path without ..')
+  if (subvolume !== undefined && !/^[^/]+(\/[^/]+)?$/.test(subvolume))
+    throw invalid('subvolume', 'expected NAME or GROUP/NAME')
+  if (umask > 0o777)
+    throw optionError('connect', { option: 'umask', message: 'expected at most 0o777', code: 'ERR_OUT_OF_RANGE' })
+  const { timeout = DEFAULT_TIMEOUT_MS, clock = createSystemClock({ ref: false }) } = options
+
+  const rados = await connectUntilAborted(forRados, signal)
+  const { mon } = rados
+  const calls = new Calls(clock, timeout)
+  const cleanups: (() => unknown)[] = []
+  const onClosed = (): void => cleanups.splice(0).forEach(cleanup => void cleanup())
+  let client: Client | undefined
+  try {
+    return await calls.run(new Call(calls, { syscall: 'mount', path: root }, { signal }), async call => {
+      const fscid = await findFileSystem(call, mon, fs)
+      const served = inUse.get(mon) ?? new Set()
+      if (served.has(fscid))
+        throw new CephFsError(Errno.EBUSY, call, { reason: 'the MonClient already serves this file system' })
+      inUse.set(mon, served.add(fscid))
+      const maps = mon.watch.mdsmap({ fscid })
+      cleanups.push(
+        () => served.delete(fscid),
+        () => maps[Symbol.asyncDispose]()
+      )
+      const { map } = await nextOf(call, maps, 'mdsmap')
+      const above = subvolume === undefined ? [] : namesOf(await findSubvolume(call, mon, map.fsName, subvolume))
+      client = new Client({
+        rados,
+        connect: (daemon, options) => mon.connectToMds(daemon, { ...options, timeout: 0, background: true }),
+        map,
+        clock,
+        timeout,
+        identity,
+        umask,
+        root: [...above, ...rootNames],
+        entityId: mon.config.entity.id,
+        onClosed
+      })
+      void client.follow(maps)
+      await checkRoot(client, call)
+      const cephFs = new CephFs(client)
+      cleanups.push(onAbort(signal, () => void cephFs.destroy()))
+      return cephFs
+    })
+  } catch (error) {
+    await client?.destroy()
+    onClosed()
+    await rados.destroy()
+    throw error
+  }
+}
+
+/** Connects to rados. Afterwards the signal must not destroy the MonClient before the sessions are closed. */
+async function connectUntilAborted(options: RadosOptions, signal: AbortSignal | undefined): Promise<Rados> {
+  signal?.throwIfAborted()
+  if (options.mon !== undefined) return connectToRados(options)
+  const connecting = new AbortController()
+  const unsubscribe = onAbort(signal, () => connecting.abort(signal?.reason))
+  try {
+    return await connectToRados({ ...options, ref: options.ref ?? false, signal: connecting.signal })
+  } finally {
+    unsubscribe()
+  }
+}
+
+async function checkRoot(client: Client, { signal }: Call): Promise<void> {
+  const { resolver, calls } = client
+  const call = new Call(calls, { syscall: 'mount', path: `/${resolver.root.join('/')}` }, { signal })
+  try {
+    const { inode } = await calls.run(call, () => resolver.lookUp(call, []))
+    if (!isDirectory(inode)) throw call.error('ENOTDIR')
+  } catch (error) {
+    if (!hasCode(error, 'ENOTDIR')) throw error
+    throw call.error('ENOTDIR', 'the root must be a directory, with no symbolic link on the way')
+  }
+}

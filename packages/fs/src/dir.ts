@@ -1,0 +1,125 @@
+import { Errno } from '@cephwire/codec'
+import { encodeName } from './arguments.js'
+import { isDirectory } from './constants.js'
+import { CephFsError, withNodeCode } from './errors.js'
+import { Listing } from './listing.js'
+import { childOf } from './resolver.js'
+import { Dirent } from './stats.js'
+import { joinPath } from './trees.js'
+import type { Call } from './call.js'
+import type { Client } from './client.js'
+import type { OpendirOptions } from './options.js'
+import type { Entry } from './reply.js'
+import type { Target } from './resolver.js'
+
+/** A directory whose listing is in progress. */
+interface Level {
+  readonly target: Target
+  readonly listing: Listing
+  readonly path: string
+  /** Path from the directory that was opened, with a slash at its end; empty for that directory. */
+  readonly prefix: string
+  /** Entries of the current page that have not been returned, last first. */
+  page: Entry[]
+}
+
+/** Walks a directory, or a tree depth first, with one page in memory for each level. */
+export class Walker {
+  readonly #client: Client
+  readonly #options: OpendirOptions
+  readonly #levels: Level[] = []
+
+  constructor(client: Client, target: Target, path: string, options: OpendirOptions) {
+    this.#client = client
+    this.#options = options
+    this.#enter(target, path, '')
+  }
+
+  get isDone(): boolean {
+    return this.#levels.length === 0
+  }
+
+  /** Returns the next entry that is in memory. If there is none, the walk is done or needs `fetch()`. */
+  next(): { readonly dirent: Dirent<string | Buffer>; readonly relativePath: string } | undefined {
+    for (let level; (level = this.#levels.at(-1)) !== undefined; this.#levels.pop()) {
+      const entry = level.page.pop()
+      if (entry === undefined && level.listing.isDone) continue
+      if (entry === undefined) return undefined
+      const { name, inode } = entry
+      const { target, path, prefix } = level
+      if (this.#options.recursive === true && isDirectory(inode)) {
+        this.#enter(childOf(target, name, inode), joinPath(path, name), `${prefix}${name}/`)
+      }
+      return { dirent: new Dirent(encodeName(name, this.#options.encoding), path, inode), relativePath: prefix + name }
+    }
+    return undefined
+  }
+
+  /** Reads the next page. */
+  async fetch(call: Call): Promise<void> {
+    const level = this.#levels.at(-1)!
+    level.page = (await level.listing.nextPage(call.step(call.syscall, level.path))).toReversed()
+  }
+
+  #enter(target: Target, path: string, prefix: string): void {
+    this.#levels.push({ target, listing: new Listing(this.#client.mds, target), path, prefix, page: [] })
+  }
+}
+
+/**
+ * An open directory, as Node's `fs.Dir`. It has one page of entries in memory, and holds nothing in the cluster. The
+ * `signal` and the `timeout` of `opendir()` apply to each page.
+ */
+export class Dir<Name extends string | Buffer = string> implements AsyncIterable<Dirent<Name>>, AsyncDisposable {
+  /** Path as it was passed to `opendir()`. */
+  readonly path: string
+  readonly #client: Client
+  readonly #options: OpendirOptions
+  #walker: Walker | undefined
+  #fetching: Promise<void> | undefined
+
+  /** @internal use opendir() */
+  constructor(client: Client, target: Target, path: string, options: OpendirOptions) {
+    this.path = path
+    this.#client = client
+    this.#options = options
+    this.#walker = new Walker(client, target, path, options)
+  }
+
+  /** Returns the next entry, or null at the end. `.`, `..` and `.snap` are not listed. Implements `ceph_readdirplus_r()`. */
+  async read(): Promise<Dirent<Name> | null> {
+    const init = { operation: 'dir.read', syscall: 'readdir', path: this.path }
+    for (;;) {
+      const walker = this.#walker
+      if (walker === undefined) {
+        throw withNodeCode('ERR_DIR_CLOSED', new CephFsError(Errno.EBADF, init, { reason: 'the directory is closed' }))
+      }
+      this.#options.signal?.throwIfAborted()
+      const next = walker.next()
+      if (next !== undefined) return next.dirent as Dirent<Name>
+      if (walker.isDone) return null
+      await (this.#fetching ??= this.#client
+        .run(init, this.#options, call => walker.fetch(call))
+        .finally(() => (this.#fetching = undefined)))
+    }
+  }
+
+  /** Drops the entries in memory. Idempotent. */
+  close(): Promise<void> {
+    this.#walker = undefined
+    return Promise.resolve()
+  }
+
+  /** Yields the remaining entries, and closes the directory when the loop ends. */
+  async *[Symbol.asyncIterator](): AsyncGenerator<Dirent<Name>, void, undefined> {
+    try {
+      for (let entry; (entry = await this.read()) !== null;) yield entry
+    } finally {
+      await this.close()
+    }
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+}

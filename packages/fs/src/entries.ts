@@ -1,0 +1,207 @@
+/*
+  Changes of directory entries. Where the MDS and Linux differ in their errors, these functions give those of Linux.
+*/
+import { encode, encodeByteString } from '@cephwire/codec'
+import { MdsOp, mkdirArgs } from '@cephwire/messages/mds'
+import { checkWritable } from './attributes.js'
+import { isDirectory } from './constants.js'
+import { hasCode, ignoreCodes } from './errors.js'
+import { entryAt, isEntryName, isInSnapshot, isSnapDir, isTooLong, SNAP_DIR_NAME } from './resolver.js'
+import type { InodeStat } from '@cephwire/messages/mds'
+import type { Call } from './call.js'
+import type { Client } from './client.js'
+import type { CephFsError } from './errors.js'
+import type { Parent, Resolved, Target } from './resolver.js'
+
+/** Maximum size of the target of a link, as on Linux. */
+const MAX_TARGET_BYTES = 4095
+
+export const isEncrypted = ({ fscrypt, fscryptAuth }: InodeStat): boolean => fscrypt || fscryptAuth.length > 0
+
+const encryptedDirectory = (call: Call): CephFsError => call.error('ENOTSUP', 'encrypted directories are not supported')
+
+/** Returns the entry of a parent, or undefined if it does not exist. */
+async function lookUpEntry(client: Client, call: Call, { dir, name }: Parent): Promise<Resolved | undefined> {
+  if (isTooLong(name)) throw call.error('ENAMETOOLONG')
+  return ignoreCodes(client.resolver.lookUp(call, [...dir.names, name]), 'ENOENT')
+}
+
+/** Returns the reason why no entry of this kind may be created in a directory, or else counts it against the quotas. */
+export async function refusalToCreate(
+  client: Client,
+  call: Call,
+  dir: Resolved,
+  kind: 'file' | 'directory' | 'link'
+): Promise<CephFsError | undefined> {
+  if (isInSnapshot(dir)) return call.error('EROFS')
+  if (isEncrypted(dir.inode)) return encryptedDirectory(call)
+  if (kind !== 'link' && (dir.inode.xattrs?.get('system.posix_acl_default')?.length ?? 0) > 0) {
+    return call.error('ENOTSUP', 'the directory has a default ACL, which this client cannot pass on')
+  }
+  if (kind === 'file' && client.ranks.map.inlineDataEnabled) {
+    return call.error('ENOTSUP', 'files with inline data are not supported, and the file system has inline_data set')
+  }
+  return (await client.quotas.charge(call, dir.realms, 'files', 1)) ? undefined : call.error('EDQUOT')
+}
+
+/** Throws unless a new directory or link may be created. EEXIST comes before any other reason. */
+async function checkCreation(client: Client, call: Call, parent: Parent, kind: 'directory' | 'link'): Promise<void> {
+  const { dir, name, hasSlash } = parent
+  if (!isEntryName(name) || name === SNAP_DIR_NAME) throw call.error('EEXIST')
+  if (isTooLong(name)) throw call.error('ENAMETOOLONG')
+  const refusal = hasSlash && kind === 'link' ? call.error('ENOENT') : await refusalToCreate(client, call, dir, kind)
+  if (refusal === undefined) return
+  throw (await lookUpEntry(client, call, parent)) === undefined ? refusal : call.error('EEXIST')
+}
+
+/** Awaits a request that creates an entry. An entry that existed must not count against the quotas. */
+async function create(client: Client, dir: Resolved, request: Promise<unknown>): Promise<void> {
+  try {
+    await request
+  } catch (error) {
+    if (hasCode(error, 'EEXIST')) client.quotas.refundFile(dir.realms)
+    throw error
+  }
+}
+
+/** Creates a directory, or in `.snap` a snapshot. */
+export async function mkdir(client: Client, call: Call, path: string, mode: number): Promise<void> {
+  const parent = await client.resolver.resolveParent(call, path)
+  if (isSnapDir(parent.dir) && isEntryName(parent.name))
+    return changeSnapshot(client, call, parent.dir, parent.name, MdsOp.Mksnap)
+  await checkCreation(client, call, parent, 'directory')
+  // As on Linux, a new directory gets neither setuid nor setgid from its mode.
+  const args = encode(mkdirArgs, { mode: mode & 0o1777 & ~client.umask })
+  await create(client, parent.dir, client.mds.request(call, { op: MdsOp.Mkdir, path: parent.at, args }))
+}
+
+/** Creates a directory and its missing ancestors. Returns the path of the first directory that it has created. */
+export async function mkdirRecursive(
+  client: Client,
+  call: Call,
+  path: string,
+  mode: number,
+  isAncestor = false
+): Promise<string | undefined> {
+  let first: string | undefined
+  for (let hasParent = false; ; hasParent = true) {
+    try {
+      await mkdir(client, call, path, mode)
+      return first ?? path
+    } catch (error) {
+      if (hasCode(error, 'EEXIST')) break
+      const parent = path.slice(0, Math.max(0, path.lastIndexOf('/')))
+      if (!hasCode(error, 'ENOENT') || hasParent || parent === '') throw error
+      first = await mkdirRecursive(client, call, parent, mode, true)
+    }
+  }
+  const existing = client.resolver.resolve(call, path)
+  const found = await (isAncestor ? ignoreCodes(existing, 'ENOENT') : existing)
+  if (found === undefined || !isDirectory(found.inode)) throw call.error(isAncestor ? 'ENOTDIR' : 'EEXIST')
+  return first
+}
+
+/** Creates or removes a snapshot of a directory, which is given as itself or as its `.snap`. */
+export async function changeSnapshot(
+  client: Client,
+  call: Call,
+  dir: Target,
+  name: string,
+  op: typeof MdsOp.Mksnap | typeof MdsOp.Rmsnap
+): Promise<void> {
+  if (isTooLong(name)) throw call.error('ENAMETOOLONG')
+  try {
+    await client.mds.request(call, { op, path: { ino: dir.inode.ino, path: `/${name}` } })
+  } finally {
+    // The snap message of another rank can arrive after the reply.
+    client.caps.invalidateSnapContexts()
+  }
+}
+
+/** Removes an entry that is known to exist in the directory. */
+export async function removeEntry(
+  client: Client,
+  call: Call,
+  dir: Target,
+  name: string,
+  op: typeof MdsOp.Unlink | typeof MdsOp.Rmdir
+): Promise<void> {
+  if (isTooLong(name)) throw call.error('ENAMETOOLONG')
+  checkWritable(call, dir)
+  await client.mds.request(call, { op, path: entryAt(dir, name) })
+  client.quotas.forgetPending()
+}
+
+/** Removes an empty directory, or in `.snap` a snapshot. */
+export async function rmdir(client: Client, call: Call, path: string): Promise<void> {
+  const { dir, name } = await client.resolver.resolveParent(call, path)
+  if (!isEntryName(name)) throw call.error(name === '.' ? 'EINVAL' : name === '..' ? 'ENOTEMPTY' : 'EBUSY')
+  if (name === SNAP_DIR_NAME) throw call.error('EROFS')
+  await (isSnapDir(dir)
+    ? changeSnapshot(client, call, dir, name, MdsOp.Rmsnap)
+    : removeEntry(client, call, dir, name, MdsOp.Rmdir))
+}
+
+export async function unlink(client: Client, call: Call, path: string): Promise<void> {
+  const parent = await client.resolver.resolveParent(call, path)
+  const { dir, name, hasSlash } = parent
+  if (!isEntryName(name) || name === SNAP_DIR_NAME) throw call.error('EISDIR')
+  if (!hasSlash) return removeEntry(client, call, dir, name, MdsOp.Unlink)
+  const entry = await lookUpEntry(client, call, parent)
+  throw call.error(entry === undefined ? 'ENOENT' : isDirectory(entry.inode) ? 'EISDIR' : 'ENOTDIR')
+}
+
+export async function symlink(client: Client, call: Call, target: string, path: string): Promise<void> {
+  if (target === '') throw call.error('ENOENT')
+  if (encodeByteString(target).length > MAX_TARGET_BYTES) throw call.error('ENAMETOOLONG')
+  const parent = await client.resolver.resolveParent(call, path)
+  await checkCreation(client, call, parent, 'link')
+  const request = client.mds.request(call, { op: MdsOp.Symlink, path: parent.at, path2: { ino: 0n, path: target } })
+  await create(client, parent.dir, request)
+}
+
+export async function link(client: Client, call: Call, existingPath: string, path: string): Promise<void> {
+  const existing = await client.resolver.resolve(call, existingPath, { follow: false })
+  const parent = await client.resolver.resolveParent(call, path)
+  await checkCreation(client, call, parent, 'link')
+  if (isInSnapshot(existing) || isDirectory(existing.inode)) {
+    const exists = (await lookUpEntry(client, call, parent)) !== undefined
+    throw call.error(exists ? 'EEXIST' : isInSnapshot(existing) ? 'EXDEV' : 'EPERM')
+  }
+  await create(client, parent.dir, client.mds.request(call, { op: MdsOp.Link, path: parent.at, path2: existing.at }))
+}
+
+/** Returns whether the entry is the directory of `other` or an ancestor of that directory. */
+const isAbove = ({ dir, name }: Parent, other: Parent): boolean =>
+  [...dir.names, name].every((each, i) => other.dir.names[i] === each)
+
+export async function rename(client: Client, call: Call, oldPath: string, newPath: string): Promise<void> {
+  const { resolver, quotas } = client
+  const resolving = resolver.resolveParent(call, newPath)
+  resolving.catch(() => undefined)
+  const from = await resolver.resolveParent(call, oldPath)
+  const to = await resolving
+  for (const { name } of [from, to]) if (!isEntryName(name)) throw call.error('EBUSY')
+  for (const { dir, name } of [from, to]) if (isInSnapshot(dir) || name === SNAP_DIR_NAME) throw call.error('EROFS')
+  if (isEncrypted(from.dir.inode) || isEncrypted(to.dir.inode)) throw encryptedDirectory(call)
+  if (from.dir.inode.ino !== to.dir.inode.ino) {
+    const [source, destination] = await Promise.all([from, to].map(({ dir }) => quotas.nearest(call, dir.realms)))
+    if (source?.ino !== destination?.ino) throw call.error('EXDEV', 'the two directories are under different quotas')
+  }
+  const isUnusual = [from, to].some(({ name, hasSlash }) => hasSlash || isTooLong(name))
+  if (isUnusual || isAbove(from, to) || isAbove(to, from)) {
+    const source = await lookUpEntry(client, call, from)
+    if (source === undefined) throw call.error('ENOENT')
+    if (isTooLong(to.name)) throw call.error('ENAMETOOLONG')
+    if ((from.hasSlash || to.hasSlash) && !isDirectory(source.inode)) throw call.error('ENOTDIR')
+    if (isAbove(from, to)) throw call.error('EINVAL')
+    if (isAbove(to, from)) throw call.error('ENOTEMPTY')
+  }
+  try {
+    await client.mds.request(call, { op: MdsOp.Rename, path: to.at, path2: from.at })
+    quotas.forgetPending()
+  } catch (error) {
+    const source = hasCode(error, 'ENOTEMPTY') ? await lookUpEntry(client, call, from) : undefined
+    throw source === undefined || isDirectory(source.inode) ? error : call.error('EISDIR')
+  }
+}

@@ -1,0 +1,319 @@
+/*
+  The data of one opened file. Each chunk of a read or write takes its own cap reference, so that a revoke waits only for the
+  chunks in flight.
+*/
+import { forEachConcurrent, isAllZero, mapConcurrent } from '@cephwire/internal'
+import { Cap, STAT_RSTAT } from '@cephwire/messages/mds'
+import { setAttributes } from './attributes.js'
+import { constants, isDirectory, PERMISSION_BITS } from './constants.js'
+import { hasCode } from './errors.js'
+import { CAP_LOST, readObjects, writeObjects } from './objects.js'
+import { STAT_MASK } from './resolver.js'
+import type { Filepath, InodeStat } from '@cephwire/messages/mds'
+import type { DataExtent, Extent } from '@cephwire/rados'
+import type { Attributes } from './attributes.js'
+import type { Call } from './call.js'
+import type { Client } from './client.js'
+import type { Access, CapRef, OpenFile } from './open-file.js'
+import type { Target } from './resolver.js'
+
+/** Size of the chunks of large reads and writes: that of an object in the default layout. */
+export const CHUNK_BYTES = 4 * 1024 * 1024
+/** Number of chunks in flight for one call or stream. */
+export const CHUNKS_IN_FLIGHT = 4
+/** Size of the blocks that a sparse read omits if they consist of zeros. */
+const SPARSE_BLOCK_BYTES = 64 * 1024
+/** Largest file that `readFile()` reads, as in Node. */
+const MAX_READ_FILE_BYTES = 2 ** 31 - 1
+const S_ISUID = 0o4000
+const S_ISGID = 0o2000
+
+/** A range of a file that has been read. The parts outside of `extents` are holes. */
+export interface Chunk extends Extent {
+  readonly extents: readonly DataExtent[]
+  /** Whether the file ends before the range that was asked for. */
+  readonly isShort: boolean
+}
+
+/** Splits a range at the multiples of `size`. */
+function* split(start: number, end: number, size = CHUNK_BYTES): Generator<Extent, void, undefined> {
+  for (let offset = start; offset < end;) {
+    const length = Math.min(size - (offset % size), end - offset)
+    yield { offset, length }
+    offset += length
+  }
+}
+
+/** Returns the bytes of a chunk, with zeros for its holes. */
+export function bytesOf({ offset, length, extents }: Chunk): Buffer {
+  if (extents[0]?.data.length === length) return extents[0].data
+  const bytes = Buffer.alloc(length)
+  for (const extent of extents) bytes.set(extent.data, extent.offset - offset)
+  return bytes
+}
+
+/** Yields the parts of a chunk that are neither holes nor blocks of zeros. */
+export function* dataOf({ extents }: Chunk): Generator<DataExtent, void, undefined> {
+  for (const { offset, data } of extents) {
+    let start = 0
+    for (const block of split(offset, offset + data.length, SPARSE_BLOCK_BYTES)) {
+      const at = block.offset - offset
+      if (!isAllZero(data.subarray(at, at + block.length))) continue
+      if (at > start) yield { offset: offset + start, data: data.subarray(start, at) }
+      start = at + block.length
+    }
+    if (start < data.length) yield { offset: offset + start, data: data.subarray(start) }
+  }
+}
+
+export interface FileIoInit extends Target {
+  /** Undefined for a directory and for a file in a snapshot, which have no cap. */
+  readonly file: OpenFile | undefined
+  readonly access: Access
+  readonly flags: number
+  readonly isCreated: boolean
+}
+
+/** The result of one `open()`: the operations of a FileHandle, without its position and its arguments. */
+export class FileIo implements Target {
+  /** The inode at the time of opening. */
+  readonly inode: InodeStat
+  readonly at: Filepath
+  readonly isCreated: boolean
+  /** Whether every write goes to the end of the file. */
+  readonly appends: boolean
+  readonly #client: Client
+  readonly #file: OpenFile | undefined
+  readonly #access: Access
+  readonly #syncs: boolean
+  #isClosed = false
+
+  constructor(client: Client, { inode, at, file, access, flags, isCreated }: FileIoInit) {
+    this.#client = client
+    this.inode = inode
+    this.at = at
+    this.#file = file
+    this.#access = access
+    this.isCreated = isCreated
+    this.appends = (flags & constants.O_APPEND) !== 0
+    this.#syncs = (flags & constants.O_DSYNC) !== 0
+  }
+
+  /** Returns the size, which includes the completed writes of all clients. */
+  async getSize(call: Call): Promise<number> {
+    const file = this.#file
+    if (file === undefined) return Number(this.inode.size)
+    if (!file.isSizeCurrent) await this.#client.resolver.refresh(call, this, Cap.FileShared | STAT_RSTAT)
+    return file.size
+  }
+
+  stat(call: Call): Promise<InodeStat> {
+    return this.#client.resolver.refresh(call, this, STAT_MASK)
+  }
+
+  /** Fills a buffer from `position` on. Returns the number of bytes, which is smaller only at the end of the file. */
+  async read(call: Call, into: Uint8Array, position: number): Promise<number> {
+    this.#checkReadable(call)
+    let end = position + into.length
+    const isInside = end <= (this.#file?.size ?? 0)
+    if (!isInside) end = Math.min(end, await this.getSize(call))
+    const readChunk = async (range: Extent): Promise<void> => {
+      const { length, isShort } = await this.#readChunk(call, range, into.subarray(range.offset - position))
+      if (isShort) end = Math.min(end, range.offset + length)
+    }
+    await forEachConcurrent(split(position, end), readChunk, CHUNKS_IN_FLIGHT)
+    return Math.max(0, end - position)
+  }
+
+  /** Reads from `position` to the end of the file. */
+  async readToEnd(call: Call, position: number): Promise<Buffer> {
+    this.#checkReadable(call)
+    const length = Math.max(0, (await this.getSize(call)) - position)
+    if (length > MAX_READ_FILE_BYTES) {
+      const error = new RangeError(`File size (${length}) is greater than 2 GiB: use createReadStream()`)
+      throw Object.assign(error, { code: 'ERR_FS_FILE_TOO_LARGE' })
+    }
+    const buffer = Buffer.allocUnsafe(length)
+    return length === 0 ? buffer : buffer.subarray(0, await this.read(call, buffer, position))
+  }
+
+  /**
+   * Yields the chunks from `start` up to `end` (exclusive) or to the end of the file, and reads ahead.
+   * @param run runs each step as a call
+   */
+  async *chunks(
+    run: <T>(work: (call: Call) => Promise<T>) => Promise<T>,
+    start: number,
+    end: number
+  ): AsyncGenerator<Chunk, void, undefined> {
+    const getSize = (call: Call): Promise<number> => {
+      this.#checkReadable(call)
+      return this.getSize(call)
+    }
+    const read = (range: Extent): Promise<Chunk> => run(call => this.#readChunk(call, range))
+    // The file may grow while it is read.
+    for (let position = start; position < end;) {
+      const limit = Math.min(end, await run(getSize))
+      if (limit <= position) return
+      for await (const chunk of mapConcurrent(split(position, limit), read, CHUNKS_IN_FLIGHT)) {
+        if (chunk.length > 0) yield chunk
+        if (chunk.isShort) return
+      }
+      position = limit
+    }
+  }
+
+  async #readChunk(call: Call, range: Extent, into?: Uint8Array): Promise<Chunk> {
+    const { offset } = range
+    for (let hasAsked = false; ;) {
+      const ref = await this.#acquireRead(call)
+      const length = Math.max(0, Math.min(range.length, ref.size - offset))
+      const isShort = length < range.length
+      if (isShort && !ref.isSizeCurrent && !hasAsked) {
+        ref.release()
+        await this.getSize(call)
+        hasAsked = true
+        continue
+      }
+      let extents: readonly DataExtent[]
+      try {
+        extents = await readObjects(this.#client, call, this.inode, ref, { offset, length }, into)
+      } catch (error) {
+        if (error === CAP_LOST) continue
+        throw error
+      } finally {
+        ref.release()
+      }
+      const hasHoles = extents.reduce((sum, { data }) => sum + data.length, 0) < length
+      if (hasHoles && this.#file === undefined) await this.#checkSnapshotExists(call)
+      return { offset, length, extents, isShort }
+    }
+  }
+
+  #acquireRead(call: Call): Promise<CapRef> | CapRef {
+    if (this.#file !== undefined) return this.#isClosed ? Promise.reject(badHandle(call)) : this.#file.acquireRead(call)
+    const { inode } = this
+    const snapContext = { seq: 0n, snaps: [] }
+    const release = (): void => undefined
+    return { session: undefined, data: inode, size: Number(inode.size), isSizeCurrent: true, snapContext, release }
+  }
+
+  /** Throws unless the snapshot still exists. To an OSD, the objects of a removed snapshot look like holes. */
+  async #checkSnapshotExists(call: Call): Promise<void> {
+    try {
+      await this.#client.resolver.refresh(call, this, 0)
+    } catch (error) {
+      throw hasCode(error, 'ENOENT') ? call.error('ESTALE', 'the snapshot has been removed') : error
+    }
+  }
+
+  #checkReadable(call: Call): void {
+    if (!this.#access.reads) throw badHandle(call.step('read'))
+    if (isDirectory(this.inode)) throw call.step('read').error('EISDIR')
+  }
+
+  /** Writes at `position`, or at the end of a file that was opened for appending. Returns the offset after the data. */
+  async write(call: Call, data: Uint8Array, position: number): Promise<number> {
+    if (!this.#access.writes || this.#isClosed) throw badHandle(call.step('write'))
+    const file = this.#file!
+    if (data.length === 0) return position
+    if (!this.appends) return this.#writeAt(call, file, data, position)
+    // The appends of this client follow each other. Those of different clients can overwrite each other.
+    const previous = file.lastAppend
+    const append = call.waitFor(previous).then(async () => this.#writeAt(call, file, data, await this.getSize(call)))
+    file.lastAppend = Promise.allSettled([previous, append]).then(() => undefined)
+    return append
+  }
+
+  async #writeAt(call: Call, file: OpenFile, data: Uint8Array, position: number): Promise<number> {
+    const end = position + data.length
+    await this.#allowSize(call, file, end)
+    await this.#dropPrivileges(call, file)
+    // A file that is written in large chunks is likely to grow further.
+    file.reserve(data.length < CHUNK_BYTES ? end : end + CHUNKS_IN_FLIGHT * CHUNK_BYTES)
+    const writeChunk = async ({ offset, length }: Extent): Promise<void> => {
+      const chunk = data.subarray(offset - position, offset - position + length)
+      for (;;) {
+        const ref = await file.acquireWrite(call, offset + length)
+        try {
+          return await writeObjects(this.#client, call, this.inode, ref, offset, chunk)
+        } catch (error) {
+          if (error !== CAP_LOST) throw error
+        }
+      }
+    }
+    await forEachConcurrent(split(position, end), writeChunk, CHUNKS_IN_FLIGHT)
+    if (this.#syncs) await file.flush(call)
+    return end
+  }
+
+  /** Throws unless the limit of the file system and the quotas allow the file this size. */
+  async #allowSize(call: Call, file: OpenFile, size: number): Promise<void> {
+    const { ranks, quotas } = this.#client
+    if (!Number.isSafeInteger(size) || size > ranks.map.maxFileSize) throw call.error('EFBIG')
+    const before = Math.max(file.size, file.chargedSize)
+    if (size <= before) return
+    file.chargedSize = size
+    let isAllowed = false
+    try {
+      isAllowed = await quotas.charge(call, file.realms, 'bytes', size - before)
+    } finally {
+      if (!isAllowed) file.chargedSize = Math.min(file.chargedSize, before)
+    }
+    if (!isAllowed) throw call.error('EDQUOT')
+  }
+
+  /** Removes setuid and setgid before a user other than root changes the data, as Linux does. */
+  async #dropPrivileges(call: Call, { mode }: OpenFile): Promise<void> {
+    const privileges = mode & (S_ISUID | ((mode & constants.S_IXGRP) === 0 ? 0 : S_ISGID))
+    if (privileges === 0 || this.#client.identity.uid === 0) return
+    await setAttributes(this.#client, call, this, { mode: mode & PERMISSION_BITS & ~privileges })
+  }
+
+  async truncate(call: Call, size: number): Promise<void> {
+    if (!this.#access.writes) throw call.step('ftruncate').error('EINVAL')
+    const file = this.#file!
+    if (size > 0) await this.#allowSize(call, file, size)
+    await this.#dropPrivileges(call, file)
+    const shrinks = size < file.size
+    await this.setAttributes(call, { size })
+    if (shrinks) this.#client.quotas.forgetPending()
+  }
+
+  async setAttributes(call: Call, attributes: Attributes): Promise<void> {
+    await this.sync(call)
+    await setAttributes(this.#client, call, this, attributes)
+  }
+
+  /** Resolves when the size and the mtime are in the journal. */
+  async sync(call: Call): Promise<void> {
+    await this.#file?.flush(call)
+  }
+
+  /** Closes the file, and waits for the flush of its writes. */
+  async close(call: Call): Promise<void> {
+    const wasWritable = !this.#isClosed && this.#access.writes
+    this.abandon()
+    if (wasWritable) await this.sync(call)
+  }
+
+  /** Closes the file without waiting. Its writes are flushed in the background. Idempotent. */
+  abandon(): void {
+    if (this.#isClosed) return
+    this.#isClosed = true
+    this.#file?.countHandle(this.#access, -1)
+  }
+
+  /** Runs `work` and closes the file. */
+  async use<T>(call: Call, work: () => Promise<T>): Promise<T> {
+    try {
+      const result = await work()
+      await this.close(call)
+      return result
+    } finally {
+      this.abandon()
+    }
+  }
+}
+
+const badHandle = (call: Call): Error => call.error('EBADF')

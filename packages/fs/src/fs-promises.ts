@@ -1,0 +1,461 @@
+/*
+  The methods of node:fs/promises. Each validates its arguments, and runs one call.
+*/
+import { randomInt } from 'node:crypto'
+import { Errno } from '@cephwire/codec'
+import { fromBytes } from '@cephwire/internal'
+import * as args from './arguments.js'
+import { setAttributes } from './attributes.js'
+import { constants, isDirectory, isSymlink } from './constants.js'
+import { Dir, Walker } from './dir.js'
+import * as entries from './entries.js'
+import { CephFsError, hasCode } from './errors.js'
+import { FileHandle } from './file-handle.js'
+import { openFile } from './open.js'
+import * as kinds from './options.js'
+import { STAT_MASK } from './resolver.js'
+import { statfs } from './statfs.js'
+import { statsOf } from './stats.js'
+import { writeAll } from './streams.js'
+import { Copy, copyFile, rm } from './trees.js'
+import type { FileData, Kinds, Mode, NameEncoding, OpenFlags, PathLike, TimeLike } from './arguments.js'
+import type { Attributes } from './attributes.js'
+import type { Call, CallOptions } from './call.js'
+import type { Client } from './client.js'
+import type * as Options from './options.js'
+import type { Resolved } from './resolver.js'
+import type { StatsFs } from './statfs.js'
+import type { BigIntStats, Dirent, Stats } from './stats.js'
+
+/** Options with which a call returns names as strings, or the encoding alone. */
+type AsText<T> = (T & { readonly encoding?: BufferEncoding | null | undefined }) | BufferEncoding | null
+/** Options with which a call returns names as Buffers, or the encoding alone. */
+type AsBytes<T> = (T & { readonly encoding: 'buffer' }) | 'buffer'
+type AsNumbers = Options.StatOptions & { readonly bigint?: false | undefined }
+type AsBigInts = Options.StatOptions & { readonly bigint: true }
+type Names = Options.ReaddirOptions & { readonly withFileTypes?: false | undefined }
+type Dirents = Options.ReaddirOptions & { readonly withFileTypes: true }
+
+const TEMP_LETTERS = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789'
+/** Number of names that `mkdtemp()` tries. */
+const MAX_TEMP_ATTEMPTS = 100
+
+/** Binds the methods of a prototype to an object, since libraries call the functions of an `fs` without it. */
+export function bindMethods(target: object, prototype: object): void {
+  for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(prototype))) {
+    if (name === 'constructor' || typeof value !== 'function') continue
+    Object.assign(target, { [name]: (value as () => unknown).bind(target) })
+  }
+}
+
+/**
+ * The methods of `node:fs/promises`, with Node's arguments, results and error codes. Each also takes `signal` and
+ * `timeout`. Nothing is cached: when a call resolves, its change is durable, and every other client sees it. Modes and
+ * ACLs are not checked: the key decides what is allowed.
+ *
+ * Every call may reject with CephFsError, CephFsTimeoutError, EvictedError, CephFsClosedError, MdsProtocolError or the
+ * signal's reason.
+ */
+export class FsPromises {
+  /** Flags and mode bits, with the values of Linux. */
+  readonly constants = constants
+  readonly #client: Client
+  readonly #ignoresUnknownOptions: boolean
+
+  /** @internal use connect() */
+  constructor(client: Client, { ignoresUnknownOptions }: { readonly ignoresUnknownOptions: boolean }) {
+    this.#client = client
+    this.#ignoresUnknownOptions = ignoresUnknownOptions
+    bindMethods(this, FsPromises.prototype)
+  }
+
+  /** Reads a whole file of up to 2 GiB. */
+  readFile(
+    path: PathLike,
+    options?: (Options.ReadFileOptions & { readonly encoding?: null | undefined }) | null
+  ): Promise<Buffer>
+  readFile(
+    path: PathLike,
+    options: (Options.ReadFileOptions & { readonly encoding: BufferEncoding }) | BufferEncoding
+  ): Promise<string>
+  readFile(path: PathLike, options?: Options.ReadFileOptions | BufferEncoding | null): Promise<string | Buffer>
+  async readFile(path: PathLike, options?: Options.ReadFileOptions | BufferEncoding | null): Promise<string | Buffer> {
+    const checked = this.#parse<Options.ReadFileOptions>('readFile', options, kinds.readFileKinds)
+    const flags = args.parseFlags(checked.flag, 'r')
+    return this.#run('readFile', 'open', path, checked, async (call, path) => {
+      const io = await openFile(this.#client, call, path, flags)
+      return fromBytes(await io.use(call, () => io.readToEnd(call.step('read', path), 0)), checked.encoding)
+    })
+  }
+
+  /** Creates or replaces a file. As on a local disk, other clients can see the file while it is incomplete. */
+  writeFile(path: PathLike, data: FileData, options?: Options.WriteFileOptions | BufferEncoding | null): Promise<void> {
+    return this.#writeFile('writeFile', 'w', path, data, options)
+  }
+
+  /** Appends to a file, and creates it if necessary. Simultaneous appends of two clients can overwrite each other. */
+  appendFile(
+    path: PathLike,
+    data: FileData,
+    options?: Options.WriteFileOptions | BufferEncoding | null
+  ): Promise<void> {
+    return this.#writeFile('appendFile', 'a', path, data, options)
+  }
+
+  async #writeFile(
+    operation: string,
+    defaultFlags: string,
+    path: PathLike,
+    data: FileData,
+    options: Options.WriteFileOptions | string | null | undefined
+  ): Promise<void> {
+    const checked = this.#parse<Options.WriteFileOptions>(operation, options, kinds.writeFileKinds)
+    const [flags, mode] = [args.parseFlags(checked.flag, defaultFlags), args.parseMode(checked.mode, 0o666)]
+    const source = args.parseFileData(data, checked.encoding)
+    return this.#run(operation, 'open', path, checked, async (call, path) => {
+      const io = await openFile(this.#client, call, path, flags, mode)
+      const writing = call.step('write', path)
+      await io.use(writing, () => writeAll(writing, io, source, 0, checked.encoding))
+    })
+  }
+
+  /**
+   * Opens a file. Implements `ceph_open()`.
+   * @throws CephFsError with ENOTSUP for an encrypted file, a file with inline data, a FIFO, a socket or a device
+   */
+  async open(path: PathLike, flags?: OpenFlags, mode?: Mode, options?: CallOptions): Promise<FileHandle> {
+    const [bits, permissions] = [args.parseFlags(flags, 'r'), args.parseMode(mode, 0o666)]
+    return this.#run('open', 'open', path, this.#parse('open', options), async (call, path) => {
+      return new FileHandle(this.#client, await openFile(this.#client, call, path, bits, permissions), path)
+    })
+  }
+
+  /** Opens a directory, to list any number of entries in constant memory. Implements `ceph_opendir()`. */
+  opendir(path: PathLike, options?: AsText<Options.OpendirOptions>): Promise<Dir>
+  opendir(path: PathLike, options: AsBytes<Options.OpendirOptions>): Promise<Dir<Buffer>>
+  async opendir(path: PathLike, options?: Options.OpendirOptions | NameEncoding): Promise<Dir<string | Buffer>> {
+    const checked = this.#parseNames<Options.OpendirOptions>('opendir', options, kinds.opendirKinds)
+    return this.#run('opendir', 'opendir', path, checked, async (call, path) => {
+      return new Dir(this.#client, await this.#directory(call, path), path, checked)
+    })
+  }
+
+  /** Returns the entries of a directory, sorted by name as in Node. `.snap` is not listed. */
+  readdir(path: PathLike, options?: AsText<Names>): Promise<string[]>
+  readdir(path: PathLike, options: AsBytes<Names>): Promise<Buffer[]>
+  readdir(path: PathLike, options: Dirents & { readonly encoding: 'buffer' }): Promise<Dirent<Buffer>[]>
+  readdir(path: PathLike, options: Dirents): Promise<Dirent[]>
+  async readdir(path: PathLike, options?: Options.ReaddirOptions | NameEncoding): Promise<unknown[]> {
+    const checked = this.#parseNames<Options.ReaddirOptions>('readdir', options, kinds.readdirKinds)
+    return this.#run('readdir', 'scandir', path, checked, async (call, path) => {
+      const walker = new Walker(this.#client, await this.#directory(call, path), path, checked)
+      const found: (readonly [relativePath: string, result: unknown])[] = []
+      while (!walker.isDone) {
+        await walker.fetch(call)
+        for (let next; (next = walker.next()) !== undefined;) {
+          const { dirent, relativePath } = next
+          const result = checked.withFileTypes === true ? dirent : args.encodeName(relativePath, checked.encoding)
+          found.push([relativePath, result])
+        }
+      }
+      return found.sort(([a], [b]) => (a < b ? -1 : 1)).map(([, result]) => result)
+    })
+  }
+
+  /** Returns the attributes of a file, and follows a link. Implements `ceph_statx()`. */
+  stat(path: PathLike, options?: AsNumbers): Promise<Stats>
+  stat(path: PathLike, options: AsBigInts): Promise<BigIntStats>
+  stat(path: PathLike, options?: Options.StatOptions): Promise<Stats | BigIntStats>
+  stat(path: PathLike, options?: Options.StatOptions): Promise<Stats | BigIntStats> {
+    return this.#stat('stat', path, options)
+  }
+
+  /** Returns the attributes of a file or of a link itself. */
+  lstat(path: PathLike, options?: AsNumbers): Promise<Stats>
+  lstat(path: PathLike, options: AsBigInts): Promise<BigIntStats>
+  lstat(path: PathLike, options?: Options.StatOptions): Promise<Stats | BigIntStats>
+  lstat(path: PathLike, options?: Options.StatOptions): Promise<Stats | BigIntStats> {
+    return this.#stat('lstat', path, options)
+  }
+
+  async #stat(
+    operation: 'stat' | 'lstat',
+    path: PathLike,
+    options?: Options.StatOptions
+  ): Promise<Stats | BigIntStats> {
+    const checked = this.#parse(operation, options, kinds.statKinds)
+    return this.#run(operation, operation, path, checked, async (call, path) => {
+      const { inode } = await this.#client.resolver.resolve(call, path, {
+        follow: operation === 'stat',
+        mask: STAT_MASK
+      })
+      return statsOf(inode, checked.bigint)
+    })
+  }
+
+  /** Returns the capacity of the nearest quota above a path, or else of the data pool. Implements `ceph_statfs()`. */
+  statfs(path: PathLike, options?: AsNumbers): Promise<StatsFs>
+  statfs(path: PathLike, options: AsBigInts): Promise<StatsFs<bigint>>
+  async statfs(path: PathLike, options?: Options.StatOptions): Promise<object> {
+    const checked = this.#parse('statfs', options, kinds.statKinds)
+    const stats = await this.#run('statfs', 'statfs', path, checked, (call, path) => statfs(this.#client, call, path))
+    if (checked.bigint !== true) return stats
+    return Object.fromEntries(Object.entries(stats).map(([name, value]) => [name, BigInt(value as number)]))
+  }
+
+  /** Resolves if the path exists. Modes are not checked, so `R_OK`, `W_OK` and `X_OK` test no more than `F_OK`. */
+  async access(path: PathLike, mode?: number, options?: CallOptions): Promise<void> {
+    args.parseInteger(mode ?? 0, 'mode', 0, 7)
+    await this.#run('access', 'access', path, this.#parse('access', options), (call, path) =>
+      this.#client.resolver.resolve(call, path).then(() => undefined)
+    )
+  }
+
+  /**
+   * Creates a directory; in `.snap`, a snapshot. Implements `ceph_mkdir()`.
+   * @returns with `recursive`, the path of the first directory that was created; otherwise undefined
+   */
+  async mkdir(path: PathLike, options?: Options.MkdirOptions | Mode | null): Promise<string | undefined> {
+    const given = typeof options === 'number' || typeof options === 'string' ? { mode: options } : options
+    const checked = this.#parse<Options.MkdirOptions>('mkdir', given, kinds.mkdirKinds)
+    const mode = args.parseMode(checked.mode, 0o777)
+    return this.#run('mkdir', 'mkdir', path, checked, async (call, path) => {
+      if (checked.recursive === true) return entries.mkdirRecursive(this.#client, call, path, mode)
+      await entries.mkdir(this.#client, call, path, mode)
+      return undefined
+    })
+  }
+
+  /** Creates a directory with mode 0o700, whose path is `prefix` and six random characters. Returns that path. */
+  mkdtemp(prefix: PathLike, options?: AsText<Options.NameOptions>): Promise<string>
+  mkdtemp(prefix: PathLike, options: AsBytes<Options.NameOptions>): Promise<Buffer>
+  async mkdtemp(prefix: PathLike, options?: Options.NameOptions | NameEncoding): Promise<string | Buffer> {
+    const checked = this.#parseNames<Options.NameOptions>('mkdtemp', options, kinds.nameKinds)
+    const start = args.parsePath(prefix, 'prefix')
+    return this.#run('mkdtemp', 'mkdtemp', `${start}XXXXXX`, checked, async call => {
+      for (let attempt = 1; ; attempt++) {
+        const path = start + Array.from({ length: 6 }, () => TEMP_LETTERS[randomInt(TEMP_LETTERS.length)]).join('')
+        try {
+          await entries.mkdir(this.#client, call, path, 0o700)
+          return args.encodeName(path, checked.encoding)
+        } catch (error) {
+          if (!hasCode(error, 'EEXIST') || attempt === MAX_TEMP_ATTEMPTS) throw error
+        }
+      }
+    })
+  }
+
+  /** Removes an empty directory; in `.snap`, a snapshot. Implements `ceph_rmdir()`. */
+  async rmdir(path: PathLike, options?: Options.RmdirOptions): Promise<void> {
+    const checked = this.#parse('rmdir', options, kinds.rmdirKinds)
+    return this.#run('rmdir', 'rmdir', path, checked, async (call, path) => {
+      if (checked.recursive !== true) return entries.rmdir(this.#client, call, path)
+      if (!isDirectory((await this.#client.resolver.resolve(call, path, { follow: false })).inode)) {
+        throw call.error('ENOTDIR')
+      }
+      return rm(this.#client, call, path, checked)
+    })
+  }
+
+  /**
+   * Removes a file, or with `recursive` a tree, 32 entries at a time. It never removes a snapshot.
+   * @throws CephFsError with the code ERR_FS_EISDIR for a directory without `recursive`
+   */
+  async rm(path: PathLike, options?: Options.RmOptions): Promise<void> {
+    const checked = this.#parse('rm', options, kinds.rmKinds)
+    return this.#run('rm', 'rm', path, checked, (call, path) => rm(this.#client, call, path, checked))
+  }
+
+  /** Removes a file or a link. Implements `ceph_unlink()`. */
+  async unlink(path: PathLike, options?: CallOptions): Promise<void> {
+    const checked = this.#parse('unlink', options)
+    return this.#run('unlink', 'unlink', path, checked, (call, path) => entries.unlink(this.#client, call, path))
+  }
+
+  /**
+   * Moves a file or a directory atomically. Implements `ceph_rename()`.
+   * @throws CephFsError with EXDEV between directories under different quotas
+   */
+  async rename(oldPath: PathLike, newPath: PathLike, options?: CallOptions): Promise<void> {
+    return this.#runOnTwo('rename', 'rename', oldPath, newPath, this.#parse('rename', options), entries.rename)
+  }
+
+  /** Creates a hard link. Implements `ceph_link()`. */
+  async link(existingPath: PathLike, newPath: PathLike, options?: CallOptions): Promise<void> {
+    return this.#runOnTwo('link', 'link', existingPath, newPath, this.#parse('link', options), entries.link)
+  }
+
+  /** Creates a symbolic link at `path`. `type` has no effect, as in Node outside of Windows. Implements `ceph_symlink()`. */
+  symlink(target: PathLike, path: PathLike, options?: CallOptions): Promise<void>
+  symlink(target: PathLike, path: PathLike, type?: string | null, options?: CallOptions): Promise<void>
+  async symlink(
+    target: PathLike,
+    path: PathLike,
+    type?: CallOptions | string | null,
+    options?: CallOptions
+  ): Promise<void> {
+    if (typeof type === 'string' && !['file', 'dir', 'junction'].includes(type)) {
+      throw args.invalidValue('type', "one of 'file', 'dir' and 'junction'")
+    }
+    const checked = this.#parse('symlink', typeof type === 'string' ? options : (type ?? options))
+    return this.#runOnTwo('symlink', 'symlink', target, path, checked, entries.symlink)
+  }
+
+  /** Returns the target of a symbolic link. Implements `ceph_readlink()`. */
+  readlink(path: PathLike, options?: AsText<Options.NameOptions>): Promise<string>
+  readlink(path: PathLike, options: AsBytes<Options.NameOptions>): Promise<Buffer>
+  async readlink(path: PathLike, options?: Options.NameOptions | NameEncoding): Promise<string | Buffer> {
+    const checked = this.#parseNames<Options.NameOptions>('readlink', options, kinds.nameKinds)
+    return this.#run('readlink', 'readlink', path, checked, async (call, path) => {
+      const { inode } = await this.#client.resolver.resolve(call, path, { follow: false })
+      if (!isSymlink(inode)) throw call.error('EINVAL')
+      return args.encodeName(inode.symlink, checked.encoding)
+    })
+  }
+
+  /** Returns the path from the client's root, without links, `.` and `..`. */
+  realpath(path: PathLike, options?: AsText<Options.NameOptions>): Promise<string>
+  realpath(path: PathLike, options: AsBytes<Options.NameOptions>): Promise<Buffer>
+  async realpath(path: PathLike, options?: Options.NameOptions | NameEncoding): Promise<string | Buffer> {
+    const checked = this.#parseNames<Options.NameOptions>('realpath', options, kinds.nameKinds)
+    return this.#run('realpath', 'realpath', path, checked, async (call, path) => {
+      const { names } = await this.#client.resolver.resolve(call, path)
+      return args.encodeName(`/${names.join('/')}`, checked.encoding)
+    })
+  }
+
+  /** Shortens a file, or extends it with zeros. Implements `ceph_truncate()`. */
+  async truncate(path: PathLike, length = 0, options?: CallOptions): Promise<void> {
+    const size = Math.max(0, args.parseInteger(length, 'len', -Number.MAX_SAFE_INTEGER))
+    return this.#run('truncate', 'open', path, this.#parse('truncate', options), async (call, path) => {
+      const io = await openFile(this.#client, call, path, constants.O_WRONLY)
+      await io.use(call, () => io.truncate(call.step('ftruncate', path), size))
+    })
+  }
+
+  /** Sets the permissions. An ACL of the file is not adjusted. Implements `ceph_chmod()`. */
+  async chmod(path: PathLike, mode: Mode, options?: CallOptions): Promise<void> {
+    return this.#setAttributes('chmod', 'chmod', path, { mode: args.parseMode(mode) }, options)
+  }
+
+  /** Sets owner and group; -1 leaves one unchanged. Implements `ceph_chown()`. */
+  async chown(path: PathLike, uid: number, gid: number, options?: CallOptions): Promise<void> {
+    return this.#setAttributes('chown', 'chown', path, ownerOf(uid, gid), options)
+  }
+
+  /** Does the same as `chown()`, without following a link. Implements `ceph_lchown()`. */
+  async lchown(path: PathLike, uid: number, gid: number, options?: CallOptions): Promise<void> {
+    return this.#setAttributes('lchown', 'lchown', path, ownerOf(uid, gid), options)
+  }
+
+  /** Sets the times of the last access and modification. Implements `ceph_utimes()`. */
+  async utimes(path: PathLike, atime: TimeLike, mtime: TimeLike, options?: CallOptions): Promise<void> {
+    return this.#setAttributes('utimes', 'utime', path, timesOf(atime, mtime), options)
+  }
+
+  /** Does the same as `utimes()`, without following a link. Implements `ceph_lutimes()`. */
+  async lutimes(path: PathLike, atime: TimeLike, mtime: TimeLike, options?: CallOptions): Promise<void> {
+    return this.#setAttributes('lutimes', 'lutime', path, timesOf(atime, mtime), options)
+  }
+
+  #setAttributes(
+    operation: string,
+    syscall: string,
+    path: PathLike,
+    changes: Attributes,
+    options?: CallOptions
+  ): Promise<void> {
+    const follow = operation !== 'lchown' && operation !== 'lutimes'
+    return this.#run(operation, syscall, path, this.#parse(operation, options), async (call, path) => {
+      await setAttributes(this.#client, call, await this.#client.resolver.resolve(call, path, { follow }), changes)
+    })
+  }
+
+  /**
+   * Copies the data and the mode of a file through this client, and keeps its holes. After an error the copy is incomplete.
+   * @param mode `COPYFILE_*` flags
+   */
+  async copyFile(source: PathLike, destination: PathLike, mode = 0, options?: CallOptions): Promise<void> {
+    args.parseInteger(mode, 'mode', 0, 7)
+    return this.#runOnTwo('copyFile', 'copyfile', source, destination, this.#parse('copyFile', options), (...given) =>
+      copyFile(...given, mode)
+    )
+  }
+
+  /**
+   * Copies a file, or with `recursive` a tree, 32 entries at a time.
+   * @throws CephFsError with Node's codes ERR_FS_EISDIR and ERR_FS_CP_…
+   */
+  async cp(source: PathLike, destination: PathLike, options?: Options.CopyOptions): Promise<void> {
+    const checked = this.#parse('cp', options, kinds.copyKinds)
+    args.parseInteger(checked.mode ?? 0, 'mode', 0, 7)
+    if (checked.dereference === true && checked.verbatimSymlinks === true) {
+      throw args.invalidValue('options', 'without one of dereference and verbatimSymlinks')
+    }
+    return this.#runOnTwo('cp', 'cp', source, destination, checked, (client, call, from, to) =>
+      new Copy(client, call, checked).run(from, to)
+    )
+  }
+
+  /** @throws CephFsError with ENOTSUP, always: CephFS does not notify clients of changes */
+  watch(): never {
+    throw new CephFsError(Errno.ENOTSUP, { syscall: 'watch' }, { reason: 'CephFS does not notify clients of changes' })
+  }
+
+  #parse<T extends CallOptions>(
+    method: string,
+    options: T | string | null | undefined,
+    known: Kinds = args.callKinds
+  ): Partial<T> {
+    return args.parseOptions(options, known, `fs.${method}`, this.#ignoresUnknownOptions)
+  }
+
+  #parseNames<T extends Options.NameOptions>(
+    method: string,
+    options: T | string | null | undefined,
+    known: Kinds
+  ): Partial<T> {
+    const checked = this.#parse(method, options, known)
+    args.checkNameEncoding(checked.encoding)
+    return checked
+  }
+
+  async #directory(call: Call, path: string): Promise<Resolved> {
+    const target = await this.#client.resolver.resolve(call, path)
+    if (!isDirectory(target.inode)) throw call.error('ENOTDIR')
+    return target
+  }
+
+  #run<T>(
+    operation: string,
+    syscall: string,
+    given: PathLike,
+    options: CallOptions,
+    work: (call: Call, path: string) => Promise<T>
+  ): Promise<T> {
+    const path = args.parsePath(given)
+    return this.#client.run({ operation, syscall, path }, options, call => work(call, path))
+  }
+
+  #runOnTwo(
+    operation: string,
+    syscall: string,
+    first: PathLike,
+    second: PathLike,
+    options: CallOptions,
+    work: (client: Client, call: Call, path: string, dest: string) => Promise<void>
+  ): Promise<void> {
+    const [path, dest] = [args.parsePath(first), args.parsePath(second, 'dest')]
+    return this.#client.run({ operation, syscall, path, dest }, options, call => work(this.#client, call, path, dest))
+  }
+}
+
+const ownerOf = (uid: number, gid: number): Attributes => ({
+  uid: args.parseId(uid, 'uid'),
+  gid: args.parseId(gid, 'gid')
+})
+
+const timesOf = (atime: TimeLike, mtime: TimeLike): Attributes => ({
+  atime: args.parseTime(atime, 'atime'),
+  mtime: args.parseTime(mtime, 'mtime')
+})

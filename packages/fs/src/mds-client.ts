@@ -1,0 +1,392 @@
+/*
+  Requests to the ranks                      src/client/Client.cc, fs/ceph/mds_client.c
+
+    request() → #send() → [forward → #send()] → [unsafe reply] → safe reply → #finish()
+
+  A change resolves at its safe reply, when it is in the journal, so nothing is ever replayed. After a failover each open
+  request is sent again with its tid, and the MDS does not repeat a change that it finds in its journal.
+*/
+import { CodecError, encode, Errno, utimeFromMillis } from '@cephwire/codec'
+import { setTimer } from '@cephwire/internal'
+import { encodeMessage } from '@cephwire/messages'
+import * as wire from '@cephwire/messages/mds'
+import { CephFsError, hasCode } from './errors.js'
+import { decodeReply } from './reply.js'
+import type { Utime } from '@cephwire/codec'
+import type { Clock } from '@cephwire/internal'
+import type { Filepath, InodeStat, MClientReply, MClientRequestForward } from '@cephwire/messages/mds'
+import type { Call, Waiter } from './call.js'
+import type { ErrorFactory, TimeoutCause } from './errors.js'
+import type { Ranks } from './ranks.js'
+import type { Reply } from './reply.js'
+import type { Session } from './session.js'
+
+/** The user on whose behalf requests are made. */
+export interface Identity {
+  readonly uid: number
+  readonly gid: number
+  readonly groups: readonly number[]
+}
+
+/** Parameters of a request. */
+export interface RequestSpec {
+  readonly op: number
+  readonly path: Filepath
+  readonly path2?: Filepath | undefined
+  /** Encoded arguments of the op. */
+  readonly args?: Uint8Array | undefined
+  readonly data?: Uint8Array | undefined
+  /** Rank to ask first. Default: the rank that was last in charge of the inode, or else the root's rank. */
+  readonly rank?: number | undefined
+  /** Called with the inode of each reply before its cap is handled, so that an open file can keep the cap. */
+  readonly claim?: ((inode: InodeStat) => void) | undefined
+  /** Requests with the same key that are made in one turn of the event loop share one message. */
+  readonly batchKey?: string | undefined
+}
+
+/** The owner of the requests. */
+export interface MdsClientHost {
+  readonly clock: Clock
+  readonly identity: Identity
+  readonly ranks: Ranks
+  /** Keeps or releases the caps of a reply. Returns the reply with the sizes that open files have not flushed yet. */
+  takeCaps(session: Session, reply: Reply, isOpen: boolean): Reply
+}
+
+/** A request without a final reply: `MetaRequest` of libcephfs. */
+interface Request {
+  readonly tid: bigint
+  readonly spec: RequestSpec
+  readonly stamp: Utime
+  /** Calls that wait for the reply. The set is empty once all of them have given up. */
+  readonly waiters: Map<Waiter<Answer>, Call>
+  rank: number
+  /** Session in which the request is in flight; undefined while it waits for one. */
+  session: Session | undefined
+  attempts: number
+  forwards: number
+  reply: Reply | undefined
+  /** Whether the MDS has executed the change, and has not written it to the journal yet. */
+  isUnsafe: boolean
+  /** Answered requests that have seen the inode of this unsafe change, and resolve with it. */
+  dependents: Request[]
+}
+
+interface Answer extends Reply {
+  /** Rank that has answered. */
+  readonly rank: number
+}
+
+const { MdsOp } = wire
+const NO_PATH: Filepath = { ino: 0n, path: '' }
+/** Ops that change a directory entry. */
+const ENTRY_OPS: ReadonlySet<number> = new Set([
+  MdsOp.Create,
+  MdsOp.Mkdir,
+  MdsOp.Symlink,
+  MdsOp.Link,
+  MdsOp.Rename,
+  MdsOp.Unlink,
+  MdsOp.Rmdir
+])
+const NO_BYTES = new Uint8Array(0)
+/** The counters of retries and forwards have 8 bits. */
+const MAX_ATTEMPTS = 255
+/** Maximum number of requests in flight. Further requests wait in the order of their calls. */
+const MAX_REQUESTS = 1024
+/** Maximum number of inodes whose rank is remembered. */
+const MAX_RANK_HINTS = 4096
+/** Time after which a request is assumed to wait for a journal entry that no client has asked the MDS to write. */
+const STALL_MS = 200
+
+/** The last tid. An MDS remembers tids by global id, which a later client on the same MonClient shares. */
+let lastTid = 0n
+export const nextTid = (): bigint => ++lastTid
+
+const isChange = ({ spec }: Request): boolean => (spec.op & wire.MDS_OP_WRITE) !== 0
+
+/** Sends requests to the ranks, and follows forwards and failovers. */
+export class MdsClient {
+  readonly #host: MdsClientHost
+  /** Open requests, oldest first. */
+  readonly #requests = new Map<bigint, Request>()
+  /** Requests that wait for one of the open requests to end. */
+  readonly #throttled = new Set<Request>()
+  /** Requests that wait for the end of this turn of the event loop, by batch key. */
+  readonly #batches = new Map<string, Request>()
+  /** Latest unsafe change of each inode. */
+  readonly #unsafe = new Map<bigint, Request>()
+  readonly #rankHints = new Map<bigint, number>()
+  #cancelStallTimer: (() => void) | undefined
+
+  constructor(host: MdsClientHost) {
+    this.#host = host
+  }
+
+  /**
+   * Makes a request, and resolves to its reply. A change resolves when it is in the journal.
+   * @throws CephFsError; the signal's reason
+   */
+  async request(call: Call, spec: RequestSpec): Promise<Reply> {
+    try {
+      return await this.#submit(call, spec)
+    } catch (error) {
+      if (!hasCode(error, 'ESTALE')) throw error
+    }
+    // The rank does not have an inode in memory. A lookup by number loads it, at the rank that is in charge of it.
+    let rank: number | undefined
+    for (const { ino } of [spec.path2 ?? NO_PATH, spec.path]) {
+      if (ino === 0n) continue
+      const args = encode(wire.getattrArgs, { mask: 0 })
+      rank = (await this.#submit(call, { op: MdsOp.Lookupino, path: { ino, path: '' }, args })).rank
+    }
+    return this.#submit(call, { ...spec, rank, batchKey: undefined })
+  }
+
+  #submit(call: Call, spec: RequestSpec): Promise<Answer> {
+    let request: Request
+    return call.wait<Answer>(
+      waiter => {
+        const batch = spec.batchKey === undefined ? undefined : this.#batches.get(spec.batchKey)
+        request = batch ?? this.#create(spec)
+        request.waiters.set(waiter, call)
+        if (spec.batchKey === undefined) this.#start(request)
+        else if (batch === undefined) this.#addBatch(spec.batchKey, request)
+        return () => this.#giveUp(request, waiter)
+      },
+      () => this.#diagnose(request)
+    )
+  }
+
+  #create(spec: RequestSpec): Request {
+    return {
+      tid: nextTid(),
+      spec,
+      stamp: utimeFromMillis(Date.now()),
+      waiters: new Map(),
+      rank: spec.rank ?? this.#rankHints.get(spec.path.ino) ?? this.#host.ranks.map.root,
+      session: undefined,
+      attempts: 0,
+      forwards: 0,
+      reply: undefined,
+      isUnsafe: false,
+      dependents: []
+    }
+  }
+
+  #addBatch(key: string, request: Request): void {
+    if (this.#batches.set(key, request).size > 1) return
+    setImmediate(() => {
+      const requests = [...this.#batches.values()]
+      this.#batches.clear()
+      for (const each of requests) if (each.waiters.size > 0) this.#start(each)
+    })
+  }
+
+  #start(request: Request): void {
+    this.#host.ranks.use()
+    if (this.#requests.size >= MAX_REQUESTS) return void this.#throttled.add(request)
+    this.#requests.set(request.tid, request)
+    this.#send(request)
+    this.#watchForStalls()
+  }
+
+  /** Sends a request if its rank is ready. Otherwise `resume()` tries again. */
+  #send(request: Request): void {
+    const { ranks, identity } = this.#host
+    const { tid, spec, attempts, forwards } = request
+    request.rank = ranks.existing(request.rank)
+    const session = ranks.sessionOf(request.rank)
+    if (session === undefined || (session.mode === 'recover' && !this.#isOpenChange(request))) return
+    const message = encodeMessage(wire.clientRequest, {
+      oldestClientTid: this.#oldestChange(tid),
+      mdsmapEpoch: ranks.map.epoch,
+      flags: 0,
+      numRetry: Math.min(attempts, MAX_ATTEMPTS),
+      numFwd: forwards,
+      op: spec.op,
+      callerUid: identity.uid,
+      callerGid: identity.gid,
+      args: spec.args ?? NO_BYTES,
+      path: spec.path,
+      path2: spec.path2 ?? NO_PATH,
+      stamp: request.stamp,
+      gidList: identity.groups.map(BigInt)
+    })
+    if (isChange(request)) {
+      // The MDS would first have to revoke the caps that are about to be released.
+      session.sendReleases()
+      if (attempts === 0) for (const call of request.waiters.values()) call.countChange(1)
+    }
+    request.attempts++
+    request.session = session
+    session.send({ ...message, tid, data: spec.data ?? NO_BYTES })
+  }
+
+  /** Returns the tid from which on the MDS must remember the outcome of changes. Changes are in the order of their tids. */
+  #oldestChange(tid: bigint): bigint {
+    for (const request of this.#requests.values()) if (isChange(request)) return request.tid < tid ? request.tid : tid
+    return tid
+  }
+
+  /** @throws CodecError for a malformed reply */
+  handleReply(session: Session, message: MClientReply, tid: bigint): void {
+    const known = this.#requests.get(tid)
+    const request = known?.session === session ? known : undefined
+    const { op, result, safe } = message
+    const isOpen = op === MdsOp.Open || op === MdsOp.Create
+    // The MDS turns a repeated change into a lookup.
+    if (request !== undefined && op !== request.spec.op && (!isChange(request) || request.attempts === 1)) {
+      throw new CodecError(`The reply is for op 0x${op.toString(16)}, not 0x${request.spec.op.toString(16)}`)
+    }
+    const decoded = decodeReply(message)
+    const { inode } = decoded
+    if (result >= 0 && isOpen && inode === undefined && request?.isUnsafe === false) {
+      throw new CodecError('The reply has no inode')
+    }
+    if (result >= 0 && inode !== undefined && request !== undefined && request.waiters.size > 0) {
+      request.spec.claim?.(inode)
+    }
+    const reply = this.#host.takeCaps(session, decoded, isOpen)
+    if (request === undefined) return
+    if (result < 0) return this.#refuse(request, result)
+    this.#rememberRank(session, inode)
+    if (!request.isUnsafe) request.reply = reply
+    if (!safe) {
+      request.isUnsafe = true
+      if (inode !== undefined) this.#unsafe.set(inode.ino, request)
+      return session.flushJournal()
+    }
+    // A failover could undo the creation of this inode, and give its number to another file.
+    const change = inode === undefined ? undefined : this.#unsafe.get(inode.ino)
+    if (change !== undefined && change !== request && change.session === session) change.dependents.push(request)
+    else this.#finish(request)
+  }
+
+  /** @throws CodecError for a malformed forward */
+  handleForward(session: Session, { destMds, numFwd }: MClientRequestForward, tid: bigint): void {
+    const request = this.#requests.get(tid)
+    if (request?.session !== session) return
+    if (destMds < 0 || numFwd <= request.forwards) throw new CodecError(`Invalid forward ${numFwd} to rank ${destMds}`)
+    if (request.waiters.size === 0) return this.#remove(request)
+    if (numFwd > MAX_ATTEMPTS) return this.#refuse(request, Errno.EMULTIHOP)
+    request.rank = destMds
+    request.forwards = numFwd
+    request.session = undefined
+    this.#send(request)
+  }
+
+  #finish(request: Request): void {
+    const { dependents, session } = request
+    this.#remove(request)
+    const answer = { ...request.reply!, rank: request.rank }
+    for (const waiter of request.waiters.keys()) waiter.resolve(answer)
+    for (const dependent of dependents) if (this.#requests.has(dependent.tid)) this.#finish(dependent)
+    if (session?.mode === 'recover') this.#host.ranks.update()
+  }
+
+  #refuse(request: Request, errno: number): void {
+    const { session } = request
+    if (isChange(request)) for (const call of request.waiters.values()) call.countChange(-1)
+    const isCharmap = errno === -Errno.EPERM && ENTRY_OPS.has(request.spec.op)
+    const reason = isCharmap ? 'operation not permitted (the directory may be one that ignores case)' : undefined
+    this.#fail(request, call => new CephFsError(errno, call, { reason }))
+    if (session?.mode === 'recover') this.#host.ranks.update()
+  }
+
+  #fail(request: Request, error: ErrorFactory): void {
+    this.#remove(request)
+    for (const waiter of request.waiters.keys()) waiter.fail(error)
+  }
+
+  #remove(request: Request): void {
+    this.#forgetAttempt(request)
+    this.#throttled.delete(request)
+    if (!this.#requests.delete(request.tid)) return
+    const [next] = this.#throttled
+    if (next !== undefined && this.#throttled.delete(next)) this.#start(next)
+  }
+
+  #forgetAttempt(request: Request): void {
+    const ino = request.reply?.inode?.ino
+    if (ino !== undefined && this.#unsafe.get(ino) === request) this.#unsafe.delete(ino)
+    request.session = undefined
+    request.isUnsafe = false
+    request.dependents = []
+  }
+
+  /** Removes a call from a request. A request in flight stays, since other requests may depend on its safe reply. */
+  #giveUp(request: Request, waiter: Waiter<Answer>): void {
+    request.waiters.delete(waiter)
+    if (request.waiters.size === 0 && request.session === undefined) this.#remove(request)
+  }
+
+  #rememberRank({ rank }: Session, inode: InodeStat | undefined): void {
+    if (inode === undefined || (inode.cap.flags & wire.CAP_FLAG_AUTH) === 0) return
+    if (rank === this.#host.ranks.map.root) return void this.#rankHints.delete(inode.ino)
+    if (this.#rankHints.size >= MAX_RANK_HINTS) this.#rankHints.clear()
+    this.#rankHints.set(inode.ino, rank)
+  }
+
+  #watchForStalls(): void {
+    const [oldest] = this.#requests.keys()
+    if (this.#cancelStallTimer !== undefined || oldest === undefined) return
+    const newest = lastTid
+    this.#cancelStallTimer = setTimer(this.#host.clock, STALL_MS, () => {
+      this.#cancelStallTimer = undefined
+      const [first] = this.#requests.keys()
+      if (first !== undefined && first <= newest) this.#host.ranks.flushJournals()
+      this.#watchForStalls()
+    })
+  }
+
+  #diagnose({ rank, session, isUnsafe }: Request): TimeoutCause {
+    const name = session?.name ?? `rank ${rank}`
+    const hint = isUnsafe
+      ? `${name} has not written its journal: check the OSDs of the metadata pool`
+      : `${name} has not replied: it may be waiting for a cap that another client does not give back (see ceph health detail)`
+    return this.#host.ranks.diagnose(rank) ?? { reason: 'slow', hint }
+  }
+
+  // Changes of sessions
+
+  /** Sends the requests that wait for a session. */
+  resume(): void {
+    for (const request of this.#requests.values()) if (request.session === undefined) this.#send(request)
+  }
+
+  /** Prepares the requests of an ended session for the next one, or fails all requests to its rank with `error`. */
+  handleSessionEnd(session: Session, error: ErrorFactory | undefined): void {
+    for (const request of [...this.#requests.values()]) {
+      if (request.rank !== session.rank) continue
+      if (error !== undefined) this.#fail(request, error)
+      else if (request.waiters.size === 0) this.#remove(request)
+      else this.#forgetAttempt(request)
+    }
+  }
+
+  hasOpenChanges(rank: number): boolean {
+    return [...this.#requests.values()].some(request => request.rank === rank && this.#isOpenChange(request))
+  }
+
+  /** Fails the changes that were sent to a rank. In a new session the MDS could execute them a second time. */
+  abandonChanges(rank: number): void {
+    const reason = 'messages of the MDS were lost, and the outcome of the change is unknown'
+    for (const request of [...this.#requests.values()]) {
+      if (request.rank !== rank || !this.#isOpenChange(request)) continue
+      this.#fail(request, call => new CephFsError(Errno.ECONNRESET, call, { reason }))
+    }
+  }
+
+  /** Returns whether a change has been sent more often than it has been forwarded, so that its rank may have executed it. */
+  #isOpenChange(request: Request): boolean {
+    return isChange(request) && request.attempts > request.forwards
+  }
+
+  /** Drops all requests. Their calls have been stopped. */
+  stop(): void {
+    this.#cancelStallTimer?.()
+    this.#requests.clear()
+    this.#throttled.clear()
+  }
+}

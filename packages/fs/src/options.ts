@@ -1,0 +1,251 @@
+/*
+  Options of the public methods, and their schemas
+*/
+import { callKinds } from './arguments.js'
+import type { OptionKinds } from '@cephwire/internal'
+import type { Mode, NameEncoding, OpenFlags } from './arguments.js'
+import type { CallOptions } from './call.js'
+
+/** Options of a call that returns the data of a file. */
+export interface EncodingOptions extends CallOptions {
+  /** Character encoding, such as `'utf8'`, in which to return a string. Default: a Buffer. */
+  readonly encoding?: BufferEncoding | null | undefined
+}
+
+/** Options of `readFile()`. */
+export interface ReadFileOptions extends EncodingOptions {
+  /** Default: `'r'`. */
+  readonly flag?: OpenFlags | undefined
+}
+
+/** Options of `FileHandle#writeFile()`. */
+export interface WriteDataOptions extends CallOptions {
+  /** Encoding of strings. Default: `'utf8'`. */
+  readonly encoding?: BufferEncoding | null | undefined
+  /** Whether size and mtime are in the journal when the call resolves. They always are once a file is closed. */
+  readonly flush?: boolean | undefined
+}
+
+/** Options of `writeFile()` and `appendFile()`. */
+export interface WriteFileOptions extends WriteDataOptions {
+  /** Permissions of a new file, before the umask. Default: 0o666. */
+  readonly mode?: Mode | undefined
+  /** Default: `'w'`, or `'a'` for `appendFile()`. */
+  readonly flag?: OpenFlags | undefined
+}
+
+/** Options of a call that returns names or paths. */
+export interface NameOptions extends CallOptions {
+  /** Encoding of the result; `'buffer'` for the exact bytes. Default: `'utf8'`. */
+  readonly encoding?: NameEncoding | undefined
+}
+
+/** Options of `opendir()`. */
+export interface OpendirOptions extends NameOptions {
+  /** Whether subdirectories are listed too. Links are not followed. Default: false. */
+  readonly recursive?: boolean | undefined
+  /** Accepted for Node's sake. The MDS chooses the size of a page, which has more entries than Node's default of 32. */
+  readonly bufferSize?: number | undefined
+}
+
+/** Options of `readdir()`. */
+export interface ReaddirOptions extends Omit<OpendirOptions, 'bufferSize'> {
+  /** Whether the result consists of Dirents. Default: false. */
+  readonly withFileTypes?: boolean | undefined
+}
+
+/** Options of `stat()`, `lstat()` and `statfs()`. */
+export interface StatOptions extends CallOptions {
+  /** Whether the numbers are bigints. Default: false. */
+  readonly bigint?: boolean | undefined
+}
+
+/** Options of `mkdir()`. */
+export interface MkdirOptions extends CallOptions {
+  /** Whether missing ancestors are created, and an existing directory is no error. Default: false. */
+  readonly recursive?: boolean | undefined
+  /** Permissions, before the umask. Default: 0o777. */
+  readonly mode?: Mode | undefined
+}
+
+/** Options of `rmdir()`. */
+export interface RmdirOptions extends CallOptions {
+  /** Whether a directory is removed with everything below it. Default: false. */
+  readonly recursive?: boolean | undefined
+  /** Number of retries after EBUSY or ENOTEMPTY, with `recursive`. Default: 0. */
+  readonly maxRetries?: number | undefined
+  /** Milliseconds by which the delay grows with each retry. Default: 100. */
+  readonly retryDelay?: number | undefined
+}
+
+/** Options of `rm()`. */
+export interface RmOptions extends RmdirOptions {
+  /** Whether a missing path is no error. Default: false. */
+  readonly force?: boolean | undefined
+}
+
+/** Options of `cp()`. */
+export interface CopyOptions extends CallOptions {
+  /** Whether directories are copied. Default: false. */
+  readonly recursive?: boolean | undefined
+  /** Whether existing files are replaced. Default: true. */
+  readonly force?: boolean | undefined
+  /** Whether an existing file is an error if `force` is false. Default: false. */
+  readonly errorOnExist?: boolean | undefined
+  /** Whether links are followed. Default: false. */
+  readonly dereference?: boolean | undefined
+  /** Whether relative targets of links stay relative. Default: false. */
+  readonly verbatimSymlinks?: boolean | undefined
+  /** Whether files keep their atime and mtime. Default: false. */
+  readonly preserveTimestamps?: boolean | undefined
+  /** `COPYFILE_*` flags for each file. Default: 0. */
+  readonly mode?: number | undefined
+  /** Returns whether an entry is copied. Default: all are. */
+  readonly filter?: ((source: string, destination: string) => boolean | Promise<boolean>) | undefined
+}
+
+/** A range of a file. */
+export interface RangeOptions extends CallOptions {
+  /** Offset of the first byte. Default: the start of the file, or the position of the handle. */
+  readonly start?: number | undefined
+  /** Offset of the last byte, inclusive. Default: the end of the file. */
+  readonly end?: number | undefined
+}
+
+/** Options that read streams and write streams share. */
+export interface StreamOptions extends CallOptions {
+  /** Encoding of strings. */
+  readonly encoding?: BufferEncoding | null | undefined
+  /** Offset of the first byte. Default: the start of the file, or the position of the handle. */
+  readonly start?: number | undefined
+  /** Number of bytes that the stream buffers, besides the chunks in flight. Default: that of `node:stream`. */
+  readonly highWaterMark?: number | undefined
+  /** Whether the stream emits `close`. Default: true. */
+  readonly emitClose?: boolean | undefined
+}
+
+/** Options of `FileHandle#createReadStream()`. */
+export interface HandleReadStreamOptions extends StreamOptions, RangeOptions {
+  /** Whether the handle is closed when the stream ends. Default: true. */
+  readonly autoClose?: boolean | undefined
+}
+
+/** Options of `FileHandle#createWriteStream()`. */
+export interface HandleWriteStreamOptions extends StreamOptions {
+  /** Whether the handle is closed when the stream ends. Default: true. */
+  readonly autoClose?: boolean | undefined
+  /** Accepted for Node's sake: `finish` is always emitted after the flush. */
+  readonly flush?: boolean | undefined
+}
+
+/** Options of `createReadStream()`. */
+export interface ReadStreamOptions extends StreamOptions, RangeOptions {
+  /** Default: `'r'`. */
+  readonly flags?: OpenFlags | undefined
+  /** Permissions of a new file, before the umask. Default: 0o666. */
+  readonly mode?: Mode | undefined
+}
+
+/** Options of `createWriteStream()`. */
+export interface WriteStreamOptions extends Omit<HandleWriteStreamOptions, 'autoClose'> {
+  /** Default: `'w'`. */
+  readonly flags?: OpenFlags | undefined
+  /** Permissions of a new file, before the umask. Default: 0o666. */
+  readonly mode?: Mode | undefined
+}
+
+/** Options of the calls on xattrs. */
+export interface XattrOptions extends CallOptions {
+  /** Whether a link at the end of the path is followed. Default: true. */
+  readonly follow?: boolean | undefined
+}
+
+/** Options of `getXattr()` and `getXattrs()`. */
+export interface GetXattrOptions extends XattrOptions, EncodingOptions {}
+
+/** Options of `setXattr()`. */
+export interface SetXattrOptions extends XattrOptions {
+  /** `create` fails with EEXIST if the xattr exists, `replace` with ENODATA if it does not. Default: neither. */
+  readonly flag?: 'create' | 'replace' | undefined
+}
+
+export const encodingKinds = { encoding: 'encoding', ...callKinds } as const satisfies OptionKinds<EncodingOptions>
+export const readFileKinds = { ...encodingKinds, flag: 'any' } as const satisfies OptionKinds<ReadFileOptions>
+export const writeDataKinds = { ...encodingKinds, flush: 'boolean' } as const satisfies OptionKinds<WriteDataOptions>
+export const writeFileKinds = {
+  ...writeDataKinds,
+  mode: 'any',
+  flag: 'any'
+} as const satisfies OptionKinds<WriteFileOptions>
+export const nameKinds = { encoding: 'any', ...callKinds } as const satisfies OptionKinds<NameOptions>
+export const opendirKinds = {
+  ...nameKinds,
+  recursive: 'boolean',
+  bufferSize: 'size'
+} as const satisfies OptionKinds<OpendirOptions>
+export const readdirKinds = {
+  ...nameKinds,
+  recursive: 'boolean',
+  withFileTypes: 'boolean'
+} as const satisfies OptionKinds<ReaddirOptions>
+export const statKinds = { bigint: 'boolean', ...callKinds } as const satisfies OptionKinds<StatOptions>
+export const mkdirKinds = {
+  recursive: 'boolean',
+  mode: 'any',
+  ...callKinds
+} as const satisfies OptionKinds<MkdirOptions>
+export const rmdirKinds = {
+  recursive: 'boolean',
+  maxRetries: 'size',
+  retryDelay: 'size',
+  ...callKinds
+} as const satisfies OptionKinds<RmdirOptions>
+export const rmKinds = { ...rmdirKinds, force: 'boolean' } as const satisfies OptionKinds<RmOptions>
+
+export const copyKinds = {
+  recursive: 'boolean',
+  force: 'boolean',
+  errorOnExist: 'boolean',
+  dereference: 'boolean',
+  verbatimSymlinks: 'boolean',
+  preserveTimestamps: 'boolean',
+  mode: 'size',
+  filter: 'function',
+  ...callKinds
+} as const satisfies OptionKinds<CopyOptions>
+
+export const rangeKinds = { start: 'size', end: 'any', ...callKinds } as const satisfies OptionKinds<RangeOptions>
+const streamKinds = {
+  ...encodingKinds,
+  start: 'size',
+  highWaterMark: 'size',
+  emitClose: 'boolean'
+} as const satisfies OptionKinds<StreamOptions>
+const openKinds = { flags: 'any', mode: 'any' } as const
+export const handleReadStreamKinds = {
+  ...streamKinds,
+  end: 'any',
+  autoClose: 'boolean'
+} as const satisfies OptionKinds<HandleReadStreamOptions>
+export const handleWriteStreamKinds = {
+  ...streamKinds,
+  flush: 'boolean',
+  autoClose: 'boolean'
+} as const satisfies OptionKinds<HandleWriteStreamOptions>
+export const readStreamKinds = {
+  ...streamKinds,
+  end: 'any',
+  ...openKinds
+} as const satisfies OptionKinds<ReadStreamOptions>
+export const writeStreamKinds = {
+  ...streamKinds,
+  flush: 'boolean',
+  ...openKinds
+} as const satisfies OptionKinds<WriteStreamOptions>
+
+export const xattrKinds = { follow: 'boolean', ...callKinds } as const satisfies OptionKinds<XattrOptions>
+export const getXattrKinds = { ...xattrKinds, ...encodingKinds } as const satisfies OptionKinds<GetXattrOptions>
+export const setXattrKinds = {
+  ...xattrKinds,
+  flag: ['create', 'replace']
+} as const satisfies OptionKinds<SetXattrOptions>

@@ -1,0 +1,322 @@
+/*
+  The session with one MDS, for the life of one connection
+
+    connecting → opening → open → closing → ended
+
+  The connection resumes by itself after a cut. A session that has ended is never used again: ranks.ts starts another.
+*/
+import { CodecError, encode, Errno, isError } from '@cephwire/codec'
+import { setTimer } from '@cephwire/internal'
+import { encodeMessage } from '@cephwire/messages'
+import * as wire from '@cephwire/messages/mds'
+import { SessionResetError } from '@cephwire/messenger'
+import { CephFsError, evictedError, MdsProtocolError } from './errors.js'
+import type { Clock } from '@cephwire/internal'
+import type { MdsInfo } from '@cephwire/maps'
+import type { CapItem, DecodedMdsMessage, MClientSession } from '@cephwire/messages/mds'
+import type { LosslessSession, Message, OutgoingMessage } from '@cephwire/messenger'
+import type { ErrorFactory } from './errors.js'
+
+const { CephfsFeature, SessionOp } = wire
+
+/** The part of a LosslessSession that a session uses. */
+export type MdsConnection = Pick<
+  LosslessSession,
+  'send' | 'close' | 'destroy' | 'lastError' | typeof Symbol.asyncIterator
+>
+
+/** Connects to an MDS, and retries until the signal is aborted. */
+export type ConnectToMds = (
+  daemon: MdsInfo,
+  options: { readonly signal: AbortSignal; readonly onFault: (error: Error) => void }
+) => Promise<MdsConnection>
+
+/**
+ * How a session begins.
+ * - `open`: the rank has no session of this client.
+ * - `reconnect`: another daemon has taken over the rank, with the session.
+ * - `recover`: the daemon has the session, but messages were lost. The session only learns the outcome of changes, and closes.
+ */
+export type SessionMode = 'open' | 'reconnect' | 'recover'
+
+/** How a session has ended. */
+export interface SessionEnd {
+  /** Whether the rank may still have the session. */
+  readonly isLeftOpen: boolean
+  /** Error for the requests to this rank. Without an error, they are sent again. */
+  readonly error?: ErrorFactory | undefined
+}
+
+/** The owner of a session. */
+export interface SessionHost {
+  readonly clock: Clock
+  readonly connect: ConnectToMds
+  /** Description of the client, which `session ls` shows. */
+  readonly metadata: ReadonlyMap<string, string>
+  /** Returns the milliseconds for which a renewal is valid. */
+  sessionTimeout(): number
+  /** Returns the highest osdmap epoch that an MDS has required. */
+  epochBarrier(): number
+  /** Resolves when no read or write that relies on an ended session is in flight. */
+  drainIo(): Promise<void>
+  /** Called when the session has opened, or has been renewed. */
+  onLive(session: Session): void
+  onStale(session: Session): void
+  /** Called with replies, forwards, caps and snap messages. It throws a CodecError for a malformed message. */
+  onMessage(session: Session, message: DecodedMdsMessage, tid: bigint): void
+  onEnded(session: Session, end: SessionEnd): void
+}
+
+/**
+ * Features of the client. NewSnaprealmInfo would change the snap traces. Without Charmap, an MDS refuses changes in
+ * directories that ignore case.
+ */
+const FEATURES = [
+  CephfsFeature.LazyCapWanted,
+  CephfsFeature.MultiReconnect,
+  CephfsFeature.DelegIno,
+  CephfsFeature.MetricCollect,
+  CephfsFeature.AlternateName,
+  CephfsFeature.NotifySessionState,
+  CephfsFeature.OpGetvxattr,
+  CephfsFeature.MdsAuthCapsCheck
+].reduce((bits, bit) => bits | (1n << BigInt(bit)), (2n << BigInt(CephfsFeature.ReplyEncoding)) - 1n)
+
+/** Maximum number of caps in one release message. */
+const MAX_RELEASES = 10_000
+/** Interval at which an unanswered close is repeated. An MDS ignores it during an import. */
+const CLOSE_RETRY_MS = 1000
+/** Types of the messages that count as pushes. A close must name their number. */
+const PUSHES: ReadonlySet<number> = new Set(
+  [wire.clientCaps, wire.clientLease, wire.clientSnap, wire.clientQuota].map(({ type }) => type)
+)
+
+/** Returns the error for a session that the MDS has rejected. */
+function rejection(text: string): ErrorFactory {
+  if (/bl[ao]cklisted/.test(text)) return evictedError
+  const advice = text.includes('non-allowable root') ? ': pass the path that the key allows as the option root' : ''
+  const reason = `the MDS has rejected the session (${text.slice(0, 200)})${advice}`
+  return call => new CephFsError(Errno.EACCES, call, { reason })
+}
+
+/** A session with one MDS daemon: `MetaSession` of libcephfs. */
+export class Session {
+  readonly rank: number
+  readonly daemon: MdsInfo
+  readonly mode: SessionMode
+  state: 'connecting' | 'opening' | 'open' | 'closing' | 'ended' = 'connecting'
+  /** Whether the MDS has declared the caps void, and has not answered a renewal since. */
+  isStale = false
+  readonly #host: SessionHost
+  readonly #ending = new AbortController()
+  #connection: MdsConnection | undefined
+  #connectError: Error | undefined
+  #pushCount = 0n
+  /** Time until which caps may be used. */
+  #validUntil = 0
+  /** Send times of the unanswered renewals, by seq. The request that opens the session has seq 0. */
+  readonly #renewals = new Map<bigint, number>()
+  #renewalSeq = 0n
+  #releases: CapItem[] = []
+  #needsJournalFlush = false
+  #isTurnScheduled = false
+  #cancelTimer: (() => void) | undefined
+
+  constructor(host: SessionHost, daemon: MdsInfo, mode: SessionMode) {
+    this.#host = host
+    this.rank = daemon.rank
+    this.daemon = daemon
+    this.mode = mode
+    void this.#run()
+  }
+
+  /** Name of the daemon, such as `mds.a`. */
+  get name(): string {
+    return `mds.${this.daemon.name}`
+  }
+
+  /** Whether the caps of this session may be used now. */
+  get isLive(): boolean {
+    return this.state === 'open' && this.mode !== 'recover' && this.#host.clock.now() < this.#validUntil
+  }
+
+  /** Reason why the daemon cannot be reached; undefined while it is connected. */
+  get fault(): string | undefined {
+    if (this.#connection !== undefined) return this.#connection.lastError?.message
+    return this.#connectError?.message ?? 'it has not accepted the connection'
+  }
+
+  /** Whether the daemon may know of this session. */
+  get isKnownToMds(): boolean {
+    return this.mode !== 'open' || this.#connection !== undefined
+  }
+
+  /** Sends a message. A connection that fails ends the session, so this never throws. */
+  send(message: OutgoingMessage): void {
+    try {
+      if (this.state !== 'ended') this.#connection?.send(message)
+    } catch (error) {
+      this.#connection?.destroy(error as Error)
+    }
+  }
+
+  /** Gives a cap back, together with the other caps of this turn of the event loop. */
+  release(cap: CapItem): void {
+    if (this.#releases.push(cap) >= MAX_RELEASES) this.sendReleases()
+    else this.#scheduleTurn()
+  }
+
+  sendReleases(): void {
+    if (this.#releases.length === 0) return
+    const caps = this.#releases
+    this.#releases = []
+    this.send(encodeMessage(wire.clientCapRelease, { caps, osdEpochBarrier: this.#host.epochBarrier() }))
+  }
+
+  /** Asks the MDS to write its journal, at most once in a turn of the event loop. It would otherwise wait up to 5 s. */
+  flushJournal(): void {
+    this.#needsJournalFlush = true
+    this.#scheduleTurn()
+  }
+
+  /** Asks the MDS to close an open session. */
+  close(): void {
+    if (this.state !== 'open' && this.state !== 'closing') return
+    this.state = 'closing'
+    this.sendReleases()
+    this.#sendOp(SessionOp.RequestClose, this.#pushCount)
+    this.#setTimer(CLOSE_RETRY_MS, () => this.close())
+  }
+
+  /** Ends the session without telling the MDS. Idempotent. */
+  end(end: SessionEnd = { isLeftOpen: this.isKnownToMds }): void {
+    if (this.state === 'ended') return
+    this.state = 'ended'
+    this.#cancelTimer?.()
+    this.#ending.abort()
+    this.#connection?.destroy()
+    this.#host.onEnded(this, end)
+  }
+
+  async #run(): Promise<void> {
+    const { signal } = this.#ending
+    try {
+      // The MDS finds the size of a file by its objects once it knows that the caps are gone.
+      await this.#host.drainIo()
+      signal.throwIfAborted()
+      const connection = await this.#host.connect(this.daemon, {
+        signal,
+        onFault: error => (this.#connectError = error)
+      })
+      if (signal.aborted) return connection.destroy()
+      this.#connection = connection
+      this.#sendOpen()
+      for await (const message of connection) if (this.state !== 'ended') this.#receive(message)
+      this.end()
+    } catch (cause) {
+      if (cause instanceof SessionResetError) return this.end()
+      const reason = `the connection to ${this.name} has failed (${isError(cause) ? cause.message : 'unknown error'})`
+      this.end({ isLeftOpen: this.isKnownToMds, error: call => new CephFsError(Errno.EIO, call, { reason, cause }) })
+    }
+  }
+
+  #sendOpen(): void {
+    this.state = 'opening'
+    this.#renewals.set(0n, this.#host.clock.now())
+    if (this.mode === 'reconnect') {
+      const data = encode(wire.reconnectDataCodec, wire.reconnectDataCodec.zero)
+      return this.send({ ...encodeMessage(wire.clientReconnect, {}), data })
+    }
+    const { metadata } = this.#host
+    const open = { op: SessionOp.RequestOpen, seq: 0n, metadata, supportedFeatures: FEATURES }
+    this.send(encodeMessage(wire.clientSession, open))
+  }
+
+  #receive(message: Message): void {
+    try {
+      if (PUSHES.has(message.type)) this.#pushCount++
+      const decoded = wire.decodeMdsMessage(message)
+      if (decoded?.name === 'MClientSession') this.#handleSession(decoded.value)
+      else if (decoded?.name === 'MClientLease') this.#handleLease(decoded.value)
+      else if (decoded !== undefined) this.#host.onMessage(this, decoded, message.tid)
+      if (this.state === 'closing' && PUSHES.has(message.type)) this.close()
+    } catch (cause) {
+      if (!(cause instanceof CodecError)) throw cause
+      const problem = `${this.name}, type ${message.type}: ${cause.message}`
+      this.end({ isLeftOpen: true, error: call => new MdsProtocolError(call, problem, cause) })
+    }
+  }
+
+  #handleSession({ op, seq, metadata }: MClientSession): void {
+    switch (op) {
+      case SessionOp.Open:
+        // A rank that has opened the session by itself, for an import, answers twice. Only the second answer has a count.
+        if (seq > 0n) this.#pushCount = seq
+        if (this.state !== 'opening') return
+        this.state = 'open'
+        this.#setTimer(this.#host.sessionTimeout() / 3, () => this.#renew())
+        return this.#handleRenewal(0n)
+      case SessionOp.Renewcaps:
+        return this.#handleRenewal(seq)
+      case SessionOp.Stale:
+        this.isStale = true
+        this.#validUntil = 0
+        this.#renewals.clear()
+        this.#host.onStale(this)
+        return this.#renew()
+      case SessionOp.Flushmsg:
+        this.sendReleases()
+        return this.#sendOp(SessionOp.FlushmsgAck, seq)
+      case SessionOp.Close:
+        return this.end({ isLeftOpen: false })
+      case SessionOp.Reject:
+        return this.end({ isLeftOpen: false, error: rejection(metadata.get('error_string') ?? 'no reason given') })
+      // RecallState: only open files have caps. ForceRo: the MDS refuses each change itself, with EROFS.
+    }
+  }
+
+  #handleLease(lease: wire.MClientLease): void {
+    if (lease.action !== wire.LeaseAction.Revoke) return
+    this.send(encodeMessage(wire.clientLease, { ...lease, action: wire.LeaseAction.Release }))
+  }
+
+  #renew(): void {
+    if (this.state !== 'open') return
+    const now = this.#host.clock.now()
+    const timeout = this.#host.sessionTimeout()
+    for (const [seq, sentAt] of this.#renewals) if (sentAt + timeout < now) this.#renewals.delete(seq)
+    this.#renewals.set(++this.#renewalSeq, now)
+    this.#sendOp(SessionOp.RequestRenewcaps, this.#renewalSeq)
+    this.#setTimer(timeout / 3, () => this.#renew())
+  }
+
+  #handleRenewal(seq: bigint): void {
+    const sentAt = this.#renewals.get(seq)
+    if (sentAt === undefined) return
+    this.#renewals.delete(seq)
+    // The MDS starts its timer when the renewal arrives, which is no earlier than the time of sending.
+    this.#validUntil = sentAt + this.#host.sessionTimeout()
+    this.isStale = false
+    this.#host.onLive(this)
+  }
+
+  #scheduleTurn(): void {
+    if (this.#isTurnScheduled) return
+    this.#isTurnScheduled = true
+    setImmediate(() => {
+      this.#isTurnScheduled = false
+      if (this.#needsJournalFlush) this.#sendOp(SessionOp.RequestFlushMdlog, 0n)
+      this.#needsJournalFlush = false
+      this.sendReleases()
+    })
+  }
+
+  #sendOp(op: number, seq: bigint): void {
+    this.send(encodeMessage(wire.clientSession, { op, seq, metadata: new Map(), supportedFeatures: 0n }))
+  }
+
+  #setTimer(millis: number, callback: () => void): void {
+    this.#cancelTimer?.()
+    this.#cancelTimer = setTimer(this.#host.clock, millis, callback)
+  }
+}

@@ -1,0 +1,159 @@
+import { NO_SNAP } from '@cephwire/messages/osd-ops'
+import { constants, isDirectory } from './constants.js'
+import type { Utime } from '@cephwire/codec'
+import type { InodeStat } from '@cephwire/messages/mds'
+
+const { S_IFMT, S_IFREG, S_IFDIR, S_IFLNK, S_IFBLK, S_IFCHR, S_IFIFO, S_IFSOCK } = constants
+/** Unit of `blocks`. */
+const BLOCK_BYTES = 512n
+/** `blksize` of an inode without a layout. */
+const DEFAULT_IO_BYTES = 4 * 1024 * 1024
+
+export const toMillis = ({ sec, nsec }: Utime): number => sec * 1e3 + nsec / 1e6
+export const toDate = (time: Utime): Date => new Date(Math.round(toMillis(time)))
+const toNanos = ({ sec, nsec }: Utime): bigint => BigInt(sec) * 1_000_000_000n + BigInt(nsec)
+
+/** The methods of Stats and Dirent that test the type of a file. */
+export abstract class FileType {
+  readonly #type: number
+
+  constructor(mode: number) {
+    this.#type = mode & S_IFMT
+  }
+
+  isFile(): boolean {
+    return this.#type === S_IFREG
+  }
+
+  isDirectory(): boolean {
+    return this.#type === S_IFDIR
+  }
+
+  isSymbolicLink(): boolean {
+    return this.#type === S_IFLNK
+  }
+
+  isBlockDevice(): boolean {
+    return this.#type === S_IFBLK
+  }
+
+  isCharacterDevice(): boolean {
+    return this.#type === S_IFCHR
+  }
+
+  isFIFO(): boolean {
+    return this.#type === S_IFIFO
+  }
+
+  isSocket(): boolean {
+    return this.#type === S_IFSOCK
+  }
+}
+
+/** The fields of Stats and BigIntStats. */
+export abstract class StatsBase<T extends number | bigint> extends FileType {
+  /** 0, or the ID of the snapshot that the file is in. A file has the same `ino` in all snapshots. */
+  readonly dev: T
+  readonly ino: T
+  readonly mode: T
+  readonly nlink: T
+  readonly uid: T
+  readonly gid: T
+  readonly rdev: T
+  /** Size in bytes. For a directory, the size of all files below it, which is up to half a minute late. */
+  readonly size: T
+  /** Stripe unit of the file in bytes. */
+  readonly blksize: T
+  /** Size in units of 512 bytes. CephFS does not know the holes of a file. */
+  readonly blocks: T
+  /** Time of the last access. CephFS changes it only at `utimes()`. */
+  readonly atimeMs: T
+  readonly mtimeMs: T
+  readonly ctimeMs: T
+  readonly birthtimeMs: T
+  readonly atime: Date
+  readonly mtime: Date
+  readonly ctime: Date
+  readonly birthtime: Date
+
+  /** @internal */
+  constructor(inode: InodeStat, convert: (value: number | bigint) => T, millis: (time: Utime) => T) {
+    super(inode.mode)
+    const isDir = isDirectory(inode)
+    const size = isDir ? inode.rbytes : inode.size
+    this.dev = convert(inode.snapid === NO_SNAP ? 0 : BigInt.asUintN(48, inode.snapid))
+    this.ino = convert(inode.ino)
+    this.mode = convert(inode.mode)
+    this.nlink = convert(isDir && inode.nlink > 0 ? inode.nsubdirs + 2n : inode.nlink)
+    this.uid = convert(inode.uid)
+    this.gid = convert(inode.gid)
+    this.rdev = convert(inode.rdev)
+    this.size = convert(size)
+    this.blksize = convert(inode.layout.stripeUnit || DEFAULT_IO_BYTES)
+    this.blocks = convert(isDir ? 1 : (size + BLOCK_BYTES - 1n) / BLOCK_BYTES)
+    this.atimeMs = millis(inode.atime)
+    this.mtimeMs = millis(inode.mtime)
+    this.ctimeMs = millis(inode.ctime)
+    this.birthtimeMs = millis(inode.btime)
+    const dateOf = (time: T): Date => new Date(Math.round(Number(time)))
+    this.atime = dateOf(this.atimeMs)
+    this.mtime = dateOf(this.mtimeMs)
+    this.ctime = dateOf(this.ctimeMs)
+    this.birthtime = dateOf(this.birthtimeMs)
+  }
+}
+
+/** Attributes of a file, as Node's `fs.Stats`. */
+export class Stats extends StatsBase<number> {
+  /** @internal use stat() */
+  constructor(inode: InodeStat) {
+    super(inode, Number, toMillis)
+  }
+}
+
+/** Attributes of a file with exact times, as Node returns them for `{ bigint: true }`. */
+export class BigIntStats extends StatsBase<bigint> {
+  readonly atimeNs: bigint
+  readonly mtimeNs: bigint
+  readonly ctimeNs: bigint
+  readonly birthtimeNs: bigint
+
+  /** @internal use stat() */
+  constructor(inode: InodeStat) {
+    super(inode, BigInt, time => toNanos(time) / 1_000_000n)
+    this.atimeNs = toNanos(inode.atime)
+    this.mtimeNs = toNanos(inode.mtime)
+    this.ctimeNs = toNanos(inode.ctime)
+    this.birthtimeNs = toNanos(inode.btime)
+  }
+}
+
+export const statsOf = (inode: InodeStat, bigint = false): Stats | BigIntStats =>
+  bigint ? new BigIntStats(inode) : new Stats(inode)
+
+/** An entry of a directory, as Node's `fs.Dirent`, with the attributes that every listing of CephFS includes. */
+export class Dirent<Name extends string | Buffer = string> extends FileType {
+  readonly name: Name
+  /** Path of the entry's directory, beginning as the caller passed it. */
+  readonly parentPath: string
+  readonly #inode: InodeStat
+  #stats: Stats | undefined
+
+  /** @internal use readdir() or opendir() */
+  constructor(name: Name, parentPath: string, inode: InodeStat) {
+    super(inode.mode)
+    this.name = name
+    this.parentPath = parentPath
+    this.#inode = inode
+  }
+
+  /** Result of `lstat()` at the time of the listing. Size and mtime may be a second behind those of another client's open file. */
+  get stats(): Stats {
+    return (this.#stats ??= new Stats(this.#inode))
+  }
+
+  /** Target of a symbolic link; undefined for other entries. */
+  get target(): string | undefined {
+    return this.isSymbolicLink() ? this.#inode.symlink : undefined
+  }
+}

@@ -1,0 +1,216 @@
+/*
+  Streams and iterators over the data of a file. Each of their steps is a call of its own, so a slow consumer does not time
+  out, and an abandoned stream does not hold `close()` up.
+*/
+import { Readable, Writable } from 'node:stream'
+import { onAbort } from '@cephwire/internal'
+import { outOfRange, parseData, parseInteger } from './arguments.js'
+import { ChunkWriter } from './chunk-writer.js'
+import { bytesOf, dataOf } from './file-io.js'
+import type { DataExtent } from '@cephwire/rados'
+import type { Call } from './call.js'
+import type { Chunk, FileIo } from './file-io.js'
+import type { RangeOptions, StreamOptions } from './options.js'
+
+/** The file of a stream: one that the stream opens itself, or that of a FileHandle. */
+export interface StreamSource {
+  readonly path: string
+  /** Opens the file, and returns it with the position at which the stream begins by default. */
+  open(): Promise<{ readonly io: FileIo; readonly position: number }>
+  /** Runs one step of the stream as a call. */
+  readonly run: <T>(work: (call: Call) => Promise<T>) => Promise<T>
+  /** Reports how far a stream without `start` has come. */
+  advance?(position: number): void
+  /** Ends the use of the file, without waiting for the cluster. */
+  release(io: FileIo): void
+}
+
+/** Returns the offset after the last byte of a range. */
+export function endOf({ start = 0, end = Infinity }: RangeOptions): number {
+  if (end !== Infinity && parseInteger(end, 'end') < start) throw outOfRange('start', `at most "end" (${end})`)
+  return end + 1
+}
+
+/** Yields the chunks of a range. Without `start`, `end` counts from the position of the file, as in Node. */
+async function* chunksOf(
+  source: StreamSource,
+  { io, position }: Awaited<ReturnType<StreamSource['open']>>,
+  start: number | undefined,
+  end: number
+): AsyncGenerator<Chunk, void, undefined> {
+  for await (const chunk of io.chunks(source.run, start ?? position, start === undefined ? position + end : end)) {
+    if (start === undefined) source.advance?.(chunk.offset + chunk.length)
+    yield chunk
+  }
+}
+
+/** Yields the parts of a file that are not holes. */
+export async function* sparseData(
+  source: StreamSource,
+  start: number,
+  end: number
+): AsyncGenerator<DataExtent, void, undefined> {
+  const opened = await source.open()
+  try {
+    for await (const chunk of chunksOf(source, opened, start, end)) yield* dataOf(chunk)
+  } finally {
+    source.release(opened.io)
+  }
+}
+
+/** Writes the pieces of an iterable from `position` on. Returns the position after them. */
+export async function writeAll(
+  call: Call,
+  io: FileIo,
+  data: Uint8Array | Iterable<unknown> | AsyncIterable<unknown>,
+  position: number,
+  encoding: BufferEncoding | null | undefined
+): Promise<number> {
+  if (ArrayBuffer.isView(data)) return data.length === 0 ? position : io.write(call, data, position)
+  let end = position
+  const writer = new ChunkWriter(position, async (chunk, at) => (end = Math.max(end, await io.write(call, chunk, at))))
+  const pieces = (async function* () {
+    yield* data
+  })()
+  try {
+    // A source that has stalled must not outlast the signal or the client.
+    for (let next; (next = await call.waitFor(pieces.next())).done !== true;) {
+      await writer.add(parseData(next.value, encoding))
+    }
+    await writer.finish()
+    return end
+  } catch (error) {
+    pieces.return().catch(() => undefined)
+    await writer.cancel()
+    throw error
+  }
+}
+
+/** Destroys a stream with the signal's reason. The option `signal` of node:stream would wrap that in an AbortError. */
+function destroyOnAbort(stream: Readable | Writable, signal: AbortSignal | undefined): () => void {
+  if (signal?.aborted === true) process.nextTick(() => stream.destroy(signal.reason as Error))
+  return onAbort(signal, () => stream.destroy(signal?.reason as Error))
+}
+
+const baseOptions = ({ highWaterMark, emitClose = true }: StreamOptions): { emitClose: boolean } => ({
+  emitClose,
+  ...(highWaterMark !== undefined && { highWaterMark })
+})
+
+type Callback = (error?: Error | null) => void
+
+/** A stream of the data of a file, as Node's `fs.ReadStream`. Its chunks have up to 4 MiB. */
+export class ReadStream extends Readable {
+  readonly path: string
+  /** Number of bytes that the stream has read. */
+  bytesRead = 0
+  /** Whether the file is not open yet. The event `ready` follows. */
+  pending = true
+  readonly #source: StreamSource
+  readonly #start: number | undefined
+  readonly #end: number
+  readonly #unsubscribe: () => void
+  #io: FileIo | undefined
+  #chunks: AsyncGenerator<Chunk, void, undefined> | undefined
+
+  /** @internal use createReadStream() */
+  constructor(source: StreamSource, options: StreamOptions & RangeOptions) {
+    const end = endOf(options)
+    super({ ...baseOptions(options), ...(typeof options.encoding === 'string' && { encoding: options.encoding }) })
+    this.path = source.path
+    this.#source = source
+    this.#start = options.start
+    this.#end = end
+    this.#unsubscribe = destroyOnAbort(this, options.signal)
+  }
+
+  override _construct(callback: Callback): void {
+    this.#source.open().then(opened => {
+      this.#io = opened.io
+      this.#chunks = chunksOf(this.#source, opened, this.#start, this.#end)
+      this.pending = false
+      callback()
+      this.emit('ready')
+    }, callback)
+  }
+
+  override _read(): void {
+    this.#chunks!.next().then(
+      next => {
+        if (next.done !== true) this.bytesRead += next.value.length
+        this.push(next.done === true ? null : bytesOf(next.value))
+      },
+      (error: unknown) => this.destroy(error as Error)
+    )
+  }
+
+  override _destroy(error: Error | null, callback: Callback): void {
+    this.#unsubscribe()
+    if (this.#io !== undefined) this.#source.release(this.#io)
+    callback(error)
+  }
+}
+
+/**
+ * A stream into a file, as Node's `fs.WriteStream`. It joins small chunks, so the callback of `write()` means only that
+ * the chunk was copied. `finish` is emitted when all data, the size and the mtime are durable.
+ */
+export class WriteStream extends Writable {
+  readonly path: string
+  /** Whether the file is not open yet. The event `ready` follows. */
+  pending = true
+  readonly #source: StreamSource
+  readonly #start: number | undefined
+  readonly #unsubscribe: () => void
+  #io: FileIo | undefined
+  #writer: ChunkWriter | undefined
+
+  /** @internal use createWriteStream() */
+  constructor(source: StreamSource, options: StreamOptions) {
+    super({ ...baseOptions(options), defaultEncoding: options.encoding ?? 'utf8' })
+    this.path = source.path
+    this.#source = source
+    this.#start = options.start
+    this.#unsubscribe = destroyOnAbort(this, options.signal)
+  }
+
+  /** Number of bytes that the OSDs have acknowledged. */
+  get bytesWritten(): number {
+    return this.#writer?.bytesWritten ?? 0
+  }
+
+  override _construct(callback: Callback): void {
+    const source = this.#source
+    source.open().then(({ io, position }) => {
+      const write = (data: Uint8Array, at: number): Promise<number> => source.run(call => io.write(call, data, at))
+      this.#io = io
+      this.#writer = new ChunkWriter(this.#start ?? position, write, error => this.destroy(error))
+      this.pending = false
+      callback()
+      this.emit('ready')
+    }, callback)
+  }
+
+  override _write(chunk: Buffer, _encoding: BufferEncoding, callback: Callback): void {
+    this.#writer!.add(chunk).then(() => callback(), callback)
+  }
+
+  override _final(callback: Callback): void {
+    const finish = async (): Promise<void> => {
+      await this.#writer!.finish()
+      if (this.#start === undefined) this.#source.advance?.(this.#writer!.position)
+      await this.#source.run(call => this.#io!.sync(call))
+    }
+    finish().then(() => callback(), callback)
+  }
+
+  override _destroy(error: Error | null, callback: Callback): void {
+    this.#unsubscribe()
+    const release = (): void => {
+      if (this.#io !== undefined) this.#source.release(this.#io)
+      callback(error)
+    }
+    if (this.#writer === undefined) release()
+    else void this.#writer.cancel().then(release)
+  }
+}

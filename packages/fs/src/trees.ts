@@ -1,0 +1,253 @@
+/*
+  Calls on whole files and trees: copyFile(), cp() and rm(), with the rules and the error codes of Node
+*/
+import { posix } from 'node:path'
+import { forEachConcurrent } from '@cephwire/internal'
+import { MdsOp } from '@cephwire/messages/mds'
+import { checkWritable, setAttributes } from './attributes.js'
+import { constants, isDirectory, isFile, isSymlink, PERMISSION_BITS } from './constants.js'
+import { mkdir, mkdirRecursive, removeEntry, symlink, unlink } from './entries.js'
+import { hasCode, ignoreCodes, withNodeCode } from './errors.js'
+import { CHUNKS_IN_FLIGHT, dataOf } from './file-io.js'
+import { Listing } from './listing.js'
+import { openFile } from './open.js'
+import { childOf, isEntryName, STAT_MASK } from './resolver.js'
+import type { InodeStat } from '@cephwire/messages/mds'
+import type { Call } from './call.js'
+import type { Client } from './client.js'
+import type { CopyOptions, RmOptions } from './options.js'
+import type { Resolved, Target } from './resolver.js'
+
+const { O_RDONLY, O_WRONLY, O_CREAT, O_EXCL, COPYFILE_EXCL, COPYFILE_FICLONE_FORCE } = constants
+
+/** Number of entries that `rm()` and `cp()` work on at a time. They share the writes of the journal. */
+const ENTRIES_IN_FLIGHT = 32
+
+/** Returns the path of an entry. Unlike `path.join()`, it keeps `..`, which may follow a link. */
+export const joinPath = (dir: string, name: string): string => (dir.endsWith('/') ? dir + name : `${dir}/${name}`)
+
+const isSameInode = (a: InodeStat, b: InodeStat): boolean => a.ino === b.ino && a.snapid === b.snapid
+
+/** Limits the tasks of a recursive walk. A task runs in its caller if the limit is reached, so no level waits for another. */
+class Walk {
+  #free = ENTRIES_IN_FLIGHT - 1
+  readonly #errors: unknown[] = []
+
+  /** Runs a task for each item, and waits for all of them. After an error no level starts further tasks. */
+  async forEach<T>(items: AsyncIterable<T>, task: (item: T) => Promise<void>): Promise<void> {
+    const running = new Set<Promise<unknown>>()
+    const note = (error: unknown): void => void this.#errors.push(error)
+    try {
+      for await (const item of items) {
+        if (this.#errors.length > 0) break
+        if (this.#free === 0) {
+          await task(item)
+          continue
+        }
+        this.#free--
+        const settled: Promise<unknown> = task(item)
+          .catch(note)
+          .then(() => {
+            this.#free++
+            running.delete(settled)
+          })
+        running.add(settled)
+      }
+    } catch (error) {
+      note(error)
+    }
+    await Promise.all(running)
+    if (this.#errors.length > 0) throw this.#errors[0]
+  }
+}
+
+/** Removes a file, or with `recursive` a tree. Links are not followed. */
+export async function rm(client: Client, call: Call, path: string, options: RmOptions): Promise<void> {
+  const { recursive = false, maxRetries = 0, retryDelay = 100 } = options
+  for (let retry = 1; ; retry++) {
+    try {
+      return await removeOnce(client, call, path, options)
+    } catch (error) {
+      if (!recursive || retry > maxRetries || !hasCode(error, 'EBUSY', 'ENOTEMPTY')) throw error
+      await call.waitFor(client.calls.clock.sleep(retry * retryDelay))
+    }
+  }
+}
+
+async function removeOnce(client: Client, call: Call, path: string, options: RmOptions): Promise<void> {
+  const { recursive = false, force = false } = options
+  const lookup = client.resolver.resolve(call.step('lstat', path), path, { follow: false })
+  const target = await (force ? ignoreCodes(lookup, 'ENOENT') : lookup)
+  if (target === undefined) return
+  if (!isDirectory(target.inode)) return ignoreCodes(unlink(client, call.step('unlink', path), path), 'ENOENT')
+  if (!recursive) throw withNodeCode('ERR_FS_EISDIR', call.error('EISDIR', 'the path is a directory'))
+  checkWritable(call, target)
+  const { dir, name } = await client.resolver.resolveParent(call, path)
+  if (!isEntryName(name)) throw call.step('rmdir', path).error(name === '' ? 'EBUSY' : 'EINVAL')
+  // A slash after a link leads to the directory that the link points to.
+  if ([...dir.names, name].join('/') !== target.names.join('/')) throw call.step('rmdir', path).error('ENOTDIR')
+
+  const walk = new Walk()
+  const remove = async (parent: Target, name: string, entry: Target, path: string): Promise<void> => {
+    const isDir = isDirectory(entry.inode)
+    if (isDir) {
+      const entries = new Listing(client.mds, entry).entries(call.step('scandir', path))
+      await walk.forEach(entries, ({ name, inode }) =>
+        remove(entry, name, childOf(entry, name, inode), joinPath(path, name))
+      )
+    }
+    const step = call.step(isDir ? 'rmdir' : 'unlink', path)
+    // Another client may be removing the same tree.
+    await ignoreCodes(removeEntry(client, step, parent, name, isDir ? MdsOp.Rmdir : MdsOp.Unlink), 'ENOENT', 'ESTALE')
+  }
+  await remove(dir, name, target, path)
+}
+
+/** Copies the data and the mode of a file. Holes stay holes. */
+export async function copyFile(client: Client, call: Call, from: string, to: string, flags: number): Promise<void> {
+  if ((flags & COPYFILE_FICLONE_FORCE) !== 0) throw call.error('ENOTSUP', 'CephFS cannot clone a file')
+  const source = await openFile(client, call, from, O_RDONLY)
+  await source.use(call, async () => {
+    if (isDirectory(source.inode)) throw call.error('EISDIR')
+    const mode = (await source.stat(call)).mode & PERMISSION_BITS
+    const exclusive = (flags & COPYFILE_EXCL) === 0 ? 0 : O_EXCL
+    const target = await openFile(client, call, to, O_WRONLY | O_CREAT | exclusive, mode)
+    await target.use(call, async () => {
+      if (isSameInode(source.inode, target.inode)) return
+      if (!target.isCreated) await target.truncate(call, 0)
+      let size = 0
+      let end = 0
+      const extents = async function* (): AsyncGenerator<{ offset: number; data: Buffer }> {
+        for await (const chunk of source.chunks(work => work(call), 0, Infinity)) {
+          size = chunk.offset + chunk.length
+          for (const extent of dataOf(chunk)) {
+            end = extent.offset + extent.data.length
+            yield extent
+          }
+        }
+      }
+      // The copy of a private file must not be readable while it is written.
+      if ((target.inode.mode & PERMISSION_BITS) !== mode) await target.setAttributes(call, { mode })
+      await forEachConcurrent(extents(), ({ offset, data }) => target.write(call, data, offset), CHUNKS_IN_FLIGHT)
+      if (end < size) await target.truncate(call, size)
+    })
+  })
+}
+
+/** One call of `cp()`. */
+export class Copy {
+  readonly #client: Client
+  readonly #call: Call
+  readonly #options: CopyOptions
+  readonly #walk = new Walk()
+
+  constructor(client: Client, call: Call, options: CopyOptions) {
+    this.#client = client
+    this.#call = call
+    this.#options = options
+  }
+
+  async run(from: string, to: string): Promise<void> {
+    const { resolver } = this.#client
+    const call = this.#call
+    if (this.#options.filter !== undefined && !(await this.#options.filter(from, to))) return
+    const source = await this.#stat(from)
+    if (isDirectory(source.inode)) {
+      if (this.#options.recursive !== true) {
+        throw withNodeCode('ERR_FS_EISDIR', call.error('EISDIR', 'the source is a directory: set recursive'))
+      }
+      let above: Resolved | undefined
+      for (let path = to; above === undefined; path = posix.dirname(path)) {
+        above = await ignoreCodes(resolver.resolve(call, path), 'ENOENT')
+      }
+      const { names } = above
+      if (source.names.every((name, i) => names[i] === name))
+        throw this.#invalid('the destination is inside the source')
+    }
+    await mkdirRecursive(this.#client, call.step('mkdir', posix.dirname(to)), posix.dirname(to), 0o777)
+    await this.#copy(source, from, to, [])
+  }
+
+  #stat(path: string): Promise<Resolved> {
+    const follow = this.#options.dereference === true
+    const call = this.#call.step(follow ? 'stat' : 'lstat', path)
+    return this.#client.resolver.resolve(call, path, { follow, mask: STAT_MASK })
+  }
+
+  #invalid(reason: string): Error {
+    return withNodeCode('ERR_FS_CP_EINVAL', this.#call.error('EINVAL', reason))
+  }
+
+  /** @param ancestors the source directories above this entry */
+  async #copy(source: Target, from: string, to: string, ancestors: readonly InodeStat[]): Promise<void> {
+    const { inode } = source
+    const call = this.#call.step('cp', from, to)
+    const existing = (await ignoreCodes(this.#stat(to), 'ENOENT'))?.inode
+    if (existing !== undefined) {
+      if (isSameInode(inode, existing)) throw this.#invalid('the source and the destination are the same')
+      if (isDirectory(inode) && !isDirectory(existing)) {
+        throw withNodeCode('ERR_FS_CP_DIR_TO_NON_DIR', call.error('EISDIR', 'a directory cannot replace a file'))
+      }
+      if (!isDirectory(inode) && isDirectory(existing)) {
+        throw withNodeCode('ERR_FS_CP_NON_DIR_TO_DIR', call.error('ENOTDIR', 'a file cannot replace a directory'))
+      }
+    }
+    if (isDirectory(inode)) {
+      if (ancestors.some(each => isSameInode(each, inode))) throw call.error('ELOOP')
+      return this.#copyDirectory(call, source, from, to, existing, [...ancestors, inode])
+    }
+    if (isSymlink(inode)) return this.#copyLink(call, inode, from, to, existing)
+    if (isFile(inode)) return this.#copyFile(call, from, to, existing)
+    throw withNodeCode('ERR_FS_CP_UNKNOWN', call.error('EINVAL', 'FIFOs, sockets and devices cannot be copied'))
+  }
+
+  async #copyDirectory(
+    call: Call,
+    source: Target,
+    from: string,
+    to: string,
+    existing: InodeStat | undefined,
+    ancestors: readonly InodeStat[]
+  ): Promise<void> {
+    const client = this.#client
+    const { filter, dereference } = this.#options
+    const mode = source.inode.mode & PERMISSION_BITS
+    if (existing === undefined) await mkdir(client, call, to, mode | constants.S_IRWXU)
+    await this.#walk.forEach(new Listing(client.mds, source).entries(call), async ({ name, inode }) => {
+      const [childFrom, childTo] = [joinPath(from, name), joinPath(to, name)]
+      if (filter !== undefined && !(await filter(childFrom, childTo))) return
+      const child =
+        dereference === true && isSymlink(inode) ? await this.#stat(childFrom) : childOf(source, name, inode)
+      await this.#copy(child, childFrom, childTo, ancestors)
+    })
+    if (existing !== undefined || ((mode | constants.S_IRWXU) & 0o1777 & ~client.umask) === mode) return
+    await setAttributes(client, call, await client.resolver.resolve(call, to), { mode })
+  }
+
+  async #copyFile(call: Call, from: string, to: string, existing: InodeStat | undefined): Promise<void> {
+    const client = this.#client
+    const { force = true, errorOnExist, preserveTimestamps, mode = 0 } = this.#options
+    if (existing !== undefined) {
+      if (!force && errorOnExist === true) throw withNodeCode('ERR_FS_CP_EEXIST', call.error('EEXIST'))
+      if (!force) return
+      await unlink(client, call, to)
+    }
+    await copyFile(client, call, from, to, mode)
+    if (preserveTimestamps !== true) return
+    const [source, target] = await Promise.all([this.#stat(from), client.resolver.resolve(call, to)])
+    await setAttributes(client, call, target, { atime: source.inode.atime, mtime: source.inode.mtime })
+  }
+
+  async #copyLink(
+    call: Call,
+    link: InodeStat,
+    from: string,
+    to: string,
+    existing: InodeStat | undefined
+  ): Promise<void> {
+    const isVerbatim = this.#options.verbatimSymlinks === true || link.symlink.startsWith('/')
+    const target = isVerbatim ? link.symlink : posix.resolve('/', posix.dirname(from), link.symlink)
+    if (existing !== undefined && isSymlink(existing)) await unlink(this.#client, call, to)
+    await symlink(this.#client, call, target, to)
+  }
+}
