@@ -152,6 +152,10 @@ export class Calls {
     this.hold.acquire()
     try {
       return await work(call)
+    } catch (error) {
+      // Most errors are created when a message arrives, with a stack that lacks the caller.
+      if (error instanceof CephFsError) Error.captureStackTrace(error)
+      throw error
     } finally {
       this.hold.release()
       if (--this.#count === 0) this.#onDrained?.()

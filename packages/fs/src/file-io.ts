@@ -191,7 +191,7 @@ export class FileIo implements Target {
   }
 
   #acquireRead(call: Call): Promise<CapRef> | CapRef {
-    if (this.#file !== undefined) return this.#isClosed ? Promise.reject(badHandle(call)) : this.#file.acquireRead(call)
+    if (this.#file !== undefined) return this.#file.acquireRead(call)
     const { inode } = this
     const snapContext = { seq: 0n, snaps: [] }
     const release = (): void => undefined

@@ -193,11 +193,16 @@ export class OpenFile {
   }
 
   /** Resolves to the first result of `attempt` that is not undefined. */
-  #until<T>(call: Call, purpose: string, attempt: () => T | undefined): Promise<T> {
+  #until<T>(call: Call, purpose: 'read' | 'write' | 'flush', attempt: () => T | undefined): Promise<T> {
     return call.wait<T>(
       waiter => {
         if (this.#gone !== undefined) return void waiter.fail(this.#gone)
         const retry = (): boolean => {
+          // A stream that was destroyed leaves its read-ahead behind.
+          if (purpose === 'read' && this.#handles.reads === 0) {
+            waiter.fail(call => new CephFsError(Errno.EBADF, call))
+            return true
+          }
           const result = attempt()
           if (result !== undefined) waiter.resolve(result)
           return result !== undefined
@@ -210,7 +215,7 @@ export class OpenFile {
     )
   }
 
-  #diagnose(purpose: string): TimeoutCause {
+  #diagnose(purpose: 'read' | 'write' | 'flush'): TimeoutCause {
     const name = this.#cap?.session.name ?? `rank ${this.#rank}`
     if (purpose === 'flush' && this.#flushes.size > 0) {
       return { reason: 'slow', hint: `${name} has not acknowledged the size of the file` }

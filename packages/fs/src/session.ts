@@ -112,9 +112,11 @@ export class Session {
   #connection: MdsConnection | undefined
   #connectError: Error | undefined
   #pushCount = 0n
+  /** Time at which the request to open the session was sent. */
+  #openedAt = 0
   /** Time until which caps may be used. */
   #validUntil = 0
-  /** Send times of the unanswered renewals, by seq. The request that opens the session has seq 0. */
+  /** Send times of the unanswered renewals, by seq. */
   readonly #renewals = new Map<bigint, number>()
   #renewalSeq = 0n
   #releases: CapItem[] = []
@@ -222,7 +224,7 @@ export class Session {
 
   #sendOpen(): void {
     this.state = 'opening'
-    this.#renewals.set(0n, this.#host.clock.now())
+    this.#openedAt = this.#host.clock.now()
     if (this.mode === 'reconnect') {
       const data = encode(wire.reconnectDataCodec, wire.reconnectDataCodec.zero)
       return this.send({ ...encodeMessage(wire.clientReconnect, {}), data })
@@ -254,8 +256,9 @@ export class Session {
         if (seq > 0n) this.#pushCount = seq
         if (this.state !== 'opening') return
         this.state = 'open'
-        this.#setTimer(this.#host.sessionTimeout() / 3, () => this.#renew())
-        return this.#handleRenewal(0n)
+        // The answer may have taken a good part of the timeout.
+        this.#setTimer(this.#openedAt + this.#host.sessionTimeout() / 3 - this.#host.clock.now(), () => this.#renew())
+        return this.#extendValidity(this.#openedAt)
       case SessionOp.Renewcaps:
         return this.#handleRenewal(seq)
       case SessionOp.Stale:
@@ -294,7 +297,11 @@ export class Session {
     const sentAt = this.#renewals.get(seq)
     if (sentAt === undefined) return
     this.#renewals.delete(seq)
-    // The MDS starts its timer when the renewal arrives, which is no earlier than the time of sending.
+    this.#extendValidity(sentAt)
+  }
+
+  /** Counts the timeout from the time of sending: the MDS has started its own timer no earlier. */
+  #extendValidity(sentAt: number): void {
     this.#validUntil = sentAt + this.#host.sessionTimeout()
     this.isStale = false
     this.#host.onLive(this)
