@@ -35,11 +35,14 @@ export class OutputError extends CephError {
  */
 const flags: Readonly<Record<string, string>> = {
   connectTimeout: '--connect-timeout',
+  fs: '--fs',
   key: '--key',
   keyfile: '--keyfile',
   keyring: '--keyring',
   monHost: '--mon-host',
-  msMode: '--ms-mode'
+  msMode: '--ms-mode',
+  root: '--root',
+  subvolume: '--subvolume'
 }
 const OPTION = new RegExp(`\\b[Tt]he option (${Object.keys(flags).join('|')})\\b`, 'g')
 

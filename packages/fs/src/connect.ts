@@ -97,8 +97,8 @@ async function findFileSystem(call: Call, mon: MonClient, name: string | undefin
     const byDefault = filesystems.get(legacyClientFscid) ?? (all.length === 1 ? all[0] : undefined)
     const found = name === undefined ? byDefault : all.find(each => each.name === name)
     if (found !== undefined) return found.cid
-    const known =
-      all.length === 0 ? 'the key sees none' : `set the option fs to one of ${all.map(each => each.name).join(', ')}`
+    if (all.length === 0) throw call.error('ENOENT', 'the cluster has no file system that this key may see')
+    const known = `set the option fs to one of ${all.map(each => each.name).join(', ')}`
     throw call.error(
       'ENOENT',
       `there is no ${name === undefined ? 'default file system' : `file system ${name}`}: ${known}`

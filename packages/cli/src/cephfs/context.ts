@@ -40,7 +40,10 @@ export class Failures {
   async report(what: string, error: unknown): Promise<void> {
     if (this.count++ === 0) this.exitCode = exitCodeOf(error)
     const { hint } = error as { readonly hint?: unknown }
+    // The errors of connect() end in Node's `, syscall 'path'`, but the user has mounted nothing.
     const message = messageOf(error)
+      .replace(/, mount '\/'$/, '')
+      .replace(/, mount (?='.*'$)/, ', root ')
     const parts = ['cephfs', what, message, typeof hint === 'string' && !message.includes(hint) ? hint : '']
     eraseSpinner(this.#io)
     await printStderr(this.#io, escapeLine(parts.filter(part => part !== '').join(': ')))

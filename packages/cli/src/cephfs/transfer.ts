@@ -77,6 +77,7 @@ export async function copy(context: CopyContext, verb: string, from: Side, to: S
       sources[i] = { path, name: from.path.basename(path), isDirectory, stats }
     }
   )
+  // A source that failed has left a gap in the array.
   const found = Object.values(sources)
 
   const copyAll = async (): Promise<void> => {

@@ -2,12 +2,14 @@ import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import * as fs from 'node:fs'
+import { text } from 'node:stream/consumers'
 import { run } from '@cephwire/cli'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
 import { temporaryDirectory } from '../support/files.js'
 import { brokenOutput, fakeIo } from '../support/io.js'
 import { readTree, writeTree } from '../support/trees.js'
+import { expectGitToAccept } from './cephfs-git.js'
 import type { Cluster } from '@cephwire/tools/ceph'
 
 const main = new URL('../../src/main.ts', import.meta.url).pathname
@@ -55,13 +57,13 @@ for (const release of releasesUnderTest()) {
       expect(await cephfs(`sync put ${local('back')} /tree`)).to.match(/^0 copied \(0 B\), 53 unchanged/)
       for (const name of ['tree/large', 'back/large']) fs.rmSync(local(name))
       expect(readTree(local('back'))).to.deep.equal(readTree(local('tree')))
-      const { stdout } = await cluster.python(`
+      const { stdout } = cluster.python(`
 import cephfs, sys
 fs = cephfs.LibCephFS(conffile=sys.argv[1])
 fs.mount()
 print(fs.read(fs.open('/tree/link', 'r'), 0, 100), fs.stat('/tree/large').st_size)
 fs.shutdown()`)
-      expect(stdout.toString()).to.equal(`b'file 1' ${large.length}\n`)
+      expect(await text(stdout)).to.equal(`b'file 1' ${large.length}\n`)
     })
 
     it('mkdir, mv, ls, stat, cat, du and rm work on files, and report each path that fails', async () => {
@@ -112,6 +114,10 @@ fs.shutdown()`)
       await write('/limited/a', 'old')
       await write('/limited/a', Buffer.alloc(2 * MIB, 1), 122)
       expect([await cephfs('ls /limited'), await cephfs('cat /limited/a')]).to.deep.equal(['a\n', 'old'])
+    })
+
+    it('a repository that isomorphic-git has made in CephFS passes git fsck after get -r', async () => {
+      await expectGitToAccept(cluster.conf, local('repository'), dir => cephfs(`get -r ${dir} ${local('repository')}`))
     })
 
     it('a missing file system and a missing root are named in the error', async () => {
