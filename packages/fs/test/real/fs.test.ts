@@ -1,0 +1,24 @@
+import { describeWithCeph, releasesUnderTest } from '@cephwire/tools/ceph'
+import { describeFeatures } from './features.js'
+import { describeModel } from './model/scenarios.js'
+import { describeNeighbour } from './neighbour.js'
+import { describeNodeFs } from './node-fs.js'
+import { describeReadme } from './readme.js'
+import { describeRefusals } from './refusals.js'
+import { Testbed } from './support/testbed.js'
+
+for (const release of releasesUnderTest()) {
+  describeWithCeph(`CephFS (${release})`, { release, programs: ['ceph-mon', 'ceph-osd', 'ceph-mds'] }, () => {
+    const testbed = new Testbed(release)
+    before(() => testbed.start())
+    afterEach(() => testbed.cleanUp())
+    after(() => testbed.stop())
+
+    describeNodeFs(testbed)
+    describeFeatures(testbed)
+    describeReadme(testbed)
+    describeRefusals(testbed)
+    describeNeighbour(testbed)
+    describeModel(testbed)
+  })
+}

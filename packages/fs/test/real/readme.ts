@@ -1,0 +1,35 @@
+/*
+  The programs of README.md, in their order.
+*/
+import { readFileSync } from 'node:fs'
+import { programsOf, runProgram } from '@cephwire/tools/examples'
+import { expect } from 'chai'
+import type { Testbed } from './support/testbed.js'
+
+export function describeReadme(testbed: Testbed): void {
+  describe('README.md', () => {
+    it('the programs in README.md print the documented output, one of them with the key of a volume and no ceph.conf', async () => {
+      const { cluster } = testbed
+      const { dir } = await testbed.begin()
+      const caps = `mon 'allow r' mds 'allow rw path=${dir}' osd 'allow rw tag cephfs data=first'`
+      const [{ key }] = (await cluster.ask(`auth get-or-create client.readme ${caps}`)) as unknown as [{ key: string }]
+      const monHost = /^\s*mon[ _]host\s*=\s*(.*)$/m.exec(readFileSync(cluster.conf, 'utf8'))![1]!
+      const volume = { MON_HOST: monHost, USER_ID: 'readme', USER_KEY: key, FS_NAME: 'first', VOLUME_PATH: dir }
+
+      const printed = []
+      for (const program of programsOf(readFileSync(new URL('../../README.md', import.meta.url), 'utf8'))) {
+        const env = program.includes('USER_KEY') ? volume : { CEPH_CONF: cluster.conf }
+        const { code, stdout, stderr } = await runProgram(program, { env }).ended
+        expect([code, stderr]).to.deep.equal([0, ''])
+        printed.push(stdout)
+      }
+      expect(printed).to.deep.equal([
+        'hello world\ntoday.txt: 11 bytes\n',
+        "[ 'hello.txt' ]\n",
+        '42 bytes\n',
+        'hello world\n',
+        '{"maxBytes":1048576,"maxFiles":0}\n' + "EDQUOT: disk quota exceeded, write '/notes/large'\n"
+      ])
+    })
+  })
+}

@@ -1,0 +1,184 @@
+import { MdsState } from '@cephwire/maps'
+import { encodeMessage } from '@cephwire/messages'
+import { CapOp, clientLease, LeaseAction, MdsOp, SessionOp } from '@cephwire/messages/mds'
+import { SessionResetError } from '@cephwire/messenger'
+import { expect } from 'chai'
+import { IDLE_TIMEOUT_MS } from '../src/ranks.js'
+import { errorOf, mapOf, track, useScenes } from './support/scripted.js'
+import type { Scene } from './support/scripted.js'
+
+const reset = (): Error => Object.create(SessionResetError.prototype) as Error
+
+/** Makes the MDS reject the next sessions with a reason. */
+function reject(scene: Scene, reason: string): void {
+  scene.onConnect = mds => {
+    mds.answers.sessions = false
+    mds.session(SessionOp.Reject, 0n, new Map([['error_string', reason]]))
+  }
+}
+
+describe('sessions', () => {
+  const start = useScenes()
+
+  it('a client in use opens a session with every rank, also with one that comes later', async () => {
+    const scene = await start(mapOf(1, 2))
+    await scene.setMap(1, 2, 3)
+    expect(scene.connections.map(mds => mds.sent(SessionOp.RequestOpen).length)).to.deep.equal([1, 1, 1])
+    expect(scene.mds.sessionOps[0]!.metadata.get('root')).to.equal('/')
+  })
+
+  it('an idle client closes its sessions, and opens new ones for its next call', async () => {
+    const scene = await start()
+    await scene.settle(IDLE_TIMEOUT_MS - 1)
+    expect(scene.mds.sent(SessionOp.RequestClose)).to.have.length(0)
+    await scene.settle(1)
+    expect(scene.mds.isDestroyed).to.equal(true)
+    await scene.fs.stat('/')
+    expect(scene.connections).to.have.length(2)
+  })
+
+  it('a client with an open file keeps its session, and renews it after each third of the timeout', async () => {
+    const scene = await start()
+    await scene.fs.open('/file')
+    await scene.settle(60_000)
+    expect(scene.mds.sent(SessionOp.RequestRenewcaps)).to.have.length(3)
+    expect(scene.mds.sent(SessionOp.RequestClose)).to.have.length(0)
+  })
+
+  it('a close names the number of pushes, and is sent again when a push crosses it', async () => {
+    const scene = await start()
+    const { mds } = scene
+    mds.snap()
+    mds.answers.sessions = false
+    const closing = track(scene.fs.close())
+    await scene.settle()
+    mds.caps(CapOp.Grant)
+    await scene.settle()
+    expect(mds.sent(SessionOp.RequestClose).map(({ seq }) => seq)).to.deep.equal([1n, 2n])
+    expect(closing.state).to.equal('pending')
+    mds.session(SessionOp.Close)
+    await scene.settle()
+    expect(closing.state).to.equal('resolved')
+  })
+
+  it('destroy() rejects a call at once, and gives up on a silent MDS after 2 s', async () => {
+    const scene = await start()
+    Object.assign(scene.mds.answers, { sessions: false, requests: false })
+    const call = track(scene.fs.stat('/'))
+    const destroying = track(scene.fs.destroy())
+    await scene.settle(1999)
+    expect(call.error).to.include({ code: 'ERR_CEPH_FS_CLOSED' })
+    expect([destroying.state, scene.mds.sent(SessionOp.RequestClose).length > 0]).to.deep.equal(['pending', true])
+    await scene.settle(1)
+    expect(destroying.state).to.equal('resolved')
+  })
+
+  it('destroy() leaves the session open while a write may still land', async () => {
+    const scene = await start()
+    const handle = await scene.fs.open('/file', 'r+')
+    scene.osds.holdsWrites = true
+    track(handle.write('x'))
+    await scene.settle()
+    const destroying = track(scene.fs.destroy())
+    await scene.settle(2000)
+    expect(destroying.state).to.equal('resolved')
+    expect(scene.mds.sent(SessionOp.RequestClose)).to.have.length(0)
+  })
+
+  it('close() lets a write stream finish that has been ended, and refuses new calls', async () => {
+    const { fs, osds } = await start()
+    const stream = fs.createWriteStream('/file').end('last words')
+    const closing = fs.close()
+    expect(await errorOf(fs.stat('/'))).to.include({ code: 'ERR_CEPH_FS_CLOSED' })
+    await closing
+    expect([stream.writableFinished, String(osds.ops[0]!.data)]).to.deep.equal([true, 'last words'])
+  })
+
+  it('a flush message and the revoke of a lease are answered', async () => {
+    const scene = await start()
+    const lease = {
+      action: LeaseAction.Revoke,
+      mask: 1,
+      ino: 1n,
+      first: 2n,
+      last: 3n,
+      seq: 4,
+      durationMs: 0,
+      dname: 'a'
+    }
+    scene.mds.push(encodeMessage(clientLease, lease))
+    scene.mds.session(SessionOp.Flushmsg, 42n)
+    await scene.settle()
+    expect(scene.mds.leases).to.deep.equal([{ ...lease, action: LeaseAction.Release }])
+    expect(scene.mds.sent(SessionOp.FlushmsgAck)[0]).to.include({ seq: 42n })
+  })
+
+  it('after a failover the client reconnects, and sends requests only when the rank is active', async () => {
+    const scene = await start()
+    await scene.setMap([2, MdsState.REPLAY])
+    const call = track(scene.fs.stat('/'))
+    expect(scene.connections).to.have.length(1)
+    await scene.setMap([2, MdsState.RECONNECT])
+    expect(scene.mds.names).to.deep.equal(['MClientReconnect'])
+    await scene.setMap(2)
+    expect(call.state).to.equal('resolved')
+  })
+
+  it('a client without a session does not reconnect after a failover', async () => {
+    const scene = await start()
+    await scene.settle(IDLE_TIMEOUT_MS)
+    await scene.failOver()
+    expect(scene.connections).to.have.length(1)
+  })
+
+  it('after a reset the client repeats its open change in the old session, closes it, and opens a new one', async () => {
+    const scene = await start()
+    const handle = await scene.fs.open('/file')
+    scene.mds.answers.requests = false
+    const calls = [track(handle.chmod(0o600)), track(scene.fs.stat('/'))]
+    await scene.settle()
+    scene.mds.destroy(reset())
+    await scene.settle()
+    await scene.settle()
+    const [, recovered, fresh] = scene.connections
+    expect(recovered!.requests.map(({ op, numRetry }) => [op, numRetry])).to.deep.equal([[MdsOp.Setattr, 1]])
+    expect(recovered!.sent(SessionOp.RequestClose)).to.have.length(1)
+    expect(fresh!.requests.map(({ op }) => op)).to.deep.equal([MdsOp.Getattr])
+    expect(calls.map(({ state }) => state)).to.deep.equal(['resolved', 'resolved'])
+  })
+
+  it('a change that gets no answer after a reset fails with an unknown outcome, and is not sent in a new session', async () => {
+    const scene = await start()
+    const handle = await scene.fs.open('/file')
+    scene.onConnect = mds => (mds.answers.requests = false)
+    scene.onConnect(scene.mds)
+    const call = track(handle.chmod(0o600))
+    await scene.settle()
+    scene.mds.destroy(reset())
+    await scene.settle()
+    await scene.settle(5000)
+    expect(call.error).to.include({ code: 'ECONNRESET', mayHaveExecuted: true })
+    expect(scene.connections.map(({ requests }) => requests.length)).to.deep.equal([2, 1, 0])
+  })
+
+  it('a session that is rejected as blocklisted fails all later calls with EvictedError', async () => {
+    const scene = await start()
+    const handle = await scene.fs.open('/file', 'r+')
+    reject(scene, 'blocklisted (blacklisted)')
+    scene.mds.destroy(reset())
+    await scene.settle()
+    for (const call of [() => handle.write('x'), () => scene.fs.stat('/')]) {
+      expect(await errorOf(call())).to.include({ name: 'EvictedError', code: 'ERR_CEPH_FS_EVICTED' })
+    }
+    await scene.settle(10_000)
+    expect(scene.connections).to.have.length(2)
+  })
+
+  it('a session that is rejected for its root fails the call with EACCES, and names the option', async () => {
+    const scene = await start()
+    await scene.settle(IDLE_TIMEOUT_MS)
+    reject(scene, "non-allowable root '/'")
+    const error = await errorOf(scene.fs.stat('/'))
+    expect(error).to.include({ code: 'EACCES' }).and.to.have.property('message').that.includes('option root')
+  })
+})
