@@ -1,7 +1,7 @@
 /*
   Attributes and extended attributes of an inode
 */
-import { encode, encodeByteString } from '@cephwire/codec'
+import { decodeByteString, encode, encodeByteString } from '@cephwire/codec'
 import * as wire from '@cephwire/messages/mds'
 import { isDirectory, isFile } from './constants.js'
 import { ignoreCodes } from './errors.js'
@@ -39,7 +39,7 @@ export interface FileLayout {
 }
 
 /** Mask for a request that reads xattrs, including those that stand for other fields of the inode. */
-export const xattrMask = (name = ''): number => (name.startsWith('ceph.') ? STAT_MASK : Cap.XattrShared)
+export const xattrMask = (name = ''): number => Cap.XattrShared | (name.startsWith('ceph.') ? STAT_MASK : 0)
 
 const XATTR_PREFIXES = ['user.', 'trusted.', 'security.', 'ceph.']
 /** Maximum size of the value of an xattr, as on Linux. */
@@ -143,8 +143,15 @@ function virtualXattrs(inode: InodeStat): XattrTexts {
     'ceph.dir.rsnaps': inode.rsnaps,
     'ceph.dir.rbytes': rbytes,
     'ceph.dir.rctime': formatTime(rctime),
-    'ceph.dir.pin': dirPin
+    'ceph.dir.pin': dirPin,
+    'ceph.mirror.info': mirrorInfo(inode)
   }
+}
+
+/** Returns the value of `ceph.mirror.info`, which the MDS stores as two xattrs. */
+function mirrorInfo({ xattrs }: InodeStat): string | undefined {
+  const [clusterId, fsId] = ['cluster_id', 'fs_id'].map(field => xattrs?.get(`ceph.mirror.info.${field}`))
+  return clusterId && fsId && `cluster_id=${decodeByteString(clusterId)} fs_id=${decodeByteString(fsId)}`
 }
 
 const hasLayout = ({ layout }: InodeStat): boolean => layout.objectSize > 0

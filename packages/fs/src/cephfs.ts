@@ -54,6 +54,8 @@ export interface Snapshot {
   readonly created: Date
   /** Whether the snapshot was taken of a directory above. */
   readonly isInherited: boolean
+  /** Names and values that were given when the snapshot was created. */
+  readonly metadata: Readonly<Record<string, string>>
 }
 
 /** Fields that may be omitted or undefined. */
@@ -74,6 +76,15 @@ function parseSnapshotName(name: string): string {
   const parsed = args.parsePath(name, 'name')
   if (!isEntryName(parsed) || parsed.includes('/')) throw args.invalidValue('name', 'a file name without a slash')
   return parsed
+}
+
+function parseMetadata(metadata: Readonly<Record<string, unknown>>): Map<string, string> {
+  const pairs = Object.entries(metadata)
+  // The entries of a Map would be dropped silently.
+  if (Symbol.iterator in metadata || pairs.some(([, value]) => typeof value !== 'string')) {
+    throw args.invalidType('metadata', 'a plain object whose values are strings')
+  }
+  return new Map(pairs as [string, string][])
 }
 
 /** Throws a TypeError unless the argument is an object with valid fields. */
@@ -159,15 +170,14 @@ export class CephFs extends FsPromises implements AsyncDisposable {
     )
   }
 
-  /** Returns the stored xattrs of a file. Implements `ceph_listxattr()`. */
+  /** Returns the xattrs of a file, without those that begin with `ceph.`. Implements `ceph_listxattr()`. */
   getXattrs(path: PathLike, options?: AsBuffer): Promise<Map<string, Buffer>>
   getXattrs(path: PathLike, options: AsString): Promise<Map<string, string>>
   async getXattrs(path: PathLike, options?: Options.GetXattrOptions | BufferEncoding): Promise<Map<string, unknown>> {
     const checked = args.parseOptions<Options.GetXattrOptions>(options, kinds.getXattrKinds, 'fs.getXattrs')
     return this.#run('getXattrs', path, checked, attributes.xattrMask(), (_call, { inode }) => {
-      return new Map(
-        Array.from(inode.xattrs ?? [], ([name, value]) => [name, fromBytes(Buffer.from(value), checked.encoding)])
-      )
+      const listed = [...(inode.xattrs ?? [])].filter(([name]) => !name.startsWith('ceph.'))
+      return new Map(listed.map(([name, value]) => [name, fromBytes(Buffer.from(value), checked.encoding)]))
     })
   }
 
@@ -247,7 +257,13 @@ export class CephFs extends FsPromises implements AsyncDisposable {
       const snapDir = await resolver.lookUp(call, [...names, SNAP_DIR_NAME])
       const snapshots: Snapshot[] = []
       for await (const { name, inode } of new Listing(mds, snapDir).entries(call)) {
-        snapshots.push({ name, id: inode.snapid, created: toDate(inode.snapBtime), isInherited: name.startsWith('_') })
+        snapshots.push({
+          name,
+          id: inode.snapid,
+          created: toDate(inode.snapBtime),
+          isInherited: name.startsWith('_'),
+          metadata: Object.fromEntries(inode.snapMetadata)
+        })
       }
       return snapshots
     })
@@ -257,11 +273,13 @@ export class CephFs extends FsPromises implements AsyncDisposable {
    * Takes a snapshot of a directory and everything below it. The key needs the MDS cap `s`. Implements `ceph_mksnap()`.
    * @throws CephFsError with EEXIST for a name in use, with EINVAL for a name that begins with `_`, with EPERM inside a subvolume
    */
-  async createSnapshot(dir: PathLike, name: string, options?: CallOptions): Promise<void> {
+  async createSnapshot(dir: PathLike, name: string, options?: Options.CreateSnapshotOptions): Promise<void> {
     const parsed = parseSnapshotName(name)
-    return this.#runOnDirectory('createSnapshot', dir, options, (call, target) => {
+    const { metadata = {}, ...rest } = args.parseOptions(options, kinds.createSnapshotKinds, 'fs.createSnapshot')
+    const pairs = parseMetadata(metadata)
+    return this.#runOnDirectory('createSnapshot', dir, rest, (call, target) => {
       attributes.checkWritable(call, target)
-      return changeSnapshot(this.#client, call, target, parsed, MdsOp.Mksnap)
+      return changeSnapshot(this.#client, call, target, parsed, MdsOp.Mksnap, pairs)
     })
   }
 

@@ -136,6 +136,8 @@ export async function connect(options: CephFsOptions = {}): Promise<CephFs> {
   const { fs, root = '/', subvolume, uid, gid, groups, umask = 0o022, signal, ...forRados } = options
   const identity = identityOf({ uid, gid, groups })
   const rootNames = namesOf(parsePath(root, 'root'))
+  // An unset variable must not select the whole file system.
+  if (root === '') throw invalid('root', 'expected a path, such as /')
   if (rootNames.includes('..')) throw invalid('root', 'expected a path without ..')
   if (subvolume !== undefined && !/^[^/]+(\/[^/]+)?$/.test(subvolume))
     throw invalid('subvolume', 'expected NAME or GROUP/NAME')

@@ -2,7 +2,7 @@
   Changes of directory entries. Where the MDS and Linux differ in their errors, these functions give those of Linux.
 */
 import { encode, encodeByteString } from '@cephwire/codec'
-import { MdsOp, mkdirArgs } from '@cephwire/messages/mds'
+import { MdsOp, mkdirArgs, snapPayloadCodec } from '@cephwire/messages/mds'
 import { checkWritable } from './attributes.js'
 import { isDirectory } from './constants.js'
 import { hasCode, ignoreCodes } from './errors.js'
@@ -107,11 +107,13 @@ export async function changeSnapshot(
   call: Call,
   dir: Target,
   name: string,
-  op: typeof MdsOp.Mksnap | typeof MdsOp.Rmsnap
+  op: typeof MdsOp.Mksnap | typeof MdsOp.Rmsnap,
+  metadata: ReadonlyMap<string, string> = new Map()
 ): Promise<void> {
   if (isTooLong(name)) throw call.error('ENAMETOOLONG')
   try {
-    await client.mds.request(call, { op, path: { ino: dir.inode.ino, path: `/${name}` } })
+    const data = metadata.size === 0 ? undefined : encode(snapPayloadCodec, { metadata })
+    await client.mds.request(call, { op, path: { ino: dir.inode.ino, path: `/${name}` }, data })
   } finally {
     // The snap message of another rank can arrive after the reply.
     client.caps.invalidateSnapContexts()
@@ -197,9 +199,12 @@ export async function rename(client: Client, call: Call, oldPath: string, newPat
     if (isAbove(from, to)) throw call.error('EINVAL')
     if (isAbove(to, from)) throw call.error('ENOTEMPTY')
   }
+  // Only a rename that replaces an entry frees anything.
+  const hasQuota = (await quotas.nearest(call, to.dir.realms)) !== undefined
+  const frees = hasQuota && (await lookUpEntry(client, call, to)) !== undefined
   try {
     await client.mds.request(call, { op: MdsOp.Rename, path: to.at, path2: from.at })
-    quotas.forgetPending()
+    if (frees) quotas.forgetPending()
   } catch (error) {
     const source = hasCode(error, 'ENOTEMPTY') ? await lookUpEntry(client, call, from) : undefined
     throw source === undefined || isDirectory(source.inode) ? error : call.error('EISDIR')

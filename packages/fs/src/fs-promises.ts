@@ -69,19 +69,26 @@ export class FsPromises {
     bindMethods(this, FsPromises.prototype)
   }
 
-  /** Reads a whole file of up to 2 GiB. */
+  /** Reads a whole file of up to 2 GiB. A FileHandle is read from its position on, and stays open. */
   readFile(
-    path: PathLike,
+    path: PathLike | FileHandle,
     options?: (Options.ReadFileOptions & { readonly encoding?: null | undefined }) | null
   ): Promise<Buffer>
   readFile(
-    path: PathLike,
+    path: PathLike | FileHandle,
     options: (Options.ReadFileOptions & { readonly encoding: BufferEncoding }) | BufferEncoding
   ): Promise<string>
-  readFile(path: PathLike, options?: Options.ReadFileOptions | BufferEncoding | null): Promise<string | Buffer>
-  async readFile(path: PathLike, options?: Options.ReadFileOptions | BufferEncoding | null): Promise<string | Buffer> {
+  readFile(
+    path: PathLike | FileHandle,
+    options?: Options.ReadFileOptions | BufferEncoding | null
+  ): Promise<string | Buffer>
+  async readFile(
+    path: PathLike | FileHandle,
+    options?: Options.ReadFileOptions | BufferEncoding | null
+  ): Promise<string | Buffer> {
     const checked = this.#parse<Options.ReadFileOptions>('readFile', options, kinds.readFileKinds)
     const flags = args.parseFlags(checked.flag, 'r')
+    if (path instanceof FileHandle) return path.readFile(forHandle(checked))
     return this.#run('readFile', 'open', path, checked, async (call, path) => {
       const io = await openFile(this.#client, call, path, flags)
       return fromBytes(await io.use(call, () => io.readToEnd(call.step('read', path), 0)), checked.encoding)
@@ -89,13 +96,17 @@ export class FsPromises {
   }
 
   /** Creates or replaces a file. As on a local disk, other clients can see the file while it is incomplete. */
-  writeFile(path: PathLike, data: FileData, options?: Options.WriteFileOptions | BufferEncoding | null): Promise<void> {
+  writeFile(
+    path: PathLike | FileHandle,
+    data: FileData,
+    options?: Options.WriteFileOptions | BufferEncoding | null
+  ): Promise<void> {
     return this.#writeFile('writeFile', 'w', path, data, options)
   }
 
   /** Appends to a file, and creates it if necessary. Simultaneous appends of two clients can overwrite each other. */
   appendFile(
-    path: PathLike,
+    path: PathLike | FileHandle,
     data: FileData,
     options?: Options.WriteFileOptions | BufferEncoding | null
   ): Promise<void> {
@@ -105,12 +116,13 @@ export class FsPromises {
   async #writeFile(
     operation: string,
     defaultFlags: string,
-    path: PathLike,
+    path: PathLike | FileHandle,
     data: FileData,
     options: Options.WriteFileOptions | string | null | undefined
   ): Promise<void> {
     const checked = this.#parse<Options.WriteFileOptions>(operation, options, kinds.writeFileKinds)
     const [flags, mode] = [args.parseFlags(checked.flag, defaultFlags), args.parseMode(checked.mode, 0o666)]
+    if (path instanceof FileHandle) return path.writeFile(data, { ...forHandle(checked), flush: checked.flush })
     const source = args.parseFileData(data, checked.encoding)
     return this.#run(operation, 'open', path, checked, async (call, path) => {
       const io = await openFile(this.#client, call, path, flags, mode)
@@ -338,6 +350,11 @@ export class FsPromises {
     return this.#setAttributes('chmod', 'chmod', path, { mode: args.parseMode(mode) }, options)
   }
 
+  /** Does the same as `chmod()`, without following a link. Implements `ceph_lchmod()`. */
+  async lchmod(path: PathLike, mode: Mode, options?: CallOptions): Promise<void> {
+    return this.#setAttributes('lchmod', 'lchmod', path, { mode: args.parseMode(mode) }, options)
+  }
+
   /** Sets owner and group; -1 leaves one unchanged. Implements `ceph_chown()`. */
   async chown(path: PathLike, uid: number, gid: number, options?: CallOptions): Promise<void> {
     return this.#setAttributes('chown', 'chown', path, ownerOf(uid, gid), options)
@@ -365,7 +382,7 @@ export class FsPromises {
     changes: Attributes,
     options?: CallOptions
   ): Promise<void> {
-    const follow = operation !== 'lchown' && operation !== 'lutimes'
+    const follow = !['lchmod', 'lchown', 'lutimes'].includes(operation)
     return this.#run(operation, syscall, path, this.#parse(operation, options), async (call, path) => {
       await setAttributes(this.#client, call, await this.#client.resolver.resolve(call, path, { follow }), changes)
     })
@@ -383,7 +400,7 @@ export class FsPromises {
   }
 
   /**
-   * Copies a file, or with `recursive` a tree, 32 entries at a time.
+   * Copies a file, or with `recursive` a tree, 32 entries at a time. An existing file is replaced only by a complete copy.
    * @throws CephFsError with Node's codes ERR_FS_EISDIR and ERR_FS_CP_…
    */
   async cp(source: PathLike, destination: PathLike, options?: Options.CopyOptions): Promise<void> {
@@ -449,6 +466,13 @@ export class FsPromises {
     return this.#client.run({ operation, syscall, path, dest }, options, call => work(this.#client, call, path, dest))
   }
 }
+
+/** Returns the options that apply to a file that is already open. */
+const forHandle = ({ encoding, signal, timeout }: Options.EncodingOptions): Options.EncodingOptions => ({
+  encoding,
+  signal,
+  timeout
+})
 
 const ownerOf = (uid: number, gid: number): Attributes => ({
   uid: args.parseId(uid, 'uid'),

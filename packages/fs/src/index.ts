@@ -17,6 +17,7 @@ export type { FileLayout } from './attributes.js'
 export type { CallOptions } from './call.js'
 export type {
   CopyOptions,
+  CreateSnapshotOptions,
   EncodingOptions,
   GetXattrOptions,
   HandleReadStreamOptions,

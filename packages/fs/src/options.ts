@@ -169,6 +169,12 @@ export interface SetXattrOptions extends XattrOptions {
   readonly flag?: 'create' | 'replace' | undefined
 }
 
+/** Options of `createSnapshot()`. */
+export interface CreateSnapshotOptions extends CallOptions {
+  /** Names and values that are stored with the snapshot. Default: none. */
+  readonly metadata?: Readonly<Record<string, string>> | undefined
+}
+
 export const encodingKinds = { encoding: 'encoding', ...callKinds } as const satisfies OptionKinds<EncodingOptions>
 export const readFileKinds = { ...encodingKinds, flag: 'any' } as const satisfies OptionKinds<ReadFileOptions>
 export const writeDataKinds = { ...encodingKinds, flush: 'boolean' } as const satisfies OptionKinds<WriteDataOptions>
@@ -249,3 +255,7 @@ export const setXattrKinds = {
   ...xattrKinds,
   flag: ['create', 'replace']
 } as const satisfies OptionKinds<SetXattrOptions>
+export const createSnapshotKinds = {
+  metadata: 'object',
+  ...callKinds
+} as const satisfies OptionKinds<CreateSnapshotOptions>

@@ -2,7 +2,7 @@
   Streams and iterators over the data of a file. Each of their steps is a call of its own, so a slow consumer does not time
   out, and an abandoned stream does not hold `close()` up.
 */
-import { Readable, Writable } from 'node:stream'
+import { finished, Readable, Writable } from 'node:stream'
 import { onAbort } from '@cephwire/internal'
 import { outOfRange, parseData, parseInteger } from './arguments.js'
 import { ChunkWriter } from './chunk-writer.js'
@@ -134,6 +134,12 @@ export class ReadStream extends Readable {
     }, callback)
   }
 
+  /** Destroys the stream. `callback` is called when the stream has closed. */
+  close(callback?: Callback): void {
+    if (callback !== undefined) finished(this, callback)
+    this.destroy()
+  }
+
   override _read(): void {
     this.#chunks!.next().then(
       next => {
@@ -189,6 +195,12 @@ export class WriteStream extends Writable {
       callback()
       this.emit('ready')
     }, callback)
+  }
+
+  /** Ends the stream. `callback` is called when all data is durable, or with the error of the stream. */
+  close(callback?: Callback): void {
+    if (callback !== undefined) finished(this, callback)
+    if (!this.writableEnded) this.end()
   }
 
   override _write(chunk: Buffer, _encoding: BufferEncoding, callback: Callback): void {

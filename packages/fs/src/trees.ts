@@ -1,19 +1,20 @@
 /*
   Calls on whole files and trees: copyFile(), cp() and rm(), with the rules and the error codes of Node
 */
+import { randomBytes } from 'node:crypto'
 import { posix } from 'node:path'
 import { forEachConcurrent } from '@cephwire/internal'
 import { MdsOp } from '@cephwire/messages/mds'
 import { checkWritable, setAttributes } from './attributes.js'
+import { Call } from './call.js'
 import { constants, isDirectory, isFile, isSymlink, PERMISSION_BITS } from './constants.js'
-import { mkdir, mkdirRecursive, removeEntry, symlink, unlink } from './entries.js'
+import { mkdir, mkdirRecursive, removeEntry, rename, symlink, unlink } from './entries.js'
 import { hasCode, ignoreCodes, withNodeCode } from './errors.js'
 import { CHUNKS_IN_FLIGHT, dataOf } from './file-io.js'
 import { Listing } from './listing.js'
 import { openFile } from './open.js'
 import { childOf, isEntryName, STAT_MASK } from './resolver.js'
 import type { InodeStat } from '@cephwire/messages/mds'
-import type { Call } from './call.js'
 import type { Client } from './client.js'
 import type { CopyOptions, RmOptions } from './options.js'
 import type { Resolved, Target } from './resolver.js'
@@ -22,6 +23,8 @@ const { O_RDONLY, O_WRONLY, O_CREAT, O_EXCL, COPYFILE_EXCL, COPYFILE_FICLONE_FOR
 
 /** Number of entries that `rm()` and `cp()` work on at a time. They share the writes of the journal. */
 const ENTRIES_IN_FLIGHT = 32
+/** Time that a failed or aborted `cp()` waits for each reply while it removes a temporary file. */
+const CLEANUP_TIMEOUT_MS = 2000
 
 /** Returns the path of an entry. Unlike `path.join()`, it keeps `..`, which may follow a link. */
 export const joinPath = (dir: string, name: string): string => (dir.endsWith('/') ? dir + name : `${dir}/${name}`)
@@ -134,6 +137,19 @@ export async function copyFile(client: Client, call: Call, from: string, to: str
   })
 }
 
+/** Copies a file under a temporary name and renames it, so that the old file survives a copy that fails. */
+async function replaceFile(client: Client, call: Call, from: string, to: string, flags: number): Promise<void> {
+  const temporary = joinPath(posix.dirname(to), `.cephwire-${randomBytes(8).toString('hex')}.partial`)
+  try {
+    await copyFile(client, call, from, temporary, flags | COPYFILE_EXCL)
+    await rename(client, call, temporary, to)
+  } catch (error) {
+    const cleanup = new Call(client.calls, call, { timeout: CLEANUP_TIMEOUT_MS })
+    await unlink(client, cleanup, temporary).catch(() => undefined)
+    throw error
+  }
+}
+
 /** One call of `cp()`. */
 export class Copy {
   readonly #client: Client
@@ -148,7 +164,6 @@ export class Copy {
   }
 
   async run(from: string, to: string): Promise<void> {
-    const { resolver } = this.#client
     const call = this.#call
     if (this.#options.filter !== undefined && !(await this.#options.filter(from, to))) return
     const source = await this.#stat(from)
@@ -156,16 +171,25 @@ export class Copy {
       if (this.#options.recursive !== true) {
         throw withNodeCode('ERR_FS_EISDIR', call.error('EISDIR', 'the source is a directory: set recursive'))
       }
-      let above: Resolved | undefined
-      for (let path = to; above === undefined; path = posix.dirname(path)) {
-        above = await ignoreCodes(resolver.resolve(call, path), 'ENOENT')
-      }
-      const { names } = above
-      if (source.names.every((name, i) => names[i] === name))
-        throw this.#invalid('the destination is inside the source')
+      await this.#checkOutside(source, to)
     }
-    await mkdirRecursive(this.#client, call.step('mkdir', posix.dirname(to)), posix.dirname(to), 0o777)
+    const parent = posix.dirname(to)
+    const created = await mkdirRecursive(this.#client, call.step('mkdir', parent), parent, 0o777)
+    // A `..` after a directory that was missing may lead into the source.
+    if (created !== undefined && isDirectory(source.inode)) await this.#checkOutside(source, to)
     await this.#copy(source, from, to, [])
+  }
+
+  /** Throws if a path is in the source directory, where the copy would never end. */
+  async #checkOutside(source: Resolved, to: string): Promise<void> {
+    let above: Resolved | undefined
+    for (let path = to; above === undefined; path = posix.dirname(path)) {
+      above = await ignoreCodes(this.#client.resolver.resolve(this.#call, path), 'ENOENT')
+      if (path === posix.dirname(path)) break
+    }
+    if (source.names.every((name, i) => above?.names[i] === name)) {
+      throw this.#invalid('the destination is inside the source')
+    }
   }
 
   #stat(path: string): Promise<Resolved> {
@@ -194,6 +218,7 @@ export class Copy {
     }
     if (isDirectory(inode)) {
       if (ancestors.some(each => isSameInode(each, inode))) throw call.error('ELOOP')
+      if (this.#options.dereference === true) await this.#checkOutside(await this.#stat(from), to)
       return this.#copyDirectory(call, source, from, to, existing, [...ancestors, inode])
     }
     if (isSymlink(inode)) return this.#copyLink(call, inode, from, to, existing)
@@ -227,12 +252,11 @@ export class Copy {
   async #copyFile(call: Call, from: string, to: string, existing: InodeStat | undefined): Promise<void> {
     const client = this.#client
     const { force = true, errorOnExist, preserveTimestamps, mode = 0 } = this.#options
-    if (existing !== undefined) {
-      if (!force && errorOnExist === true) throw withNodeCode('ERR_FS_CP_EEXIST', call.error('EEXIST'))
-      if (!force) return
-      await unlink(client, call, to)
+    if (existing !== undefined && !force) {
+      if (errorOnExist === true) throw withNodeCode('ERR_FS_CP_EEXIST', call.error('EEXIST'))
+      return
     }
-    await copyFile(client, call, from, to, mode)
+    await (existing === undefined ? copyFile : replaceFile)(client, call, from, to, mode)
     if (preserveTimestamps !== true) return
     const [source, target] = await Promise.all([this.#stat(from), client.resolver.resolve(call, to)])
     await setAttributes(client, call, target, { atime: source.inode.atime, mtime: source.inode.mtime })

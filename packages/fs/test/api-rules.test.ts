@@ -34,6 +34,7 @@ const nodeMethods: Readonly<Record<string, MemberEntry<CephFs>>> = {
   truncate: { call: (fs, o) => fs.truncate('/file', 0, o) },
   chmod: { call: (fs, o) => fs.chmod('/file', 0o600, o) },
   chown: { call: (fs, o) => fs.chown('/file', 1, 1, o) },
+  lchmod: { call: (fs, o) => fs.lchmod('/link', 0o600, o) },
   lchown: { call: (fs, o) => fs.lchown('/link', 1, 1, o) },
   utimes: { call: (fs, o) => fs.utimes('/file', 1, 1, o) },
   lutimes: { call: (fs, o) => fs.lutimes('/link', 1, 1, o) },

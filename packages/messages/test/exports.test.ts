@@ -112,6 +112,7 @@ describe('@cephwire/messages', () => {
       'reconnectDataCodec',
       'setattrArgs',
       'setxattrArgs',
+      'snapPayloadCodec',
       'snapTraceCodec'
     ])
   })

@@ -1,4 +1,5 @@
 import { describeWithCeph, releasesUnderTest } from '@cephwire/tools/ceph'
+import { describeEdges } from './edges.js'
 import { describeFeatures } from './features.js'
 import { describeModel } from './model/scenarios.js'
 import { describeNeighbour } from './neighbour.js'
@@ -16,6 +17,7 @@ for (const release of releasesUnderTest()) {
 
     describeNodeFs(testbed)
     describeFeatures(testbed)
+    describeEdges(testbed)
     describeReadme(testbed)
     describeRefusals(testbed)
     describeNeighbour(testbed)

@@ -4,7 +4,22 @@
   The tid of a request, and of the reply or the forward that answers it, is in the message header.
 */
 import { utimeCodec } from '@cephwire/codec'
-import { bool, byteString, like, list, padded, record, s32, u16, u32, u64, u8, unused } from '@cephwire/codec/struct'
+import {
+  bool,
+  byteString,
+  like,
+  list,
+  map,
+  padded,
+  record,
+  s32,
+  u16,
+  u32,
+  u64,
+  u8,
+  unused,
+  versioned
+} from '@cephwire/codec/struct'
 import { message } from '../message.js'
 import { cUnion } from '../wire-types.js'
 import type { Reader } from '@cephwire/codec'
@@ -111,6 +126,12 @@ export const readdirArgs = record({
 
 /** Arguments of Mkdir. */
 export const mkdirArgs = record({ mode: u32 })
+
+/** Data section of Mksnap, which may also be empty (`SnapPayload`). */
+export const snapPayloadCodec = versioned(
+  { v: 1, compat: 1 },
+  { metadata: map(byteString, byteString, { max: 65_536, noun: 'entries of snapshot metadata' }) }
+)
 
 /** Arguments of Open and Create. The layout fields of its `zero` select the layout of the directory. */
 export const openArgs = record({

@@ -1,0 +1,109 @@
+/*
+  Calls that could destroy data or never end, and the less common calls of libcephfs and node:fs.
+*/
+import { expect } from 'chai'
+import { errorOf } from './support/testbed.js'
+import type { Testbed } from './support/testbed.js'
+
+export function describeEdges(testbed: Testbed): void {
+  describe('cp()', () => {
+    /** Returns a filter that ends a copy which would never end. */
+    const bounded = (): (() => boolean) => {
+      let count = 0
+      return () => ++count < 10
+    }
+
+    it('a destination that reaches the source through a missing directory and .. is refused', async () => {
+      const { fs, dir } = await testbed.begin()
+      await fs.mkdir(`${dir}/source`)
+      const copy = fs.cp(`${dir}/source`, `${dir}/missing/../source/copy`, { recursive: true, filter: bounded() })
+      expect(await errorOf(copy)).to.include({ code: 'ERR_FS_CP_EINVAL' })
+      expect(await fs.readdir(`${dir}/source`)).to.deep.equal([])
+    })
+
+    it('with dereference, a link to the destination is refused', async () => {
+      const { fs, dir } = await testbed.begin()
+      await fs.mkdir(`${dir}/source`)
+      await fs.symlink('../copy', `${dir}/source/link`)
+      const copy = fs.cp(`${dir}/source`, `${dir}/copy`, { recursive: true, dereference: true, filter: bounded() })
+      expect(await errorOf(copy)).to.include({ code: 'ERR_FS_CP_EINVAL' })
+    })
+
+    it('a source that cannot be copied leaves the destination as it is', async () => {
+      const { fs, dir } = await testbed.begin()
+      for (const name of ['a', 'b']) await fs.writeFile(`${dir}/${name}`, name)
+      const copy = fs.cp(`${dir}/a`, `${dir}/b`, { mode: fs.constants.COPYFILE_FICLONE_FORCE })
+      expect(await errorOf(copy)).to.include({ code: 'ENOTSUP' })
+      expect(await fs.readFile(`${dir}/b`, 'utf8')).to.equal('b')
+      expect(await fs.readdir(dir)).to.deep.equal(['a', 'b'])
+      await fs.link(`${dir}/b`, `${dir}/other`)
+      await fs.cp(`${dir}/a`, `${dir}/b`)
+      expect([await fs.readFile(`${dir}/b`, 'utf8'), await fs.readFile(`${dir}/other`, 'utf8')]).to.eql(['a', 'b'])
+    })
+  })
+
+  describe('less common calls', () => {
+    it('an empty root is refused, and does not select the whole file system', async () => {
+      expect(await errorOf(testbed.connect({ root: '' }))).to.include({ code: 'ERR_INVALID_ARG_VALUE' })
+    })
+
+    it('files that are written and then renamed count against the quota at once', async () => {
+      const { fs, dir } = await testbed.begin()
+      await fs.setQuota(dir, { maxBytes: 4096 })
+      const write = (): Promise<void> => fs.writeFile(`${dir}/partial`, Buffer.alloc(3000, 1))
+      await write()
+      await fs.rename(`${dir}/partial`, `${dir}/first`)
+      expect(await errorOf(write())).to.include({ code: 'EDQUOT' })
+    })
+
+    it('lchmod() changes the link, and not its target', async () => {
+      const { fs, dir } = await testbed.begin()
+      await fs.writeFile(`${dir}/file`, '')
+      await fs.symlink('file', `${dir}/link`)
+      await fs.lchmod(`${dir}/link`, 0o400)
+      const [link, file] = [await fs.lstat(`${dir}/link`), await fs.stat(`${dir}/link`)]
+      expect([link.mode, file.mode]).to.deep.equal([0o120400, 0o100644])
+    })
+
+    it('readFile(), writeFile() and appendFile() take a FileHandle, and leave it open', async () => {
+      const { fs, dir } = await testbed.begin()
+      const writer = await fs.open(`${dir}/file`, 'w')
+      await fs.writeFile(writer, '6f6e65', { encoding: 'hex', flag: 'w' })
+      await fs.appendFile(writer, ' two')
+      await writer.close()
+      const reader = await fs.open(`${dir}/file`)
+      expect([await fs.readFile(reader, 'utf8'), await fs.readFile(reader, 'utf8')]).to.deep.equal(['one two', ''])
+      await reader.close()
+    })
+
+    it('close() of a write stream writes the rest, and close() of a read stream destroys it', async () => {
+      const { fs, dir } = await testbed.begin()
+      const output = fs.createWriteStream(`${dir}/file`)
+      output.write('data')
+      expect(await new Promise(resolve => output.close(resolve))).to.equal(undefined)
+      expect(await fs.readFile(`${dir}/file`, 'utf8')).to.equal('data')
+      const input = fs.createReadStream(`${dir}/file`)
+      await new Promise(resolve => input.close(resolve))
+      expect(input.closed).to.equal(true)
+    })
+
+    it('ceph.mirror.info is read as one xattr, and its parts are not listed', async () => {
+      const fs = await testbed.connect()
+      const info = 'cluster_id=01234567-89ab-cdef-0123-456789abcdef fs_id=3'
+      await fs.setXattr('/', 'ceph.mirror.info', info, { flag: 'create' })
+      testbed.defer(() => fs.removeXattr('/', 'ceph.mirror.info'))
+      expect(await fs.getXattr('/', 'ceph.mirror.info', 'utf8')).to.equal(info)
+      expect([...(await fs.getXattrs('/')).keys()].filter(name => name.startsWith('ceph.'))).to.deep.equal([])
+    })
+
+    it('a snapshot keeps the metadata that it was created with', async () => {
+      const { fs, dir } = await testbed.begin()
+      await fs.createSnapshot(dir, 'plain')
+      await fs.createSnapshot(dir, 'labelled', { metadata: { job: 'nightly', é: '' } })
+      const snapshots = await fs.listSnapshots(dir)
+      expect(snapshots.map(({ metadata }) => metadata)).to.deep.equal([{}, { job: 'nightly', é: '' }])
+      const invalid = fs.createSnapshot(dir, 'invalid', { metadata: { count: 1 as unknown as string } })
+      expect(await errorOf(invalid)).to.include({ code: 'ERR_INVALID_ARG_TYPE' })
+    })
+  })
+}
