@@ -23,6 +23,8 @@ export interface Io {
   readonly stdout: Output
   readonly stderr: Output
   readonly env: Readonly<Record<string, string | undefined>>
+  /** Makes SIGHUP abort `signal` too, for a command that has to clean up when its terminal is closed. */
+  abortOnHangUp?(): void
   /** Signal that is aborted on SIGINT (^C) or SIGTERM. */
   readonly signal: AbortSignal
 }
@@ -43,6 +45,7 @@ export function withSignal(io: Io, signal: AbortSignal): Io {
       return io.stderr
     },
     env: io.env,
+    abortOnHangUp: () => io.abortOnHangUp?.(),
     signal: AbortSignal.any([io.signal, signal])
   }
 }
@@ -73,6 +76,7 @@ export function withRedactedStderr(io: Io): Io {
     },
     stderr,
     env: io.env,
+    abortOnHangUp: () => io.abortOnHangUp?.(),
     signal: io.signal
   }
 }

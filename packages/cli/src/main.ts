@@ -66,6 +66,10 @@ class ProcessIo implements Io {
   #stdout: Writable | undefined
   #stderr: Writable | undefined
 
+  abortOnHangUp(): void {
+    process.on('SIGHUP', () => onSignal(128 + 1))
+  }
+
   get stdin(): Readable {
     // The reader receives the error too. Without this listener, a terminal hangup would crash the process.
     return (stdin ??= openStdin().on('error', () => undefined))

@@ -1,3 +1,4 @@
+import { posix } from 'node:path'
 import { Errno } from '@cephwire/codec'
 import { ExitCode, messageOf } from '../errors.js'
 import { printStderr } from '../io.js'
@@ -103,8 +104,10 @@ export const baseName = (path: string): string => path.split('/').findLast(name 
  * @throws ToolError
  */
 export async function refuseSnapshotPath({ fs, op }: CephfsContext, path: string): Promise<void> {
-  const resolved = (await ifExists(fs.realpath(path, op))) ?? path
-  if (!resolved.split('/').includes(SNAPSHOT_DIRECTORY)) return
+  const resolve = (given: string): Promise<string | undefined> => ifExists(fs.realpath(given, op))
+  // A path that does not exist would be created in its parent.
+  const resolved = (await resolve(path)) ?? (await resolve(posix.dirname(path))) ?? path
+  if (!`${fs.root}/${resolved}`.split('/').includes(SNAPSHOT_DIRECTORY)) return
   const message = `${path}: snapshots are read-only; "cephwire cephfs snap" creates and removes them`
   throw new ToolError(message, { exitCode: Errno.EROFS })
 }

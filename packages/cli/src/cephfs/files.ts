@@ -47,9 +47,22 @@ export async function move(context: CephfsContext): Promise<void> {
     if (moved.has(target)) {
       throw new ToolError(`cannot move ${path}: another file was moved to ${target}`, { exitCode: Errno.EEXIST })
     }
+    if (await isLinkTo(context, path, target)) {
+      throw new ToolError(`cannot move ${path}: it would replace ${target}, which it points to`, {
+        exitCode: Errno.EINVAL
+      })
+    }
     await fs.rename(path, target, op)
     moved.add(target)
   })
+}
+
+/** Returns whether a path is a symbolic link that leads to a file. Errors are left to the rename, which reports them. */
+async function isLinkTo({ fs, op }: CephfsContext, path: string, file: string): Promise<boolean> {
+  const orUndefined = <T>(call: Promise<T>): Promise<T | undefined> => call.catch(() => undefined)
+  if ((await orUndefined(fs.lstat(path, op)))?.isSymbolicLink() !== true) return false
+  const [target, replaced] = await Promise.all([fs.stat(path, op), fs.lstat(file, op)].map(orUndefined))
+  return target !== undefined && target.ino === replaced?.ino && target.dev === replaced.dev
 }
 
 export const notDirectoryError = (path: string): ToolError =>
@@ -75,6 +88,7 @@ export function remove(context: CephfsContext): Promise<void> {
     const stats = await (flags.force === true ? ifExists(fs.lstat(path, op)) : fs.lstat(path, op))
     if (stats === undefined) return
     const isDirectory = stats.isDirectory()
+    if (path !== given && stats.isFile()) throw notDirectoryError(given)
     if (isDirectory && flags.recursive !== true) throw needsRecursiveError(path)
     if (isDirectory) await refuseSnapshotPath(context, path)
     await removeTree({ fs: remoteFileSystem(fs), walk, dryRun: false, onRemoved }, path, { isDirectory })

@@ -36,6 +36,7 @@ export async function runCephfs({ flags, line }: CephfsLine, io: Io): Promise<nu
   checkArguments(name, command, args, flags)
   checkOverrides(line)
   const options = { ...selectionOf(flags), timeout: timeoutOf(line) }
+  io.abortOnHangUp?.()
   const failures = new Failures(io)
   const op = { signal: io.signal }
 

@@ -19,7 +19,7 @@ import { measureTrees } from './tree/walk.js'
 import type { PlatformPath } from 'node:path'
 import type { CephfsContext } from './context.js'
 import type { Action, Source } from './tree/copy.js'
-import type { Extent, FileSystem } from './tree/file-system.js'
+import type { Extent, FileStats, FileSystem } from './tree/file-system.js'
 
 /** One end of a copy, with the syntax of its paths on the command line. */
 export interface Side {
@@ -109,13 +109,13 @@ async function isDirectory({ fs }: Side, path: string): Promise<boolean> {
  * Checks that a path on the command line can be replaced by a file. Renaming over a name such as /dev/stdout would
  * replace the link, not write to it.
  *
- * @returns whether the file exists
+ * @returns the attributes of the file, or undefined if it does not exist
  * @throws ToolError
  */
-async function checkFileTarget({ fs, path: { sep } }: Side, path: string): Promise<boolean> {
+async function checkFileTarget({ fs, path: { sep } }: Side, path: string): Promise<FileStats | undefined> {
   if (path.endsWith('/') || path.endsWith(sep)) throw notDirectoryError(path)
   const stats = await ifExists(fs.lstat(path))
-  if (stats === undefined || typeOf(stats) === 'file') return stats !== undefined
+  if (stats === undefined || typeOf(stats) === 'file') return stats
   throw new ToolError(`${path} is a ${typeOf(stats)}; name a regular file`, { exitCode: Errno.EEXIST })
 }
 
@@ -123,7 +123,7 @@ async function checkFileTarget({ fs, path: { sep } }: Side, path: string): Promi
 export async function putStdin(context: CopyContext, to: Side): Promise<void> {
   const { flags, io } = context
   const path = context.args[1]!
-  const replaces = await checkFileTarget(to, path)
+  const existing = await checkFileTarget(to, path)
   let size = 0
   async function* extents(): AsyncGenerator<Extent, void, undefined> {
     for await (const data of blocksOf(io.stdin, READ_BYTES)) {
@@ -132,7 +132,14 @@ export async function putStdin(context: CopyContext, to: Side): Promise<void> {
     }
   }
   const target = { fs: to.fs, directory: to.path.dirname(path), path }
-  const content = { mode: 0o666, extents: extents(), finish: () => Promise.resolve({ size }), replaces }
+  // Stdin has no permissions of its own, and a private file must stay private.
+  const mode = (existing?.mode ?? 0o666) & 0o777
+  const content = {
+    mode,
+    extents: extents(),
+    finish: () => Promise.resolve({ size }),
+    replaces: existing !== undefined
+  }
   const writing = replaceFile(target, content, io.signal)
   const isQuiet = flags.noProgress === true || io.stdin.isTTY === true
   await (isQuiet ? writing : withTransferProgress({ label: 'putting', bytes: () => size }, io, writing))

@@ -171,6 +171,12 @@ describe('copying between two file systems', () => {
       expect(fs.readFileSync(to, 'utf8')).to.equal('new')
     })
 
+    it('a private file that stdin replaces stays private', async () => {
+      fs.writeFileSync(to, 'old', { mode: 0o600 })
+      await execute('stdin', ['-', to], { io: fakeIo({ stdin: Buffer.from('new') }) })
+      expect(fs.statSync(to).mode & 0o777).to.equal(0o600)
+    })
+
     it('32 files are copied at a time, and the listing is not read ahead of them', async () => {
       writeTree(from, { a: 'x' })
       const stats = fs.statSync(`${from}/a`)
@@ -342,6 +348,15 @@ describe('copying between two file systems', () => {
       writeTree(to, { extra: 'stays' })
       expect((await syncTree()).stdout).to.equal('3 copied (3 B), 2 unchanged, 0 deleted, 0 failed\n')
       expect(readTree(to)).to.deep.equal({ ...readTree(from), extra: 'stays' })
+    })
+
+    it('sync --delete does not follow a link that has replaced a directory since the listing', async () => {
+      writeTree(base, { to: { link: '-> ../outside' } })
+      const destination = {
+        list: (path: string) => (path === to ? listing([{ name: 'link', isDirectory: true }]) : disk.list(path))
+      }
+      expect((await syncTree({ flags: { delete: true }, destination })).exitCode).to.equal(0)
+      expect(readTree(to)).to.deep.equal({})
     })
 
     it('a dry run changes nothing, and prints the changes that sync --delete then makes', async () => {

@@ -120,6 +120,30 @@ fs.shutdown()`)
       await expectGitToAccept(cluster.conf, local('repository'), dir => cephfs(`get -r ${dir} ${local('repository')}`))
     })
 
+    it('put -r copies a file whose mtime is after 2106, and the files beside it', async () => {
+      writeTree(local('future'), { a: 'a', b: 'b' })
+      fs.utimesSync(local('future/a'), 0, 2 ** 32 + 1)
+      await cephfs(`put -r ${local('future')} /future`)
+      expect(await cephfs('cat /future/a /future/b')).to.equal('ab')
+    })
+
+    it('mv does not replace a file with a link to it, and rm does not take it for a directory', async () => {
+      writeTree(local('linked'), { file: 'data', link: '-> file' })
+      await cephfs(`put -r ${local('linked')} /linked`)
+      expect(await cephfs('mv /linked/link /linked/file', 22)).to.include('points to')
+      expect(await cephfs('rm -r /linked/file/', 20)).to.include('not a directory')
+      expect(await cephfs('cat /linked/file')).to.equal('data')
+    })
+
+    it('rm and put neither remove nor create a snapshot through --root or through a link', async () => {
+      writeTree(local('hidden'), { empty: {}, link: '-> empty/.snap' })
+      await cephfs(`put -r ${local('hidden')} /hidden`)
+      await cephfs('snap create /hidden/empty kept')
+      await cephfs('rm -r --root /hidden/empty/.snap kept', 30)
+      await cephfs(`put -r ${local('hidden/empty')} /hidden/link/new`, 30)
+      expect(await cephfs('ls /hidden/empty/.snap')).to.equal('kept\n')
+    })
+
     it('a missing file system and a missing root are named in the error', async () => {
       expect(await cephfs('ls --fs other', 2)).to.include('other')
       expect(await cephfs('ls --root /nowhere', 2)).to.include('/nowhere')
@@ -135,23 +159,25 @@ fs.shutdown()`)
       await cephfs('ls /', 0, closed())
     })
 
-    it('^C during a put keeps the old file, and leaves neither a temporary file nor a session', async () => {
-      await cephfs('mkdir /interrupted')
-      await write('/interrupted/a', 'old')
-      const node = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', main]
-      const child = spawn(process.execPath, [...node, ...connection, 'cephfs', 'put', '-', '/interrupted/a'])
-      try {
-        const closed = once(child, 'close')
-        // The pipe takes this much only after the command has created its file and begun to read.
-        await new Promise(resolve => child.stdin.write(Buffer.alloc(5 * MIB, 1), resolve))
-        expect(await sessions()).to.have.lengthOf(1)
-        child.kill('SIGINT')
-        expect(await closed).to.deep.equal([4, null])
-      } finally {
-        child.kill('SIGKILL')
-      }
-      expect(await sessions()).to.deep.equal([])
-      expect([await cephfs('ls /interrupted'), await cephfs('cat /interrupted/a')]).to.deep.equal(['a\n', 'old'])
-    })
+    for (const signal of ['SIGINT', 'SIGHUP'] as const) {
+      it(`${signal} during a put keeps the old file, and leaves neither a temporary file nor a session`, async () => {
+        await cephfs('mkdir -p /interrupted')
+        await write('/interrupted/a', 'old')
+        const node = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', main]
+        const child = spawn(process.execPath, [...node, ...connection, 'cephfs', 'put', '-', '/interrupted/a'])
+        try {
+          const closed = once(child, 'close')
+          // The pipe takes this much only after the command has created its file and begun to read.
+          await new Promise(resolve => child.stdin.write(Buffer.alloc(5 * MIB, 1), resolve))
+          expect(await sessions()).to.have.lengthOf(1)
+          child.kill(signal)
+          expect(await closed).to.deep.equal([4, null])
+        } finally {
+          child.kill('SIGKILL')
+        }
+        expect(await sessions()).to.deep.equal([])
+        expect([await cephfs('ls /interrupted'), await cephfs('cat /interrupted/a')]).to.deep.equal(['a\n', 'old'])
+      })
+    }
   })
 }

@@ -3,6 +3,8 @@ import type { CephFs } from '@cephwire/fs'
 import type { FileSystem } from './file-system.js'
 
 export const SNAPSHOT_DIRECTORY = '.snap'
+/** The times of CephFS reach from 1970 to this second of 2106. */
+const MAX_SECONDS = 2 ** 32 - 1
 
 /** Returns CephFS as a FileSystem. */
 export function remoteFileSystem(fs: CephFs): FileSystem {
@@ -34,8 +36,7 @@ export function remoteFileSystem(fs: CephFs): FileSystem {
     async mkdir(path, mode) {
       await fs.mkdir(path, { mode })
     },
-    // CephFS has no times before 1970.
-    setMtime: (path, mtimeMs) => fs.utimes(path, new Date(), Math.max(0, mtimeMs) / 1000),
+    setMtime: (path, mtimeMs) => fs.utimes(path, new Date(), Math.min(Math.max(0, mtimeMs / 1000), MAX_SECONDS)),
     rename: (from, to) => fs.rename(from, to),
     unlink: path => fs.unlink(path),
     rmdir: path => fs.rmdir(path)

@@ -127,14 +127,16 @@ export interface Removal {
 /** Removes a file, or a directory with everything in it. Symbolic links are not followed. */
 export async function removeTree(removal: Removal, path: string, entry: { isDirectory: boolean }): Promise<void> {
   const { fs, walk, dryRun, onRemoved } = removal
-  if (entry.isDirectory) {
+  // A listing may be old, and list() would follow a symbolic link that has taken the place of the directory.
+  const isDirectory = entry.isDirectory && typeOf(await fs.lstat(path)) === 'directory'
+  if (isDirectory) {
     await walk.forEach(
       fs.list(path),
       ({ name }) => `cannot remove ${joinPath(path, name)}`,
       child => removeTree(removal, childPath(fs, path, child.name), child)
     )
   }
-  if (!dryRun) await (entry.isDirectory ? fs.rmdir(path) : fs.unlink(path))
+  if (!dryRun) await (isDirectory ? fs.rmdir(path) : fs.unlink(path))
   await onRemoved(path)
 }
 
