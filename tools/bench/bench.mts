@@ -18,7 +18,9 @@ const usage = `npm run bench -- [options]
 
 Needs Ceph, a C compiler and librados: apt install ceph-mon ceph-mgr ceph-osd ceph-common gcc librados-dev
 The NBD rows also need: apt install qemu-utils qemu-block-extra libnbd-bin fio
-The rbd rows also need GNU time, and 8 GiB in the temporary directory: apt install time`
+The rbd rows also need GNU time, and 8 GiB in the temporary directory: apt install time
+The cephfs rows also need 16 GiB there: apt install ceph-mds libcephfs-dev
+CEPHWIRE_BENCH_SCALE=0.01 runs the cephfs rows at a hundredth of their sizes`
 
 const { values } = parseArgs({
   options: {

@@ -29,9 +29,14 @@ export async function makeDirectory(checkout: string): Promise<string> {
   for (const name of readdirSync(programs).map(file => basename(file, '.mts'))) {
     writeFileSync(join(directory, `${name}.mjs`), blankTypes(readFileSync(join(programs, `${name}.mts`), 'utf8')))
   }
-  const source = join(import.meta.dirname, 'librados.c')
-  await runFile('cc', ['-O2', '-o', join(directory, 'librados'), source, '-lrados', '-lpthread'])
+  await compile('rados', directory)
   return directory
+}
+
+/** Compiles the baseline program for one of Ceph's libraries, such as librados.c. */
+async function compile(library: string, directory: string): Promise<void> {
+  const source = join(import.meta.dirname, `lib${library}.c`)
+  await runFile('cc', ['-O2', '-o', join(directory, `lib${library}`), source, `-l${library}`, '-lpthread'])
 }
 
 /**
@@ -39,11 +44,12 @@ export async function makeDirectory(checkout: string): Promise<string> {
  * @param beside Directory of a second checkout, whose programs replace the baseline programs.
  */
 export async function measure(
-  { init, prepare, works }: Group,
+  { init, prepare, hasFileSystem, works }: Group,
   rounds: number,
   directory: string,
   beside?: string
 ): Promise<Result[]> {
+  if (hasFileSystem) await compile('cephfs', directory)
   const cluster = await startCluster(init)
   const env = { ...process.env, CEPH_CONF: cluster.conf }
 
@@ -69,10 +75,16 @@ export async function measure(
 
   try {
     if (prepare !== undefined) await cluster.ceph(prepare.split(' '))
+    if (hasFileSystem) await cluster.createFileSystem('bench')
     const results: Result[] = []
     for (const work of works) {
       const rows = Object.entries(work.rows)
-      const times = rows.some(([, figure]) => figure === 'wall') ? rounds * PROCESSES : rounds
+      const times = work.runsOnce ? 1 : rows.some(([, figure]) => figure === 'wall') ? rounds * PROCESSES : rounds
+      for (const command of work.prepare ?? []) {
+        await run(command)
+        // The other checkout needs the local files too.
+        if (beside !== undefined) await run(command, beside)
+      }
       const figures: (readonly [Figures, Figures])[] = []
       while (figures.length < times) figures.push(await runBoth(work, figures.length))
       for (const [name, figure] of rows) {

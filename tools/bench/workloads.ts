@@ -12,6 +12,10 @@ export interface Workload {
   readonly otherName?: string
   /** Whether `other` is a variant of our program, which stays the baseline when two checkouts are compared. */
   readonly isOwnBaseline?: true
+  /** Command lines that run once, before the first round. */
+  readonly prepare?: readonly string[]
+  /** Whether one round is enough, because the work takes minutes and its figure hardly varies. */
+  readonly runsOnce?: true
 }
 
 /** Workloads that share a cluster. */
@@ -19,6 +23,8 @@ export interface Group {
   readonly init: ClusterInit
   /** `ceph` command that prepares the cluster. */
   readonly prepare?: string
+  /** Whether the cluster gets a file system, and the workloads the program `libcephfs`. */
+  readonly hasFileSystem?: true
   readonly works: readonly Workload[]
 }
 
@@ -57,6 +63,31 @@ const rbd = (work: string, rows: Workload['rows']): Workload => ({
 })
 
 const transfer = (work: string, name: string): Workload => rbd(work, { [name]: 'time', [`${name}, memory`]: 'memory' })
+
+/** Factor for the sizes of the cephfs rows, for a quick trial. */
+const SCALE = Number(process.env['CEPHWIRE_BENCH_SCALE'] ?? 1)
+/** Scales a number of MiB or of files. The programs write in chunks of 4 MiB. */
+const scaled = (size: number): number => 4 * Math.ceil((size * SCALE) / 4)
+const count = (size: number): string => scaled(size).toLocaleString('en')
+
+/** Creates a workload for `@cephwire/fs` and libcephfs. `input` is the kind of files that it reads. */
+const cephfs = (name: string, work: string, size: number, input?: string): Workload => ({
+  rows: { [`cephfs: ${name}`]: 'time' },
+  ours: `node cephfs.mjs ${work} ${scaled(size)}`,
+  other: `./libcephfs ${work} ${scaled(size)}`,
+  prepare: input === undefined ? [] : [`node cephfs-prepare.mjs ${input} ${scaled(size)}`]
+})
+
+/** Creates a workload that compares the peak memory of `@cephwire/fs` with that for a twentieth of the size. */
+const flatMemory = (name: string, work: string, size: number, input?: string): Workload => ({
+  rows: { [`cephfs: ${name}, memory`]: 'memory' },
+  ours: `node cephfs.mjs ${work} ${scaled(size)}`,
+  other: `node cephfs.mjs ${work} ${scaled(size / 20)}`,
+  otherName: 'a 20th of the size',
+  isOwnBaseline: true,
+  runsOnce: true,
+  prepare: input === undefined ? [] : [size, size / 20].map(each => `node cephfs-prepare.mjs ${input} ${scaled(each)}`)
+})
 
 export const groups: readonly Group[] = [
   {
@@ -141,6 +172,26 @@ export const groups: readonly Group[] = [
       transfer('import', '`rbd import` of 1 GiB'),
       transfer('import-full-diff', '`rbd import-diff` of 1 GiB'),
       transfer('import-diff', '`rbd import-diff` of 4,096 writes of 64 KiB')
+    ]
+  },
+  {
+    init: {
+      monitors: 1,
+      osds: 1,
+      mds: 1,
+      objectstore: 'bluestore',
+      // The MDS counts no entries in the fragments that cephfs-prepare.mts writes, and would merge them.
+      settings: { bluestore_block_size: String(2 ** 35), mds_bal_merge_size: '0' }
+    },
+    hasFileSystem: true,
+    works: [
+      cephfs(`write a file of ${count(512)} MiB`, 'write', 512),
+      cephfs(`read a file of ${count(512)} MiB`, 'read', 512, 'file'),
+      cephfs(`copy ${count(10_000)} files of 4 KiB in`, 'put', 10_000, 'tree'),
+      cephfs(`copy ${count(10_000)} files of 4 KiB out`, 'get', 10_000, 'tree'),
+      cephfs(`list ${count(50_000)} entries`, 'list', 50_000, 'listing'),
+      flatMemory(`list ${count(1_000_000)} entries`, 'list', 1_000_000, 'listing'),
+      flatMemory(`write and read a file of ${count(10_240)} MiB`, 'write-read', 10_240)
     ]
   }
 ]

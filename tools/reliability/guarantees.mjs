@@ -258,5 +258,26 @@ export const guarantees = [
     name: 'mutation tests of block images',
     statement: 'The model test of A30 detects each injected bug within 20 lives',
     proofs: [of('tools', ['reliability/image-mutants.test.ts'])]
+  },
+  {
+    id: 'A32',
+    name: 'files',
+    statement:
+      'Beside libcephfs, through failovers, exports, evictions and kills, no byte of a file or snapshot is wrong or lost',
+    env: { CEPHWIRE_FS_ROUNDS: '60' },
+    proofs: [of('fs', ['test/real/fs.test.ts'], 'equal the model')]
+  },
+  {
+    id: 'A33',
+    name: 'mutation tests of files',
+    statement: 'The model test of A32 detects each injected bug within 30 rounds',
+    proofs: [of('tools', ['reliability/fs-mutants.test.ts'])]
+  },
+  {
+    id: 'A34',
+    name: 'files as in node:fs',
+    statement: 'Random calls have the same results and errors in CephFS as with node:fs/promises on a local disk',
+    env: { CEPHWIRE_FS_CALLS: '20000' },
+    proofs: [of('fs', ['test/real/fs.test.ts'], 'as on a local disk')]
   }
 ]

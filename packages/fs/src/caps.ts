@@ -9,7 +9,7 @@ import { checkFile } from './reply.js'
 import type { InodeStat, MClientCaps } from '@cephwire/messages/mds'
 import type { Access, OpenFileHost } from './open-file.js'
 import type { Reply } from './reply.js'
-import type { Session } from './session.js'
+import type { ReclaimedCap, Session } from './session.js'
 
 /** The open files of a client, and the dispatch of caps to them. */
 export class Caps {
@@ -72,6 +72,16 @@ export class Caps {
   /** Makes every open file ask for its snap context before its next write. The client keeps no tree of realms. */
   invalidateSnapContexts(): void {
     for (const file of this.files) file.invalidateSnapContext()
+  }
+
+  /** Returns the caps for the reconnect of a session: those of striped files. */
+  reclaim(session: Session): Map<bigint, ReclaimedCap> {
+    const caps = new Map<bigint, ReclaimedCap>()
+    for (const file of this.files) {
+      const cap = file.reclaim(session)
+      if (cap !== undefined) caps.set(file.ino, cap)
+    }
+    return caps
   }
 
   /** Resolves when no read or write that relies on an ended session is in flight. */

@@ -122,6 +122,7 @@ export class Client {
         metadata: new Map(Object.entries({ ...metadata, ceph_version: 'cephwire' })),
         epochBarrier: () => this.caps.epochBarrier,
         drainIo: () => this.caps.drainIo(),
+        reclaimCaps: session => this.caps.reclaim(session),
         isBusy: () => !this.calls.isIdle || this.caps.files.length > 0,
         hasOpenChanges: rank => this.mds.hasOpenChanges(rank),
         abandonChanges: rank => this.mds.abandonChanges(rank),
@@ -239,6 +240,8 @@ export class Client {
     hold.acquire()
     try {
       await Promise.all(this.caps.files.map(file => file.settle(call)))
+      // Another listener of `beforeExit` has made a call.
+      if (this.calls.stopped === undefined && !this.calls.isIdle) return setExitHook(this.#leave, true)
       const timedOut = new Promise<void>(resolve => (cancelTimer = setTimer(clock, closeTimeout, resolve)))
       await Promise.race([this.ranks.close(), timedOut])
     } finally {

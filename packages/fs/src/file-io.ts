@@ -44,6 +44,14 @@ function* split(start: number, end: number, size = CHUNK_BYTES): Generator<Exten
   }
 }
 
+/** Runs a task for each chunk of a range. Most ranges are a single chunk. */
+function forEachChunk(start: number, end: number, task: (chunk: Extent) => Promise<void>): Promise<unknown> {
+  const isSingle = start < end && (start % CHUNK_BYTES) + end - start <= CHUNK_BYTES
+  return isSingle
+    ? task({ offset: start, length: end - start })
+    : forEachConcurrent(split(start, end), task, CHUNKS_IN_FLIGHT)
+}
+
 /** Returns the bytes of a chunk, with zeros for its holes. */
 export function bytesOf({ offset, length, extents }: Chunk): Buffer {
   if (extents[0]?.data.length === length) return extents[0].data
@@ -121,7 +129,7 @@ export class FileIo implements Target {
       const { length, isShort } = await this.#readChunk(call, range, into.subarray(range.offset - position))
       if (isShort) end = Math.min(end, range.offset + length)
     }
-    await forEachConcurrent(split(position, end), readChunk, CHUNKS_IN_FLIGHT)
+    await forEachChunk(position, end, readChunk)
     return Math.max(0, end - position)
   }
 
@@ -242,8 +250,8 @@ export class FileIo implements Target {
         }
       }
     }
-    await forEachConcurrent(split(position, end), writeChunk, CHUNKS_IN_FLIGHT)
-    if (this.#syncs) await file.flush(call)
+    await forEachChunk(position, end, writeChunk)
+    if (this.#syncs || (file.isStriped && end >= file.size)) await file.flush(call)
     return end
   }
 

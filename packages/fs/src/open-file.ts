@@ -7,6 +7,9 @@
   A write is durable without a flush: the max size is in the journal, and if the session ends, the MDS finds the size from the
   objects. The cap is therefore never released, nor Fw given back, before the size has been sent.
 
+  The MDS gets that size wrong if the file is striped over several objects: too small, or padded with zeros. So for a striped
+  file a write that extends it waits for the flush, the cap is reclaimed after a failover, and the last handle ends with a flush.
+
   Every change of state ends in #check(), which decides what to tell the MDS.
 */
 import { Errno, utimeFromMillis } from '@cephwire/codec'
@@ -22,7 +25,7 @@ import type { InodeStat, MClientCaps, SnapRealmInfo } from '@cephwire/messages/m
 import type { SnapContext } from '@cephwire/rados'
 import type { Call, Waiter } from './call.js'
 import type { ErrorFactory, TimeoutCause } from './errors.js'
-import type { Session } from './session.js'
+import type { ReclaimedCap, Session } from './session.js'
 
 /** What a handle may do with a file. */
 export interface Access {
@@ -107,10 +110,14 @@ export class OpenFile {
   #data: DataLayout
   #changeAttr: bigint
   #cap: HeldCap | undefined
+  /** Cap of a striped file whose session has ended. */
+  #lostCap: HeldCap | undefined
   /** Rank of the last cap. */
   #rank = 0
   #snapContext: SnapContext = { seq: 0n, snaps: [] }
   #isSnapContextCurrent = false
+  /** Whether the cap is new, and the size that belongs to it has not been taken yet. */
+  #awaitsSize = false
   readonly #handles = { all: 0, reads: 0, writes: 0 }
   readonly #refs = { reads: 0, writes: 0 }
   /** Number of completed writes; how many of them a flush was asked for, was sent for, and was acknowledged for. */
@@ -145,11 +152,17 @@ export class OpenFile {
     return this.#may(Cap.FileShared)
   }
 
+  get isStriped(): boolean {
+    return this.#data.layout.stripeCount > 1
+  }
+
   /** Counts a handle that is opened (1) or closed (-1). */
   countHandle({ reads, writes }: Access, delta: 1 | -1): void {
     this.#handles.all += delta
     if (reads) this.#handles.reads += delta
     if (writes) this.#handles.writes += delta
+    // The acknowledgement of this flush says that the journal has no max size for this client any more.
+    if (writes && this.#handles.writes === 0 && this.isStriped && this.#gone === undefined) this.#writes.done++
     // An opened handle is followed by the cap of its reply.
     if (delta < 0) this.#check()
   }
@@ -343,12 +356,12 @@ export class OpenFile {
         ? isOpen || isAuth
         : current.session === session || (isAuth && (!current.isAuth || mseq > current.migrateSeq))
     const keeps = capId !== 0n && isBetter
+    const cap = keeps ? this.#adopt(session, capId, isAuth) : undefined
     this.#takeSize(inode)
     this.mode = inode.mode
-    if (keeps) {
-      const cap = this.#adopt(session, capId, isAuth)
+    if (cap !== undefined) {
       Object.assign(cap, { realm, issueSeq: seq, migrateSeq: mseq })
-      this.#takeGrant(cap, { ...inode, seq, caps, wanted })
+      this.#takeGrant(cap, { seq, caps, wanted, maxSize: inode.maxSize, layout: inode.layout, poolNs: inode.poolNs })
     }
     // The context changes only when all writes with the previous context have been flushed.
     const needsContext = !this.#isSnapContextCurrent && this.#isClean && this.#refs.writes === 0
@@ -392,6 +405,8 @@ export class OpenFile {
     if (this.#cap?.isAuth === false) this.#releaseCap()
     this.#forgetCap()
     this.#rank = session.rank
+    this.#awaitsSize = true
+    this.#lostCap = undefined
     return (this.#cap = {
       session,
       capId,
@@ -422,12 +437,15 @@ export class OpenFile {
     this.#data = { layout, poolNs, truncateSeq, truncateSize }
   }
 
-  /** A later truncation replaces the size. Otherwise the larger size is the newer one. */
+  /** A later truncation replaces the size, and so does a new cap if nothing is unflushed. Otherwise the larger size is the newer one. */
   #takeSize(from: Pick<InodeStat, 'size' | 'truncateSeq' | 'truncateSize' | 'changeAttr'>): void {
     const { truncateSeq, truncateSize, changeAttr } = from
     if (changeAttr > this.#changeAttr) this.#changeAttr = changeAttr
-    if (truncateSeq < this.#data.truncateSeq) return
-    if (truncateSeq === this.#data.truncateSeq) this.size = Math.max(this.size, Number(from.size))
+    // A failover can undo a truncation whose reply was unsafe. A write that carried it would truncate the objects.
+    const replaces = this.#awaitsSize && this.#isClean && this.#refs.writes === 0
+    this.#awaitsSize = false
+    if (!replaces && truncateSeq < this.#data.truncateSeq) return
+    if (!replaces && truncateSeq === this.#data.truncateSeq) this.size = Math.max(this.size, Number(from.size))
     else {
       this.size = Number(from.size)
       this.#wantedMaxSize = this.chargedSize = 0
@@ -468,8 +486,21 @@ export class OpenFile {
   }
 
   handleSessionEnd(session: Session): void {
-    if (this.#cap?.session === session) this.#forgetCap()
+    if (this.#cap?.session === session) {
+      this.#lostCap = this.isStriped && this.#cap.isAuth ? this.#cap : undefined
+      this.#forgetCap()
+    }
     this.#check()
+  }
+
+  /** Returns the cap to name in the reconnect of a session. It has no bits: the MDS grants them again. */
+  reclaim(session: Session): ReclaimedCap | undefined {
+    if (this.#cap !== undefined || this.#lostCap?.session.rank !== session.rank) return undefined
+    const { capId, realm, wanted } = this.#lostCap
+    const issued = Cap.Pin
+    Object.assign(this.#adopt(session, capId, true), { realm, wanted, issued, held: issued })
+    const flock = new Uint8Array(0)
+    return { path: '', capId, wanted, issued, snaprealm: realm, pathbase: 0n, flock, snapFollows: 0n }
   }
 
   /** Continues the calls that have waited for a session. */

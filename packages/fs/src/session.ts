@@ -47,6 +47,9 @@ export interface SessionEnd {
   readonly error?: ErrorFactory | undefined
 }
 
+/** A cap in the reconnect of a session. */
+export type ReclaimedCap = NonNullable<ReturnType<wire.ReconnectData['caps']['get']>>
+
 /** The owner of a session. */
 export interface SessionHost {
   readonly clock: Clock
@@ -59,6 +62,8 @@ export interface SessionHost {
   epochBarrier(): number
   /** Resolves when no read or write that relies on an ended session is in flight. */
   drainIo(): Promise<void>
+  /** Returns the caps that the session takes over from that with the previous daemon, by inode number. */
+  reclaimCaps(session: Session): ReadonlyMap<bigint, ReclaimedCap>
   /** Called when the session has opened, or has been renewed. */
   onLive(session: Session): void
   onStale(session: Session): void
@@ -107,10 +112,13 @@ export class Session {
   state: 'connecting' | 'opening' | 'open' | 'closing' | 'ended' = 'connecting'
   /** Whether the MDS has declared the caps void, and has not answered a renewal since. */
   isStale = false
+  /** Whether the MDS no longer had the earlier session, which knew the outcome of changes. Valid once it has answered. */
+  wasForgotten = false
   readonly #host: SessionHost
   readonly #ending = new AbortController()
   #connection: MdsConnection | undefined
-  #connectError: Error | undefined
+  /** Reason why there is no connection yet. */
+  #obstacle = 'this client waits for an OSD to answer a read or write of its previous session'
   #pushCount = 0n
   /** Time at which the request to open the session was sent. */
   #openedAt = 0
@@ -144,8 +152,7 @@ export class Session {
 
   /** Reason why the daemon cannot be reached; undefined while it is connected. */
   get fault(): string | undefined {
-    if (this.#connection !== undefined) return this.#connection.lastError?.message
-    return this.#connectError?.message ?? 'it has not accepted the connection'
+    return this.#connection === undefined ? this.#obstacle : this.#connection.lastError?.message
   }
 
   /** Whether the daemon may know of this session. */
@@ -206,9 +213,10 @@ export class Session {
       // The MDS finds the size of a file by its objects once it knows that the caps are gone.
       await this.#host.drainIo()
       signal.throwIfAborted()
+      this.#obstacle = 'it has not accepted the connection'
       const connection = await this.#host.connect(this.daemon, {
         signal,
-        onFault: error => (this.#connectError = error)
+        onFault: error => (this.#obstacle = error.message)
       })
       if (signal.aborted) return connection.destroy()
       this.#connection = connection
@@ -226,9 +234,12 @@ export class Session {
     this.state = 'opening'
     this.#openedAt = this.#host.clock.now()
     if (this.mode === 'reconnect') {
-      const data = encode(wire.reconnectDataCodec, wire.reconnectDataCodec.zero)
+      const data = encode(wire.reconnectDataCodec, { caps: this.#host.reclaimCaps(this), realms: [], more: false })
       return this.send({ ...encodeMessage(wire.clientReconnect, {}), data })
     }
+    // The answer to the open does not say whether the session is new. Only a session that exists can be renewed.
+    this.wasForgotten = this.mode === 'recover'
+    if (this.mode === 'recover') this.#sendOp(SessionOp.RequestRenewcaps, 0n)
     const { metadata } = this.#host
     const open = { op: SessionOp.RequestOpen, seq: 0n, metadata, supportedFeatures: FEATURES }
     this.send(encodeMessage(wire.clientSession, open))
@@ -260,6 +271,7 @@ export class Session {
         this.#setTimer(this.#openedAt + this.#host.sessionTimeout() / 3 - this.#host.clock.now(), () => this.#renew())
         return this.#extendValidity(this.#openedAt)
       case SessionOp.Renewcaps:
+        if (this.state === 'opening') this.wasForgotten = false
         return this.#handleRenewal(seq)
       case SessionOp.Stale:
         this.isStale = true
@@ -271,6 +283,7 @@ export class Session {
         this.sendReleases()
         return this.#sendOp(SessionOp.FlushmsgAck, seq)
       case SessionOp.Close:
+        this.wasForgotten ||= this.mode === 'reconnect' && this.state === 'opening'
         return this.end({ isLeftOpen: false })
       case SessionOp.Reject:
         return this.end({ isLeftOpen: false, error: rejection(metadata.get('error_string') ?? 'no reason given') })

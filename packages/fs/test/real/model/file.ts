@@ -1,0 +1,250 @@
+/*
+  One file of the model, and the random steps in which our client and libcephfs change and read it. The steps of a file
+  run one after the other, so its content is known. The steps of different files run at the same time.
+*/
+import { setTimeout } from 'node:timers/promises'
+import { dataOf, truncated, verifyBetween, verifyEqual, written } from './content.js'
+import type { Random } from '@cephwire/codec/testing'
+
+export type Side = 'cephwire' | 'libcephfs'
+
+/** The two clients, as a file sees them. */
+export interface Clients {
+  call<T = void>(side: Side, method: string, ...args: readonly unknown[]): Promise<T>
+  /** Whether the sizes that this client reports are exact. */
+  knowsSizes(side: Side): boolean
+}
+
+/** A file in a snapshot. */
+export interface Frozen {
+  readonly path: string
+  readonly content: Buffer
+}
+
+export const STRIPE_UNIT = 64 * 1024
+const MAX_FILE_BYTES = 8 * STRIPE_UNIT
+/** Delay of our writes in a race. It is longer than a revocation takes, so a cap that is released early is noticed. */
+const RACE_DELAY_MS = 30
+const LOG_LINES = 25
+const EMPTY: Buffer = Buffer.alloc(0)
+
+export class ModelFile {
+  readonly id: number
+  path: string
+  content = EMPTY
+  /** Versions of the file in the snapshots that exist, by snapshot. */
+  readonly snapshots = new Map<string, Frozen>()
+  /** The latest calls, for the report of a failure. */
+  readonly log: string[] = []
+  readonly #clients: Clients
+  /** The two paths between which the file is renamed. */
+  readonly #paths: readonly string[]
+  readonly #openBy = new Set<Side>()
+  readonly #random: Random
+  /** States that the change in flight can leave if it is interrupted. */
+  #inFlight: { readonly versions: readonly Buffer[]; readonly mayMove?: true; readonly mayVanish?: true } | undefined
+
+  constructor(id: number, paths: readonly string[], clients: Clients, random: Random) {
+    this.id = id
+    this.path = paths[id % paths.length]!
+    this.#paths = paths
+    this.#clients = clients
+    this.#random = random
+  }
+
+  pickSide(): Side {
+    return this.#random.below(2) === 0 ? 'cephwire' : 'libcephfs'
+  }
+
+  /** Runs one random step. */
+  async step(): Promise<void> {
+    const side = this.pickSide()
+    const steps: readonly (readonly [weight: number, run: () => Promise<void>])[] = [
+      [20, () => this.write(side)],
+      [12, () => this.#truncate(side).then(() => this.write(this.pickSide()))],
+      [4, () => this.#truncate(side)],
+      [4, () => this.writeFile(side)],
+      [12, () => this.#read(side)],
+      [8, () => this.verify(side)],
+      [8, () => this.#verifySize(side)],
+      [6, () => this.#verifySnapshot(side)],
+      [6, () => this.close(side)],
+      [2, () => this.#read(side).then(() => this.#call(side, 'fsync', this.id))],
+      [3, () => this.#rename(side)],
+      [2, () => this.#replace(side)],
+      [7, () => this.#raceWithTruncation(side)],
+      [4, () => this.#raceOfWrites()]
+    ]
+    let choice = this.#random.below(steps.reduce((sum, [weight]) => sum + weight, 0))
+    await steps.find(([weight]) => (choice -= weight) < 0)![1]()
+  }
+
+  async write(side: Side): Promise<void> {
+    const offset = this.#random.below(Math.min(this.content.length + STRIPE_UNIT, MAX_FILE_BYTES))
+    const data = this.#data(Math.min(this.#random.below(2) === 0 ? 5000 : 3 * STRIPE_UNIT, MAX_FILE_BYTES - offset))
+    await this.#open(side)
+    await this.#change([written(this.content, offset, data)], this.#call(side, 'write', this.id, offset, data))
+  }
+
+  async writeFile(side: Side): Promise<void> {
+    const data = this.#data(MAX_FILE_BYTES / 2)
+    await this.#change([EMPTY, data], this.#call(side, 'writeFile', this.path, data))
+  }
+
+  async close(side: Side): Promise<void> {
+    if (this.#openBy.delete(side)) await this.#call(side, 'close', this.id)
+  }
+
+  /** Reads the whole file, or its version in a snapshot, and compares it with the model. */
+  async verify(side: Side, { path, content }: Frozen = this): Promise<void> {
+    this.#compare(side, path, await this.#call<Buffer>(side, 'readFile', path), content)
+  }
+
+  /** Forgets the handle of our lost client, and adopts the outcome of the change that the loss has interrupted. */
+  async recover(): Promise<void> {
+    this.#openBy.delete('cephwire')
+    if (this.#inFlight === undefined) return await this.verify('libcephfs')
+    const { versions, mayMove, mayVanish } = this.#inFlight
+    this.#inFlight = undefined
+    for (const path of mayMove ? this.#paths : [this.path]) {
+      const content = await this.#call<Buffer>('libcephfs', 'readFile', path).catch((error: unknown) => {
+        if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
+      })
+      if (content === undefined) continue
+      verifyBetween(`After an interrupted call, ${path}`, content, versions)
+      this.path = path
+      this.content = content
+      return
+    }
+    if (!mayVanish) throw new Error(`After an interrupted call, ${this.path} is missing`)
+    await this.writeFile('libcephfs')
+  }
+
+  async #truncate(side: Side): Promise<void> {
+    const size = this.#newSize()
+    const call = this.#openBy.has(side)
+      ? this.#call(side, 'ftruncate', this.id, size)
+      : this.#call(side, 'truncate', this.path, size)
+    await this.#change([truncated(this.content, size)], call)
+  }
+
+  async #read(side: Side): Promise<void> {
+    const offset = this.#random.below(this.content.length + 100)
+    const length = 1 + this.#random.below(3 * STRIPE_UNIT)
+    await this.#open(side)
+    const actual = await this.#call<Buffer>(side, 'read', this.id, offset, length)
+    this.#compare(side, this.path, actual, this.content.subarray(offset, offset + length), offset)
+  }
+
+  async #verifySize(side: Side): Promise<void> {
+    const byHandle = this.#random.below(2) === 0 && this.#openBy.has(side)
+    const size = await (byHandle
+      ? this.#call<number>(side, 'fsize', this.id)
+      : this.#call<number>(side, 'size', this.path))
+    if (size === this.content.length || !this.#clients.knowsSizes(side)) return
+    throw new Error(`For ${side}, ${this.path} has ${size} bytes, not ${this.content.length}`)
+  }
+
+  async #verifySnapshot(side: Side): Promise<void> {
+    await this.verify(side, [...this.snapshots.values()][this.#random.below(this.snapshots.size)])
+  }
+
+  /** Moves the file to the other directory, which may be on another rank. */
+  async #rename(side: Side): Promise<void> {
+    const path = this.#paths.find(other => other !== this.path)!
+    this.#inFlight = { versions: [this.content], mayMove: true }
+    await this.#call(side, 'rename', this.path, path)
+    this.#inFlight = undefined
+    this.path = path
+  }
+
+  /** Replaces the file with a new inode. */
+  async #replace(side: Side): Promise<void> {
+    await this.close('cephwire')
+    await this.close('libcephfs')
+    this.#inFlight = { versions: [this.content], mayVanish: true }
+    await this.#call(side, 'unlink', this.path)
+    const data = this.#data(MAX_FILE_BYTES / 2)
+    this.#inFlight = { versions: [EMPTY, data], mayVanish: true }
+    await this.#call(this.pickSide(), 'writeFile', this.path, data)
+    this.#inFlight = undefined
+    this.content = data
+  }
+
+  /** Writes to one object while the other client truncates. The result must be that of one of the two orders. */
+  async #raceWithTruncation(writer: Side): Promise<void> {
+    const other = writer === 'cephwire' ? 'libcephfs' : 'cephwire'
+    const offset = this.#random.below(Math.min(this.content.length + STRIPE_UNIT, MAX_FILE_BYTES))
+    const data = this.#data(STRIPE_UNIT - (offset % STRIPE_UNIT))
+    const size = this.#random.below(offset + 1)
+    const [shorter, longer] = [truncated(this.content, size), written(this.content, offset, data)]
+    const outcomes = [truncated(longer, size), written(shorter, offset, data)]
+    await this.#open(writer)
+    await this.#call('cephwire', 'delayOsds', RACE_DELAY_MS)
+    await this.#change(
+      [shorter, longer, ...outcomes],
+      this.#call(writer, 'write', this.id, offset, data),
+      setTimeout(this.#random.below(RACE_DELAY_MS / 3)).then(() => this.#call(other, 'truncate', this.path, size))
+    )
+    this.#inFlight = { versions: outcomes }
+    const judge = this.#clients.knowsSizes('libcephfs') ? this.pickSide() : 'cephwire'
+    const actual = await this.#call<Buffer>(judge, 'readFile', this.path)
+    this.#inFlight = undefined
+    this.content = outcomes.find(({ length }) => length === actual.length) ?? this.content
+    verifyEqual(`After a race, for ${judge}, ${this.path}`, actual, this.content)
+  }
+
+  /** Writes adjacent ranges with both clients at the same time. */
+  async #raceOfWrites(): Promise<void> {
+    const [first, second] = [this.#data(STRIPE_UNIT), this.#data(STRIPE_UNIT)]
+    const offset = this.#random.below(MAX_FILE_BYTES - 2 * STRIPE_UNIT)
+    const side = this.pickSide()
+    await this.#open('libcephfs')
+    // A write of libcephfs 16 hangs if it begins while its buffers are being revoked. The read waits for that revocation.
+    await this.#read('cephwire')
+    await this.#change(
+      [written(this.content, offset, Buffer.concat([first, second]))],
+      this.#call(side, 'write', this.id, offset, first),
+      this.#call(side === 'cephwire' ? 'libcephfs' : 'cephwire', 'write', this.id, offset + first.length, second)
+    )
+  }
+
+  async #open(side: Side): Promise<void> {
+    if (this.#openBy.has(side)) return
+    await this.#call(side, 'open', this.id, this.path)
+    this.#openBy.add(side)
+  }
+
+  /** Waits for the calls of a change that passes through `versions` and ends with the last of them. */
+  async #change(versions: readonly Buffer[], ...calls: readonly Promise<void>[]): Promise<void> {
+    this.#inFlight = { versions: [this.content, ...versions] }
+    await Promise.allSettled(calls)
+    await Promise.all(calls)
+    this.#inFlight = undefined
+    this.content = versions.at(-1)!
+  }
+
+  #compare(side: Side, path: string, actual: Buffer, expected: Buffer, offset = 0): void {
+    const length = this.#clients.knowsSizes(side) ? undefined : Math.min(actual.length, expected.length)
+    verifyEqual(`For ${side}, ${path}`, actual.subarray(0, length), expected.subarray(0, length), offset)
+  }
+
+  #call<T = void>(side: Side, method: string, ...args: readonly (string | number | Buffer)[]): Promise<T> {
+    this.note(`${side} ${method} ${args.map(arg => (Buffer.isBuffer(arg) ? `<${arg.length}>` : arg)).join(' ')}`)
+    return this.#clients.call<T>(side, method, ...args)
+  }
+
+  note(line: string): void {
+    if (this.log.push(`${(performance.now() / 1000).toFixed(3)} ${line}`) > LOG_LINES) this.log.shift()
+  }
+
+  /** Returns a size that is zero, smaller than the file, or larger. */
+  #newSize(): number {
+    const bounds = [0, this.content.length, this.content.length, MAX_FILE_BYTES]
+    return this.#random.below(bounds[this.#random.below(bounds.length)]!)
+  }
+
+  #data(maxLength: number): Buffer {
+    return dataOf(this.#random.below(2 ** 30), 1 + this.#random.below(maxLength))
+  }
+}

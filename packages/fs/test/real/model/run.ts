@@ -1,0 +1,240 @@
+/*
+  A run of the model: rounds of random steps on a few files, a snapshot after each round, and the faults of a scenario
+  in the middle of the rounds. At the end both clients read all files and snapshots, libcephfs with empty caches.
+*/
+import { setTimeout } from 'node:timers/promises'
+import { createRandom } from '@cephwire/codec/testing'
+import { expect } from 'chai'
+import { ModelFile, STRIPE_UNIT } from './file.js'
+import type { Random } from '@cephwire/codec/testing'
+import type { Client } from './client.js'
+import type { Clients, Side } from './file.js'
+
+export interface Scenario<Ours extends Client = Client> {
+  /** Connects our client: at the start, and after each loss. */
+  connect(): Promise<Ours>
+  /** Causes a fault while calls are in flight, and throws unless the fault has happened. */
+  fault?(ours: Ours, count: number): Promise<void>
+  /** Number of rounds for each fault. Default: 1. */
+  readonly period?: number
+  /** Error code of our calls after a fault, if the fault is the end of our client. */
+  readonly lossCode?: string
+  /** Whether the MDS may have to find sizes from the objects. It gets those of striped files wrong, so there are none. */
+  readonly recoversSizes?: boolean
+  /** Data pool of the files. Default: that of the file system. */
+  readonly pool?: string
+  /** With two ranks libcephfs sometimes reports an old size, even if the writer is libcephfs too. */
+  readonly hasTwoRanks?: boolean
+}
+
+export interface RunOptions {
+  readonly seed: number
+  readonly rounds: number
+  readonly fileSystem: string
+  /** Directory that the run creates. */
+  readonly root: string
+  readonly libcephfs: Client
+}
+
+export interface Counts {
+  calls: number
+  snapshots: number
+  faults: number
+}
+
+const FILES = 4
+const STEPS_PER_ROUND = 8
+const MAX_SNAPSHOTS = 3
+const CALL_TIMEOUT_MS = 25_000
+/** Layouts of the two directories: small objects, and stripes over two objects. */
+const LAYOUTS = {
+  a: `stripe_unit=${STRIPE_UNIT} stripe_count=1 object_size=${STRIPE_UNIT}`,
+  b: `stripe_unit=${STRIPE_UNIT} stripe_count=2 object_size=${2 * STRIPE_UNIT}`
+}
+
+export class Run<Ours extends Client> implements Clients {
+  readonly #counts: Counts = { calls: 0, snapshots: 0, faults: 0 }
+  readonly #scenario: Scenario<Ours>
+  readonly #options: RunOptions
+  readonly #random: Random
+  readonly #directories: readonly string[]
+  readonly #files: readonly ModelFile[]
+  readonly #snapshots: { readonly directory: string; readonly name: string }[] = []
+  #ours!: Ours
+  #onOurCall = (): void => undefined
+  #isRemounted = false
+
+  constructor(scenario: Scenario<Ours>, options: RunOptions) {
+    this.#scenario = scenario
+    this.#options = options
+    this.#random = createRandom(options.seed)
+    this.#directories = Object.keys(LAYOUTS).map(name => `${options.root}/${name}`)
+    this.#files = Array.from({ length: FILES }, (_, id) => {
+      const paths = this.#directories.map(directory => `${directory}/${id}`)
+      return new ModelFile(id, paths, this, createRandom(this.#random.below(2 ** 32)))
+    })
+  }
+
+  call<T = void>(side: Side, method: string, ...args: readonly unknown[]): Promise<T> {
+    this.#counts.calls++
+    if (side === 'cephwire') this.#onOurCall()
+    const call = (side === 'cephwire' ? this.#ours : this.#options.libcephfs).call<T>(method, ...args)
+    const settled = new AbortController()
+    const hang = setTimeout(CALL_TIMEOUT_MS, undefined, { signal: settled.signal }).then(() => {
+      throw new Error(`${method} of ${side} hangs`)
+    })
+    return Promise.race([call, hang]).finally(() => settled.abort())
+  }
+
+  knowsSizes(side: Side): boolean {
+    return side === 'cephwire' || this.#scenario.hasTwoRanks !== true || this.#isRemounted
+  }
+
+  async run(): Promise<Counts> {
+    this.#ours = await this.#scenario.connect()
+    try {
+      await this.#create()
+      const { period = 1 } = this.#scenario
+      for (let round = 0; round < this.#options.rounds; round++) {
+        await this.#round(this.#scenario.fault !== undefined && round % period === period >> 1)
+        await this.#snapshot(round)
+      }
+      await this.#verifyAll()
+      return this.#counts
+    } finally {
+      await this.#ours.end()
+    }
+  }
+
+  async #create(): Promise<void> {
+    const { root } = this.#options
+    const pool = this.#scenario.pool === undefined ? '' : ` pool=${this.#scenario.pool}`
+    await this.call('cephwire', 'mkdir', root)
+    for (const [name, layout] of Object.entries(LAYOUTS)) {
+      await this.call('libcephfs', 'mkdir', `${root}/${name}`)
+      const chosen = this.#scenario.recoversSizes === true ? layout.replace('count=2', 'count=1') : layout
+      await this.call('libcephfs', 'setXattr', `${root}/${name}`, 'ceph.dir.layout', chosen + pool)
+      // An MDS does not export an empty directory.
+      await this.call('libcephfs', 'mkdir', `${root}/${name}/keep`)
+    }
+    await this.#eachFile(file => file.writeFile(file.pickSide()))
+  }
+
+  /** Runs the steps of all files. With a fault, the steps go on until the fault is over. */
+  async #round(hasFault: boolean): Promise<void> {
+    const { lossCode } = this.#scenario
+    const state = { isFaultOver: !hasFault, hasFailed: false }
+    const fault = hasFault ? this.#fault().finally(() => (state.isFaultOver = true)) : undefined
+    const steps = this.#eachFile(async file => {
+      try {
+        for (let i = 0; (i < STEPS_PER_ROUND || !state.isFaultOver) && !state.hasFailed; i++) await file.step()
+      } catch (error) {
+        if (hasFault && lossCode !== undefined && (error as NodeJS.ErrnoException).code === lossCode) return
+        state.hasFailed = true
+        throw error
+      }
+    })
+    // After a failed step the fault may wait for traffic that never comes.
+    await Promise.all([steps, fault])
+    if (!hasFault || lossCode === undefined) return
+    const error = await this.call('cephwire', 'size', this.#options.root).catch((error: unknown) => error)
+    expect(error, 'the result of a call after the fault').to.have.property('code', lossCode)
+    await this.#ours.end()
+    this.#ours = await this.#scenario.connect()
+    await this.#eachFile(file => file.recover())
+  }
+
+  /** Starts the fault shortly after one of our next calls. */
+  async #fault(): Promise<void> {
+    let calls = 1 + this.#random.below(3 * FILES)
+    await new Promise<void>(resolve => (this.#onOurCall = () => void (--calls === 0 && resolve())))
+    await setTimeout(this.#random.below(4))
+    this.#note('the fault begins')
+    await this.#scenario.fault!(this.#ours, this.#counts.faults++)
+    this.#note('the fault is over')
+  }
+
+  /** Creates a snapshot between two writes to each open file, so that sizes are unflushed and snap contexts cached. */
+  async #snapshot(round: number): Promise<void> {
+    const writers = this.#files.map(({ id }): Side => ((id + round) % 4 === 0 ? 'libcephfs' : 'cephwire'))
+    await this.#eachFile(file => file.write(writers[file.id]!))
+    const side = round % 2 === 0 ? 'libcephfs' : 'cephwire'
+    // One snap realm for all files. With two clients of libcephfs, too, a snapshot can get a later size after a file
+    // that is open has moved to another realm.
+    const directory = this.#options.root
+    const name = `s${round}`
+    this.#note(`${side} createSnapshot ${directory} ${name}`)
+    await this.call(side, 'createSnapshot', directory, name)
+    this.#counts.snapshots++
+    this.#snapshots.push({ directory, name })
+    for (const { path, content, snapshots } of this.#files) {
+      snapshots.set(name, { path: `${directory}/.snap/${name}${path.slice(directory.length)}`, content })
+    }
+    await this.#awaitSnapMessages()
+    await this.#eachFile(file => file.write(writers[file.id]!))
+    if (this.#snapshots.length > MAX_SNAPSHOTS) await this.#removeSnapshot(side)
+  }
+
+  /**
+   * Makes a round trip from each client to the rank of each directory. In CephFS a write lands in a new snapshot until
+   * the MDS's message about the snapshot has reached the writer.
+   */
+  async #awaitSnapMessages(): Promise<void> {
+    const trips = this.#directories.flatMap(directory =>
+      (['cephwire', 'libcephfs'] as const).map(async side => {
+        await this.call(side, 'mkdir', `${directory}/keep/${side}`)
+        await this.call(side, 'rmdir', `${directory}/keep/${side}`)
+      })
+    )
+    await Promise.all(trips)
+  }
+
+  async #removeSnapshot(side: Side): Promise<void> {
+    const { directory, name } = this.#snapshots.splice(this.#random.below(MAX_SNAPSHOTS), 1)[0]!
+    await this.#eachFile(async file => {
+      await file.verify(file.pickSide(), file.snapshots.get(name))
+      file.snapshots.delete(name)
+    })
+    this.#note(`${side} removeSnapshot ${directory} ${name}`)
+    await this.call(side, 'removeSnapshot', directory, name)
+  }
+
+  async #verifyAll(): Promise<void> {
+    await this.#eachFile(file => file.close('libcephfs').then(() => file.close('cephwire')))
+    await this.call('libcephfs', 'mount', this.#options.fileSystem)
+    this.#isRemounted = true
+    for (const side of ['libcephfs', 'cephwire'] as const) {
+      await this.#eachFile(async file => {
+        for (const version of [file, ...file.snapshots.values()]) await file.verify(side, version)
+      })
+      for (const directory of this.#directories) {
+        const names = this.#files.filter(({ path }) => path.startsWith(directory)).map(({ id }) => String(id))
+        expect(await this.call(side, 'readdir', directory), `${directory} for ${side}`).to.deep.equal([
+          ...names,
+          'keep'
+        ])
+      }
+    }
+  }
+
+  /** Runs `work` for all files at the same time. A failure reports the latest calls on its file. */
+  async #eachFile(work: (file: ModelFile) => Promise<void>): Promise<void> {
+    const works = this.#files.map(file =>
+      work(file).catch(async (cause: unknown) => {
+        const opinion = await file.verify('cephwire').then(() => 'cephwire reads the right content now', String)
+        file.note(opinion)
+        throw new Error(
+          [`File ${file.id} differs from the model, or a call has failed:`, (cause as Error).message, ...file.log].join(
+            '\n'
+          ),
+          { cause }
+        )
+      })
+    )
+    await Promise.all(works)
+  }
+
+  #note(line: string): void {
+    for (const file of this.#files) file.note(line)
+  }
+}

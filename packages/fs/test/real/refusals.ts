@@ -1,0 +1,128 @@
+/*
+  What the client refuses, on files that libcephfs has made.
+*/
+import { expect } from 'chai'
+import { errorOf } from './support/testbed.js'
+import type { Testbed } from './support/testbed.js'
+
+/** Value of `system.posix_acl_default` for `u::rwx,g::r-x,o::---`: version 2, then a tag, permissions and no id for each. */
+const DEFAULT_ACL = Buffer.from('02000000' + '01000700ffffffff' + '04000500ffffffff' + '20000000ffffffff', 'hex')
+
+async function expectRefusal(call: Promise<unknown>, reason: RegExp, code = 'ENOTSUP'): Promise<void> {
+  const error = await errorOf(call)
+  expect(error.code, error.stack).to.equal(code)
+  expect(error.message).to.match(reason)
+}
+
+export function describeRefusals(testbed: Testbed): void {
+  describe('refusals', () => {
+    it('a file with inline data is neither read nor changed, and no file is created while inline_data is on', async () => {
+      const { cluster, second } = testbed
+      await cluster.ask('fs set second inline_data true --yes-i-really-really-mean-it')
+      testbed.defer(() => cluster.ask('fs set second inline_data false'))
+      const libcephfs = await testbed.mount(second)
+      const { fs, dir } = await testbed.begin({ fs: 'second' })
+      await expectRefusal(fs.writeFile(`${dir}/new`, 'x'), /inline/)
+      const path = `${dir}/inline`
+      await libcephfs.call('writeFile', path, Buffer.from('in the inode'))
+      await libcephfs.call('mount', 'second')
+      await cluster.ask('fs set second inline_data false')
+
+      const later = await testbed.connect({ fs: 'second' })
+      await expectRefusal(later.readFile(path), /inline/)
+      await expectRefusal(later.appendFile(path, 'x'), /inline/)
+      await expectRefusal(later.writeFile(path, 'x'), /inline/)
+      await expectRefusal(later.truncate(path, 2), /inline/)
+      expect(await later.stat(path)).to.include({ size: 12 })
+      expect(await later.readdir(dir)).to.deep.equal(['inline'])
+      expect(String(await libcephfs.call<Buffer>('readFile', path))).to.equal('in the inode')
+    })
+
+    // The libcephfs of Pacific cannot mark a file as encrypted.
+    if (testbed.release !== 'pacific') {
+      it('an encrypted file is neither read nor changed, and nothing is created in an encrypted directory', async () => {
+        const { libcephfs } = testbed
+        const { fs, dir } = await testbed.begin()
+        const path = `${dir}/encrypted`
+        await fs.writeFile(path, 'cipher text')
+        for (const each of [path, dir]) await libcephfs.call('setXattr', each, 'ceph.fscrypt.auth', 'context')
+        await libcephfs.call('mount', 'first')
+
+        await expectRefusal(fs.readFile(path), /encrypted/)
+        await expectRefusal(fs.appendFile(path, 'x'), /encrypted/)
+        await expectRefusal(fs.writeFile(path, 'x'), /encrypted/)
+        await expectRefusal(fs.truncate(path), /encrypted/)
+        await expectRefusal(fs.writeFile(`${dir}/new`, 'plain text'), /encrypted/)
+        expect(await fs.stat(path)).to.include({ size: 11 })
+        expect(await fs.readdir(dir)).to.deep.equal(['encrypted'])
+      })
+    }
+
+    // Directories that ignore case are new in Tentacle.
+    if (testbed.release === 'tentacle') {
+      it('a directory that ignores case is listed and read, and changes in it are refused', async () => {
+        const { libcephfs } = testbed
+        const { fs, dir } = await testbed.begin()
+        await libcephfs.call('setXattr', dir, 'ceph.dir.casesensitive', '0')
+        await libcephfs.call('writeFile', `${dir}/name`, Buffer.from('data'))
+
+        expect(await fs.readdir(dir)).to.deep.equal(['name'])
+        expect(await fs.readFile(`${dir}/name`, 'utf8')).to.equal('data')
+        await expectRefusal(fs.writeFile(`${dir}/NAME`, 'x'), /case/, 'EPERM')
+        await expectRefusal(fs.mkdir(`${dir}/Directory`), /case/, 'EPERM')
+        expect(await libcephfs.call('readdir', dir)).to.deep.equal(['name'])
+      })
+    }
+
+    it('nothing is created below a default ACL, and the files that exist there are written', async () => {
+      const { fs, dir } = await testbed.begin()
+      await fs.writeFile(`${dir}/old`, 'before')
+      await testbed.libcephfs.call('setXattr', dir, 'system.posix_acl_default', DEFAULT_ACL)
+
+      await expectRefusal(fs.writeFile(`${dir}/file`, 'x'), /ACL/)
+      await expectRefusal(fs.mkdir(`${dir}/directory`), /ACL/)
+      await expectRefusal(fs.mkdir(`${dir}/a/b`, { recursive: true }), /ACL/)
+      await expectRefusal(fs.copyFile(`${dir}/old`, `${dir}/copy`), /ACL/)
+      await fs.writeFile(`${dir}/old`, 'after')
+      expect(await testbed.libcephfs.call('readdir', dir)).to.deep.equal(['old'])
+      expect(String(await testbed.libcephfs.call<Buffer>('readFile', `${dir}/old`))).to.equal('after')
+    })
+
+    it('a FIFO is listed and not opened', async () => {
+      const { fs, dir } = await testbed.begin()
+      await testbed.libcephfs.call('evaluate', `fs.mknod('${dir}/fifo', 0o10644)`)
+      expect((await fs.lstat(`${dir}/fifo`)).isFIFO()).to.equal(true)
+      await expectRefusal(fs.writeFile(`${dir}/fifo`, 'x'), /fifo/i)
+    })
+
+    it('an evicted client fails every call with EvictedError, and its acknowledged write stays', async () => {
+      const { fs, dir } = await testbed.begin()
+      const handle = await fs.open(`${dir}/file`, 'w')
+      await handle.write('acknowledged')
+      await testbed.evict(fs.mon.globalId)
+
+      for (const call of [() => handle.write('too late'), () => fs.stat(dir), () => fs.mkdir(`${dir}/new`)]) {
+        await expectRefusal(call(), /connect again/i, 'ERR_CEPH_FS_EVICTED')
+      }
+      expect(String(await testbed.libcephfs.call<Buffer>('readFile', `${dir}/file`))).to.equal('acknowledged')
+    })
+
+    it('watch() and the synchronous calls throw ENOTSUP with their name', async () => {
+      const { fs, dir } = await testbed.begin()
+      const methods = fs as unknown as Record<string, (path: string) => unknown>
+      for (const name of ['watch', 'readFileSync', 'statSync', 'existsSync', 'mkdirSync']) {
+        expect(() => methods[name]!(dir))
+          .to.throw(name)
+          .with.property('code', 'ENOTSUP')
+      }
+    })
+
+    it('modes are not checked: another uid reads a file with mode 0600', async () => {
+      const { fs, dir } = await testbed.begin({ uid: 1000, gid: 1001 })
+      await fs.writeFile(`${dir}/private`, 'data', { mode: 0o600 })
+      const other = await testbed.connect({ uid: 2000, gid: 2000 })
+      expect(await other.stat(`${dir}/private`)).to.include({ mode: 0o100600, uid: 1000, gid: 1001 })
+      expect(await other.readFile(`${dir}/private`, 'utf8')).to.equal('data')
+    })
+  })
+}

@@ -1,0 +1,54 @@
+import { measured } from '@cephwire/tools/measured'
+import { expect } from 'chai'
+import { expectCodeOnce, runMutant } from './run-mutant.js'
+import type { Mutant } from './run-mutant.js'
+
+/** Number of rounds within which the model test has to detect a mutant. */
+const ROUNDS = 30
+
+interface FsMutant extends Mutant {
+  /** The finding that the model test has to report. */
+  readonly finding: RegExp
+}
+
+const mutant = (what: string, file: string, [code, instead]: readonly [string, string], finding: RegExp): FsMutant => {
+  return { what, file: `fs/src/${file}`, code, instead, finding, tests: ['test/real/fs.test.ts', 'in a calm cluster'] }
+}
+
+const mutants: readonly FsMutant[] = [
+  mutant(
+    'reads and writes carry no truncate seq',
+    'objects.ts',
+    ['{ namespace: data.poolNs, truncation }', '{ namespace: data.poolNs }'],
+    / has \d+ at offset \d+/
+  ),
+  mutant(
+    'an open file keeps its snap context after a snapshot',
+    'caps.ts',
+    ['for (const file of this.files) file.invalidateSnapContext()', ''],
+    /\/\.snap\/\S+ has \d+ (at offset|bytes)/
+  ),
+  mutant(
+    'a revoked cap is released before the writes are complete and flushed',
+    'open-file.ts',
+    ['held: cap.held | caps', 'held: caps'],
+    / has \d+ (at offset|bytes)/
+  )
+]
+
+describe('Mutation tests of files', function () {
+  this.timeout(600_000).slow(60_000)
+
+  it('the code of each mutant occurs once in the source', () => mutants.forEach(expectCodeOnce))
+
+  for (const each of mutants) {
+    it(`the model test detects within ${ROUNDS} rounds that ${each.what}`, () => {
+      const [, , failure] = runMutant(each, { CEPHWIRE_MODEL_SEED: '1', CEPHWIRE_FS_ROUNDS: String(ROUNDS) })
+      // Any other failure, such as a cluster that does not start, is not a finding of the model test.
+      expect(failure).to.match(/^File \d differs from the model/)
+      expect(failure!.split('\n')[1]).to.match(each.finding)
+    })
+  }
+
+  after(() => measured(`${mutants.length} mutants`))
+})
