@@ -15,7 +15,6 @@ import type { CapRef } from './open-file.js'
 
 /** Error of an op whose session ended before the op was sent, or sent again. The caller repeats it with a new cap. */
 export const CAP_LOST: Error = new Error('The cap was lost')
-const GIVEN_UP = new Error('The call was given up')
 /** Interval at which a held op checks whether its session has been renewed. */
 const RENEWAL_POLL_MS = 100
 
@@ -89,29 +88,30 @@ export async function writeObjects(
     throw error
   }
   const unanswered = new Set<string>()
-  let isGivenUp = false
+  /** Controllers of the ops that have not been sent yet. */
+  const unsent = new Set<AbortController>()
   let end: number | undefined
   const extents = toObjects(ref.data.layout, { offset: position, length: data.length })
   const writes = Array.from(extents, async ({ object, offset, length, logicalOffset }) => {
     const name = objectName(file, object)
-    let attempts = 0
+    const controller = new AbortController()
     const beforeSend = (): Promise<void> | undefined => {
-      if (isGivenUp && attempts === 0) throw GIVEN_UP
       const hold = checkSession(client, ref)
-      if (hold === undefined && attempts++ === 0) call.countChange(1)
+      if (hold === undefined && unsent.delete(controller)) call.countChange(1)
       return hold
     }
     const markWritten = (): void => void (end = Math.max(end ?? 0, logicalOffset + length))
     const part = data.subarray(logicalOffset - position, logicalOffset - position + length)
     unanswered.add(name)
+    unsent.add(controller)
     try {
       // Without `try`, a write to a full pool would wait with the cap in hand.
       const view = pool.with({ ...viewOf(ref, object), snapContext: ref.snapContext, full: 'try', beforeSend })
-      await view.write(name, part, { offset, timeout: 0 })
+      await view.write(name, part, { offset, timeout: 0, signal: controller.signal })
       markWritten()
     } catch (error) {
       // Bytes beyond the size would appear later in the place of zeros.
-      if (error instanceof RadosError ? error.mayHaveExecuted : attempts > 0) markWritten()
+      if (error instanceof RadosError ? error.mayHaveExecuted : !unsent.has(controller)) markWritten()
       throw error
     } finally {
       unanswered.delete(name)
@@ -129,6 +129,7 @@ export async function writeObjects(
       return (isHeld ? client.ranks.diagnose(ref.session.rank) : undefined) ?? { reason: 'osd', hint }
     })
   } finally {
-    isGivenUp = true
+    // An op that waits for an OSD would keep the file from other clients, and the session from closing.
+    for (const controller of unsent) controller.abort()
   }
 }

@@ -29,7 +29,7 @@ export interface RanksHost extends Omit<SessionHost, 'sessionTimeout' | 'onLive'
   onUse(isInUse: boolean): void
   /** Returns whether a change that was sent to the rank has no outcome yet. */
   hasOpenChanges(rank: number): boolean
-  /** Fails the changes that were sent to the rank, since the session that knows their outcome is about to close. */
+  /** Fails the changes that were sent to the rank, since the session that knows their outcome is gone or about to close. */
   abandonChanges(rank: number): void
 }
 
@@ -163,6 +163,7 @@ export class Ranks {
   #finishRecovery(session: Session): void {
     const { rank } = session
     if (session.state !== 'open') return
+    if (session.wasForgotten) this.#host.abandonChanges(rank)
     if (!this.#host.hasOpenChanges(rank)) return session.close()
     if (this.#timers.has(rank)) return
     this.#setTimer(rank, RECOVERY_TIMEOUT_MS, () => this.#host.abandonChanges(rank))
@@ -176,6 +177,7 @@ export class Ranks {
     const hasFailed = end.error !== undefined || (end.isLeftOpen && session.mode !== 'open')
     this.#setTimer(rank, hasFailed ? RETRY_DELAY_MS : 0, () => undefined)
     this.#host.onEnded(session, end)
+    if (session.wasForgotten && !end.isLeftOpen) this.#host.abandonChanges(rank)
     this.#reportClosed()
   }
 

@@ -101,6 +101,17 @@ describe('caps', () => {
     expect([scene.mds.flushes[0]!.size, scene.mds.releases.length]).to.deep.equal([8n, 1])
   })
 
+  it('a write that times out before it is sent gives the cap back at once', async () => {
+    const { scene, handle } = await open()
+    scene.osds.isPaused = true
+    const write = track(handle.write('more', 4, null, { timeout: 10 }))
+    await scene.settle(10)
+    expect(write.error).to.include({ reason: 'osd', mayHaveExecuted: false })
+    await handle.close()
+    await scene.settle()
+    expect([scene.mds.flushes.length, scene.mds.releases.length]).to.deep.equal([0, 1])
+  })
+
   it('a write beyond the max size asks for more, and waits for the grant', async () => {
     const { scene, handle } = await open()
     const write = track(handle.write('far', 9 * MiB))
@@ -216,6 +227,17 @@ describe('caps', () => {
     expect(scene.mds.flushes.map(({ size }) => size)).to.deep.equal([8n])
   })
 
+  it('a timeout names the OSD if a write in flight holds the next session back', async () => {
+    const { scene, handle } = await open()
+    scene.osds.holdsWrites = true
+    track(handle.write('more', 4))
+    await scene.settle()
+    await scene.setMap(2)
+    const stat = track(scene.fs.stat('/', { timeout: 10 }))
+    await scene.settle(10)
+    expect((stat.error as Error).message).to.include('waits for an OSD')
+  })
+
   it('a size is not flushed after a failover if the file has been truncated meanwhile', async () => {
     const { scene, handle } = await open()
     await handle.write('more', 4)
@@ -224,6 +246,18 @@ describe('caps', () => {
     expect(await handle.readFile('utf8')).to.equal('d')
     await handle.close()
     expect(scene.mds.flushes).to.have.length(0)
+  })
+
+  it('a truncation that was given up and that a failover has undone reaches neither reads nor writes', async () => {
+    const { scene, handle } = await open()
+    scene.mds.override = () => ({ inode: file({ size: 0n, truncateSeq: 2, truncateSize: 0n }), safe: false })
+    const truncate = track(handle.truncate(0, { timeout: 10 }))
+    await scene.settle(10)
+    expect(truncate.error).to.include({ code: 'ERR_CEPH_FS_TIMEOUT' })
+    await scene.failOver()
+    expect(await handle.readFile('utf8')).to.equal('data')
+    await handle.write('x', 0)
+    expect(scene.osds.ops.at(-1)!.view.truncation).to.include({ seq: 1 })
   })
 
   it('a file that is gone after a failover fails with ESTALE', async () => {

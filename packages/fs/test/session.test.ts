@@ -161,6 +161,54 @@ describe('sessions', () => {
     expect(scene.connections.map(({ requests }) => requests.length)).to.deep.equal([2, 1, 0])
   })
 
+  it('a change is not repeated after a reset if the MDS no longer has the session that knew its outcome', async () => {
+    const scene = await start()
+    const handle = await scene.fs.open('/file')
+    scene.mds.answers.requests = false
+    const call = track(handle.chmod(0o600))
+    await scene.settle()
+    // An MDS ignores the renewal of a session that it does not have.
+    scene.onConnect = mds => (mds.answers.sessions = false)
+    scene.mds.destroy(reset())
+    await scene.settle()
+    scene.mds.session(SessionOp.Open)
+    await scene.settle()
+    expect(call.error).to.include({ code: 'ECONNRESET', mayHaveExecuted: true })
+    expect([scene.mds.requests.length, scene.mds.sent(SessionOp.RequestClose).length]).to.deep.equal([0, 1])
+  })
+
+  it('a change is not repeated after a failover if the MDS refuses the reconnect', async () => {
+    const scene = await start()
+    const handle = await scene.fs.open('/file')
+    scene.mds.answers.requests = false
+    const call = track(handle.chmod(0o600))
+    await scene.settle()
+    scene.onConnect = mds => (mds.answers.sessions = scene.connections.length > 1)
+    await scene.setMap([2, MdsState.RECONNECT])
+    scene.mds.session(SessionOp.Close)
+    await scene.settle()
+    await scene.setMap(2)
+    expect(call.error).to.include({ code: 'ECONNRESET', mayHaveExecuted: true })
+    expect(scene.connections.map(({ requests }) => requests.length)).to.deep.equal([2, 0, 0])
+  })
+
+  it('a call that another listener of beforeExit makes keeps its session until the next beforeExit', async () => {
+    const others = process.listeners('beforeExit')
+    const scene = await start()
+    const leave = process.listeners('beforeExit').find(listener => !others.includes(listener))!
+    scene.mds.answers.requests = false
+    leave(0)
+    const call = track(scene.fs.chmod('/', 0o700))
+    await scene.settle()
+    expect(scene.mds.sent(SessionOp.RequestClose)).to.have.length(0)
+    scene.mds.reply({ result: -2 })
+    await scene.settle()
+    expect(call.error).to.include({ code: 'ENOENT' })
+    leave(0)
+    await scene.settle()
+    expect(scene.mds.sent(SessionOp.RequestClose)).to.have.length(1)
+  })
+
   it('a session that is rejected as blocklisted fails all later calls with EvictedError', async () => {
     const scene = await start()
     const handle = await scene.fs.open('/file', 'r+')

@@ -2,7 +2,7 @@
   A client whose MDS daemons and OSDs are scripts. They keep no files: a test decides each answer, or takes the default one.
 */
 import { encode } from '@cephwire/codec'
-import { Queue } from '@cephwire/internal'
+import { abortable, Queue } from '@cephwire/internal'
 import { createFakeClock } from '@cephwire/internal/testing'
 import { MdsState } from '@cephwire/maps'
 import { encodeMessage } from '@cephwire/messages'
@@ -217,6 +217,8 @@ export interface OsdOp {
 class ScriptedOsds {
   epoch = 10
   holdsWrites = false
+  /** Whether writes wait unsent until they are aborted. */
+  isPaused = false
   readonly ops: OsdOp[] = []
   readonly mon = { statfs: () => Promise.resolve({ kb: 8, kbAvail: 4 }) }
   #onEpoch = (): void => undefined
@@ -232,7 +234,8 @@ class ScriptedOsds {
   destroy = (): Promise<void> => Promise.resolve()
 
   #with(view: PoolView): object {
-    const send = async (oid: string, offset: number, data?: Buffer): Promise<void> => {
+    const send = async (oid: string, offset: number, data?: Buffer, signal?: AbortSignal): Promise<void> => {
+      if (this.isPaused) await abortable(signal, () => () => undefined)
       for (let hold; (hold = view.beforeSend?.()) !== undefined;) await hold
       await new Promise<void>(complete => {
         this.ops.push({ oid, view, offset, data, complete })
@@ -240,7 +243,8 @@ class ScriptedOsds {
       })
     }
     return {
-      write: (oid: string, data: Uint8Array, { offset }: { offset: number }) => send(oid, offset, Buffer.from(data)),
+      write: (oid: string, data: Uint8Array, { offset, signal }: { offset: number; signal?: AbortSignal }) =>
+        send(oid, offset, Buffer.from(data), signal),
       async read(oid: string, { offset, length, into }: { offset: number; length: number; into?: Uint8Array }) {
         await send(oid, offset)
         const data = Buffer.from('data').subarray(offset, offset + length)
