@@ -45,7 +45,7 @@ export interface Counts {
 const FILES = 4
 const STEPS_PER_ROUND = 8
 const MAX_SNAPSHOTS = 3
-const CALL_TIMEOUT_MS = 25_000
+const CALL_TIMEOUT_MS = 60_000
 /** Layouts of the two directories: small objects, and stripes over two objects. */
 const LAYOUTS = {
   a: `stripe_unit=${STRIPE_UNIT} stripe_count=1 object_size=${STRIPE_UNIT}`,

@@ -32,6 +32,11 @@ def replace(fd, data):
     fs.ftruncate(fd, 0)
     write(fd, 0, data)
 
+# If an uncached read ends in a hole, libcephfs 20 returns the zeros without the data before them.
+def read(fd, offset, length):
+    data = fs.read(fd, offset, length)
+    return fs.read(fd, 0, 1 << 23)[offset:offset + length] if 0 < len(data) < length and not any(data) else data
+
 def names(path):
     directory = fs.opendir(path)
     entries = [entry.d_name.decode() for entry in iter(lambda: fs.readdir(directory), None)]
@@ -44,7 +49,7 @@ methods = {
     'open': lambda handle, path: handles.update({handle: fs.open(path, os.O_RDWR)}),
     'close': lambda handle: fs.close(handles.pop(handle)),
     'write': lambda handle, offset, data: write(handles[handle], offset, data),
-    'read': lambda handle, offset, length: fs.read(handles[handle], offset, length),
+    'read': lambda handle, offset, length: read(handles[handle], offset, length),
     'ftruncate': lambda handle, size: fs.ftruncate(handles[handle], size),
     'fsync': lambda handle: fs.fsync(handles[handle], 0),
     'fsize': lambda handle: fs.fstat(handles[handle]).st_size,
