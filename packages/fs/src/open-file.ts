@@ -91,7 +91,8 @@ interface HeldCap {
 const FLUSH_DELAY_MS = 1000
 const MAX_REFRESH_DELAY_MS = 1000
 const IO_BITS = Cap.FileRd | Cap.FileWr
-const WRITE_BITS = Cap.FileWr | Cap.FileBuffer | Cap.FileExcl
+/** Bits that the MDS would revoke from a client that no longer writes. */
+const WRITE_BITS = Cap.FileWr | Cap.FileBuffer | Cap.FileExcl | Cap.AuthExcl | Cap.XattrExcl
 
 const later = (a: Utime, b: Utime): Utime => ((a.sec - b.sec || a.nsec - b.nsec) > 0 ? a : b)
 
@@ -260,6 +261,8 @@ export class OpenFile {
     this.#cancelFlushTimer ??= setTimer(this.#host.clock, FLUSH_DELAY_MS, () => {
       this.#cancelFlushTimer = undefined
       this.#writes.due = this.#writes.done
+      // An MDS puts a flush off while the directory is frozen, and it then misses the request to write the journal.
+      if (this.#flushes.size > 0) this.#cap?.session.flushJournal()
       this.#check()
     })
   }
@@ -301,6 +304,9 @@ export class OpenFile {
     const tid = flushes ? nextTid() : 0n
     if (flushes) this.#flushes.set(tid, (writes.sent = writes.done))
     const { capId, realm, seq, issueSeq, migrateSeq } = cap
+    // Sync costs a write of the journal for each message. The files that are closed in one turn share one instead.
+    const sharesJournal = isLast && this.#cancelFlushTimer !== undefined
+    if (sharesJournal) cap.session.flushJournal()
     const update: MClientCaps = {
       ...EMPTY_CLIENT_CAPS,
       op: CapOp.Update,
@@ -325,7 +331,7 @@ export class OpenFile {
       osdEpochBarrier: this.#host.epochBarrier(),
       // A flush is never repeated with the same tid, so the MDS need not remember earlier ones.
       oldestFlushTid: tid,
-      flags: flushes || asksForRoom ? CapsFlag.Sync : 0
+      flags: (flushes && !sharesJournal) || asksForRoom ? CapsFlag.Sync : 0
     }
     cap.session.send({ ...encodeMessage(clientCaps, update), tid })
   }
@@ -333,6 +339,9 @@ export class OpenFile {
   #close(): void {
     this.#isClosed = true
     this.#cancelFlushTimer?.()
+    // The MDS ignores a release that crosses the reply to another open, and would wait for the revoked bits for ever.
+    const cap = this.#cap
+    if (cap !== undefined && cap.held !== cap.issued && this.#gone === undefined) this.#updateCap(cap)
     this.#releaseCap()
     this.#host.onClosed(this)
   }

@@ -53,6 +53,24 @@ describe('caps', () => {
     expect([closing.state, scene.mds.releases.length]).to.deep.equal(['resolved', 1])
   })
 
+  it('the flush of close() gives the exclusive caps back, and asks for the journal again after a second', async () => {
+    const { scene, handle } = await open()
+    const { mds } = scene
+    const journalRequests = (): number => mds.sent(SessionOp.RequestFlushMdlog).length
+    mds.answers.flushes = false
+    mds.caps(CapOp.Grant, { caps: READ_WRITE | Cap.AuthExcl | Cap.XattrExcl })
+    await scene.settle()
+    await handle.write('more', 4)
+    const closing = handle.close()
+    await scene.settle()
+    expect(mds.flushes.map(({ caps, flags }) => [caps & (Cap.AuthExcl | Cap.XattrExcl), flags])).to.deep.equal([[0, 0]])
+    expect(journalRequests()).to.equal(1)
+    await scene.settle(1000)
+    expect(journalRequests()).to.equal(2)
+    mds.ackFlush()
+    await closing
+  })
+
   it('a size is flushed a second after its write, and a stat shows it before that', async () => {
     const { scene, handle } = await open()
     await handle.write('more', 4)
@@ -85,6 +103,22 @@ describe('caps', () => {
     mds.caps(CapOp.Grant, { seq: 3 })
     await scene.settle()
     expect(osds.ops).to.have.length(2)
+  })
+
+  it('a file that closes during a revoke gives Fw back before its release, which the MDS may ignore', async () => {
+    const { scene, handle } = await open()
+    const { mds } = scene
+    mds.answers.flushes = false
+    await handle.write('more', 4)
+    mds.caps(CapOp.Revoke, { caps: READ_ONLY })
+    await scene.settle()
+    track(handle.close())
+    await scene.settle()
+    expect(mds.updates.at(-1)).to.include({ caps: READ_WRITE })
+    mds.ackFlush()
+    await scene.settle()
+    expect(mds.updates.at(-1)).to.include({ caps: READ_ONLY })
+    expect(mds.names.slice(-2)).to.deep.equal(['MClientCaps', 'MClientCapRelease'])
   })
 
   it('a write that has timed out keeps the cap until the OSD answers, also after close()', async () => {
