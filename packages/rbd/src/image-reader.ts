@@ -66,7 +66,7 @@ const MAX_READS_PER_OP = 128
 const MAX_WHOLE_READ_BYTES = 2 ** 31
 
 /**
- * Returns the zero-filled buffer that `Image#read()` reads into.
+ * Returns the buffer that `Image#read()` reads into.
  *
  * @param available bytes from the offset to the end of the image
  * @throws TypeError if `into` is not a buffer; RangeError for more than 2 GiB without `length`
@@ -81,7 +81,7 @@ export function readTarget({ length = Infinity, into }: ReadOptions<Encoding>, a
     const message = 'expected a Buffer, TypedArray or DataView'
     throw optionError('image.read', { option: 'into', message, code: 'ERR_INVALID_ARG_TYPE' })
   }
-  return Buffer.from(into.buffer, into.byteOffset, Math.min(length, available, into.byteLength)).fill(0)
+  return Buffer.from(into.buffer, into.byteOffset, Math.min(length, available, into.byteLength))
 }
 
 /**
@@ -99,9 +99,15 @@ export class ImageReader {
     this.#options = options
   }
 
-  /** Reads a range of the image into a zero-filled buffer. */
+  /** Reads a range of the image into a buffer, and zeroes the parts of the buffer that are holes. */
   async read(offset: number, into: Uint8Array): Promise<void> {
-    await this.#fill([{ imageOffset: offset, into, stored: [] }])
+    const range = { imageOffset: offset, into, stored: [] }
+    await this.#fill([range])
+    let at = 0
+    for (const piece of piecesOf(range)) {
+      if (typeof piece === 'number') into.fill(0, at, (at += piece))
+      else at += piece.length
+    }
     await this.#verifyExists()
   }
 

@@ -21,6 +21,8 @@ export interface SparseOptions {
 const DEFAULT_SPARSE_BYTES = 4096
 /** Maximum size of one write buffer, in bytes. */
 export const MAX_CHUNK_BYTES = 4 * 1024 * 1024
+/** Number of writes after which a chunk takes no further range. Bounds the ops in flight for a diff of tiny records. */
+const MAX_CHUNK_WRITES = 32
 
 /** Throws a RangeError for a `sparseSize` of 0. */
 export function checkSparseSize({ sparseSize }: SparseOptions, method: string): void {
@@ -51,10 +53,18 @@ export async function withSparseWriter<T>(
   return result
 }
 
+/** The writes in flight to one aligned part of the image, which is at most as large as an object. */
+interface Chunk {
+  index: number
+  /** Data of the writes, each at its offset in the chunk. Not allocated for a chunk that is only zeroed. */
+  buffer?: Buffer
+  readonly writes: Promise<void>[]
+}
+
 /**
- * Writer for imports and copies that leaves all-zero blocks unallocated. It writes chunks of at most one object, in a
- * sliding window of `concurrency` chunks. The window limits memory use, and limits how much data an interrupted import
- * can leave missing.
+ * Writer for imports and copies that leaves all-zero blocks unallocated. It writes in a sliding window of `concurrency`
+ * chunks. The window limits memory use, and limits how much data an interrupted import can leave missing. Small writes
+ * to one object share a chunk: they all wait for the same object map update, and would otherwise fill the window.
  */
 export class SparseWriter {
   readonly #image: OwnedImage
@@ -62,9 +72,9 @@ export class SparseWriter {
   readonly #opOptions: OpOptions
   readonly #chunkBytes: number
   readonly #spareBuffers: Buffer[] = []
-  /** Writes in flight, oldest first. */
-  readonly #inFlight: Promise<unknown>[] = []
-  /** End offset of the most recently submitted chunk. */
+  /** Chunks in flight, oldest first. */
+  readonly #window: Chunk[] = []
+  /** End offset of the most recently submitted range. */
   #end = 0
 
   constructor(image: OwnedImage, options: WriterOptions) {
@@ -84,13 +94,13 @@ export class SparseWriter {
   async write(range: Extent, fill: (into: Buffer, offset: number) => Promise<number> | number): Promise<number> {
     let { offset } = range
     for (let isFull = true; isFull && offset < endOf(range);) {
-      const length = Math.min(endOf(range) - offset, this.#chunkBytes - (offset % this.#chunkBytes))
-      await this.#admit({ offset, length })
-      const buffer = this.#spareBuffers.pop() ?? Buffer.allocUnsafeSlow(this.#chunkBytes)
-      const filled = await fill(buffer.subarray(0, length), offset)
-      const writes = this.#writeRuns(offset, buffer.subarray(0, filled))
-      if (writes.length === 0) this.#spareBuffers.push(buffer)
-      else this.#add(settleAll(writes).then(() => this.#spareBuffers.push(buffer)))
+      const start = offset % this.#chunkBytes
+      const length = Math.min(endOf(range) - offset, this.#chunkBytes - start)
+      const chunk = await this.#admit({ offset, length })
+      chunk.buffer ??= this.#spareBuffers.pop() ?? Buffer.allocUnsafeSlow(this.#chunkBytes)
+      const into = chunk.buffer.subarray(start, start + length)
+      const filled = await fill(into, offset)
+      for (const write of this.#writeRuns(offset, into.subarray(0, filled))) addWrite(chunk, write)
       offset += filled
       isFull = filled === length
     }
@@ -100,28 +110,35 @@ export class SparseWriter {
   /** Submits a request to zero a range of the image, without waiting for it to complete. */
   async zero(range: Extent): Promise<void> {
     if (this.#options.isEmpty === true) return
-    await this.#admit(range)
-    this.#add(zeroImage(this.#image, range, this.#opOptions))
+    const chunk = await this.#admit(range)
+    addWrite(chunk, zeroImage(this.#image, range, this.#opOptions))
   }
 
   /** Waits for all writes, and throws the first error. */
   drain(): Promise<void> {
-    return settleAll(this.#inFlight.splice(0))
+    return settleAll(this.#window.splice(0).map(chunk => this.#retire(chunk)))
   }
 
-  async #admit(range: Extent): Promise<void> {
+  /** Waits until the window has capacity for a range, and returns the chunk that takes its writes. */
+  async #admit(range: Extent): Promise<Chunk> {
     const { signal, concurrency = DEFAULT_CONCURRENCY } = this.#options
     signal?.throwIfAborted()
     // A range that may overlap an earlier one must land after it.
     if (range.offset < this.#end) await this.drain()
-    else if (this.#inFlight.length >= concurrency) await this.#inFlight.shift()
     this.#end = endOf(range)
+    const index = Math.floor(range.offset / this.#chunkBytes)
+    const last = this.#window.at(-1)
+    if (last?.writes.length === 0) last.index = index
+    if (last?.index === index && last.writes.length < MAX_CHUNK_WRITES) return last
+    if (this.#window.length >= concurrency) await this.#retire(this.#window.shift()!)
+    const chunk = { index, writes: [] }
+    this.#window.push(chunk)
+    return chunk
   }
 
-  #add(write: Promise<unknown>): void {
-    // The error is rethrown once this write reaches the head of the queue.
-    write.catch(() => undefined)
-    this.#inFlight.push(write)
+  async #retire({ writes, buffer }: Chunk): Promise<void> {
+    await settleAll(writes)
+    if (buffer !== undefined) this.#spareBuffers.push(buffer)
   }
 
   /**
@@ -144,4 +161,10 @@ export class SparseWriter {
     }
     return writes
   }
+}
+
+function addWrite(chunk: Chunk, write: Promise<void>): void {
+  // The error is rethrown when the chunk leaves the window.
+  write.catch(() => undefined)
+  chunk.writes.push(write)
 }

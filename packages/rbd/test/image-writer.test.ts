@@ -129,6 +129,15 @@ describe('writing to images', () => {
     expect(copyUps).to.equal(1)
   })
 
+  it('a read into a used buffer zeroes the holes of a clone and of its parent, and nothing after the end', async () => {
+    const { clone, content } = await createClone()
+    await clone.discard({ offset: OBJECT + 100, length: OBJECT })
+    content.fill(0, OBJECT + 100, 2 * OBJECT + 100)
+    const into = Buffer.alloc(SIZE, 0xff)
+    await clone.read({ offset: 10, into })
+    expect(into.equals(Buffer.concat([content.subarray(10), Buffer.alloc(10, 0xff)]))).to.equal(true)
+  })
+
   it('concurrent writes to neighbouring objects are batched into a single object map update', async () => {
     const image = await create()
     const real = f.cluster.objectClasses.get('rbd.object_map_update')!
