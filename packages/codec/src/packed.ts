@@ -4,6 +4,7 @@
 */
 import { Layout, blob, s16, s16be, s32, s32be, s8, struct, u16, u16be, u32, u32be, u8 } from 'buffer-layout'
 import { toBytes } from './bytes.js'
+import { checkReader, checkWriter } from './check-cursor.js'
 import { checkBig, checkInt, checkObject, throwInvalid } from './check.js'
 import { encodingError, TruncatedError } from './errors.js'
 import { isIntegerKind, spanOf } from './packed-fields.js'
@@ -211,8 +212,8 @@ export function packed<const F extends PackedFields>(fields: F): PackedCodec<F> 
         .map(field => [field.property, accessorOf(field, layout.offsetOf(field.property))])
     ) as PackedCodec<F>['accessors'],
     toBytes: value => new Uint8Array(encodeToScratch(value)),
-    decode: r => decodeAt(r.bytes(span)),
-    encode: (w, value) => void w.bytes(encodeToScratch(value))
+    decode: r => decodeAt(checkReader(r).bytes(span)),
+    encode: (w, value) => void checkWriter(w).bytes(encodeToScratch(value))
   }
 }
 

@@ -1,3 +1,4 @@
+import { checkReader, checkWriter } from '../check-cursor.js'
 import { toJson } from '../to-json.js'
 import type { Codec } from '../codec.js'
 import type { Json } from '../json.js'
@@ -25,8 +26,8 @@ export function fromCodec<T, J = Json>(codec: Codec<T>, options: FromCodecOption
   }
   const { zero, min = 1, json = toJson as (value: T) => J } = options
   return {
-    decode: r => codec.decode(r),
-    encode: (w, value, features) => codec.encode(w, value, features),
+    decode: r => codec.decode(checkReader(r)),
+    encode: (w, value, features) => codec.encode(checkWriter(w), value, features),
     json: value => json(value),
     min,
     zero

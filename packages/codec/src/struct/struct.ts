@@ -3,6 +3,7 @@
   wire-types.ts. This file is the entry point `@cephwire/codec/struct`.
 */
 import { copyBytes } from '../bytes.js'
+import { checkReader, checkWriter } from '../check-cursor.js'
 import { checkObject } from '../check.js'
 import { checkHead } from './check-declaration.js'
 import { Table } from './table.js'
@@ -135,11 +136,7 @@ class Versioned<F extends Fields> {
       }
       return finish(table.decode(r, structV), structV, r)
     }
-    return r => {
-      if (ArrayBuffer.isView(r))
-        throw new TypeError('codec.decode() takes a Reader. For bytes, call decode(codec, bytes)')
-      return r.versionedLegacy(v, legacy, decode)
-    }
+    return r => checkReader(r).versionedLegacy(v, legacy, decode)
   }
 
   encode(w: Writer, value: FieldsValue<F>, features: Features, original: StructEncoding | undefined): void {
@@ -170,6 +167,7 @@ export function struct<F extends Fields>(head: StructHead<FieldsValue<F>>, field
       return result
     }),
     encode(w, value, features) {
+      checkWriter(w)
       checkObject('struct', value)
       versioned.encode(w, value, features, value.encoding)
     },
@@ -194,7 +192,7 @@ export function versioned<F extends Fields>(
   const { table, min } = versioned
   return {
     decode: versioned.decoder(value => value),
-    encode: (w, value, features) => versioned.encode(w, value, features, undefined),
+    encode: (w, value, features) => versioned.encode(checkWriter(w), value, features, undefined),
     json: value => table.json(value),
     min,
     get zero() {

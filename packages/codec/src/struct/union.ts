@@ -1,6 +1,7 @@
 /*
   Enums, and unions that an enum discriminates: a std::variant or boost::variant that is encoded after its type.
 */
+import { checkReader, checkWriter } from '../check-cursor.js'
 import { checkObject } from '../check.js'
 import { CodecError, encodingError } from '../errors.js'
 import { checkWireType } from './check-declaration.js'
@@ -31,6 +32,7 @@ export function enumeration<M extends EnumMembers>(
       return typeof value === 'number' ? r.fail(`Unknown enum value ${value}, ${expected}`) : value
     },
     encode(w, value, features) {
+      checkWriter(w)
       if (typeof value !== 'string') throw notAMember(members)
       open.encode(w, value, features)
     },
@@ -60,10 +62,11 @@ export function openEnumeration<M extends EnumMembers>(
   if (names.size < numbers.size) throw new TypeError('The members of an enum need distinct numbers')
   return {
     decode(r) {
-      const number = type.decode(r)
+      const number = type.decode(checkReader(r))
       return names.get(number) ?? number
     },
     encode(w, value, features) {
+      checkWriter(w)
       const number = typeof value === 'number' ? value : numbers.get(value)
       if (number === undefined) throw notAMember(members)
       type.encode(w, number, features)
@@ -120,10 +123,11 @@ export function union<Tag extends string | number, V extends Variants<Tag>>(
   }
   const untyped: WireType<{ readonly type: Tag; readonly value: unknown }> = {
     decode(r) {
-      const type = r.field('type', tag.decode)
+      const type = checkReader(r).field('type', tag.decode)
       return { type, value: r.field('value', variantOf(type).decode) }
     },
     encode(w, tagged, features) {
+      checkWriter(w)
       checkObject('union', tagged)
       let field = 'type'
       try {

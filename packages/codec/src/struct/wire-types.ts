@@ -5,6 +5,7 @@
   versions that lack the field.
 */
 import { toBase64 } from '../bytes.js'
+import { checkReader, checkWriter } from '../check-cursor.js'
 import { checkObject } from '../check.js'
 import { dumped, dumpInt, dumpUnsigned, printable } from '../json.js'
 import { compareUtf8 } from '../std-order.js'
@@ -189,8 +190,8 @@ export function list<T, J>(item: WireType<T, J>, limit?: CountLimit): WireType<r
   checkWireType('The element of a list', item)
   const empty: readonly T[] = Object.freeze([])
   return {
-    decode: r => (r.skipIfEmpty() ? empty : r.list(item.decode, item.min, limit)),
-    encode: (w, items, features) => void w.list(items, (w, value) => item.encode(w, value, features)),
+    decode: r => (checkReader(r).skipIfEmpty() ? empty : r.list(item.decode, item.min, limit)),
+    encode: (w, items, features) => void checkWriter(w).list(items, (w, value) => item.encode(w, value, features)),
     json: items => items.map(item.json),
     min: 4,
     zero: empty
@@ -209,8 +210,9 @@ export function set<T extends string | number | bigint, J>(
   }
   const empty: ReadonlySet<T> = new Set()
   return {
-    decode: r => (r.skipIfEmpty() ? empty : r.set(item.decode, item.min, limit)),
-    encode: (w, items, features) => void w.list(sorted(items), (w, value) => item.encode(w, value, features)),
+    decode: r => (checkReader(r).skipIfEmpty() ? empty : r.set(item.decode, item.min, limit)),
+    encode: (w, items, features) =>
+      void checkWriter(w).list(sorted(items), (w, value) => item.encode(w, value, features)),
     json: items => sorted(items).map(item.json),
     min: 4,
     zero: empty
@@ -233,8 +235,9 @@ export function map<K extends string | number | bigint, V, J>(
   }
   const empty: ReadonlyMap<K, V> = new Map()
   return {
-    decode: r => (r.skipIfEmpty() ? empty : r.map(key.decode, value.decode, min, limit)),
+    decode: r => (checkReader(r).skipIfEmpty() ? empty : r.map(key.decode, value.decode, min, limit)),
     encode(w, entries, features) {
+      checkWriter(w)
       w.map(
         sorted(entries),
         (w, k) => key.encode(w, k, features),
@@ -251,7 +254,7 @@ export function map<K extends string | number | bigint, V, J>(
 export function hashSet<T extends string | number | bigint, J>(item: WireType<T, J>): ReturnType<typeof set<T, J>> {
   return {
     ...set(item),
-    encode: (w, items, features) => void w.set(items, (w, value) => item.encode(w, value, features)),
+    encode: (w, items, features) => void checkWriter(w).set(items, (w, value) => item.encode(w, value, features)),
     json: items => Array.from(items, value => item.json(value))
   }
 }
@@ -264,6 +267,7 @@ export function hashMap<K extends string | number | bigint, V, J>(
   return {
     ...map(key, value),
     encode(w, entries, features) {
+      checkWriter(w)
       w.map(
         entries,
         (w, k) => key.encode(w, k, features),
@@ -278,8 +282,8 @@ export function hashMap<K extends string | number | bigint, V, J>(
 export function optional<T, J>(type: WireType<T, J>): WireType<T | undefined, J | undefined> {
   checkWireType('The argument of optional()', type)
   return {
-    decode: r => r.optional(type.decode),
-    encode: (w, value, features) => void w.optional(value, (w, value) => type.encode(w, value, features)),
+    decode: r => checkReader(r).optional(type.decode),
+    encode: (w, value, features) => void checkWriter(w).optional(value, (w, value) => type.encode(w, value, features)),
     json: value => (value === undefined ? undefined : type.json(value)),
     min: 1,
     zero: undefined
@@ -290,8 +294,8 @@ export function optional<T, J>(type: WireType<T, J>): WireType<T | undefined, J 
 export function nested<T, J>(type: WireType<T, J>): WireType<T, J> {
   return {
     ...type,
-    decode: r => r.nested(type.decode),
-    encode: (w, value, features) => void w.nested(w => type.encode(w, value, features)),
+    decode: r => checkReader(r).nested(type.decode),
+    encode: (w, value, features) => void checkWriter(w).nested(w => type.encode(w, value, features)),
     min: 4 + type.min
   }
 }
@@ -301,7 +305,7 @@ export function nested<T, J>(type: WireType<T, J>): WireType<T, J> {
  * of `type`.
  */
 export function trailing<T, J>(type: WireType<T, J>): WireType<T, J> {
-  return { ...type, decode: r => (r.remaining === 0 ? type.zero : type.decode(r)), min: 0 }
+  return { ...type, decode: r => (checkReader(r).remaining === 0 ? type.zero : type.decode(r)), min: 0 }
 }
 
 /**
@@ -317,12 +321,13 @@ export function padded<T, J>(
   return {
     ...type,
     decode(r) {
-      r.skip(head.length)
+      checkReader(r).skip(head.length)
       const value = type.decode(r)
       r.skip(tail.length)
       return value
     },
     encode(w, value, features) {
+      checkWriter(w)
       type.encode(w.bytes(head), value, features)
       w.bytes(tail)
     },
@@ -359,8 +364,8 @@ export function like<T, J, K = J>(type: WireType<T, J>, { json, zero, check }: T
  */
 export function convert<A, B, J>(type: WireType<A, J>, read: (value: A) => B, write: (value: B) => A): WireType<B, J> {
   return {
-    decode: r => read(type.decode(r)),
-    encode: (w, value, features) => type.encode(w, write(value), features),
+    decode: r => read(type.decode(checkReader(r))),
+    encode: (w, value, features) => type.encode(checkWriter(w), write(value), features),
     json: value => type.json(write(value)),
     min: type.min,
     zero: read(type.zero)

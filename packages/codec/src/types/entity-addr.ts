@@ -10,6 +10,7 @@
     u16 family         little-endian                … sockaddr, zeros to the end
     … elen - 2 bytes of sockaddr
 */
+import { checkReader, checkWriter } from '../check-cursor.js'
 import { CodecError } from '../errors.js'
 import { CephFeature, haveFeature } from '../features.js'
 import {
@@ -51,6 +52,7 @@ const SOCKADDR_STORAGE_BYTES = 128
 /** Codec for `entity_addr_t`. Encodes the legacy form for a peer without the MSG_ADDR2 feature. */
 export const entityAddrCodec: WireType<EntityAddr, EntityAddrJson> = {
   encode(w, addr, features) {
+    checkWriter(w)
     const family = sockaddrFamily(addr.host)
     if (!haveFeature(features, CephFeature.MSG_ADDR2)) {
       w.u32(0).u32(addr.nonce).u8(0).u8(family)
@@ -68,7 +70,7 @@ export const entityAddrCodec: WireType<EntityAddr, EntityAddrJson> = {
     })
   },
   decode(r) {
-    const marker = r.u8()
+    const marker = checkReader(r).u8()
     if (marker === 0) return decodeLegacyAfterMarker(r)
     if (marker === 1) return decodeVersionedAfterMarker(r)
     return r.fail(`entity_addr_t with marker ${marker}, expected 0 or 1`)

@@ -7,6 +7,7 @@
   A peer without MSG_ADDR2 receives only the legacy address, in legacy form (marker 0). The decoder also accepts a single
   versioned address (marker 1).
 */
+import { checkReader, checkWriter } from '../check-cursor.js'
 import { LimitError } from '../errors.js'
 import { CephFeature, haveFeature } from '../features.js'
 import {
@@ -31,6 +32,7 @@ const MAX_ADDRS = 64
 /** Codec for `entity_addrvec_t`. Encodes only the legacy address for a peer without the MSG_ADDR2 feature. */
 export const entityAddrvecCodec: WireType<EntityAddrvec, EntityAddrvecJson> = {
   encode(w, addrs, features) {
+    checkWriter(w)
     if (haveFeature(features, CephFeature.MSG_ADDR2)) {
       w.u8(2).list(addrs, (w, addr) => entityAddrCodec.encode(w, addr, features))
     } else {
@@ -38,7 +40,7 @@ export const entityAddrvecCodec: WireType<EntityAddrvec, EntityAddrvecJson> = {
     }
   },
   decode(r) {
-    const marker = r.u8()
+    const marker = checkReader(r).u8()
     switch (marker) {
       case 0:
         return [decodeLegacyAfterMarker(r)]

@@ -7,6 +7,7 @@
 
   The codec is hand-written for speed, since an osdmap can hold very many PG ids.
 */
+import { checkReader, checkWriter } from '../check-cursor.js'
 import { CodecError } from '../errors.js'
 import type { WireType } from '../struct/wire-types.js'
 
@@ -21,9 +22,9 @@ const PREFERRED = -1
 
 /** Codec for `pg_t`. */
 export const pgIdCodec: WireType<PgId, string> = {
-  encode: (w, pg) => void w.u8(1).u64(pg.pool).u32(pg.seed).s32(PREFERRED),
+  encode: (w, pg) => void checkWriter(w).u8(1).u64(pg.pool).u32(pg.seed).s32(PREFERRED),
   decode(r) {
-    const version = r.u8()
+    const version = checkReader(r).u8()
     if (version !== 1) r.fail(`pg_t of version ${version}, expected 1`)
     const pg = { pool: r.u64(), seed: r.u32() }
     const preferred = r.s32()

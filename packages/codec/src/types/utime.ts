@@ -3,6 +3,7 @@
     u32 sec
     u32 nsec
 */
+import { checkReader, checkWriter } from '../check-cursor.js'
 import type { Decode } from '../codec.js'
 import type { WireType } from '../struct/wire-types.js'
 
@@ -18,8 +19,8 @@ const readU32: Decode<number> = r => r.u32()
 
 /** Codec for `utime_t`. */
 export const utimeCodec: WireType<Utime, string> = {
-  encode: (w, time) => void w.u32(time.sec).u32(time.nsec),
-  decode: r => ({ sec: r.field('sec', readU32), nsec: r.field('nsec', readU32) }),
+  encode: (w, time) => void checkWriter(w).u32(time.sec).u32(time.nsec),
+  decode: r => ({ sec: checkReader(r).field('sec', readU32), nsec: r.field('nsec', readU32) }),
   json: formatUtime,
   min: 8,
   zero: Object.freeze({ sec: 0, nsec: 0 })

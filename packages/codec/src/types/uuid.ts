@@ -3,6 +3,7 @@
     16 bytes in the order of the text form
 */
 import { toBytes } from '../bytes.js'
+import { checkReader, checkWriter } from '../check-cursor.js'
 import { checkType } from '../check.js'
 import { CodecError } from '../errors.js'
 import { decodeUtf8, textView } from '../text.js'
@@ -31,6 +32,7 @@ let lastEncoded = { uuid: NIL_UUID, bytes: new Uint8Array(16) }
 /** Codec for `uuid_d`. */
 export const uuidCodec: WireType<Uuid, string> = {
   encode(w, uuid) {
+    checkWriter(w)
     if (uuid !== lastEncoded.uuid) {
       checkType('string', uuid, 'UUID')
       const pairs = parseUuid(uuid).replaceAll('-', '').match(/../g)!
@@ -39,7 +41,7 @@ export const uuidCodec: WireType<Uuid, string> = {
     w.bytes(lastEncoded.bytes)
   },
   decode(r) {
-    const bytes = r.bytes(16)
+    const bytes = checkReader(r).bytes(16)
     for (let i = 0; i < 16; i++) {
       const offset = DIGIT_OFFSETS[i]!
       scratch[offset] = DIGITS[bytes[i]! >> 4]!
