@@ -16,6 +16,8 @@ export interface MethodEntry<Subject> {
    * options object.
    */
   readonly options?: 'abortable' | 'checked' | 'none'
+  /** Overrides `checksArguments` of the table, for a function of a module. */
+  readonly checksArguments?: true
   /** Whether the result has to contain a Buffer. A result never contains another Uint8Array. */
   readonly bytes?: true
   /** Whether the result is an iterator that yields nothing yet. Otherwise its first value is read. */
@@ -26,8 +28,11 @@ export interface MethodEntry<Subject> {
   readonly refused?: readonly [code: string, call: (subject: Subject) => unknown]
 }
 
-/** `property` for a value or a getter. An exemption is reported with its reason as the title of a test. */
-export type MemberEntry<Subject> = MethodEntry<Subject> | 'property' | { readonly exempt: string }
+/**
+ * `property` for a value or a getter, `methods` for a group of methods such as `mon.watch`. An exemption is reported with its
+ * reason as the title of a test.
+ */
+export type MemberEntry<Subject> = MethodEntry<Subject> | 'property' | 'methods' | { readonly exempt: string }
 
 export interface ApiRulesOptions<Subject> {
   /** Name of the class or module in test titles. */
@@ -38,6 +43,8 @@ export interface ApiRulesOptions<Subject> {
   readonly members: Readonly<Record<string, MemberEntry<Subject>>>
   /** Async methods that are named after a Ceph command or type instead of with a verb, such as `statfs`. */
   readonly cephNames?: readonly string[]
+  /** Whether the methods refuse a surplus argument, and a positional argument in place of the options. */
+  readonly checksArguments?: true
 }
 
 const VERBS =
@@ -46,6 +53,9 @@ const VERBS =
   import init is iterate join kill list load lock log merge move next notify observe open operate pause ping protect purge query read rebalance rebuild refresh
   register release remove rename renew report reset resize resolve restart restore resume return rollback run send serve set sparsify start stat
   stop subscribe tell truncate unlock unprotect unset unwatch update verify wait watch write zero`.split(/\s+/)
+
+/** Methods that the language calls with arguments of its own. */
+const PROTOCOL_METHODS = ['toJSON', 'next', 'return']
 
 const startsWithVerb = (name: string): boolean => VERBS.includes(/^[a-z]*/.exec(name)![0])
 
@@ -101,6 +111,14 @@ export function itFollowsTheApiRules<Subject extends object>(options: ApiRulesOp
         // A promise such as `closed` reports an event; a new one for each access would be a request.
         if (isAsync(value)) expect(Reflect.get(object, member)).to.equal(value)
       })
+    } else if (entry === 'methods') {
+      it(`${name}.${member}() throws a TypeError that shows the methods of the group`, async () => {
+        const group = Reflect.get(await subject(), member) as (wanted?: string) => unknown
+        for (const method of Object.keys(group)) {
+          expect(() => group()).to.throw(TypeError, `.${member}.${method}(`)
+          expect(() => group(method)).to.throw(TypeError, new RegExp(`Write \\w+\\.${member}\\.${method}\\([^)]*\\)$`))
+        }
+      })
     } else if ('exempt' in entry) {
       it(`${name}.${member} is exempt: ${entry.exempt}`, async () => {
         expect(member in (await subject())).to.equal(true)
@@ -111,8 +129,8 @@ export function itFollowsTheApiRules<Subject extends object>(options: ApiRulesOp
 
 function itFollowsTheMethodRules<Subject>(
   member: string,
-  { call, options = 'abortable', bytes, idle, wire = [], refused }: MethodEntry<Subject>,
-  { name, subject, cephNames = [] }: ApiRulesOptions<Subject>
+  { call, options = 'abortable', bytes, idle, wire = [], refused, ...entry }: MethodEntry<Subject>,
+  { name, subject, cephNames = [], checksArguments }: ApiRulesOptions<Subject>
 ): void {
   const title = `${name}.${member}()`
 
@@ -130,6 +148,21 @@ function itFollowsTheMethodRules<Subject>(
       if (results[0] !== object) await dispose(results[0])
     }
   })
+
+  if ((entry.checksArguments ?? checksArguments) && !PROTOCOL_METHODS.includes(member)) {
+    it(`${title} refuses a positional or surplus argument with a TypeError that shows the right call`, async () => {
+      const object = await subject()
+      const method = Reflect.get(object as object, member) as (...args: unknown[]) => unknown
+      const usage = new RegExp(`Write \\S*${member}\\(`)
+      for (const [args, problem] of [
+        [Array<number>(8).fill(7), options === 'none' ? 'too many arguments' : 'expected an object, not 7'],
+        [[...Array<undefined>(7), 7], 'too many arguments']
+      ] as const) {
+        const error = await failureOf(() => method.apply(object, [...args]))
+        expect(error).to.be.instanceOf(TypeError).with.property('message').that.includes(problem).and.matches(usage)
+      }
+    })
+  }
 
   if (options !== 'none') {
     it(`${title} refuses an unknown option with a TypeError`, async () => {

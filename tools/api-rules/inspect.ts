@@ -17,6 +17,8 @@ export function publicMembers(object: object): string[] {
   if (isModuleNamespaceObject(object)) {
     return Object.keys(object).filter(name => /^[a-z]/.test(name) && typeof Reflect.get(object, name) === 'function')
   }
+  // A group of methods, such as `mon.watch`.
+  if (typeof object === 'function') return Object.keys(object)
   const names = new Set<string>()
   const bases: readonly unknown[] = [null, Object.prototype, EventEmitter.prototype]
   for (let level = object; !bases.includes(level); level = Object.getPrototypeOf(level) as object) {

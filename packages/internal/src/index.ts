@@ -7,6 +7,8 @@ export { checkInstance, checkOptions, nearName, optionError, wrongOption } from 
 export type { OptionKind, OptionKinds, WrongOption } from './options.js'
 export { PendingMap } from './pending-map.js'
 export { Queue } from './queue.js'
+export { checkArguments, createMethodGroup, enforceSignatures } from './signatures.js'
+export type { Signature, Signatures } from './signatures.js'
 export { createStateMachine, IllegalTransitionError } from './state-machine.js'
 export type { StateMachine, Transitions } from './state-machine.js'
 export { createTracer } from './tracing.js'

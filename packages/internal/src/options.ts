@@ -79,17 +79,9 @@ export function optionError(method: string, { option, message, code }: WrongOpti
 
 /** Returns the first option that is unknown or has an invalid value, or undefined if all are valid. */
 export function wrongOption(options: unknown, kinds: Kinds): WrongOption | undefined {
-  if (typeof options !== 'object' || options === null || Array.isArray(options)) {
-    // node:fs takes an encoding in place of the options.
-    const isEncoding = typeof options === 'string' && 'encoding' in kinds && matchesKind('encoding', options)
-    const message = `expected an object, not ${isEncoding ? `an encoding: pass { encoding: '${options}' }` : describeValue(options)}`
-    return { option: 'options', message, code: 'ERR_INVALID_ARG_TYPE' }
-  }
-  const given = Object.getPrototypeOf(options) === Object.prototype ? undefined : mistakenForOptions(options)
-  if (given !== undefined) {
-    return { option: 'options', message: `expected an options object, not ${given}`, code: 'ERR_INVALID_ARG_TYPE' }
-  }
-  for (const option in options) {
+  const message = wrongOptionsObject(options, kinds)
+  if (message !== undefined) return { option: 'options', message, code: 'ERR_INVALID_ARG_TYPE' }
+  for (const option in options as object) {
     const value = (options as Record<string, unknown>)[option]
     if (value === undefined) continue
     const wrong = Object.hasOwn(kinds, option)
@@ -100,6 +92,18 @@ export function wrongOption(options: unknown, kinds: Kinds): WrongOption | undef
   return undefined
 }
 
+/** Returns the error text for a value that is not an options object, or undefined for an options object. */
+export function wrongOptionsObject(options: unknown, kinds?: Kinds): string | undefined {
+  if (typeof options !== 'object' || options === null || Array.isArray(options)) {
+    // node:fs takes an encoding in place of the options.
+    const isEncoding =
+      typeof options === 'string' && kinds?.['encoding'] !== undefined && matchesKind('encoding', options)
+    return `expected an object, not ${isEncoding ? `an encoding: pass { encoding: '${options}' }` : describeValue(options)}`
+  }
+  const given = Object.getPrototypeOf(options) === Object.prototype ? undefined : mistakenForOptions(options)
+  return given === undefined ? undefined : `expected an options object, not ${given}`
+}
+
 /**
  * Returns the type name of a value that cannot be meant as an options object, such as a Promise or a Map, or undefined
  * for other objects. Without this check such a value would pass as empty options.
@@ -108,7 +112,8 @@ function mistakenForOptions(value: object): string | undefined {
   if (matchesKind('signal', value)) return 'an AbortSignal: pass { signal }'
   const type = Object.prototype.toString.call(value).slice('[object '.length, -1)
   if (ArrayBuffer.isView(value) || type.endsWith('ArrayBuffer')) return 'bytes'
-  return ['Promise', 'Map', 'Set', 'Date', 'URLSearchParams'].includes(type) ? `a ${type}` : undefined
+  if (typeof (value as { pipe?: unknown }).pipe === 'function') return 'a stream'
+  return ['Promise', 'Map', 'Set', 'Date', 'URL', 'URLSearchParams'].includes(type) ? `a ${type}` : undefined
 }
 
 function unknownOption(option: string, known: readonly string[]): WrongOption {

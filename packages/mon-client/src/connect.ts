@@ -1,5 +1,5 @@
 import { createSystemClock, createTcpDial } from '@cephwire/messenger'
-import { onAbort } from '@cephwire/internal'
+import { checkArguments, onAbort } from '@cephwire/internal'
 import { withTimeout } from './abort.js'
 import { MonClient } from './client.js'
 import { loadCredentials, readCredentials, RenewedCredentials } from './config/credentials.js'
@@ -21,6 +21,8 @@ import type { MonClientOptions } from './options.js'
  * @throws MonHuntError if no monitor accepts a session; MonTimeoutError; the signal's reason
  */
 export async function connect(options: MonClientOptions = {}): Promise<MonClient> {
+  // eslint-disable-next-line prefer-rest-params -- a rest parameter would appear in the public signature
+  checkArguments(arguments, 'connect', '{ monHost, key }')
   const config = await resolveConfig(options)
   const { signal } = options
   signal?.throwIfAborted()

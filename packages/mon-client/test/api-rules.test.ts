@@ -102,11 +102,12 @@ describe('the API conventions in @cephwire/mon-client', () => {
 
   itFollowsTheApiRules<MonClient>({
     name: 'MonClient',
+    checksArguments: true,
     subject: () => client,
     cephNames: ['statfs', 'mgrCommand', 'keepalive'],
     members: {
-      watch: 'property',
-      pools: 'property',
+      watch: 'methods',
+      pools: 'methods',
       fsid: 'property',
       globalId: 'property',
       addr: 'property',
@@ -161,6 +162,7 @@ describe('the API conventions in @cephwire/mon-client', () => {
 
   itFollowsTheApiRules<PoolOps>({
     name: 'MonClient.pools',
+    checksArguments: true,
     subject: () => client.pools,
     members: {
       create: {
@@ -223,6 +225,7 @@ describe('the API conventions in @cephwire/mon-client', () => {
   // These are named after Ceph's subscriptions; the verb is `watch`.
   itFollowsTheApiRules({
     name: 'MonClient.watch',
+    checksArguments: true,
     subject: () => client.watch,
     members: watchers,
     cephNames: Object.keys(watchers)
@@ -264,6 +267,11 @@ describe('the API conventions in @cephwire/mon-client', () => {
       await client.pools.removeSnapshot(pool, snapshot!.id)
       expect(await client.pools.listSnapshots(pool)).to.deep.equal([])
     }
+  })
+
+  it('connect() with a surplus argument rejects with a TypeError that shows the right call', async () => {
+    const connecting = Reflect.apply(api.connect, undefined, [connection, () => undefined]) as Promise<unknown>
+    expect((await rejection(connecting, TypeError)).message).to.include('Write connect({ monHost, key })')
   })
 
   it('onMessage() throws a TypeError for a handler that is not a function', () => {

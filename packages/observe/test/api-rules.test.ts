@@ -30,8 +30,12 @@ describe('the API conventions in @cephwire/observe', () => {
     name: 'observe',
     subject: () => api,
     members: {
-      observe: { call: ({ observe }, options) => observe(client, options) },
-      createHandler: { call: ({ createHandler }, options) => createHandler(observation, options), options: 'checked' },
+      observe: { checksArguments: true, call: ({ observe }, options) => observe(client, options) },
+      createHandler: {
+        checksArguments: true,
+        call: ({ createHandler }, options) => createHandler(observation, options),
+        options: 'checked'
+      },
       formatMetrics: { call: ({ formatMetrics }) => formatMetrics(model), options: 'none' },
       isUsageCurrent: { call: ({ isUsageCurrent }) => isUsageCurrent(model), options: 'none' },
       staleReason: { call: ({ staleReason }) => staleReason(model), options: 'none' },

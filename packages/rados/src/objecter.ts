@@ -23,6 +23,7 @@ import { Errno, formatPgId } from '@cephwire/codec'
 import { OsdFlag } from '@cephwire/messages/osd-ops'
 import { onAbort, PendingMap, releaseBuffer, setTimer, systemClock } from '@cephwire/internal'
 import { FrameTooLargeError } from '@cephwire/messenger'
+import { ConfigError } from '@cephwire/mon-client'
 import { isBlocklisted } from './blocklist.js'
 import { blocklistedError, closedError, errorForResult, PoolDeletedError, RadosError } from './errors.js'
 import * as fullPool from './full-pool.js'
@@ -31,6 +32,7 @@ import { nextCookie, nextTid } from './ids.js'
 import { LingerOps } from './linger-ops.js'
 import {
   abortReason,
+  connectError,
   encodeOp,
   locateOp,
   mapError,
@@ -363,6 +365,7 @@ export class Objecter {
   /** Blocks the ops of a session whose connection was lost, and resends them after a delay: `Objecter::ms_handle_reset()`. */
   #handleReset(session: OsdSession<Op>, pending: readonly Op[], cause: unknown): void {
     if (cause instanceof FrameTooLargeError) this.#failOversizedRead(cause)
+    if (cause instanceof ConfigError) this.#failUnconnectable(pending, cause)
     const ops = pending.filter(({ state }) => state !== 'done')
     for (const op of ops) this.#blockUntilReconnect(op, session.osd)
     this.#lingerOps.handleReset(session)
@@ -378,6 +381,12 @@ export class Objecter {
   #redispatch(ops: Iterable<Op>): void {
     for (const op of ops) if (this.#blockerOf(op) === op) this.#blockers.delete(objectKey(op))
     for (const op of [...this.#admitted.values()]) if (op.state === 'blocked') this.#dispatch(op)
+  }
+
+  /** Fails the ops for a primary to which the configured mode allows no connection, since a retry cannot succeed. */
+  #failUnconnectable(ops: readonly Op[], cause: ConfigError): void {
+    // Newest first: failing an op dispatches the later ops on its object. A replica read falls back to the primary.
+    for (const op of ops.toReversed()) if (op.target?.isReplica !== true) this.#fail(op, connectError(op, cause))
   }
 
   /** Fails the read whose reply exceeded the frame size limit, since resending it would reset the connection again. */

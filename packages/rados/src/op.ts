@@ -228,6 +228,13 @@ export const mapError = (op: Op, cause: unknown): unknown =>
   mayHaveExecuted(op) ? new RadosOutcomeUnknownError(op.request.ref, 'The osdmap cannot be used', { cause }) : cause
 
 /**
+ * Returns the error for an op whose primary the configuration does not allow to connect to: RadosOutcomeUnknownError if
+ * a write was already sent to another OSD, otherwise the cause itself.
+ */
+export const connectError = (op: Op, cause: Error): Error =>
+  mayHaveExecuted(op) ? new RadosOutcomeUnknownError(op.request.ref, cause.message, { cause }) : cause
+
+/**
  * Splits the data of an MOSDOpReply into the outputs of the steps, and decodes each.
  * @throws CodecError if the output count or lengths do not match the request
  */

@@ -1,6 +1,7 @@
-import { checkOptions } from '@cephwire/internal'
+import { checkOptions, enforceSignatures } from '@cephwire/internal'
 import { OsdOpFlag } from '@cephwire/messages/osd-ops'
-import { checkEncodingOptions, encodingKinds, offsetKinds, rangeKinds, refuseOptions } from './pool-options.js'
+import { checkEncodingOptions, encodingKinds, offsetKinds, rangeKinds } from './pool-options.js'
+import { readOpSignatures, writeOpSignatures } from './signatures.js'
 import * as steps from './steps.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { OptionKinds } from '@cephwire/internal'
@@ -323,7 +324,11 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
  * const [{ size }, content] = (await pool.readOp('a').stat().read().run()).results
  * ```
  */
-export class ReadOp<Results extends Many = []> extends ObjectOp<'read', ReadOpOptions, Results> {}
+export class ReadOp<Results extends Many = []> extends ObjectOp<'read', ReadOpOptions, Results> {
+  static {
+    enforceSignatures(this.prototype, 'op', readOpSignatures)
+  }
+}
 
 /**
  * Builder of a compound write to one object, whose steps are executed atomically: `rados_write_op_t`.
@@ -336,6 +341,10 @@ export class ReadOp<Results extends Many = []> extends ObjectOp<'read', ReadOpOp
  * (osd_max_write_op_reply_len). A read returns the data from before the operation.
  */
 export class WriteOp<Results extends Many = []> extends ObjectOp<'write', WriteOpOptions, Results> {
+  static {
+    enforceSignatures(this.prototype, 'op', writeOpSignatures)
+  }
+
   /** Creates the object. With `exclusive`, fails the whole operation with EEXIST if the object exists. */
   create(options?: { readonly exclusive?: boolean | undefined }): WriteOp<Results> {
     checkOptions(options, { exclusive: 'boolean' }, 'op.create')
@@ -350,13 +359,11 @@ export class WriteOp<Results extends Many = []> extends ObjectOp<'write', WriteO
 
   /** Replaces the entire data of the object. */
   writeFull(data: BytesLike): WriteOp<Results> {
-    refuseOptions(arguments.length, 'op.writeFull', 'use write() for an offset')
     return withStep(this, steps.writeFull(data))
   }
 
   /** Appends data to the object. */
   append(data: BytesLike): WriteOp<Results> {
-    refuseOptions(arguments.length, 'op.append', 'use write() for an offset')
     return withStep(this, steps.append(data))
   }
 

@@ -183,8 +183,3 @@ export function checkSnapContext({ seq, snaps }: SnapContext): void {
   const invalid = [seq, ...(snaps as bigint[])].find(id => id !== BigInt.asUintN(64, id))
   if (invalid !== undefined) throw new RangeError(`The snapshot id ${invalid} is not an unsigned 64-bit integer`)
 }
-
-/** Throws a TypeError if a method with one parameter was given a second argument, which it would ignore. */
-export function refuseOptions(argumentCount: number, method: string, hint: string): void {
-  if (argumentCount > 1) throw new TypeError(`${method}() takes no options: ${hint}`)
-}

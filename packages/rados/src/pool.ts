@@ -1,4 +1,4 @@
-import { checkOptions } from '@cephwire/internal'
+import { checkOptions, enforceSignatures } from '@cephwire/internal'
 import { NO_SNAP, OsdFlag, SNAP_DIR } from '@cephwire/messages/osd-ops'
 import { isErrno, PoolDeletedError } from './errors.js'
 import { listInconsistencies } from './inconsistencies.js'
@@ -11,6 +11,7 @@ import { omapEntries, omapKeys } from './omap.js'
 import { ReadOp, WriteOp } from './operation.js'
 import * as schemas from './pool-options.js'
 import { findSnapshot, knownSnapshots, nameOrId, rollbackId, snapshotId } from './pool-snapshots.js'
+import { poolSignatures } from './signatures.js'
 import * as steps from './steps.js'
 import { createReadStream, createWriteStream } from './streams.js'
 import { lingerHost, Watch } from './watch.js'
@@ -87,6 +88,7 @@ export class Pool {
   readonly #io: IoContext
 
   static {
+    enforceSignatures(this.prototype, 'pool', poolSignatures)
     contextOf = pool => pool.#io
   }
 
@@ -325,7 +327,6 @@ export class Pool {
    * Returns a builder for a compound read op, whose steps are executed atomically. Implements `rados_create_read_op()`.
    */
   readOp(oid: string): ReadOp {
-    schemas.refuseOptions(arguments.length, 'pool.readOp', 'pass them to run()')
     return new ReadOp((request, resultOf, options) => {
       checkOptions(options, schemas.readOpKinds, 'readOp.run')
       return this.#io.run('readOp', oid, request, resultOf, options)
@@ -337,7 +338,6 @@ export class Pool {
    * `rados_create_write_op()`.
    */
   writeOp(oid: string): WriteOp {
-    schemas.refuseOptions(arguments.length, 'pool.writeOp', 'pass them to run()')
     return new WriteOp((request, resultOf, options, hasOutput) => {
       checkOptions(options, schemas.writeOpKinds, 'writeOp.run')
       const overrides = { writes: true, flags: hasOutput ? OsdFlag.ReturnVec : 0 }

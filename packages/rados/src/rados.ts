@@ -1,4 +1,4 @@
-import { checkOptions, optionError } from '@cephwire/internal'
+import { checkArguments, checkOptions, enforceSignatures, optionError } from '@cephwire/internal'
 import { connect as connectToMonitors, monClientOptionKinds } from '@cephwire/mon-client'
 import { PoolDeletedError } from './errors.js'
 import { checkName, checkPoolRef, findPool } from './io-context.js'
@@ -7,6 +7,7 @@ import { Objecter } from './objecter.js'
 import { contextOf, Pool } from './pool.js'
 import { opKinds, readPolicies } from './pool-options.js'
 import { RadosClient, readPolicy } from './rados-client.js'
+import { radosSignatures } from './signatures.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { MonClient, MonClientOptions } from '@cephwire/mon-client'
 import type { ThrottleLimits } from './throttle.js'
@@ -75,6 +76,8 @@ const invalidOption = (option: string, message: string): Error =>
  * @throws TypeError or RangeError for an invalid option; the errors of mon-client's `connect()`
  */
 export async function connect(options: RadosOptions = {}): Promise<Rados> {
+  // eslint-disable-next-line prefer-rest-params -- a rest parameter would appear in the public signature
+  checkArguments(arguments, 'connect', '{ monHost, key }')
   checkOptions(options, optionKinds, 'connect')
   const {
     mon,
@@ -133,6 +136,10 @@ export class Rados implements AsyncDisposable {
   /** The underlying monitor client, for commands and map subscriptions. */
   readonly mon: MonClient
   readonly #client: RadosClient
+
+  static {
+    enforceSignatures(this.prototype, 'rados', radosSignatures)
+  }
 
   /** @internal use connect() */
   constructor(client: RadosClient) {

@@ -93,6 +93,7 @@ describe('the API conventions in @cephwire/rados', () => {
 
   itFollowsTheApiRules<Rados>({
     name: 'Rados',
+    checksArguments: true,
     subject: () => rados,
     members: {
       mon: 'property',
@@ -143,6 +144,7 @@ describe('the API conventions in @cephwire/rados', () => {
 
   itFollowsTheApiRules<Pool>({
     name: 'Pool',
+    checksArguments: true,
     subject: () => pool,
     members: {
       id: 'property',
@@ -247,6 +249,7 @@ describe('the API conventions in @cephwire/rados', () => {
 
   itFollowsTheApiRules<ReadOp>({
     name: 'ReadOp',
+    checksArguments: true,
     subject: () => pool.readOp('a'),
     members: {
       ...commonSteps,
@@ -273,6 +276,7 @@ describe('the API conventions in @cephwire/rados', () => {
 
   itFollowsTheApiRules<WriteOp>({
     name: 'WriteOp',
+    checksArguments: true,
     subject: () => pool.writeOp(unique()),
     members: {
       ...commonSteps,
@@ -309,6 +313,7 @@ describe('the API conventions in @cephwire/rados', () => {
 
   itFollowsTheApiRules<Striper>({
     name: 'Striper',
+    checksArguments: true,
     subject: () => striper,
     members: {
       read: readingStriped((name, options) => striper.read(name, options)),
@@ -324,6 +329,25 @@ describe('the API conventions in @cephwire/rados', () => {
       setXattr: { call: (_, options) => striper.setXattr(unique(), 'x', 'x', options) },
       removeXattr: onObject(striped, (name, options) => striper.removeXattr(name, 'x', options)),
       list: { call: (_, options) => striper.list(options) }
+    }
+  })
+
+  it('pool.read(oid, offset, length) and connect(monHost, options) reject with a TypeError that shows the right call', async () => {
+    const messageOf = (call: (...args: never[]) => Promise<unknown>, ...args: unknown[]): Promise<unknown> =>
+      call(...(args as never[])).catch(String)
+    expect(await messageOf(pool.read.bind(pool), 'a', 0, 512)).to.equal(
+      'TypeError: pool.read(): options: expected an object, not 0. Write pool.read(oid, { offset, length, encoding })'
+    )
+    expect(await messageOf(api.connect, cluster.monHost, {})).to.include('Write connect({ monHost, key })')
+  })
+
+  it('with msMode legacy, calls on an OSD that has no msgr1 address reject at once with the reason', async () => {
+    const legacy = await connect({ msMode: 'legacy' })
+    cleanups.push(() => legacy.destroy())
+    const data = await legacy.openPool('data')
+    const calls = [data.writeFull('a', 'x'), data.read('a'), data.list().next(), data.watch('a').ready()]
+    for (const error of await Promise.all(calls.map(call => call.catch(String)))) {
+      expect(error).to.match(/^ConfigError: .*osd\.0 has v2:.*, which mode legacy cannot use/)
     }
   })
 
@@ -348,6 +372,7 @@ describe('the API conventions in @cephwire/rados', () => {
 
   itFollowsTheApiRules<Watch>({
     name: 'Watch',
+    checksArguments: true,
     subject: openWatch,
     members: {
       cookie: 'property',
@@ -374,6 +399,7 @@ describe('the API conventions in @cephwire/rados', () => {
 
   itFollowsTheApiRules<ObjectLock>({
     name: 'ObjectLock',
+    checksArguments: true,
     async subject() {
       const lock = await pool.lock('a', 'it')
       cleanups.push(() => lock.release())

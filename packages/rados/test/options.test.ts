@@ -331,7 +331,10 @@ describe('Invalid arguments from JavaScript callers', () => {
     const { pool } = await fixture.open()
     const op = pool.writeOp('a')
     for (const method of [pool.readOp.bind(pool), pool.writeOp.bind(pool), op.writeFull.bind(op), op.append.bind(op)]) {
-      expect(() => void Reflect.apply(method, undefined, ['a', { offset: 1 }])).to.throw(TypeError, 'takes no options')
+      expect(() => void Reflect.apply(method, undefined, ['a', { offset: 1 }])).to.throw(
+        TypeError,
+        /too many arguments.*; (pass options to run|use write)\(\)/
+      )
     }
   })
 

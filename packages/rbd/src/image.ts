@@ -1,9 +1,11 @@
+import { enforceSignatures } from '@cephwire/internal'
 import { checkCloneOptions, cloneImage } from './clone.js'
 import { copyImage, deepCopyImage, deepCopyKinds } from './copy.js'
 import { handleOf } from './image-base.js'
 import { atSnapshot, openImageCtx } from './image-ctx.js'
 import { ImageTransfer } from './image-transfer.js'
 import { checkCopyOptions, copyKinds } from './import.js'
+import { imageSignatures } from './signatures.js'
 import { checkSnapshotRef, parseNewImageSpec } from './spec.js'
 import type { SnapshotRef } from '@cephwire/rados'
 import type { CloneOptions } from './clone.js'
@@ -13,7 +15,8 @@ import type { NewImageSpec } from './spec.js'
 
 /**
  * A handle to an image or one of its snapshots: `rbd_image_t`. Its properties reflect the most recently read header,
- * including changes made through this handle. Call `refresh()` to pick up changes made by other clients.
+ * including changes made through this handle. Call `refresh()` to pick up changes made by other clients. Diffs,
+ * exports, read streams and copies check the header when they start, and refresh the handle if necessary.
  *
  * A handle opened with `writable` or `watch` refreshes automatically and must be closed. Other handles hold no watch or
  * lock between method calls and do not need to be closed.
@@ -21,6 +24,10 @@ import type { NewImageSpec } from './spec.js'
  * Methods that read data reject with ENOENT if the image or the snapshot has been removed.
  */
 export class Image extends ImageTransfer {
+  static {
+    enforceSignatures(this.prototype, 'image', imageSignatures)
+  }
+
   /**
    * Returns a read-only handle to a snapshot, without I/O. Counterpart of `rbd_snap_set()`.
    *
@@ -60,13 +67,16 @@ export class Image extends ImageTransfer {
     const { client } = handleOf(this)
     const ref = parseNewImageSpec(client, destination, 'image.copy')
     checkCopyOptions(options, copyKinds, 'image.copy')
-    return handleOf(this).call('copy', async state => new Image(client, await copyImage(state, ref, options)))
+    return handleOf(this).call('copy', async state => {
+      const source = await handleOf(this).current(state, options)
+      return new Image(client, await copyImage(source, ref, options))
+    })
   }
 
   /**
    * Copies the image like `copy()`, but includes its user snapshots and their protection status. If called on a
-   * snapshot, newer snapshots are omitted. Copying a clone produces a clone of the same parent unless `flatten` is set.
-   * Implements `rbd_deep_copy()`.
+   * snapshot, newer snapshots are omitted. Copying a clone produces a clone of the same parent unless `flatten` is set
+   * or the parent snapshot has been removed. Implements `rbd_deep_copy()`.
    *
    * @throws the same errors as `Rbd#create()` and `Image#clone()`
    */
@@ -74,6 +84,9 @@ export class Image extends ImageTransfer {
     const { client } = handleOf(this)
     const ref = parseNewImageSpec(client, destination, 'image.deepCopy')
     checkCopyOptions(options, deepCopyKinds, 'image.deepCopy')
-    return handleOf(this).call('deepCopy', async state => new Image(client, await deepCopyImage(state, ref, options)))
+    return handleOf(this).call('deepCopy', async state => {
+      const source = await handleOf(this).current(state, options, { rereads: true })
+      return new Image(client, await deepCopyImage(source, ref, options))
+    })
   }
 }

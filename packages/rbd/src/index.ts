@@ -51,6 +51,7 @@ export type { NamespacedSnapshot, SnapshotNamespace } from './snapshot-namespace
 export type { ImageInfo } from './info.js'
 export type { LinkedImage } from './linked-images.js'
 export type { Mirroring } from './mirroring.js'
+export { FEATURES } from './header.js'
 export type { Feature } from './header.js'
 export type { Extent } from '@cephwire/rados/layout'
 export { stringifyJson } from '@cephwire/codec'

@@ -1,7 +1,7 @@
 /*
   Merging two consecutive diffs              src/tools/rbd/action/MergeDiff.cc
 */
-import { checkOptions } from '@cephwire/internal'
+import { checkArguments, checkOptions } from '@cephwire/internal'
 import { Banner, checkEnd, encodeName, encodeNumber, encodeRecord, readDiff } from './diff-format.js'
 import { endOf } from './extents.js'
 import { checkSource, isPath, streamError, withInput } from './input.js'
@@ -39,6 +39,8 @@ export async function mergeDiff(
   destination: Destination,
   options: MergeDiffOptions = {}
 ): Promise<void> {
+  // eslint-disable-next-line prefer-rest-params -- a rest parameter would appear in the public signature
+  checkArguments(arguments, 'mergeDiff', 'first, second, destination, { signal }')
   for (const source of [first, second]) checkSource(source, 'mergeDiff')
   const target = parseDestination(destination, 'mergeDiff')
   checkOptions(options, mergeDiffKinds, 'mergeDiff')
@@ -53,7 +55,7 @@ export async function mergeDiff(
 async function* merge(older: Input, newer: Input, progress: MergeDiffOptions['progress']): Exported {
   const first = await readDiff(older, 1)
   const second = await readDiff(newer, 1)
-  if (first.to !== second.from) {
+  if (first.to === undefined || first.to !== second.from) {
     const [end, start] = [first.to ?? 'HEAD', second.from ?? 'an empty image']
     throw streamError('EINVAL', `The first diff ends at ${end}, but the second starts at ${start}`)
   }

@@ -1,4 +1,4 @@
-import { checkInstance, checkOptions } from '@cephwire/internal'
+import { checkInstance, checkOptions, createMethodGroup, enforceSignatures } from '@cephwire/internal'
 import { bulkKinds, checkBulkOptions } from './bulk.js'
 import { contextOf, poolContextOf, runCall, runIteration } from './call.js'
 import { TrashSource, TrashState } from './cls-lifecycle.js'
@@ -17,6 +17,7 @@ import { findName } from './linked-images.js'
 import * as pools from './pools.js'
 import { removeImage } from './remove.js'
 import { renameImage } from './rename.js'
+import { configSignatures, groupsSignatures, rbdSignatures, trashSignatures } from './signatures.js'
 import { checkName, checkSize, parseImageName, parseImageSpec, parseNewImageSpec, parsePoolRef } from './spec.js'
 import { listKinds, Trash } from './trash.js'
 import { trashEntries } from './trash-entries.js'
@@ -61,6 +62,10 @@ export class Rbd {
   readonly config: Config
   readonly #rados: Rados
 
+  static {
+    enforceSignatures(this.prototype, 'rbd', rbdSignatures)
+  }
+
   /**
    * Creates an RBD client on a RADOS connection.
    * @throws TypeError unless `rados` is a client created by `@cephwire/rados`
@@ -68,9 +73,9 @@ export class Rbd {
   constructor(rados: Rados) {
     checkInstance(rados, 'openPool', 'a Rados, from connect() of @cephwire/rados', 'new Rbd')
     this.#rados = rados
-    this.trash = new Trash(rados)
-    this.config = new Config(rados)
-    this.groups = new Groups(rados)
+    this.trash = createMethodGroup(new Trash(rados), 'rbd.trash', trashSignatures)
+    this.config = createMethodGroup(new Config(rados), 'rbd.config', configSignatures)
+    this.groups = createMethodGroup(new Groups(rados), 'rbd.groups', groupsSignatures)
   }
 
   /**

@@ -4,8 +4,8 @@ import { describeExamples } from '@cephwire/tools/examples'
 import { expect } from 'chai'
 
 describe('@cephwire/rbd', () => {
-  it('@cephwire/rbd exports exactly Image, Rbd, mergeDiff and stringifyJson', () => {
-    expect(Object.keys(rbd).sort()).to.deep.equal(['Image', 'Rbd', 'mergeDiff', 'stringifyJson'])
+  it('@cephwire/rbd exports exactly FEATURES, Image, Rbd, mergeDiff and stringifyJson', () => {
+    expect(Object.keys(rbd).sort()).to.deep.equal(['FEATURES', 'Image', 'Rbd', 'mergeDiff', 'stringifyJson'])
   })
 
   it('@cephwire/rbd/nbd exports exactly serveNbd', () => {

@@ -39,6 +39,11 @@ describe('serveNbd() on the test cluster', () => {
     await rm(directory, { recursive: true })
   })
 
+  it('serveNbd(image, port) rejects with a TypeError that shows the right call', async () => {
+    const message = await serveNbd(undefined as never, 10809 as never).catch(String)
+    expect(message).to.match(/^TypeError: .*Write serveNbd\(image, \{ port, path \}\)$/)
+  })
+
   it('serveNbd() defaults to a read-only export on the loopback interface, even for a writable image', async () => {
     const { uri, address } = await serve(image)
     expect(uri).to.match(/^nbd:\/\/127\.0\.0\.1:\d+$/)

@@ -118,6 +118,7 @@ describe('the rbd_* options of Ceph', () => {
 
   itFollowsTheApiRules<Config>({
     name: 'Config',
+    checksArguments: true,
     subject: () => f.rbd.config,
     members: {
       list: {

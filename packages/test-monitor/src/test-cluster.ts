@@ -27,7 +27,7 @@ import {
 } from './options.js'
 import { formatConf, writeConfFiles } from './conf.js'
 import { join } from 'node:path'
-import { checkOptions, onAbort, optionError, setTimer } from '@cephwire/internal'
+import { checkArguments, checkOptions, onAbort, optionError, setTimer } from '@cephwire/internal'
 import { InFlight } from './connection/in-flight.js'
 import { parseSignature } from './command/signature.js'
 import { addSampleData } from './sample-data.js'
@@ -352,6 +352,8 @@ const hostText = (host: string): string => (host.includes(':') ? `[${host}]` : h
  * @throws TestMonitorError if a port is in use
  */
 export async function createTestCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
+  // eslint-disable-next-line prefer-rest-params -- a rest parameter would appear in the public signature
+  checkArguments(arguments, 'createTestCluster', '{ monitors, osds }')
   checkClusterOptions(options, 'createTestCluster')
   const monitors = planMonitors(options).map(plan => new TestMonitor(plan))
   let cluster: TestCluster | undefined
@@ -372,6 +374,8 @@ export async function createTestCluster(options: TestClusterOptions = {}): Promi
 
 /** Starts a cluster as {@link createTestCluster} does, by default with one monitor. */
 export async function createTestMonitor(options: TestClusterOptions = {}): Promise<TestCluster> {
+  // eslint-disable-next-line prefer-rest-params -- a rest parameter would appear in the public signature
+  checkArguments(arguments, 'createTestMonitor', '{ osds }')
   checkOptions(options, clusterOptionKinds, 'createTestMonitor')
   return createTestCluster({ ...options, monitors: options.monitors ?? 1 })
 }

@@ -52,8 +52,16 @@ describe('the API conventions in @cephwire/test-monitor', () => {
     name: 'test-monitor',
     subject: () => api,
     members: {
-      createTestCluster: { ...checked((_, options) => api.createTestCluster(options)), wire: ['state'] },
-      createTestMonitor: { ...checked((_, options) => api.createTestMonitor(options)), wire: ['state'] },
+      createTestCluster: {
+        checksArguments: true,
+        ...checked((_, options) => api.createTestCluster(options)),
+        wire: ['state']
+      },
+      createTestMonitor: {
+        checksArguments: true,
+        ...checked((_, options) => api.createTestMonitor(options)),
+        wire: ['state']
+      },
       formatJson: checked((_, options) => api.formatJson({}, options)),
       runTestMonitor: { exempt: 'settles only when its signal is aborted; covered by a test below' }
     }

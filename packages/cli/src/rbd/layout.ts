@@ -1,23 +1,10 @@
+import { FEATURES } from '@cephwire/rbd'
 import { UsageError } from '../errors.js'
 import { invalidArgumentError } from './target.js'
 import type { CreateOptions, Feature, QuiesceMode } from '@cephwire/rbd'
 import type { RbdFlags } from './arguments.js'
 
-const FEATURE_NAMES: readonly string[] = [
-  'layering',
-  'striping',
-  'exclusive-lock',
-  'object-map',
-  'fast-diff',
-  'deep-flatten',
-  'journaling',
-  'data-pool',
-  'operations',
-  'migrating',
-  'non-primary',
-  'dirty-cache'
-] satisfies Feature[]
-export const isFeature = (name: string): name is Feature => FEATURE_NAMES.includes(name)
+export const isFeature = (name: string): name is Feature => FEATURES.some(feature => feature === name)
 
 /** Creates the error for a flag whose value cannot be parsed, which makes `rbd` exit with 1. */
 export const invalidValueError = (flag: string): UsageError =>

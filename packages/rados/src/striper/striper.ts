@@ -1,11 +1,12 @@
 import { Readable } from 'node:stream'
 import { toBytes } from '@cephwire/codec'
-import { checkOptions, onAbort } from '@cephwire/internal'
+import { checkOptions, enforceSignatures, onAbort } from '@cephwire/internal'
 import { READER_IDLE_TIMEOUT_MS } from '../calls.js'
 import { ignoreErrno } from '../errors.js'
 import { listKinds } from '../list.js'
 import { contextOf, Pool } from '../pool.js'
 import { checkEncodingOptions, encodingKinds, offsetKinds, opKinds, rangeKinds } from '../pool-options.js'
+import { striperSignatures } from '../signatures.js'
 import { bufferOf } from '../steps/data.js'
 import { decoderOf, toUint64 } from '../steps/step.js'
 import { bufferLimit, rangeOf, rangeStreamKinds } from '../streams.js'
@@ -57,6 +58,10 @@ export interface StripedStat extends ObjectStat {
 export class Striper {
   readonly #pool: Pool
   readonly #layout: Layout
+
+  static {
+    enforceSignatures(this.prototype, 'striper', striperSignatures)
+  }
 
   /**
    * @param layout layout of new objects; existing objects keep theirs. Default: 4 MiB objects, stripe count 1

@@ -1,4 +1,4 @@
-import { checkInstance, checkOptions, optionError, systemClock } from '@cephwire/internal'
+import { checkArguments, checkInstance, checkOptions, optionError, systemClock } from '@cephwire/internal'
 import { isProtocolString } from './block-status.js'
 import { deviceOf } from './image-device.js'
 import { listen } from './server.js'
@@ -64,6 +64,8 @@ const MAX_PATH_BYTES = 103
  * @throws errors of `net.Server#listen()`, such as EADDRINUSE; TypeError or RangeError for an invalid option
  */
 export async function serveNbd(image: Image, options: ServeNbdOptions = {}): Promise<NbdServer> {
+  // eslint-disable-next-line prefer-rest-params -- a rest parameter would appear in the public signature
+  checkArguments(arguments, 'serveNbd', 'image, { port, path }')
   checkInstance(image, 'listExtents', 'an Image, from rbd.open()', 'serveNbd')
   checkOptions(options, serveKinds, 'serveNbd')
   const wrong = wrongValue(image, options)

@@ -17,8 +17,9 @@ import type { Cluster } from '@cephwire/tools/ceph'
 
 const SIZE = 2 ** 20
 
-/** Returns a diff without snapshots and data, to an image of size 0. */
-const emptyDiff = (): Readable => Readable.from([Buffer.from('rbd diff v1\ns\0\0\0\0\0\0\0\0e')])
+/** Returns a diff without data, to an image of size 0, that starts with the given snapshot records. */
+const emptyDiff = (snapshots = ''): Readable =>
+  Readable.from([Buffer.from(`rbd diff v1\n${snapshots}s\0\0\0\0\0\0\0\0e`)])
 
 const rejectionOf = (promise: Promise<unknown>): Promise<unknown> =>
   promise.then(
@@ -65,17 +66,21 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
       subject: () => api,
       members: {
         stringifyJson: { call: ({ stringifyJson }) => stringifyJson(image.snapshots), options: 'none' },
-        mergeDiff: { call: ({ mergeDiff }, options) => mergeDiff(emptyDiff(), emptyDiff(), discard, options) }
+        mergeDiff: {
+          call: ({ mergeDiff }, options) =>
+            mergeDiff(emptyDiff('t\x01\0\0\0s'), emptyDiff('f\x01\0\0\0s'), discard, options)
+        }
       }
     })
 
     itFollowsTheApiRules<Rbd>({
       name: 'Rbd',
+      checksArguments: true,
       subject: () => rbd,
       members: {
         list: { call: (rbd, options) => rbd.list('other', options), refused: ['ENOENT', rbd => rbd.list('none')] },
-        trash: 'property',
-        config: 'property',
+        trash: 'methods',
+        config: 'methods',
         initPool: {
           call: (rbd, options) => rbd.initPool('other', options),
           refused: ['ENOENT', rbd => rbd.initPool('none')]
@@ -98,7 +103,7 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
             rbd.rename((await rbd.create(`other/api/${unique()}`, SIZE)).spec, unique(), options),
           refused: ['EEXIST', rbd => rbd.rename(image.spec, 'base')]
         },
-        groups: 'property',
+        groups: 'methods',
         listNamespaces: { call: (rbd, options) => rbd.listNamespaces('other', options) },
         open: {
           call: (rbd, options) => rbd.open(image.spec, options),
@@ -117,6 +122,7 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
 
     itFollowsTheApiRules<Image>({
       name: 'Image',
+      checksArguments: true,
       cephNames: ['deepCopy'],
       subject: () => image,
       members: {
@@ -267,6 +273,18 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
         },
         exportDiffTo: { call: (image, options) => image.exportDiffTo(discard, options) }
       }
+    })
+
+    it('rbd.open(pool, name), image.read(offset, length) and image.export(path) each say what to write instead', async () => {
+      const untyped = (object: object, method: string, ...args: unknown[]): Promise<unknown> =>
+        Reflect.apply(Reflect.get(object, method) as () => Promise<unknown>, object, args)
+      expect(String(await rejectionOf(untyped(rbd, 'open', 'other', 'web')))).to.include("Write rbd.open('pool/image")
+      expect(String(await rejectionOf(untyped(image, 'read', 0, 512)))).to.include('Write image.read({ offset, length')
+      for (const destination of ['web.img', pathToFileURL('web.img'), process.stdout]) {
+        expect(() => untyped(image, 'export', destination)).to.throw(TypeError, 'image.exportTo(path)')
+      }
+      const surplus = await rejectionOf(untyped(api, 'mergeDiff', emptyDiff(), emptyDiff(), discard, 'out'))
+      expect(String(surplus)).to.include('Write mergeDiff(first, second, destination')
     })
 
     it('rbd.open() accepts a Pool object, a pool name or a pool ID, and never treats a string as an ID', async () => {
