@@ -22,7 +22,7 @@ export interface CommandLine {
 /**
  * Splits the remaining arguments of a `ceph` command line into Ceph configuration options and the command to run.
  * @throws ConfigError for an option without a value
- * @throws UsageError for a misspelled `--proxy`
+ * @throws UsageError for a misspelled or misplaced `--proxy`
  */
 export async function commandLine(flags: Flags): Promise<CommandLine> {
   // Options after `injectargs` are meant for a daemon.
@@ -31,6 +31,7 @@ export async function commandLine(flags: Flags): Promise<CommandLine> {
   const { overrides, rest } = await parseCephArgs([...flags.connection, ...flags.rest.slice(0, end)])
   rejectMisspelledProxy([...rest, ...flags.rest.slice(end)])
   const args = [...withoutDashes(rest), ...withoutDashes(flags.rest.slice(end))]
+  rejectMisplacedProxy(flags, args)
   return { flags, overrides, args: flags.status ? ['status', ...args] : args }
 }
 
@@ -54,6 +55,34 @@ function rejectMisspelledProxy(args: readonly string[]): void {
       throw new UsageError(`unknown flag ${flag!}; did you mean --proxy?`)
     }
   }
+}
+
+/** Pattern for a SOCKS URL, alone or as the value of a word such as `proxy=`. */
+const SOCKS_ARGUMENT = /^(?:[\w-]+[=:])?socks\w{0,2}:\/\//i
+/** Pattern for the start of a URL or of `HOST:PORT`. */
+const PROXY_ADDRESS = /^\w+:\/\/|^\S{1,256}:\d+$/
+/** Pattern for commands whose purpose is to store arbitrary text, such as the proxy of a manager module. */
+const STORES_TEXT = /^(?:config set|config-key (?:set|put))$/
+
+/**
+ * Rejects a proxy that would be taken as an argument or as the value of another flag, as in `fsid proxy URL` or `fsid --
+ * --proxy URL`. Such a command would connect directly. With an explicit `--proxy`, all arguments are taken literally.
+ * @throws UsageError
+ */
+export function rejectMisplacedProxy({ proxy }: Pick<Flags, 'proxy'>, args: readonly string[]): void {
+  if (proxy !== undefined) return
+  const storesText = STORES_TEXT.test(args.slice(0, 2).join(' '))
+  const isMisplaced = args.some((arg, i) => {
+    if (/^--proxy(?:=|$)/.test(arg)) return true
+    if (storesText) return false
+    const address = arg === 'proxy' ? args[i + 1] : /^proxy=(.*)/.exec(arg)?.[1]
+    return SOCKS_ARGUMENT.test(arg) || PROXY_ADDRESS.test(address ?? '')
+  })
+  if (!isMisplaced) return
+  throw new UsageError(
+    'a proxy is given as an argument or as the value of another flag: put --proxy URL first on the command line. ' +
+      'To pass the argument as it is, put --proxy none first'
+  )
 }
 
 /** Removes the first `--` from a command line. It only marks the end of the flags and is not a command argument. */

@@ -145,7 +145,10 @@ describe('--proxy and ALL_PROXY', () => {
     'socks5://me:hunter2@host:1080',
     'http://me:hunter2@host:3128',
     'socks5://me:open sesame@host:1080',
-    'https://me:open s/es@me@proxy.example.com'
+    'https://me:open s/es@me@proxy.example.com',
+    'me:hunter2@host',
+    'me:hunter2@host:1080',
+    'me:open sesame@host'
   ]) {
     it(`cephwire never prints the password of the URL ${url}, regardless of where the URL appears on the command line`, async () => {
       const flags = ['-c', '-k', '-K', '-m', '-n', '--id', '--cluster', '-f', '-i', '--ms-mode', '--fsid', '--proxy']
@@ -158,7 +161,11 @@ describe('--proxy and ALL_PROXY', () => {
         'rados URL',
         'rados lspools URL',
         'rbd URL',
-        'rbd ls URL'
+        'rbd ls URL',
+        'rbd info URL',
+        'rados -p URL ls',
+        'rados -p data stat URL',
+        '--proxy none fsid URL'
       ]
       for (const line of lines) {
         const io = fakeIo({ env: { CEPH_CONF: conf } })
@@ -171,7 +178,7 @@ describe('--proxy and ALL_PROXY', () => {
     })
   }
 
-  it('a misspelled --proxy is rejected before any connection is made', async () => {
+  it('a misspelled or misplaced --proxy is rejected before any connection is made', async () => {
     let connections = 0
     const server = createServer(socket => {
       connections++
@@ -195,10 +202,33 @@ describe('--proxy and ALL_PROXY', () => {
         }
       }
       expect(await cephwire(`${monitor} status`, { CEPH_ARGS: `--prox ${proxy.url}` })).to.include({ code: 2 })
+      for (const line of [
+        'fsid proxy URL',
+        'fsid proxy=URL',
+        'fsid proxy 127.0.0.1:1080',
+        'fsid URL',
+        'fsid -- --proxy URL',
+        'fsid -- --proxy=URL',
+        'config set global a -- --proxy URL',
+        'tell osd.0 injectargs -- --proxy URL',
+        'rados -p --proxy=URL ls',
+        'rados -p --proxy URL ls',
+        'rados -p data stat -- --proxy=URL',
+        'rbd -p --proxy=URL ls',
+        'rbd ls URL'
+      ]) {
+        const { stderr } = await cephwire(`${monitor} ${line.replace('URL', proxy.url)}`)
+        expect(stderr, line).to.include('put --proxy URL first')
+      }
       expect(connections).to.equal(0)
     } finally {
       server.close()
     }
+  })
+
+  it('a SOCKS URL is a valid argument of `config-key set`, and of any command with an explicit --proxy', async () => {
+    expect(await cephwire(`config-key set proxy ${DEAD_PROXY}`)).to.include({ code: 0 })
+    expect(await cephwire(`--proxy none rados -p data setxattr x proxy ${DEAD_PROXY}`)).to.include({ code: 0 })
   })
 
   it('cephwire rejects the proxy flags of tools such as curl instead of ignoring them and connecting directly', async () => {

@@ -1,4 +1,4 @@
-import { commandLine } from '../client.js'
+import { commandLine, rejectMisplacedProxy } from '../client.js'
 import { UsageError } from '../errors.js'
 import { isManagerCommand, startsWithWords } from '../own-commands.js'
 import { msModes, parseFlags } from './flags.js'
@@ -107,6 +107,7 @@ export async function parseToolLine<ValueFlags extends Spellings, BooleanFlags e
   const cephFlags = typeof connectTimeout === 'string' ? [`${CONNECT_TIMEOUT}=${connectTimeout}`] : []
   if (typeof proxy === 'string') cephFlags.push(`${PROXY}=${proxy}`)
   const line = await commandLine({ ...parseFlags(cephFlags), rest: others })
+  rejectMisplacedProxy(line.flags, [...Object.values(flags).map(String), ...argv.slice(end + 1)])
   // A negative number is a value.
   const unknownFlag = line.args.find(arg => /^-[^\d]/.test(arg))
   if (unknownFlag !== undefined) {

@@ -1,4 +1,5 @@
 import {
+  ArgumentError,
   CommandFlag,
   commandToJson,
   parseDescriptions,
@@ -9,6 +10,7 @@ import {
 } from '@cephwire/commands/words'
 import { MonTimeoutError } from '@cephwire/mon-client'
 import { GET_DESCRIPTIONS } from '../commands/endpoint.js'
+import { cut } from '../terminal/escape.js'
 import { toolResult, errorResult } from './tool-result.js'
 import { isPermitted, permit, settingsCommands } from './allowlist.js'
 import { settings } from './settings.js'
@@ -24,6 +26,11 @@ const NO_MANAGER =
 const LOST_MANAGER =
   'is a manager command, and the manager may be down: the monitors detect that only after 30 seconds. cluster_state ' +
   'shows what the monitors report.'
+
+/** Maximum size of a command with its named arguments, in characters. */
+const MAX_COMMAND_LENGTH = 16_384
+/** Maximum number of words in a command. Validation blocks the event loop, for a time that is quadratic in this number. */
+const MAX_COMMAND_WORDS = 1024
 
 type Client = Pick<MonClient, 'command'>
 
@@ -46,8 +53,8 @@ export async function runCommand(
   input: CephToolInput,
   signal: AbortSignal
 ): Promise<ToolResult> {
-  const descriptions = await describe(client, signal)
-  const found = validateCommand(descriptions, toArgv(input))
+  const argv = toArgv(input)
+  const found = validateCommand(await describe(client, signal), argv)
   if (found.command === undefined)
     return errorResult(`${found.advice.join('\n')}\nceph_commands lists the available commands and their usage.`)
   // No explicit `plain` format: some mgr module commands do not support it, and default to JSON.
@@ -90,16 +97,26 @@ async function describe(client: Client, signal: AbortSignal): Promise<readonly C
 
 /**
  * Converts the input of the `ceph` MCP tool to an argv array.
- * @throws ArgumentError for an unterminated quote
+ * @throws ArgumentError for an unterminated quote, a command that is too long, or an argument that has no text form
  */
 function toArgv({ command, arguments: more = {} }: CephToolInput): readonly string[] {
+  const tooLong = (limit: string): Error => new ArgumentError(`The command with its arguments has more than ${limit}`)
+  if (command.length > MAX_COMMAND_LENGTH) throw tooLong(`${MAX_COMMAND_LENGTH} characters`)
   const [first, ...rest] = shellWords(command)
   const words = first === 'ceph' || first === undefined ? rest : [first, ...rest]
-  const named = Object.entries(more).flatMap(([name, value]) =>
-    // A boolean flag needs the form `--name=value`, whereas an empty value must be a separate argument.
-    [value].flat().flatMap(one => (typeof one === 'boolean' ? [`--${name}=${one}`] : [`--${name}`, String(one)]))
-  )
-  return [...words, ...named]
+  const named = Object.entries(more).flatMap(([name, value]) => [value].flat().flatMap(one => namedArgument(name, one)))
+  const argv = [...words, ...named]
+  if (argv.length > MAX_COMMAND_WORDS) throw tooLong(`${MAX_COMMAND_WORDS} words`)
+  if (argv.reduce((sum, word) => sum + word.length, 0) > MAX_COMMAND_LENGTH)
+    throw tooLong(`${MAX_COMMAND_LENGTH} characters`)
+  return argv
+}
+
+function namedArgument(name: string, value: unknown): readonly string[] {
+  // A boolean flag needs the form `--name=value`, whereas an empty value must be a separate argument.
+  if (typeof value === 'boolean') return [`--${name}=${value}`]
+  if (typeof value === 'string' || typeof value === 'number') return [`--${name}`, String(value)]
+  throw new ArgumentError(`The argument "${cut(name)}" must be a string, a number, a boolean or an array of these`)
 }
 
 /** Reduces the indentation of Ceph's JSON output from four spaces to one, to save LLM tokens. */

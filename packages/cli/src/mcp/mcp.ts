@@ -3,11 +3,15 @@ import { onAbort } from '@cephwire/internal'
 import { warnAboutKey } from '../client.js'
 import { messageOf, ExitCode, OutputError, UsageError } from '../errors.js'
 import { printStderr } from '../io.js'
+import { cut } from '../terminal/escape.js'
 import { version } from '../version.js'
 import { Cluster } from './cluster.js'
 import { instructions, registerTools } from './tools.js'
 import type { CommandLine } from '../client.js'
 import type { Io } from '../io.js'
+
+/** Maximum length of a protocol error on stderr, in characters. The SDK quotes whole messages. */
+const MAX_REPORT_LENGTH = 500
 
 /**
  * Runs `cephwire mcp`, a Model Context Protocol server on stdin and stdout, until stdin closes or `io.signal` is
@@ -23,7 +27,9 @@ export async function mcpCommand(line: CommandLine, io: Io): Promise<number> {
   const output = writable(io)
   const transport = new sdk.StdioServerTransport(input, output)
   const report = (error: Error): void => {
-    if (!io.signal.aborted) void printStderr(io, `mcp: ${messageOf(error)}`)
+    // The message of a ZodError lists the mismatches with every JSON-RPC message type, on about 90 lines.
+    const text = error.name === 'ZodError' ? 'ignored a message that is not valid JSON-RPC' : messageOf(error)
+    if (!io.signal.aborted) printStderr(io, `mcp: ${cut(text, MAX_REPORT_LENGTH)}`).catch(() => undefined)
   }
   const serve = (): InstanceType<typeof sdk.McpServer> => {
     const server = new sdk.McpServer({ name: 'cephwire', version: version() }, { instructions })
@@ -41,10 +47,12 @@ export async function mcpCommand(line: CommandLine, io: Io): Promise<number> {
     onAbort(io.signal, end)
     if (io.signal.aborted) end()
   })
+  // The transport also closes if stdin fails or a message exceeds its buffer.
+  const isOrderly = input.readableEnded || io.signal.aborted
   input.destroy()
   await cluster.close()
   if (output.errored !== null) throw new OutputError(output.errored)
-  return ExitCode.Ok
+  return isOrderly ? ExitCode.Ok : ExitCode.Failed
 }
 
 /** Wraps stdout in the `Writable` that the MCP SDK requires. */
@@ -53,5 +61,5 @@ function writable({ stdout }: Io): Writable {
     write(chunk: Uint8Array, _, written) {
       stdout.write(chunk, written)
     }
-  })
+  }).setMaxListeners(0) // The SDK adds two listeners for each reply that waits for a drain.
 }

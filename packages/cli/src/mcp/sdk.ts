@@ -4,4 +4,4 @@
 */
 export { McpServer } from '@modelcontextprotocol/server'
 export { StdioServerTransport, serveStdio } from '@modelcontextprotocol/server/stdio'
-export { enum as oneOf, int, looseObject, number, object, string } from 'zod/v4'
+export { enum as oneOf, int, looseObject, number, object, strictObject, string } from 'zod/v4'

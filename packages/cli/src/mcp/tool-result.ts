@@ -1,5 +1,5 @@
-import { redactKeys } from '@cephwire/codec'
 import { failureOf, kindOf, withoutErrnoText } from '../errors.js'
+import { redactSecrets } from '../redact.js'
 import { cut, escapeText } from '../terminal/escape.js'
 import type { Stage } from '../errors.js'
 
@@ -78,9 +78,9 @@ export function failureResult(error: unknown, stage: Stage): ToolResult {
 }
 
 /**
- * Escapes control characters and redacts cephx keys in the text of an MCP tool result. Even an allowlisted Ceph command
- * can print a key, for example inside a log line.
+ * Escapes control characters and redacts cephx keys and URL credentials in the text of an MCP tool result. Even an
+ * allowlisted Ceph command can print a secret, for example inside a log line.
  */
 function sanitize(text: string): string {
-  return redactKeys(escapeText(text))
+  return redactSecrets(escapeText(text))
 }

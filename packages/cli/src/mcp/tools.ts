@@ -28,6 +28,10 @@ const DEADLINE_MS = 45_000
 const FIRST_REPORTS_TIMEOUT_MS = 8000
 /** Maximum value of the `wait` argument of the `cluster_changes` MCP tool. */
 const MAX_WAIT_SECONDS = 30
+/** Maximum length of the `contains` argument of the MCP tools, in characters. */
+const MAX_FILTER_LENGTH = 1024
+/** Maximum number of MCP tool calls in flight. Each can hold a reply of many megabytes, or a connection to every daemon. */
+export const MAX_CALLS_IN_FLIGHT = 32
 /** Size of the `cephwire top` screen that the `cluster_state` MCP tool renders as text. */
 const SCREEN = { columns: 220, rows: 160, colour: false }
 
@@ -37,19 +41,34 @@ const SCREEN = { columns: 220, rows: 160, colour: false }
  * and can look up unfamiliar commands with the `ceph_commands` tool.
  */
 export function registerTools(server: Server, sdk: Sdk, cluster: Cluster, line: CommandLine, io: Io): void {
-  const { int, looseObject, number, object, oneOf, string } = sdk
+  const { int, looseObject, number, object, oneOf, strictObject, string } = sdk
   const annotations = { readOnlyHint: true, openWorldHint: false }
   const paging = {
-    contains: string().optional().describe('Return only lines that contain this text (case-insensitive)'),
+    contains: string()
+      .max(MAX_FILTER_LENGTH)
+      .optional()
+      .describe('Return only lines that contain this text (case-insensitive)'),
     from_line: int().min(1).optional().describe('First line to return, starting at 1')
   }
 
-  const withToolDeadline = (
+  let callsInFlight = 0
+  const withToolLimits = async (
     signal: AbortSignal,
     run: (signal: AbortSignal) => Promise<ToolResult>
   ): Promise<ToolResult> => {
+    if (callsInFlight >= MAX_CALLS_IN_FLIGHT) {
+      return errorResult(`Error: ${MAX_CALLS_IN_FLIGHT} calls are in flight. Wait for their results, then call again`)
+    }
     const onTimeout = (): Error => new Error(`Timed out after ${DEADLINE_MS / 1000} seconds`)
-    return withDeadline({ clock: systemClock, timeout: DEADLINE_MS, onTimeout, signals: [signal, io.signal] }, run)
+    callsInFlight++
+    try {
+      return await withDeadline(
+        { clock: systemClock, timeout: DEADLINE_MS, onTimeout, signals: [signal, io.signal] },
+        run
+      )
+    } finally {
+      callsInFlight--
+    }
   }
   const withCluster = async (
     signal: AbortSignal,
@@ -57,7 +76,7 @@ export function registerTools(server: Server, sdk: Sdk, cluster: Cluster, line: 
   ): Promise<ToolResult> => {
     let stage: 'connect' | 'command' = 'connect'
     try {
-      return await withToolDeadline(signal, async signal => {
+      return await withToolLimits(signal, async signal => {
         const connected = await cluster.connected(signal)
         stage = 'command'
         return use(connected, signal)
@@ -75,7 +94,7 @@ export function registerTools(server: Server, sdk: Sdk, cluster: Cluster, line: 
         'Cluster overview from the monitors: health with details, monitors and quorum, manager, down OSDs, PG states, ' +
         'recovery, capacity, client I/O, pools (busiest first) and the tail of the cluster log. Works without a manager ' +
         'and without a quorum, and marks stale data. Times are local.',
-      inputSchema: object(paging),
+      inputSchema: strictObject(paging),
       annotations
     },
     (paging, { mcpReq }) =>
@@ -98,7 +117,7 @@ export function registerTools(server: Server, sdk: Sdk, cluster: Cluster, line: 
         'Recent changes reported by the monitors: health checks, OSDs, pools, flags, monitors, managers, file systems and ' +
         'gateways. Each change has a sequence number. To follow the cluster, call again with the last number as "after" ' +
         'and a timeout in seconds as "wait".',
-      inputSchema: object({
+      inputSchema: strictObject({
         after: int()
           .min(0)
           .optional()
@@ -131,7 +150,7 @@ export function registerTools(server: Server, sdk: Sdk, cluster: Cluster, line: 
         'Runs a read-only Ceph command, like the ceph CLI. Useful commands: "health detail", "osd df tree", ' +
         '"osd tree", "df detail", "osd pool ls detail", "pg dump_stuck", "pg ls-by-osd osd.1", "osd perf", "fs status", ' +
         '"crash ls", "log last 100", "versions", "orch ps". Commands that modify the cluster or print secrets are denied.',
-      inputSchema: object({
+      inputSchema: strictObject({
         command: string().describe('Command line without the leading "ceph", such as "osd pool get rbd size"'),
         // Some AI assistants cannot handle a stricter schema. The cluster's command description validates the
         // arguments.
@@ -154,7 +173,7 @@ export function registerTools(server: Server, sdk: Sdk, cluster: Cluster, line: 
       title: 'Read-only commands',
       description:
         'Lists the commands that the ceph tool can run on this cluster, with their arguments. Filter with "contains".',
-      inputSchema: object(paging),
+      inputSchema: strictObject(paging),
       annotations
     },
     (paging, { mcpReq }) => withCluster(mcpReq.signal, ({ client }, signal) => listCommands(client, paging, signal))
@@ -172,7 +191,7 @@ export function registerTools(server: Server, sdk: Sdk, cluster: Cluster, line: 
     },
     async (_, { mcpReq }) => {
       try {
-        return await withToolDeadline(mcpReq.signal, async signal => {
+        return await withToolLimits(mcpReq.signal, async signal => {
           const { doctorReport } = await import('../doctor/doctor.js')
           return toolResult(await doctorReport(line, { env: io.env, signal }))
         })

@@ -1,7 +1,9 @@
+import { PassThrough } from 'node:stream'
 import { run } from '@cephwire/cli'
 import { CommandFlag, createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { MAX_RESULT_LENGTH } from '../../src/mcp/tool-result.js'
+import { MAX_CALLS_IN_FLIGHT } from '../../src/mcp/tools.js'
 import { temporaryDirectory } from '../support/files.js'
 import { fakeIo } from '../support/io.js'
 import { Assistant } from '../support/mcp.js'
@@ -195,6 +197,51 @@ describe('cephwire mcp', function () {
     expect(log.text).to.include('a client wrote (a key, hidden) into the log')
     for (const tool of ['cluster_state', 'cluster_changes', 'ceph_commands', 'doctor']) await assistant.call(tool)
     expect(assistant.transcript).to.not.include(key)
+  })
+
+  it('the MCP server redacts the credentials of a URL, and `contains` cannot probe for them', async () => {
+    cluster.log('cannot sync to https://bob:sesame@s3.example')
+    expect((await assistant.call('ceph', { command: 'log last 1' })).text).to.include('https://***@s3.example')
+    expect((await assistant.call('ceph', { command: 'log last 1', contains: 'ses' })).text).to.include('has 0 lines')
+  })
+
+  it('the MCP tools reject an unknown, malformed or oversized argument', async () => {
+    const cases: readonly (readonly [tool: string, args: Record<string, unknown>, message: string])[] = [
+      ['ceph', { command: 'fsid', fromline: 2 }, 'fromline'],
+      ['ceph_commands', { filter: 'osd' }, 'filter'],
+      ['cluster_state', { filter: 'osd' }, 'filter'],
+      ['cluster_changes', { since: 1 }, 'since'],
+      ['ceph', { command: 'fsid', contains: 'a'.repeat(2000) }, '1024'],
+      ['ceph', { command: 'mon metadata', arguments: { id: { toString: 1 } } }, '"id" must be a string'],
+      ['ceph', { command: 'mon metadata', arguments: { id: null } }, '"id" must be a string'],
+      ['ceph', { command: `mon metadata ${'a'.repeat(20_000)}` }, 'more than 16384 characters'],
+      ['ceph', { command: 'mon metadata', arguments: { id: 'a'.repeat(20_000) } }, 'more than 16384 characters'],
+      ['ceph', { command: 'osd tree', arguments: { states: Array(2000).fill('up') } }, 'more than 1024 words']
+    ]
+    for (const [tool, args, message] of cases) {
+      const { text, isError } = await assistant.call(tool, args)
+      expect(text).to.include(message)
+      expect(isError, message).to.equal(true)
+    }
+  })
+
+  it('the MCP server rejects calls beyond its concurrency limit, and accepts calls again afterwards', async () => {
+    const fsid = (): ReturnType<Assistant['call']> => assistant.call('ceph', { command: 'fsid' })
+    const results = await Promise.all(Array.from({ length: 2 * MAX_CALLS_IN_FLIGHT }, fsid))
+    expect(results.filter(({ isError }) => !isError).length).to.be.at.least(MAX_CALLS_IN_FLIGHT)
+    expect(results.find(({ isError }) => isError)?.text).to.include('calls are in flight')
+    expect(await fsid()).to.include({ isError: false })
+  })
+
+  it('`cephwire mcp` reports an invalid JSON-RPC message on one line, and exits with 1 after an oversized message', async () => {
+    const invalid = fakeIo({ stdin: Buffer.from('null\n') })
+    expect(await run(['-c', conf, 'mcp'], invalid)).to.equal(0)
+    expect(invalid.stderr.text()).to.equal('mcp: ignored a message that is not valid JSON-RPC\n')
+    const oversized = fakeIo()
+    const stdin = new PassThrough()
+    stdin.write(Buffer.alloc(11 * 2 ** 20, 'x'))
+    expect(await run(['-c', conf, 'mcp'], { ...oversized, stdin })).to.equal(1)
+    expect(oversized.stderr.text()).to.include('exceeded maximum size')
   })
 
   it('`cephwire mcp` serves requests over stdio when run as a child process', async () => {
