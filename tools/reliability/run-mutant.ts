@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
+import { mocha } from '../workspace.mjs'
 import { root } from './repository-copy.js'
 
 /** One-line mutation, and the tests that must detect it. */
@@ -26,7 +27,6 @@ export function expectCodeOnce({ what, file, code }: Mutant): void {
 const hook = pathToFileURL(join(import.meta.dirname, 'mutate.mjs')).href
 /** Test timeout in milliseconds. With a check removed, a test may wait for an error that never comes. */
 const TEST_TIMEOUT_MS = '10000'
-const mocha = join(root, 'node_modules/mocha/bin/mocha.js')
 
 /** The part of Mocha's JSON report that these tests read. */
 interface MochaReport {
