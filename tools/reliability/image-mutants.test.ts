@@ -62,6 +62,12 @@ const mutants: readonly ImageMutant[] = [
     'remove.ts',
     ['pool.remove(objectMapOid(header.id, id), options)', 'Promise.resolve()'],
     /no object is left/
+  ),
+  mutant(
+    'the removal of a snapshot does not release its ID',
+    'remove.ts',
+    ['rados.mon.pools.removeSelfManagedSnapshot(image.data.id, id, options)', 'Promise.resolve()'],
+    /no clone is left/
   )
 ]
 

@@ -20,9 +20,9 @@ export interface RbdOpTrace {
   readonly namespace: string
   /** Image spec, `pool/[namespace/]image[@snapshot]`; absent for a pool listing. */
   readonly image?: string
-  /** Start of the requested range, for `read` and `createReadStream`. */
+  /** Start of the requested range, for reads, writes and discards. */
   readonly offset?: number
-  /** Length of the requested range in bytes, clipped to the end of the image. */
+  /** Length of the requested range in bytes. A read is clipped to the end of the image. */
   readonly length?: number
   /** Return value of the traced method, set by `diagnostics_channel` on success. */
   readonly result?: unknown

@@ -6,11 +6,11 @@ import { cloneImage, INTERNAL_METADATA_PREFIX } from './clone.js'
 import { SnapshotKind } from './cls-rbd.js'
 import { createImage } from './create.js'
 import { diffSince, ownExtents } from './diff-iterate.js'
-import { withSubject } from './errors.js'
+import { imageError, withSubject } from './errors.js'
 import { toRead } from './export.js'
 import { endOf } from './extents.js'
 import { flatten } from './flatten.js'
-import { readMetadata } from './header.js'
+import { headerOid, readMetadata } from './header.js'
 import { checkReadable, findSnapshot, imageAt, openParent } from './image-ctx.js'
 import { copyPieces, ImageReader } from './image-reader.js'
 import { resizeTo } from './import-diff.js'
@@ -32,7 +32,7 @@ import type { ParsedImage } from './spec.js'
 export interface DeepCopyOptions extends CopyOptions {
   /**
    * Whether a deep copy of a clone includes the data inherited from the parent image. If false, the copy is a clone of
-   * the same parent. Default: false.
+   * the same parent. Default: false, unless the parent snapshot has been removed and therefore accepts no new clones.
    */
   readonly flatten?: boolean | undefined
 }
@@ -64,7 +64,7 @@ async function copyViews(
   checkReadable(source)
   const views: readonly SnapshotView[] = [...snapshots, source.view]
   const oldest = views[0]!
-  const isClone = options.flatten !== true && oldest.overlap > 0
+  const isClone = oldest.overlap > 0 && (await keepsParent(source, options))
   const entries = await readMetadata(source.pool, source.header.id, op)
   const metadata = entries.filter(([key]) => !key.startsWith(INTERNAL_METADATA_PREFIX))
   const location = await createCopy(source, spec, isClone ? undefined : oldest.size, options)
@@ -92,6 +92,19 @@ async function copyViews(
     }
     progress?.(1)
   })
+}
+
+/**
+ * Returns whether the copy of a clone is to be a clone of the same parent. OSDs refuse new clones of a trashed snapshot.
+ * @throws RadosError with ENOENT if the parent snapshot is in the trash and `flatten` is false
+ */
+async function keepsParent(source: ImageCtx, { flatten, signal, timeout }: DeepCopyOptions): Promise<boolean> {
+  if (flatten === true) return false
+  const parent = await openParent(source, { signal, timeout })
+  if (findSnapshot(parent, parent.view.id).kind !== SnapshotKind.Trash) return true
+  if (flatten === undefined) return false
+  const why = 'The parent snapshot has been removed and accepts no new clones: flatten the copy'
+  throw imageError('ENOENT', source.pool, headerOid(source.header.id), why)
 }
 
 /**

@@ -90,7 +90,9 @@ export async function verifyBase(
   }
 
   // Relative to an empty image, data that a clone inherits from its parent also counts as changed.
-  const changes = diffSince(head, from?.id ?? 0n, options)
+  // An interrupted shrink exposes a clone's parent in the range that the diff cuts off.
+  const length = head.view.overlap > diff.size ? diff.size : Infinity
+  const changes = diffSince(head, from?.id ?? 0n, { ...options, length })
   for await (const batch of contentOf(head, changes, options)) {
     const before: Content[] = []
     if (from !== undefined)

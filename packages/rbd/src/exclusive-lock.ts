@@ -33,10 +33,12 @@ export interface LockedImage {
   readonly id: string
 }
 
-const cookieOf = (watch: bigint): string => `auto ${watch}`
+/** Returns the lock cookie that belongs to a watch on the image header. */
+export const cookieOf = (watch: bigint): string => `auto ${watch}`
 const headerAssertion = (watch: bigint): Uint8Array =>
   encode(assertInput, { name: LOCK_NAME, type: EXCLUSIVE, cookie: cookieOf(watch), tag: TAG })
-const MAP_ASSERTION = encode(assertInput, { name: LOCK_NAME, type: EXCLUSIVE, cookie: '', tag: '' })
+const mapAssertion = (watch: bigint): Uint8Array =>
+  encode(assertInput, { name: LOCK_NAME, type: EXCLUSIVE, cookie: cookieOf(watch), tag: '' })
 
 const asserting = (op: WriteOp, input: Uint8Array): WriteOp =>
   op.exec('lock', 'assert_locked', input) as unknown as WriteOp
@@ -48,8 +50,12 @@ const asserting = (op: WriteOp, input: Uint8Array): WriteOp =>
 export const lockedHeaderOp = (pool: Pool, id: string, watch: bigint): WriteOp =>
   asserting(pool.writeOp(headerOid(id)), headerAssertion(watch))
 
-/** Returns a write op on HEAD's object map that fails with EBUSY unless this client has locked the map. */
-export const lockedMapOp = (pool: Pool, id: string): WriteOp => asserting(pool.writeOp(objectMapOid(id)), MAP_ASSERTION)
+/**
+ * Returns a write op on HEAD's object map that fails with EBUSY unless this client has locked the map under the given
+ * watch cookie.
+ */
+export const lockedMapOp = (pool: Pool, id: string, watch: bigint): WriteOp =>
+  asserting(pool.writeOp(objectMapOid(id)), mapAssertion(watch))
 
 /**
  * Checks that this client still holds the exclusive lock under the given watch cookie. Returns a LockLostError if it
@@ -81,11 +87,13 @@ const ignoreBusy = (error: unknown): undefined => {
  * Tries to acquire the exclusive lock, breaking it if the owner is dead. If a live client holds it, returns that owner.
  *
  * @param watch cookie of this client's watch on the header
+ * @param fenceOwn called before a lock of this client is broken, since a client does not blocklist itself
  * @throws RadosError with EROFS if an advisory lock is held on the image
  */
 export async function tryLock(
   image: LockedImage,
   watch: bigint,
+  fenceOwn: (locker: Locker) => Promise<void>,
   options: OpOptions
 ): Promise<{ readonly lock: ObjectLock } | { readonly owner: Locker }> {
   const { rados, pool } = image
@@ -102,8 +110,9 @@ export async function tryLock(
     }
     // An earlier attempt to release the lock under this watch cookie may have failed.
     const isOwn = owner.client === rados.mon.globalId && owner.cookie === request.cookie
-    if (isOwn || (await isDead(image, owner, options))) await breakLock(rados, pool, oid, owner, options)
-    else return { owner }
+    if (!isOwn && !(await isDead(image, owner, options))) return { owner }
+    if (owner.client === rados.mon.globalId) await fenceOwn(owner)
+    await breakLock(rados, pool, oid, owner, options)
   }
 }
 
@@ -125,13 +134,23 @@ export async function breakLock(
   { signal, timeout }: OpOptions
 ): Promise<void> {
   const addr = formatEntityAddr({ ...locker.addr, type: 'any' })
-  // This client need not fence itself: its ops on an object stay in order, and its writes check their lease.
+  // The handles of one client fence each other without the blocklist: see local-owners.ts.
   const isOurs = locker.client === rados.mon.globalId || addr === rados.mon.addr
   if (!isOurs) {
     await rados.mon.blocklistAdd(addr, { signal, timeout })
     await fetchLatestOsdmap(rados, { signal, timeout })
   }
   await ignoreErrno('ENOENT', pool.breakLock(oid, LOCK_NAME, locker, { signal, timeout }))
+}
+
+/** Releases the exclusive lock if this client holds it under the given watch cookie. Needs no `ObjectLock`. */
+export async function unlockByCookie(
+  { rados, pool, id }: LockedImage,
+  watch: bigint,
+  options: OpOptions
+): Promise<void> {
+  const locker = { client: rados.mon.globalId, cookie: cookieOf(watch) }
+  await ignoreErrno('ENOENT', pool.breakLock(headerOid(id), LOCK_NAME, locker, options))
 }
 
 /**
@@ -163,11 +182,16 @@ export async function requestLock(image: LockedImage, owner: Locker, watch: bigi
 /**
  * Locks an image's object map, breaking any existing lock on the map. An existing lock must be stale, because only the
  * owner of the image's exclusive lock may lock the map.
+ *
+ * @param watch cookie of this client's watch on the header. librbd locks the map with an empty cookie, which would let
+ *   two handles of one client use and release each other's lock. librbd and krbd break the lock whatever its cookie is
  */
-export async function lockObjectMap(pool: Pool, id: string, options: OpOptions): Promise<ObjectLock> {
+export async function lockObjectMap(pool: Pool, id: string, watch: bigint, options: OpOptions): Promise<ObjectLock> {
   const oid = objectMapOid(id)
   for (;;) {
-    const taken = await pool.lock(oid, LOCK_NAME, { cookie: '', duration: 0, ...options }).catch(ignoreBusy)
+    const taken = await pool
+      .lock(oid, LOCK_NAME, { cookie: cookieOf(watch), duration: 0, ...options })
+      .catch(ignoreBusy)
     if (taken !== undefined) return taken
     const { lockers } = await pool.listLockers(oid, LOCK_NAME, options)
     for (const locker of lockers) await ignoreErrno('ENOENT', pool.breakLock(oid, LOCK_NAME, locker, options))

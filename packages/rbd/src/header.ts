@@ -159,6 +159,23 @@ export async function readHeader(pool: Pool, id: string, options?: OpOptions): P
   }
 }
 
+/**
+ * Returns whether a cached image header still matches the stored one in all fields that affect reads and writes. This
+ * check takes one op, whereas reading the whole header takes one op per snapshot.
+ */
+export async function isHeaderCurrent(pool: Pool, header: Header, options: OpOptions): Promise<boolean> {
+  const { id, snapSeq, snapshots, head, featureBits } = header
+  const queries = [
+    cls.getSnapContext(),
+    cls.getSize(cls.HEAD),
+    cls.getParentOverlap(cls.HEAD),
+    cls.getFeatures()
+  ] as const
+  const [{ seq, snaps }, { size }, overlap, { all }] = await cls.read(pool, headerOid(id), queries, options)
+  const hasSameSnapshots = seq === snapSeq && snaps.length === snapshots.length
+  return hasSameSnapshots && Number(size) === head.size && Number(overlap ?? 0) === head.overlap && all === featureBits
+}
+
 /** Reads the record of one snapshot from an image header. */
 export async function readSnapshot(pool: Pool, oid: string, id: bigint, options?: OpOptions): Promise<SnapshotState> {
   const queries = [cls.getSnapshot(id), cls.getProtection(id), cls.getParentOverlap(id)] as const

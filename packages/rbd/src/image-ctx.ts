@@ -1,7 +1,7 @@
 /*
   State of an open image: its pools, its header as last read, and the selected snapshot or HEAD. As in librbd's ImageCtx.
 */
-import { isErrno } from '@cephwire/rados'
+import { ignoreErrno, isErrno } from '@cephwire/rados'
 import * as cls from './cls-rbd.js'
 import { ignoreMissingPool, imageError, withSubject } from './errors.js'
 import { headerOid, readHeader } from './header.js'
@@ -147,6 +147,20 @@ export async function openParent(state: ImageCtx, options?: OpOptions): Promise<
     throw withSubject(error, spec)
   }
   return { ...bindImageCtx(cache.parent, rados), spec }
+}
+
+/**
+ * Drops a cached ancestor of a clone if that ancestor has been flattened, after which its own parent may be removed.
+ * Takes one op for each cached ancestor that is itself a clone.
+ */
+export async function dropFlattenedParents({ rados, cache }: ImageCtx, options: OpOptions): Promise<void> {
+  const { parent } = cache
+  if (parent === undefined || parent.view.overlap === 0) return
+  const bound = bindImageCtx(parent, rados)
+  const reading = cls.read(bound.pool, headerOid(parent.header.id), [cls.getParentOverlap(parent.view.id)], options)
+  const [overlap] = (await ignoreErrno('ENOENT', reading)) ?? []
+  if (overlap === undefined) delete cache.parent
+  else await dropFlattenedParents(bound, options)
 }
 
 /**

@@ -2,21 +2,31 @@
   Internal state of an Image, and the wrappers that its methods run in
 */
 import { Errno } from '@cephwire/codec'
-import { RadosError } from '@cephwire/rados'
+import { isErrno, RadosError } from '@cephwire/rados'
 import { runCall, runIteration } from './call.js'
 import * as cls from './cls-rbd.js'
 import { imageError } from './errors.js'
-import { checkWritable, headerOid, opKinds } from './header.js'
-import { atSnapshot, bindImageCtx, checkReadable, refreshImageCtx, withCurrentParents } from './image-ctx.js'
+import { checkWritable, headerOid, isHeaderCurrent, opKinds } from './header.js'
+import {
+  atSnapshot,
+  bindImageCtx,
+  checkReadable,
+  dropFlattenedParents,
+  imageAt,
+  refreshImageCtx,
+  withCurrentParents
+} from './image-ctx.js'
 import { ImageOwner } from './image-owner.js'
 import { assertHead } from './maintenance.js'
 import { streamOf } from './output.js'
+import { verifyExists } from './verify-exists.js'
 import { track, waitFor } from './wait.js'
 import type { Readable } from 'node:stream'
 import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions, Rados } from '@cephwire/rados'
 import type { Extent } from '@cephwire/rados/layout'
 import type { RbdOpTrace } from './call.js'
+import type { DiffOptions } from './diff-iterate.js'
 import type { Header, ImageAt } from './header.js'
 import type { ImageCtx } from './image-ctx.js'
 import type { StreamOptions } from './image-types.js'
@@ -118,11 +128,46 @@ export class ImageHandle {
     this.#state = fresh
   }
 
+  /**
+   * Brings the cached header and parents up to date, and returns the new image context. Diffs, exports and copies start
+   * with this check, since an outdated size or snapshot list would make their result incomplete without an error.
+   *
+   * @param settings.rereads whether to read the whole header even if the quick check passes. That check misses renamed
+   *   and protected snapshots
+   * @throws RadosError with ENOENT if the image, the selected snapshot or the snapshot `from` has been removed
+   */
+  async current(
+    state: ImageCtx,
+    { signal, timeout, from }: OpOptions & Pick<DiffOptions, 'from'>,
+    { rereads = false } = {}
+  ): Promise<ImageCtx> {
+    const options = { signal, timeout }
+    const lease = this.#owner?.lease
+    try {
+      await lease?.ensure(options)
+      const isStale = rereads || (lease === undefined && !(await isHeaderCurrent(state.pool, state.header, options)))
+      if (isStale) await this.refresh(state, options)
+    } catch (error) {
+      // Throws an error that says what was removed.
+      if (isErrno(error, 'ENOENT')) await verifyExists(imageAt(state), state.view.id, options)
+      throw error
+    }
+    const current = bindImageCtx(this.state, state.rados)
+    // A new snapshot may have taken the name of the snapshot that the caller means.
+    const start = state.header.snapshots.find(({ name }) => name === from)
+    if (start !== undefined && !current.header.snapshots.some(({ id }) => id === start.id)) {
+      await verifyExists(imageAt(state), start.id, options)
+    }
+    await dropFlattenedParents(current, options)
+    return current
+  }
+
   /** Runs an `Image` method that modifies the image, then refreshes the cached header. */
   modify<T>(operation: string, options: OpOptions, modify: (state: OpenImage) => Promise<T>): Promise<T> {
     return this.call(operation, async state => {
       const result = await modify(state)
-      await this.refresh(state, options)
+      // The change is complete, so an abort must no longer fail the call.
+      await this.refresh(state, { timeout: options.timeout })
       return result
     })
   }
@@ -159,7 +204,11 @@ export class ImageHandle {
     const read = async (state: ImageCtx): Promise<T> => {
       options.signal?.throwIfAborted()
       const lease = this.#owner?.lease
-      if (lease === undefined) return withCurrentParents(state, image => work(image, options))
+      if (lease === undefined) {
+        // After a flatten, a missing object is a hole. An outdated header would return the parent's data instead.
+        const known = state.view.overlap > 0 ? await this.current(state, options) : state
+        return withCurrentParents(known, image => work(image, options))
+      }
       await lease.ensure(options)
       const current = bindImageCtx(this.state, state.rados)
       // A trashed snapshot's data is deleted once its last clone is gone.
@@ -171,15 +220,17 @@ export class ImageHandle {
     return this.call('read', read, range)
   }
 
-  /** Runs and traces an `Image` method that returns an async iterator. */
+  /** Runs and traces an `Image` method that returns an async iterator. `items` receives the result of `current()`. */
   iterate<T>(
     operation: string,
-    { signal }: OpOptions,
-    items: (state: OpenImage) => AsyncIterable<T>,
+    options: OpOptions,
+    items: (state: ImageCtx) => AsyncIterable<T>,
     range?: Extent
   ): AsyncGenerator<T, void, undefined> {
-    const { state } = this
-    return runIteration(this.client, this.#context(operation, range), signal, rados => items(this.#bind(state, rados)))
+    const start = (rados: Rados): Promise<ImageCtx> => this.current(this.#bind(this.state, rados), options)
+    return runIteration(this.client, this.#context(operation, range), options.signal, async function* (rados) {
+      yield* items(await start(rados))
+    })
   }
 
   /** Runs and traces an `Image` method that returns a readable stream. */

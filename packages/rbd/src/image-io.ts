@@ -52,12 +52,12 @@ export abstract class ImageIo extends ImageBase {
     if (!(Number.isSafeInteger(end) || end === Infinity) || end < start) {
       throw outOfRange('image.createReadStream', `option end: expected a whole number of at least start (${start})`)
     }
-    const range = { offset: start, length: Math.max(0, Math.min(end + 1, this.size) - start) }
+    const rangeIn = (size: number): Extent => ({ offset: start, length: Math.max(0, Math.min(end + 1, size) - start) })
     const stream = handleOf(this).stream(
       'createReadStream',
       streamOptions,
-      (state, op) => exportContent(imageAt(state), op, range),
-      range
+      (state, op) => exportContent(imageAt(state), op, rangeIn(state.view.size)),
+      rangeIn(this.size)
     )
     return encoding ? stream.setEncoding(encoding) : stream
   }
@@ -106,7 +106,8 @@ export abstract class ImageIo extends ImageBase {
 
   /**
    * Waits for all in-flight writes, including those that timed out or were aborted. There is no write-back cache, so a
-   * completed write is durable without a flush. Implements `rbd_flush()`.
+   * completed write is durable without a flush. A write that was not yet sent when it timed out or was aborted is
+   * dropped, so repeat such a write after the flush. Implements `rbd_flush()`.
    *
    * @throws the first error from the in-flight writes
    */

@@ -9,7 +9,7 @@
   EOPNOTSUPP, which makes librbd acquire the lock and do the work itself. Any other error would fail a quiesce.
 */
 import { encode, Errno } from '@cephwire/codec'
-import { ignoreErrno, isErrno, PoolFullError, RadosError } from '@cephwire/rados'
+import { isErrno, PoolFullError, RadosError } from '@cephwire/rados'
 import * as cls from './cls-rbd.js'
 import { setModifyTimestamp } from './cls-io.js'
 import { imageError } from './errors.js'
@@ -20,13 +20,16 @@ import { checkWritable, headerOid } from './header.js'
 import { HeaderWatch } from './header-watch.js'
 import { bindImageCtx } from './image-ctx.js'
 import { Lease, writesAlike } from './lease.js'
-import { objectMapOid } from './object-map.js'
+import { drainEndedOwners, fenceLocalOwner, registerOwner } from './local-owners.js'
 import { createWriteContext, ObjectWriter } from './object-writer.js'
+import { OwnedLocks } from './owned-locks.js'
 import { settleAll, track, waitFor } from './wait.js'
 import { NOT_SUPPORTED, NOTIFY_TIMEOUT_MS, NotifyOp, ownerMessage } from './watch-notify.js'
-import type { Locker, ObjectLock, OpOptions, Pool, Rados, Watch, WriteOp } from '@cephwire/rados'
+import type { Locker, OpOptions, Pool, Rados, Watch } from '@cephwire/rados'
+import type { Header } from './header.js'
 import type { HeaderEvent, Subscription } from './header-watch.js'
 import type { ImageCtx } from './image-ctx.js'
+import type { LocalOwner } from './local-owners.js'
 import type { WriteContext } from './object-writer.js'
 
 /**
@@ -47,6 +50,8 @@ const HANDOVER_MS = 1000
 const DESTROY_TIMEOUT_MS = 1000
 /** Minimum interval in milliseconds between updates of the image's modification time: rbd_mtime_update_interval. */
 const MTIME_INTERVAL_MS = 60_000
+/** Maximum size of `ImageOwner#modifiedObjects`. */
+const MAX_MODIFIED_OBJECTS = 2 ** 20
 
 /**
  * Callback that decides what to do when another live client owns an image's exclusive lock. It returns one of:
@@ -62,9 +67,12 @@ export type OnBusy = (owner: Locker) => Promise<'request' | 'retry' | 'progress'
  * Manages the header watch and the exclusive lock of one image, and re-verifies both periodically while writing. An
  * instance lives as long as an open `Image`, or for a single maintenance operation.
  */
-export class ImageOwner {
+export class ImageOwner implements LocalOwner {
   readonly lease: Lease
   readonly watch: HeaderWatch
+  readonly locks: OwnedLocks
+  /** Numbers of the modified data objects, once a caller has assigned a set. Reset to undefined if the set is full. */
+  modifiedObjects: Set<number> | undefined
   readonly #id: string
   /** Pool of the image header, for background ops that are not part of any API call. */
   readonly #control: Pool
@@ -72,14 +80,14 @@ export class ImageOwner {
   readonly #gate = new Gate()
   /** Controller that `close()` aborts, to cancel a lock acquisition that no caller is waiting for. */
   readonly #closing = new AbortController()
-  #lock: ObjectLock | undefined
-  #mapLock: ObjectLock | undefined
   /**
    * Whether this client holds the exclusive lock and has refreshed both the osdmap and the image header since acquiring
    * it.
    */
   #isLockReady = false
   #isReleaseQueued = false
+  /** Number of running `keepingLock()` calls. */
+  #lockKeepers = 0
   #context: WriteContext | undefined
   /** Pending lock acquisition and object map load, shared by all writes that are waiting for it. */
   #preparing: Promise<void> | undefined
@@ -121,11 +129,23 @@ export class ImageOwner {
     this.#id = image.header.id
     this.#control = image.pool.with({ background: true })
     this.#followsHeader = followsHeader
+    const locked = { rados: image.rados, pool: this.#control, id: this.#id }
+    this.locks = new OwnedLocks(locked, watch.cookie, { isLongLived: followsHeader })
     this.lease = new Lease(image, { control: this.#control, watch, verifyLock: options => this.#verifyLock(options) })
     this.watch = new HeaderWatch(headerOid(this.#id), watch, {
       onEvent: event => this.#handleEvent(event),
       onError: error => this.lease.end(error)
     })
+    void registerOwner(this, this.watch.ended)
+  }
+
+  get lockCookie(): string {
+    return locking.cookieOf(this.watch.cookie)
+  }
+
+  async drainWrites(): Promise<boolean> {
+    await Promise.allSettled(this.#inFlight)
+    return !this.#hasUnknownOutcome
   }
 
   get hasWritesInFlight(): boolean {
@@ -168,7 +188,13 @@ export class ImageOwner {
   #isPrepared(): boolean {
     const { isValid, image } = this.lease
     const mayWrite = isValid && (this.#isLockReady || !image.header.features.has('exclusive-lock'))
-    return mayWrite && this.#context !== undefined && writesAlike(this.#context.image.header, image.header)
+    return mayWrite && this.#hasContextFor(image.header)
+  }
+
+  #hasContextFor(header: Header): boolean {
+    const known = this.#context?.image.header
+    // Writes in flight may still name a removed snapshot, but later ones would create clones that are never trimmed.
+    return known !== undefined && writesAlike(known, header) && known.snapshots.length === header.snapshots.length
   }
 
   async #prepare(rados: Rados): Promise<void> {
@@ -183,25 +209,28 @@ export class ImageOwner {
    */
   async #loadContext(rados: Rados, options: OpOptions): Promise<WriteContext> {
     const image = bindImageCtx(this.lease.image, rados)
-    if (this.#context !== undefined && writesAlike(this.#context.image.header, image.header)) return this.#context
+    if (this.#hasContextFor(image.header)) return this.#context!
     // Writes from a timed-out operation may still be in flight, and would not be ordered with those of a new context.
     await waitFor(Promise.allSettled(this.#inFlight), options, this.lease.ref)
     const beforeSend = this.lease.guardFor(image.header)
     const guarded = this.#control.with({ beforeSend })
     const map = await HeadMap.load(image, options, {
-      headerOp: () => this.headerOp(image.pool),
-      mapOp: () => this.objectMapOp(guarded)
+      headerOp: () => this.locks.headerOp(image.pool),
+      mapOp: () => this.locks.objectMapOp(guarded)
     })
-    return (this.#context = createWriteContext(image, map, beforeSend, work => this.#trackWrite(work)))
+    return (this.#context = createWriteContext(image, map, beforeSend, (work, object) =>
+      this.#trackWrite(work, object)
+    ))
   }
 
-  #trackWrite<T>(work: Promise<T>): Promise<T> {
+  #trackWrite<T>(work: Promise<T>, object: number): Promise<T> {
+    if (this.modifiedObjects?.add(object).size === MAX_MODIFIED_OBJECTS) this.modifiedObjects = undefined
     work.catch((error: unknown) => {
       // After ESTALE the write is retried, and a write rejected because the pool is full never executes later.
       const isKnown = isErrno(error, 'ESTALE') || error instanceof PoolFullError
       if (isKnown || !(error instanceof RadosError && error.mayHaveExecuted)) return
       this.#hasUnknownOutcome = true
-      for (const lock of [this.#lock, this.#mapLock]) lock?.abandon()
+      this.locks.abandon()
       this.lease.end(error)
       // Once the watch is gone, the next client that needs the lock will blocklist this one.
       void this.watch.close()
@@ -215,7 +244,7 @@ export class ImageOwner {
   async #updateMtime(rados: Rados): Promise<void> {
     if (performance.now() - this.#mtimeUpdatedAt < MTIME_INTERVAL_MS) return
     this.#mtimeUpdatedAt = performance.now()
-    const op = this.headerOp(rados.bind(this.lease.image.pool))
+    const op = this.locks.headerOp(rados.bind(this.lease.image.pool))
     await cls
       .addUpdates(op, setModifyTimestamp)
       .run()
@@ -238,6 +267,10 @@ export class ImageOwner {
       if (isAbandoned) return undefined
       try {
         return await work()
+      } catch (error) {
+        // The operation may have changed the header without the notification that would tell this client so.
+        this.lease.invalidate()
+        throw error
       } finally {
         // The operation may have changed the object map, or stopped waiting for its data ops.
         this.#context = undefined
@@ -260,29 +293,15 @@ export class ImageOwner {
   async refresh(rados: Rados, options: OpOptions): Promise<void> {
     this.#context = undefined
     await this.lease.refresh(options)
-    await this.#lockMap(rados, options)
+    if (!this.locks.isHeld) return
+    const { pool, header } = this.lease.image
+    if (header.features.has('object-map')) await this.locks.lockMap(rados.bind(pool), options)
+    else await this.locks.unlockMap(options)
   }
 
   /** Returns the ObjectWriter for a maintenance operation. Must be called within `exclusive()`. */
   async writer(rados: Rados, options: OpOptions): Promise<ObjectWriter> {
     return new ObjectWriter(await this.#loadContext(rados, options), rados, { timeout: options.timeout })
-  }
-
-  /**
-   * Returns a write op on the image header. If the exclusive lock has been acquired, the op asserts that it is still
-   * held.
-   */
-  headerOp(pool: Pool): WriteOp {
-    return this.#lock === undefined
-      ? pool.writeOp(headerOid(this.#id))
-      : locking.lockedHeaderOp(pool, this.#id, this.watch.cookie)
-  }
-
-  /**
-   * Returns a write op on HEAD's object map. If the map has been locked, the op asserts that the lock is still held.
-   */
-  objectMapOp(pool: Pool): WriteOp {
-    return this.#mapLock === undefined ? pool.writeOp(objectMapOid(this.#id)) : locking.lockedMapOp(pool, this.#id)
   }
 
   // The exclusive lock
@@ -299,35 +318,48 @@ export class ImageOwner {
     const options = { signal, timeout }
     const image = { rados, pool: rados.bind(this.lease.image.pool), id: this.#id }
     const lockTimeout = timeout ?? DEFAULT_LOCK_TIMEOUT_MS
+    const limit = { signal, timeout: lockTimeout }
+    await drainEndedOwners(this, limit)
     for (let since = performance.now(); ;) {
       await this.lease.ensure(options)
       const { header } = this.lease.image
       // Checked before the lock is requested, so that the owner of an unsupported image keeps its lock.
       checkWritable(image.pool, header)
-      if (this.#lock !== undefined && !this.#isLockReady) await this.#finishAcquire(rados, options)
-      else if (this.#lock !== undefined || !header.features.has('exclusive-lock')) return true
+      if (this.locks.isHeld && !this.#isLockReady) await this.#finishAcquire(rados, options)
+      else if (this.locks.isHeld || !header.features.has('exclusive-lock')) return true
       else {
         const events = this.watch.subscribe()
         try {
-          const attempt = await locking.tryLock(image, this.watch.cookie, options)
-          if ('lock' in attempt) {
-            this.#lock = attempt.lock
-            continue
-          }
+          const fenceOwn = (locker: Locker): Promise<void> => fenceLocalOwner(this, locker, limit)
+          const owner = await this.locks.tryAcquire(image, fenceOwn, options)
+          if (owner === undefined) continue
           if (lockTimeout > 0 && performance.now() - since >= lockTimeout) {
-            const why = `${locking.nameOf(attempt.owner)} has not released the exclusive lock within ${lockTimeout} ms`
+            const why = `${locking.nameOf(owner)} has not released the exclusive lock within ${lockTimeout} ms`
             throw imageError('EBUSY', image.pool, this.watch.oid, why)
           }
-          const next = (await onBusy?.(attempt.owner)) ?? 'request'
+          const next = (await onBusy?.(owner)) ?? 'request'
           if (next === 'stop') return false
           if (next === 'progress') since = performance.now()
-          if (next === 'request') await locking.requestLock(image, attempt.owner, this.watch.cookie, options)
+          if (next === 'request') await locking.requestLock(image, owner, this.watch.cookie, options)
           // An owner that is writing reacquires the lock within milliseconds, so retry as soon as it announces the release.
           await untilOp(events, NotifyOp.ReleasedLock, RETRY_DELAY_MS, signal)
         } finally {
           events.close()
         }
       }
+    }
+  }
+
+  /**
+   * Runs `work`, and meanwhile refuses to hand the exclusive lock over, as `rbd-nbd --exclusive` does. Other clients
+   * fail with EROFS instead of modifying the image between two steps of `work`.
+   */
+  async keepingLock<T>(work: () => Promise<T>): Promise<T> {
+    this.#lockKeepers++
+    try {
+      return await work()
+    } finally {
+      this.#lockKeepers--
     }
   }
 
@@ -341,38 +373,19 @@ export class ImageOwner {
     this.#isLockReady = true
   }
 
-  async #lockMap(rados: Rados, options: OpOptions): Promise<void> {
-    const { pool, header } = this.lease.image
-    if (this.#lock === undefined) return
-    if (header.features.has('object-map'))
-      this.#mapLock ??= await locking.lockObjectMap(rados.bind(pool), this.#id, options)
-    else await this.#unlockMap(options)
-  }
-
-  async #unlockMap({ timeout }: OpOptions): Promise<void> {
-    const lock = this.#mapLock
-    this.#mapLock = undefined
-    if (lock !== undefined) await ignoreErrno('ENOLCK', lock.release({ timeout }))
-  }
-
   async #verifyLock(options: OpOptions): Promise<void> {
-    const lock = this.#lock
-    const loss = lock && (await locking.lockLoss(this.#control, this.#id, this.watch.cookie, options))
-    // The lock may have been released in the meantime.
-    if (loss === undefined || this.#lock !== lock) return
+    const loss = await this.locks.findLoss(options)
+    if (loss === undefined) return
     this.lease.end(loss)
     throw loss
   }
 
   /** Releases the exclusive lock if it is held. Must be called within `exclusive()`. */
   async release({ timeout }: OpOptions): Promise<void> {
-    const lock = this.#lock
-    if (lock === undefined) return
-    this.#lock = this.#context = undefined
+    if (!this.locks.mayBeHeld) return
+    this.#context = undefined
     this.#isLockReady = false
-    if (this.#hasUnknownOutcome) return
-    // Ignore a lost lock: either it has already caused a modification to fail, or it was lost after the last one.
-    await this.#unlockMap({ timeout }).finally(() => ignoreErrno('ENOLCK', lock.release({ timeout })))
+    if (!(await this.locks.release({ timeout }))) return
     await this.#announce(this.#control, NotifyOp.ReleasedLock, { timeout }).catch(() => undefined)
   }
 
@@ -385,8 +398,14 @@ export class ImageOwner {
 
   async #handleEvent({ op }: HeaderEvent): Promise<number | undefined> {
     if (op === 'gap' || op === NotifyOp.HeaderUpdate) return this.#handleHeaderUpdate().then(() => undefined)
-    if (this.#lock === undefined || this.lease.ended.aborted) return undefined
+    if (this.lease.ended.aborted) return undefined
+    if (!this.locks.isHeld) {
+      // No reply has a result, because the real owner may be another client.
+      if (this.locks.mayBeHeld && op > NotifyOp.ReleasedLock && !this.#isReleaseQueued) void this.#handOver()
+      return undefined
+    }
     if (op !== NotifyOp.RequestLock) return op > NotifyOp.AsyncComplete ? NOT_SUPPORTED : undefined
+    if (this.#lockKeepers > 0) return -Errno.EROFS
     if (!this.#isReleaseQueued) void this.#handOver()
     return 0
   }
@@ -395,7 +414,7 @@ export class ImageOwner {
     this.lease.invalidate()
     // If we do not hold the lock, the notifier may have taken a snapshot that writes with the old snap context would
     // modify.
-    const oldWrites = this.#lock === undefined ? [...this.#inFlight] : []
+    const oldWrites = this.locks.isHeld ? [] : [...this.#inFlight]
     const refreshed = this.#followsHeader ? [this.lease.ensure({})] : []
     // Other notifications are queued behind this one, and the notifier times out after this long anyway.
     const limit = { signal: this.lease.ended, timeout: NOTIFY_TIMEOUT_MS }
@@ -410,7 +429,7 @@ export class ImageOwner {
     this.#isReleaseQueued = true
     const handOver = async (): Promise<void> => {
       this.#isReleaseQueued = false
-      if (this.#lock === undefined) return
+      if (!this.locks.mayBeHeld || this.#lockKeepers > 0) return
       const events = this.watch.subscribe()
       try {
         await this.release({})
@@ -419,7 +438,7 @@ export class ImageOwner {
         events.close()
       }
     }
-    // If the unlock fails, the requester times out, and this owner breaks its own lock on its next write.
+    // If the unlock fails, the next request repeats it.
     await this.exclusive({}, handOver).catch(() => undefined)
   }
 

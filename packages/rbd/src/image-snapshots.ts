@@ -60,6 +60,9 @@ export abstract class ImageSnapshots extends ImageIo {
    * Creates a snapshot, after running the quiesce hooks of clients that have the image open. Implements
    * `rbd_snap_create2()`.
    *
+   * An interrupted call may leave the snapshot without its object map. The same call then rebuilds the map, and rejects
+   * with EEXIST.
+   *
    * @returns the new snapshot, in the same form as `listSnapshots()`
    * @throws RadosError with EEXIST; with the errno of a failed hook; with ETIMEDOUT if a client does not quiesce; with
    *   EROFS, EBUSY or ENOTSUP as for `resize()`
@@ -172,8 +175,8 @@ export abstract class ImageSnapshots extends ImageIo {
    */
   async listChildren(options: ListChildrenOptions = {}): Promise<readonly LinkedImage[]> {
     checkOptions(options, childrenKinds, 'image.listChildren')
-    return handleOf(this).call('listChildren', ({ rados, pool, header, view }) => {
-      options.signal?.throwIfAborted()
+    return handleOf(this).call('listChildren', async state => {
+      const { rados, pool, header, view } = await handleOf(this).current(state, options)
       const selected = header.snapshots.filter(({ id }) => view.id === cls.HEAD || id === view.id)
       return childrenOf({ rados, pool, id: header.id }, selected, options)
     })

@@ -54,7 +54,7 @@ export abstract class ImageTransfer extends ImageAdmin {
   /** Returns a stream of the image in the format of `rbd export`. */
   export(options: ExportOptions & StreamOptions = {}): Readable {
     checkExportOptions(options, { ...exportKinds, ...streamKinds }, 'image.export')
-    return handleOf(this).stream('export', options, (state, op) => exportImage(imageAt(state), op))
+    return handleOf(this).stream('export', options, (state, op) => exportOf(this, state, op))
   }
 
   /**
@@ -68,9 +68,10 @@ export abstract class ImageTransfer extends ImageAdmin {
     const target = parseDestination(destination, 'image.exportTo')
     checkExportOptions(options, { ...exportKinds, ...destinationKinds }, 'image.exportTo')
     const { reuseChunks, ...rest } = options
-    await handleOf(this).call('exportTo', state =>
-      writeTo(target, exportImage(imageAt(state), rest), { signal: rest.signal, reuseChunks })
-    )
+    await handleOf(this).call('exportTo', async state => {
+      const exported = exportOf(this, await handleOf(this).current(state, rest), rest)
+      await writeTo(target, exported, { signal: rest.signal, reuseChunks })
+    })
   }
 
   /** Returns a stream of the changes since a snapshot, in the format of `rbd export-diff` and `rbd import-diff`. */
@@ -87,9 +88,10 @@ export abstract class ImageTransfer extends ImageAdmin {
     const target = parseDestination(destination, 'image.exportDiffTo')
     checkDiffOptions(options, { ...exportDiffKinds, ...destinationKinds }, 'image.exportDiffTo')
     const { reuseChunks, ...rest } = options
-    await handleOf(this).call('exportDiffTo', state =>
-      writeTo(target, diffOf(state, rest), { signal: rest.signal, reuseChunks })
-    )
+    await handleOf(this).call('exportDiffTo', async state => {
+      const exported = diffOf(await handleOf(this).current(state, rest), rest)
+      await writeTo(target, exported, { signal: rest.signal, reuseChunks })
+    })
   }
 
   /**
@@ -113,6 +115,12 @@ export abstract class ImageTransfer extends ImageAdmin {
       withInput(source, options.signal, input => importDiff(state, input, options))
     )
   }
+}
+
+/** Exports an image. Format 2 includes the names and the protection of all snapshots, so it re-reads the header. */
+async function* exportOf(image: ImageTransfer, state: ImageCtx, options: ExportOptions): Exported {
+  const source = options.format === 2 ? await handleOf(image).current(state, options, { rereads: true }) : state
+  yield* exportImage(imageAt(source), options)
 }
 
 const diffOf = (state: ImageCtx, { from, ...options }: ExportDiffOptions): Exported =>

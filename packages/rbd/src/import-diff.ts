@@ -11,8 +11,8 @@ import { imageError } from './errors.js'
 import { endOf } from './extents.js'
 import { headerOid } from './header.js'
 import { imageAt } from './image-ctx.js'
-import { assertHead, withExclusiveLock, withOwner } from './maintenance.js'
-import { createSnapshot, protectSnapshot } from './operations.js'
+import { assertHead, withExclusiveLock, withSoleOwner } from './maintenance.js'
+import { createSnapshot, finishSnapshot, protectSnapshot } from './operations.js'
 import { resize } from './resize.js'
 import { withSparseWriter } from './sparse-writer.js'
 import type { OptionKinds } from '@cephwire/internal'
@@ -49,10 +49,11 @@ export async function importDiff(image: OpenImage, input: Input, options: Import
   const { signal, timeout, concurrency, force = false } = options
   const op = { signal, timeout }
   const diff = await readDiff(input, 1)
-  await withOwner(image, op, async owned => {
+  await withSoleOwner(image, op, async owned => {
     // The previous owner of the lock flushes its writes before it releases the lock.
     const { header, view } = await withExclusiveLock(owned, op, held => Promise.resolve(held.image))
     const head = { ...image, header, view, cache: {} }
+    if (diff.to !== undefined) await finishSnapshot(owned, header, diff.to, op)
     const from = checkSnapshots(head, diff)
     const consumed = force ? undefined : await verifyBase(imageAt(head), from, diff, { ...op, concurrency })
     await applyRecords(owned, diff, options, consumed)

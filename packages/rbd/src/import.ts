@@ -1,8 +1,10 @@
 /*
   Imports into a new image                   src/tools/rbd/action/Import.cc
 
-  A failed or aborted import removes the new image. If the process is killed, an incomplete image is left behind.
+  A failed or aborted import removes the new image. If the process is killed, or the removal does not finish
+  soon after an abort, an incomplete image is left behind.
 */
+import { onAbort, setTimer, systemClock } from '@cephwire/internal'
 import { bulkKinds, checkBulkOptions } from './bulk.js'
 import * as cls from './cls-rbd.js'
 import { checkCreateOptions, createImage, createKinds } from './create.js'
@@ -11,7 +13,7 @@ import { FEATURES, headerOid } from './header.js'
 import { openImageCtx, refreshImageCtx } from './image-ctx.js'
 import { applyRecords, checkSnapshots, resizeTo } from './import-diff.js'
 import { streamError } from './input.js'
-import { withOwner } from './maintenance.js'
+import { withSoleOwner } from './maintenance.js'
 import { createSnapshot, protectSnapshot } from './operations.js'
 import { removeImageById } from './remove.js'
 import { purgeSnapshots, unprotectSnapshot } from './snapshots.js'
@@ -24,6 +26,7 @@ import type { CreateOptions } from './create.js'
 import type { ImageHeader } from './diff-format.js'
 import type { Feature } from './header.js'
 import type { ImageCtx, ImageLocation } from './image-ctx.js'
+import type { ImageOwner } from './image-owner.js'
 import type { Input } from './input.js'
 import type { OwnedImage } from './maintenance.js'
 import type { SparseOptions } from './sparse-writer.js'
@@ -50,6 +53,9 @@ const importKinds = { ...copyKinds, format: 'number' } as const satisfies Option
  * them.
  */
 const STATE_FEATURES: readonly Feature[] = ['operations', 'migrating', 'non-primary', 'dirty-cache']
+
+/** Time in milliseconds for which the removal of an incomplete image continues after the caller has aborted. */
+const CLEANUP_GRACE_MS = 10_000
 
 /** Returns the subset of the copy options that `createImage()` accepts. */
 const createOptionsOf = (options: CopyOptions): CreateOptions =>
@@ -112,26 +118,60 @@ export async function populate(
 ): Promise<ImageCtx> {
   // Ignore the signal here, so that an abort does not leave the image behind.
   const image = await openImageCtx(rados, location, { timeout })
+  // Without an object map, the removal would take one op per object, and the source chooses the size of the image.
+  const written = image.header.features.has('object-map') ? undefined : new Set<number>()
+  let owner: ImageOwner | undefined
   try {
     for (const entry of metadata) {
       const op = image.pool.writeOp(headerOid(location.id))
       await cls.addUpdates(op, cls.setMetadata(new Map([entry]))).run({ signal, timeout })
     }
-    await withOwner(image, { signal, timeout }, fill)
+    await withSoleOwner(image, { signal, timeout }, owned => {
+      owner = owned.owner
+      owner.modifiedObjects = written
+      return fill(owned)
+    })
   } catch (error) {
-    await removeIncomplete(image, { timeout }).catch(() => undefined)
+    const objects = owner === undefined ? written : owner.modifiedObjects
+    const remove = (late: AbortSignal): Promise<void> => removeIncomplete(image, objects, { signal: late, timeout })
+    await withGracePeriod(signal, remove).catch(() => undefined)
     throw error
   }
   return refreshImageCtx(image, { timeout })
 }
 
-async function removeIncomplete(given: ImageCtx, options: OpOptions): Promise<void> {
+/** Runs `work` with a signal that is aborted CLEANUP_GRACE_MS after `signal`, or after the start if that is later. */
+async function withGracePeriod(
+  signal: AbortSignal | undefined,
+  work: (late: AbortSignal) => Promise<void>
+): Promise<void> {
+  const late = new AbortController()
+  const cancels: (() => void)[] = []
+  const startTimer = (): void => void cancels.push(setTimer(systemClock, CLEANUP_GRACE_MS, () => late.abort()))
+  if (signal?.aborted === true) startTimer()
+  else cancels.push(onAbort(signal, startTimer))
+  try {
+    await work(late.signal)
+  } finally {
+    for (const cancel of cancels) cancel()
+  }
+}
+
+/**
+ * Removes the image of a failed import or copy, including its snapshots.
+ * @param objects numbers of all data objects that may exist, if they are known
+ */
+async function removeIncomplete(
+  given: ImageCtx,
+  objects: ReadonlySet<number> | undefined,
+  options: OpOptions
+): Promise<void> {
   const image = await refreshImageCtx(given, options)
   const { rados, pool, name, header } = image
   for (const { id, protected: isProtected } of header.snapshots)
     if (isProtected) await unprotectSnapshot(image, id, options)
   if (header.snapshots.length > 0) await purgeSnapshots(image, options)
-  await removeImageById({ rados, pool, id: header.id, name }, options)
+  await removeImageById({ rados, pool, id: header.id, name }, options, { objects })
 }
 
 /** Creates an image from a stream in export format 1 or 2. */

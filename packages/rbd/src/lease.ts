@@ -10,8 +10,7 @@
 import { Errno } from '@cephwire/codec'
 import { systemClock } from '@cephwire/internal'
 import { RadosError, RadosTimeoutError } from '@cephwire/rados'
-import * as cls from './cls-rbd.js'
-import { bitsOf, headerOid, readHeader } from './header.js'
+import { bitsOf, headerOid, isHeaderCurrent, readHeader } from './header.js'
 import { formatSpec } from './spec.js'
 import { waitFor } from './wait.js'
 import type { ObjectRef, OpOptions, Pool, SendGuard, Watch } from '@cephwire/rados'
@@ -211,7 +210,7 @@ export class Lease {
       return systemClock.sleep(WATCH_POLL_MS, { signal: this.ended })
     }
     const [isSame] = await Promise.all([
-      invalidations === this.#covered && this.#isUnchanged(options),
+      invalidations === this.#covered && isHeaderCurrent(control, known, options),
       verifyLock(options)
     ])
     if (!isSame) {
@@ -224,29 +223,5 @@ export class Lease {
     // A slow renewal lengthens only the next lease, since the process may have been suspended during this one.
     this.#nextDuration = Math.min(MAX_LEASE_MS, Math.max(LEASE_MS, 2 * elapsedSince(startedAt)))
     if (elapsedSince(startedAt) < LEASE_MS / 2) this.#duration = LEASE_MS
-  }
-
-  /**
-   * Returns whether the image header still matches the cached copy in all fields that affect reads and writes. This
-   * check takes one op, whereas reading the whole header takes one op per snapshot.
-   */
-  async #isUnchanged(options: OpOptions): Promise<boolean> {
-    const { snapSeq, snapshots, head, featureBits } = this.image.header
-    const queries = [
-      cls.getSnapContext(),
-      cls.getSize(cls.HEAD),
-      cls.getParentOverlap(cls.HEAD),
-      cls.getFeatures()
-    ] as const
-    const [{ seq, snaps }, { size }, overlap, { all }] = await cls.read(
-      this.#host.control,
-      this.ref.oid,
-      queries,
-      options
-    )
-    const hasSameSnapshots = seq === snapSeq && snaps.length === snapshots.length
-    return (
-      hasSameSnapshots && Number(size) === head.size && Number(overlap ?? 0) === head.overlap && all === featureBits
-    )
   }
 }

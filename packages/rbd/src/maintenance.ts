@@ -106,6 +106,16 @@ export async function withOwner<T>(
 }
 
 /**
+ * Runs an import or a copy into an image like `withOwner()`. Once the exclusive lock has been acquired, it is not handed
+ * over before `work` ends, since another client's write would become part of the imported snapshots.
+ */
+export const withSoleOwner = <T>(
+  image: OpenImage,
+  options: OpOptions,
+  work: (image: OwnedImage) => Promise<T>
+): Promise<T> => withOwner(image, options, owned => owned.owner.keepingLock(() => work(owned)))
+
+/**
  * Runs a maintenance operation under the exclusive lock. If another live client owns the lock, forwards the operation
  * to that client.
  *
@@ -190,8 +200,8 @@ function heldBy(owner: ImageOwner, { rados, pool }: ImageCtx, options: OpOptions
     },
     options,
     watchCookie: owner.watch.cookie,
-    headerOp: () => owner.headerOp(pool),
-    objectMapOp: () => owner.objectMapOp(pool),
+    headerOp: () => owner.locks.headerOp(pool),
+    objectMapOp: () => owner.locks.objectMapOp(pool),
     writer: () => owner.writer(rados, options),
     async refresh() {
       await owner.refresh(rados, options)

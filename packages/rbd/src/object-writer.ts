@@ -45,7 +45,7 @@ export interface WriteContext {
    * Registers an in-flight modification of a data object, so that the exclusive lock is not released before the
    * modification has settled.
    */
-  readonly track: <T>(work: Promise<T>) => Promise<T>
+  readonly track: <T>(work: Promise<T>, object: number) => Promise<T>
 }
 
 export function createWriteContext(
@@ -190,14 +190,18 @@ export class ObjectWriter {
     return this.#inTurn(object, () => this.#copyUpIfMissing(object))
   }
 
-  /** Rolls back an object to a snapshot. */
-  rollback(object: number, snapshot: bigint): Promise<void> {
+  /**
+   * Rolls back an object to a snapshot.
+   * @param beforeChange called if the object has to change, after its clones have been listed
+   */
+  rollback(object: number, snapshot: bigint, beforeChange?: () => Promise<void>): Promise<void> {
     return this.#inTurn(object, async () => {
       const { seq, clones } = await this.#listClones(object)
       const hasHead = clones.some(({ id }) => id === undefined)
       if (hasHead && seq < snapshot) return
       const existed = clones.some(({ snapshots }) => snapshots.includes(snapshot))
       if (existed || hasHead) {
+        await beforeChange?.()
         await this.#map.mark(object, existed ? ObjectState.Exists : ObjectState.Pending)
         await this.#data.rollback(this.#oid(object), snapshot, UNLIMITED)
       }
@@ -257,7 +261,11 @@ export class ObjectWriter {
       resolve()
     }
     const modified = (earlier === undefined ? modify(passTurn) : earlier.then(() => modify(passTurn))).finally(passTurn)
-    return waitFor(track(modified), this.#limit, { pool: this.#data.name, oid: this.#oid(object), writes: true })
+    return waitFor(track(modified, object), this.#limit, {
+      pool: this.#data.name,
+      oid: this.#oid(object),
+      writes: true
+    })
   }
 
   /** Applies a modification to an object, performing a copy-up first if needed. */

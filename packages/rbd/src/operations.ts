@@ -3,7 +3,7 @@
 
   Each is a single op, or a sequence of ops that can be interrupted at any point without losing data.
 */
-import { isErrno, RadosError } from '@cephwire/rados'
+import { ignoreErrno, isErrno, RadosError } from '@cephwire/rados'
 import { Protection } from './cls-lifecycle.js'
 import * as cls from './cls-rbd.js'
 import { addSnapshotTo } from './cls-io.js'
@@ -12,11 +12,12 @@ import { headerOid, opKinds, readHeader, readSnapshot, checkWritable } from './h
 import { findSnapshot } from './image-ctx.js'
 import { assertHead, notifyHeaderUpdate, runMaintenance, withoutLock } from './maintenance.js'
 import { objectMapOid } from './object-map.js'
+import { rebuildObjectMap } from './object-map-scan.js'
 import { requests, USER_NAMESPACE } from './owner-requests.js'
 import { defaultQuiesceMode, quiesceModes, whileQuiesced } from './quiesce.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions, SnapshotRef } from '@cephwire/rados'
-import type { SnapshotState } from './header.js'
+import type { Header, SnapshotState } from './header.js'
 import type { Held, OpenImage } from './maintenance.js'
 import type { OwnerRequest } from './owner-requests.js'
 import type { QuiesceMode } from './quiesce.js'
@@ -32,6 +33,12 @@ export interface CreateSnapshotOptions extends OpOptions {
 }
 
 export const snapshotKinds = { ...opKinds, quiesce: quiesceModes } as const satisfies OptionKinds<CreateSnapshotOptions>
+
+/**
+ * Name of the xattr that a new snapshot's object map carries until HEAD's map has been marked clean. Ceph's clients
+ * ignore it.
+ */
+const UNFINISHED_XATTR = 'cephwire.unfinished'
 
 /**
  * Creates a user snapshot while the watchers of the image are quiesced, and returns it.
@@ -50,9 +57,7 @@ export async function createSnapshot(
   // Checked first, so that no file system is frozen for a snapshot that would fail.
   const header = await readHeader(pool, id, options)
   checkWritable(pool, header)
-  if (header.snapshots.some(each => each.kind === cls.SnapshotKind.User && each.name === name)) {
-    // The snapshot's creator may have died before it notified the watchers, whose writes would then modify the snapshot.
-    if (!header.features.has('exclusive-lock')) await notifyHeaderUpdate(image, options).catch(() => undefined)
+  if (await finishSnapshot(image, header, name, options)) {
     throw imageError('EEXIST', pool, headerOid(id), `Snapshot ${name} already exists`)
   }
   const quiesce = mode ?? (await defaultQuiesceMode({ rados, pool, id }, options))
@@ -64,6 +69,35 @@ export async function createSnapshot(
     return runMaintenance(image, request, options, held => takeSnapshot(held, name, USER_NAMESPACE, assertQuiesced))
   })
   return taken ?? findSnapshot({ ...image, header: await readHeader(pool, id, options) }, name)
+}
+
+/**
+ * Performs the steps that the creator of a user snapshot may have missed if it was interrupted.
+ * @returns whether the snapshot exists
+ */
+export async function finishSnapshot(
+  image: OpenImage,
+  header: Header,
+  name: string,
+  options: OpOptions
+): Promise<boolean> {
+  const { pool } = image
+  const { id, features, snapshots, head } = header
+  const snapshot = snapshots.find(each => each.kind === cls.SnapshotKind.User && each.name === name)
+  if (snapshot === undefined) return false
+  // Watchers that were not notified would modify the snapshot with their writes.
+  if (!features.has('exclusive-lock')) await notifyHeaderUpdate(image, options).catch(() => undefined)
+  if (!features.has('object-map')) return true
+  const oid = objectMapOid(id, snapshot.id)
+  const xattrs = await ignoreErrno('ENOENT', pool.getXattrs(oid, options))
+  if (xattrs?.has(UNFINISHED_XATTR) === false) return true
+  // HEAD may have been written since, so its map can no longer be copied. The snapshot's map goes last, as the marker.
+  const next = snapshots.find(each => each.id > snapshot.id) ?? head
+  for (const view of features.has('fast-diff') ? [next, snapshot] : [snapshot]) {
+    await rebuildObjectMap({ ...image, header, view }, options)
+  }
+  if (xattrs !== undefined) await pool.removeXattr(oid, UNFINISHED_XATTR, options)
+  return true
 }
 
 /**
@@ -87,10 +121,14 @@ export async function takeSnapshot(
     snapshot = await addSnapshot(held, name, kind)
   }
   if (features.has('object-map')) {
-    // If this is interrupted, the snapshot has no valid map, and is read without one.
+    // If this is interrupted, the snapshot is read without a map, or HEAD's map overstates the changes, until
+    // finishSnapshot() runs. Saving the map before the snapshot exists would leave an object that nothing removes.
+    const oid = objectMapOid(id, snapshot)
     const map = await pool.read(objectMapOid(id), options)
-    await pool.writeFull(objectMapOid(id, snapshot), map, options)
+    await pool.writeOp(oid).writeFull(map).setXattr(UNFINISHED_XATTR, '').run(options)
     if (features.has('fast-diff')) await cls.addUpdates(held.objectMapOp(), cls.addSnapshotToMap({})).run(options)
+    // Without fast-diff, another client can remove the snapshot without the lock.
+    await ignoreErrno('ENOENT', pool.removeXattr(oid, UNFINISHED_XATTR, options))
   }
   return readSnapshot(pool, headerOid(id), snapshot, options)
 }

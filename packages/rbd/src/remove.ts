@@ -7,9 +7,10 @@
 
   The two depend on each other: the removal of a clone releases its parent's snapshot, which may release the parent.
 */
+import { forEachConcurrent } from '@cephwire/internal'
 import { ignoreErrno, isErrno } from '@cephwire/rados'
 import { countObjects } from '@cephwire/rados/layout'
-import { forEachObject } from './bulk.js'
+import { DEFAULT_CONCURRENCY, forEachObject } from './bulk.js'
 import * as lifecycle from './cls-lifecycle.js'
 import { TrashSource, TrashState } from './cls-lifecycle.js'
 import * as cls from './cls-rbd.js'
@@ -354,11 +355,19 @@ export const moveToTrash = (image: NamedImage, until: number | undefined, option
     return trash.moveEntry(image, { source: TrashSource.User, until }, { timeout: options.timeout })
   })
 
-/**
- * Removes an image that is in the directory, regardless of options such as `rbd_move_to_trash_on_remove`.
- * @param keepsParent whether to move an image that still has clones to the trash, instead of failing
- */
-export function removeImageById(given: NamedImage, bulk: BulkOptions, { keepsParent = false } = {}): Promise<void> {
+interface RemovalSettings {
+  /** Whether to move an image that still has clones to the trash, instead of failing. Default: false. */
+  readonly keepsParent?: boolean
+  /** Numbers of all data objects that may exist. Default: those in the object map, or else all. */
+  readonly objects?: ReadonlySet<number> | undefined
+}
+
+/** Removes an image that is in the directory, regardless of options such as `rbd_move_to_trash_on_remove`. */
+export function removeImageById(
+  given: NamedImage,
+  bulk: BulkOptions,
+  { keepsParent = false, objects }: RemovalSettings = {}
+): Promise<void> {
   const image = freeing(given)
   const options = { timeout: bulk.timeout }
   return withRemovalLock(image, bulk, async held => {
@@ -376,7 +385,7 @@ export function removeImageById(given: NamedImage, bulk: BulkOptions, { keepsPar
       await trash.restoreEntry(image, entry, options).catch(() => undefined)
       throw error
     }
-    await deleteImage(image, held, bulk)
+    await deleteImage(image, held, bulk, objects)
   })
 }
 
@@ -403,30 +412,39 @@ export async function removeTrashed(given: NamedImage, { state }: TrashEntry, bu
 }
 
 /** Deletes all objects of an image in the trash. Once the deletion has started, the image can no longer be restored. */
-async function deleteImage(named: NamedImage, held: Held | undefined, bulk: BulkOptions): Promise<void> {
+async function deleteImage(
+  named: NamedImage,
+  held: Held | undefined,
+  bulk: BulkOptions,
+  objects?: ReadonlySet<number>
+): Promise<void> {
   const { pool, id } = named
   const options = { timeout: bulk.timeout }
   bulk.signal?.throwIfAborted()
   await trash.setState(named, { expected: TrashState.Normal, state: TrashState.Removing }, options)
   if (held !== undefined) {
-    const { image, header } = held
-    if (image.hasDataPool) {
-      const writer = await held.writer()
-      const data = image.data.with({ full: 'try' })
-      // The object map is not updated, since it is deleted next.
-      const objects = {
-        end: countObjects(header.layout, header.head.size),
-        filter: (at: number) => writer.mayExist(at)
-      }
-      const deleting = forEachObject(objects, bulk, at =>
-        ignoreErrno('ENOENT', data.remove(objectName(header, at), options))
-      )
-      await ignoreMissingPool(deleting)
-    }
+    const { image } = held
+    if (image.hasDataPool) await ignoreMissingPool(deleteData(held, bulk, objects))
     const link = await readParentLink(image, options)
     if (link !== undefined) await detachChild(image, link, options)
     await held.headerOp().remove().run(options)
   }
   await ignoreErrno('ENOENT', pool.remove(objectMapOid(id), options))
   await trash.removeEntry(named, options)
+}
+
+/** Deletes the data objects of an image. The object map is not updated, since it is deleted next. */
+async function deleteData(held: Held, bulk: BulkOptions, objects: ReadonlySet<number> | undefined): Promise<void> {
+  const { image, header } = held
+  const { signal, timeout, concurrency = DEFAULT_CONCURRENCY } = bulk
+  const data = image.data.with({ full: 'try' })
+  const remove = async (object: number): Promise<void> => {
+    signal?.throwIfAborted()
+    await ignoreErrno('ENOENT', data.remove(objectName(header, object), { timeout }))
+  }
+  if (objects === undefined) {
+    const writer = await held.writer()
+    const end = countObjects(header.layout, header.head.size)
+    await forEachObject({ end, filter: object => writer.mayExist(object) }, bulk, remove)
+  } else await forEachConcurrent(objects, remove, concurrency)
 }

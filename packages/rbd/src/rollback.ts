@@ -10,6 +10,7 @@ import { findSnapshot, imageAt } from './image-ctx.js'
 import { assertHead, withExclusiveLock } from './maintenance.js'
 import { existingObjects } from './object-map.js'
 import { resizeHeld } from './resize.js'
+import { verifyExists } from './verify-exists.js'
 import type { SnapshotRef } from '@cephwire/rados'
 import type { BulkOptions } from './bulk.js'
 import type { OpenImage } from './maintenance.js'
@@ -24,6 +25,9 @@ export async function rollback(image: OpenImage, snapshot: SnapshotRef, options:
   // Do not request the lock: its owner may be a running VM, whose disk would change underneath it.
   await withExclusiveLock(image, { signal, timeout, tryOnly: true }, async held => {
     const view = findSnapshot(held.image, snapshot)
+    // An OSD rolls an object back to a removed snapshot by deleting the object.
+    const verify = (): Promise<void> => verifyExists(imageAt(held.image), view.id, held.options)
+    await verify()
     if (view.size !== held.header.head.size) {
       await resizeHeld(held, view.size, { signal, concurrency, allowShrink: true })
       await held.refresh()
@@ -32,6 +36,9 @@ export async function rollback(image: OpenImage, snapshot: SnapshotRef, options:
     const existed = await existingObjects(imageAt({ ...held.image, view }), held.options)
     const filter = (object: number): boolean => writer.mayExist(object) || existed(object)
     const end = countObjects(held.header.layout, view.size)
-    await forEachObject({ end, filter }, options, object => writer.rollback(object, view.id))
+    // Without fast-diff, other clients remove snapshots without the lock.
+    const beforeChange = held.header.features.has('fast-diff') ? undefined : verify
+    await forEachObject({ end, filter }, options, object => writer.rollback(object, view.id, beforeChange))
+    await verify()
   })
 }

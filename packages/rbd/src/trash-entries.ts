@@ -90,6 +90,17 @@ export async function moveEntry(
   return { ...entry, state: TrashState.Normal }
 }
 
+/**
+ * Adds an image back to the directory after an interrupted move, so that the move can start over.
+ * @throws RadosError with ENOENT, after removing the trash entry, if the image has been renamed since the entry was
+ *   added
+ */
+export async function relist(image: NamedImage, options: OpOptions): Promise<void> {
+  const { pool, id, name } = image
+  if ((await listedName(pool, id, options)) !== undefined) return finishMove(image, options)
+  await lifecycle.call(pool, DIRECTORY_OID, cls.addImage({ name, id }), options)
+}
+
 /** Latest time in milliseconds since the epoch that a `utime_t` can hold. */
 const MAX_UTIME_MS = (2 ** 32 - 1) * 1000
 

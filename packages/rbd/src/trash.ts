@@ -155,8 +155,9 @@ export class Trash {
       if (id !== undefined) return describe(id, await moveToTrash({ rados, pool, id, name }, until, op))
       for await (const [id, entry] of entries.trashEntries(pool, op)) {
         if (entry.name !== name || entry.source !== TrashSource.User || entry.state !== TrashState.Moving) continue
-        await entries.finishMove({ rados, pool, id, name }, op)
-        return describe(id, entry)
+        // A trash entry cannot be updated, and replacing it is safe only while the directory lists the image.
+        await entries.relist({ rados, pool, id, name }, op)
+        return describe(id, await moveToTrash({ rados, pool, id, name }, until, op))
       }
       throw await notFoundError(pool, name, op)
     })

@@ -41,7 +41,7 @@ export async function verifyExists(
   const current = await read(oid, cls.getSnapshot(snapshot))
   // A snapshot in the trash keeps its data for as long as it has clones.
   if (current !== undefined && (current.kind.kind !== cls.SnapshotKind.Trash || current.clones > 0)) return
-  const { name } = header.snapshots.find(({ id }) => id === snapshot)!
+  const name = header.snapshots.find(({ id }) => id === snapshot)?.name ?? snapshot
   throw removed(`Snapshot ${name} was removed after the image was opened`)
 }
 

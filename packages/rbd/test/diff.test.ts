@@ -71,9 +71,9 @@ describe('Image#diff() and Image#listExtents()', () => {
   })
 
   for (const [what, layout] of Object.entries({
-    'smaller objects': { objectSize: OBJECT, stripe: { unit: OBJECT, count: 1 } },
-    'larger objects': { objectSize: 16 * OBJECT },
-    stripes: { stripe: { unit: KiB, count: 3 } },
+    'smaller objects than its parent': { objectSize: OBJECT, stripe: { unit: OBJECT, count: 1 } },
+    'larger objects than its parent': { objectSize: 16 * OBJECT },
+    'a stripe count of 3': { stripe: { unit: KiB, count: 3 } },
     'no object map': { features: ['layering'] as const }
   })) {
     it(`listExtents() covers all data in the requested range of a clone with ${what}`, async () => {

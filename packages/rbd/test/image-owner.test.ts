@@ -1,8 +1,10 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { encode } from '@cephwire/codec'
 import { s32, versioned } from '@cephwire/codec/struct'
-import { LockLostError } from '@cephwire/rados'
+import { LockLostError, RadosTimeoutError } from '@cephwire/rados'
+import { until } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
+import { handleOf } from '../src/image-base.js'
 import { rejectionOf } from './support/failures.js'
 import { KiB, useFixture } from './support/fixture.js'
 import type { CreateOptions, Image } from '@cephwire/rbd'
@@ -150,6 +152,86 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
     await osd!.start()
     await Promise.all([snapshot, image.flush()])
     expect(await textOf(image.at('s'))).to.equal('later')
+  })
+
+  it('a write after a timed-out createSnapshot() leaves the snapshot unchanged, even if the notification was lost', async () => {
+    const { image, other } = await create()
+    await image.write('first')
+    const [osd] = f.cluster.osds
+    const add = f.cluster.objectClasses.get('rbd.snapshot_add')!
+    f.cluster.objectClasses.set('rbd.snapshot_add', (...args) => ((osd!.faults = { silent: true }), add(...args)))
+    expect(await rejectionOf(image.createSnapshot('s', { quiesce: 'skip', timeout: 200 }))).to.be.instanceOf(
+      RadosTimeoutError
+    )
+    osd!.faults = {}
+    await image.write('later')
+    expect(await textOf(await other.rbd.open('rbd/disk@s'))).to.equal('first')
+  })
+
+  it("a handle that has lost the exclusive lock cannot use the object map lock of the same client's other handle", async () => {
+    const { image, header, other } = await create()
+    await image.write('first')
+    await breakLock(other, header)
+    const second = await f.rbd.open('rbd/disk', { writable: true })
+    await second.write('later')
+    expect(await rejectionOf(image.write('stale', { offset: 8 * KiB }))).to.include({ code: 'EBUSY' })
+    await image.close()
+    await second.write('third', { offset: 12 * KiB })
+    expect(await second.checkObjectMap()).to.equal(true)
+  })
+
+  for (const release of ['another client requests it', 'the handle is closed'] as const) {
+    it(`an exclusive lock whose grant was never acknowledged is released when ${release}`, async () => {
+      const { header, other } = await create()
+      const client = await f.connect({ timeout: 200 })
+      const image = await client.rbd.open('rbd/disk', { writable: true })
+      const [osd] = f.cluster.osds
+      let stopped: Promise<void> | undefined
+      const lock = f.cluster.objectClasses.get('lock.lock')!
+      f.cluster.objectClasses.set('lock.lock', (...args) => {
+        f.cluster.objectClasses.set('lock.lock', lock)
+        stopped = osd!.stop()
+        return lock(...args)
+      })
+      await rejectionOf(image.write('first'))
+      // The lock's own attempt to clean up has to time out, too.
+      await Promise.all([stopped, rejectionOf(client.pool.stat(header, { timeout: 500 }))])
+      await osd!.start()
+      const isWatching = async (): Promise<boolean> =>
+        image.refresh().then(
+          () => true,
+          () => false
+        )
+      await until('the handle watches the header again', isWatching)
+      expect(await lockersOf(header)).to.deep.equal([client.rados.mon.globalId])
+      if (release === 'the handle is closed') await image.close()
+      else await (await other.rbd.open('rbd/disk')).resize(128 * KiB, { timeout: 5000 })
+      expect(await lockersOf(header)).to.deep.equal([])
+    })
+  }
+
+  it('writes stop naming a snapshot that another client has removed without the exclusive lock', async () => {
+    const { image, other } = await create({ features: ['layering', 'exclusive-lock'] })
+    await image.createSnapshot('s')
+    await image.write('first')
+    await (await other.rbd.open('rbd/disk')).removeSnapshot('s')
+    let named: number | undefined
+    await handleOf(image).write('write', ({ owner, rados }) =>
+      owner.write(
+        rados,
+        () => false,
+        writer => Promise.resolve(void (named = writer.header.snapshots.length))
+      )
+    )
+    expect(named).to.equal(0)
+  })
+
+  it('createSnapshot() resolves if it is aborted after the snapshot has been added', async () => {
+    const { image } = await create()
+    const stop = new AbortController()
+    const add = f.cluster.objectClasses.get('rbd.snapshot_add')!
+    f.cluster.objectClasses.set('rbd.snapshot_add', (...args) => (stop.abort(), add(...args)))
+    expect(await image.createSnapshot('s', { signal: stop.signal })).to.include({ name: 's' })
   })
 
   it('image.destroy() rejects in-flight calls with ECANCELED and releases the exclusive lock', async () => {

@@ -2,7 +2,7 @@ import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { PassThrough } from 'node:stream'
 import { mergeDiff } from '@cephwire/rbd'
 import { expect } from 'chai'
-import { rejectionOf } from './support/failures.js'
+import { failOnce, rejectionOf } from './support/failures.js'
 import { KiB, useFixture } from './support/fixture.js'
 import { diffOf, fill, historyOf, streamOf, useDirectory } from './support/transfer.js'
 import type { Image } from '@cephwire/rbd'
@@ -48,6 +48,33 @@ describe('Image#importDiff()', () => {
   const expectRestored = async (): Promise<void> =>
     void expect(await historyOf(target)).to.deep.equal(await historyOf(source))
 
+  for (const [perObject, inFlight] of [
+    [16, 3 * 16],
+    [100, 3 * 32]
+  ] as const) {
+    it(`a diff with ${perObject} records per object has ${inFlight} writes in flight at a concurrency of 3`, async () => {
+      const image = await f.rbd.create('rbd/small', 5 * OBJECT, { objectSize: OBJECT })
+      const expected = Buffer.alloc(image.size)
+      const records = Array.from({ length: 5 * perObject }, (_, i) => {
+        const offset = Math.floor(i / perObject) * OBJECT + (i % perObject) * 8
+        expected.fill(1 + (i % 255), offset, offset + 4)
+        return ['w', offset, 4, expected.subarray(offset, offset + 4)]
+      })
+      // No write is sent before the first update of the object map, so all records read until then are in flight.
+      let submitted = 0
+      let submittedAtFirstUpdate: number | undefined
+      const update = f.cluster.objectClasses.get('rbd.object_map_update')!
+      f.cluster.objectClasses.set('rbd.object_map_update', (...args) => {
+        submittedAtFirstUpdate ??= submitted
+        return update(...args)
+      })
+      const bytes = assemble('s', image.size, ...records.flat(), 'e')
+      await image.importDiff(streamOf(bytes, bytes.length), { concurrency: 3, progress: () => submitted++ })
+      expect(submittedAtFirstUpdate).to.equal(inFlight)
+      expect((await image.read()).equals(expected)).to.equal(true)
+    })
+  }
+
   it('importDiff() restores snapshots and size changes from a file or from a stream of one-byte chunks', async () => {
     await target.importDiff(streamOf(diff, 1))
     await source.resize(100, { allowShrink: true })
@@ -56,6 +83,29 @@ describe('Image#importDiff()', () => {
     await target.importDiff(pathOf('head.diff'), { progress: fraction => void fractions.push(fraction) })
     expect([target.size, fractions.at(-1)]).to.deep.equal([100, 1])
     await expectRestored()
+  })
+
+  it("importDiff() keeps the exclusive lock, so another client's write fails instead of entering the end snapshot", async () => {
+    const other = await (await f.connect()).rbd.open(target.spec, { writable: true })
+    async function* interrupted(): AsyncGenerator<Buffer> {
+      yield diff.subarray(0, -1)
+      expect(await rejectionOf(other.write('other'))).to.include({ code: 'EROFS' })
+      yield diff.subarray(-1)
+    }
+    await target.importDiff(interrupted())
+    await expectRestored()
+    await other.write('other')
+  })
+
+  it('importDiff() of a diff that shrinks a clone can be run again after the shrink was interrupted', async () => {
+    const clone = await source.at('a').clone('rbd/clone', { format: 2 })
+    await fill(f.rbd, clone.spec, [0, 4 * OBJECT, 9])
+    await clone.createSnapshot('x')
+    const shrink = assemble('f', text('x'), 't', text('y'), 's', OBJECT, 'e')
+    failOnce(f.cluster, 'rbd.set_size')
+    await rejectionOf(clone.importDiff(streamOf(shrink)))
+    await clone.importDiff(streamOf(shrink))
+    expect(await clone.at('y').read()).to.deep.equal(Buffer.alloc(OBJECT, 9))
   })
 
   it('a writable image still accepts writes after importDiff()', async () => {
@@ -74,8 +124,8 @@ describe('Image#importDiff()', () => {
   })
 
   for (const [what, change] of Object.entries<() => Promise<void>>({
-    'a write beside the records': () => fill(f.rbd, target.spec, [5 * OBJECT, 1, 9]),
-    'a write within a record': () => fill(f.rbd, target.spec, [15, 1, 9]),
+    "a write outside the diff's extents": () => fill(f.rbd, target.spec, [5 * OBJECT, 1, 9]),
+    "a write inside one of the diff's extents": () => fill(f.rbd, target.spec, [15, 1, 9]),
     'a discard': () => fill(f.rbd, target.spec, [2 * OBJECT, OBJECT, 0]),
     'a shrink': () => target.resize(OBJECT, { allowShrink: true })
   })) {
@@ -155,16 +205,16 @@ describe('Image#importDiff()', () => {
 
   const start = ['f', text('a'), 't', text('c'), 's', 6 * OBJECT] as const
   for (const [what, [code, damaged]] of Object.entries<readonly [string, Buffer]>({
-    'another banner': ['EINVAL', Buffer.from('rbd image v2\nE')],
-    'an unknown record': ['EINVAL', assemble(...start, 'x', 'e')],
-    'a name of 4 GiB': ['EINVAL', assemble('t', Buffer.alloc(4, 0xff))],
-    'no size': ['EINVAL', assemble('t', text('c'), 'e')],
-    'a size of 2^63': ['EINVAL', assemble('t', text('c'), 's', 2n ** 63n, 'e')],
-    'a record of 2^60 bytes': ['EINVAL', assemble(...start, 'w', 0, 2n ** 60n, 'e')],
-    'a record beyond the size': ['EINVAL', assemble(...start, 'z', 6 * OBJECT, 1, 'e')],
-    'a size after the data': ['EINVAL', assemble(...start, 'z', 0, 1, 's', 1, 'e')],
+    'the banner of a different format': ['EINVAL', Buffer.from('rbd image v2\nE')],
+    'an unknown record type': ['EINVAL', assemble(...start, 'x', 'e')],
+    'a 4 GiB snapshot name': ['EINVAL', assemble('t', Buffer.alloc(4, 0xff))],
+    'no size record': ['EINVAL', assemble('t', text('c'), 'e')],
+    'an image size of 2^63 bytes': ['EINVAL', assemble('t', text('c'), 's', 2n ** 63n, 'e')],
+    'a write record of 2^60 bytes': ['EINVAL', assemble(...start, 'w', 0, 2n ** 60n, 'e')],
+    'a record past the end of the image': ['EINVAL', assemble(...start, 'z', 6 * OBJECT, 1, 'e')],
+    'a size record after a data record': ['EINVAL', assemble(...start, 'z', 0, 1, 's', 1, 'e')],
     'data after the end record': ['EINVAL', assemble(...start, 'e', 0, 1, 'x', 'e')],
-    'a record longer than the stream': ['EBADMSG', assemble(...start, 'w', 0, 5 * OBJECT, 'e')]
+    'a truncated write record': ['EBADMSG', assemble(...start, 'w', 0, 5 * OBJECT, 'e')]
   })) {
     it(`importDiff() fails with ${code} and creates no snapshot for a diff with ${what}`, async () => {
       expect(await rejectionOf(target.importDiff(streamOf(damaged)))).to.include({ code })
@@ -240,6 +290,11 @@ describe('mergeDiff()', () => {
     expect(await merge(first, second('s', 30, 'z', 0, 19, 'w', 25, 1, 'c'))).to.deep.equal(
       merged('s', 30, 'z', 0, 19, 'w', 19, 1, 'B', 'z', 20, 5, 'w', 25, 1, 'c', 'z', 26, 4)
     )
+  })
+
+  it('mergeDiff() rejects a diff to HEAD that is followed by a diff from an empty image', async () => {
+    const full = assemble('s', 20, 'e')
+    expect(await rejectionOf(merge(full, full))).to.include({ code: 'EINVAL' })
   })
 
   it('mergeDiff() rejects non-consecutive or malformed diffs and leaves no output file behind', async () => {

@@ -2,6 +2,7 @@ import { createReadStream } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
+import { systemClock } from '@cephwire/internal'
 import { expect } from 'chai'
 import { failOnce, rejectionOf } from './support/failures.js'
 import { KiB, useFixture } from './support/fixture.js'
@@ -110,6 +111,34 @@ describe('Imports and copies', () => {
     expect([await collect(f.rbd.list('vms')), await leftovers()]).to.deep.equal([[], []])
   })
 
+  it('a failed rbd.import() of a 1 PiB image without an object map removes only the objects that it has written', async () => {
+    const source = await f.rbd.create('rbd/source', OBJECT, { objectSize: OBJECT, features: [] })
+    await fill(f.rbd, source.spec, [0, 9, 1])
+    const bytes = await buffer(source.export({ format: 2 }))
+    bytes.writeBigUInt64LE(2n ** 50n, bytes.indexOf('s\x08\0') + 9)
+    const failing = f.rbd.import('vms/huge', streamOf(Buffer.concat([bytes, Buffer.from('x')])), { format: 2 })
+    expect(await rejectionOf(failing)).to.include({ code: 'EINVAL' })
+    expect([await collect(f.rbd.list('vms')), await leftovers()]).to.deep.equal([[], []])
+  })
+
+  it('an abort stops the clean-up of a failed rbd.import() after 10 s, and rbd.remove() finishes it', async () => {
+    const bytes = await buffer((await plain()).export({ format: 2 }))
+    const stop = new AbortController()
+    const trashAdd = f.cluster.objectClasses.get('rbd.trash_add')!
+    f.cluster.objectClasses.set('rbd.trash_add', (...args) => (stop.abort(), trashAdd(...args)))
+    const setTimer = systemClock.setTimer!.bind(systemClock)
+    systemClock.setTimer = (millis, callback) =>
+      setTimer(stop.signal.aborted && millis === 10_000 ? 0 : millis, callback)
+    try {
+      await rejectionOf(f.rbd.import('vms/a', streamOf(bytes.subarray(0, -1)), { format: 2, signal: stop.signal }))
+    } finally {
+      systemClock.setTimer = setTimer
+    }
+    expect(await leftovers()).to.not.deep.equal([])
+    await f.rbd.remove('vms/a')
+    expect(await leftovers()).to.deep.equal([])
+  })
+
   it('rbd.import() and image.copy() fail with EEXIST instead of overwriting an existing image', async () => {
     const source = await plain()
     const before = await historyOf(source)
@@ -154,6 +183,17 @@ describe('Imports and copies', () => {
     await source.flatten()
     const copy = await source.deepCopy('vms/copy')
     expect([await historyOf(copy), copy.parent]).to.deep.equal([await historyOf(source), undefined])
+  })
+
+  it('image.deepCopy() of a clone whose parent snapshot was removed flattens the copy, unless flatten is false', async () => {
+    const source = await clone()
+    const history = await historyOf(source)
+    await (await f.rbd.open('rbd/parent')).removeSnapshot('base')
+    const copy = await source.deepCopy('vms/copy')
+    expect([await historyOf(copy), copy.parent]).to.deep.equal([history, undefined])
+    expect(String(await rejectionOf(source.deepCopy('vms/clone', { flatten: false })))).to.match(
+      /ENOENT.*flatten the copy/
+    )
   })
 
   it('a failed image.deepCopy() leaves neither the new image nor a child record in the parent behind', async () => {

@@ -72,9 +72,14 @@ describe('NBD handshake', () => {
 
   for (const [situation, flags, bytes, message] of [
     ['an unknown handshake flag', 7, Buffer.alloc(0), /unknown handshake flags: 0x7/],
-    ['a wrong option magic', 3, Buffer.from('GET / HTTP/1.1\r\n'), /wrong magic number/],
-    ['an option of 4 GiB', 3, Buffer.concat([Buffer.from('IHAVEOPT'), uint(4, 7), uint(4, 2 ** 32 - 1)]), /limit/],
-    ['an unknown name in NBD_OPT_EXPORT_NAME', 3, optionBytes(OPT.exportName, Buffer.from('other')), /unknown export/]
+    ['an invalid option magic number', 3, Buffer.from('GET / HTTP/1.1\r\n'), /wrong magic number/],
+    ['a 4 GiB option', 3, Buffer.concat([Buffer.from('IHAVEOPT'), uint(4, 7), uint(4, 2 ** 32 - 1)]), /limit/],
+    [
+      'an unknown export name in NBD_OPT_EXPORT_NAME',
+      3,
+      optionBytes(OPT.exportName, Buffer.from('other')),
+      /unknown export/
+    ]
   ] as const) {
     it(`the NBD server disconnects a client that sends ${situation} during the handshake, and keeps serving other clients`, async () => {
       const { connect, errors } = await start()

@@ -129,8 +129,8 @@ describe('NBD requests', () => {
   })
 
   for (const [situation, bytes, message] of [
-    ['a wrong request magic', Buffer.alloc(28), /wrong magic number/],
-    ['a write of 4 GiB', requestBytes({ type: CMD.write, length: 2 ** 32 - 1 }), /more than the limit/]
+    ['an invalid request magic number', Buffer.alloc(28), /wrong magic number/],
+    ['a 4 GiB write request', requestBytes({ type: CMD.write, length: 2 ** 32 - 1 }), /more than the limit/]
   ] as const) {
     it(`the NBD server disconnects a client that sends ${situation}, and keeps serving other clients`, async () => {
       const { connect, device, errors } = await start()

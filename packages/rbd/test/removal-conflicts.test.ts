@@ -6,7 +6,7 @@ import { KiB, useFixture } from './support/fixture.js'
 import { collect, fill } from './support/transfer.js'
 import type { Image } from '@cephwire/rbd'
 
-describe('removals that meet other changes of an image', () => {
+describe('image removal that races with other operations', () => {
   const f = useFixture()
   let image: Image
 
@@ -36,6 +36,39 @@ describe('removals that meet other changes of an image', () => {
       await expectIntact('b')
     })
   }
+
+  it('retrying an interrupted trash.move() stores the expiry time of the retry', async () => {
+    failOnce(f.cluster, 'rbd.trash_state_set')
+    await rejectionOf(f.rbd.trash.move('rbd/a'))
+    const expiresAt = new Date('2040-01-01')
+    const moved = await f.rbd.trash.move('rbd/a', { expiresAt })
+    expect(moved.defermentEndTime).to.deep.equal(expiresAt)
+    expect([await collect(f.rbd.trash.list('rbd')), await collect(f.rbd.list('rbd'))]).to.deep.equal([[moved], []])
+    await f.rbd.trash.restore({ pool: 'rbd', id: image.id })
+    await expectIntact('a')
+  })
+
+  it('rollback() to a snapshot whose removal was interrupted fails with ENOENT and leaves the image unchanged', async () => {
+    const { id } = await image.createSnapshot('s')
+    await fill(f.rbd, image.spec, [1, 1, 8])
+    failOnce(f.cluster, 'rbd.snapshot_remove')
+    await rejectionOf(image.removeSnapshot('s'))
+    expect(await rejectionOf(image.rollback(id))).to.include({ code: 'ENOENT' })
+    await expectIntact('a')
+  })
+
+  it('rollback() stops with ENOENT instead of deleting objects if another client removes the snapshot meanwhile', async () => {
+    const plain = await f.rbd.create('rbd/plain', 400 * KiB, { objectSize: 4 * KiB, features: ['exclusive-lock'] })
+    await fill(f.rbd, plain.spec, [0, 400 * KiB, 1])
+    await plain.createSnapshot('s')
+    await fill(f.rbd, plain.spec, [0, 400 * KiB, 2])
+    const theirs = await (await f.connect()).rbd.open(plain.spec)
+    let removing: Promise<void> | undefined
+    const progress = (): void => void (removing ??= theirs.removeSnapshot('s'))
+    expect(await rejectionOf(plain.rollback('s', { concurrency: 1, progress }))).to.include({ code: 'ENOENT' })
+    await removing
+    expect((await plain.read()).includes(0)).to.equal(false)
+  })
 
   it('if an image is listed in both the trash and rbd_directory, trash.purge() fails with EUCLEAN and trash.restore() repairs the image', async () => {
     // librbd completes the entry even if it has failed to remove the name.

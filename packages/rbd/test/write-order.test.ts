@@ -10,7 +10,7 @@ const SIZE = 40 * OBJECT
 
 const textAt = (image: Image, offset: number): Promise<string> => image.read({ offset, length: 5, encoding: 'utf8' })
 
-describe('writes that overlap with unfinished work', () => {
+describe('writes concurrent with in-flight operations', () => {
   const f = useFixture()
 
   async function create(): Promise<Image> {

@@ -63,9 +63,9 @@ export async function moveToTrash(context: RbdContext): Promise<void> {
   await openPool(context)
   const expiresAt = (flags.expiresAt ?? 'now') === 'now' ? undefined : await parseDate(flags.expiresAt!)
   const moving = rbd.trash.move(imageSpecOf(target), { ...op, expiresAt })
-  await withMessages('rbd: deferred delete error', { EMLINK: inGroup() }, moving)
+  const { defermentEndTime } = await withMessages('rbd: deferred delete error', { EMLINK: inGroup() }, moving)
   if (expiresAt !== undefined)
-    await print(io, `rbd: image ${target.image!} will expire at ${formatLocalUtime(expiresAt)}\n`)
+    await print(io, `rbd: image ${target.image!} will expire at ${formatLocalUtime(defermentEndTime)}\n`)
 }
 
 /** Runs `rbd trash restore ID`, which moves an image out of the trash. */

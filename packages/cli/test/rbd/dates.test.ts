@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import { formatLocalUtime, parseCommonDate } from '../../src/rbd/dates.js'
 
-describe('dates of rbd trash', () => {
+describe('date parsing for rbd trash', () => {
   const now = new Date(2030, 0, 15, 12)
 
   for (const [text, expected] of [

@@ -1,13 +1,15 @@
 /*
   One random life of some images, from their creation to their removal. It is compared with the model after each step.
 */
+import { ignoreErrno } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
 import { until } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
-import { viewsOf } from './client.js'
+import { partsOf, viewsOf } from './client.js'
 import { DATA_POOL, DIRECTORIES, Generator } from './generator.js'
 import { afterRequests, apply, hasFeature, imageOf, resized } from './model.js'
 import type { Pool, Rados } from '@cephwire/rados'
+import type { Image } from '@cephwire/rbd'
 import type { Peer, Victim, View } from './client.js'
 import type { Step } from './generator.js'
 import type { Action, ImageModel, Job, Model } from './model.js'
@@ -124,6 +126,8 @@ class Life {
   model: Model = []
   readonly #world: World
   readonly #rbd: Rbd
+  /** Data objects of all images that have had snapshots, by object prefix. */
+  readonly #snapshotted = new Map<string, { readonly pool: Pool; readonly count: number }>()
   #ours: Victim
 
   constructor(world: World, ours: Victim) {
@@ -146,8 +150,8 @@ class Life {
       const [action] = actions as [Action]
       await this.#kill(step.ours!, step.killAt)
       await this.#verifyInterrupted(before)
-      // As with librbd, these two leave maps that have to be rebuilt if they are interrupted after their first effect.
-      mayBeFlagged = !(await this.#repeat(action)) && ['createSnapshot', 'enableMaps'].includes(action.type)
+      // As with librbd, enabling the maps leaves them invalid until they are rebuilt.
+      mayBeFlagged = !(await this.#repeat(action)) && action.type === 'enableMaps'
     } else {
       const [sends] = await Promise.all([step.ours && this.#ours.run(step.ours), step.peer && peer.run(step.peer)])
       if (sends !== undefined && actions.length === 1) sendsOf.set(actions[0]!.type, sends)
@@ -164,7 +168,7 @@ class Life {
     if (namesOf(this.model).join() !== namesOf(before).join()) await this.#verifyNames()
   }
 
-  /** Waits until the pools have no object of any image, and checks that their indexes are empty. */
+  /** Waits until the pools have no object of any image and no clone of one, and checks that their indexes are empty. */
   async expectNothingLeft(): Promise<void> {
     let left: string[] = []
     const isEmpty = async (): Promise<boolean> => {
@@ -178,6 +182,16 @@ class Life {
     }
     // An OSD may list a removed object until its last clone is trimmed.
     await until('no object is left', isEmpty, { timeout: this.#world.trimTimeout, log: () => left.join('\n') })
+    // Listings omit an object of which only clones remain. Those stay forever if a snapshot ID has not been released.
+    for (const [prefix, { pool, count }] of this.#snapshotted) {
+      const oids = Array.from({ length: count }, (_, object) => `${prefix}.${object.toString(16).padStart(16, '0')}`)
+      const isTrimmed = async (): Promise<boolean> => {
+        const snapSets = await Promise.all(oids.map(oid => ignoreErrno('ENOENT', pool.listClones(oid))))
+        left = oids.filter((_, i) => (snapSets[i]?.clones.length ?? 0) > 0)
+        return left.length === 0
+      }
+      await until('no clone is left', isTrimmed, { timeout: this.#world.trimTimeout, log: () => left.join('\n') })
+    }
   }
 
   end(): Promise<void> {
@@ -267,6 +281,7 @@ class Life {
   async #verifyDiffs(model: ImageModel): Promise<void> {
     const expected = expectedViews(model)
     const image = await this.#rbd.open(model.spec)
+    if (image.snapshots.length > 0) await this.#rememberObjects(image)
     if (model.origin === undefined) expect(image.parent, `parent of ${model.spec}`).to.equal(undefined)
     for (const [i, view] of viewsOf(image).entries()) {
       const { name, content } = expected[i]!
@@ -282,6 +297,15 @@ class Life {
         ])
       }
     }
+  }
+
+  /** Records the data objects that the snapshots of an image can keep. */
+  async #rememberObjects(image: Image): Promise<void> {
+    const { pool: name, namespace } = partsOf(image.spec)
+    const pool = (await this.#world.rados.openPool(image.dataPoolId ?? name)).with({ namespace })
+    const known = this.#snapshotted.get(image.objectPrefix)?.count ?? 0
+    const count = Math.max(known, ...viewsOf(image).map(({ objectCount }) => objectCount))
+    this.#snapshotted.set(image.objectPrefix, { pool, count })
   }
 
   /** Checks the directories and the trash. */

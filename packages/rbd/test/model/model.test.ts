@@ -7,7 +7,7 @@ import type { Counts } from './life.js'
 const firstSeed = Number(process.env['CEPHWIRE_MODEL_SEED'] ?? 1)
 const LIVES = Number(process.env['CEPHWIRE_MODEL_LIVES'] ?? 2)
 
-describe('The model of images, in memory', () => {
+describe('Model-based test of RBD images on the test cluster', () => {
   const fixture = useFixture()
   const counts: Counts = new Map()
 

@@ -50,47 +50,51 @@ async function spawnWorker(cluster: Cluster): Promise<Victim> {
 const librbdFlags = ({ type }: Action): boolean => type === 'rollback'
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`The model of images (${release})`, { release, programs: ['ceph-mon', 'ceph-osd'] }, () => {
-    let cluster: Cluster | undefined
-    let rados: Rados | undefined
-    let librbd: Librbd | undefined
-    const counts: Counts = new Map()
+  describeWithCeph(
+    `Model-based test of RBD images (${release})`,
+    { release, programs: ['ceph-mon', 'ceph-osd'] },
+    () => {
+      let cluster: Cluster | undefined
+      let rados: Rados | undefined
+      let librbd: Librbd | undefined
+      const counts: Counts = new Map()
 
-    before(async () => {
-      const settings = {
-        // memstore corrupts the data of snapshots.
-        osd_objectstore: 'bluestore',
-        bluestore_block_size: String(2 ** 32),
-        // mClock benchmarks the disk at start-up, and both it and the default sleep delay snap trimming.
-        osd_op_queue: 'wpq',
-        osd_snap_trim_sleep: '0.001'
+      before(async () => {
+        const settings = {
+          // memstore corrupts the data of snapshots.
+          osd_objectstore: 'bluestore',
+          bluestore_block_size: String(2 ** 32),
+          // mClock benchmarks the disk at start-up, and both it and the default sleep delay snap trimming.
+          osd_op_queue: 'wpq',
+          osd_snap_trim_sleep: '0.001'
+        }
+        cluster = await startCluster({ release, monitors: 1, osds: 3, settings })
+        await bundleScript(WORKER_SOURCE, bundleOf(cluster))
+        librbd = new Librbd(cluster)
+        rados = await connect({ conf: cluster.conf })
+        const { mon } = rados
+        const profile = ['k=2', 'm=1', 'crush-failure-domain=osd']
+        await mon.command({ prefix: 'osd erasure-code-profile set', name: 'small', profile })
+        const erasure = { pool_type: 'erasure', erasure_code_profile: 'small' } as const
+        await mon.command({ prefix: 'osd pool create', pool: DATA_POOL, pg_num: 2, ...erasure })
+        await mon.command({ prefix: 'osd pool set', pool: DATA_POOL, var: 'allow_ec_overwrites', val: 'true' })
+        for (const pool of ['rbd', 'vms']) await mon.command({ prefix: 'osd pool create', pool, pg_num: 2 })
+        await prepareCluster(rados)
+      })
+      after(async () => {
+        await librbd?.destroy()
+        await rados?.destroy()
+        await cluster?.stop()
+        measured(`${counts.get('steps')} steps, ${counts.get('races')} races, ${counts.get('kills')} kills`)
+      })
+
+      for (let seed = firstSeed; seed < firstSeed + LIVES; seed++) {
+        it(`images that cephwire and librbd modify at random match an in-memory reference model, even if cephwire is killed with SIGKILL (seed ${seed})`, async () => {
+          const spawn = (): Promise<Victim> => spawnWorker(cluster!)
+          const world = { rados: rados!, peer: librbd!, peerFlags: librbdFlags, spawn, trimTimeout: 60_000 }
+          await live(world, { seed, steps: 24, killRate: 0.2 }, counts)
+        }).timeout(600_000)
       }
-      cluster = await startCluster({ release, monitors: 1, osds: 3, settings })
-      await bundleScript(WORKER_SOURCE, bundleOf(cluster))
-      librbd = new Librbd(cluster)
-      rados = await connect({ conf: cluster.conf })
-      const { mon } = rados
-      const profile = ['k=2', 'm=1', 'crush-failure-domain=osd']
-      await mon.command({ prefix: 'osd erasure-code-profile set', name: 'small', profile })
-      const erasure = { pool_type: 'erasure', erasure_code_profile: 'small' } as const
-      await mon.command({ prefix: 'osd pool create', pool: DATA_POOL, pg_num: 2, ...erasure })
-      await mon.command({ prefix: 'osd pool set', pool: DATA_POOL, var: 'allow_ec_overwrites', val: 'true' })
-      for (const pool of ['rbd', 'vms']) await mon.command({ prefix: 'osd pool create', pool, pg_num: 2 })
-      await prepareCluster(rados)
-    })
-    after(async () => {
-      await librbd?.destroy()
-      await rados?.destroy()
-      await cluster?.stop()
-      measured(`${counts.get('steps')} steps, ${counts.get('races')} races, ${counts.get('kills')} kills`)
-    })
-
-    for (let seed = firstSeed; seed < firstSeed + LIVES; seed++) {
-      it(`images that cephwire and librbd modify at random match an in-memory reference model, even if cephwire is killed with SIGKILL (seed ${seed})`, async () => {
-        const spawn = (): Promise<Victim> => spawnWorker(cluster!)
-        const world = { rados: rados!, peer: librbd!, peerFlags: librbdFlags, spawn, trimTimeout: 60_000 }
-        await live(world, { seed, steps: 24, killRate: 0.2 }, counts)
-      }).timeout(600_000)
     }
-  })
+  )
 }

@@ -36,7 +36,7 @@ for line in sys.stdin:
 const restorers: (() => void)[] = []
 
 /** Runs a hook once, just before the next call of the given method on any Pool. */
-function beforeNext(method: 'lock' | 'listWatchers' | 'writeFull', happen: () => Promise<unknown>): void {
+function beforeNext(method: 'lock' | 'listWatchers' | 'read', happen: () => Promise<unknown>): void {
   const real = Reflect.get(Pool.prototype, method)
   const restore = (): void => void Reflect.set(Pool.prototype, method, real)
   restorers.push(restore)
@@ -395,7 +395,7 @@ for (const release of releasesUnderTest()) {
       const image = await rbd.create('rbd/both', 2 ** 20)
       const pool = await rados!.openPool('rbd')
       let resizing: Promise<void> | undefined
-      beforeNext('writeFull', async () => {
+      beforeNext('read', async () => {
         const watch = pool.watch(`rbd_header.${image.id}`)
         await watch.ready()
         resizing = script('resize both -s 20M')
@@ -458,7 +458,7 @@ for (const release of releasesUnderTest()) {
       await script('group create team', 'group image add team member')
       const [pool, header] = [await rados!.openPool('rbd'), `rbd_header.${image.id}`]
       let grouping: Promise<void> | undefined
-      beforeNext('writeFull', async () => {
+      beforeNext('read', async () => {
         await pool.notify(header, '')
         expect(await pool.listWatchers(header)).to.have.lengthOf(1)
         const watch = pool.watch(header)
@@ -497,23 +497,23 @@ for (const release of releasesUnderTest()) {
       const image = await rbd.create('rbd/aborted', 2 ** 20)
       const stop = new AbortController()
       let watchers = 0
-      beforeNext('writeFull', async () => {
+      beforeNext('read', async () => {
         stop.abort(new Error('enough'))
         await image.refresh()
         watchers = (await image.listWatchers()).length
       })
-      expect(await rejectionOf(image.createSnapshot('s', { signal: stop.signal }))).to.equal(stop.signal.reason)
+      expect(await image.createSnapshot('s', { signal: stop.signal })).to.include({ name: 's' })
       expect(watchers).to.equal(1)
       await expectValidMaps('aborted@s')
     })
 
-    it("a snapshot's data stays intact if writing its object map fails", async () => {
+    it("a snapshot's data stays intact if saving its object map fails, and a retry repairs the map for librbd", async () => {
       const image = await rbd.create('rbd/cut', 2 ** 20)
       const { evaluate, end } = await writerOf('cut')
       // With the lock, this client takes the snapshot itself.
       const owner = await rbd.open('rbd/cut', { writable: true })
       await owner.write('first')
-      beforeNext('writeFull', () => Promise.reject(new Error('cut off')))
+      beforeNext('read', () => Promise.reject(new Error('cut off')))
       await rejectionOf(owner.createSnapshot('s'))
       await owner.close()
       await evaluate(`image.write(b'later', 0)`)
@@ -521,6 +521,9 @@ for (const release of releasesUnderTest()) {
       await image.refresh()
       expect(await image.at('s').read({ length: 5, encoding: 'utf8' })).to.equal('first')
       expect((await theirs('export', 'cut@s', '-')).slice(0, 5)).to.equal('first')
+      expect(await rejectionOf(image.createSnapshot('s'))).to.include({ code: 'EEXIST' })
+      await expectValidMaps('cut@s')
+      await expectValidMaps('cut')
     })
 
     it('resize() re-reads the image features after acquiring the exclusive lock', async () => {

@@ -24,7 +24,7 @@ for each in images.values(): each.close()
 
 /** Declares the tests of writes and of requests to a lock owner, for a real cluster with the pools `rbd` and `other`. */
 export function describeWrites(fixture: () => { readonly cluster: Cluster; readonly rados: Rados }): void {
-  describe('writes and requests to the lock owner, judged by librbd', () => {
+  describe('writes and requests to the lock owner, verified with librbd', () => {
     let cluster: Cluster
     let rbd: Rbd
     let evaluate: (line: string) => Promise<unknown>

@@ -70,7 +70,8 @@ export const dataCommands: Commands = {
   'deep copy': {
     args: 'IMAGE[@SNAP] DEST',
     summary: 'Copy an image with its snapshots',
-    details: 'The copy of a clone is a clone of the same parent, unless --flatten is given.',
+    details:
+      'The copy of a clone is a clone of the same parent, unless --flatten is given or the parent snapshot has been removed.',
     aliases: ['deep cp'],
     operands: [image({ snap: 'optional' }), destination()],
     flags: [...snapshotFlags, ...destinationFlags, ...layoutFlags, 'flatten', 'noProgress'],
