@@ -277,7 +277,7 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
 
     it('rbd.open(pool, name), image.read(offset, length) and image.export(path) each say what to write instead', async () => {
       const untyped = (object: object, method: string, ...args: unknown[]): Promise<unknown> =>
-        Reflect.apply(Reflect.get(object, method) as () => Promise<unknown>, object, args)
+        (Reflect.get(object, method) as (...args: unknown[]) => Promise<unknown>).apply(object, args)
       expect(String(await rejectionOf(untyped(rbd, 'open', 'other', 'web')))).to.include("Write rbd.open('pool/image")
       expect(String(await rejectionOf(untyped(image, 'read', 0, 512)))).to.include('Write image.read({ offset, length')
       for (const destination of ['web.img', pathToFileURL('web.img'), process.stdout]) {
