@@ -60,8 +60,8 @@ export const Protection = { Unprotected: 0, Unprotecting: 1, Protected: 2 } as c
 interface SnapshotNamespace {
   /** Encoded snapshot namespace, in the form used in requests to the exclusive lock owner. */
   readonly encoded: Uint8Array
-  /** Original name of a user snapshot that has been moved to the trash namespace. */
-  readonly trashedUserName: string | undefined
+  /** Original name and namespace type of a snapshot that has been moved to the trash namespace. */
+  readonly original: { readonly name: string; readonly kind: number } | undefined
 }
 
 /** Size in bytes of struct_v and struct_compat, which precede the length of a versioned struct. */
@@ -79,10 +79,9 @@ export const getSnapshotNamespace = (id: bigint): Query<SnapshotNamespace> => ({
       const body = r.bytes(r.u32())
       const fields = new Reader(body)
       const name = fields.u32() === SnapshotKind.Trash ? fields.byteString() : undefined
-      const wasUser = name !== undefined && fields.u32() === SnapshotKind.User
       return {
         encoded: Buffer.concat([version, encode(u32, body.length), body]),
-        trashedUserName: wasUser ? name : undefined
+        original: name === undefined ? undefined : { name, kind: fields.u32() }
       }
     }
   }

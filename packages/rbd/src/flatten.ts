@@ -26,7 +26,7 @@ export async function flatten(image: OpenImage, options: BulkOptions): Promise<v
   assertHead(image)
   await runMaintenance(image, requests.flatten(), options, async held => {
     const { pool, header } = held.image
-    const { id, layout, head, features, snapshots } = header
+    const { id, layout, head } = header
     // The header references the parent as long as any snapshot needs it, and a clone's parent overlap can be 0.
     const [overlap] = await cls.read(pool, headerOid(id), [cls.getParentOverlap(cls.HEAD)], held.options)
     if (overlap === undefined) throw imageError('EINVAL', pool, headerOid(id), 'The image has no parent')
@@ -34,8 +34,9 @@ export async function flatten(image: OpenImage, options: BulkOptions): Promise<v
     await forEachObject({ end: countObjects(layout, head.overlap) }, options, object => writer.copyUp(object))
     const link = await readParentLink(held.image, held.options)
     await cls.addUpdates(held.headerOp(), detachParent).run(held.options)
-    // Without deep-flatten, the snapshots still reference the parent until the last one is removed.
-    const isDetached = features.has('deep-flatten') || snapshots.length === 0
+    // Without deep-flatten, the snapshots still reference the parent until the last one is removed. Only the OSD knows
+    // whether there are any, since other clients can take one at any time if the image has no exclusive lock.
+    const isDetached = (await readParentLink(held.image, held.options)) === undefined
     if (link !== undefined && isDetached) await detachChild(held.image, link, held.options)
   })
 }

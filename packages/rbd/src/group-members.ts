@@ -89,6 +89,8 @@ export async function poolOf(group: Group, poolId: bigint, options: OpOptions): 
 export async function addMember(group: Group, pool: Pool, id: string, { signal, timeout }: OpOptions): Promise<void> {
   const image = { id, poolId: pool.id }
   const options = { timeout }
+  const members = await listEntries(group, admin.listMembers, { signal, timeout })
+  const listed = members.find(({ image }) => image.id === id && image.poolId === pool.id)
   await updateGroup(group, admin.setMember({ image, state: admin.MemberState.Incomplete }), { signal, timeout })
   try {
     const join = admin.joinGroup({ pool: group.pool.id, group: group.id })
@@ -96,7 +98,9 @@ export async function addMember(group: Group, pool: Pool, id: string, { signal, 
   } catch (error) {
     // After any other error, the image may already point to the group.
     if (!isErrno(error, 'EEXIST', 'ENOENT', 'EPERM')) throw error
-    await updateGroup(group, admin.removeMember(image), options)
+    // A member that this client may not modify stays listed. Later group snapshots would otherwise leave it out.
+    const stays = listed !== undefined && isErrno(error, 'EPERM')
+    await updateGroup(group, stays ? admin.setMember(listed) : admin.removeMember(image), options)
     throw isErrno(error, 'EEXIST') ? imageError('EEXIST', pool, headerOid(id), 'The image is in another group') : error
   }
   await notifyHeaderUpdate({ pool, header: { id } }, options)

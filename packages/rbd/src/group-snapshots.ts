@@ -18,7 +18,7 @@ import { linkedImage } from './linked-images.js'
 import { withExclusiveLock } from './maintenance.js'
 import { takeSnapshot } from './operations.js'
 import { whileQuiesced } from './quiesce.js'
-import { removeSnapshot } from './remove.js'
+import { findInterrupted, removeSnapshot } from './remove.js'
 import { Settings } from './settings.js'
 import { rollback } from './rollback.js'
 import { settleAll } from './wait.js'
@@ -144,11 +144,15 @@ export async function createGroupSnapshot(
  */
 export async function removeGroupSnapshot(group: Group, record: SnapshotRecord, options: OpOptions): Promise<void> {
   const name = imageSnapshotName(group, record)
+  const kind = cls.SnapshotKind.Group
   for (const member of record.images) {
     const image = await ignoreMissingPool(ignoreErrno('ENOENT', openMember(group, member, options)))
+    if (image === undefined) continue
     // An incomplete record has no snapshot IDs.
-    const found = image?.header.snapshots.find(each => each.kind === cls.SnapshotKind.Group && each.name === name)
-    if (found !== undefined) await ignoreErrno('ENOENT', removeSnapshot(image!, found.id, options))
+    const found =
+      image.header.snapshots.find(each => each.kind === kind && each.name === name) ??
+      (await findInterrupted(image, { name, kind }, options))
+    if (found !== undefined) await ignoreErrno('ENOENT', removeSnapshot(image, found.id, options))
   }
   await updateGroup(group, admin.removeRecord(record.id), options)
 }

@@ -59,25 +59,27 @@ export async function removeSnapshot(given: OpenImage, snapshot: SnapshotRef, op
   const { signal, timeout } = options
   const image = { ...given, header: await readHeader(given.pool, given.header.id, { signal, timeout }) }
   const interrupted =
-    typeof snapshot === 'string' ? await findInterrupted(image, snapshot, { signal, timeout }) : undefined
+    typeof snapshot === 'string'
+      ? await findInterrupted(image, { name: snapshot, kind: cls.SnapshotKind.User }, { signal, timeout })
+      : undefined
   await removeFoundSnapshot(image, interrupted ?? findSnapshot(image, snapshot), { signal, timeout })
 }
 
 /**
- * Finds a snapshot that an interrupted removal left in the trash namespace, by the snapshot's original name. Returns
- * undefined if a user snapshot currently has that name.
+ * Finds a snapshot that an interrupted removal left in the trash namespace, by its original name and namespace type.
+ * Returns undefined if a snapshot of that type currently has that name.
  */
-async function findInterrupted(
+export async function findInterrupted(
   { pool, header }: ImageCtx,
-  name: string,
+  { name, kind }: Pick<SnapshotState, 'name' | 'kind'>,
   options: OpOptions
 ): Promise<SnapshotState | undefined> {
-  if (header.snapshots.some(each => each.kind === cls.SnapshotKind.User && each.name === name)) return undefined
-  for (const snapshot of header.snapshots.filter(({ kind }) => kind === cls.SnapshotKind.Trash)) {
+  if (header.snapshots.some(each => each.kind === kind && each.name === name)) return undefined
+  for (const snapshot of header.snapshots.filter(each => each.kind === cls.SnapshotKind.Trash)) {
     const queries = [lifecycle.getSnapshotNamespace(snapshot.id), cls.getSnapshot(snapshot.id)] as const
     const [namespace, info] =
       (await ignoreErrno('ENOENT', cls.read(pool, headerOid(header.id), queries, options))) ?? []
-    if (namespace?.trashedUserName === name && info?.clones === 0) return snapshot
+    if (namespace?.original?.name === name && namespace.original.kind === kind && info?.clones === 0) return snapshot
   }
   return undefined
 }

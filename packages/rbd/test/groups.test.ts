@@ -1,3 +1,5 @@
+import { Errno } from '@cephwire/codec'
+import { CommandError } from '@cephwire/test-monitor'
 import { itFollowsTheApiRules } from '@cephwire/tools/api-rules'
 import { expect } from 'chai'
 import { failOnce, rejectionOf } from './support/failures.js'
@@ -94,6 +96,14 @@ describe('rbd.groups', () => {
     expect(await groups.listImages('rbd/other')).to.deep.equal([])
   })
 
+  it('if groups.addImage() of an existing member fails with EPERM, the image stays in the group', async () => {
+    f.cluster.objectClasses.set('rbd.image_group_add', () => {
+      throw new CommandError(-Errno.EPERM, '')
+    })
+    expect(await rejectionOf(f.rbd.groups.addImage(GROUP, 'vms/data'))).to.include({ code: 'EPERM' })
+    expect((await f.rbd.groups.listImages(GROUP)).map(({ state }) => state)).to.deep.equal(['attached', 'attached'])
+  })
+
   it('retrying an interrupted groups.removeImage() finishes removing the image from the group', async () => {
     const { groups } = f.rbd
     failOnce(f.cluster, 'rbd.group_image_remove')
@@ -140,6 +150,14 @@ describe('rbd.groups', () => {
   it('if a group snapshot fails on one image, it is removed from all images in the group', async () => {
     failOnce(f.cluster, 'rbd.snapshot_add')
     expect(await rejectionOf(f.rbd.groups.createSnapshot(GROUP, 'monday'))).to.include({ code: 'EIO' })
+    expect([await snapshotNames(), await countSnapshots()]).to.deep.equal([[], [0, 0]])
+  })
+
+  it("retrying an interrupted groups.removeSnapshot() also removes the image's snapshot that was left in the trash", async () => {
+    await f.rbd.groups.createSnapshot(GROUP, 'monday')
+    failOnce(f.cluster, 'rbd.snapshot_remove')
+    await rejectionOf(f.rbd.groups.removeSnapshot(GROUP, 'monday'))
+    await f.rbd.groups.removeSnapshot(GROUP, 'monday')
     expect([await snapshotNames(), await countSnapshots()]).to.deep.equal([[], [0, 0]])
   })
 

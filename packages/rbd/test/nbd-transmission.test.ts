@@ -283,6 +283,28 @@ describe('NBD backpressure and shutdown', () => {
     expect(device.calls.length).to.be.at.most(3)
   })
 
+  for (const [call, request] of Object.entries({
+    discard: { type: CMD.trim, length: 8 },
+    writeZeroes: { type: CMD.writeZeroes, length: 8 },
+    'write 0': { type: CMD.write, data: Buffer.alloc(8) }
+  })) {
+    it(`a write waits for an overlapping "${call}" that a dropped NBD connection has left in flight`, async () => {
+      const { connect, device } = await start()
+      const dropped = await connect().negotiate()
+      const release = device.hold(call)
+      dropped.send(request)
+      await device.untilCalls(1)
+      dropped.socket.resetAndDestroy()
+      const client = await connect().negotiate()
+      const write = { type: CMD.write, data: Buffer.of(1) }
+      client.send({ ...write, cookie: 7n, offset: 7 }, { ...write, cookie: 8n, offset: 8 })
+      expect((await client.reply()).cookie).to.equal(8n)
+      release()
+      expect(await client.reply()).to.include({ cookie: 7n, error: 0 })
+      expect([...device.bytes.subarray(6, 10)]).to.deep.equal([0, 1, 1, 0])
+    })
+  }
+
   it('NBD_CMD_DISC closes the connection only after the server has replied to an in-flight write', async () => {
     const { connect, device } = await start()
     const [client, other] = [await connect().negotiate(), await connect().negotiate()]

@@ -55,6 +55,9 @@ export function readOperands(
   const rest = [...args]
   let operands: Operands = { target: emptyTarget, destination: emptyTarget, path: '', values: [] }
   for (const read of readers) operands = { ...operands, ...read({ ...settings, operands, next: () => rest.shift() }) }
+  // `rbd` ignores such an argument, and operates on whatever the flag names. One that repeats the flag is harmless.
+  const unused = rest.find(arg => arg !== '' && !Object.values(settings.flags).includes(arg))
+  if (unused !== undefined) throw new UsageError(`rbd: too many arguments: a flag takes the place of '${unused}'`)
   return operands
 }
 

@@ -166,6 +166,8 @@ describe('cephwire rbd without Ceph', () => {
     ['info', 22, 'rbd: image name was not specified'],
     ['info disk@', 22, "rbd: invalid spec 'disk@'"],
     ['info a b', 1, 'rbd: too many arguments'],
+    ['rm --image a b', 1, "rbd: too many arguments: a flag takes the place of 'b'"],
+    ['trash purge -p vms vms/test', 1, "rbd: too many arguments: a flag takes the place of 'vms/test'"],
     ['info disk --exact', 1, "rbd: unrecognised option '--exact'"],
     ['info disk --none', 1, "rbd: unrecognised option '--none'"],
     ['info disk -p', 1, "rbd: the required argument for option '--pool' is missing"],

@@ -9,6 +9,7 @@ import { Transmission } from './transmission.js'
 import type { Duplex } from 'node:stream'
 import type { Clock } from '@cephwire/internal'
 import type { Export } from './handshake.js'
+import type { WriteOrder } from './write-order.js'
 
 /** Time in milliseconds within which a client must complete the NBD handshake. */
 export const HANDSHAKE_TIMEOUT_MS = 30_000
@@ -18,6 +19,7 @@ export const LINGER_TIMEOUT_MS = 5000
 /** Server state shared with each NBD connection. */
 export interface ConnectionInit {
   readonly exported: Export
+  readonly writeOrder: WriteOrder
   readonly clock: Clock
   readonly onError: (error: Error) => void
 }
@@ -57,7 +59,7 @@ export class Connection {
   }
 
   async #serve(): Promise<void> {
-    const { exported, clock, onError } = this.#init
+    const { exported, writeOrder, clock, onError } = this.#init
     const channel = new Channel(this.#socket)
     const cancelTimer = setTimer(clock, HANDSHAKE_TIMEOUT_MS, () => {
       onError(new NbdProtocolError(`The NBD client did not complete the handshake in ${HANDSHAKE_TIMEOUT_MS / 1000} s`))
@@ -66,7 +68,8 @@ export class Connection {
     try {
       const negotiated = await handshake(channel, exported).finally(cancelTimer)
       if (negotiated !== undefined && this.#closing === undefined) {
-        this.#transmission = new Transmission({ channel, exported, negotiated, signal: this.#aborter.signal, onError })
+        const { signal } = this.#aborter
+        this.#transmission = new Transmission({ channel, exported, negotiated, writeOrder, signal, onError })
         await this.#transmission.run()
       }
     } catch (error) {

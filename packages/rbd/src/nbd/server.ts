@@ -4,6 +4,7 @@ import { resolve } from 'node:path'
 import { checkOptions, onAbort, setTimer } from '@cephwire/internal'
 import { Connection } from './connection.js'
 import { NbdProtocolError } from './protocol.js'
+import { WriteOrder } from './write-order.js'
 import type { AddressInfo, Server, Socket } from 'node:net'
 import type { OptionKinds } from '@cephwire/internal'
 import type { ConnectionInit } from './connection.js'
@@ -44,7 +45,7 @@ const closeKinds = { signal: 'signal', timeout: 'number' } as const satisfies Op
 /** Idle time in milliseconds before TCP keepalive probes start, so that connections from dead hosts get closed. */
 const KEEPALIVE_DELAY_MS = 60_000
 
-export interface ServerInit extends ConnectionInit {
+export interface ServerInit extends Omit<ConnectionInit, 'writeOrder'> {
   readonly endpoint: { readonly path: string } | { readonly host: string; readonly port: number }
   readonly maxConnections: number
 }
@@ -73,6 +74,7 @@ class ListeningServer implements NbdServer {
   readonly #server: Server
   readonly #init: ServerInit
   readonly #connections = new Set<Connection>()
+  readonly #writeOrder = new WriteOrder()
   /** Promise that resolves when the listening socket and the sockets of all connections have closed. */
   readonly #socketsClosed: Promise<void>
   readonly #destroyed: Promise<void>
@@ -124,7 +126,7 @@ class ListeningServer implements NbdServer {
       socket.destroy()
       return onError(new NbdProtocolError(`An NBD client was refused: the limit is ${maxConnections} connections`))
     }
-    const connection = new Connection(socket, this.#init)
+    const connection = new Connection(socket, { ...this.#init, writeOrder: this.#writeOrder })
     this.#connections.add(connection)
     void connection.closed.then(() => this.#connections.delete(connection))
   }

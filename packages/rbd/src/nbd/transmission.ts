@@ -24,6 +24,7 @@ import type { Extent } from '@cephwire/rados/layout'
 import type { Channel } from './channel.js'
 import type { Export, Negotiated } from './handshake.js'
 import type { Request } from './protocol.js'
+import type { WriteOrder } from './write-order.js'
 
 /** Maximum number of in-flight requests per connection. */
 export const MAX_IN_FLIGHT_REQUESTS = 128
@@ -66,6 +67,7 @@ interface TransmissionInit {
   readonly channel: Channel
   readonly exported: Export
   readonly negotiated: Negotiated
+  readonly writeOrder: WriteOrder
   /** Signal that is aborted when the socket closes. It cancels reads, but not writes that have already started. */
   readonly signal: AbortSignal
   readonly onError: (error: Error) => void
@@ -186,7 +188,7 @@ export class Transmission {
 
   async #execute(request: Request, payload: Buffer): Promise<Reply> {
     const { type, flags, cookie, offset, length } = request
-    const { exported, negotiated, signal } = this.#init
+    const { exported, negotiated, writeOrder, signal } = this.#init
     const { device } = exported
     const range = { offset, length }
     if (type === Cmd.Read) {
@@ -199,11 +201,20 @@ export class Transmission {
       return encodeStatusReply(cookie, await Promise.all(negotiated.contexts.map(each => blockStatus(each, query))))
     }
     if (type === Cmd.Flush) await device.flush()
-    else if (type === Cmd.Write) await device.write(payload, offset)
+    else await writeOrder.run(range, () => this.#modify(request, payload))
+    return [encodeSimpleReply(cookie)]
+  }
+
+  async #modify({ type, flags, offset, length }: Request, payload: Buffer): Promise<void> {
+    const { exported, signal } = this.#init
+    const { device } = exported
+    const range = { offset, length }
+    // The socket may have closed while the request was waiting for an overlapping one.
+    signal.throwIfAborted()
+    if (type === Cmd.Write) await device.write(payload, offset)
     else if (type === Cmd.Trim) await device.discard(range)
     else if ((flags & CmdFlag.NoHole) === 0) await device.writeZeroes(range)
     else await this.#fillWithZeros(range)
-    return [encodeSimpleReply(cookie)]
   }
 
   /** Writes zeros to a range so that it stays allocated, as the NBD flag NO_HOLE requires. */
