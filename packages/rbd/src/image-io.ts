@@ -2,7 +2,7 @@
   Methods of Image: reads, writes and operations on all data objects
 */
 import { toBytes } from '@cephwire/codec'
-import { checkOptions, fromBytes } from '@cephwire/internal'
+import { checkOptions, fromBytes, toBuffer } from '@cephwire/internal'
 import { bulkKinds, checkBulkOptions } from './bulk.js'
 import { exportContent } from './export.js'
 import { flatten } from './flatten.js'
@@ -77,10 +77,10 @@ export abstract class ImageIo extends ImageBase {
    */
   async write(data: BytesLike, options: WriteOptions = {}): Promise<void> {
     checkOptions(options, writeKinds, 'image.write')
-    const bytes = toBytes(data)
+    const bytes = toBuffer(toBytes(data))
     const { offset = 0 } = options
     const range = { offset, length: bytes.length }
-    await handleOf(this).write('write', image => writeImage(image, offset, bytes, options), range)
+    await handleOf(this).write('write', image => writeImage(image, [{ offset, data: bytes }], options), range)
   }
 
   /**
@@ -128,10 +128,14 @@ export abstract class ImageIo extends ImageBase {
     checkOptions(options, writeStreamKinds, 'image.createWriteStream')
     const { start = 0, signal, timeout, highWaterMark } = options
     const write = (data: Uint8Array, offset: number): Promise<void> =>
-      handleOf(this).write('createWriteStream', image => writeImage(image, offset, data, { signal, timeout }), {
-        offset,
-        length: data.length
-      })
+      handleOf(this).write(
+        'createWriteStream',
+        image => writeImage(image, [{ offset, data: toBuffer(data) }], { signal, timeout }),
+        {
+          offset,
+          length: data.length
+        }
+      )
     return writableOf(write, start, { signal, highWaterMark })
   }
 

@@ -12,7 +12,7 @@ import { headerOid, opKinds } from './header.js'
 import { streamKinds } from './image-types.js'
 import { settleAll, track, waitFor } from './wait.js'
 import type { OptionKinds } from '@cephwire/internal'
-import type { OpOptions } from '@cephwire/rados'
+import type { DataExtent, OpOptions } from '@cephwire/rados'
 import type { Extent, Layout } from '@cephwire/rados/layout'
 import type { StreamOptions } from './image-types.js'
 import type { OwnedImage } from './maintenance.js'
@@ -44,24 +44,40 @@ export const writeStreamKinds = { ...streamKinds, start: 'size' } as const satis
 const MAX_CONCURRENT_DISCARDS = 32
 
 /**
- * Writes bytes to an image. The buffer must not change until the write has completed.
- * @throws RadosError with EINVAL if the range exceeds the image
+ * Writes extents to an image, with one op for all that map to the same object. The buffers must not change until the
+ * write has completed.
+ *
+ * @param extents at least one; in ascending order, without overlaps
+ * @throws RadosError with EINVAL if an extent exceeds the image
  */
-export function writeImage(image: OwnedImage, offset: number, data: Uint8Array, options: OpOptions): Promise<void> {
-  const extent = { offset, length: data.length }
-  return submit(image, extent, options, writer => {
-    // The pieces of a contiguous image extent that map to the same object are contiguous within that object.
-    const byObject = new Map<number, { readonly offset: number; readonly parts: Uint8Array[] }>()
-    for (const part of toObjects(writer.header.layout, extent)) {
-      if (!byObject.has(part.object)) byObject.set(part.object, { offset: part.offset, parts: [] })
-      const start = part.logicalOffset - offset
-      byObject.get(part.object)!.parts.push(data.subarray(start, start + part.length))
+export function writeImage(image: OwnedImage, extents: readonly DataExtent[], options: OpOptions): Promise<void> {
+  const [{ offset: start }, last] = [extents[0]!, extents.at(-1)!]
+  return submit(image, { offset: start, length: last.offset + last.data.length - start }, options, writer => {
+    const byObject = new Map<number, DataExtent[]>()
+    for (const extent of extents) {
+      for (const [object, part] of splitByObject(writer.header.layout, extent)) {
+        if (!byObject.has(object)) byObject.set(object, [])
+        byObject.get(object)!.push(part)
+      }
     }
-    const writes = [...byObject].map(([object, { offset, parts }]) =>
-      writer.write(object, offset, parts.length === 1 ? parts[0]! : Buffer.concat(parts))
-    )
+    const writes = [...byObject].map(([object, parts]) => writer.write(object, parts))
     return writes.length === 1 ? writes[0]! : settleAll(writes)
   })
+}
+
+/** Returns the objects that an image extent maps to, each with its part of the data and the offset in the object. */
+function splitByObject(layout: Layout, { offset, data }: DataExtent): readonly (readonly [number, DataExtent])[] {
+  // The pieces of a contiguous image extent that map to the same object are contiguous within that object.
+  const byObject = new Map<number, { readonly offset: number; readonly pieces: Buffer[] }>()
+  for (const part of toObjects(layout, { offset, length: data.length })) {
+    if (!byObject.has(part.object)) byObject.set(part.object, { offset: part.offset, pieces: [] })
+    const start = part.logicalOffset - offset
+    byObject.get(part.object)!.pieces.push(data.subarray(start, start + part.length))
+  }
+  return [...byObject].map(([object, { offset, pieces }]) => [
+    object,
+    { offset, data: pieces.length === 1 ? pieces[0]! : Buffer.concat(pieces) }
+  ])
 }
 
 /**

@@ -138,15 +138,16 @@ export class ObjectWriter {
     return start + (object % layout.stripeCount) * layout.stripeUnit < head.overlap
   }
 
-  /** Writes bytes into an object. */
-  write(object: number, offset: number, data: Uint8Array): Promise<void> {
+  /** Writes extents, which do not overlap, into an object with one op. */
+  write(object: number, extents: readonly DataExtent[]): Promise<void> {
     const { objectSize } = this.header.layout
-    const replacesAll = data.length === objectSize
+    const replacesAll = extents[0]!.data.length === objectSize
     return this.#inTurn(object, passTurn => {
       const mayBeNew = !this.#map.isLoaded || !this.mayExist(object)
       const addSteps = (op: WriteOp): WriteOp => {
         const hinted = mayBeNew ? op.setAllocHint({ objectSize, writeSize: objectSize }) : op
-        return replacesAll ? hinted.writeFull(data) : hinted.write(data, { offset })
+        if (replacesAll) return hinted.writeFull(extents[0]!.data)
+        return extents.reduce((longer, { offset, data }) => longer.write(data, { offset }), hinted)
       }
       return this.#change(object, { addSteps, replacesAll }, passTurn)
     })

@@ -7,7 +7,7 @@ import { writeImage, zeroImage } from './image-writer.js'
 import { isZero } from './output.js'
 import { outOfRange } from './spec.js'
 import { settleAll } from './wait.js'
-import type { OpOptions } from '@cephwire/rados'
+import type { DataExtent, OpOptions } from '@cephwire/rados'
 import type { Extent } from '@cephwire/rados/layout'
 import type { BulkOptions } from './bulk.js'
 import type { OwnedImage } from './maintenance.js'
@@ -21,8 +21,10 @@ export interface SparseOptions {
 const DEFAULT_SPARSE_BYTES = 4096
 /** Maximum size of one write buffer, in bytes. */
 export const MAX_CHUNK_BYTES = 4 * 1024 * 1024
-/** Number of writes after which a chunk takes no further range. Bounds the ops in flight for a diff of tiny records. */
-const MAX_CHUNK_WRITES = 32
+/** Number of ops after which a chunk takes no further range. Bounds the ops in flight for a diff of tiny records. */
+const MAX_CHUNK_OPS = 32
+/** Maximum number of extents that share one op. */
+const MAX_EXTENTS_PER_OP = 128
 
 /** Throws a RangeError for a `sparseSize` of 0. */
 export function checkSparseSize({ sparseSize }: SparseOptions, method: string): void {
@@ -58,13 +60,15 @@ interface Chunk {
   index: number
   /** Data of the writes, each at its offset in the chunk. Not allocated for a chunk that is only zeroed. */
   buffer?: Buffer
+  /** Extents that are not submitted yet, because the next range may share their op. */
+  readonly pending: DataExtent[]
   readonly writes: Promise<void>[]
 }
 
 /**
  * Writer for imports and copies that leaves all-zero blocks unallocated. It writes in a sliding window of `concurrency`
  * chunks. The window limits memory use, and limits how much data an interrupted import can leave missing. Small writes
- * to one object share a chunk: they all wait for the same object map update, and would otherwise fill the window.
+ * to one object share a chunk and an op, because each op costs the OSD a transaction.
  */
 export class SparseWriter {
   readonly #image: OwnedImage
@@ -100,7 +104,7 @@ export class SparseWriter {
       chunk.buffer ??= this.#spareBuffers.pop() ?? Buffer.allocUnsafeSlow(this.#chunkBytes)
       const into = chunk.buffer.subarray(start, start + length)
       const filled = await fill(into, offset)
-      for (const write of this.#writeRuns(offset, into.subarray(0, filled))) addWrite(chunk, write)
+      this.#addRuns(chunk, offset, into.subarray(0, filled))
       offset += filled
       isFull = filled === length
     }
@@ -128,38 +132,45 @@ export class SparseWriter {
     this.#end = endOf(range)
     const index = Math.floor(range.offset / this.#chunkBytes)
     const last = this.#window.at(-1)
-    if (last?.writes.length === 0) last.index = index
-    if (last?.index === index && last.writes.length < MAX_CHUNK_WRITES) return last
+    if (last !== undefined) {
+      if (last.writes.length + last.pending.length === 0) last.index = index
+      if (last.index === index && last.writes.length < MAX_CHUNK_OPS) return last
+      this.#submit(last)
+    }
     if (this.#window.length >= concurrency) await this.#retire(this.#window.shift()!)
-    const chunk = { index, writes: [] }
+    const chunk = { index, pending: [], writes: [] }
     this.#window.push(chunk)
     return chunk
   }
 
-  async #retire({ writes, buffer }: Chunk): Promise<void> {
-    await settleAll(writes)
-    if (buffer !== undefined) this.#spareBuffers.push(buffer)
+  #submit(chunk: Chunk): void {
+    if (chunk.pending.length > 0) addWrite(chunk, writeImage(this.#image, chunk.pending.splice(0), this.#opOptions))
+  }
+
+  async #retire(chunk: Chunk): Promise<void> {
+    this.#submit(chunk)
+    await settleAll(chunk.writes)
+    if (chunk.buffer !== undefined) this.#spareBuffers.push(chunk.buffer)
   }
 
   /**
-   * Issues a write for each run of non-zero blocks in a buffer. Each run of all-zero blocks is zeroed in the
+   * Adds each run of non-zero blocks in a buffer to a chunk. Each run of all-zero blocks is zeroed in the
    * destination image, or skipped if that image is known to be empty.
    */
-  #writeRuns(offset: number, data: Buffer): readonly Promise<void>[] {
+  #addRuns(chunk: Chunk, offset: number, data: Buffer): void {
     const { sparseSize = DEFAULT_SPARSE_BYTES, isEmpty = false } = this.#options
     const blockEnd = (at: number): number => Math.min(data.length, at + sparseSize - ((offset + at) % sparseSize))
     const isZeroAt = (at: number): boolean => data[at] === 0 && isZero(data.subarray(at, blockEnd(at)))
     const isAllZero = isZero(data)
-    const writes: Promise<void>[] = []
     for (let start = 0, end; start < data.length; start = end) {
       const isHole = isAllZero || isZeroAt(start)
       end = isAllZero ? data.length : blockEnd(start)
       while (end < data.length && isZeroAt(end) === isHole) end = blockEnd(end)
-      if (!isHole) writes.push(writeImage(this.#image, offset + start, data.subarray(start, end), this.#opOptions))
+      if (!isHole) chunk.pending.push({ offset: offset + start, data: data.subarray(start, end) })
       else if (!isEmpty)
-        writes.push(zeroImage(this.#image, { offset: offset + start, length: end - start }, this.#opOptions))
+        addWrite(chunk, zeroImage(this.#image, { offset: offset + start, length: end - start }, this.#opOptions))
+      if (chunk.pending.length === MAX_EXTENTS_PER_OP) this.#submit(chunk)
     }
-    return writes
   }
 }
 

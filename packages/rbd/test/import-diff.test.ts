@@ -1,3 +1,4 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { PassThrough } from 'node:stream'
 import { mergeDiff } from '@cephwire/rbd'
@@ -48,11 +49,11 @@ describe('Image#importDiff()', () => {
   const expectRestored = async (): Promise<void> =>
     void expect(await historyOf(target)).to.deep.equal(await historyOf(source))
 
-  for (const [perObject, inFlight] of [
-    [16, 3 * 16],
-    [100, 3 * 32]
+  for (const [perObject, opsPerObject] of [
+    [16, 1],
+    [300, 3]
   ] as const) {
-    it(`a diff with ${perObject} records per object has ${inFlight} writes in flight at a concurrency of 3`, async () => {
+    it(`a diff with ${perObject} records per object is written with ${opsPerObject} ops per object`, async () => {
       const image = await f.rbd.create('rbd/small', 5 * OBJECT, { objectSize: OBJECT })
       const expected = Buffer.alloc(image.size)
       const records = Array.from({ length: 5 * perObject }, (_, i) => {
@@ -60,17 +61,15 @@ describe('Image#importDiff()', () => {
         expected.fill(1 + (i % 255), offset, offset + 4)
         return ['w', offset, 4, expected.subarray(offset, offset + 4)]
       })
-      // No write is sent before the first update of the object map, so all records read until then are in flight.
-      let submitted = 0
-      let submittedAtFirstUpdate: number | undefined
-      const update = f.cluster.objectClasses.get('rbd.object_map_update')!
-      f.cluster.objectClasses.set('rbd.object_map_update', (...args) => {
-        submittedAtFirstUpdate ??= submitted
-        return update(...args)
-      })
-      const bytes = assemble('s', image.size, ...records.flat(), 'e')
-      await image.importDiff(streamOf(bytes, bytes.length), { concurrency: 3, progress: () => submitted++ })
-      expect(submittedAtFirstUpdate).to.equal(inFlight)
+      const oids: string[] = []
+      const onStart = (trace: unknown): number => oids.push((trace as { oid: string }).oid)
+      subscribe('tracing:ceph:rados:op:start', onStart)
+      try {
+        await image.importDiff(streamOf(assemble('s', image.size, ...records.flat(), 'e')), { force: true })
+      } finally {
+        unsubscribe('tracing:ceph:rados:op:start', onStart)
+      }
+      expect(oids.filter(oid => oid.startsWith('rbd_data.'))).to.have.lengthOf(5 * opsPerObject)
       expect((await image.read()).equals(expected)).to.equal(true)
     })
   }
