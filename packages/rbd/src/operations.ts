@@ -9,12 +9,13 @@ import * as cls from './cls-rbd.js'
 import { addSnapshotTo } from './cls-io.js'
 import { imageError } from './errors.js'
 import { headerOid, opKinds, readHeader, readSnapshot, checkWritable } from './header.js'
-import { findSnapshot } from './image-ctx.js'
+import { findSnapshot, imageAt } from './image-ctx.js'
 import { assertHead, notifyHeaderUpdate, runMaintenance, withoutLock } from './maintenance.js'
 import { objectMapOid } from './object-map.js'
 import { rebuildObjectMap } from './object-map-scan.js'
 import { requests, USER_NAMESPACE } from './owner-requests.js'
 import { defaultQuiesceMode, quiesceModes, whileQuiesced } from './quiesce.js'
+import { verifyExists } from './verify-exists.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions, SnapshotRef } from '@cephwire/rados'
 import type { Header, SnapshotState } from './header.js'
@@ -66,7 +67,11 @@ export async function createSnapshot(
       assertQuiesced()
       return requests.createSnapshot(name)(requestId)
     }
-    return runMaintenance(image, request, options, held => takeSnapshot(held, name, USER_NAMESPACE, assertQuiesced))
+    return runMaintenance(image, request, options, async held => {
+      // An interrupted removal leaves the header. A snapshot would present the deleted objects as holes.
+      await verifyExists(imageAt(held.image), cls.HEAD, held.options)
+      return takeSnapshot(held, name, USER_NAMESPACE, assertQuiesced)
+    })
   })
   return taken ?? findSnapshot({ ...image, header: await readHeader(pool, id, options) }, name)
 }

@@ -150,5 +150,10 @@ export async function restoreEntry(image: NamedImage, { state }: TrashEntry, opt
     await setState(image, { expected: TrashState.Restoring, state: TrashState.Normal }, options)
     throw error
   }
-  await removeEntry(image, options)
+  // Another client can already move the image to the trash again. Its entry would be the only record of the image.
+  const assertRestoring = lifecycle.setTrashState({ id, expected: TrashState.Restoring, state: TrashState.Restoring })
+  const op = cls.addUpdates(pool.writeOp(TRASH_OID), assertRestoring, lifecycle.removeFromTrash(id))
+  await op.run(options).catch((error: unknown) => {
+    if (!isErrno(error, 'ENOENT', 'ESTALE')) throw error
+  })
 }

@@ -1,6 +1,7 @@
 import { Errno } from '@cephwire/codec'
 import { CommandError } from '@cephwire/test-monitor'
 import { expect } from 'chai'
+import { getEntry, restoreEntry } from '../src/trash-entries.js'
 import { failOnce, rejectionOf } from './support/failures.js'
 import { KiB, useFixture } from './support/fixture.js'
 import { collect, fill } from './support/transfer.js'
@@ -68,6 +69,55 @@ describe('image removal that races with other operations', () => {
     expect(await rejectionOf(plain.rollback('s', { concurrency: 1, progress }))).to.include({ code: 'ENOENT' })
     await removing
     expect((await plain.read()).includes(0)).to.equal(false)
+  })
+
+  it('without exclusive-lock and deep-flatten, a snapshot taken at the end of flatten() keeps the parent from being removed', async () => {
+    await image.createSnapshot('s')
+    const clone = await image.at('s').clone('rbd/clone', { format: 2, features: ['layering'] })
+    const { objectClasses } = f.cluster
+    const [add, detach] = [objectClasses.get('rbd.snapshot_add')!, objectClasses.get('rbd.parent_detach')!]
+    // The op that adds the snapshot is held back until just before the op that detaches the parent.
+    objectClasses.set('rbd.snapshot_add', snapshot => {
+      objectClasses.set('rbd.parent_detach', (input, object, context) =>
+        detach(input, { ...object!, ...add(snapshot, object, context).object }, context)
+      )
+      throw new Error('The op is held back')
+    })
+    await rejectionOf(clone.createSnapshot('late'))
+    await clone.flatten()
+    expect(clone.at('late').parent).to.not.equal(undefined)
+    await image.removeSnapshot('s')
+    expect(await rejectionOf(f.rbd.remove('rbd/a'))).to.include({ code: 'ENOTEMPTY' })
+  })
+
+  it('an image that is moved to the trash again just before its restore ends keeps its new trash entry', async () => {
+    const { id } = await f.rbd.trash.move('rbd/a')
+    const other = await f.connect()
+    const lookUp = f.cluster.objectClasses.get('rbd.dir_get_id')!
+    let beforeLastOp: (() => Promise<void>) | undefined
+    f.cluster.objectClasses.set('rbd.dir_get_id', (...args) => {
+      f.cluster.objectClasses.set('rbd.dir_get_id', lookUp)
+      beforeLastOp = async () => {
+        beforeLastOp = undefined
+        await other.rbd.trash.move('rbd/a')
+      }
+      return lookUp(...args)
+    })
+    const pool = f.pool.with({ beforeSend: () => beforeLastOp?.() })
+    await restoreEntry({ rados: f.rados, pool, id, name: 'a' }, await getEntry(pool, id, {}), {})
+    expect(await collect(f.rbd.list('rbd'))).to.deep.equal([])
+    await f.rbd.trash.restore({ pool: 'rbd', id })
+    await expectIntact('a')
+  })
+
+  it('createSnapshot() of an image whose removal was interrupted fails with ENOENT, and the removal can be finished', async () => {
+    const aborter = new AbortController()
+    const big = await f.rbd.create('rbd/big', 16 * KiB, { objectSize: 4 * KiB })
+    await fill(f.rbd, big.spec, [0, 16 * KiB, 1])
+    const options = { concurrency: 1, signal: aborter.signal, progress: (): void => aborter.abort() }
+    await rejectionOf(f.rbd.remove(big.spec, options))
+    expect(await rejectionOf(big.createSnapshot('s'))).to.include({ code: 'ENOENT' })
+    await f.rbd.remove(big.spec)
   })
 
   it('if an image is listed in both the trash and rbd_directory, trash.purge() fails with EUCLEAN and trash.restore() repairs the image', async () => {
