@@ -32,6 +32,8 @@ export function encode<T>(
   value: T,
   features: Features = CEPH_FEATURES_ALL
 ): Uint8Array {
+  if (typeof (codec as Partial<Codec<T>> | undefined)?.encode !== 'function')
+    throw new TypeError('The first argument must be a codec, as in encode(codec, value)')
   // Take the cached Writer out of its slot: a codec may call encode() recursively.
   const w = cachedWriter ?? new Writer()
   cachedWriter = undefined
@@ -64,6 +66,8 @@ export function decode<T>(
   bytes: ArrayBufferView | ArrayBuffer,
   options: DecodeOptions = defaultReaderLimits
 ): T {
+  if (typeof (codec as Partial<Codec<T>> | undefined)?.decode !== 'function')
+    throw new TypeError('The first argument must be a codec, as in decode(codec, bytes)')
   if (options !== defaultReaderLimits) checkDecodeOptions(options)
   return decodeAll(codec, new Reader(inputBytes(bytes), options))
 }

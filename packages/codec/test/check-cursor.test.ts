@@ -37,6 +37,19 @@ const codecs = Object.entries<unknown>({
   packed: packed({ id: 'u32' })
 }).filter(isCodec)
 
+describe('calling encode() or decode() with the wrong kind of argument', () => {
+  it('swapped arguments throw a TypeError that shows their order', () => {
+    expect(() => codec.encode(1 as never, u32)).to.throw(TypeError, 'encode(codec, value)')
+    expect(() => codec.decode(new Uint8Array(4) as never, u32 as never)).to.throw(TypeError, 'decode(codec, bytes)')
+  })
+
+  it('a Date as a utime_t, or a string as an address, throws a CodecError that names the conversion', () => {
+    expect(() => codec.encode(codec.utimeCodec, new Date(0) as never)).to.throw(codec.CodecError, 'utimeFromMillis()')
+    const text = 'v2:10.0.0.1:3300/0' as never
+    expect(() => codec.encode(codec.entityAddrCodec, text)).to.throw(codec.CodecError, 'parseEntityAddr()')
+  })
+})
+
 describe('calling a codec without a Writer or Reader', () => {
   it('codec.encode(value) throws a TypeError that shows encode(codec, value), for every composite codec', () => {
     expect(codecs.length).to.be.at.least(25)

@@ -347,7 +347,7 @@ describe('the API conventions in @cephwire/rados', () => {
     const data = await legacy.openPool('data')
     const calls = [data.writeFull('a', 'x'), data.read('a'), data.list().next(), data.watch('a').ready()]
     for (const error of await Promise.all(calls.map(call => call.catch(String)))) {
-      expect(error).to.match(/^ConfigError: .*osd\.0 has v2:.*, which mode legacy cannot use/)
+      expect(error).to.match(/^ConfigError: .*osd\.0 has v2:.*, which mode legacy cannot use: select a msgr2 mode/)
     }
   })
 

@@ -8,7 +8,7 @@ import { onAbort, setTimer, systemClock } from '@cephwire/internal'
 import { bulkKinds, checkBulkOptions } from './bulk.js'
 import * as cls from './cls-rbd.js'
 import { checkCreateOptions, createImage, createKinds } from './create.js'
-import { checkEnd, readDiff, readImageHeader } from './diff-format.js'
+import { Banner, checkEnd, readDiff, readImageHeader } from './diff-format.js'
 import { FEATURES, headerOid } from './header.js'
 import { openImageCtx, refreshImageCtx } from './image-ctx.js'
 import { applyRecords, checkSnapshots, resizeTo } from './import-diff.js'
@@ -37,7 +37,10 @@ export interface CopyOptions extends CreateOptions, BulkOptions, SparseOptions {
 
 /** Options of `Rbd#import()`. */
 export interface ImportOptions extends CopyOptions {
-  /** Export format of the source: 1 for the raw content, 2 for an export with snapshots and metadata. Default: 1. */
+  /**
+   * Export format of the source: 1 for the raw content, 2 for an export with snapshots and metadata. Default: 1, but a
+   * source that begins like a diff or like format 2 is then rejected with EINVAL.
+   */
   readonly format?: 1 | 2 | undefined
 }
 
@@ -178,7 +181,19 @@ async function removeIncomplete(
 export const importImage = (rados: Rados, spec: ParsedImage, input: Input, options: ImportOptions): Promise<ImageCtx> =>
   (options.format === 2 ? importFormat2 : importContent)(rados, spec, input, options)
 
-async function importContent(rados: Rados, spec: ParsedImage, input: Input, options: CopyOptions): Promise<ImageCtx> {
+/** Throws if the first bytes of a source are those of a diff or of export format 2, which make a useless raw image. */
+function checkRawContent(start: Buffer): void {
+  const startsWith = (banner: string): boolean => start.toString('latin1', 0, banner.length) === banner
+  const otherwise = 'To import it as raw content, specify export format 1'
+  if (startsWith(Banner.Image))
+    throw streamError('EINVAL', `The source has export format 2: specify that format. ${otherwise}`)
+  if (Object.values(Banner.Diff).some(startsWith)) {
+    const advice = 'create an image, and apply the diff with importDiff() or import-diff'
+    throw streamError('EINVAL', `The source is a diff: ${advice}. ${otherwise}`)
+  }
+}
+
+async function importContent(rados: Rados, spec: ParsedImage, input: Input, options: ImportOptions): Promise<ImageCtx> {
   const { size } = input
   const { progress } = options
   const location = await createImage(rados, spec, size ?? 0, createOptionsOf(options))
@@ -194,8 +209,14 @@ async function importContent(rados: Rados, spec: ParsedImage, input: Input, opti
       progress?.(input.position / size!)
       return into.length
     }
+    const read = async (into: Buffer): Promise<number> => {
+      const isFirst = input.position === 0
+      const filled = await (size === undefined ? fromStream : fromFile)(into)
+      if (isFirst && options.format === undefined) checkRawContent(into.subarray(0, filled))
+      return filled
+    }
     const end = await withSparseWriter(image, { ...options, isEmpty: true }, writer =>
-      writer.write({ offset: 0, length: size ?? Infinity }, size === undefined ? fromStream : fromFile)
+      writer.write({ offset: 0, length: size ?? Infinity }, read)
     )
     await resizeTo(image, end, options)
     progress?.(1)

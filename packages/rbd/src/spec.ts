@@ -97,7 +97,8 @@ export function parseImageSpec(rados: Rados, spec: ImageSpec, method: string): P
   }
   checkOptions(spec, imageKinds, method)
   const { id, name, snapshot } = spec
-  if ((id === undefined) === (name === undefined)) throw invalidArgument(method, 'expected either name or id')
+  if ((id === undefined) === (name === undefined))
+    throw invalidArgument(method, 'expected either name or id. For an Image, pass image.spec')
   if (snapshot !== undefined) checkSnapshotRef(snapshot, method)
   return {
     ...parsePoolRef(rados, spec.pool, spec.namespace, method),
@@ -137,7 +138,8 @@ export function checkName(name: unknown, method: string): void {
 
 /** Throws a TypeError unless the value is a snapshot name or ID. */
 export function checkSnapshotRef(snapshot: unknown, method: string): void {
-  if (typeof snapshot !== 'string' && !isId(snapshot)) throw invalidArgument(method, 'expected a snapshot name or id')
+  if (typeof snapshot !== 'string' && !isId(snapshot))
+    throw invalidArgument(method, 'expected a snapshot name or id, such as snapshot.id')
 }
 
 /** Throws a TypeError or RangeError unless the value is a valid image size. */

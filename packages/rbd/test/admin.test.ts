@@ -37,6 +37,13 @@ describe('metadata, advisory locks, features and object maps', () => {
     expect((await image.listMetadata()).size).to.equal(0)
   })
 
+  it('passing an Image or a Snapshot instead of its name throws a TypeError that names the property to pass', async () => {
+    const given = await f.rbd.create('rbd/given', 0)
+    const snapshot = await given.createSnapshot('a')
+    expect(await f.rbd.remove(given as never).catch(String)).to.match(/^TypeError.*pass image\.spec/)
+    expect(() => given.at(snapshot as never)).to.throw(TypeError, 'snapshot.id')
+  })
+
   it('non-UTF-8 image names, snapshot names and metadata keys are preserved', async () => {
     const latin1 = 'caf\udce9'
     const image = await f.rbd.create({ pool: 'rbd', name: latin1 }, OBJECT)

@@ -83,6 +83,17 @@ describe('Imports and copies', () => {
     expect(await historyOf(other)).to.deep.equal(await historyOf(source))
   })
 
+  it('rbd.import() without a format rejects a diff and export format 2, and imports their bytes with format 1', async () => {
+    const source = await f.rbd.create('rbd/source', OBJECT)
+    await source.exportDiffTo(pathOf('misplaced.diff'))
+    const bytes = await buffer(source.export({ format: 2 }))
+    expect(String(await rejectionOf(f.rbd.import('vms/a', pathOf('misplaced.diff'))))).to.match(/EINVAL.*importDiff/)
+    expect(String(await rejectionOf(f.rbd.import('vms/a', streamOf(bytes))))).to.match(/EINVAL.*has export format 2/)
+    expect(await leftovers()).to.deep.equal([])
+    const raw = await f.rbd.import('vms/a', streamOf(bytes), { format: 1 })
+    expect(await raw.read()).to.deep.equal(bytes)
+  })
+
   it('rbd.import() skips unknown record types in export format 2 for forward compatibility', async () => {
     const source = await plain()
     const bytes = await buffer(source.export({ format: 2 }))

@@ -14,7 +14,7 @@ import type { RbdContext } from './context.js'
 /** Runs `rbd import FILE [IMAGE]`, which creates an image from a file or stdin in export format 1 or 2. */
 export async function importImage(context: RbdContext): Promise<void> {
   const { rbd, target, flags, path, op } = context
-  const format = flags.exportFormat === '2' ? 2 : 1
+  const format = flags.exportFormat === undefined ? undefined : flags.exportFormat === '2' ? 2 : 1
   const options = { ...layoutOf(flags), sparseSize: sparseSizeOf(flags), format, ...op } as const
   await openPool(context)
   const prefix = 'rbd: import failed'

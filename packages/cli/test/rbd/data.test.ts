@@ -57,6 +57,13 @@ describe('cephwire rbd import, import-diff, merge-diff and copy', () => {
     expect(await succeed('export merged@b -')).to.equal('friday!')
   })
 
+  it('`rbd import` rejects a diff unless --export-format 1 is given', async () => {
+    const { code, stderr } = await rbd('import - misplaced', 'rbd diff v1\ne')
+    expect(code).to.equal(22)
+    expect(stderr).to.include('import-diff')
+    await succeed('import - misplaced --export-format 1', 'rbd diff v1\ne')
+  })
+
   it('`rbd cp` copies one snapshot, while `rbd deep cp` and `rbd import --export-format 2` copy all snapshots', async () => {
     await succeed('cp disk@a flat')
     await succeed('deep cp disk deep')

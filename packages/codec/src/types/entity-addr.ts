@@ -11,6 +11,7 @@
     … elen - 2 bytes of sockaddr
 */
 import { checkReader, checkWriter } from '../check-cursor.js'
+import { throwInvalid } from '../check.js'
 import { CodecError } from '../errors.js'
 import { CephFeature, haveFeature } from '../features.js'
 import {
@@ -53,6 +54,8 @@ const SOCKADDR_STORAGE_BYTES = 128
 export const entityAddrCodec: WireType<EntityAddr, EntityAddrJson> = {
   encode(w, addr, features) {
     checkWriter(w)
+    if (typeof (addr as Partial<EntityAddr> | undefined)?.host !== 'string')
+      throwInvalid('valid entity_addr_t: expected an EntityAddr, as from parseEntityAddr()', addr)
     const family = sockaddrFamily(addr.host)
     if (!haveFeature(features, CephFeature.MSG_ADDR2)) {
       w.u32(0).u32(addr.nonce).u8(0).u8(family)

@@ -4,6 +4,7 @@
     u32 nsec
 */
 import { checkReader, checkWriter } from '../check-cursor.js'
+import { throwInvalid } from '../check.js'
 import type { Decode } from '../codec.js'
 import type { WireType } from '../struct/wire-types.js'
 
@@ -19,7 +20,12 @@ const readU32: Decode<number> = r => r.u32()
 
 /** Codec for `utime_t`. */
 export const utimeCodec: WireType<Utime, string> = {
-  encode: (w, time) => void checkWriter(w).u32(time.sec).u32(time.nsec),
+  encode(w, time) {
+    checkWriter(w)
+    if ((time as Partial<Utime> | undefined)?.sec === undefined)
+      throwInvalid('utime_t: expected { sec, nsec }, as from utimeFromMillis()', time)
+    w.u32(time.sec).u32(time.nsec)
+  },
   decode: r => ({ sec: checkReader(r).field('sec', readU32), nsec: r.field('nsec', readU32) }),
   json: formatUtime,
   min: 8,

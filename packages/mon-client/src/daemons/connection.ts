@@ -164,7 +164,8 @@ export async function connectToDaemon(
   const addr = addrFor(daemon.addrs, msMode)
   if (addr === undefined) {
     const found = daemon.addrs.length === 0 ? 'no address' : printable(formatEntityAddrvec(daemon.addrs), 1024)
-    throw new ConfigError(`${daemon.name} has ${found}, which mode ${msMode} cannot use`, { option })
+    const advice = msMode === 'legacy' && daemon.addrs.length > 0 ? ': select a msgr2 mode, such as prefer-crc' : ''
+    throw new ConfigError(`${daemon.name} has ${found}, which mode ${msMode} cannot use${advice}`, { option })
   }
   const { entity } = init.credentials
   const common = commonInit(init, signal)

@@ -110,7 +110,7 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
           refused: ['ENOENT', rbd => rbd.open('other/none')]
         },
         import: {
-          call: (rbd, options) => rbd.import(`other/api/${unique()}`, emptyDiff(), options),
+          call: (rbd, options) => rbd.import(`other/api/${unique()}`, Readable.from([Buffer.from('raw')]), options),
           refused: ['EEXIST', rbd => rbd.import(image.spec, emptyDiff())]
         },
         create: {
