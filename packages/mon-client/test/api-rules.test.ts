@@ -88,6 +88,7 @@ describe('the API conventions in @cephwire/mon-client', () => {
       status: 'property',
       output: 'property',
       text: { call: reply => reply.text(), options: 'none' },
+      toString: { call: (reply: api.CommandReply) => reply.toString(), options: 'none' as const },
       json: { call: reply => reply.json(), options: 'none' }
     }
   })

@@ -1,5 +1,5 @@
 import { checkArguments, checkOptions, enforceSignatures, optionError } from '@cephwire/internal'
-import { connect as connectToMonitors, monClientOptionKinds } from '@cephwire/mon-client'
+import { connect as connectToMonitors, MonClient, monClientOptionKinds } from '@cephwire/mon-client'
 import { PoolDeletedError } from './errors.js'
 import { checkName, checkPoolRef, findPool } from './io-context.js'
 import { Lifecycle } from './lifecycle.js'
@@ -9,7 +9,7 @@ import { opKinds, readPolicies } from './pool-options.js'
 import { RadosClient, readPolicy } from './rados-client.js'
 import { radosSignatures } from './signatures.js'
 import type { OptionKinds } from '@cephwire/internal'
-import type { MonClient, MonClientOptions } from '@cephwire/mon-client'
+import type { MonClientOptions } from '@cephwire/mon-client'
 import type { ThrottleLimits } from './throttle.js'
 import type { CloseOptions } from './lifecycle.js'
 import type { ReadPolicy } from './replica-read.js'
@@ -78,6 +78,7 @@ const invalidOption = (option: string, message: string): Error =>
 export async function connect(options: RadosOptions = {}): Promise<Rados> {
   // eslint-disable-next-line prefer-rest-params -- a rest parameter would appear in the public signature
   checkArguments(arguments, 'connect', '{ monHost, key }')
+  if (options instanceof MonClient) throw invalidOption('mon', 'a MonClient is an option: write connect({ mon })')
   checkOptions(options, optionKinds, 'connect')
   const {
     mon,

@@ -339,6 +339,7 @@ describe('the API conventions in @cephwire/rados', () => {
       'TypeError: pool.read(): options: expected an object, not 0. Write pool.read(oid, { offset, length, encoding })'
     )
     expect(await messageOf(api.connect, cluster.monHost, {})).to.include('Write connect({ monHost, key })')
+    expect(await messageOf(api.connect, rados.mon)).to.include('write connect({ mon })')
   })
 
   it('with msMode legacy, calls on an OSD that has no msgr1 address reject at once with the reason', async () => {

@@ -37,6 +37,8 @@ export interface CommandReply<Result = unknown> {
   readonly output: Buffer
   /** Decodes the output as UTF-8. */
   text(): string
+  /** Returns the same as `text()`, so that a reply in a template literal shows its output. */
+  toString(): string
   /**
    * Parses the output as JSON. A command line such as `'status'` returns plain text, as with `ceph`; send `{ prefix:
    * 'status', format: 'json' }` instead. Integers above 2⁵³ lose precision, so use `text()` where that matters.
@@ -213,5 +215,5 @@ export function commandReplyOf(
       throw new CommandOutputError(line ?? prefix, output)
     }
   }
-  return { code, status, output, text, json }
+  return { code, status, output, text, toString: text, json }
 }

@@ -117,7 +117,7 @@ describe('decodeCommandReply()', () => {
   it('decodeCommandReply() returns the code, the status and the output, with text() and json()', () => {
     const reply = answer(0, 'done', '{"a":[1]}')
     expect(reply).to.include({ code: 0, status: 'done' })
-    expect(reply.text()).to.equal('{"a":[1]}')
+    expect([reply.text(), String(reply)]).to.deep.equal(['{"a":[1]}', '{"a":[1]}'])
     expect(reply.json()).to.deep.equal({ a: [1] })
     expect(() => answer(0, '', 'osd.0 up').json()).to.throw(
       CommandOutputError,
