@@ -116,6 +116,8 @@ const snapshotRecord = versioned(HEADER, {
 export type SnapshotRecord = Value<typeof snapshotRecord>
 
 export const setRecord = update('group_snap_set', snapshotRecord)
+/** Returns the omap key of a group snapshot's record in the group header. */
+export const recordKey = (id: string): string => `snapshot_${id}`
 export const removeRecord = update('group_snap_remove', string)
 export const listRecords = (last: SnapshotRecord | undefined): Query<readonly SnapshotRecord[]> => ({
   method: 'group_snap_list',

@@ -6,7 +6,7 @@
   incomplete until all of them exist.
 */
 import { encode } from '@cephwire/codec'
-import { ignoreErrno } from '@cephwire/rados'
+import { ignoreErrno, isErrno } from '@cephwire/rados'
 import * as admin from './cls-admin.js'
 import * as cls from './cls-rbd.js'
 import { generateId } from './directory.js'
@@ -55,6 +55,22 @@ export async function findRecord(group: Group, name: string, options: OpOptions)
   const record = (await listEntries(group, admin.listRecords, options)).find(record => record.name === name)
   if (record === undefined) throw imageError('ENOENT', group.pool, groupOid(group), `No such snapshot: ${name}`)
   return record
+}
+
+/**
+ * Replaces the record of a group snapshot. `group_snap_set` alone would bring back a record that has been removed.
+ * @throws RadosError with ENOENT
+ */
+export async function replaceRecord(group: Group, record: SnapshotRecord, options: OpOptions): Promise<void> {
+  const oid = groupOid(group)
+  try {
+    // `group_snap_get_by_id` cannot be the guard: its output is too long for the reply to a write.
+    const op = group.pool.writeOp(oid).compareOmap(admin.recordKey(record.id), '', '>')
+    await cls.addUpdates(op, admin.setRecord(record)).run(options)
+  } catch (error) {
+    if (!isErrno(error, 'ENOENT', 'ECANCELED')) throw error
+    throw imageError('ENOENT', group.pool, oid, 'Another client has removed the group snapshot')
+  }
 }
 
 async function openMember({ rados, pool }: Group, { poolId, id }: MemberSpec, options: OpOptions): Promise<ImageCtx> {
@@ -129,7 +145,7 @@ export async function createGroupSnapshot(
           }
         )
     )
-    await updateGroup(group, admin.setRecord(complete), { timeout })
+    await replaceRecord(group, complete, { timeout })
     return complete
   } catch (error) {
     // If the cleanup fails too, the record is left behind and can be removed later.
@@ -143,6 +159,13 @@ export async function createGroupSnapshot(
  * no longer exist are skipped.
  */
 export async function removeGroupSnapshot(group: Group, record: SnapshotRecord, options: OpOptions): Promise<void> {
+  await removeImageSnapshots(group, record, options)
+  await updateGroup(group, admin.removeRecord(record.id), options)
+  // The creator may still have been running. From now on it fails, and removes any later snapshots itself.
+  if (record.state === admin.RecordState.Incomplete) await removeImageSnapshots(group, record, options)
+}
+
+async function removeImageSnapshots(group: Group, record: SnapshotRecord, options: OpOptions): Promise<void> {
   const name = imageSnapshotName(group, record)
   const kind = cls.SnapshotKind.Group
   for (const member of record.images) {
@@ -154,7 +177,6 @@ export async function removeGroupSnapshot(group: Group, record: SnapshotRecord, 
       (await findInterrupted(image, { name, kind }, options))
     if (found !== undefined) await ignoreErrno('ENOENT', removeSnapshot(image, found.id, options))
   }
-  await updateGroup(group, admin.removeRecord(record.id), options)
 }
 
 /**

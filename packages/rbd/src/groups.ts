@@ -100,12 +100,17 @@ export class Groups {
     checkOptions(options, opKinds, 'rbd.groups.remove')
     await this.#inGroup('remove', group, options, async (found, name) => {
       const { pool, id } = found
-      for (const record of await members.listEntries(found, admin.listRecords, options)) {
-        await snapshots.removeGroupSnapshot(found, record, options)
+      const removeSnapshots = async (): Promise<void> => {
+        for (const record of await members.listEntries(found, admin.listRecords, options)) {
+          await snapshots.removeGroupSnapshot(found, record, options)
+        }
       }
+      await removeSnapshots()
       for (const { image } of await members.listEntries(found, admin.listMembers, options)) {
         await members.removeMember(found, image, options)
       }
+      // Other clients could take snapshots of the images until now.
+      await removeSnapshots()
       await ignoreErrno('ENOENT', pool.remove(members.groupOid(found), options))
       await cls.addUpdates(pool.writeOp(members.GROUP_DIRECTORY), admin.removeGroup({ name, id })).run(options)
     })
@@ -223,7 +228,7 @@ export class Groups {
     await this.#inGroup('renameSnapshot', group, options, async found => {
       const record = await snapshots.findRecord(found, name, options)
       if (name === newName) throw imageError('EEXIST', found.pool, members.groupOid(found), 'The name is unchanged')
-      await members.updateGroup(found, admin.setRecord({ ...record, name: newName }), options)
+      await snapshots.replaceRecord(found, { ...record, name: newName }, options)
     })
   }
 

@@ -395,7 +395,8 @@ export function removeImageById(
  * Removes an image from the trash, even if its deferment period has not expired.
  * @throws RadosError with EUCLEAN or EBUSY if the image is being moved or restored; the same errors as `removeImage()`
  */
-export async function removeTrashed(given: NamedImage, { state }: TrashEntry, bulk: BulkOptions): Promise<void> {
+export async function removeTrashed(given: NamedImage, entry: TrashEntry, bulk: BulkOptions): Promise<void> {
+  const { state } = entry
   const image = freeing(given)
   if (state === TrashState.Moving) {
     throw imageError('EUCLEAN', image.pool, trash.TRASH_OID, 'The image has not been moved to the trash completely')
@@ -408,6 +409,8 @@ export async function removeTrashed(given: NamedImage, { state }: TrashEntry, bu
     throw imageError('EUCLEAN', image.pool, trash.TRASH_OID, `The image is still in the directory, as ${listed}`)
   }
   await withRemovalLock(image, bulk, async held => {
+    // While this client waited for the lock, the image may have been restored and moved again with a new deferment.
+    await trash.assertEntry(image, entry, { timeout: bulk.timeout })
     if (held !== undefined && !(await prepareRemoval(held))) throw hasClonesError(image)
     await deleteImage(image, held, bulk)
   })

@@ -21,6 +21,7 @@ import {
   removeIdObject
 } from './directory.js'
 import { imageError } from './errors.js'
+import { headerOid } from './header.js'
 import type { OpOptions, Pool } from '@cephwire/rados'
 import type { TrashEntry } from './cls-lifecycle.js'
 import type { NamedImage } from './directory.js'
@@ -51,6 +52,12 @@ export async function getEntry(pool: Pool, id: string, options: OpOptions): Prom
 export const hasExpired = ({ until }: TrashEntry, millis = Date.now()): boolean =>
   Math.floor(utimeToMillis(until) / 1000) <= Math.floor(millis / 1000)
 
+/** Returns whether two entries of an image stem from the same move to the trash. */
+const isSameMove = (a: TrashEntry, b: TrashEntry): boolean =>
+  a.source === b.source &&
+  utimeToMillis(a.deleted) === utimeToMillis(b.deleted) &&
+  utimeToMillis(a.until) === utimeToMillis(b.until)
+
 export const setState = (
   { pool, id }: Pick<NamedImage, 'pool' | 'id'>,
   states: { readonly expected: number; readonly state: number },
@@ -61,11 +68,32 @@ export async function removeEntry({ pool, id }: Pick<NamedImage, 'pool' | 'id'>,
   await ignoreErrno('ENOENT', lifecycle.call(pool, TRASH_OID, lifecycle.removeFromTrash(id), options))
 }
 
+/** Deletes the trash entry of an image, unless it is missing or no longer in the given state. */
+async function removeEntryIn(state: number, { pool, id }: NamedImage, options: OpOptions): Promise<void> {
+  const assertState = lifecycle.setTrashState({ id, expected: state, state })
+  const op = cls.addUpdates(pool.writeOp(TRASH_OID), assertState, lifecycle.removeFromTrash(id))
+  await op.run(options).catch((error: unknown) => {
+    if (!isErrno(error, 'ENOENT', 'ESTALE')) throw error
+  })
+}
+
+const overtakenError = (pool: Pool): Error =>
+  imageError('EBUSY', pool, TRASH_OID, 'Another client has moved, restored or removed the image at the same time')
+
+/**
+ * Verifies that the trash still holds the given entry of an image.
+ * @throws RadosError with ENOENT; with EBUSY if another move has replaced the entry
+ */
+export async function assertEntry({ pool, id }: NamedImage, entry: TrashEntry, options: OpOptions): Promise<void> {
+  if (!isSameMove(await getEntry(pool, id, options), entry)) throw overtakenError(pool)
+}
+
 /**
  * Moves an image from the directory to the trash, and returns its entry.
  *
  * @param until end of the deferment in milliseconds since the epoch. Default: now
- * @throws RadosError with ENOENT if the directory no longer lists the image under its name
+ * @throws RadosError with ENOENT if the directory no longer lists the image under its name; with EBUSY if another
+ *   client moves the image at the same time
  */
 export async function moveEntry(
   image: NamedImage,
@@ -73,7 +101,10 @@ export async function moveEntry(
   options: OpOptions
 ): Promise<TrashEntry> {
   const { pool, id, name } = image
-  if ((await listedName(pool, id, options)) !== name) throw imageError('ENOENT', pool, DIRECTORY_OID, 'No such image')
+  const assertListed = async (): Promise<void> => {
+    if ((await listedName(pool, id, options)) !== name) throw imageError('ENOENT', pool, DIRECTORY_OID, 'No such image')
+  }
+  await assertListed()
   const now = Date.now()
   const times = { deleted: utimeFromMillis(now), until: utimeFromMillis(Math.min(until ?? now, MAX_UTIME_MS)) }
   const entry = { source, name, ...times, state: TrashState.Moving }
@@ -83,10 +114,16 @@ export async function moveEntry(
   } catch (error) {
     if (!isErrno(error, 'EEXIST')) throw error
     // An interrupted move or restore left an entry behind, and its source and deferment time may be out of date.
-    await removeEntry(image, options)
-    await add()
+    // If the name is gone, the entry belongs to another client's move instead, and is the only record of the image.
+    const left = await findEntry(pool, id, options)
+    await assertListed()
+    if (left !== undefined) await removeEntryIn(left.state, image, options)
+    await add().catch((error: unknown) => {
+      throw isErrno(error, 'EEXIST') ? overtakenError(pool) : error
+    })
   }
   await finishMove(image, options)
+  await assertEntry(image, entry, options)
   return { ...entry, state: TrashState.Normal }
 }
 
@@ -112,8 +149,10 @@ const MAX_UTIME_MS = (2 ** 32 - 1) * 1000
 export async function finishMove(image: NamedImage, options: OpOptions): Promise<void> {
   const { pool, id, name } = image
   await removeIdObject(image, options)
+  let hasUnlisted = false
   try {
     await lifecycle.call(pool, DIRECTORY_OID, cls.removeImage({ name, id }), options)
+    hasUnlisted = true
   } catch (error) {
     if (!isErrno(error, 'ENOENT', 'ESTALE')) throw error
     if ((await listedName(pool, id, options)) !== undefined) {
@@ -121,7 +160,25 @@ export async function finishMove(image: NamedImage, options: OpOptions): Promise
       throw imageError('ENOENT', pool, DIRECTORY_OID, 'No such image')
     }
   }
-  await setState(image, { expected: TrashState.Moving, state: TrashState.Normal }, options)
+  try {
+    await setState(image, { expected: TrashState.Moving, state: TrashState.Normal }, options)
+  } catch (error) {
+    if (!isErrno(error, 'ENOENT', 'ESTALE')) throw error
+    if (hasUnlisted) await undoUnlisting(image, options)
+    throw overtakenError(pool)
+  }
+}
+
+/**
+ * Gives an image its name back after another client has finished its move and restored it. The image would otherwise be
+ * in neither the directory nor the trash.
+ */
+async function undoUnlisting(image: NamedImage, options: OpOptions): Promise<void> {
+  const { pool, id, name } = image
+  if ((await findEntry(pool, id, options))?.state === TrashState.Removing) return
+  if ((await lookUp(pool, headerOid(id), cls.getSnapContext(), options)) === undefined) return
+  await ignoreErrno('EEXIST', lifecycle.call(pool, DIRECTORY_OID, cls.addImage({ name, id }), options))
+  if ((await listedId(pool, name, options)) === id) await createIdObject(image, options)
 }
 
 /**
@@ -151,9 +208,5 @@ export async function restoreEntry(image: NamedImage, { state }: TrashEntry, opt
     throw error
   }
   // Another client can already move the image to the trash again. Its entry would be the only record of the image.
-  const assertRestoring = lifecycle.setTrashState({ id, expected: TrashState.Restoring, state: TrashState.Restoring })
-  const op = cls.addUpdates(pool.writeOp(TRASH_OID), assertRestoring, lifecycle.removeFromTrash(id))
-  await op.run(options).catch((error: unknown) => {
-    if (!isErrno(error, 'ENOENT', 'ESTALE')) throw error
-  })
+  await removeEntryIn(TrashState.Restoring, image, options)
 }

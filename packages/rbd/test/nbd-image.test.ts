@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { mkdtemp, rm } from 'node:fs/promises'
+import { link, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { encode } from '@cephwire/codec'
@@ -112,6 +112,17 @@ describe('serveNbd() on the test cluster', () => {
     await new NbdClient(path).negotiate()
     await server.close()
     expect(existsSync(path)).to.equal(false)
+  })
+
+  it('serveNbd() replaces the socket that a killed server has left, but no other file', async () => {
+    const [first, path, file] = [join(directory, 'first'), join(directory, 'left'), join(directory, 'file')]
+    const server = await serve(image, { path: first })
+    await link(first, path)
+    await server.close()
+    await serve(image, { path })
+    await new NbdClient(path).negotiate()
+    await writeFile(file, 'data')
+    expect(await failureOf({ path: file })).to.have.property('code', 'EADDRINUSE')
   })
 
   it('serveNbd() rejects invalid options and arguments before it listens', async () => {

@@ -114,7 +114,7 @@ export async function purgeTrash(context: RbdContext): Promise<void> {
     flags,
     op
   } = context
-  const threshold = flags.threshold === undefined ? undefined : Number(flags.threshold || NaN)
+  const threshold = flags.threshold === undefined ? undefined : Number(flags.threshold.trim() || NaN)
   if (Number.isNaN(threshold))
     throw new ToolError(`rbd: the argument ('${flags.threshold!}') for option '--threshold' is invalid`)
   if (threshold !== undefined && flags.expiredBefore !== undefined) {

@@ -10,7 +10,7 @@ import type { NbdServer } from './server.js'
 export interface ServeNbdOptions {
   /**
    * Path of a Unix socket to create and listen on, instead of `host` and `port`. The socket's permissions follow the
-   * umask.
+   * umask. A socket on which nothing listens any more is replaced.
    */
   readonly path?: string | undefined
   /** Address to listen on. Every host that can reach it has access to the image. Default: 127.0.0.1. */

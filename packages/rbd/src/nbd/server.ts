@@ -1,5 +1,6 @@
 import { once } from 'node:events'
-import { createServer } from 'node:net'
+import { lstat, rm } from 'node:fs/promises'
+import { connect, createServer } from 'node:net'
 import { resolve } from 'node:path'
 import { checkOptions, onAbort, setTimer } from '@cephwire/internal'
 import { Connection } from './connection.js'
@@ -64,8 +65,32 @@ export async function listen(init: ServerInit): Promise<NbdServer> {
   const { endpoint } = init
   // Node refuses a path that looks like a port number. `exclusive` stops a cluster worker from sharing the socket.
   const where = 'path' in endpoint && Number(endpoint.path) >= 0 ? { path: `./${endpoint.path}` } : endpoint
-  await once(server.listen({ ...where, exclusive: true }), 'listening')
+  const start = (): Promise<unknown> => once(server.listen({ ...where, exclusive: true }), 'listening')
+  try {
+    await start()
+  } catch (error) {
+    if (!hasCode(error, 'EADDRINUSE') || !('path' in where) || !(await isStaleSocket(where.path))) throw error
+    await rm(where.path, { force: true })
+    await start()
+  }
   return new ListeningServer(server, init)
+}
+
+const hasCode = (error: unknown, code: string): boolean => (error as NodeJS.ErrnoException).code === code
+
+/** Returns whether a file is a Unix socket on which nothing listens, such as that of a server that was killed. */
+async function isStaleSocket(path: string): Promise<boolean> {
+  // Connecting to a regular file is refused as well.
+  if ((await lstat(path).catch(() => undefined))?.isSocket() !== true) return false
+  const probe = connect({ path })
+  try {
+    await once(probe, 'connect')
+    return false
+  } catch (error) {
+    return hasCode(error, 'ECONNREFUSED')
+  } finally {
+    probe.destroy()
+  }
 }
 
 class ListeningServer implements NbdServer {

@@ -1,0 +1,164 @@
+import { encode } from '@cephwire/codec'
+import { expect } from 'chai'
+import { RecordState, setRecord, snapshotNamespace } from '../src/cls-admin.js'
+import { HEAD } from '../src/cls-rbd.js'
+import { findGroup, updateGroup } from '../src/group-members.js'
+import * as groupSnapshots from '../src/group-snapshots.js'
+import { openImageCtx } from '../src/image-ctx.js'
+import { withExclusiveLock } from '../src/maintenance.js'
+import { takeSnapshot } from '../src/operations.js'
+import { moveToTrash, removeImageById, removeTrashed } from '../src/remove.js'
+import { getEntry } from '../src/trash-entries.js'
+import { rejectionOf } from './support/failures.js'
+import { KiB, useFixture } from './support/fixture.js'
+import { collect } from './support/transfer.js'
+import type { Pool } from '@cephwire/rados'
+import type { Rbd } from '@cephwire/rbd'
+import type { NamedImage } from '../src/directory.js'
+
+const expiresAt = new Date('2040-01-01')
+const succeeds = (call: Promise<unknown>): Promise<boolean> =>
+  call.then(
+    () => true,
+    () => false
+  )
+
+describe('an operation that another client overtakes', () => {
+  const f = useFixture()
+  let theirs: Rbd
+
+  beforeEach(async () => {
+    theirs = (await f.connect()).rbd
+  })
+
+  /** Returns a pool that runs `action` before it sends op number `step`. */
+  function pausing(step: number, action: () => Promise<unknown>): Pool {
+    let count = 0
+    return f.pool.with({ beforeSend: () => (count++ === step ? action() : undefined) })
+  }
+
+  /** Runs `round` for each op of an operation on a new image without the exclusive lock, which would serialize them. */
+  async function atEachStep(
+    overtake: (spec: string, id: string) => Promise<unknown>,
+    round: (image: NamedImage, wasOvertaken: () => boolean) => Promise<void>
+  ): Promise<void> {
+    for (let step = 0; ; step++) {
+      const name = `step${step}`
+      const { spec, id } = await f.rbd.create(`rbd/${name}`, 4 * KiB, { objectSize: 4 * KiB, features: [] })
+      const results: boolean[] = []
+      const pool = pausing(step, async () => results.push(await succeeds(overtake(spec, id))))
+      await round({ rados: f.rados, pool, id, name }, () => results.includes(true))
+      if (results.length === 0) return
+    }
+  }
+  const inTrash = async ({ id }: NamedImage): Promise<boolean> =>
+    (await collect(f.rbd.trash.list('rbd'))).some(each => each.id === id)
+
+  it('a removal does not delete an image that another client has moved to the trash meanwhile', async () => {
+    await atEachStep(
+      spec => theirs.trash.move(spec, { expiresAt }),
+      async (image, wasOvertaken) => {
+        const removed = await succeeds(removeImageById(image, {}))
+        expect([removed, await inTrash(image)], image.name).to.deep.equal([!wasOvertaken(), wasOvertaken()])
+      }
+    )
+  })
+
+  it('a move to the trash does not lose an image that another client has moved and restored meanwhile', async () => {
+    await atEachStep(
+      (spec, id) => theirs.trash.move(spec).then(() => theirs.trash.restore({ pool: 'rbd', id })),
+      async image => {
+        await succeeds(moveToTrash(image, undefined, {}))
+        expect(await succeeds(f.rbd.open(`rbd/${image.name}`)), image.name).to.equal(!(await inTrash(image)))
+      }
+    )
+  })
+
+  it('a removal from the trash keeps an image that was restored and moved again before it got the lock', async () => {
+    const { id } = await f.rbd.create('rbd/a', 4 * KiB)
+    await f.rbd.trash.move('rbd/a')
+    const entry = await getEntry(f.pool, id, {})
+    await theirs.trash.restore({ pool: 'rbd', id })
+    const moved = await theirs.trash.move('rbd/a', { expiresAt })
+    const removing = removeTrashed({ rados: f.rados, pool: f.pool, id, name: 'a' }, entry, {})
+    expect(await rejectionOf(removing)).to.include({ code: 'EBUSY' })
+    expect(await collect(f.rbd.trash.list('rbd'))).to.deep.equal([moved])
+  })
+
+  describe('in a group', () => {
+    beforeEach(async () => {
+      await f.rbd.groups.create('rbd/vm')
+      await f.rbd.create('rbd/a', 4 * KiB, { features: [] })
+      await f.rbd.groups.addImage('rbd/vm', 'rbd/a')
+    })
+
+    const countImageSnapshots = async (): Promise<number> =>
+      (await (await f.rbd.open('rbd/a')).listAllSnapshots()).length
+    async function expectNoSnapshot(): Promise<void> {
+      expect([await f.rbd.groups.listSnapshots('rbd/vm'), await countImageSnapshots()]).to.deep.equal([[], 0])
+    }
+
+    it('the creation of a snapshot fails with ENOENT if the snapshot is removed before it is complete', async () => {
+      const group = await findGroup(f.rados, f.pool, 'vm', {})
+      const { objectClasses } = f.cluster
+      const add = objectClasses.get('rbd.snapshot_add')!
+      let isTaken = false
+      objectClasses.set('rbd.snapshot_add', (...args) => {
+        isTaken = true
+        return add(...args)
+      })
+      const beforeSend = (): Promise<void> | undefined => {
+        if (!isTaken) return undefined
+        isTaken = false
+        return theirs.groups.removeSnapshot('rbd/vm', 's')
+      }
+      const pool = f.pool.with({ beforeSend })
+      const creating = groupSnapshots.createGroupSnapshot({ ...group, pool }, 's', { quiesce: 'skip' })
+      const error = await rejectionOf(creating)
+      expect(error).to.include({ code: 'ENOENT' })
+      expect(String(error)).to.include('Another client has removed the group snapshot')
+      await expectNoSnapshot()
+    })
+
+    it('the removal of an incomplete snapshot also removes the image snapshots that are taken meanwhile', async () => {
+      const group = await findGroup(f.rados, f.pool, 'vm', {})
+      const { id } = await f.rbd.open('rbd/a')
+      const images = [{ poolId: f.pool.id, id, snapshotId: HEAD }]
+      const record = { id: 'abc', name: 's', state: RecordState.Incomplete, images }
+      await updateGroup(group, setRecord(record), {})
+      const value = { pool: f.pool.id, group: group.id, snapshot: record.id }
+      const kind = encode(snapshotNamespace, { namespace: { type: 'group', value } })
+      const image = await openImageCtx(f.rados, { pool: f.pool.id, namespace: '', id, name: 'a' }, {})
+      const pool = pausing(0, () =>
+        withExclusiveLock(image, {}, held => takeSnapshot(held, groupSnapshots.imageSnapshotName(group, record), kind))
+      )
+      await groupSnapshots.removeGroupSnapshot({ ...group, pool }, record, {})
+      await expectNoSnapshot()
+    })
+
+    it('renaming a snapshot fails with ENOENT and does not bring it back if it is removed meanwhile', async () => {
+      await f.rbd.groups.createSnapshot('rbd/vm', 's')
+      const list = f.cluster.objectClasses.get('rbd.group_snap_list')!
+      f.cluster.objectClasses.set('rbd.group_snap_list', (...args) => {
+        const outdated = list(...args)
+        f.cluster.objectClasses.set('rbd.group_snap_list', () => outdated)
+        return outdated
+      })
+      await theirs.groups.removeSnapshot('rbd/vm', 's')
+      expect(await rejectionOf(f.rbd.groups.renameSnapshot('rbd/vm', 's', 't'))).to.include({ code: 'ENOENT' })
+      f.cluster.objectClasses.set('rbd.group_snap_list', list)
+      await expectNoSnapshot()
+    })
+
+    it('groups.remove() also removes a snapshot that is taken after it has listed the snapshots', async () => {
+      const list = f.cluster.objectClasses.get('rbd.group_snap_list')!
+      await theirs.groups.createSnapshot('rbd/vm', 's')
+      f.cluster.objectClasses.set('rbd.group_snap_list', (input, object, context) => {
+        f.cluster.objectClasses.set('rbd.group_snap_list', list)
+        return list(input, { ...object!, omap: new Map() }, context)
+      })
+      await f.rbd.groups.remove('rbd/vm')
+      expect(await countImageSnapshots()).to.equal(0)
+    })
+  })
+})
