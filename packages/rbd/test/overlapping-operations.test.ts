@@ -34,7 +34,13 @@ describe('an operation that another client overtakes', () => {
   /** Returns a pool that runs `action` before it sends op number `step`. */
   function pausing(step: number, action: () => Promise<unknown>): Pool {
     let count = 0
-    return f.pool.with({ beforeSend: () => (count++ === step ? action() : undefined) })
+    let running: Promise<unknown> | undefined
+    const beforeSend = (): Promise<unknown> | undefined => {
+      // A held op asks again with each new osdmap.
+      if (count++ === step) running = action().finally(() => (running = undefined))
+      return running
+    }
+    return f.pool.with({ beforeSend })
   }
 
   /** Runs `round` for each op of an operation on a new image without the exclusive lock, which would serialize them. */
@@ -100,19 +106,7 @@ describe('an operation that another client overtakes', () => {
 
     it('the creation of a snapshot fails with ENOENT if the snapshot is removed before it is complete', async () => {
       const group = await findGroup(f.rados, f.pool, 'vm', {})
-      const { objectClasses } = f.cluster
-      const add = objectClasses.get('rbd.snapshot_add')!
-      let isTaken = false
-      objectClasses.set('rbd.snapshot_add', (...args) => {
-        isTaken = true
-        return add(...args)
-      })
-      const beforeSend = (): Promise<void> | undefined => {
-        if (!isTaken) return undefined
-        isTaken = false
-        return theirs.groups.removeSnapshot('rbd/vm', 's')
-      }
-      const pool = f.pool.with({ beforeSend })
+      const pool = pausing(2, () => theirs.groups.removeSnapshot('rbd/vm', 's'))
       const creating = groupSnapshots.createGroupSnapshot({ ...group, pool }, 's', { quiesce: 'skip' })
       const error = await rejectionOf(creating)
       expect(error).to.include({ code: 'ENOENT' })
