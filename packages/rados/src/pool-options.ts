@@ -203,8 +203,3 @@ export function checkTruncation({ seq, size }: Partial<Truncation>): void {
     throw new RangeError(`The truncation size ${size} is not an unsigned 64-bit integer`)
   }
 }
-
-/** Throws a TypeError if a method with one parameter was given a second argument, which it would ignore. */
-export function refuseOptions(argumentCount: number, method: string, hint: string): void {
-  if (argumentCount > 1) throw new TypeError(`${method}() takes no options: ${hint}`)
-}

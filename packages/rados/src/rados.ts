@@ -1,5 +1,5 @@
-import { checkOptions, optionError } from '@cephwire/internal'
-import { connect as connectToMonitors, monClientOptionKinds } from '@cephwire/mon-client'
+import { checkArguments, checkOptions, enforceSignatures, optionError } from '@cephwire/internal'
+import { connect as connectToMonitors, MonClient, monClientOptionKinds } from '@cephwire/mon-client'
 import { PoolDeletedError } from './errors.js'
 import { checkName, checkPoolRef, findPool, lookUpPool } from './io-context.js'
 import { Lifecycle } from './lifecycle.js'
@@ -7,9 +7,10 @@ import { Objecter } from './objecter.js'
 import { contextOf, Pool } from './pool.js'
 import { opKinds, readPolicies } from './pool-options.js'
 import { RadosClient, readPolicy } from './rados-client.js'
+import { radosSignatures } from './signatures.js'
 import { toUint64 } from './steps/step.js'
 import type { OptionKinds } from '@cephwire/internal'
-import type { MonClient, MonClientOptions } from '@cephwire/mon-client'
+import type { MonClientOptions } from '@cephwire/mon-client'
 import type { ThrottleLimits } from './throttle.js'
 import type { CloseOptions } from './lifecycle.js'
 import type { ReadPolicy } from './replica-read.js'
@@ -86,6 +87,9 @@ const invalidOption = (option: string, message: string): Error =>
  * @throws TypeError or RangeError for an invalid option; the errors of mon-client's `connect()`
  */
 export async function connect(options: RadosOptions = {}): Promise<Rados> {
+  // eslint-disable-next-line prefer-rest-params -- a rest parameter would appear in the public signature
+  checkArguments(arguments, 'connect', '{ monHost, key }')
+  if (options instanceof MonClient) throw invalidOption('mon', 'a MonClient is an option: write connect({ mon })')
   checkOptions(options, optionKinds, 'connect')
   const {
     mon,
@@ -144,6 +148,10 @@ export class Rados implements AsyncDisposable {
   /** The underlying monitor client, for commands and map subscriptions. */
   readonly mon: MonClient
   readonly #client: RadosClient
+
+  static {
+    enforceSignatures(this.prototype, 'rados', radosSignatures)
+  }
 
   /** @internal use connect() */
   constructor(client: RadosClient) {

@@ -2,7 +2,7 @@
   Methods of Image: reads, writes and operations on all data objects
 */
 import { toBytes } from '@cephwire/codec'
-import { checkOptions, fromBytes } from '@cephwire/internal'
+import { checkOptions, fromBytes, toBuffer } from '@cephwire/internal'
 import { bulkKinds, checkBulkOptions } from './bulk.js'
 import { exportContent } from './export.js'
 import { flatten } from './flatten.js'
@@ -52,12 +52,12 @@ export abstract class ImageIo extends ImageBase {
     if (!(Number.isSafeInteger(end) || end === Infinity) || end < start) {
       throw outOfRange('image.createReadStream', `option end: expected a whole number of at least start (${start})`)
     }
-    const range = { offset: start, length: Math.max(0, Math.min(end + 1, this.size) - start) }
+    const rangeIn = (size: number): Extent => ({ offset: start, length: Math.max(0, Math.min(end + 1, size) - start) })
     const stream = handleOf(this).stream(
       'createReadStream',
       streamOptions,
-      (state, op) => exportContent(imageAt(state), op, range),
-      range
+      (state, op) => exportContent(imageAt(state), op, rangeIn(state.view.size)),
+      rangeIn(this.size)
     )
     return encoding ? stream.setEncoding(encoding) : stream
   }
@@ -77,10 +77,10 @@ export abstract class ImageIo extends ImageBase {
    */
   async write(data: BytesLike, options: WriteOptions = {}): Promise<void> {
     checkOptions(options, writeKinds, 'image.write')
-    const bytes = toBytes(data)
+    const bytes = toBuffer(toBytes(data))
     const { offset = 0 } = options
     const range = { offset, length: bytes.length }
-    await handleOf(this).write('write', image => writeImage(image, offset, bytes, options), range)
+    await handleOf(this).write('write', image => writeImage(image, [{ offset, data: bytes }], options), range)
   }
 
   /**
@@ -106,7 +106,8 @@ export abstract class ImageIo extends ImageBase {
 
   /**
    * Waits for all in-flight writes, including those that timed out or were aborted. There is no write-back cache, so a
-   * completed write is durable without a flush. Implements `rbd_flush()`.
+   * completed write is durable without a flush. A write that was not yet sent when it timed out or was aborted is
+   * dropped, so repeat such a write after the flush. Implements `rbd_flush()`.
    *
    * @throws the first error from the in-flight writes
    */
@@ -127,10 +128,14 @@ export abstract class ImageIo extends ImageBase {
     checkOptions(options, writeStreamKinds, 'image.createWriteStream')
     const { start = 0, signal, timeout, highWaterMark } = options
     const write = (data: Uint8Array, offset: number): Promise<void> =>
-      handleOf(this).write('createWriteStream', image => writeImage(image, offset, data, { signal, timeout }), {
-        offset,
-        length: data.length
-      })
+      handleOf(this).write(
+        'createWriteStream',
+        image => writeImage(image, [{ offset, data: toBuffer(data) }], { signal, timeout }),
+        {
+          offset,
+          length: data.length
+        }
+      )
     return writableOf(write, start, { signal, highWaterMark })
   }
 

@@ -45,7 +45,7 @@ export interface WriteContext {
    * Registers an in-flight modification of a data object, so that the exclusive lock is not released before the
    * modification has settled.
    */
-  readonly track: <T>(work: Promise<T>) => Promise<T>
+  readonly track: <T>(work: Promise<T>, object: number) => Promise<T>
 }
 
 export function createWriteContext(
@@ -138,15 +138,16 @@ export class ObjectWriter {
     return start + (object % layout.stripeCount) * layout.stripeUnit < head.overlap
   }
 
-  /** Writes bytes into an object. */
-  write(object: number, offset: number, data: Uint8Array): Promise<void> {
+  /** Writes extents, which do not overlap, into an object with one op. */
+  write(object: number, extents: readonly DataExtent[]): Promise<void> {
     const { objectSize } = this.header.layout
-    const replacesAll = data.length === objectSize
+    const replacesAll = extents[0]!.data.length === objectSize
     return this.#inTurn(object, passTurn => {
       const mayBeNew = !this.#map.isLoaded || !this.mayExist(object)
       const addSteps = (op: WriteOp): WriteOp => {
         const hinted = mayBeNew ? op.setAllocHint({ objectSize, writeSize: objectSize }) : op
-        return replacesAll ? hinted.writeFull(data) : hinted.write(data, { offset })
+        if (replacesAll) return hinted.writeFull(extents[0]!.data)
+        return extents.reduce((longer, { offset, data }) => longer.write(data, { offset }), hinted)
       }
       return this.#change(object, { addSteps, replacesAll }, passTurn)
     })
@@ -190,14 +191,18 @@ export class ObjectWriter {
     return this.#inTurn(object, () => this.#copyUpIfMissing(object))
   }
 
-  /** Rolls back an object to a snapshot. */
-  rollback(object: number, snapshot: bigint): Promise<void> {
+  /**
+   * Rolls back an object to a snapshot.
+   * @param beforeChange called if the object has to change, after its clones have been listed
+   */
+  rollback(object: number, snapshot: bigint, beforeChange?: () => Promise<void>): Promise<void> {
     return this.#inTurn(object, async () => {
       const { seq, clones } = await this.#listClones(object)
       const hasHead = clones.some(({ id }) => id === undefined)
       if (hasHead && seq < snapshot) return
       const existed = clones.some(({ snapshots }) => snapshots.includes(snapshot))
       if (existed || hasHead) {
+        await beforeChange?.()
         await this.#map.mark(object, existed ? ObjectState.Exists : ObjectState.Pending)
         await this.#data.rollback(this.#oid(object), snapshot, UNLIMITED)
       }
@@ -257,7 +262,11 @@ export class ObjectWriter {
       resolve()
     }
     const modified = (earlier === undefined ? modify(passTurn) : earlier.then(() => modify(passTurn))).finally(passTurn)
-    return waitFor(track(modified), this.#limit, { pool: this.#data.name, oid: this.#oid(object), writes: true })
+    return waitFor(track(modified, object), this.#limit, {
+      pool: this.#data.name,
+      oid: this.#oid(object),
+      writes: true
+    })
   }
 
   /** Applies a modification to an object, performing a copy-up first if needed. */

@@ -7,9 +7,10 @@
 
   The two depend on each other: the removal of a clone releases its parent's snapshot, which may release the parent.
 */
+import { forEachConcurrent } from '@cephwire/internal'
 import { ignoreErrno, isErrno } from '@cephwire/rados'
 import { countObjects } from '@cephwire/rados/layout'
-import { forEachObject } from './bulk.js'
+import { DEFAULT_CONCURRENCY, forEachObject } from './bulk.js'
 import * as lifecycle from './cls-lifecycle.js'
 import { TrashSource, TrashState } from './cls-lifecycle.js'
 import * as cls from './cls-rbd.js'
@@ -58,25 +59,27 @@ export async function removeSnapshot(given: OpenImage, snapshot: SnapshotRef, op
   const { signal, timeout } = options
   const image = { ...given, header: await readHeader(given.pool, given.header.id, { signal, timeout }) }
   const interrupted =
-    typeof snapshot === 'string' ? await findInterrupted(image, snapshot, { signal, timeout }) : undefined
+    typeof snapshot === 'string'
+      ? await findInterrupted(image, { name: snapshot, kind: cls.SnapshotKind.User }, { signal, timeout })
+      : undefined
   await removeFoundSnapshot(image, interrupted ?? findSnapshot(image, snapshot), { signal, timeout })
 }
 
 /**
- * Finds a snapshot that an interrupted removal left in the trash namespace, by the snapshot's original name. Returns
- * undefined if a user snapshot currently has that name.
+ * Finds a snapshot that an interrupted removal left in the trash namespace, by its original name and namespace type.
+ * Returns undefined if a snapshot of that type currently has that name.
  */
-async function findInterrupted(
+export async function findInterrupted(
   { pool, header }: ImageCtx,
-  name: string,
+  { name, kind }: Pick<SnapshotState, 'name' | 'kind'>,
   options: OpOptions
 ): Promise<SnapshotState | undefined> {
-  if (header.snapshots.some(each => each.kind === cls.SnapshotKind.User && each.name === name)) return undefined
-  for (const snapshot of header.snapshots.filter(({ kind }) => kind === cls.SnapshotKind.Trash)) {
+  if (header.snapshots.some(each => each.kind === kind && each.name === name)) return undefined
+  for (const snapshot of header.snapshots.filter(each => each.kind === cls.SnapshotKind.Trash)) {
     const queries = [lifecycle.getSnapshotNamespace(snapshot.id), cls.getSnapshot(snapshot.id)] as const
     const [namespace, info] =
       (await ignoreErrno('ENOENT', cls.read(pool, headerOid(header.id), queries, options))) ?? []
-    if (namespace?.trashedUserName === name && info?.clones === 0) return snapshot
+    if (namespace?.original?.name === name && namespace.original.kind === kind && info?.clones === 0) return snapshot
   }
   return undefined
 }
@@ -354,11 +357,19 @@ export const moveToTrash = (image: NamedImage, until: number | undefined, option
     return trash.moveEntry(image, { source: TrashSource.User, until }, { timeout: options.timeout })
   })
 
-/**
- * Removes an image that is in the directory, regardless of options such as `rbd_move_to_trash_on_remove`.
- * @param keepsParent whether to move an image that still has clones to the trash, instead of failing
- */
-export function removeImageById(given: NamedImage, bulk: BulkOptions, { keepsParent = false } = {}): Promise<void> {
+interface RemovalSettings {
+  /** Whether to move an image that still has clones to the trash, instead of failing. Default: false. */
+  readonly keepsParent?: boolean
+  /** Numbers of all data objects that may exist. Default: those in the object map, or else all. */
+  readonly objects?: ReadonlySet<number> | undefined
+}
+
+/** Removes an image that is in the directory, regardless of options such as `rbd_move_to_trash_on_remove`. */
+export function removeImageById(
+  given: NamedImage,
+  bulk: BulkOptions,
+  { keepsParent = false, objects }: RemovalSettings = {}
+): Promise<void> {
   const image = freeing(given)
   const options = { timeout: bulk.timeout }
   return withRemovalLock(image, bulk, async held => {
@@ -376,7 +387,7 @@ export function removeImageById(given: NamedImage, bulk: BulkOptions, { keepsPar
       await trash.restoreEntry(image, entry, options).catch(() => undefined)
       throw error
     }
-    await deleteImage(image, held, bulk)
+    await deleteImage(image, held, bulk, objects)
   })
 }
 
@@ -384,7 +395,8 @@ export function removeImageById(given: NamedImage, bulk: BulkOptions, { keepsPar
  * Removes an image from the trash, even if its deferment period has not expired.
  * @throws RadosError with EUCLEAN or EBUSY if the image is being moved or restored; the same errors as `removeImage()`
  */
-export async function removeTrashed(given: NamedImage, { state }: TrashEntry, bulk: BulkOptions): Promise<void> {
+export async function removeTrashed(given: NamedImage, entry: TrashEntry, bulk: BulkOptions): Promise<void> {
+  const { state } = entry
   const image = freeing(given)
   if (state === TrashState.Moving) {
     throw imageError('EUCLEAN', image.pool, trash.TRASH_OID, 'The image has not been moved to the trash completely')
@@ -397,36 +409,47 @@ export async function removeTrashed(given: NamedImage, { state }: TrashEntry, bu
     throw imageError('EUCLEAN', image.pool, trash.TRASH_OID, `The image is still in the directory, as ${listed}`)
   }
   await withRemovalLock(image, bulk, async held => {
+    // While this client waited for the lock, the image may have been restored and moved again with a new deferment.
+    await trash.assertEntry(image, entry, { timeout: bulk.timeout })
     if (held !== undefined && !(await prepareRemoval(held))) throw hasClonesError(image)
     await deleteImage(image, held, bulk)
   })
 }
 
 /** Deletes all objects of an image in the trash. Once the deletion has started, the image can no longer be restored. */
-async function deleteImage(named: NamedImage, held: Held | undefined, bulk: BulkOptions): Promise<void> {
+async function deleteImage(
+  named: NamedImage,
+  held: Held | undefined,
+  bulk: BulkOptions,
+  objects?: ReadonlySet<number>
+): Promise<void> {
   const { pool, id } = named
   const options = { timeout: bulk.timeout }
   bulk.signal?.throwIfAborted()
   await trash.setState(named, { expected: TrashState.Normal, state: TrashState.Removing }, options)
   if (held !== undefined) {
-    const { image, header } = held
-    if (image.hasDataPool) {
-      const writer = await held.writer()
-      const data = image.data.with({ full: 'try' })
-      // The object map is not updated, since it is deleted next.
-      const objects = {
-        end: countObjects(header.layout, header.head.size),
-        filter: (at: number) => writer.mayExist(at)
-      }
-      const deleting = forEachObject(objects, bulk, at =>
-        ignoreErrno('ENOENT', data.remove(objectName(header, at), options))
-      )
-      await ignoreMissingPool(deleting)
-    }
+    const { image } = held
+    if (image.hasDataPool) await ignoreMissingPool(deleteData(held, bulk, objects))
     const link = await readParentLink(image, options)
     if (link !== undefined) await detachChild(image, link, options)
     await held.headerOp().remove().run(options)
   }
   await ignoreErrno('ENOENT', pool.remove(objectMapOid(id), options))
   await trash.removeEntry(named, options)
+}
+
+/** Deletes the data objects of an image. The object map is not updated, since it is deleted next. */
+async function deleteData(held: Held, bulk: BulkOptions, objects: ReadonlySet<number> | undefined): Promise<void> {
+  const { image, header } = held
+  const { signal, timeout, concurrency = DEFAULT_CONCURRENCY } = bulk
+  const data = image.data.with({ full: 'try' })
+  const remove = async (object: number): Promise<void> => {
+    signal?.throwIfAborted()
+    await ignoreErrno('ENOENT', data.remove(objectName(header, object), { timeout }))
+  }
+  if (objects === undefined) {
+    const writer = await held.writer()
+    const end = countObjects(header.layout, header.head.size)
+    await forEachObject({ end, filter: object => writer.mayExist(object) }, bulk, remove)
+  } else await forEachConcurrent(objects, remove, concurrency)
 }

@@ -129,8 +129,8 @@ describe('NBD requests', () => {
   })
 
   for (const [situation, bytes, message] of [
-    ['a wrong request magic', Buffer.alloc(28), /wrong magic number/],
-    ['a write of 4 GiB', requestBytes({ type: CMD.write, length: 2 ** 32 - 1 }), /more than the limit/]
+    ['an invalid request magic number', Buffer.alloc(28), /wrong magic number/],
+    ['a 4 GiB write request', requestBytes({ type: CMD.write, length: 2 ** 32 - 1 }), /more than the limit/]
   ] as const) {
     it(`the NBD server disconnects a client that sends ${situation}, and keeps serving other clients`, async () => {
       const { connect, device, errors } = await start()
@@ -282,6 +282,28 @@ describe('NBD backpressure and shutdown', () => {
     expect(greeting.toString()).to.equal('NBDMAGIC')
     expect(device.calls.length).to.be.at.most(3)
   })
+
+  for (const [call, request] of Object.entries({
+    discard: { type: CMD.trim, length: 8 },
+    writeZeroes: { type: CMD.writeZeroes, length: 8 },
+    'write 0': { type: CMD.write, data: Buffer.alloc(8) }
+  })) {
+    it(`a write waits for an overlapping "${call}" that a dropped NBD connection has left in flight`, async () => {
+      const { connect, device } = await start()
+      const dropped = await connect().negotiate()
+      const release = device.hold(call)
+      dropped.send(request)
+      await device.untilCalls(1)
+      dropped.socket.resetAndDestroy()
+      const client = await connect().negotiate()
+      const write = { type: CMD.write, data: Buffer.of(1) }
+      client.send({ ...write, cookie: 7n, offset: 7 }, { ...write, cookie: 8n, offset: 8 })
+      expect((await client.reply()).cookie).to.equal(8n)
+      release()
+      expect(await client.reply()).to.include({ cookie: 7n, error: 0 })
+      expect([...device.bytes.subarray(6, 10)]).to.deep.equal([0, 1, 1, 0])
+    })
+  }
 
   it('NBD_CMD_DISC closes the connection only after the server has replied to an in-flight write', async () => {
     const { connect, device } = await start()

@@ -1,9 +1,11 @@
 import { once } from 'node:events'
-import { createServer } from 'node:net'
+import { lstat, rm } from 'node:fs/promises'
+import { connect, createServer } from 'node:net'
 import { resolve } from 'node:path'
 import { checkOptions, onAbort, setTimer } from '@cephwire/internal'
 import { Connection } from './connection.js'
 import { NbdProtocolError } from './protocol.js'
+import { WriteOrder } from './write-order.js'
 import type { AddressInfo, Server, Socket } from 'node:net'
 import type { OptionKinds } from '@cephwire/internal'
 import type { ConnectionInit } from './connection.js'
@@ -44,7 +46,7 @@ const closeKinds = { signal: 'signal', timeout: 'number' } as const satisfies Op
 /** Idle time in milliseconds before TCP keepalive probes start, so that connections from dead hosts get closed. */
 const KEEPALIVE_DELAY_MS = 60_000
 
-export interface ServerInit extends ConnectionInit {
+export interface ServerInit extends Omit<ConnectionInit, 'writeOrder'> {
   readonly endpoint: { readonly path: string } | { readonly host: string; readonly port: number }
   readonly maxConnections: number
 }
@@ -63,8 +65,32 @@ export async function listen(init: ServerInit): Promise<NbdServer> {
   const { endpoint } = init
   // Node refuses a path that looks like a port number. `exclusive` stops a cluster worker from sharing the socket.
   const where = 'path' in endpoint && Number(endpoint.path) >= 0 ? { path: `./${endpoint.path}` } : endpoint
-  await once(server.listen({ ...where, exclusive: true }), 'listening')
+  const start = (): Promise<unknown> => once(server.listen({ ...where, exclusive: true }), 'listening')
+  try {
+    await start()
+  } catch (error) {
+    if (!hasCode(error, 'EADDRINUSE') || !('path' in where) || !(await isStaleSocket(where.path))) throw error
+    await rm(where.path, { force: true })
+    await start()
+  }
   return new ListeningServer(server, init)
+}
+
+const hasCode = (error: unknown, code: string): boolean => (error as NodeJS.ErrnoException).code === code
+
+/** Returns whether a file is a Unix socket on which nothing listens, such as that of a server that was killed. */
+async function isStaleSocket(path: string): Promise<boolean> {
+  // Connecting to a regular file is refused as well.
+  if ((await lstat(path).catch(() => undefined))?.isSocket() !== true) return false
+  const probe = connect({ path })
+  try {
+    await once(probe, 'connect')
+    return false
+  } catch (error) {
+    return hasCode(error, 'ECONNREFUSED')
+  } finally {
+    probe.destroy()
+  }
 }
 
 class ListeningServer implements NbdServer {
@@ -73,6 +99,7 @@ class ListeningServer implements NbdServer {
   readonly #server: Server
   readonly #init: ServerInit
   readonly #connections = new Set<Connection>()
+  readonly #writeOrder = new WriteOrder()
   /** Promise that resolves when the listening socket and the sockets of all connections have closed. */
   readonly #socketsClosed: Promise<void>
   readonly #destroyed: Promise<void>
@@ -124,7 +151,7 @@ class ListeningServer implements NbdServer {
       socket.destroy()
       return onError(new NbdProtocolError(`An NBD client was refused: the limit is ${maxConnections} connections`))
     }
-    const connection = new Connection(socket, this.#init)
+    const connection = new Connection(socket, { ...this.#init, writeOrder: this.#writeOrder })
     this.#connections.add(connection)
     void connection.closed.then(() => this.#connections.delete(connection))
   }
