@@ -305,7 +305,8 @@ export class Scene {
       entityId: 'test',
       onClosed: () => undefined
     })
-    this.fs = new CephFs(this.client)
+    // The declarations leave out the internal constructor.
+    this.fs = Reflect.construct(CephFs, [this.client]) as CephFs
   }
 
   /** The latest connection. */
