@@ -2,6 +2,7 @@
   Attributes and extended attributes of an inode
 */
 import { decodeByteString, encode, encodeByteString } from '@cephwire/codec'
+import { fromBytes } from '@cephwire/internal'
 import * as wire from '@cephwire/messages/mds'
 import { isDirectory, isFile } from './constants.js'
 import { ignoreCodes } from './errors.js'
@@ -21,6 +22,7 @@ export interface Attributes {
   readonly gid?: number | undefined
   readonly atime?: Utime | undefined
   readonly mtime?: Utime | undefined
+  readonly btime?: Utime | undefined
   readonly size?: number | undefined
 }
 
@@ -51,7 +53,7 @@ export function checkWritable(call: Call, target: Target): void {
 
 export async function setAttributes(client: Client, call: Call, target: Target, changes: Attributes): Promise<void> {
   checkWritable(call, target)
-  const { mode, uid, gid, atime, mtime, size } = changes
+  const { mode, uid, gid, atime, mtime, btime, size } = changes
   const bitIf = (value: unknown, bit: number): number => (value === undefined ? 0 : bit)
   const { zero } = wire.setattrArgs
   const args = encode(wire.setattrArgs, {
@@ -61,6 +63,7 @@ export async function setAttributes(client: Client, call: Call, target: Target, 
     gid: gid ?? 0,
     atime: atime ?? zero.atime,
     mtime: mtime ?? zero.mtime,
+    btime: btime ?? zero.btime,
     size: BigInt(size ?? 0),
     mask:
       bitIf(mode, SetattrMask.Mode) |
@@ -68,6 +71,7 @@ export async function setAttributes(client: Client, call: Call, target: Target, 
       bitIf(gid, SetattrMask.Gid) |
       bitIf(atime, SetattrMask.Atime) |
       bitIf(mtime, SetattrMask.Mtime) |
+      bitIf(btime, SetattrMask.Btime) |
       bitIf(size, SetattrMask.Size)
   })
   await client.mds.request(call, { op: MdsOp.Setattr, path: target.at, args })
@@ -115,6 +119,12 @@ export async function getXattr(client: Client, call: Call, target: Target, name:
   }
   if (value === undefined) throw call.error('ENODATA')
   return value
+}
+
+/** Returns the stored xattrs of an inode that was requested with `xattrMask()`. */
+export function listXattrs(inode: InodeStat, encoding?: BufferEncoding | null): Map<string, Buffer | string> {
+  const listed = [...(inode.xattrs ?? [])].filter(([name]) => !name.startsWith('ceph.'))
+  return new Map(listed.map(([name, value]) => [name, fromBytes(Buffer.from(value), encoding)]))
 }
 
 type XattrTexts = Readonly<Record<string, string | number | bigint | undefined>>

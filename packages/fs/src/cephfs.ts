@@ -19,7 +19,7 @@ import { endOf, ReadStream, sparseData, WriteStream } from './streams.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { MonClient } from '@cephwire/mon-client'
 import type { DataExtent } from '@cephwire/rados'
-import type { Kinds, PathLike } from './arguments.js'
+import type { Kinds, PathLike, TimeLike } from './arguments.js'
 import type { FileLayout } from './attributes.js'
 import type { Call, CallOptions } from './call.js'
 import type { Client } from './client.js'
@@ -175,10 +175,9 @@ export class CephFs extends FsPromises implements AsyncDisposable {
   getXattrs(path: PathLike, options: AsString): Promise<Map<string, string>>
   async getXattrs(path: PathLike, options?: Options.GetXattrOptions | BufferEncoding): Promise<Map<string, unknown>> {
     const checked = args.parseOptions<Options.GetXattrOptions>(options, kinds.getXattrKinds, 'fs.getXattrs')
-    return this.#run('getXattrs', path, checked, attributes.xattrMask(), (_call, { inode }) => {
-      const listed = [...(inode.xattrs ?? [])].filter(([name]) => !name.startsWith('ceph.'))
-      return new Map(listed.map(([name, value]) => [name, fromBytes(Buffer.from(value), checked.encoding)]))
-    })
+    return this.#run('getXattrs', path, checked, attributes.xattrMask(), (_call, { inode }) =>
+      attributes.listXattrs(inode, checked.encoding)
+    )
   }
 
   /** Sets an xattr whose name begins with `user.`, `trusted.`, `security.` or `ceph.`. Implements `ceph_setxattr()`. */
@@ -196,6 +195,15 @@ export class CephFs extends FsPromises implements AsyncDisposable {
     const key = args.parsePath(name, 'name')
     return this.#run('removeXattr', path, checked, 0, (call, target) =>
       attributes.changeXattr(this.#client, call, target, key, undefined)
+    )
+  }
+
+  /** Sets the time of creation, which `stat()` returns as `birthtime`. Implements `ceph_setattrx()` for the btime. */
+  async setBirthtime(path: PathLike, time: TimeLike, options?: Options.XattrOptions): Promise<void> {
+    const checked = args.parseOptions(options, kinds.xattrKinds, 'fs.setBirthtime')
+    const btime = args.parseTime(time, 'time')
+    return this.#run('setBirthtime', path, checked, 0, (call, target) =>
+      attributes.setAttributes(this.#client, call, target, { btime })
     )
   }
 

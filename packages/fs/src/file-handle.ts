@@ -1,10 +1,17 @@
+import { EventEmitter } from 'node:events'
+import { createInterface } from 'node:readline'
+import { finished } from 'node:stream/promises'
 import { Errno, toBytes } from '@cephwire/codec'
 import { fromBytes } from '@cephwire/internal'
 import * as args from './arguments.js'
+import { changeXattr, getXattr, listXattrs, xattrMask } from './attributes.js'
 import { CephFsError } from './errors.js'
 import * as kinds from './options.js'
 import { statsOf } from './stats.js'
-import { endOf, ReadStream, sparseData, writeAll, WriteStream } from './streams.js'
+import { endOf, ReadStream, sparseData, webStream, writeAll, WriteStream } from './streams.js'
+import type { Interface } from 'node:readline'
+import type { ReadableStream } from 'node:stream/web'
+import type { BytesLike } from '@cephwire/codec'
 import type { DataExtent } from '@cephwire/rados'
 import type { FileData, Mode, TimeLike } from './arguments.js'
 import type { Call, CallOptions } from './call.js'
@@ -13,9 +20,11 @@ import type { FileIo } from './file-io.js'
 import type {
   EncodingOptions,
   HandleReadStreamOptions,
+  HandleSetXattrOptions,
   HandleWriteStreamOptions,
   RangeOptions,
   StatOptions,
+  WebStreamOptions,
   WriteDataOptions
 } from './options.js'
 import type { BigIntStats, Stats } from './stats.js'
@@ -33,6 +42,9 @@ export interface TransferOptions extends CallOptions {
   /** Default: the current position. */
   readonly position?: Position | undefined
 }
+
+type AsBuffer = (EncodingOptions & { readonly encoding?: null | undefined }) | null
+type AsString = (EncodingOptions & { readonly encoding: BufferEncoding }) | BufferEncoding
 
 const transferKinds = { offset: 'any', length: 'any', position: 'any', ...args.callKinds } as const
 /** Size of the buffer that `read()` allocates if it gets none, as in Node. */
@@ -64,13 +76,14 @@ function transferOptions([offset, length, position, options]: readonly unknown[]
 /**
  * An open file, as Node's `FileHandle`. Nothing is buffered: each read and write goes to the OSDs, and a write that has
  * resolved is durable. Calls that use the current position run one after the other. Do not modify a buffer while it is
- * being written, nor after that write was aborted or has timed out.
+ * being written, nor after that write was aborted or has timed out. The event `close` is emitted when `close()` is called.
  */
-export class FileHandle implements AsyncDisposable {
+export class FileHandle extends EventEmitter implements AsyncDisposable {
   readonly #client: Client
   readonly #io: FileIo
   readonly #path: string
   readonly #pending = new Set<Promise<unknown>>()
+  readonly #streams = new Set<ReadStream | WriteStream>()
   #position = 0
   /** Settles when the last call that uses the position has ended. */
   #lastSequential: Promise<unknown> = Promise.resolve()
@@ -78,9 +91,16 @@ export class FileHandle implements AsyncDisposable {
 
   /** @internal use open() */
   constructor(client: Client, io: FileIo, path: string) {
+    super()
     this.#client = client
     this.#io = io
     this.#path = path
+  }
+
+  /** @throws CephFsError with ENOTSUP, always: the functions of `node:fs` would take any number for a local file */
+  get fd(): never {
+    const reason = 'a CephFS file has no file descriptor: use the methods of the handle'
+    throw new CephFsError(Errno.ENOTSUP, { syscall: 'fd', path: this.#path }, { reason })
   }
 
   /** Reads into a buffer. `bytesRead` is smaller than the length only at the end of the file. Implements `ceph_read()`. */
@@ -132,8 +152,8 @@ export class FileHandle implements AsyncDisposable {
   }
 
   /** Reads from the current position to the end of the file. */
-  readFile(options?: (EncodingOptions & { readonly encoding?: null | undefined }) | null): Promise<Buffer>
-  readFile(options: (EncodingOptions & { readonly encoding: BufferEncoding }) | BufferEncoding): Promise<string>
+  readFile(options?: AsBuffer): Promise<Buffer>
+  readFile(options: AsString): Promise<string>
   readFile(options?: EncodingOptions | BufferEncoding | null): Promise<string | Buffer>
   async readFile(options?: EncodingOptions | BufferEncoding | null): Promise<string | Buffer> {
     const checked = args.parseOptions<EncodingOptions>(options, kinds.encodingKinds, 'handle.readFile')
@@ -253,6 +273,51 @@ export class FileHandle implements AsyncDisposable {
     return this.#change('utimes', 'futime', options, call => this.#io.setAttributes(call, attributes))
   }
 
+  /** Sets the time of creation. Implements `ceph_fsetattrx()` for the btime. */
+  async setBirthtime(time: TimeLike, options?: CallOptions): Promise<void> {
+    const attributes = { btime: args.parseTime(time, 'time') }
+    return this.#change('setBirthtime', 'setBirthtime', options, call => this.#io.setAttributes(call, attributes))
+  }
+
+  /** Returns the value of an xattr, as `CephFs#getXattr()` does. Implements `ceph_fgetxattr()`. */
+  getXattr(name: string, options?: AsBuffer): Promise<Buffer>
+  getXattr(name: string, options: AsString): Promise<string>
+  async getXattr(name: string, options?: AsBuffer | AsString): Promise<Buffer | string> {
+    const checked = args.parseOptions<EncodingOptions>(options, kinds.encodingKinds, 'handle.getXattr')
+    const key = args.parsePath(name, 'name')
+    return this.#run('getXattr', 'getXattr', checked, async call => {
+      const target = { at: this.#io.at, inode: await this.#client.resolver.refresh(call, this.#io, xattrMask(key)) }
+      return fromBytes(await getXattr(this.#client, call, target, key), checked.encoding)
+    })
+  }
+
+  /** Returns the xattrs, as `CephFs#getXattrs()` does. Implements `ceph_flistxattr()`. */
+  getXattrs(options?: AsBuffer): Promise<Map<string, Buffer>>
+  getXattrs(options: AsString): Promise<Map<string, string>>
+  async getXattrs(options?: AsBuffer | AsString): Promise<Map<string, unknown>> {
+    const checked = args.parseOptions<EncodingOptions>(options, kinds.encodingKinds, 'handle.getXattrs')
+    return this.#run('getXattrs', 'getXattrs', checked, async call =>
+      listXattrs(await this.#client.resolver.refresh(call, this.#io, xattrMask()), checked.encoding)
+    )
+  }
+
+  /** Sets an xattr, as `CephFs#setXattr()` does. Implements `ceph_fsetxattr()`. */
+  async setXattr(name: string, value: BytesLike, options?: HandleSetXattrOptions): Promise<void> {
+    const checked = args.parseOptions(options, kinds.handleSetXattrKinds, 'handle.setXattr')
+    const [key, bytes] = [args.parsePath(name, 'name'), args.parseData(value, 'utf8', 'value')]
+    return this.#run('setXattr', 'setXattr', checked, call =>
+      changeXattr(this.#client, call, this.#io, key, bytes, checked.flag)
+    )
+  }
+
+  /** Removes an xattr, or rejects with ENODATA. Implements `ceph_fremovexattr()`. */
+  async removeXattr(name: string, options?: CallOptions): Promise<void> {
+    const key = args.parsePath(name, 'name')
+    return this.#change('removeXattr', 'removeXattr', options, call =>
+      changeXattr(this.#client, call, this.#io, key, undefined)
+    )
+  }
+
   /** Writes the size and the mtime to the journal of the MDS. The data is durable without it. Implements `ceph_fsync()`. */
   sync(options?: CallOptions): Promise<void> {
     return this.#change('sync', 'fsync', options, call => this.#io.sync(call))
@@ -267,36 +332,63 @@ export class FileHandle implements AsyncDisposable {
   createReadStream(options?: HandleReadStreamOptions | BufferEncoding): ReadStream {
     const method = 'handle.createReadStream'
     const checked = args.parseOptions<HandleReadStreamOptions>(options, kinds.handleReadStreamKinds, method)
-    return new ReadStream(this.#source('createReadStream', 'read', checked), checked)
+    return this.#track(new ReadStream(this.#source('createReadStream', 'read', checked), checked))
+  }
+
+  /** Returns the lines of `createReadStream()`, for `for await`. */
+  readLines(options?: HandleReadStreamOptions): Interface {
+    return createInterface({ input: this.createReadStream(options), crlfDelay: Infinity })
+  }
+
+  /** Returns a web stream of the bytes from the current position on. It does not read ahead. */
+  readableWebStream(options?: WebStreamOptions): ReadableStream<Uint8Array> {
+    const { autoClose, signal, timeout } = args.parseOptions(options, kinds.webStreamKinds, 'handle.readableWebStream')
+    return webStream(
+      into => this.read(into, { signal, timeout }),
+      () => (autoClose === true ? this.close() : undefined)
+    )
   }
 
   /** Returns a stream into the file. Unless `autoClose` is false, it closes the handle at its end. */
   createWriteStream(options?: HandleWriteStreamOptions | BufferEncoding): WriteStream {
     const method = 'handle.createWriteStream'
     const checked = args.parseOptions<HandleWriteStreamOptions>(options, kinds.handleWriteStreamKinds, method)
-    return new WriteStream(this.#source('createWriteStream', 'write', checked), checked)
+    return this.#track(new WriteStream(this.#source('createWriteStream', 'write', checked), checked))
+  }
+
+  #track<T extends ReadStream | WriteStream>(stream: T): T {
+    for (const each of this.#streams) if (each.destroyed) this.#streams.delete(each)
+    this.#streams.add(stream)
+    return stream
   }
 
   /**
-   * Waits for the calls in flight, flushes size and mtime, and gives the cap back. The handle is closed even if this
-   * rejects. Idempotent. Implements `ceph_close()`.
+   * Destroys the read streams, ends the write streams, waits for them and for the calls in flight, flushes size and
+   * mtime, and gives the cap back. The handle is closed even if this rejects. Idempotent. Implements `ceph_close()`.
+   * @throws CephFsError; the error of a write stream that it has waited for
    */
   async close(options?: CallOptions): Promise<void> {
     const checked = args.parseOptions(options, args.callKinds, 'handle.close')
     if (this.#closed !== undefined) return this.#closed.catch(() => undefined)
-    return (this.#closed = this.#close(checked))
+    this.#closed = this.#close(checked)
+    this.emit('close')
+    return this.#closed
   }
 
   async #close(options: CallOptions): Promise<void> {
     const { calls } = this.#client
     const init = { operation: 'handle.close', syscall: 'close', path: this.#path, continues: true }
-    const pending = Promise.allSettled(this.#pending)
+    const streams = [...this.#streams].filter(stream => !stream.destroyed)
+    const writers = streams.filter(stream => stream instanceof WriteStream).map(stream => finished(stream))
+    for (const stream of streams) stream.close()
+    const pending = Promise.allSettled([...this.#pending, ...writers])
     try {
       // A client that is closed has flushed its files, and an evicted client's writes are recovered by the MDS.
       if (calls.stopped !== undefined) return
       await this.#client.run(init, options, async call => {
         await call.waitFor(pending)
         await this.#io.close(call)
+        await Promise.all(writers)
       })
     } finally {
       void pending.then(() => this.#io.abandon())
@@ -324,7 +416,7 @@ export class FileHandle implements AsyncDisposable {
     continues = false
   ): Promise<T> {
     const init = { operation: `handle.${operation}`, syscall, path: this.#path, continues }
-    if (this.#closed !== undefined) throw new CephFsError(Errno.EBADF, init, { reason: 'file closed' })
+    if (this.#closed !== undefined && !continues) throw new CephFsError(Errno.EBADF, init, { reason: 'file closed' })
     const result = this.#client.run(init, options, work)
     this.#pending.add(result)
     try {
@@ -347,7 +439,9 @@ export class FileHandle implements AsyncDisposable {
     syscall: string,
     options: CallOptions & { autoClose?: boolean | undefined }
   ): StreamSource {
-    const run: StreamSource['run'] = work => this.#run(operation, syscall, options, work, syscall === 'write')
+    // A write stream that exists when the handle or the client is closed may finish.
+    const continues = syscall === 'write' && this.#closed === undefined
+    const run: StreamSource['run'] = work => this.#run(operation, syscall, options, work, continues)
     return {
       path: this.#path,
       open: () => run(call => this.#inTurn(call, () => Promise.resolve({ io: this.#io, position: this.#position }))),

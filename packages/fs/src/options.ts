@@ -82,6 +82,8 @@ export interface RmdirOptions extends CallOptions {
 export interface RmOptions extends RmdirOptions {
   /** Whether a missing path is no error. Default: false. */
   readonly force?: boolean | undefined
+  /** Called with the path of each entry that has been removed. The removal waits for it, and ends with its error. */
+  readonly onRemoved?: ((path: string) => void | Promise<void>) | undefined
 }
 
 /** Options of `cp()`. */
@@ -138,6 +140,14 @@ export interface HandleWriteStreamOptions extends StreamOptions {
   readonly flush?: boolean | undefined
 }
 
+/** Options of `FileHandle#readableWebStream()`. */
+export interface WebStreamOptions extends CallOptions {
+  /** Whether the handle is closed when the stream ends or is cancelled. Default: false. */
+  readonly autoClose?: boolean | undefined
+  /** Accepted for Node's sake: the stream is always a byte stream. */
+  readonly type?: 'bytes' | undefined
+}
+
 /** Options of `createReadStream()`. */
 export interface ReadStreamOptions extends StreamOptions, RangeOptions {
   /** Default: `'r'`. */
@@ -154,7 +164,7 @@ export interface WriteStreamOptions extends Omit<HandleWriteStreamOptions, 'auto
   readonly mode?: Mode | undefined
 }
 
-/** Options of the calls on xattrs. */
+/** Options of the calls on xattrs, and of `setBirthtime()`. */
 export interface XattrOptions extends CallOptions {
   /** Whether a link at the end of the path is followed. Default: true. */
   readonly follow?: boolean | undefined
@@ -164,7 +174,10 @@ export interface XattrOptions extends CallOptions {
 export interface GetXattrOptions extends XattrOptions, EncodingOptions {}
 
 /** Options of `setXattr()`. */
-export interface SetXattrOptions extends XattrOptions {
+export interface SetXattrOptions extends XattrOptions, HandleSetXattrOptions {}
+
+/** Options of `FileHandle#setXattr()`. */
+export interface HandleSetXattrOptions extends CallOptions {
   /** `create` fails with EEXIST if the xattr exists, `replace` with ENODATA if it does not. Default: neither. */
   readonly flag?: 'create' | 'replace' | undefined
 }
@@ -206,7 +219,11 @@ export const rmdirKinds = {
   retryDelay: 'size',
   ...callKinds
 } as const satisfies OptionKinds<RmdirOptions>
-export const rmKinds = { ...rmdirKinds, force: 'boolean' } as const satisfies OptionKinds<RmOptions>
+export const rmKinds = {
+  ...rmdirKinds,
+  force: 'boolean',
+  onRemoved: 'function'
+} as const satisfies OptionKinds<RmOptions>
 
 export const copyKinds = {
   recursive: 'boolean',
@@ -238,6 +255,11 @@ export const handleWriteStreamKinds = {
   flush: 'boolean',
   autoClose: 'boolean'
 } as const satisfies OptionKinds<HandleWriteStreamOptions>
+export const webStreamKinds = {
+  autoClose: 'boolean',
+  type: ['bytes'],
+  ...callKinds
+} as const satisfies OptionKinds<WebStreamOptions>
 export const readStreamKinds = {
   ...streamKinds,
   end: 'any',
@@ -251,10 +273,11 @@ export const writeStreamKinds = {
 
 export const xattrKinds = { follow: 'boolean', ...callKinds } as const satisfies OptionKinds<XattrOptions>
 export const getXattrKinds = { ...xattrKinds, ...encodingKinds } as const satisfies OptionKinds<GetXattrOptions>
-export const setXattrKinds = {
-  ...xattrKinds,
-  flag: ['create', 'replace']
-} as const satisfies OptionKinds<SetXattrOptions>
+export const handleSetXattrKinds = {
+  flag: ['create', 'replace'],
+  ...callKinds
+} as const satisfies OptionKinds<HandleSetXattrOptions>
+export const setXattrKinds = { ...xattrKinds, ...handleSetXattrKinds } as const satisfies OptionKinds<SetXattrOptions>
 export const createSnapshotKinds = {
   metadata: 'object',
   ...callKinds

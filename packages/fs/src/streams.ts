@@ -3,6 +3,7 @@
   out, and an abandoned stream does not hold `close()` up.
 */
 import { finished, Readable, Writable } from 'node:stream'
+import { ReadableStream } from 'node:stream/web'
 import { onAbort } from '@cephwire/internal'
 import { outOfRange, parseData, parseInteger } from './arguments.js'
 import { ChunkWriter } from './chunk-writer.js'
@@ -84,6 +85,33 @@ export async function writeAll(
     await writer.cancel()
     throw error
   }
+}
+
+/** Size of the chunks of a web stream whose reader brings no buffer. */
+const WEB_CHUNK_BYTES = 1024 * 1024
+
+/** Returns a byte stream of what `read` puts into its buffers. `end` is called at its end, its error or its cancellation. */
+export function webStream(
+  read: (into: ArrayBufferView) => Promise<{ bytesRead: number }>,
+  end: () => Promise<void> | undefined
+): ReadableStream<Uint8Array> {
+  return new ReadableStream({
+    type: 'bytes',
+    autoAllocateChunkSize: WEB_CHUNK_BYTES,
+    cancel: end,
+    async pull(controller) {
+      // Node's types lack the request.
+      const request = controller.byobRequest as unknown as { view: ArrayBufferView; respond(bytes: number): void }
+      let bytesRead = 0
+      try {
+        bytesRead = (await read(request.view)).bytesRead
+      } finally {
+        if (bytesRead === 0) await end()
+      }
+      if (bytesRead === 0) controller.close()
+      request.respond(bytesRead)
+    }
+  })
 }
 
 /** Destroys a stream with the signal's reason. The option `signal` of node:stream would wrap that in an AbortError. */

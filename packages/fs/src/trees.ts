@@ -78,11 +78,15 @@ export async function rm(client: Client, call: Call, path: string, options: RmOp
 }
 
 async function removeOnce(client: Client, call: Call, path: string, options: RmOptions): Promise<void> {
-  const { recursive = false, force = false } = options
+  const { recursive = false, force = false, onRemoved } = options
+  const report = async (removal: Promise<void>, path: string, ...ignored: ('ENOENT' | 'ESTALE')[]): Promise<void> => {
+    const removed = removal.then(() => true)
+    if ((await ignoreCodes(removed, ...ignored)) === true) await onRemoved?.(path)
+  }
   const lookup = client.resolver.resolve(call.step('lstat', path), path, { follow: false })
   const target = await (force ? ignoreCodes(lookup, 'ENOENT') : lookup)
   if (target === undefined) return
-  if (!isDirectory(target.inode)) return ignoreCodes(unlink(client, call.step('unlink', path), path), 'ENOENT')
+  if (!isDirectory(target.inode)) return report(unlink(client, call.step('unlink', path), path), path, 'ENOENT')
   if (!recursive) throw withNodeCode('ERR_FS_EISDIR', call.error('EISDIR', 'the path is a directory'))
   checkWritable(call, target)
   const { dir, name } = await client.resolver.resolveParent(call, path)
@@ -101,7 +105,7 @@ async function removeOnce(client: Client, call: Call, path: string, options: RmO
     }
     const step = call.step(isDir ? 'rmdir' : 'unlink', path)
     // Another client may be removing the same tree.
-    await ignoreCodes(removeEntry(client, step, parent, name, isDir ? MdsOp.Rmdir : MdsOp.Unlink), 'ENOENT', 'ESTALE')
+    await report(removeEntry(client, step, parent, name, isDir ? MdsOp.Rmdir : MdsOp.Unlink), path, 'ENOENT', 'ESTALE')
   }
   await remove(dir, name, target, path)
 }

@@ -80,6 +80,7 @@ describe('the API conventions in @cephwire/fs', () => {
         refused: ['ENOTSUP', fs => fs.setXattr('/file', 'a', 'x')]
       },
       removeXattr: { call: (fs, o) => fs.removeXattr('/file', 'user.a', o) },
+      setBirthtime: { call: (fs, o) => fs.setBirthtime('/file', 1, o) },
       getUsage: { call: (fs, o) => fs.getUsage('/', o), refused: ['ENOTDIR', fs => fs.getUsage('/file')] },
       getQuota: { call: (fs, o) => fs.getQuota('/', o) },
       setQuota: { call: (fs, o) => fs.setQuota('/', { maxFiles: 1 }, o) },
@@ -99,7 +100,7 @@ describe('the API conventions in @cephwire/fs', () => {
   itFollowsTheApiRules<FileHandle>({
     name: 'handle',
     subject: async () => (await subject()).open('/file', 'r+'),
-    cephNames: ['readv', 'writev', 'chmod', 'chown', 'utimes', 'sync', 'datasync'],
+    cephNames: ['readv', 'writev', 'chmod', 'chown', 'utimes', 'sync', 'datasync', 'readableWebStream'],
     members: {
       read: { call: (handle, o) => handle.read(o), bytes: true },
       readv: { call: (handle, o) => handle.readv([Buffer.alloc(1)], 0, o), bytes: true },
@@ -114,6 +115,22 @@ describe('the API conventions in @cephwire/fs', () => {
       chmod: { call: (handle, o) => handle.chmod(0o600, o) },
       chown: { call: (handle, o) => handle.chown(1, 1, o) },
       utimes: { call: (handle, o) => handle.utimes(1, 1, o) },
+      setBirthtime: { call: (handle, o) => handle.setBirthtime(1, o) },
+      getXattr: {
+        call: (handle, o) => handle.getXattr('user.a', o),
+        bytes: true,
+        refused: ['ENODATA', handle => handle.getXattr('user.b')]
+      },
+      getXattrs: { call: (handle, o) => handle.getXattrs(o), bytes: true },
+      setXattr: {
+        call: (handle, o) => handle.setXattr('user.a', 'x', o),
+        refused: ['ENOTSUP', handle => handle.setXattr('a', 'x')]
+      },
+      removeXattr: { call: (handle, o) => handle.removeXattr('user.a', o) },
+      fd: { exempt: 'it only throws ENOTSUP' },
+      readLines: { exempt: 'it returns an Interface of node:readline over createReadStream()' },
+      // The chunks of a web stream are Uint8Arrays.
+      readableWebStream: { call: (handle, o) => handle.readableWebStream(o), wire: ['*'] },
       sync: { call: (handle, o) => handle.sync(o) },
       datasync: { call: (handle, o) => handle.datasync(o) },
       createReadStream: { call: (handle, o) => handle.createReadStream(o), bytes: true },

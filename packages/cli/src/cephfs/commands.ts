@@ -90,7 +90,7 @@ export const groups: Readonly<Record<string, Readonly<Record<string, Command>>>>
     'sync put': {
       args: 'LOCAL DIR',
       summary: 'Update a directory of CephFS from a local directory',
-      details: SYNC_NOTE,
+      details: `${SYNC_NOTE} An mtime before 1970 or after 2106 counts as the nearest one that CephFS can store.`,
       flags: syncFlags,
       run: syncPut
     }

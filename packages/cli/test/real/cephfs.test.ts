@@ -4,8 +4,11 @@ import { once } from 'node:events'
 import * as fs from 'node:fs'
 import { text } from 'node:stream/consumers'
 import { run } from '@cephwire/cli'
+import { connect } from '@cephwire/fs'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
+import { remoteFileSystem } from '../../src/cephfs/tree/remote.js'
+import { removeTree, Walk } from '../../src/cephfs/tree/walk.js'
 import { temporaryDirectory } from '../support/files.js'
 import { brokenOutput, fakeIo } from '../support/io.js'
 import { readTree, writeTree } from '../support/trees.js'
@@ -125,6 +128,34 @@ fs.shutdown()`)
       fs.utimesSync(local('future/a'), 0, 2 ** 32 + 1)
       await cephfs(`put -r ${local('future')} /future`)
       expect(await cephfs('cat /future/a /future/b')).to.equal('ab')
+    })
+
+    it('sync put copies a file that is dated before 1970 or after 2106 only once', async () => {
+      writeTree(local('dated'), { early: 'a', late: 'b' })
+      fs.utimesSync(local('dated/early'), 0, new Date(-86_400_000))
+      fs.utimesSync(local('dated/late'), 0, 2 ** 32 + 1)
+      expect(await cephfs(`sync put ${local('dated')} /dated`)).to.match(/^2 copied/)
+      expect(await cephfs(`sync put ${local('dated')} /dated`)).to.match(/^0 copied \(0 B\), 2 unchanged/)
+    })
+
+    it('rm -r does not follow a link that takes the place of a directory during its removal', async () => {
+      const files = Object.fromEntries(Array.from({ length: 80 }, (_, i) => [`f${i}`, '']))
+      writeTree(local('swap'), { doomed: files, precious: files, link: '-> precious' })
+      await cephfs(`put -r ${local('swap')} /swap`)
+      const client = await connect({ conf: cluster.conf })
+      let swapped: Promise<void> | undefined
+      const swap = async (): Promise<void> => {
+        await client.rename('/swap/doomed', '/swap/moved')
+        await client.rename('/swap/link', '/swap/doomed')
+      }
+      const walk = new Walk(new AbortController().signal, () => undefined)
+      const removal = { fs: remoteFileSystem(client), walk, dryRun: false, onRemoved: () => (swapped ??= swap()) }
+      const error = await removeTree(removal, '/swap/doomed', { isDirectory: true }).catch((error: unknown) => error)
+      const [precious, moved] = [await client.readdir('/swap/precious'), await client.readdir('/swap/moved')]
+      await client.close()
+      expect(precious).to.have.lengthOf(80)
+      expect(moved).to.deep.equal([])
+      expect(error).to.include({ code: 'ENOTDIR' })
     })
 
     it('mv does not replace a file with a link to it, and rm does not take it for a directory', async () => {

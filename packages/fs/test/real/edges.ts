@@ -1,6 +1,8 @@
 /*
   Calls that could destroy data or never end, and the less common calls of libcephfs and node:fs.
 */
+import { once } from 'node:events'
+import { text } from 'node:stream/consumers'
 import { expect } from 'chai'
 import { errorOf } from './support/testbed.js'
 import type { Testbed } from './support/testbed.js'
@@ -42,7 +44,74 @@ export function describeEdges(testbed: Testbed): void {
     })
   })
 
+  describe('a FileHandle', () => {
+    it('close() waits for a write stream that has ended, and ends one that has not', async () => {
+      const { fs, dir } = await testbed.begin()
+      for (const method of ['end', 'write'] as const) {
+        const handle = await fs.open(`${dir}/${method}`, 'w')
+        const stream = handle.createWriteStream()
+        stream[method]('data')
+        await handle.close()
+        expect([stream.writableFinished, await fs.readFile(`${dir}/${method}`, 'utf8')]).to.deep.equal([true, 'data'])
+        expect((await once(handle.createWriteStream(), 'error'))[0]).to.include({ code: 'EBADF' })
+      }
+    })
+
+    it('close() rejects with the error of a write stream that it waits for', async () => {
+      const { fs, dir } = await testbed.begin()
+      await fs.setQuota(dir, { maxBytes: 4096 })
+      const handle = await fs.open(`${dir}/file`, 'w')
+      handle.createWriteStream().end(Buffer.alloc(5000))
+      expect(await errorOf(handle.close())).to.include({ code: 'EDQUOT' })
+    })
+
+    it('readLines() and readableWebStream() read the file, close is emitted once, and fd is refused', async () => {
+      const { fs, dir } = await testbed.begin()
+      await fs.writeFile(`${dir}/file`, 'one\r\ntwo\n')
+      const handle = await fs.open(`${dir}/file`)
+      let closes = 0
+      handle.on('close', () => closes++)
+      expect(() => handle.fd)
+        .to.throw('no file descriptor')
+        .with.property('code', 'ENOTSUP')
+      const lines: string[] = []
+      for await (const line of handle.readLines({ start: 0, autoClose: false })) lines.push(line)
+      expect([lines, closes]).to.deep.equal([['one', 'two'], 0])
+      expect([await text(handle.readableWebStream({ autoClose: true })), closes]).to.deep.equal(['one\r\ntwo\n', 1])
+      await handle.close()
+      expect(closes).to.equal(1)
+    })
+
+    it('xattrs and the birthtime are set through a handle whose file has been renamed', async () => {
+      const { fs, dir } = await testbed.begin()
+      const handle = await fs.open(`${dir}/old`, 'w')
+      await fs.rename(`${dir}/old`, `${dir}/new`)
+      for (const name of ['a', 'b']) await handle.setXattr(`user.${name}`, name)
+      expect(await errorOf(handle.setXattr('user.a', '', { flag: 'create' }))).to.include({ code: 'EEXIST' })
+      await handle.removeXattr('user.a')
+      expect([...(await handle.getXattrs('utf8'))]).to.deep.equal([['user.b', 'b']])
+      expect([await handle.getXattr('user.b', 'utf8'), await fs.getXattr(`${dir}/new`, 'user.b', 'utf8')]).to.eql([
+        'b',
+        'b'
+      ])
+      await handle.setBirthtime(1000)
+      expect((await fs.stat(`${dir}/new`)).birthtimeMs).to.equal(1_000_000)
+      await fs.setBirthtime(`${dir}/new`, new Date(2500))
+      expect((await handle.stat()).birthtimeMs).to.equal(2500)
+      await handle.close()
+    })
+  })
+
   describe('less common calls', () => {
+    it('rm() reports each removed entry, a directory after its entries', async () => {
+      const { fs, dir } = await testbed.begin()
+      await fs.mkdir(`${dir}/a`)
+      await fs.writeFile(`${dir}/a/b`, '')
+      const removed: string[] = []
+      await fs.rm(`${dir}/a`, { recursive: true, onRemoved: path => void removed.push(path) })
+      expect(removed).to.deep.equal([`${dir}/a/b`, `${dir}/a`])
+    })
+
     it('an empty root is refused, and does not select the whole file system', async () => {
       expect(await errorOf(testbed.connect({ root: '' }))).to.include({ code: 'ERR_INVALID_ARG_VALUE' })
     })

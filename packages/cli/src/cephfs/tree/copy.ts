@@ -169,7 +169,8 @@ export class TreeCopy {
     const { source, destination, skipUnchanged = false } = this.#options
     if (!skipUnchanged || typeOf(stats) !== typeOf(existing)) return false
     if (typeOf(stats) === 'symlink') return (await source.readlink(from)) === (await destination.readlink(to))
-    return stats.size === existing.size && Math.abs(stats.mtimeMs - existing.mtimeMs) < MTIME_TOLERANCE_MS
+    const mtimeMs = destination.storedMtime?.(stats.mtimeMs) ?? stats.mtimeMs
+    return stats.size === existing.size && Math.abs(mtimeMs - existing.mtimeMs) < MTIME_TOLERANCE_MS
   }
 
   async #copyFile(from: string, listed: FileStats, target: Target, existing: FileStats | undefined): Promise<void> {

@@ -59,9 +59,19 @@ export interface FileSystem {
   symlink(target: string, path: string): Promise<void>
   mkdir(path: string, mode: number): Promise<void>
   setMtime(path: string, mtimeMs: number): Promise<void>
+  /** Returns the mtime that `setMtime()` stores for a time. Default: that time. */
+  storedMtime?(mtimeMs: number): number
   rename(from: string, to: string): Promise<void>
   unlink(path: string): Promise<void>
   rmdir(path: string): Promise<void>
+  /**
+   * Removes a tree by inode, so that a symbolic link which takes the place of a directory meanwhile is not followed. It
+   * stops at the first error. Default: the entries are removed by their paths.
+   */
+  removeByInode?(
+    path: string,
+    options: { readonly signal: AbortSignal; readonly onRemoved: (path: string) => Promise<void> | void }
+  ): Promise<void>
 }
 
 /** File types by the S_IFMT bits of the mode, each with its letter in `ls -l`. */

@@ -6,6 +6,8 @@ export const SNAPSHOT_DIRECTORY = '.snap'
 /** The times of CephFS reach from 1970 to this second of 2106. */
 const MAX_SECONDS = 2 ** 32 - 1
 
+const storedMtime = (mtimeMs: number): number => Math.min(Math.max(0, mtimeMs), MAX_SECONDS * 1000)
+
 /** Returns CephFS as a FileSystem. */
 export function remoteFileSystem(fs: CephFs): FileSystem {
   return {
@@ -36,9 +38,11 @@ export function remoteFileSystem(fs: CephFs): FileSystem {
     async mkdir(path, mode) {
       await fs.mkdir(path, { mode })
     },
-    setMtime: (path, mtimeMs) => fs.utimes(path, new Date(), Math.min(Math.max(0, mtimeMs / 1000), MAX_SECONDS)),
+    setMtime: (path, mtimeMs) => fs.utimes(path, new Date(), storedMtime(mtimeMs) / 1000),
+    storedMtime,
     rename: (from, to) => fs.rename(from, to),
     unlink: path => fs.unlink(path),
-    rmdir: path => fs.rmdir(path)
+    rmdir: path => fs.rmdir(path),
+    removeByInode: (path, options) => fs.rm(path, { ...options, recursive: true })
   }
 }

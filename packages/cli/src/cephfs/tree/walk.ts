@@ -127,6 +127,9 @@ export interface Removal {
 /** Removes a file, or a directory with everything in it. Symbolic links are not followed. */
 export async function removeTree(removal: Removal, path: string, entry: { isDirectory: boolean }): Promise<void> {
   const { fs, walk, dryRun, onRemoved } = removal
+  if (entry.isDirectory && !dryRun && fs.removeByInode !== undefined) {
+    return fs.removeByInode(path, { signal: walk.signal, onRemoved })
+  }
   // A listing may be old, and list() would follow a symbolic link that has taken the place of the directory.
   const isDirectory = entry.isDirectory && typeOf(await fs.lstat(path)) === 'directory'
   if (isDirectory) {
