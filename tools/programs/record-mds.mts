@@ -33,7 +33,7 @@ class Session {
   }
 
   send<T>(codec: MessageCodec<T>, value: T, tid = 0n, data: Uint8Array = NO_BYTES): void {
-    void this.#connection.send({ ...encodeMessage(codec, value), tid, data })
+    this.#connection.send({ ...encodeMessage(codec, value), tid, data })
   }
 
   sendSession(op: number, metadata: ReadonlyMap<string, string> = new Map()): void {

@@ -77,7 +77,10 @@ function identityOf({ uid, gid, groups }: CephFsOptions): Identity {
   return {
     uid: uid ?? process.geteuid?.() ?? 0,
     gid: gid ?? process.getegid?.() ?? 0,
-    groups: [...(groups ?? (uid === undefined ? process.getgroups?.() : undefined) ?? [])]
+    groups:
+      (groups as readonly number[] | undefined)?.slice() ??
+      (uid === undefined ? process.getgroups?.() : undefined) ??
+      []
   }
 }
 

@@ -210,7 +210,10 @@ export class OpenFile {
   #until<T>(call: Call, purpose: 'read' | 'write' | 'flush', attempt: () => T | undefined): Promise<T> {
     return call.wait<T>(
       waiter => {
-        if (this.#gone !== undefined) return void waiter.fail(this.#gone)
+        if (this.#gone !== undefined) {
+          waiter.fail(this.#gone)
+          return undefined
+        }
         const retry = (): boolean => {
           // A stream that was destroyed leaves its read-ahead behind.
           if (purpose === 'read' && this.#handles.reads === 0) {

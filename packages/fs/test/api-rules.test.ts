@@ -1,4 +1,4 @@
-import { tracingChannel } from 'node:diagnostics_channel'
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { itFollowsTheApiRules } from '@cephwire/tools/api-rules'
 import { expect } from 'chai'
 import { connect } from '../src/index.js'
@@ -165,10 +165,10 @@ describe('the API conventions in @cephwire/fs', () => {
   it('a call is published on ceph:fs:op with its client and its paths', async () => {
     const fs = await subject()
     const traces: unknown[] = []
-    const { asyncEnd } = tracingChannel('ceph:fs:op')
+    const asyncEnd = 'tracing:ceph:fs:op:asyncEnd'
     const record = (trace: unknown): void => void traces.push(trace)
-    asyncEnd.subscribe(record)
-    await fs.rename('/file', '/other').finally(() => asyncEnd.unsubscribe(record))
+    subscribe(asyncEnd, record)
+    await fs.rename('/file', '/other').finally(() => unsubscribe(asyncEnd, record))
     expect(traces).to.have.length(1)
     expect(traces[0]).to.include({ client: fs, operation: 'rename', path: '/file', dest: '/other' })
   })
@@ -183,7 +183,7 @@ describe('the API conventions in @cephwire/fs', () => {
       { umask: 0o1000 }
     ]
     for (const options of invalid) {
-      const error = await errorOf(connect(options as object))
+      const error = await errorOf(connect(options))
       expect(error)
         .to.have.property('message')
         .that.includes(`option ${Object.keys(options)[0]!}`)

@@ -339,7 +339,7 @@ describe('copying between two file systems', () => {
 
   describe('sync', () => {
     it('sync copies only the files whose size or mtime differs and the links whose target differs', async () => {
-      writeTree(from, { same: '1', size: '1', time: '1', link: '-> a', d: { link: '-> a' } })
+      writeTree(from, { same: '1', size: '1', time: '1', link: '-> a', d: { inner: '-> a' } })
       fs.utimesSync(`${from}/size`, 5, 5)
       await syncTree()
       fs.rmSync(`${from}/link`)
@@ -351,9 +351,9 @@ describe('copying between two file systems', () => {
     })
 
     it('sync --delete does not follow a link that has replaced a directory since the listing', async () => {
-      writeTree(base, { to: { link: '-> ../outside' } })
+      writeTree(base, { to: { swapped: '-> ../outside' } })
       const destination = {
-        list: (path: string) => (path === to ? listing([{ name: 'link', isDirectory: true }]) : disk.list(path))
+        list: (path: string) => (path === to ? listing([{ name: 'swapped', isDirectory: true }]) : disk.list(path))
       }
       expect((await syncTree({ flags: { delete: true }, destination })).exitCode).to.equal(0)
       expect(readTree(to)).to.deep.equal({})

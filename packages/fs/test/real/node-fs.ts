@@ -142,7 +142,7 @@ function perform(fs: Fs, call: Call): Promise<unknown> {
     const handle = await fs.open(path, flags)
     for (const each of handleCalls) results.push(await outcomeOf(() => invoke(handle, each)))
     await handle.close()
-    return { ...results }
+    return Object.fromEntries(results.entries())
   })
 }
 

@@ -306,7 +306,7 @@ export class Scene {
       onClosed: () => undefined
     })
     // The declarations leave out the internal constructor.
-    this.fs = Reflect.construct(CephFs, [this.client]) as CephFs
+    this.fs = new (CephFs as new (client: unknown) => CephFs)(this.client)
   }
 
   /** The latest connection. */

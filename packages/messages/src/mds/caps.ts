@@ -136,7 +136,8 @@ export type MClientCaps = Omit<Value<typeof head>, 'snapTraceLen'> &
     readonly peer?: CapPeer | undefined
   }
 
-const { snapTraceLen: _snapTraceLen, ...emptyHead } = head.zero
+// eslint-disable-next-line @typescript-eslint/no-unused-vars -- the length follows from `snapTrace`
+const { snapTraceLen, ...emptyHead } = head.zero
 
 /** An MClientCaps in which every field has its default, as the base of a message to send. */
 export const EMPTY_CLIENT_CAPS: MClientCaps = Object.freeze({

@@ -94,7 +94,7 @@ export type MClientSession = Message<typeof clientSession>
  * {@link reconnectDataCodec}.
  */
 export const clientReconnect = message('MClientReconnect', {}, { head: 5, compat: 4 })
-export type MClientReconnect = Message<typeof clientReconnect>
+export type MClientReconnect = Record<string, never>
 
 /** `cap_reconnect_t`: a cap that the client held before the failover. */
 const capReconnect = versioned(

@@ -220,7 +220,7 @@ export class LosslessSession implements AsyncIterable<Message> {
   async #run(): Promise<void> {
     for (;;) {
       const [openedAt, progress] = [this.#clock.now(), this.#progress]
-      const error = await this.#connection!.closed
+      const error: unknown = await this.#connection!.closed
       if (error === undefined || this.#isClosed || this.#isClosing) return this.destroy()
       if (!isRetryable(error)) throw error
       if (this.#state.resumable === undefined) {

@@ -20,7 +20,7 @@ import {
   sessionResetCodec
 } from '@cephwire/messenger/frames'
 import { createVirtualClock, transportPair } from '@cephwire/messenger/testing'
-import type { LosslessSession, Message, OutgoingMessage, SessionState } from '@cephwire/messenger'
+import type { LosslessSession, Message, OutgoingMessage } from '@cephwire/messenger'
 import { failure } from '../support/attack.js'
 import { noneAuthenticator, scriptedAuthenticator } from '../support/authenticators.js'
 import { ascii, concat } from '../support/bytes.js'
@@ -380,7 +380,7 @@ describe('openLosslessSession()', () => {
     for (const [call, text] of [
       [openLosslessSession({ conect: connect } as never), 'did you mean connect'],
       [openLosslessSession({} as never), 'requires the connect option'],
-      [connect({ addr: target, session: {} as SessionState }), 'must come from openLosslessSession()']
+      [connect({ addr: target, session: {} as never }), 'must come from openLosslessSession()']
     ] as const) {
       const error = await failure(call)
       expect(error).to.be.instanceOf(TypeError)

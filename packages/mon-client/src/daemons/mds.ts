@@ -80,7 +80,7 @@ export async function connectToMds(
 }
 
 function toDaemon(mds: MdsTarget): Daemon {
-  const { name, addrs } = (mds as Partial<MdsTarget> | null | undefined) ?? {}
+  const { name, addrs } = Object(mds) as Partial<MdsTarget>
   if (typeof name !== 'string' || !Array.isArray(addrs)) {
     throw invalidArgument('mds', 'The mds must be an entry of mdsInfo in an mdsmap, with a name and addrs')
   }

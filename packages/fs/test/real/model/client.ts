@@ -43,16 +43,16 @@ export class LocalClient implements Client {
       fsync: (handle: number) => handles[handle]!.sync(),
       fsize: async (handle: number) => (await handles[handle]!.stat()).size,
       size: async (path: string) => (await fs.stat(path)).size,
-      truncate: fs.truncate,
-      readFile: fs.readFile,
-      writeFile: fs.writeFile,
-      rename: fs.rename,
-      unlink: fs.unlink,
-      mkdir: fs.mkdir,
-      rmdir: fs.rmdir,
+      truncate: fs.truncate.bind(fs),
+      readFile: fs.readFile.bind(fs),
+      writeFile: fs.writeFile.bind(fs),
+      rename: fs.rename.bind(fs),
+      unlink: fs.unlink.bind(fs),
+      mkdir: fs.mkdir.bind(fs),
+      rmdir: fs.rmdir.bind(fs),
       readdir: async (path: string) => (await fs.readdir(path)).sort(),
-      createSnapshot: fs.createSnapshot,
-      removeSnapshot: fs.removeSnapshot
+      createSnapshot: fs.createSnapshot.bind(fs),
+      removeSnapshot: fs.removeSnapshot.bind(fs)
     }
   }
 

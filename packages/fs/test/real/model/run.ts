@@ -147,7 +147,11 @@ export class Run<Ours extends Client> implements Clients {
   /** Starts the fault shortly after one of our next calls. */
   async #fault(): Promise<void> {
     let calls = 1 + this.#random.below(3 * FILES)
-    await new Promise<void>(resolve => (this.#onOurCall = () => void (--calls === 0 && resolve())))
+    await new Promise<void>(resolve => {
+      this.#onOurCall = () => {
+        if (--calls === 0) resolve()
+      }
+    })
     await setTimeout(this.#random.below(4))
     this.#note('the fault begins')
     await this.#scenario.fault!(this.#ours, this.#counts.faults++)
