@@ -17,15 +17,15 @@ export class Caps {
   epochBarrier = 0
   readonly #files = new Map<bigint, OpenFile>()
   readonly #fileHost: OpenFileHost
-  /** Number of cap references by session. */
-  readonly #refs = new Map<Session, number>()
+  /** Number of cap references by session and file. */
+  readonly #refs = new Map<Session, Map<OpenFile, number>>()
   #onRefsReleased: (() => void)[] = []
 
   constructor(host: Pick<OpenFileHost, 'clock' | 'reopen' | 'getRealms' | 'diagnose'>) {
     this.#fileHost = {
       ...host,
       epochBarrier: () => this.epochBarrier,
-      countRef: (session, delta) => this.#countRef(session, delta),
+      countRef: (session, file, delta) => this.#countRef(session, file, delta),
       onClosed: file => void this.#files.delete(file.ino)
     }
   }
@@ -74,7 +74,7 @@ export class Caps {
     for (const file of this.files) file.invalidateSnapContext()
   }
 
-  /** Returns the caps for the reconnect of a session: those of striped files. */
+  /** Returns the caps for the reconnect of a session: those of striped files, and of files with I/O in flight. */
   reclaim(session: Session): Map<bigint, ReclaimedCap> {
     const caps = new Map<bigint, ReclaimedCap>()
     for (const file of this.files) {
@@ -84,17 +84,20 @@ export class Caps {
     return caps
   }
 
-  /** Resolves when no read or write that relies on an ended session is in flight. */
-  async drainIo(): Promise<void> {
-    while ([...this.#refs.keys()].some(({ state }) => state === 'ended')) {
-      await new Promise<void>(resolve => this.#onRefsReleased.push(resolve))
-    }
+  /** Resolves when no I/O relies on an ended session. A reconnect waits only for caps of its rank that it cannot reclaim. */
+  async drainIo(next: Session): Promise<void> {
+    const holdsBack = ([{ state, rank }, files]: [Session, Map<OpenFile, number>]): boolean =>
+      state === 'ended' &&
+      (next.mode !== 'reconnect' || (rank === next.rank && [...files.keys()].some(file => !file.isReclaimedBy(next))))
+    while ([...this.#refs].some(holdsBack)) await new Promise<void>(resolve => this.#onRefsReleased.push(resolve))
   }
 
-  #countRef(session: Session, delta: 1 | -1): void {
-    const count = (this.#refs.get(session) ?? 0) + delta
-    if (count > 0) return void this.#refs.set(session, count)
-    this.#refs.delete(session)
+  #countRef(session: Session, file: OpenFile, delta: 1 | -1): void {
+    const files = this.#refs.get(session) ?? new Map<OpenFile, number>()
+    const count = (files.get(file) ?? 0) + delta
+    if (count > 0) return void this.#refs.set(session, files.set(file, count))
+    files.delete(file)
+    if (files.size === 0) this.#refs.delete(session)
     for (const resolve of this.#onRefsReleased) resolve()
     this.#onRefsReleased = []
   }

@@ -121,7 +121,7 @@ export class Client {
         connect,
         metadata: new Map(Object.entries({ ...metadata, ceph_version: 'cephwire' })),
         epochBarrier: () => this.caps.epochBarrier,
-        drainIo: () => this.caps.drainIo(),
+        drainIo: session => this.caps.drainIo(session),
         reclaimCaps: session => this.caps.reclaim(session),
         isBusy: () => !this.calls.isIdle || this.caps.files.length > 0,
         hasOpenChanges: rank => this.mds.hasOpenChanges(rank),

@@ -40,6 +40,8 @@ export interface RequestSpec {
   readonly rank?: number | undefined
   /** Called with the inode of each reply before its cap is handled, so that an open file can keep the cap. */
   readonly claim?: ((inode: InodeStat) => void) | undefined
+  /** Whether the MDS may execute the change again after a lost reply, instead of looking up its outcome. */
+  readonly isIdempotent?: boolean | undefined
   /** Requests with the same key that are made in one turn of the event loop share one message. */
   readonly batchKey?: string | undefined
 }
@@ -94,6 +96,8 @@ const NO_BYTES = new Uint8Array(0)
 const MAX_ATTEMPTS = 255
 /** Maximum number of requests in flight. Further requests wait in the order of their calls. */
 const MAX_REQUESTS = 1024
+/** Total size of the values of the requests in flight from which further requests wait. A connection holds 64 MiB. */
+const MAX_DATA_BYTES = 16 * 1024 * 1024
 /** Maximum number of inodes whose rank is remembered. */
 const MAX_RANK_HINTS = 4096
 /** Time after which a request is assumed to wait for a journal entry that no client has asked the MDS to write. */
@@ -104,6 +108,15 @@ let lastTid = 0n
 export const nextTid = (): bigint => ++lastTid
 
 const isChange = ({ spec }: Request): boolean => (spec.op & wire.MDS_OP_WRITE) !== 0
+
+/**
+ * Returns whether a repeated exclusive Create was answered with a file that it has not created. The MDS opens whatever has
+ * the name by then. A new file gets the stamp of its request as its birth time, which every release reports.
+ */
+function isReplaced({ spec, attempts, stamp }: Request, { btime }: InodeStat): boolean {
+  if (spec.op !== MdsOp.Create || spec.isIdempotent === true || attempts === 1) return false
+  return btime.sec !== stamp.sec || btime.nsec !== stamp.nsec
+}
 
 /** Sends requests to the ranks, and follows forwards and failovers. */
 export class MdsClient {
@@ -117,6 +130,8 @@ export class MdsClient {
   /** Latest unsafe change of each inode. */
   readonly #unsafe = new Map<bigint, Request>()
   readonly #rankHints = new Map<bigint, number>()
+  /** Total size of the data of the open requests. */
+  #dataBytes = 0
   #cancelStallTimer: (() => void) | undefined
 
   constructor(host: MdsClientHost) {
@@ -185,10 +200,20 @@ export class MdsClient {
 
   #start(request: Request): void {
     this.#host.ranks.use()
-    if (this.#requests.size >= MAX_REQUESTS) return void this.#throttled.add(request)
-    this.#requests.set(request.tid, request)
-    this.#send(request)
-    this.#watchForStalls()
+    this.#throttled.add(request)
+    this.#admit()
+  }
+
+  /** Opens the waiting requests, as far as the limits allow. */
+  #admit(): void {
+    for (const request of this.#throttled) {
+      if (this.#requests.size >= MAX_REQUESTS || this.#dataBytes >= MAX_DATA_BYTES) return
+      this.#throttled.delete(request)
+      this.#requests.set(request.tid, request)
+      this.#dataBytes += request.spec.data?.length ?? 0
+      this.#send(request)
+      this.#watchForStalls()
+    }
   }
 
   /** Sends a request if its rank is ready. Otherwise `resume()` tries again. */
@@ -202,7 +227,7 @@ export class MdsClient {
       oldestClientTid: this.#oldestChange(tid),
       mdsmapEpoch: ranks.map.epoch,
       flags: 0,
-      numRetry: Math.min(attempts, MAX_ATTEMPTS),
+      numRetry: spec.isIdempotent === true ? 0 : Math.min(attempts, MAX_ATTEMPTS),
       numFwd: forwards,
       op: spec.op,
       callerUid: identity.uid,
@@ -243,6 +268,10 @@ export class MdsClient {
     const { inode } = decoded
     if (result >= 0 && isOpen && inode === undefined && request?.isUnsafe === false) {
       throw new CodecError('The reply has no inode')
+    }
+    if (result >= 0 && inode !== undefined && request !== undefined && isReplaced(request, inode)) {
+      this.#host.takeCaps(session, decoded, false)
+      return this.#refuse(request, Errno.EEXIST)
     }
     if (result >= 0 && inode !== undefined && request !== undefined && request.waiters.size > 0) {
       request.spec.claim?.(inode)
@@ -303,8 +332,8 @@ export class MdsClient {
     this.#forgetAttempt(request)
     this.#throttled.delete(request)
     if (!this.#requests.delete(request.tid)) return
-    const [next] = this.#throttled
-    if (next !== undefined && this.#throttled.delete(next)) this.#start(next)
+    this.#dataBytes -= request.spec.data?.length ?? 0
+    this.#admit()
   }
 
   #forgetAttempt(request: Request): void {

@@ -59,7 +59,7 @@ export interface OpenFileHost {
   getRealms(ino: bigint, rank: number): Promise<unknown>
   diagnose(rank: number): TimeoutCause | undefined
   /** Counts a cap reference that is taken (1) or released (-1). */
-  countRef(session: Session, delta: 1 | -1): void
+  countRef(session: Session, file: OpenFile, delta: 1 | -1): void
   /** Called when the file has no handles, no I/O and nothing to flush. */
   onClosed(file: OpenFile): void
 }
@@ -111,7 +111,7 @@ export class OpenFile {
   #data: DataLayout
   #changeAttr: bigint
   #cap: HeldCap | undefined
-  /** Cap of a striped file whose session has ended. */
+  /** Cap whose session has ended, if the file is striped or has I/O in flight. */
   #lostCap: HeldCap | undefined
   /** Rank of the last cap. */
   #rank = 0
@@ -151,6 +151,11 @@ export class OpenFile {
   /** Whether no other client can have changed the size. */
   get isSizeCurrent(): boolean {
     return this.#may(Cap.FileShared)
+  }
+
+  /** Bits that the reads and writes in flight rely on. */
+  get #usedBits(): number {
+    return (this.#refs.reads > 0 ? Cap.FileRd : 0) | (this.#refs.writes > 0 ? Cap.FileWr : 0)
   }
 
   get isStriped(): boolean {
@@ -242,12 +247,12 @@ export class OpenFile {
     const { session } = this.#cap!
     const data = this.#data
     this.#refs[kind]++
-    this.#host.countRef(session, 1)
+    this.#host.countRef(session, this, 1)
     const release = (end?: number): void => {
       this.#refs[kind]--
       // A truncation can only have overtaken the write if the cap was lost.
       if (end !== undefined && data.truncateSeq === this.#data.truncateSeq) this.#markDirty(end)
-      this.#host.countRef(session, -1)
+      this.#host.countRef(session, this, -1)
       this.#check()
     }
     const { size, isSizeCurrent } = this
@@ -496,18 +501,23 @@ export class OpenFile {
 
   handleSessionEnd(session: Session): void {
     if (this.#cap?.session === session) {
-      this.#lostCap = this.isStriped && this.#cap.isAuth ? this.#cap : undefined
+      this.#lostCap = (this.isStriped || this.#usedBits !== 0) && this.#cap.isAuth ? this.#cap : undefined
       this.#forgetCap()
     }
     this.#check()
   }
 
-  /** Returns the cap to name in the reconnect of a session. It has no bits: the MDS grants them again. */
+  /** Returns whether a session would name the cap of this file in its reconnect. */
+  isReclaimedBy({ mode, rank }: Session): boolean {
+    return mode === 'reconnect' && this.#cap === undefined && this.#lostCap?.session.rank === rank
+  }
+
+  /** Returns the cap to name in the reconnect of a session. It has only the bits in use: the MDS grants the others again. */
   reclaim(session: Session): ReclaimedCap | undefined {
-    if (this.#cap !== undefined || this.#lostCap?.session.rank !== session.rank) return undefined
-    const { capId, realm, wanted } = this.#lostCap
-    const issued = Cap.Pin
-    Object.assign(this.#adopt(session, capId, true), { realm, wanted, issued, held: issued })
+    if (!this.isReclaimedBy(session)) return undefined
+    const { capId, realm, wanted } = this.#lostCap!
+    const issued = Cap.Pin | this.#usedBits
+    Object.assign(this.#adopt(session, capId, true), { realm, wanted, issued: Cap.Pin, held: issued })
     const flock = new Uint8Array(0)
     return { path: '', capId, wanted, issued, snaprealm: realm, pathbase: 0n, flock, snapFollows: 0n }
   }

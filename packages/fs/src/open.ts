@@ -89,8 +89,10 @@ class Opening {
     const flags = accessFlags(access) | (op === MdsOp.Create ? this.#flags & (O_CREAT | O_EXCL) : 0)
     // A writer needs the current mode, to drop setuid.
     const args = encode(openArgs, { ...openArgs.zero, flags, mode, mask: access.writes ? Cap.AuthShared : 0 })
+    // An MDS of Ceph 20 crashes at the retry of a Create that has found an existing file.
+    const isIdempotent = op === MdsOp.Create && (flags & O_EXCL) === 0
     try {
-      const { inode, isCreated } = await mds.request(this.#call, { op, path, args, claim })
+      const { inode, isCreated } = await mds.request(this.#call, { op, path, args, claim, isIdempotent })
       const at = inode!.snapid === NO_SNAP ? { ino: inode!.ino, path: '' } : path
       return this.#result(inode!, at, claimed.file, isCreated)
     } catch (error) {

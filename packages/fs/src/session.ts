@@ -60,8 +60,8 @@ export interface SessionHost {
   sessionTimeout(): number
   /** Returns the highest osdmap epoch that an MDS has required. */
   epochBarrier(): number
-  /** Resolves when no read or write that relies on an ended session is in flight. */
-  drainIo(): Promise<void>
+  /** Resolves when no read or write in flight relies on a lost cap that the session does not reclaim. */
+  drainIo(session: Session): Promise<void>
   /** Returns the caps that the session takes over from that with the previous daemon, by inode number. */
   reclaimCaps(session: Session): ReadonlyMap<bigint, ReclaimedCap>
   /** Called when the session has opened, or has been renewed. */
@@ -211,7 +211,7 @@ export class Session {
     const { signal } = this.#ending
     try {
       // The MDS finds the size of a file by its objects once it knows that the caps are gone.
-      await this.#host.drainIo()
+      await this.#host.drainIo(this)
       signal.throwIfAborted()
       this.#obstacle = 'it has not accepted the connection'
       const connection = await this.#host.connect(this.daemon, {
@@ -220,6 +220,9 @@ export class Session {
       })
       if (signal.aborted) return connection.destroy()
       this.#connection = connection
+      // A file may have taken the cap of another rank meanwhile, and then no longer reclaims its own.
+      if (this.mode === 'reconnect') await this.#host.drainIo(this)
+      signal.throwIfAborted()
       this.#sendOpen()
       for await (const message of connection) if (this.state !== 'ended') this.#receive(message)
       this.end()

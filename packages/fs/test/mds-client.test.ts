@@ -17,6 +17,14 @@ async function startChange(scene: Scene, options = {}): Promise<Outcome<void>> {
   return call
 }
 
+/** Starts a writeFile whose Create is not in the journal yet. */
+async function startCreate(scene: Scene, flag: string): Promise<Outcome<void>> {
+  scene.mds.override = ({ op }) => (op === MdsOp.Create ? { inode: file({ size: 0n }), safe: false } : undefined)
+  const call = track(scene.fs.writeFile('/file', 'mine', { flag }))
+  await scene.settle()
+  return call
+}
+
 describe('requests', () => {
   const start = useScenes()
 
@@ -42,6 +50,33 @@ describe('requests', () => {
     expect(scene.mds.requests).to.have.length(1)
     expect(scene.mds.requests[0]).to.include({ op: MdsOp.Setattr, tid, numRetry: 1, oldestClientTid: tid })
     expect(call.state).to.equal('resolved')
+  })
+
+  it('a Create that may have found an existing file is not marked as a retry, which would crash the MDS', async () => {
+    const scene = await start()
+    const call = await startCreate(scene, 'w')
+    await scene.failOver()
+    expect(scene.mds.requests[0]).to.include({ op: MdsOp.Create, numRetry: 0 })
+    expect(call.state).to.equal('resolved')
+  })
+
+  it('a repeated exclusive Create writes to the file that it has created', async () => {
+    const scene = await start()
+    const call = await startCreate(scene, 'wx')
+    scene.onConnect = mds => (mds.override = ({ stamp }) => ({ inode: file({ size: 0n, btime: stamp }) }))
+    await scene.failOver()
+    expect(scene.mds.requests[0]).to.include({ op: MdsOp.Create, numRetry: 1 })
+    expect([call.state, scene.osds.ops.length]).to.deep.equal(['resolved', 1])
+  })
+
+  it('a repeated exclusive Create fails with EEXIST if another file has taken the name', async () => {
+    const scene = await start()
+    const call = await startCreate(scene, 'wx')
+    scene.onConnect = mds => (mds.override = () => ({ inode: file() }))
+    await scene.failOver()
+    expect(call.error).to.include({ code: 'EEXIST' })
+    expect(scene.osds.ops).to.have.length(0)
+    expect(scene.client.caps.files).to.have.length(0)
   })
 
   it('a change that was given up has an unknown outcome, and is not sent again after a failover', async () => {
@@ -116,6 +151,20 @@ describe('requests', () => {
     scene.mds.reply({ inode: directory() })
     await scene.settle()
     expect(scene.mds.requests).to.have.length(1025)
+  })
+
+  it('at most 16 MiB of values are in flight, and the others follow', async () => {
+    const scene = await start()
+    const { mds } = scene
+    mds.answers.requests = false
+    for (let i = 0; i < 258; i++) track(scene.fs.setXattr('/file', 'user.a', new Uint8Array(65_536)))
+    await scene.settle()
+    for (const request of mds.requests.splice(0)) mds.reply({ inode: file() }, request)
+    await scene.settle()
+    expect(mds.requests).to.have.length(256)
+    mds.reply()
+    await scene.settle()
+    expect(mds.requests).to.have.length(257)
   })
 
   it('a timeout names the rank without an active MDS, or the MDS that cannot be reached', async () => {

@@ -246,19 +246,22 @@ describe('caps', () => {
     expect(read.state).to.equal('resolved')
   })
 
-  it('the reconnect after a failover waits for the write in flight, whose size is then flushed without a further call', async () => {
+  it('the reconnect after a failover does not wait for a write in flight, but keeps its Fw until its size is flushed', async () => {
     const { scene, handle } = await open()
     scene.osds.holdsWrites = true
     track(handle.write('more', 4))
     await scene.settle()
     await scene.setMap([2, MdsState.RECONNECT])
-    expect(scene.connections).to.have.length(1)
+    expect(scene.connections).to.have.length(2)
+    expect(scene.mds.reclaimed.get(FILE_INO)).to.include({ issued: Cap.Pin | Cap.FileWr })
+    await scene.setMap(2)
+    scene.mds.caps(CapOp.Revoke, { caps: READ_ONLY })
+    await scene.settle()
+    expect(new Set(scene.mds.updates.map(({ caps }) => caps & Cap.FileWr))).to.deep.equal(new Set([Cap.FileWr]))
     scene.osds.ops[0]!.complete()
     await scene.settle()
-    await scene.setMap(2)
-    await scene.settle(1000)
-    expect(scene.mds.requests[0]).to.deep.include({ op: MdsOp.Open, path: { ino: FILE_INO, path: '' } })
     expect(scene.mds.flushes.map(({ size }) => size)).to.deep.equal([8n])
+    expect(scene.mds.updates.at(-1)!.caps & Cap.FileWr).to.equal(0)
   })
 
   it('a timeout names the OSD if a write in flight holds the next session back', async () => {

@@ -1,7 +1,7 @@
 /*
   A client whose MDS daemons and OSDs are scripts. They keep no files: a test decides each answer, or takes the default one.
 */
-import { encode } from '@cephwire/codec'
+import { decode, encode } from '@cephwire/codec'
 import { abortable, Queue } from '@cephwire/internal'
 import { createFakeClock } from '@cephwire/internal/testing'
 import { MdsState } from '@cephwire/maps'
@@ -110,6 +110,8 @@ export class ScriptedMds implements MdsConnection {
   readonly updates: CapUpdate[] = []
   readonly releases: wire.CapItem[] = []
   readonly leases: wire.MClientLease[] = []
+  /** Caps that the client has named in its reconnect. */
+  reclaimed: wire.ReconnectData['caps'] = new Map()
   readonly #outbox = new Queue<Message>()
 
   send(message: OutgoingMessage): void {
@@ -118,6 +120,7 @@ export class ScriptedMds implements MdsConnection {
     this.names.push(name)
     if (name === 'MClientCapRelease') this.releases.push(...value.caps)
     if (name === 'MClientLease') this.leases.push(value)
+    if (name === 'MClientReconnect') this.reclaimed = decode(wire.reconnectDataCodec, message.data!).caps
     if (name === 'MClientReconnect' && this.answers.sessions) this.session(SessionOp.Open)
     if (name === 'MClientSession') this.#takeSessionOp(value)
     if (name === 'MClientRequest') {
