@@ -18,6 +18,7 @@ import { copyKinds, inheritLayout, populate } from './import.js'
 import { createSnapshot, protectSnapshot } from './operations.js'
 import { withSparseWriter } from './sparse-writer.js'
 import { formatSpec } from './spec.js'
+import { verifyNotShrunk } from './verify-exists.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions } from '@cephwire/rados'
 import type { CreateOptions } from './create.js'
@@ -83,6 +84,7 @@ async function copyViews(
           : changesUpTo(image, views[i - 1]?.id ?? 0n, isCut ? view.overlap : view.size, op)
       const share = (done: number): void => progress?.((i + done) / views.length)
       await copyExtents(image, changes, copy, { ...options, progress: share, isEmpty: i === 0 && !isClone })
+      await verifyNotShrunk(image, view.size, op)
       // The source was flattened after the previous snapshot, which still references the parent.
       if (view.overlap === 0 && copy.owner.lease.image.view.overlap > 0) await flatten(copy, { ...op, concurrency })
       const snapshot = snapshots[i]

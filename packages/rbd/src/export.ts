@@ -12,6 +12,7 @@ import { ImageReader } from './image-reader.js'
 import { readMetadata } from './header.js'
 import { isZero } from './output.js'
 import { outOfRange } from './spec.js'
+import { verifyNotShrunk } from './verify-exists.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions } from '@cephwire/rados'
 import type { Extent } from '@cephwire/rados/layout'
@@ -70,6 +71,7 @@ export async function* exportContent(
     yield parts.flatMap(({ pieces }) => pieces)
     progress?.(range.length === 0 ? 1 : (endOf(parts.at(-1)!) - range.offset) / range.length)
   }
+  if (range.length > 0) await verifyNotShrunk(image, endOf(range), options)
 }
 
 /** Exports the changes since a snapshot, or since the creation of the image, in the format of `rbd export-diff`. */
@@ -103,6 +105,7 @@ export async function* exportDiff(
     })
     progress?.(endOf(parts.at(-1)!) / size)
   }
+  await verifyNotShrunk(image, size, options)
   yield [Buffer.from('e')]
   progress?.(1)
 }

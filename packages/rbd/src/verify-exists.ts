@@ -46,6 +46,26 @@ export async function verifyExists(
 }
 
 /**
+ * Verifies that HEAD still reaches to offset `end`. An export or a copy needs this check after its last read, because the
+ * data that a shrink has discarded reads as holes. The size of a snapshot never changes.
+ *
+ * @throws RadosError with ESTALE
+ */
+export async function verifyNotShrunk(
+  { pool, header, view, spec }: ImageAt,
+  end: number,
+  options: OpOptions
+): Promise<void> {
+  if (view.id !== cls.HEAD) return
+  const oid = headerOid(header.id)
+  // Whether a removal has affected the reads is for verifyExists() to decide.
+  const [current] = (await ignoreErrno('ENOENT', cls.read(pool, oid, [cls.getSize(cls.HEAD)], options))) ?? []
+  if (current === undefined || current.size >= end) return
+  const what = `The image was shrunk to ${current.size} bytes while it was read: try again, or read a snapshot`
+  throw withSubject(imageError('ESTALE', pool, oid, what), spec)
+}
+
+/**
  * Verifies that all ancestors of a clone still exist. Another client may have flattened the clone and then removed
  * them.
  */

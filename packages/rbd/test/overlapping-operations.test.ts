@@ -1,20 +1,25 @@
-import { encode } from '@cephwire/codec'
+import { encode, utimeFromMillis } from '@cephwire/codec'
 import { expect } from 'chai'
 import { RecordState, setRecord, snapshotNamespace } from '../src/cls-admin.js'
+import { addToTrash, call, TrashSource, TrashState } from '../src/cls-lifecycle.js'
 import { HEAD } from '../src/cls-rbd.js'
+import { copyImage, deepCopyImage } from '../src/copy.js'
+import { exportDiff, exportImage } from '../src/export.js'
 import { findGroup, updateGroup } from '../src/group-members.js'
 import * as groupSnapshots from '../src/group-snapshots.js'
-import { openImageCtx } from '../src/image-ctx.js'
+import { imageAt, openImageCtx } from '../src/image-ctx.js'
 import { withExclusiveLock } from '../src/maintenance.js'
 import { takeSnapshot } from '../src/operations.js'
 import { moveToTrash, removeImageById, removeTrashed } from '../src/remove.js'
-import { getEntry } from '../src/trash-entries.js'
+import { parseNewImageSpec } from '../src/spec.js'
+import { getEntry, TRASH_OID } from '../src/trash-entries.js'
 import { rejectionOf } from './support/failures.js'
 import { KiB, useFixture } from './support/fixture.js'
-import { collect } from './support/transfer.js'
+import { collect, fill } from './support/transfer.js'
 import type { Pool } from '@cephwire/rados'
 import type { Rbd } from '@cephwire/rbd'
 import type { NamedImage } from '../src/directory.js'
+import type { ImageCtx } from '../src/image-ctx.js'
 
 const expiresAt = new Date('2040-01-01')
 const succeeds = (call: Promise<unknown>): Promise<boolean> =>
@@ -89,6 +94,38 @@ describe('an operation that another client overtakes', () => {
     const removing = removeTrashed({ rados: f.rados, pool: f.pool, id, name: 'a' }, entry, {})
     expect(await rejectionOf(removing)).to.include({ code: 'EBUSY' })
     expect(await collect(f.rbd.trash.list('rbd'))).to.deep.equal([moved])
+  })
+
+  const transfers = Object.entries<(source: ImageCtx) => Promise<unknown>>({
+    'a copy': source => copyImage(source, parseNewImageSpec(f.rados, 'vms/copy', 'copy'), {}),
+    'a deep copy': source => deepCopyImage(source, parseNewImageSpec(f.rados, 'vms/copy', 'deepCopy'), {}),
+    'an export': source => collect(exportImage(imageAt(source), {})),
+    'an export in format 2': source => collect(exportImage(imageAt(source), { format: 2 })),
+    'an export of a diff': source => collect(exportDiff(imageAt(source), undefined, {}))
+  })
+  for (const [name, run] of transfers) {
+    it(`${name} fails with ESTALE if the image is shrunk after it has started`, async () => {
+      const { id, spec } = await f.rbd.create('rbd/a', 12 * KiB, { objectSize: 4 * KiB })
+      await fill(f.rbd, spec, [0, 12 * KiB, 1])
+      const source = await openImageCtx(f.rados, { pool: f.pool.id, namespace: '', id, name: 'a' }, {})
+      await (await theirs.open(spec)).resize(4 * KiB, { allowShrink: true })
+      expect(String(await rejectionOf(run(source)))).to.include('ESTALE: The image was shrunk to 4096 bytes')
+      expect(await collect(f.rbd.list('vms'))).to.deep.equal([])
+    })
+  }
+
+  it('an image whose removal was interrupted before it lost its name survives a purge of the trash', async () => {
+    const image = await f.rbd.create('rbd/a', 4 * KiB)
+    const { id } = image
+    const time = utimeFromMillis(0)
+    const entry = { source: TrashSource.Removing, name: 'a', deleted: time, until: time, state: TrashState.Moving }
+    await call(f.pool, TRASH_OID, addToTrash({ id, entry }), {})
+    await f.rbd.trash.purge('rbd')
+    const removing = f.rbd.trash.remove({ pool: 'rbd', id }, { force: true })
+    expect(await rejectionOf(removing)).to.include({ code: 'EUCLEAN' })
+    await f.rbd.trash.move('rbd/a')
+    await f.rbd.trash.restore({ pool: 'rbd', id })
+    expect([(await f.rbd.open('rbd/a')).id, await collect(f.rbd.trash.list('rbd'))]).to.deep.equal([id, []])
   })
 
   describe('in a group', () => {

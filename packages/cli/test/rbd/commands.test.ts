@@ -161,6 +161,11 @@ describe('cephwire rbd without Ceph', () => {
     }
   })
 
+  it('rbd trash purge refuses a blank --threshold, which would otherwise mean 0 and empty the trash', async () => {
+    const { code, stderr } = await rbd('trash purge --threshold \t')
+    expect([code, stderr.text()]).to.deep.equal([1, "rbd: the argument ('\t') for option '--threshold' is invalid\n"])
+  })
+
   const errors: readonly (readonly [line: string, code: number, expected: string])[] = [
     ['nonsense', 1, 'unrecognized command nonsense; -h or --help for usage'],
     ['info', 22, 'rbd: image name was not specified'],
