@@ -93,6 +93,7 @@ const MAX_REFRESH_DELAY_MS = 1000
 const IO_BITS = Cap.FileRd | Cap.FileWr
 /** Bits that the MDS would revoke from a client that no longer writes. */
 const WRITE_BITS = Cap.FileWr | Cap.FileBuffer | Cap.FileExcl | Cap.AuthExcl | Cap.XattrExcl
+const NO_WRITES: { readonly end: number; readonly mtime: Utime } = { end: 0, mtime: { sec: 0, nsec: 0 } }
 
 const later = (a: Utime, b: Utime): Utime => ((a.sec - b.sec || a.nsec - b.nsec) > 0 ? a : b)
 
@@ -125,7 +126,8 @@ export class OpenFile {
   readonly #writes = { done: 0, due: 0, sent: 0, flushed: 0 }
   /** Value of `#writes.sent` for each unacknowledged flush, by tid. */
   readonly #flushes = new Map<bigint, number>()
-  #mtime: Utime = { sec: 0, nsec: 0 }
+  /** Highest end and latest time of the unflushed writes. */
+  #unflushed = NO_WRITES
   #wantedMaxSize = 0
   /** Calls that wait for a change of state, each with a function that returns true once the call can continue. */
   readonly #waiters = new Map<() => boolean, Pick<Waiter<never>, 'fail'>>()
@@ -261,7 +263,7 @@ export class OpenFile {
 
   #markDirty(end: number): void {
     this.size = Math.max(this.size, end)
-    this.#mtime = utimeFromMillis(Date.now())
+    this.#unflushed = { end: Math.max(this.#unflushed.end, end), mtime: utimeFromMillis(Date.now()) }
     this.#writes.done++
     this.#cancelFlushTimer ??= setTimer(this.#host.clock, FLUSH_DELAY_MS, () => {
       this.#cancelFlushTimer = undefined
@@ -324,14 +326,15 @@ export class OpenFile {
       caps: held,
       wanted,
       dirty: flushes ? Cap.FileWr : 0,
-      // The MDS gives the size to the snapshots that are newer than the context of the writes.
+      // The MDS gives the size to the snapshots that are newer than the context of the writes. So a flush has only the
+      // end of those writes: the size of the file may include what another client did after such a snapshot.
       snapFollows: this.#snapContext.seq,
-      size: BigInt(this.size),
+      size: BigInt(flushes ? this.#unflushed.end : this.size),
       maxSize: BigInt(wantsMoreRoom ? this.#wantedMaxSize : 0),
       truncateSeq: this.#data.truncateSeq,
       truncateSize: this.#data.truncateSize,
-      mtime: this.#mtime,
-      ctime: this.#mtime,
+      mtime: this.#unflushed.mtime,
+      ctime: this.#unflushed.mtime,
       changeAttr: flushes ? ++this.#changeAttr : this.#changeAttr,
       osdEpochBarrier: this.#host.epochBarrier(),
       // A flush is never repeated with the same tid, so the MDS need not remember earlier ones.
@@ -472,17 +475,19 @@ export class OpenFile {
   #takeFlushAck(tid: bigint): void {
     this.#writes.flushed = Math.max(this.#writes.flushed, this.#flushes.get(tid) ?? 0)
     this.#flushes.delete(tid)
+    if (this.#isClean) this.#unflushed = NO_WRITES
   }
 
   #discardFlushes(): void {
     this.#writes.sent = this.#writes.flushed = this.#writes.done
+    this.#unflushed = NO_WRITES
     this.#flushes.clear()
   }
 
   /** Returns the inode with the size and mtime that are not flushed. The MDS does not ask a client that has Fx for them. */
   withUnflushed(inode: InodeStat): InodeStat {
     if (this.#isClean || inode.truncateSeq !== this.#data.truncateSeq) return inode
-    const mtime = later(inode.mtime, this.#mtime)
+    const mtime = later(inode.mtime, this.#unflushed.mtime)
     return { ...inode, size: BigInt(this.size), mtime, ctime: later(inode.ctime, mtime) }
   }
 

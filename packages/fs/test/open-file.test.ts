@@ -209,6 +209,35 @@ describe('caps', () => {
     ])
   })
 
+  it('a flush with the context from before a snapshot does not have the size that another client wrote after it', async () => {
+    const { scene, handle } = await open()
+    const { mds, osds } = scene
+    osds.holdsWrites = true
+    track(handle.write('old', 4))
+    await scene.settle()
+    mds.snap()
+    mds.caps(CapOp.Grant, { size: 1000n })
+    await scene.settle()
+    osds.ops[0]!.complete()
+    await scene.settle()
+    expect(mds.flushes.map(({ snapFollows, size }) => [snapFollows, size])).to.deep.equal([[1n, 7n]])
+  })
+
+  it('the closing flush of a striped file whose writes are flushed has neither a size nor an mtime', async () => {
+    const scene = await start()
+    const { mds } = scene
+    const layout = { ...file().layout, stripeCount: 2 }
+    mds.override = () => ({ inode: file({ layout }) })
+    const handle = await scene.fs.open('/file', 'r+')
+    await handle.write('old', 4)
+    mds.snap()
+    mds.caps(CapOp.Grant, { layout, size: 1000n })
+    await scene.settle()
+    await handle.close()
+    expect(mds.flushes.map(({ size }) => size)).to.deep.equal([7n, 0n])
+    expect(mds.flushes[1]!.mtime).to.deep.equal({ sec: 0, nsec: 0 })
+  })
+
   it('no I/O begins before the client has the osdmap of the barrier', async () => {
     const { scene, handle } = await open()
     scene.mds.caps(CapOp.Grant, { osdEpochBarrier: 11 })

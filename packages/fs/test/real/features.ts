@@ -127,6 +127,25 @@ export function describeFeatures(testbed: Testbed): void {
       await handle.close()
     })
 
+    it('closing a striped file does not give a snapshot the size that another client has set after it', async () => {
+      const { fs, dir } = await begin()
+      const handle = await fs.open(`${dir}/file`, 'w')
+      await handle.write('before')
+      await fs.createSnapshot(dir, 'monday')
+      await testbed.libcephfs.call('truncate', `${dir}/file`, 1000)
+      await handle.close()
+      expect(await fs.readFile(`${dir}/.snap/monday/file`, 'utf8')).to.equal('before')
+    })
+
+    it('closing a striped file keeps the mtime that was set after its last write', async () => {
+      const { fs, dir } = await begin()
+      const handle = await fs.open(`${dir}/file`, 'w')
+      await handle.write(data)
+      await handle.utimes(1000, 1000)
+      await handle.close()
+      expect((await fs.stat(`${dir}/file`)).mtimeMs).to.equal(1_000_000)
+    })
+
     it('an eviction keeps the acknowledged writes to a striped file', async () => {
       const { fs, dir } = await begin()
       // The MDS would find a size of 1 unit and 1000 bytes.
