@@ -213,8 +213,8 @@ for (const keyType of ['aes', 'aes256k'] as const) {
       }
     })
 
-    it('a cephx key mistakenly passed to any rados or rbd flag is not leaked', async () => {
-      const lines = { rados: ['-p', 'rbd', 'stat', 'missing'], rbd: ['info', 'missing'] }
+    it('a cephx key mistakenly passed to any rados, rbd or cephfs flag is not leaked', async () => {
+      const lines = { rados: ['-p', 'rbd', 'stat', 'missing'], rbd: ['info', 'missing'], cephfs: ['stat', '/missing'] }
       for (const [name, load] of Object.entries(tools)) {
         const { valueFlags, booleanFlags }: AnyTool = await load()
         const flags = [

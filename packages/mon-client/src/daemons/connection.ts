@@ -63,7 +63,7 @@ export class Daemons implements TellOwner {
 
   /**
    * Connects to a daemon from the client's own address, unless `session` has another nonce. Retries once with a new
-   * ticket if the daemon rejects the current ticket.
+   * ticket if the daemon rejects the current ticket, or if that ticket expires before the handshake.
    *
    * @throws the errors of connectToDaemon()
    */
@@ -80,9 +80,10 @@ export class Daemons implements TellOwner {
         const mode = daemonMode(this.#context.config, daemon.service)
         return await connectToDaemon(daemon, session, mode, credentials, signal, options)
       } catch (error) {
-        // A daemon that was down may lack the rotating secret for an old ticket.
+        // A daemon that was down may lack the rotating secret for an old ticket, and a ticket can expire during the dial.
+        const needsTicket = error instanceof AuthMethodRejectedError || error instanceof TicketExpiredError
         const ticket = credentials.tickets?.get(daemon.service)
-        if (!(error instanceof AuthMethodRejectedError) || ticket === undefined || rejected !== undefined) throw error
+        if (!needsTicket || ticket === undefined || rejected !== undefined) throw error
         rejected = ticket
       }
     }

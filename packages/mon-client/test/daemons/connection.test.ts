@@ -13,7 +13,7 @@ import { command, encodeMessage } from '@cephwire/messages'
 import { ConMode, systemClock } from '@cephwire/messenger'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { expect } from 'chai'
-import { connectToDaemon, credentialsFor, daemonMode } from '../../src/daemons/connection.js'
+import { connectToDaemon, credentialsFor, daemonMode, Daemons } from '../../src/daemons/connection.js'
 import { ConfigError } from '../../src/errors.js'
 import { rejection, thrown } from '../support/canary.js'
 import { FSID } from '../support/monmaps.js'
@@ -82,6 +82,31 @@ describe('connectToDaemon()', () => {
       })
     }
   }
+
+  it('connectAsClient() connects with a new ticket if the current ticket expires before the handshake', async () => {
+    const keyServer = new KeyServer()
+    const osd = await start({
+      type: ServiceId.Osd,
+      authenticator: () => createAuthorizerServer({ service: ServiceId.Osd, secrets: keyServer })
+    })
+    const tickets = authenticated(CryptoKeyType.Aes, keyServer)
+    const fresh = tickets.get(ServiceId.Osd)!
+    let demands = 0
+    const demand = (): Promise<boolean> => (demands++, tickets.add([fresh]), Promise.resolve(true))
+    // The ticket is valid by the clock that selects it, and has expired by the clock of the handshake.
+    const expires = systemClock.now() - 1
+    tickets.add([ticket(expires)])
+    const daemons = new Daemons({
+      clock: { now: () => expires - 1 },
+      keeper: { globalId: tickets.globalId, hasTickets: true, tickets },
+      tickets: { demand },
+      sessionInit: init,
+      config: { msMode: 'crc', clientMsMode: 'crc', clientMsModeOption: 'ms_mode' }
+    } as never)
+    const daemon = { name: 'osd.0', service: ServiceId.Osd, addrs: [osd.addr] }
+    await (await daemons.connectAsClient(daemon, {}, never)).close()
+    expect(demands).to.equal(1)
+  })
 
   it('connectToDaemon() with the auth method "none" connects in crc mode, and rejects with ConfigError if secure mode is required', async () => {
     const osd = await start({ type: ServiceId.Osd })

@@ -81,6 +81,20 @@ describe('MonClient#connectToMds()', () => {
     expect(await session.closed).to.be.instanceOf(MonClientClosedError)
   })
 
+  it('close() lets a pending connectToMds() call succeed, and rejects a new call', async () => {
+    const opening = client.connectToMds(mds)
+    const closed = client.close()
+    await rejection(client.connectToMds({ name: 'b', addrs: [] }), MonClientClosedError)
+    const [session] = await Promise.all([opening, closed])
+    expect(await session.closed).to.be.instanceOf(MonClientClosedError)
+  })
+
+  it('destroy() rejects a pending connectToMds() call with mayHaveExecuted: false', async () => {
+    const error = rejection(client.connectToMds(mds), MonClientClosedError)
+    await client.destroy()
+    expect(await error).to.include({ mayHaveExecuted: false })
+  })
+
   it('connectToMds() rejects with TypeError for a name instead of an mdsmap entry', async () => {
     expect((await rejection(client.connectToMds('mds.a' as never), TypeError)).message).to.include('mdsInfo')
   })

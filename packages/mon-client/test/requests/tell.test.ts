@@ -64,12 +64,13 @@ describe('tellMonitor()', () => {
   it('tellMonitor() sends the command on a separate connection and closes it afterwards', async () => {
     const script = new Script(answers(reply(0, 'fine', '{"version":"20"}')))
     const answer = await script.tell()
-    expect({ ...answer, output: answer.text(), json: answer.json(), text: '' }).to.deep.equal({
+    expect({ ...answer, output: answer.text(), json: answer.json(), text: '', toString: '' }).to.deep.equal({
       code: 0,
       status: 'fine',
       output: '{"version":"20"}',
       json: { version: '20' },
-      text: ''
+      text: '',
+      toString: ''
     })
     const [connection] = script.connections
     expect(connection!.state).to.equal('closed')
