@@ -63,6 +63,8 @@ export class Caps {
   handleCaps(session: Session, message: MClientCaps, tid: bigint): void {
     const { op, ino, capId, migrateSeq, seq } = message
     this.epochBarrier = Math.max(this.epochBarrier, message.osdEpochBarrier)
+    // The acknowledgement of the flush that follows it covers a flush for a snapshot.
+    if (op === CapOp.FlushsnapAck) return
     const file = this.#files.get(ino)
     if (file !== undefined && op !== CapOp.Export && op !== CapOp.FlushAck) checkFile(message)
     const isKept = file?.takeCaps(session, message, tid) ?? false

@@ -341,6 +341,10 @@ export class OpenFile {
       oldestFlushTid: tid,
       flags: (flushes && !sharesJournal) || asksForRoom ? CapsFlag.Sync : 0
     }
+    // An update does not reach the snapshots of a file with hard links, and leaves the MDS waiting for this message.
+    if (flushes && !isWriting && !this.#isSnapContextCurrent && this.#unflushed.end > 0) {
+      cap.session.send(encodeMessage(clientCaps, { ...update, op: CapOp.Flushsnap, oldestFlushTid: 0n, flags: 0 }))
+    }
     cap.session.send({ ...encodeMessage(clientCaps, update), tid })
   }
 

@@ -1,5 +1,6 @@
 import { MdsState } from '@cephwire/maps'
-import { Cap, CapOp, MdsOp, SessionOp } from '@cephwire/messages/mds'
+import { encodeMessage } from '@cephwire/messages'
+import { Cap, CapOp, clientCaps, EMPTY_CLIENT_CAPS, MdsOp, SessionOp } from '@cephwire/messages/mds'
 import { expect } from 'chai'
 import { capOf, errorOf, file, FILE_INO, mapOf, MiB, READ_WRITE, realm, track, useScenes } from './support/scripted.js'
 import type { MDSMap } from '@cephwire/maps'
@@ -200,6 +201,8 @@ describe('caps', () => {
     track(handle.write('new', 7))
     await scene.settle()
     expect(mds.flushes[0]).to.include({ snapFollows: 1n, size: 7n })
+    expect(mds.snapFlushes.map(({ snapFollows, size }) => [snapFollows, size])).to.deep.equal([[1n, 7n]])
+    mds.push(encodeMessage(clientCaps, { ...EMPTY_CLIENT_CAPS, op: CapOp.FlushsnapAck, ino: FILE_INO }))
     expect(osds.ops).to.have.length(1)
     mds.ackFlush()
     await scene.settle()

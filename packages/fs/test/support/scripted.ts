@@ -108,6 +108,7 @@ export class ScriptedMds implements MdsConnection {
   readonly sessionOps: wire.MClientSession[] = []
   readonly requests: Request[] = []
   readonly updates: CapUpdate[] = []
+  readonly snapFlushes: MClientCaps[] = []
   readonly releases: wire.CapItem[] = []
   readonly leases: wire.MClientLease[] = []
   /** Caps that the client has named in its reconnect. */
@@ -128,7 +129,8 @@ export class ScriptedMds implements MdsConnection {
       this.requests.push(request)
       if (this.answers.requests) this.reply(this.override(request) ?? defaultAnswer(request), request)
     }
-    if (name === 'MClientCaps') {
+    if (name === 'MClientCaps' && value.op === CapOp.Flushsnap) this.snapFlushes.push(value)
+    else if (name === 'MClientCaps') {
       this.updates.push({ ...value, tid })
       if (value.dirty !== 0 && this.answers.flushes) this.ackFlush()
     }
