@@ -220,7 +220,7 @@ export class LosslessSession implements AsyncIterable<Message> {
   async #run(): Promise<void> {
     for (;;) {
       const [openedAt, progress] = [this.#clock.now(), this.#progress]
-      const error: unknown = await this.#connection!.closed
+      const error = await this.#connection!.closed
       if (error === undefined || this.#isClosed || this.#isClosing) return this.destroy()
       if (!isRetryable(error)) throw error
       if (this.#state.resumable === undefined) {
@@ -245,7 +245,7 @@ export class LosslessSession implements AsyncIterable<Message> {
       } catch (error) {
         signal.throwIfAborted()
         if (!isRetryable(error)) throw error
-        this.#fault(error)
+        this.#fault(error as Error)
       }
     }
   }
@@ -318,7 +318,7 @@ export class LosslessSession implements AsyncIterable<Message> {
 
 const isReady = ({ state }: Connection): boolean => state === 'ready'
 
-const isRetryable = (error: unknown): error is Error =>
+const isRetryable = (error: unknown): boolean =>
   CephError.isCephError(error) && (error as { readonly retryable?: boolean }).retryable === true
 
 /**

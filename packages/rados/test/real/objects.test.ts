@@ -256,7 +256,7 @@ for (const release of releasesUnderTest()) {
       )
       const listed: string[] = []
       for await (const { namespace, oid } of pool.list({ allNamespaces: true })) listed.push(`${namespace}\t${oid}`)
-      const real = (await said('ls', '--all')).trim().split('\n')
+      const real = (await said('ls', '--all')).trimEnd().split('\n')
       expect(listed.sort()).to.deep.equal(real.map(line => line.split('\t').slice(0, 2).join('\t')).sort())
       expect(text(await pool.exec('theirs', 'hello', 'say_hello', bytes('you')))).to.equal('Hello, you!')
       expect((await failure(pool.exec('theirs', 'hello', 'nothing'))).code).to.equal('ENOTSUP')
