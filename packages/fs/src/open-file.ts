@@ -128,6 +128,7 @@ export class OpenFile {
   readonly #flushes = new Map<bigint, number>()
   /** Highest end and latest time of the unflushed writes. */
   #unflushed = NO_WRITES
+  #lastFlush: MClientCaps | undefined
   #wantedMaxSize = 0
   /** Calls that wait for a change of state, each with a function that returns true once the call can continue. */
   readonly #waiters = new Map<() => boolean, Pick<Waiter<never>, 'fail'>>()
@@ -344,11 +345,15 @@ export class OpenFile {
       oldestFlushTid: tid,
       flags: (flushes && !sharesJournal) || asksForRoom ? CapsFlag.Sync : 0
     }
-    // An update does not reach the snapshots of a file with hard links, and leaves the MDS waiting for this message.
-    if (flushes && !isWriting && !this.#isSnapContextCurrent && this.#unflushed.end > 0) {
-      cap.session.send(encodeMessage(clientCaps, { ...update, op: CapOp.Flushsnap, oldestFlushTid: 0n, flags: 0 }))
-    }
+    if (flushes) this.#lastFlush = update
+    if (flushes && !this.#isSnapContextCurrent) this.#flushSnap(cap)
     cap.session.send({ ...encodeMessage(clientCaps, update), tid })
+  }
+
+  /** Gives the last flush to the snapshots. An update misses those of a file with hard links, and leaves the MDS waiting. */
+  #flushSnap({ session }: HeldCap): void {
+    if (this.#refs.writes > 0 || this.#unflushed.end === 0) return
+    session.send(encodeMessage(clientCaps, { ...this.#lastFlush!, op: CapOp.Flushsnap, oldestFlushTid: 0n, flags: 0 }))
   }
 
   #close(): void {
@@ -500,6 +505,13 @@ export class OpenFile {
 
   /** Holds new writes back until those with the old snap context are flushed, and the new context is known. */
   invalidateSnapContext(): void {
+    const cap = this.#cap
+    // A flush in flight may have crossed the snap message. Once the session has lapsed, a truncation may have followed it.
+    const hasCrossed = this.#isSnapContextCurrent && !this.#isClean && this.#writes.sent === this.#writes.done
+    if (hasCrossed && cap?.session.isLive === true) {
+      this.#flushSnap(cap)
+      cap.session.flushJournal()
+    }
     this.#isSnapContextCurrent = false
     this.#check()
   }

@@ -115,6 +115,7 @@ class Opening {
       return
     }
     if (!isFile(inode)) throw call.error('ENOTSUP', 'FIFOs, sockets and devices cannot be opened')
+    if (this.#access.writes && inode.snapid !== NO_SNAP) throw call.error('EROFS')
     if (isEncrypted(inode)) throw call.error('ENOTSUP', 'encrypted files are not supported')
     if (inode.inlineVersion !== INLINE_NONE) throw call.error('ENOTSUP', 'files with inline data are not supported')
   }

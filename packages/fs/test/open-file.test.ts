@@ -212,6 +212,29 @@ describe('caps', () => {
     ])
   })
 
+  it('an open for writing that is answered with a file in a snapshot fails with EROFS', async () => {
+    const scene = await start()
+    scene.mds.override = () => ({ inode: file({ snapid: 5n }) })
+    expect(await errorOf(scene.fs.open('/file', 'r+'))).to.include({ code: 'EROFS' })
+  })
+
+  for (const method of ['sync', 'close'] as const) {
+    it(`a flush of ${method}() that crosses a snap message is repeated once for the snapshot`, async () => {
+      const { scene, handle } = await open()
+      const { mds } = scene
+      mds.answers.flushes = false
+      await handle.write('old', 4)
+      const flushed = track(handle[method]())
+      await scene.settle()
+      mds.snap()
+      mds.snap()
+      mds.ackFlush()
+      await scene.settle()
+      expect(mds.snapFlushes.map(({ snapFollows, size }) => [snapFollows, size])).to.deep.equal([[1n, 7n]])
+      expect([flushed.state, mds.flushes.length]).to.deep.equal(['resolved', 1])
+    })
+  }
+
   it('a flush with the context from before a snapshot does not have the size that another client wrote after it', async () => {
     const { scene, handle } = await open()
     const { mds, osds } = scene

@@ -2,6 +2,8 @@
   Calls that could destroy data or never end, and the less common calls of libcephfs and node:fs.
 */
 import { once } from 'node:events'
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { expect } from 'chai'
 import { errorOf } from './support/testbed.js'
@@ -100,6 +102,44 @@ export function describeEdges(testbed: Testbed): void {
       expect((await handle.stat()).birthtimeMs).to.equal(2500)
       await handle.close()
     })
+  })
+
+  describe('a snapshot of a file with hard links and two writers', () => {
+    /** Blocks the event loop until a file exists, so that the client sees no message of the MDS meanwhile. */
+    function blockUntil(path: string): void {
+      const cell = new Int32Array(new SharedArrayBuffer(4))
+      for (let i = 0; i < 1000 && !existsSync(path); i++) Atomics.wait(cell, 0, 0, 10)
+    }
+
+    for (const order of ['before', 'after'] as const) {
+      it(`has the size of a write that is flushed ${order} the snap message arrives`, async () => {
+        const { libcephfs, cluster } = testbed
+        const { fs, dir } = await testbed.begin()
+        const [path, marker] = [`${dir}/file`, join(cluster.dir, `flushed-${order}`)]
+        await fs.writeFile(path, '')
+        await fs.link(path, `${dir}/link`)
+        await libcephfs.call('open', dir, path)
+        await libcephfs.call('write', dir, 0, Buffer.from('a'))
+        await libcephfs.call('fsync', dir)
+        const handle = await fs.open(path, 'r+')
+        await handle.write('a')
+        await handle.sync()
+        await handle.write('longer', 0)
+        const steps = [
+          `fs.mkdir('${dir}/.snap/s', 0o755)`,
+          `fs.write(handles['${dir}'], b'L', 0)`,
+          `fs.fsync(handles['${dir}'], 0)`,
+          `open('${marker}', 'w').close()`
+        ]
+        const other = libcephfs.call('evaluate', `[${steps.join(', ')}]`)
+        blockUntil(marker)
+        if (order === 'after') await other
+        await Promise.all([handle.close(), other])
+        await libcephfs.call('close', dir)
+        expect(await fs.readFile(`${dir}/.snap/s/file`, 'utf8')).to.equal('longer')
+        await fs.removeSnapshot(dir, 's')
+      })
+    }
   })
 
   describe('less common calls', () => {
