@@ -112,7 +112,12 @@ async function findFileSystem(call: Call, mon: MonClient, name: string | undefin
 }
 
 /** Asks the manager for the path of a subvolume. */
-async function findSubvolume(call: Call, mon: MonClient, fsName: string, subvolume: string): Promise<string> {
+export async function findSubvolume(
+  call: Call,
+  mon: Pick<MonClient, 'mgrCommand'>,
+  fsName: string,
+  subvolume: string
+): Promise<string> {
   const [name, group] = subvolume.split('/').reverse()
   const command = { prefix: 'fs subvolume getpath', vol_name: fsName, sub_name: name!, group_name: group }
   try {
@@ -120,7 +125,8 @@ async function findSubvolume(call: Call, mon: MonClient, fsName: string, subvolu
     return reply.text().trim()
   } catch (cause) {
     if (!(cause instanceof MonCommandError)) throw cause
-    const advice = cause.code === 'ENOENT' ? '' : ': pass its path as the option root instead'
+    const ifMissing = group === undefined ? `: if it is in a group, pass GROUP/NAME, such as csi/${subvolume}` : ''
+    const advice = cause.code === 'ENOENT' ? ifMissing : ': pass its path as the option root instead'
     const reason = `the manager has not found the subvolume ${subvolume} (${cause.message})${advice}`
     throw new CephFsError(cause.errno, call, { reason, cause })
   }

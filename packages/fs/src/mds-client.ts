@@ -103,6 +103,18 @@ const MAX_RANK_HINTS = 4096
 /** Time after which a request is assumed to wait for a journal entry that no client has asked the MDS to write. */
 const STALL_MS = 200
 
+/** Returns the probable cause of a refusal, since the MDS sends only an errno. */
+function explainRefusal({ op, path2 }: Request['spec'], errno: number): string | undefined {
+  if (errno === Errno.EPERM && ENTRY_OPS.has(op))
+    return 'operation not permitted (the directory may be one that ignores case)'
+  if (errno !== Errno.EACCES) return undefined
+  if (op === MdsOp.Mksnap || op === MdsOp.Rmsnap)
+    return 'permission denied (snapshots need a key with the MDS caps rws; in a subvolume, use ceph fs subvolume snapshot)'
+  if (op === MdsOp.Setxattr && /^ceph\.(quota|(dir|file)\.layout)/.test(path2?.path ?? ''))
+    return 'permission denied (quotas and layouts need a key with the MDS caps rwp)'
+  return undefined
+}
+
 /** The last tid. An MDS remembers tids by global id, which a later client on the same MonClient shares. */
 let lastTid = 0n
 export const nextTid = (): bigint => ++lastTid
@@ -317,8 +329,7 @@ export class MdsClient {
   #refuse(request: Request, errno: number): void {
     const { session } = request
     if (isChange(request)) for (const call of request.waiters.values()) call.countChange(-1)
-    const isCharmap = errno === -Errno.EPERM && ENTRY_OPS.has(request.spec.op)
-    const reason = isCharmap ? 'operation not permitted (the directory may be one that ignores case)' : undefined
+    const reason = explainRefusal(request.spec, -errno)
     this.#fail(request, call => new CephFsError(errno, call, { reason }))
     if (session?.mode === 'recover') this.#host.ranks.update()
   }

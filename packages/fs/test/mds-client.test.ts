@@ -1,4 +1,4 @@
-import { decode } from '@cephwire/codec'
+import { decode, Errno } from '@cephwire/codec'
 import { MdsState } from '@cephwire/maps'
 import { encodeMessage } from '@cephwire/messages'
 import { clientRequestForward, MdsOp, readdirArgs, SessionOp } from '@cephwire/messages/mds'
@@ -37,6 +37,24 @@ describe('requests', () => {
     scene.mds.reply()
     await scene.settle()
     expect(call.state).to.equal('resolved')
+  })
+
+  it('a snapshot or a quota that the key does not allow names the missing MDS cap, and another xattr does not', async () => {
+    const scene = await start()
+    const refused: readonly number[] = [MdsOp.Mksnap, MdsOp.Rmsnap, MdsOp.Setxattr]
+    scene.mds.override = ({ op }) => (refused.includes(op) ? { result: -Errno.EACCES } : { inode: directory() })
+    const { fs } = scene
+    const calls = [
+      fs.createSnapshot('/', 'monday'),
+      fs.removeSnapshot('/', 'monday'),
+      fs.setQuota('/', { maxBytes: 1 }),
+      fs.setLayout('/', { stripeCount: 2 }),
+      fs.setXattr('/', 'user.note', 'text')
+    ].map(call => track(call))
+    await scene.settle()
+    for (const { error } of calls) expect(error).to.include({ code: 'EACCES' })
+    const caps = calls.map(({ error }) => /MDS caps (\w+)/.exec((error as Error).message)?.[1])
+    expect(caps).to.deep.equal(['rws', 'rws', 'rwp', 'rwp', undefined])
   })
 
   it('an unsafe change is sent again after a failover, with its tid and a higher retry count', async () => {

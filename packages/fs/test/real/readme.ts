@@ -22,6 +22,9 @@ export function describeReadme(testbed: Testbed): void {
         const { code, stdout, stderr } = await runProgram(program, { env }).ended
         expect([code, stderr]).to.deep.equal([0, ''])
         printed.push(stdout)
+        if (env !== volume) continue
+        const withoutPath = Object.fromEntries(Object.entries(volume).filter(([name]) => name !== 'VOLUME_PATH'))
+        expect((await runProgram(program, { env: withoutPath }).ended).stderr).to.include('root: expected a path')
       }
       expect(printed).to.deep.equal([
         'hello world\ntoday.txt: 11 bytes\n',

@@ -1,0 +1,25 @@
+import { Errno } from '@cephwire/codec'
+import { createSystemClock } from '@cephwire/internal'
+import { MonCommandError } from '@cephwire/mon-client'
+import { expect } from 'chai'
+import { Call, Calls } from '../src/call.js'
+import { findSubvolume } from '../src/connect.js'
+import { errorOf } from './support/scripted.js'
+
+/** Returns the message of the error for a subvolume whose path the manager refuses with `errno`. */
+async function refusalOf(subvolume: string, errno: number): Promise<string> {
+  const call = new Call(new Calls(createSystemClock({ ref: false }), 0), { syscall: 'mount' })
+  const mon = { mgrCommand: () => Promise.reject(new MonCommandError({ code: -errno, status: 'refused' })) }
+  return ((await errorOf(findSubvolume(call, mon, 'cephfs', subvolume))) as Error).message
+}
+
+describe('the option subvolume', () => {
+  it('the error for an unknown subvolume suggests a group only if none was given', async () => {
+    expect(await refusalOf('volume', Errno.ENOENT)).to.include('GROUP/NAME, such as csi/volume')
+    expect(await refusalOf('csi/volume', Errno.ENOENT)).not.to.include('GROUP/NAME')
+  })
+
+  it('the error for a key that may not ask the manager suggests the option root', async () => {
+    expect(await refusalOf('volume', Errno.EACCES)).to.include('option root')
+  })
+})
