@@ -193,9 +193,12 @@ export async function connect(options: CephFsOptions = {}): Promise<CephFs> {
       return cephFs
     })
   } catch (error) {
-    await client?.destroy()
-    onClosed()
-    await rados.destroy()
+    // The sockets do not keep the process alive, so it would exit before the caller gets the error.
+    await calls.hold.during(async () => {
+      await client?.destroy()
+      onClosed()
+      await rados.destroy()
+    })
     throw error
   }
 }

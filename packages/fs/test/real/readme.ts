@@ -34,5 +34,12 @@ export function describeReadme(testbed: Testbed): void {
         '{"maxBytes":1048576,"maxFiles":0}\n' + "EDQUOT: disk quota exceeded, write '/notes/large'\n"
       ])
     })
+
+    it('a program with nothing else to do gets the error of a failed connect() before it exits', async () => {
+      const program = `import { connect } from '@cephwire/fs'
+        await connect({ fs: 'missing' }).catch(error => console.log(error.code))`
+      const { code, stdout } = await runProgram(program, { env: { CEPH_CONF: testbed.cluster.conf } }).ended
+      expect([code, stdout]).to.deep.equal([0, 'ENOENT\n'])
+    })
   })
 }
