@@ -22,6 +22,9 @@ export function describeReadme(testbed: Testbed): void {
         const { code, stdout, stderr } = await runProgram(program, { env }).ended
         expect([code, stderr]).to.deep.equal([0, ''])
         printed.push(stdout)
+        if (env !== volume) continue
+        const withoutPath = Object.fromEntries(Object.entries(volume).filter(([name]) => name !== 'VOLUME_PATH'))
+        expect((await runProgram(program, { env: withoutPath }).ended).stderr).to.include('root: expected a path')
       }
       expect(printed).to.deep.equal([
         'hello world\ntoday.txt: 11 bytes\n',
@@ -30,6 +33,13 @@ export function describeReadme(testbed: Testbed): void {
         'hello world\n',
         '{"maxBytes":1048576,"maxFiles":0}\n' + "EDQUOT: disk quota exceeded, write '/notes/large'\n"
       ])
+    })
+
+    it('a program with nothing else to do gets the error of a failed connect() before it exits', async () => {
+      const program = `import { connect } from '@cephwire/fs'
+        await connect({ fs: 'missing' }).catch(error => console.log(error.code))`
+      const { code, stdout } = await runProgram(program, { env: { CEPH_CONF: testbed.cluster.conf } }).ended
+      expect([code, stdout]).to.deep.equal([0, 'ENOENT\n'])
     })
   })
 }
