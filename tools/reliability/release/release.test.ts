@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
+import { describeWithCeph, startCluster } from '../../ceph/index.js'
 import { copyRepository, nx, succeed } from '../repository-copy.js'
 import { buildPackages, publishedPackages, readManifest } from './build-packages.js'
 import { exportsOf, install, loadAll } from './install.js'
@@ -217,15 +218,30 @@ describe('a release', function () {
     })
 
     it('the first program of each README prints the documented output', async () => {
-      // @cephwire/internal has no users, and so no example.
+      // @cephwire/internal has no users, and so no example. The test cluster has no MDS for @cephwire/fs.
       const readmes = libraries
-        .filter(({ name }) => name !== '@cephwire/internal')
+        .filter(({ name }) => name !== '@cephwire/internal' && name !== '@cephwire/fs')
         .map(library => [join(library.directory, 'README.md'), library] as const)
       const client = libraries.find(({ name }) => name === '@cephwire/mon-client')!
       for (const [readme, library] of [...readmes, [join(copy, 'README.md'), client] as const]) {
         const { printed, said = printed } = await walk(readme, library, monitors, npmFlags)
         expect(printed, readme).to.equal(said).and.not.to.equal('')
       }
+    })
+
+    describeWithCeph('and a real file system', { programs: ['ceph-mon', 'ceph-osd', 'ceph-mds'] }, () => {
+      it('the first program in the README of @cephwire/fs prints the documented output', async () => {
+        const library = libraries.find(({ name }) => name === '@cephwire/fs')!
+        const cluster = await startCluster({ monitors: 1, osds: 1, mds: 1 })
+        try {
+          await cluster.createFileSystem('cephfs')
+          const target = { conf: cluster.conf, keyring: cluster.keyring, address: cluster.monHost }
+          const { printed } = await walk(join(library.directory, 'README.md'), library, target, npmFlags)
+          expect(printed).to.equal('hello world\ntoday.txt: 11 bytes\n')
+        } finally {
+          await cluster.stop()
+        }
+      })
     })
 
     it('connect() works in a separate realm, as under Jest', async () => {

@@ -59,7 +59,7 @@ export async function startMonitors({ folder }: Installed): Promise<Monitors> {
 export async function walk(
   readme: string,
   { folder, brought }: Installed,
-  { conf, keyring, address }: Monitors,
+  { conf, keyring, address }: Omit<Monitors, 'stop'>,
   npmFlags: readonly string[]
 ): Promise<{ readonly printed: string; readonly said: string | undefined }> {
   const { packages, program, prints } = firstSteps(readFileSync(readme, 'utf8'))
