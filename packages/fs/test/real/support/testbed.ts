@@ -1,6 +1,9 @@
 /*
   The cluster that all suites of a release share, and the clients that a test opens on it.
 */
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
 import { connect } from '@cephwire/fs'
 import { startCluster } from '@cephwire/tools/ceph'
 import { startLibcephfs } from './libcephfs.js'
@@ -30,6 +33,10 @@ const settings = {
   osd_op_queue: 'wpq',
   osd_snap_trim_sleep: '0.001'
 }
+
+/** Failed assertions about the head of a batch of getattr requests. */
+const BATCH_CRASH = /is_batch_head\(\)|T = MDRequestImpl\]: Assertion `px != 0'/
+const CRASH_DELAY_MS = 500
 
 export class Testbed {
   readonly release: Release
@@ -104,9 +111,24 @@ export class Testbed {
     return sessions.find(session => session.id === Number(id))
   }
 
-  /** Evicts a client of `first`, and blocklists it. */
+  /**
+   * Evicts a client of `first`, and blocklists it. An MDS of Reef or later can abort if it evicts a client whose getattr
+   * waits for a lock (https://tracker.ceph.com/issues/79951). After that crash, and no other, a standby takes over.
+   */
   async evict(id: number | bigint): Promise<void> {
-    await this.first.admin(0, 'session evict', { filters: [`id=${id}`] })
+    const daemon = await this.first.daemonOf(0)
+    try {
+      await this.first.admin(0, 'session evict', { filters: [`id=${id}`] })
+      if (this.release === 'pacific') return
+      // The crash can also follow the reply, when the lock is granted.
+      await setTimeout(CRASH_DELAY_MS)
+      await this.first.admin(0, 'status')
+    } catch (error) {
+      const output = await readFile(join(this.cluster.dir, 'log', `${daemon}.out`), 'utf8')
+      if (!BATCH_CRASH.test(output)) throw error
+      console.log(`${daemon} of ${this.release} has crashed in an eviction, and is replaced`)
+      await this.first.failOver(0)
+    }
   }
 }
 
