@@ -129,7 +129,8 @@ export function describeEdges(testbed: Testbed): void {
           `fs.mkdir('${dir}/.snap/s', 0o755)`,
           `fs.write(handles['${dir}'], b'L', 0)`,
           `fs.fsync(handles['${dir}'], 0)`,
-          `open('${marker}', 'w').close()`
+          // libcephfs may run in a chroot, where the cluster's directory has another path.
+          `open(os.path.dirname(sys.argv[1]) + '/flushed-${order}', 'w').close()`
         ]
         const other = libcephfs.call('evaluate', `[${steps.join(', ')}]`)
         blockUntil(marker)
