@@ -357,7 +357,7 @@ for (const release of releasesUnderTest()) {
           const runDoctor = (): Promise<Diagnosis> => diagnose(['-c', cluster.conf, '-n', 'client.old', '-k', keyring])
           const found = await runDoctor()
           expect(found.problems).to.deep.equal(['authentication: key-type'])
-          const rotate = problemOf(found, 'authentication').advice!.find(line => line.includes('rotate'))!
+          const rotate = problemOf(found, 'authentication').advice!.find(line => line.includes('ceph auth rotate'))!
           // Without -o the keyring is printed.
           writeFileSync(keyring, (await cluster.ceph(rotate.trim().split(' ').slice(1, -2))).stdout)
           expect((await runDoctor()).checks.filter(({ result }) => result === 'failed')).to.deep.equal([])
