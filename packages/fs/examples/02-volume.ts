@@ -1,6 +1,7 @@
 import { connect } from '@cephwire/fs'
 
-const { MON_HOST = '', USER_ID = '', USER_KEY = '', FS_NAME, VOLUME_PATH } = process.env
+// An empty root is an error, but an undefined one is the whole file system.
+const { MON_HOST = '', USER_ID = '', USER_KEY = '', FS_NAME, VOLUME_PATH = '' } = process.env
 
 const fs = await connect({
   monHost: MON_HOST,
@@ -9,6 +10,9 @@ const fs = await connect({
   fs: FS_NAME,
   root: VOLUME_PATH
 })
-await fs.writeFile('/hello.txt', 'from outside the pod')
-console.log(await fs.readdir('/'))
-await fs.close()
+try {
+  await fs.writeFile('/hello.txt', 'from outside the pod')
+  console.log(await fs.readdir('/'))
+} finally {
+  await fs.close()
+}

@@ -5,12 +5,14 @@ import { connect } from '@cephwire/fs'
 const fs = await connect()
 // Without this, ^C would leave the session behind.
 process.once('SIGINT', () => void fs.destroy())
+try {
+  await pipeline(fs.createReadStream('/notes/today.txt'), createGzip(), fs.createWriteStream('/notes/today.txt.gz'))
 
-await pipeline(fs.createReadStream('/notes/today.txt'), createGzip(), fs.createWriteStream('/notes/today.txt.gz'))
-
-let bytes = 0
-for await (const entry of await fs.opendir('/notes', { recursive: true })) {
-  if (entry.isFile()) bytes += entry.stats.size
+  let bytes = 0
+  for await (const entry of await fs.opendir('/notes', { recursive: true })) {
+    if (entry.isFile()) bytes += entry.stats.size
+  }
+  console.log(`${bytes} bytes`)
+} finally {
+  await fs.close()
 }
-console.log(`${bytes} bytes`)
-await fs.close()

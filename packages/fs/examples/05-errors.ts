@@ -1,14 +1,15 @@
 import { CephFsError, connect, stringifyJson } from '@cephwire/fs'
 
 const fs = await connect()
-await fs.setQuota('/notes', { maxBytes: 1_048_576 })
-console.log(stringifyJson(await fs.getQuota('/notes')))
-
 try {
+  await fs.setQuota('/notes', { maxBytes: 1_048_576 })
+  console.log(stringifyJson(await fs.getQuota('/notes')))
+
   await fs.writeFile('/notes/large', Buffer.alloc(2_000_000), { timeout: 5000 })
 } catch (error) {
   if (!(error instanceof CephFsError) || error.code !== 'EDQUOT') throw error
   console.log(error.message)
+  await fs.rm('/notes', { recursive: true })
+} finally {
+  await fs.close()
 }
-await fs.rm('/notes', { recursive: true })
-await fs.close()
