@@ -26,7 +26,7 @@ export interface Attributes {
   readonly size?: number | undefined
 }
 
-/** How the data of a file is striped over objects, and where the objects are. Sizes are in bytes. */
+/** Layout of a file: its striping, and the pool and namespace of its objects. Sizes are in bytes. */
 export interface FileLayout {
   /** Number of consecutive bytes in one object; a multiple of 64 KiB. */
   readonly stripeUnit: number

@@ -39,7 +39,7 @@ export class Walker {
     return this.#levels.length === 0
   }
 
-  /** Returns the next entry that is in memory. If there is none, the walk is done or needs `fetch()`. */
+  /** Returns the next buffered entry, or undefined if the walk is complete or needs `fetch()`. */
   next(): { readonly dirent: Dirent<string | Buffer>; readonly relativePath: string } | undefined {
     for (let level; (level = this.#levels.at(-1)) !== undefined; this.#levels.pop()) {
       const entry = level.page.pop()

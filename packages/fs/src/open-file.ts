@@ -27,7 +27,7 @@ import type { Call, Waiter } from './call.js'
 import type { ErrorFactory, TimeoutCause } from './errors.js'
 import type { ReclaimedCap, Session } from './session.js'
 
-/** What a handle may do with a file. */
+/** Access mode of a file handle. */
 export interface Access {
   readonly reads: boolean
   readonly writes: boolean

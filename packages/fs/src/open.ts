@@ -32,7 +32,7 @@ class Opening {
     this.#access = { reads: mode !== O_WRONLY, writes: mode !== O_RDONLY }
   }
 
-  /** Opens a file that must exist. Without links on the way this takes one request. */
+  /** Opens a file that must exist. A path without symbolic links takes one request. */
   async existing(path: string): Promise<FileIo> {
     const { resolver } = this.#client
     const direct = resolver.direct(path)

@@ -99,7 +99,7 @@ export class Resolver {
     for (let links = 0; ;) {
       let found: Resolved | undefined
       if (triesAll && todo.length > 1 && todo.every(isPlain)) {
-        // ENOTDIR may mean that a link is on the way.
+        // ENOTDIR may mean that a path component is a symbolic link.
         found = await ignoreCodes(this.lookUp(call, [...done, ...todo], mask), 'ENOTDIR')
         if (found !== undefined) todo = []
       }

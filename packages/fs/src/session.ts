@@ -39,7 +39,7 @@ export type ConnectToMds = (
  */
 export type SessionMode = 'open' | 'reconnect' | 'recover'
 
-/** How a session has ended. */
+/** Outcome of an ended MDS session. */
 export interface SessionEnd {
   /** Whether the rank may still have the session. */
   readonly isLeftOpen: boolean
