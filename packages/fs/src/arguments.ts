@@ -20,6 +20,8 @@ export type Mode = number | string
 export type OpenFlags = number | string
 /** A Date, seconds since 1970 as a number or a numeric string, or nanoseconds since 1970 as a bigint. */
 export type TimeLike = Date | number | string | bigint
+/** Offset in a file. Null and -1 stand for the current position of the handle, which the call then advances. */
+export type Position = number | bigint | null
 /** Encoding of the names that a call returns. */
 export type NameEncoding = BufferEncoding | 'buffer' | null
 
@@ -106,6 +108,10 @@ export function parsePosition(position: unknown): number | undefined {
   return value === -1 ? undefined : parseInteger(value, 'position')
 }
 
+/** Returns the length of a truncation. As in Node, a negative length counts as 0. */
+export const parseLength = (length: unknown): number =>
+  Math.max(0, parseInteger(length, 'len', -Number.MAX_SAFE_INTEGER))
+
 /** Returns the permission bits of a mode. */
 export function parseMode(mode: unknown, fallback?: number): number {
   if (typeof mode === 'string' && !/^[0-7]+$/.test(mode)) throw invalidValue('mode', 'an integer or an octal string')
@@ -114,10 +120,15 @@ export function parseMode(mode: unknown, fallback?: number): number {
 }
 
 /** Returns a uid or a gid; undefined for -1, which leaves it unchanged. */
-export function parseId(id: unknown, name: string): number | undefined {
+function parseId(id: unknown, name: string): number | undefined {
   const value = parseInteger(id, name, -1, MAX_ID)
   return value === -1 || value === MAX_ID ? undefined : value
 }
+
+export const parseOwner = (uid: unknown, gid: unknown): Record<'uid' | 'gid', number | undefined> => ({
+  uid: parseId(uid, 'uid'),
+  gid: parseId(gid, 'gid')
+})
 
 /** Converts the flags of `open()` to `O_*` bits. */
 export function parseFlags(flags: unknown, fallback: string): number {
@@ -142,6 +153,11 @@ export function parseTime(time: unknown, name: string): Utime {
   return { sec: Number(nanos / 1_000_000_000n), nsec: Number(nanos % 1_000_000_000n) }
 }
 
+export const parseTimes = (atime: unknown, mtime: unknown): Record<'atime' | 'mtime', Utime> => ({
+  atime: parseTime(atime, 'atime'),
+  mtime: parseTime(mtime, 'mtime')
+})
+
 function nanosOf(time: unknown, name: string): bigint {
   if (typeof time === 'bigint') return time
   if (isDate(time) && !Number.isNaN(time.getTime())) return BigInt(time.getTime()) * 1_000_000n
@@ -157,6 +173,22 @@ export function parseData(data: unknown, encoding: BufferEncoding | null | undef
   if (typeof data === 'string') return Buffer.from(data, encoding ?? 'utf8')
   if (!isBytes(data)) throw invalidType(name, 'of type string or an instance of Buffer, TypedArray, or DataView')
   return toBytes(data as BytesLike)
+}
+
+/** Returns the part of a buffer that a read or write refers to. */
+export function parseBuffer(
+  buffer: unknown,
+  { offset, length }: { readonly offset?: unknown; readonly length?: unknown }
+): Uint8Array {
+  if (!ArrayBuffer.isView(buffer)) throw invalidType('buffer', 'an instance of Buffer, TypedArray, or DataView')
+  const bytes = toBytes(buffer)
+  const start = parseInteger(offset ?? 0, 'offset', 0, bytes.length)
+  return bytes.subarray(start, start + parseInteger(length ?? bytes.length - start, 'length', 0, bytes.length - start))
+}
+
+export function parseBuffers(buffers: unknown): Uint8Array[] {
+  if (!Array.isArray(buffers)) throw invalidType('buffers', 'an array of Buffers, TypedArrays, or DataViews')
+  return buffers.map(buffer => parseBuffer(buffer, {}))
 }
 
 const isBytes = (data: unknown): boolean =>

@@ -27,8 +27,8 @@ import type { DecodedMdsMessage } from '@cephwire/messages/mds'
 import type { Pool, Rados } from '@cephwire/rados'
 import type { CallOptions } from './call.js'
 import type { CallRef, ErrorFactory } from './errors.js'
-import type { Identity } from './mds-client.js'
-import type { Access } from './open-file.js'
+import type { Access } from './held-cap.js'
+import type { Identity } from './request.js'
 import type { ConnectToMds, Session, SessionEnd } from './session.js'
 
 export interface ClientInit {

@@ -12,7 +12,7 @@ import { namesOf } from './resolver.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { MonClient, WatchIterator } from '@cephwire/mon-client'
 import type { Rados, RadosOptions } from '@cephwire/rados'
-import type { Identity } from './mds-client.js'
+import type { Identity } from './request.js'
 
 /** Options of `connect()`, which extend the options of rados and mon-client. */
 export interface CephFsOptions extends RadosOptions {

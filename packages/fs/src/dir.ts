@@ -1,14 +1,16 @@
+/*
+  readdir(), opendir() and Dir
+*/
 import { Errno } from '@cephwire/codec'
 import { encodeName } from './arguments.js'
 import { isDirectory } from './constants.js'
 import { CephFsError, withNodeCode } from './errors.js'
 import { Listing } from './listing.js'
-import { childOf } from './resolver.js'
+import { childOf, joinPath } from './resolver.js'
 import { Dirent } from './stats.js'
-import { joinPath } from './trees.js'
 import type { Call } from './call.js'
 import type { Client } from './client.js'
-import type { OpendirOptions } from './options.js'
+import type { OpendirOptions, ReaddirOptions } from './options.js'
 import type { Entry } from './reply.js'
 import type { Target } from './resolver.js'
 
@@ -24,7 +26,7 @@ interface Level {
 }
 
 /** Walks a directory, or a tree depth first, with one page in memory for each level. */
-export class Walker {
+class Walker {
   readonly #client: Client
   readonly #options: OpendirOptions
   readonly #levels: Level[] = []
@@ -122,4 +124,34 @@ export class Dir<Name extends string | Buffer = string> implements AsyncIterable
   [Symbol.asyncDispose](): Promise<void> {
     return this.close()
   }
+}
+
+async function resolveDirectory({ resolver }: Client, call: Call, path: string): Promise<Target> {
+  const target = await resolver.resolve(call, path)
+  if (!isDirectory(target.inode)) throw call.error('ENOTDIR')
+  return target
+}
+
+export async function opendir(
+  client: Client,
+  call: Call,
+  path: string,
+  options: OpendirOptions
+): Promise<Dir<string | Buffer>> {
+  return new Dir(client, await resolveDirectory(client, call, path), path, options)
+}
+
+/** Returns all names or Dirents of a directory, sorted by their relative paths. */
+export async function readdir(client: Client, call: Call, path: string, options: ReaddirOptions): Promise<unknown[]> {
+  const walker = new Walker(client, await resolveDirectory(client, call, path), path, options)
+  const found: (readonly [relativePath: string, result: unknown])[] = []
+  while (!walker.isDone) {
+    await walker.fetch(call)
+    for (let next; (next = walker.next()) !== undefined;) {
+      const { dirent, relativePath } = next
+      const result = options.withFileTypes === true ? dirent : encodeName(relativePath, options.encoding)
+      found.push([relativePath, result])
+    }
+  }
+  return found.sort(([a], [b]) => (a < b ? -1 : 1)).map(([, result]) => result)
 }

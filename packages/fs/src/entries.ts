@@ -1,6 +1,7 @@
 /*
   Changes of directory entries. Where the MDS and Linux differ in their errors, these functions give those of Linux.
 */
+import { randomInt } from 'node:crypto'
 import { encode, encodeByteString } from '@cephwire/codec'
 import { MdsOp, mkdirArgs, snapPayloadCodec } from '@cephwire/messages/mds'
 import { checkWritable } from './attributes.js'
@@ -15,6 +16,9 @@ import type { Parent, Resolved, Target } from './resolver.js'
 
 /** Maximum size of the target of a link, as on Linux. */
 const MAX_TARGET_BYTES = 4095
+const TEMP_LETTERS = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789'
+/** Number of names that `mkdtemp()` tries. */
+const MAX_TEMP_ATTEMPTS = 100
 
 export const isEncrypted = ({ fscrypt, fscryptAuth }: InodeStat): boolean => fscrypt || fscryptAuth.length > 0
 
@@ -99,6 +103,19 @@ export async function mkdirRecursive(
   const found = await (isAncestor ? ignoreCodes(existing, 'ENOENT') : existing)
   if (found === undefined || !isDirectory(found.inode)) throw call.error(isAncestor ? 'ENOTDIR' : 'EEXIST')
   return first
+}
+
+/** Creates a directory whose path is `prefix` and six random characters. Returns that path. */
+export async function mkdtemp(client: Client, call: Call, prefix: string): Promise<string> {
+  for (let attempt = 1; ; attempt++) {
+    const path = prefix + Array.from({ length: 6 }, () => TEMP_LETTERS[randomInt(TEMP_LETTERS.length)]).join('')
+    try {
+      await mkdir(client, call, path, 0o700)
+      return path
+    } catch (error) {
+      if (!hasCode(error, 'EEXIST') || attempt === MAX_TEMP_ATTEMPTS) throw error
+    }
+  }
 }
 
 /** Creates or removes a snapshot of a directory, which is given as itself or as its `.snap`. */

@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events'
 import { createInterface } from 'node:readline'
 import { finished } from 'node:stream/promises'
-import { Errno, toBytes } from '@cephwire/codec'
+import { Errno } from '@cephwire/codec'
 import { fromBytes } from '@cephwire/internal'
 import * as args from './arguments.js'
 import { changeXattr, getXattr, listXattrs, xattrMask } from './attributes.js'
@@ -13,7 +13,7 @@ import type { Interface } from 'node:readline'
 import type { ReadableStream } from 'node:stream/web'
 import type { BytesLike } from '@cephwire/codec'
 import type { DataExtent } from '@cephwire/rados'
-import type { FileData, Mode, TimeLike } from './arguments.js'
+import type { FileData, Mode, Position, TimeLike } from './arguments.js'
 import type { Call, CallOptions } from './call.js'
 import type { Client } from './client.js'
 import type { FileIo } from './file-io.js'
@@ -24,54 +24,18 @@ import type {
   HandleWriteStreamOptions,
   RangeOptions,
   StatOptions,
+  TransferOptions,
   WebStreamOptions,
   WriteDataOptions
 } from './options.js'
 import type { BigIntStats, Stats } from './stats.js'
 import type { StreamSource } from './streams.js'
 
-/** Offset in a file. Null and -1 stand for the current position of the handle, which the call then advances. */
-export type Position = number | bigint | null
-
-/** Options of `FileHandle#read()` and `FileHandle#write()`. */
-export interface TransferOptions extends CallOptions {
-  /** Offset in the buffer. Default: 0. */
-  readonly offset?: number | null | undefined
-  /** Number of bytes. Default: the rest of the buffer. */
-  readonly length?: number | null | undefined
-  /** Default: the current position. */
-  readonly position?: Position | undefined
-}
-
 type AsBuffer = (EncodingOptions & { readonly encoding?: null | undefined }) | null
 type AsString = (EncodingOptions & { readonly encoding: BufferEncoding }) | BufferEncoding
 
-const transferKinds = { offset: 'any', length: 'any', position: 'any', ...args.callKinds } as const
 /** Size of the buffer that `read()` allocates if it gets none, as in Node. */
 const DEFAULT_READ_BYTES = 16_384
-
-/** Returns the part of a buffer that a read or write refers to. */
-function partOf(buffer: unknown, { offset, length }: TransferOptions): Uint8Array {
-  if (!ArrayBuffer.isView(buffer)) throw args.invalidType('buffer', 'an instance of Buffer, TypedArray, or DataView')
-  const bytes = toBytes(buffer)
-  const start = args.parseInteger(offset ?? 0, 'offset', 0, bytes.length)
-  return bytes.subarray(
-    start,
-    start + args.parseInteger(length ?? bytes.length - start, 'length', 0, bytes.length - start)
-  )
-}
-
-function viewsOf(buffers: unknown): Uint8Array[] {
-  if (!Array.isArray(buffers)) throw args.invalidType('buffers', 'an array of Buffers, TypedArrays, or DataViews')
-  return buffers.map(buffer => partOf(buffer, {}))
-}
-
-/** Returns the options of a read or write, which are given as an object or as three arguments. */
-function transferOptions([offset, length, position, options]: readonly unknown[], method: string): TransferOptions {
-  if (typeof offset === 'object' && offset !== null) return args.parseOptions(offset, transferKinds, method)
-  const { signal, timeout } = args.parseOptions(options as CallOptions | undefined, args.callKinds, method)
-  return { offset, length, position, signal, timeout } as TransferOptions
-}
 
 /**
  * An open file, as Node's `FileHandle`. Nothing is buffered: each read and write goes to the OSDs, and a write that has
@@ -117,10 +81,10 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   ): Promise<{ bytesRead: number; buffer: T }>
   async read(first?: object, ...rest: unknown[]): Promise<{ bytesRead: number; buffer: unknown }> {
     const options: TransferOptions & { buffer?: unknown } = ArrayBuffer.isView(first)
-      ? { ...transferOptions(rest, 'handle.read'), buffer: first }
-      : args.parseOptions(first, { buffer: 'any', ...transferKinds }, 'handle.read')
+      ? { ...kinds.parseTransferOptions(rest, 'handle.read'), buffer: first }
+      : args.parseOptions(first, { buffer: 'any', ...kinds.transferKinds }, 'handle.read')
     const { buffer = Buffer.alloc(DEFAULT_READ_BYTES) } = options
-    const into = partOf(buffer, options)
+    const into = args.parseBuffer(buffer, options)
     return { bytesRead: await this.#read('read', into, args.parsePosition(options.position), options), buffer }
   }
 
@@ -130,7 +94,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
     position?: Position,
     options?: CallOptions
   ): Promise<{ bytesRead: number; buffers: T }> {
-    const views = viewsOf(buffers)
+    const views = args.parseBuffers(buffers)
     const checked = args.parseOptions(options, args.callKinds, 'handle.readv')
     const all = Buffer.allocUnsafe(views.reduce((sum, { length }) => sum + length, 0))
     const bytesRead = await this.#read('readv', all, args.parsePosition(position), checked)
@@ -193,8 +157,10 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   ): Promise<{ bytesWritten: number; buffer: string }>
   async write(buffer: unknown, ...rest: unknown[]): Promise<{ bytesWritten: number; buffer: unknown }> {
     const isText = typeof buffer === 'string'
-    const options = transferOptions(isText ? [0, undefined, rest[0], rest[2]] : rest, 'handle.write')
-    const data = isText ? args.parseData(buffer, rest[1] as BufferEncoding | undefined) : partOf(buffer, options)
+    const options = kinds.parseTransferOptions(isText ? [0, undefined, rest[0], rest[2]] : rest, 'handle.write')
+    const data = isText
+      ? args.parseData(buffer, rest[1] as BufferEncoding | undefined)
+      : args.parseBuffer(buffer, options)
     await this.#write('write', data, args.parsePosition(options.position), options)
     return { bytesWritten: data.length, buffer }
   }
@@ -205,7 +171,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
     position?: Position,
     options?: CallOptions
   ): Promise<{ bytesWritten: number; buffers: T }> {
-    const data = Buffer.concat(viewsOf(buffers))
+    const data = Buffer.concat(args.parseBuffers(buffers))
     const checked = args.parseOptions(options, args.callKinds, 'handle.writev')
     await this.#write('writev', data, args.parsePosition(position), checked)
     return { bytesWritten: data.length, buffers }
@@ -251,7 +217,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
 
   /** Shortens the file, or extends it with zeros. Implements `ceph_ftruncate()`. */
   async truncate(length = 0, options?: CallOptions): Promise<void> {
-    const size = Math.max(0, args.parseInteger(length, 'len', -Number.MAX_SAFE_INTEGER))
+    const size = args.parseLength(length)
     return this.#change('truncate', 'ftruncate', options, call => this.#io.truncate(call, size))
   }
 
@@ -263,13 +229,13 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
 
   /** Sets owner and group; -1 leaves one unchanged. Implements `ceph_fchown()`. */
   async chown(uid: number, gid: number, options?: CallOptions): Promise<void> {
-    const attributes = { uid: args.parseId(uid, 'uid'), gid: args.parseId(gid, 'gid') }
+    const attributes = args.parseOwner(uid, gid)
     return this.#change('chown', 'fchown', options, call => this.#io.setAttributes(call, attributes))
   }
 
   /** Sets the times of the last access and modification. Implements `ceph_futimens()`. */
   async utimes(atime: TimeLike, mtime: TimeLike, options?: CallOptions): Promise<void> {
-    const attributes = { atime: args.parseTime(atime, 'atime'), mtime: args.parseTime(mtime, 'mtime') }
+    const attributes = args.parseTimes(atime, mtime)
     return this.#change('utimes', 'futime', options, call => this.#io.setAttributes(call, attributes))
   }
 

@@ -1,15 +1,14 @@
 /*
   The methods of node:fs/promises. Each validates its arguments, and runs one call.
 */
-import { randomInt } from 'node:crypto'
 import { Errno } from '@cephwire/codec'
 import { fromBytes } from '@cephwire/internal'
 import * as args from './arguments.js'
 import { setAttributes } from './attributes.js'
 import { constants, isDirectory, isSymlink } from './constants.js'
-import { Dir, Walker } from './dir.js'
+import { opendir, readdir } from './dir.js'
 import * as entries from './entries.js'
-import { CephFsError, hasCode } from './errors.js'
+import { CephFsError } from './errors.js'
 import { FileHandle } from './file-handle.js'
 import { openFile } from './open.js'
 import * as kinds from './options.js'
@@ -22,8 +21,8 @@ import type { FileData, Kinds, Mode, NameEncoding, OpenFlags, PathLike, TimeLike
 import type { Attributes } from './attributes.js'
 import type { Call, CallOptions } from './call.js'
 import type { Client } from './client.js'
+import type { Dir } from './dir.js'
 import type * as Options from './options.js'
-import type { Resolved } from './resolver.js'
 import type { StatsFs } from './statfs.js'
 import type { BigIntStats, Dirent, Stats } from './stats.js'
 
@@ -35,10 +34,6 @@ type AsNumbers = Options.StatOptions & { readonly bigint?: false | undefined }
 type AsBigInts = Options.StatOptions & { readonly bigint: true }
 type Names = Options.ReaddirOptions & { readonly withFileTypes?: false | undefined }
 type Dirents = Options.ReaddirOptions & { readonly withFileTypes: true }
-
-const TEMP_LETTERS = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789'
-/** Number of names that `mkdtemp()` tries. */
-const MAX_TEMP_ATTEMPTS = 100
 
 /** Binds the methods of a prototype to an object, since libraries call the functions of an `fs` without it. */
 export function bindMethods(target: object, prototype: object): void {
@@ -147,9 +142,7 @@ export class FsPromises {
   opendir(path: PathLike, options: AsBytes<Options.OpendirOptions>): Promise<Dir<Buffer>>
   async opendir(path: PathLike, options?: Options.OpendirOptions | NameEncoding): Promise<Dir<string | Buffer>> {
     const checked = this.#parseNames<Options.OpendirOptions>('opendir', options, kinds.opendirKinds)
-    return this.#run('opendir', 'opendir', path, checked, async (call, path) => {
-      return new Dir(this.#client, await this.#directory(call, path), path, checked)
-    })
+    return this.#run('opendir', 'opendir', path, checked, (call, path) => opendir(this.#client, call, path, checked))
   }
 
   /** Returns the entries of a directory, sorted by name as in Node. `.snap` is not listed. */
@@ -159,19 +152,7 @@ export class FsPromises {
   readdir(path: PathLike, options: Dirents): Promise<Dirent[]>
   async readdir(path: PathLike, options?: Options.ReaddirOptions | NameEncoding): Promise<unknown[]> {
     const checked = this.#parseNames<Options.ReaddirOptions>('readdir', options, kinds.readdirKinds)
-    return this.#run('readdir', 'scandir', path, checked, async (call, path) => {
-      const walker = new Walker(this.#client, await this.#directory(call, path), path, checked)
-      const found: (readonly [relativePath: string, result: unknown])[] = []
-      while (!walker.isDone) {
-        await walker.fetch(call)
-        for (let next; (next = walker.next()) !== undefined;) {
-          const { dirent, relativePath } = next
-          const result = checked.withFileTypes === true ? dirent : args.encodeName(relativePath, checked.encoding)
-          found.push([relativePath, result])
-        }
-      }
-      return found.sort(([a], [b]) => (a < b ? -1 : 1)).map(([, result]) => result)
-    })
+    return this.#run('readdir', 'scandir', path, checked, (call, path) => readdir(this.#client, call, path, checked))
   }
 
   /** Returns the attributes of a file, and follows a link. Implements `ceph_statx()`. */
@@ -244,17 +225,9 @@ export class FsPromises {
   async mkdtemp(prefix: PathLike, options?: Options.NameOptions | NameEncoding): Promise<string | Buffer> {
     const checked = this.#parseNames<Options.NameOptions>('mkdtemp', options, kinds.nameKinds)
     const start = args.parsePath(prefix, 'prefix')
-    return this.#run('mkdtemp', 'mkdtemp', `${start}XXXXXX`, checked, async call => {
-      for (let attempt = 1; ; attempt++) {
-        const path = start + Array.from({ length: 6 }, () => TEMP_LETTERS[randomInt(TEMP_LETTERS.length)]).join('')
-        try {
-          await entries.mkdir(this.#client, call, path, 0o700)
-          return args.encodeName(path, checked.encoding)
-        } catch (error) {
-          if (!hasCode(error, 'EEXIST') || attempt === MAX_TEMP_ATTEMPTS) throw error
-        }
-      }
-    })
+    return this.#run('mkdtemp', 'mkdtemp', `${start}XXXXXX`, checked, async call =>
+      args.encodeName(await entries.mkdtemp(this.#client, call, start), checked.encoding)
+    )
   }
 
   /** Removes an empty directory; in `.snap`, a snapshot. Implements `ceph_rmdir()`. */
@@ -338,7 +311,7 @@ export class FsPromises {
 
   /** Shortens a file, or extends it with zeros. Implements `ceph_truncate()`. */
   async truncate(path: PathLike, length = 0, options?: CallOptions): Promise<void> {
-    const size = Math.max(0, args.parseInteger(length, 'len', -Number.MAX_SAFE_INTEGER))
+    const size = args.parseLength(length)
     return this.#run('truncate', 'open', path, this.#parse('truncate', options), async (call, path) => {
       const io = await openFile(this.#client, call, path, constants.O_WRONLY)
       await io.use(call, () => io.truncate(call.step('ftruncate', path), size))
@@ -357,22 +330,22 @@ export class FsPromises {
 
   /** Sets owner and group; -1 leaves one unchanged. Implements `ceph_chown()`. */
   async chown(path: PathLike, uid: number, gid: number, options?: CallOptions): Promise<void> {
-    return this.#setAttributes('chown', 'chown', path, ownerOf(uid, gid), options)
+    return this.#setAttributes('chown', 'chown', path, args.parseOwner(uid, gid), options)
   }
 
   /** Does the same as `chown()`, without following a link. Implements `ceph_lchown()`. */
   async lchown(path: PathLike, uid: number, gid: number, options?: CallOptions): Promise<void> {
-    return this.#setAttributes('lchown', 'lchown', path, ownerOf(uid, gid), options)
+    return this.#setAttributes('lchown', 'lchown', path, args.parseOwner(uid, gid), options)
   }
 
   /** Sets the times of the last access and modification. Implements `ceph_utimes()`. */
   async utimes(path: PathLike, atime: TimeLike, mtime: TimeLike, options?: CallOptions): Promise<void> {
-    return this.#setAttributes('utimes', 'utime', path, timesOf(atime, mtime), options)
+    return this.#setAttributes('utimes', 'utime', path, args.parseTimes(atime, mtime), options)
   }
 
   /** Does the same as `utimes()`, without following a link. Implements `ceph_lutimes()`. */
   async lutimes(path: PathLike, atime: TimeLike, mtime: TimeLike, options?: CallOptions): Promise<void> {
-    return this.#setAttributes('lutimes', 'lutime', path, timesOf(atime, mtime), options)
+    return this.#setAttributes('lutimes', 'lutime', path, args.parseTimes(atime, mtime), options)
   }
 
   #setAttributes(
@@ -437,12 +410,6 @@ export class FsPromises {
     return checked
   }
 
-  async #directory(call: Call, path: string): Promise<Resolved> {
-    const target = await this.#client.resolver.resolve(call, path)
-    if (!isDirectory(target.inode)) throw call.error('ENOTDIR')
-    return target
-  }
-
   #run<T>(
     operation: string,
     syscall: string,
@@ -472,14 +439,4 @@ const forHandle = ({ encoding, signal, timeout }: Options.EncodingOptions): Opti
   encoding,
   signal,
   timeout
-})
-
-const ownerOf = (uid: number, gid: number): Attributes => ({
-  uid: args.parseId(uid, 'uid'),
-  gid: args.parseId(gid, 'gid')
-})
-
-const timesOf = (atime: TimeLike, mtime: TimeLike): Attributes => ({
-  atime: args.parseTime(atime, 'atime'),
-  mtime: args.parseTime(mtime, 'mtime')
 })

@@ -5,14 +5,13 @@ export { CephFs } from './cephfs.js'
 export type { Quota, Snapshot, Usage } from './cephfs.js'
 export { FsPromises } from './fs-promises.js'
 export { FileHandle } from './file-handle.js'
-export type { Position, TransferOptions } from './file-handle.js'
 export { Dir } from './dir.js'
 export { BigIntStats, Dirent, Stats } from './stats.js'
 export type { FileType, StatsBase } from './stats.js'
 export type { StatsFs } from './statfs.js'
 export { ReadStream, WriteStream } from './streams.js'
 export { constants } from './constants.js'
-export type { FileData, Mode, NameEncoding, OpenFlags, PathLike, TimeLike } from './arguments.js'
+export type { FileData, Mode, NameEncoding, OpenFlags, PathLike, Position, TimeLike } from './arguments.js'
 export type { FileLayout } from './attributes.js'
 export type { CallOptions } from './call.js'
 export type {
@@ -35,6 +34,7 @@ export type {
   SetXattrOptions,
   StatOptions,
   StreamOptions,
+  TransferOptions,
   WebStreamOptions,
   WriteDataOptions,
   WriteFileOptions,

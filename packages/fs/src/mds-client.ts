@@ -8,43 +8,18 @@
 */
 import { CodecError, encode, Errno, utimeFromMillis } from '@cephwire/codec'
 import { setTimer } from '@cephwire/internal'
-import { encodeMessage } from '@cephwire/messages'
 import * as wire from '@cephwire/messages/mds'
 import { CephFsError, hasCode } from './errors.js'
 import { decodeReply } from './reply.js'
-import type { Utime } from '@cephwire/codec'
+import { encodeRequest, explainRefusal, isChange, isOpenChange, isReplaced, MAX_ATTEMPTS, NO_PATH } from './request.js'
 import type { Clock } from '@cephwire/internal'
-import type { Filepath, InodeStat, MClientReply, MClientRequestForward } from '@cephwire/messages/mds'
+import type { InodeStat, MClientReply, MClientRequestForward } from '@cephwire/messages/mds'
 import type { Call, Waiter } from './call.js'
 import type { ErrorFactory, TimeoutCause } from './errors.js'
 import type { Ranks } from './ranks.js'
 import type { Reply } from './reply.js'
+import type { Answer, Identity, Request, RequestSpec } from './request.js'
 import type { Session } from './session.js'
-
-/** The user on whose behalf requests are made. */
-export interface Identity {
-  readonly uid: number
-  readonly gid: number
-  readonly groups: readonly number[]
-}
-
-/** Parameters of a request. */
-export interface RequestSpec {
-  readonly op: number
-  readonly path: Filepath
-  readonly path2?: Filepath | undefined
-  /** Encoded arguments of the op. */
-  readonly args?: Uint8Array | undefined
-  readonly data?: Uint8Array | undefined
-  /** Rank to ask first. Default: the rank that was last in charge of the inode, or else the root's rank. */
-  readonly rank?: number | undefined
-  /** Called with the inode of each reply before its cap is handled, so that an open file can keep the cap. */
-  readonly claim?: ((inode: InodeStat) => void) | undefined
-  /** Whether the MDS may execute the change again after a lost reply, instead of looking up its outcome. */
-  readonly isIdempotent?: boolean | undefined
-  /** Requests with the same key that are made in one turn of the event loop share one message. */
-  readonly batchKey?: string | undefined
-}
 
 /** The owner of the requests. */
 export interface MdsClientHost {
@@ -55,45 +30,7 @@ export interface MdsClientHost {
   takeCaps(session: Session, reply: Reply, isOpen: boolean): Reply
 }
 
-/** A request without a final reply: `MetaRequest` of libcephfs. */
-interface Request {
-  readonly tid: bigint
-  readonly spec: RequestSpec
-  readonly stamp: Utime
-  /** Calls that wait for the reply. The set is empty once all of them have given up. */
-  readonly waiters: Map<Waiter<Answer>, Call>
-  rank: number
-  /** Session in which the request is in flight; undefined while it waits for one. */
-  session: Session | undefined
-  attempts: number
-  forwards: number
-  reply: Reply | undefined
-  /** Whether the MDS has executed the change, and has not written it to the journal yet. */
-  isUnsafe: boolean
-  /** Answered requests that have seen the inode of this unsafe change, and resolve with it. */
-  dependents: Request[]
-}
-
-interface Answer extends Reply {
-  /** Rank that has answered. */
-  readonly rank: number
-}
-
 const { MdsOp } = wire
-const NO_PATH: Filepath = { ino: 0n, path: '' }
-/** Ops that change a directory entry. */
-const ENTRY_OPS: ReadonlySet<number> = new Set([
-  MdsOp.Create,
-  MdsOp.Mkdir,
-  MdsOp.Symlink,
-  MdsOp.Link,
-  MdsOp.Rename,
-  MdsOp.Unlink,
-  MdsOp.Rmdir
-])
-const NO_BYTES = new Uint8Array(0)
-/** The counters of retries and forwards have 8 bits. */
-const MAX_ATTEMPTS = 255
 /** Maximum number of requests in flight. Further requests wait in the order of their calls. */
 const MAX_REQUESTS = 1024
 /** Total size of the values of the requests in flight from which further requests wait. A connection holds 64 MiB. */
@@ -103,32 +40,9 @@ const MAX_RANK_HINTS = 4096
 /** Time after which a request is assumed to wait for a journal entry that no client has asked the MDS to write. */
 const STALL_MS = 200
 
-/** Returns the probable cause of a refusal, since the MDS sends only an errno. */
-function explainRefusal({ op, path2 }: Request['spec'], errno: number): string | undefined {
-  if (errno === Errno.EPERM && ENTRY_OPS.has(op))
-    return 'operation not permitted (the directory may be one that ignores case)'
-  if (errno !== Errno.EACCES) return undefined
-  if (op === MdsOp.Mksnap || op === MdsOp.Rmsnap)
-    return 'permission denied (snapshots need a key with the MDS caps rws; in a subvolume, use ceph fs subvolume snapshot)'
-  if (op === MdsOp.Setxattr && /^ceph\.(quota|(dir|file)\.layout)/.test(path2?.path ?? ''))
-    return 'permission denied (quotas and layouts need a key with the MDS caps rwp)'
-  return undefined
-}
-
 /** The last tid. An MDS remembers tids by global id, which a later client on the same MonClient shares. */
 let lastTid = 0n
 export const nextTid = (): bigint => ++lastTid
-
-const isChange = ({ spec }: Request): boolean => (spec.op & wire.MDS_OP_WRITE) !== 0
-
-/**
- * Returns whether a repeated exclusive Create was answered with a file that it has not created. The MDS opens whatever has
- * the name by then. A new file gets the stamp of its request as its birth time, which every release reports.
- */
-function isReplaced({ spec, attempts, stamp }: Request, { btime }: InodeStat): boolean {
-  if (spec.op !== MdsOp.Create || spec.isIdempotent === true || attempts === 1) return false
-  return btime.sec !== stamp.sec || btime.nsec !== stamp.nsec
-}
 
 /** Sends requests to the ranks, and follows forwards and failovers. */
 export class MdsClient {
@@ -231,33 +145,19 @@ export class MdsClient {
   /** Sends a request if its rank is ready. Otherwise `resume()` tries again. */
   #send(request: Request): void {
     const { ranks, identity } = this.#host
-    const { tid, spec, attempts, forwards } = request
     request.rank = ranks.existing(request.rank)
     const session = ranks.sessionOf(request.rank)
-    if (session === undefined || (session.mode === 'recover' && !this.#isOpenChange(request))) return
-    const message = encodeMessage(wire.clientRequest, {
-      oldestClientTid: this.#oldestChange(tid),
-      mdsmapEpoch: ranks.map.epoch,
-      flags: 0,
-      numRetry: spec.isIdempotent === true ? 0 : Math.min(attempts, MAX_ATTEMPTS),
-      numFwd: forwards,
-      op: spec.op,
-      callerUid: identity.uid,
-      callerGid: identity.gid,
-      args: spec.args ?? NO_BYTES,
-      path: spec.path,
-      path2: spec.path2 ?? NO_PATH,
-      stamp: request.stamp,
-      gidList: identity.groups.map(BigInt)
-    })
+    if (session === undefined || (session.mode === 'recover' && !isOpenChange(request))) return
+    const oldestClientTid = this.#oldestChange(request.tid)
+    const message = encodeRequest(request, identity, { oldestClientTid, mdsmapEpoch: ranks.map.epoch })
     if (isChange(request)) {
       // The MDS would first have to revoke the caps that are about to be released.
       session.sendReleases()
-      if (attempts === 0) for (const call of request.waiters.values()) call.countChange(1)
+      if (request.attempts === 0) for (const call of request.waiters.values()) call.countChange(1)
     }
     request.attempts++
     request.session = session
-    session.send({ ...message, tid, data: spec.data ?? NO_BYTES })
+    session.send(message)
   }
 
   /** Returns the tid from which on the MDS must remember the outcome of changes. Changes are in the order of their tids. */
@@ -406,21 +306,16 @@ export class MdsClient {
   }
 
   hasOpenChanges(rank: number): boolean {
-    return [...this.#requests.values()].some(request => request.rank === rank && this.#isOpenChange(request))
+    return [...this.#requests.values()].some(request => request.rank === rank && isOpenChange(request))
   }
 
   /** Fails the changes that were sent to a rank. In a new session the MDS could execute them a second time. */
   abandonChanges(rank: number): void {
     const reason = 'messages of the MDS were lost, and the outcome of the change is unknown'
     for (const request of [...this.#requests.values()]) {
-      if (request.rank !== rank || !this.#isOpenChange(request)) continue
+      if (request.rank !== rank || !isOpenChange(request)) continue
       this.#fail(request, call => new CephFsError(Errno.ECONNRESET, call, { reason }))
     }
-  }
-
-  /** Returns whether a change has been sent more often than it has been forwarded, so that its rank may have executed it. */
-  #isOpenChange(request: Request): boolean {
-    return isChange(request) && request.attempts > request.forwards
   }
 
   /** Drops all requests. Their calls have been stopped. */

@@ -1,9 +1,9 @@
 /*
   Options of the public methods, and their schemas
 */
-import { callKinds } from './arguments.js'
+import { callKinds, parseOptions } from './arguments.js'
 import type { OptionKinds } from '@cephwire/internal'
-import type { Mode, NameEncoding, OpenFlags } from './arguments.js'
+import type { Mode, NameEncoding, OpenFlags, Position } from './arguments.js'
 import type { CallOptions } from './call.js'
 
 /** Options of a call that returns the data of a file. */
@@ -32,6 +32,16 @@ export interface WriteFileOptions extends WriteDataOptions {
   readonly mode?: Mode | undefined
   /** Default: `'w'`, or `'a'` for `appendFile()`. */
   readonly flag?: OpenFlags | undefined
+}
+
+/** Options of `FileHandle#read()` and `FileHandle#write()`. */
+export interface TransferOptions extends CallOptions {
+  /** Offset in the buffer. Default: 0. */
+  readonly offset?: number | null | undefined
+  /** Number of bytes. Default: the rest of the buffer. */
+  readonly length?: number | null | undefined
+  /** Default: the current position. */
+  readonly position?: Position | undefined
 }
 
 /** Options of a call that returns names or paths. */
@@ -196,6 +206,12 @@ export const writeFileKinds = {
   mode: 'any',
   flag: 'any'
 } as const satisfies OptionKinds<WriteFileOptions>
+export const transferKinds = {
+  offset: 'any',
+  length: 'any',
+  position: 'any',
+  ...callKinds
+} as const satisfies OptionKinds<TransferOptions>
 export const nameKinds = { encoding: 'any', ...callKinds } as const satisfies OptionKinds<NameOptions>
 export const opendirKinds = {
   ...nameKinds,
@@ -282,3 +298,13 @@ export const createSnapshotKinds = {
   metadata: 'object',
   ...callKinds
 } as const satisfies OptionKinds<CreateSnapshotOptions>
+
+/** Returns the options of a read or write, which are given as an object or as three arguments. */
+export function parseTransferOptions(
+  [offset, length, position, options]: readonly unknown[],
+  method: string
+): TransferOptions {
+  if (typeof offset === 'object' && offset !== null) return parseOptions(offset, transferKinds, method)
+  const { signal, timeout } = parseOptions(options as CallOptions | undefined, callKinds, method)
+  return { offset, length, position, signal, timeout } as TransferOptions
+}

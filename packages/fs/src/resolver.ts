@@ -63,6 +63,9 @@ export const isTooLong = (name: string): boolean =>
 export const isEntryName = (name: string): boolean => name !== '' && name !== '.' && name !== '..'
 export const namesOf = (path: string): string[] => path.split('/').filter(name => name !== '' && name !== '.')
 
+/** Returns the path of an entry. Unlike `path.join()`, it keeps `..`, which may follow a link. */
+export const joinPath = (dir: string, name: string): string => (dir.endsWith('/') ? dir + name : `${dir}/${name}`)
+
 const isPlain = (name: string): boolean => name !== '..' && !isTooLong(name)
 const endsAtDirectory = (path: string): boolean => /(^|\/)\.?$/.test(path)
 

@@ -13,7 +13,7 @@ import { hasCode, ignoreCodes, withNodeCode } from './errors.js'
 import { CHUNKS_IN_FLIGHT, dataOf } from './file-io.js'
 import { Listing } from './listing.js'
 import { openFile } from './open.js'
-import { childOf, isEntryName, STAT_MASK } from './resolver.js'
+import { childOf, isEntryName, joinPath, STAT_MASK } from './resolver.js'
 import type { InodeStat } from '@cephwire/messages/mds'
 import type { Client } from './client.js'
 import type { CopyOptions, RmOptions } from './options.js'
@@ -25,9 +25,6 @@ const { O_RDONLY, O_WRONLY, O_CREAT, O_EXCL, COPYFILE_EXCL, COPYFILE_FICLONE_FOR
 const ENTRIES_IN_FLIGHT = 32
 /** Time that a failed or aborted `cp()` waits for each reply while it removes a temporary file. */
 const CLEANUP_TIMEOUT_MS = 2000
-
-/** Returns the path of an entry. Unlike `path.join()`, it keeps `..`, which may follow a link. */
-export const joinPath = (dir: string, name: string): string => (dir.endsWith('/') ? dir + name : `${dir}/${name}`)
 
 const isSameInode = (a: InodeStat, b: InodeStat): boolean => a.ino === b.ino && a.snapid === b.snapid
 

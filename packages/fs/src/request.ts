@@ -1,0 +1,128 @@
+/*
+  One request to an MDS: its parameters, its state and its message            src/client/MetaRequest.h
+*/
+import { Errno } from '@cephwire/codec'
+import { encodeMessage } from '@cephwire/messages'
+import * as wire from '@cephwire/messages/mds'
+import type { Utime } from '@cephwire/codec'
+import type { Filepath, InodeStat } from '@cephwire/messages/mds'
+import type { OutgoingMessage } from '@cephwire/messenger'
+import type { Call, Waiter } from './call.js'
+import type { Reply } from './reply.js'
+import type { Session } from './session.js'
+
+/** The user on whose behalf requests are made. */
+export interface Identity {
+  readonly uid: number
+  readonly gid: number
+  readonly groups: readonly number[]
+}
+
+/** Parameters of a request. */
+export interface RequestSpec {
+  readonly op: number
+  readonly path: Filepath
+  readonly path2?: Filepath | undefined
+  /** Encoded arguments of the op. */
+  readonly args?: Uint8Array | undefined
+  readonly data?: Uint8Array | undefined
+  /** Rank to ask first. Default: the rank that was last in charge of the inode, or else the root's rank. */
+  readonly rank?: number | undefined
+  /** Called with the inode of each reply before its cap is handled, so that an open file can keep the cap. */
+  readonly claim?: ((inode: InodeStat) => void) | undefined
+  /** Whether the MDS may execute the change again after a lost reply, instead of looking up its outcome. */
+  readonly isIdempotent?: boolean | undefined
+  /** Requests with the same key that are made in one turn of the event loop share one message. */
+  readonly batchKey?: string | undefined
+}
+
+/** A request without a final reply: `MetaRequest` of libcephfs. */
+export interface Request {
+  readonly tid: bigint
+  readonly spec: RequestSpec
+  readonly stamp: Utime
+  /** Calls that wait for the reply. The set is empty once all of them have given up. */
+  readonly waiters: Map<Waiter<Answer>, Call>
+  rank: number
+  /** Session in which the request is in flight; undefined while it waits for one. */
+  session: Session | undefined
+  attempts: number
+  forwards: number
+  reply: Reply | undefined
+  /** Whether the MDS has executed the change, and has not written it to the journal yet. */
+  isUnsafe: boolean
+  /** Answered requests that have seen the inode of this unsafe change, and resolve with it. */
+  dependents: Request[]
+}
+
+export interface Answer extends Reply {
+  /** Rank that has answered. */
+  readonly rank: number
+}
+
+const { MdsOp } = wire
+export const NO_PATH: Filepath = { ino: 0n, path: '' }
+/** Ops that change a directory entry. */
+const ENTRY_OPS: ReadonlySet<number> = new Set([
+  MdsOp.Create,
+  MdsOp.Mkdir,
+  MdsOp.Symlink,
+  MdsOp.Link,
+  MdsOp.Rename,
+  MdsOp.Unlink,
+  MdsOp.Rmdir
+])
+const NO_BYTES = new Uint8Array(0)
+/** The counters of retries and forwards have 8 bits. */
+export const MAX_ATTEMPTS = 255
+
+/** Encodes the next attempt of a request as an MClientRequest. */
+export function encodeRequest(
+  request: Request,
+  identity: Identity,
+  { oldestClientTid, mdsmapEpoch }: { readonly oldestClientTid: bigint; readonly mdsmapEpoch: number }
+): OutgoingMessage {
+  const { tid, spec, attempts, forwards } = request
+  const message = encodeMessage(wire.clientRequest, {
+    oldestClientTid,
+    mdsmapEpoch,
+    flags: 0,
+    numRetry: spec.isIdempotent === true ? 0 : Math.min(attempts, MAX_ATTEMPTS),
+    numFwd: forwards,
+    op: spec.op,
+    callerUid: identity.uid,
+    callerGid: identity.gid,
+    args: spec.args ?? NO_BYTES,
+    path: spec.path,
+    path2: spec.path2 ?? NO_PATH,
+    stamp: request.stamp,
+    gidList: identity.groups.map(BigInt)
+  })
+  return { ...message, tid, data: spec.data ?? NO_BYTES }
+}
+
+export const isChange = ({ spec }: Request): boolean => (spec.op & wire.MDS_OP_WRITE) !== 0
+
+/** Returns whether a change has been sent more often than it has been forwarded, so that its rank may have executed it. */
+export const isOpenChange = (request: Request): boolean => isChange(request) && request.attempts > request.forwards
+
+/**
+ * Returns whether a repeated exclusive Create was answered with a file that it has not created. The MDS opens whatever has
+ * the name by then. A new file gets the stamp of its request as its birth time, which every release reports.
+ */
+export function isReplaced({ spec, attempts, stamp }: Request, { btime }: InodeStat): boolean {
+  if (spec.op !== MdsOp.Create || spec.isIdempotent === true || attempts === 1) return false
+  return btime.sec !== stamp.sec || btime.nsec !== stamp.nsec
+}
+
+/** Returns the probable cause of a refusal, since the MDS sends only an errno. */
+export function explainRefusal({ op, path2 }: RequestSpec, errno: number): string | undefined {
+  if (errno === Errno.EPERM && ENTRY_OPS.has(op))
+    return 'operation not permitted (the directory may be one that ignores case)'
+  if (errno !== Errno.EACCES) return undefined
+  if (op === MdsOp.Mksnap || op === MdsOp.Rmsnap)
+    return 'permission denied (snapshots need a key with the MDS caps rws; in a subvolume, use ceph fs subvolume snapshot)'
+  if (op === MdsOp.Setxattr && /^ceph\.(quota|(dir|file)\.layout)/.test(path2?.path ?? ''))
+    return 'permission denied (quotas and layouts need a key with the MDS caps rwp)'
+  return undefined
+}
