@@ -30,8 +30,8 @@ const mutants: readonly FsMutant[] = [
   ),
   mutant(
     'a revoked cap is released before the writes are complete and flushed',
-    'open-file.ts',
-    ['held: cap.held | caps', 'held: caps'],
+    'held-cap.ts',
+    ['this.held |= caps', 'this.held = caps'],
     / has \d+ (at offset|bytes)/
   )
 ]

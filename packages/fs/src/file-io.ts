@@ -14,7 +14,8 @@ import type { DataExtent, Extent } from '@cephwire/rados'
 import type { Attributes } from './attributes.js'
 import type { Call } from './call.js'
 import type { Client } from './client.js'
-import type { Access, CapRef, OpenFile } from './open-file.js'
+import type { Access, CapRef } from './held-cap.js'
+import type { OpenFile } from './open-file.js'
 import type { Target } from './resolver.js'
 
 /** Size of the chunks of large reads and writes: that of an object in the default layout. */

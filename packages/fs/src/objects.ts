@@ -11,7 +11,7 @@ import type { InodeStat } from '@cephwire/messages/mds'
 import type { DataExtent, Pool, PoolView } from '@cephwire/rados'
 import type { Call } from './call.js'
 import type { Client } from './client.js'
-import type { CapRef } from './open-file.js'
+import type { CapRef } from './held-cap.js'
 
 /** Error of an op whose session ended before the op was sent, or sent again. The caller repeats it with a new cap. */
 export const CAP_LOST: Error = new Error('The cap was lost')

@@ -9,11 +9,12 @@ import { constants, isDirectory, isFile, isSymlink } from './constants.js'
 import { isEncrypted, refusalToCreate } from './entries.js'
 import { hasCode, ignoreCodes } from './errors.js'
 import { FileIo } from './file-io.js'
-import { isEntryName, isInSnapshot, isTooLong, MAX_LINKS, SNAP_DIR_NAME, STAT_MASK } from './resolver.js'
+import { isEntryName, isInSnapshot, isTooLong, MAX_LINKS, SNAP_DIR_NAME } from './resolver.js'
 import type { Filepath, InodeStat } from '@cephwire/messages/mds'
 import type { Call } from './call.js'
 import type { Client } from './client.js'
-import type { Access, OpenFile } from './open-file.js'
+import type { Access } from './held-cap.js'
+import type { OpenFile } from './open-file.js'
 
 const { O_RDONLY, O_WRONLY, O_CREAT, O_EXCL, O_TRUNC, O_DIRECTORY, O_NOFOLLOW } = constants
 
@@ -93,23 +94,12 @@ class Opening {
     const isIdempotent = op === MdsOp.Create && (flags & O_EXCL) === 0
     try {
       const { inode, isCreated } = await mds.request(this.#call, { op, path, args, claim, isIdempotent })
-      if (inode!.snapid !== NO_SNAP) return await this.#inSnapshot(inode!, path)
-      return this.#result(inode!, { ino: inode!.ino, path: '' }, claimed.file, isCreated)
+      const at = inode!.snapid === NO_SNAP ? { ino: inode!.ino, path: '' } : path
+      return this.#result(inode!, at, claimed.file, isCreated)
     } catch (error) {
       claimed.file?.countHandle(access, -1)
       throw error
     }
-  }
-
-  /**
-   * Returns a file of a snapshot, with its size according to the authoritative rank. A rank that has only a replica of the
-   * inode also answers an Open for reading, and no cap corrects its size later.
-   */
-  async #inSnapshot(opened: InodeStat, at: Filepath): Promise<FileIo> {
-    const { ranks, resolver } = this.#client
-    const mayBeReplica = isFile(opened) && ranks.map.up.size > 1
-    const inode = mayBeReplica ? await resolver.refresh(this.#call, { inode: opened, at }, STAT_MASK) : opened
-    return this.#result(inode, at, undefined, false)
   }
 
   #result(inode: InodeStat, at: Filepath, file: OpenFile | undefined, isCreated: boolean): FileIo {

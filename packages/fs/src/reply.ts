@@ -5,6 +5,7 @@ import { CodecError, decode } from '@cephwire/codec'
 import * as wire from '@cephwire/messages/mds'
 import { isFile } from './constants.js'
 import type { InodeStat, MClientReply, SnapRealmInfo } from '@cephwire/messages/mds'
+import type { SnapContext } from '@cephwire/rados'
 
 /** An entry of a directory. */
 export interface Entry {
@@ -82,4 +83,18 @@ export function decodeReply(reply: MClientReply): Reply {
     value: isOk && op === MdsOp.Getvxattr ? decode(wire.getvxattrReplyCodec, extra).value : undefined,
     isCreated: op === MdsOp.Create && extra.length > 0
   }
+}
+
+/** Returns the snapshots that a write must preserve, from the realms of the file up to the root. */
+export function snapContextOf(realms: readonly SnapRealmInfo[]): SnapContext {
+  const snaps = new Set<bigint>()
+  let seq = 0n
+  /** Snapshots of a realm apply only from the time on at which the realms below it became its descendants. */
+  let since = 0n
+  for (const realm of realms) {
+    for (const id of [...realm.mySnaps, ...realm.priorParentSnaps]) if (id >= since) snaps.add(id)
+    if (realm.seq > seq) seq = realm.seq
+    if (realm.parentSince > since) since = realm.parentSince
+  }
+  return { seq, snaps: [...snaps].sort((a, b) => Number(b - a)) }
 }

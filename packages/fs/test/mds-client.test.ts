@@ -141,12 +141,6 @@ describe('requests', () => {
     expect(call.state).to.equal('resolved')
   })
 
-  it('with two ranks a file in a snapshot has the size that its authoritative rank reports, not that of the Open', async () => {
-    const scene = await start(mapOf(1, 2))
-    scene.connections[0]!.override = ({ op }) => ({ inode: file({ snapid: 5n, size: op === MdsOp.Open ? 0n : 7n }) })
-    expect(await scene.fs.readFile('/file')).to.have.length(7)
-  })
-
   it('after ESTALE the inode is looked up by number, and the request is repeated once', async () => {
     const scene = await start()
     scene.mds.override = ({ op }) => (op === MdsOp.Setattr ? { result: -116 } : undefined)

@@ -2,7 +2,8 @@ import { encodeMessage } from '@cephwire/messages'
 import * as wire from '@cephwire/messages/mds'
 import { expect } from 'chai'
 import { MdsProtocolError } from '../src/index.js'
-import { directory, errorOf, file, pageOf, track, useScenes } from './support/scripted.js'
+import { snapContextOf } from '../src/reply.js'
+import { directory, errorOf, file, pageOf, realm, track, useScenes } from './support/scripted.js'
 import type { Answer, ScriptedMds } from './support/scripted.js'
 
 const { CapOp, MdsOp } = wire
@@ -77,5 +78,16 @@ describe('malformed messages of an MDS', () => {
     mds.reply({ inode: directory() })
     await fs.stat('/')
     expect(connections).to.have.length(1)
+  })
+})
+
+describe('snapContextOf()', () => {
+  it('a snap context has the snapshots of former parents, and of ancestors only since the move, newest first', () => {
+    const realms = [
+      realm({ seq: 6n, mySnaps: [4n], priorParentSnaps: [2n], parentSince: 6n }),
+      realm({ seq: 7n, mySnaps: [3n, 7n], parentSince: 1n }),
+      realm({ seq: 10n, mySnaps: [5n, 6n, 10n] })
+    ]
+    expect(snapContextOf(realms)).to.deep.equal({ seq: 10n, snaps: [10n, 7n, 6n, 4n, 2n] })
   })
 })

@@ -1,0 +1,95 @@
+/*
+  The size and the mtime of an open file between a write and the acknowledgement of its flush
+
+  Writes are counted: completed ≥ sent ≥ acknowledged. A flush covers all writes that have completed when it is sent.
+*/
+import { utimeFromMillis } from '@cephwire/codec'
+import type { Utime } from '@cephwire/codec'
+import type { InodeStat } from '@cephwire/messages/mds'
+
+const NO_TIME: Utime = { sec: 0, nsec: 0 }
+
+const latest = (a: Utime, b: Utime): Utime => ((a.sec - b.sec || a.nsec - b.nsec) > 0 ? a : b)
+
+/** Tracks the unflushed writes of an open file: the dirty and flushing caps of libcephfs. */
+export class DirtyState {
+  /** Highest end of the unflushed writes. */
+  end = 0
+  /** Time of the latest unflushed write. */
+  mtime = NO_TIME
+  #completed = 0
+  /** Number of writes whose flush must not be deferred. */
+  #due = 0
+  #sent = 0
+  #acknowledged = 0
+  /** Number of writes that each flush in flight covers, by tid. */
+  readonly #inFlight = new Map<bigint, number>()
+
+  get isClean(): boolean {
+    return this.#acknowledged === this.#completed
+  }
+
+  /** Whether a write has completed since the last flush was sent. */
+  get hasUnsent(): boolean {
+    return this.#completed > this.#sent
+  }
+
+  /** Whether a requested flush has not been sent yet. */
+  get isDue(): boolean {
+    return this.#due > this.#sent
+  }
+
+  get isFlushing(): boolean {
+    return this.#inFlight.size > 0
+  }
+
+  /** Records a completed write that ends at the offset `end`. */
+  addWrite(end: number): void {
+    this.end = Math.max(this.end, end)
+    this.mtime = utimeFromMillis(Date.now())
+    this.markDirty()
+  }
+
+  /** Requires another flush, even if nothing has been written. */
+  markDirty(): void {
+    this.#completed++
+  }
+
+  /** Requests a flush of the completed writes. Returns a function that tells whether the MDS has acknowledged them. */
+  requestFlush(): () => boolean {
+    const target = (this.#due = this.#completed)
+    return () => this.#acknowledged >= target
+  }
+
+  startFlush(tid: bigint): void {
+    this.#inFlight.set(tid, (this.#sent = this.#completed))
+  }
+
+  acknowledge(tid: bigint): void {
+    this.#acknowledged = Math.max(this.#acknowledged, this.#inFlight.get(tid) ?? 0)
+    this.#inFlight.delete(tid)
+    if (!this.isClean) return
+    this.end = 0
+    this.mtime = NO_TIME
+  }
+
+  /** Forgets the flushes in flight, so that their writes are flushed again. */
+  requeue(): void {
+    this.#sent = this.#acknowledged
+    this.#inFlight.clear()
+  }
+
+  /** Treats all completed writes as flushed. */
+  discard(): void {
+    this.#acknowledged = this.#completed
+    this.end = 0
+    this.mtime = NO_TIME
+    this.requeue()
+  }
+
+  /** Returns an inode with the times of the unflushed writes, and the given size. */
+  applyTo(inode: InodeStat, size: number): InodeStat {
+    const mtime = latest(inode.mtime, this.mtime)
+    return { ...inode, size: BigInt(size), mtime, ctime: latest(inode.ctime, mtime) }
+  }
+}
