@@ -162,6 +162,9 @@ export class Run<Ours extends Client> implements Clients {
   async #snapshot(round: number): Promise<void> {
     const writers = this.#files.map(({ id }): Side => ((id + round) % 4 === 0 ? 'libcephfs' : 'cephwire'))
     await this.#eachFile(file => file.write(writers[file.id]!))
+    // libcephfs sends its size as soon as one rank announces the snapshot. The rank of the file discards that FLUSHSNAP
+    // if it has not heard of the snapshot yet. Our sizes stay unflushed.
+    if (this.#scenario.hasTwoRanks === true) await this.call('libcephfs', 'syncfs')
     const side = round % 2 === 0 ? 'libcephfs' : 'cephwire'
     // One snap realm for all files. With two clients of libcephfs, too, a snapshot can get a later size after a file
     // that is open has moved to another realm.

@@ -52,6 +52,7 @@ methods = {
     'read': lambda handle, offset, length: read(handles[handle], offset, length),
     'ftruncate': lambda handle, size: fs.ftruncate(handles[handle], size),
     'fsync': lambda handle: fs.fsync(handles[handle], 0),
+    'syncfs': lambda: fs.sync_fs(),
     'fsize': lambda handle: fs.fstat(handles[handle]).st_size,
     'size': lambda path: fs.stat(path).st_size,
     'truncate': lambda path, size: fs.truncate(path, size),
