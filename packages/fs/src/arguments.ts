@@ -63,7 +63,7 @@ export function parseOptions<T extends object>(
   return options as Partial<T>
 }
 
-/** Converts a path, a name or a link target to a string in which each sequence of bytes has one form. */
+/** Converts a path, a name or a link target to a canonical string: equal bytes give equal strings. */
 export function parsePath(path: unknown, name = 'path'): string {
   let text: string
   if (typeof path === 'string') text = path
@@ -89,7 +89,7 @@ export function checkNameEncoding(encoding: unknown): void {
   if (typeof encoding !== 'string' || !Buffer.isEncoding(encoding)) throw invalidValue('encoding', 'an encoding')
 }
 
-/** Converts a name or a path to the encoding that the caller has asked for. */
+/** Converts a name or a path to the requested encoding. */
 export function encodeName(name: string, encoding: NameEncoding | undefined): string | Buffer {
   if (encoding === undefined || encoding === null || /^utf-?8$/i.test(encoding)) return name
   const bytes = toBuffer(encodeByteString(name))
@@ -146,7 +146,7 @@ export function parseFlags(flags: unknown, fallback: string): number {
   return access | kind | (has('x') ? O_EXCL : 0) | (has('s') ? O_SYNC : 0)
 }
 
-/** Converts a time to Ceph's format, which reaches from 1970 to 2106. */
+/** Converts a time to Ceph's format, which ranges from 1970 to 2106. */
 export function parseTime(time: unknown, name: string): Utime {
   const nanos = nanosOf(time, name)
   if (nanos < 0n || nanos >= 2n ** 32n * 1_000_000_000n) throw outOfRange(name, 'a time from 1970 to 2106')
@@ -163,7 +163,7 @@ function nanosOf(time: unknown, name: string): bigint {
   if (isDate(time) && !Number.isNaN(time.getTime())) return BigInt(time.getTime()) * 1_000_000n
   const seconds = typeof time === 'string' && time.trim() !== '' ? Number(time) : time
   if (typeof seconds !== 'number' || !Number.isFinite(seconds)) throw invalidType(name, 'a Date or a time in seconds')
-  // A double has no more than microseconds at today's dates.
+  // A double has only microsecond precision at today's dates.
   const whole = Math.floor(seconds)
   return BigInt(whole) * 1_000_000_000n + BigInt(Math.round((seconds - whole) * 1e6)) * 1000n
 }

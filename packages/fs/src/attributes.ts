@@ -188,7 +188,7 @@ async function layoutXattrs(client: Client, call: Call, inode: InodeStat): Promi
   return { [prefix]: all.join(' '), ...Object.fromEntries(pairs.map(([key, value]) => [`${prefix}.${key}`, value])) }
 }
 
-/** Returns the layout of a file, or the one that a directory passes on to new files. */
+/** Returns the layout of a file, or the layout that new files inherit from a directory. */
 export async function getLayout(client: Client, call: Call, target: Resolved): Promise<FileLayout> {
   const { resolver } = client
   let { inode } = target

@@ -68,7 +68,7 @@ export class Call implements CallRef {
   /**
    * Waits for the cluster, until the signal is aborted, the timeout expires or the client stops.
    *
-   * @param start starts the work, and returns a function that is called if the wait is given up
+   * @param start starts the work, and returns a function that is called if the wait is cancelled
    * @param diagnose explains a timeout; undefined if the work enforces the timeout itself
    */
   wait<T>(start: (waiter: Waiter<T>) => (() => void) | undefined, diagnose?: () => TimeoutCause): Promise<T> {
@@ -109,7 +109,7 @@ export class Call implements CallRef {
     })
   }
 
-  /** Waits for a promise as `wait()` does. Giving up does not cancel the work. */
+  /** Waits for a promise as `wait()` does. A timeout or an abort cancels only the wait. */
   waitFor<T>(work: Promise<T>, diagnose?: () => TimeoutCause): Promise<T> {
     work.catch(() => undefined)
     return this.wait<T>(({ resolve, fail }) => {
@@ -124,7 +124,7 @@ export class Calls {
   readonly clock: Clock
   /** Default timeout in milliseconds. */
   readonly timeout: number
-  /** Functions that give up the current waits. */
+  /** Functions that cancel the current waits. */
   readonly waits = new Set<(error: ErrorFactory) => void>()
   /** Keeps the process alive, since the sockets and timers of the client do not. */
   readonly hold = new ProcessHold({ enabled: true })

@@ -27,7 +27,7 @@ import type * as Options from './options.js'
 import type { Resolved } from './resolver.js'
 import type { StreamSource } from './streams.js'
 
-/** Recursive statistics of a directory. They are up to half a minute late, and not reliable in snapshots. */
+/** Recursive statistics of a directory. They lag by up to 30 s, and are not reliable in snapshots. */
 export interface Usage {
   /** Sum of the sizes of all files below the directory, holes included. */
   readonly bytes: number
@@ -48,11 +48,11 @@ export interface Quota {
 
 /** A snapshot that includes a directory. */
 export interface Snapshot {
-  /** Name in the directory's `.snap`. That of an inherited snapshot is `_NAME_INODE`. */
+  /** Name in the directory's `.snap`. An inherited snapshot is named `_NAME_INODE`. */
   readonly name: string
   readonly id: bigint
   readonly created: Date
-  /** Whether the snapshot was taken of a directory above. */
+  /** Whether the snapshot was taken of an ancestor directory. */
   readonly isInherited: boolean
   /** Names and values that were given when the snapshot was created. */
   readonly metadata: Readonly<Record<string, string>>
@@ -207,7 +207,7 @@ export class CephFs extends FsPromises implements AsyncDisposable {
     )
   }
 
-  /** Returns the bytes, files and directories below a directory, in one request: `ceph.dir.rbytes` and its siblings. */
+  /** Returns the bytes, files and directories below a directory, in one request: `ceph.dir.rbytes` and the related xattrs. */
   getUsage(dir: PathLike, options?: CallOptions): Promise<Usage> {
     return this.#runOnDirectory('getUsage', dir, options, (_call, { inode }) => ({
       bytes: Number(inode.rbytes),

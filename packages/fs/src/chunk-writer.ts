@@ -4,7 +4,7 @@ import { CHUNK_BYTES, CHUNKS_IN_FLIGHT } from './file-io.js'
 const FIRST_BUFFER_BYTES = 64 * 1024
 
 /**
- * Joins small pieces of data to chunks, and keeps several chunks in flight. A chunk that is not full is written as soon
+ * Coalesces small pieces of data into chunks, and keeps several chunks in flight. A chunk that is not full is written as soon
  * as no other is in flight, so the data of a slow source does not stay in memory.
  */
 export class ChunkWriter {

@@ -58,10 +58,10 @@ export interface CallInit extends CallRef {
 
 /** Time that `destroy()` and the end of the process wait for the sessions to close. */
 const DESTROY_TIMEOUT_MS = 2000
-/** Longest time that `close()` waits for the sessions to close, once everything is flushed. */
+/** Maximum time that `close()` waits for the sessions to close, once everything is flushed. */
 const CLOSE_TIMEOUT_MS = 10_000
 
-/** Functions that close the sessions of each client that has any. They share one listener of `beforeExit`. */
+/** One function for each client with sessions, which closes them. They share one listener of `beforeExit`. */
 const exitHooks = new Set<() => void>()
 
 function runExitHooks(): void {
@@ -79,7 +79,7 @@ function setExitHook(hook: () => void, isSet: boolean): void {
 export const accessFlags = ({ reads, writes }: Access): number =>
   !writes ? constants.O_RDONLY : reads ? constants.O_RDWR : constants.O_WRONLY
 
-/** Connects sessions, requests, caps, paths and quotas with each other. */
+/** The components of one client, wired together: `Client` of libcephfs. */
 export class Client {
   readonly rados: Rados
   readonly identity: Identity
@@ -94,7 +94,7 @@ export class Client {
   owner: object = this
   readonly #onClosed: () => void
   readonly #pools = new Map<number, Pool>()
-  /** Calls that the client makes itself. They go on while `destroy()` flushes. */
+  /** Calls that the client makes itself. They continue while `destroy()` flushes. */
   readonly #background: Calls
   #closed: Promise<void> | undefined
   #destroyed: Promise<void> | undefined
@@ -106,12 +106,13 @@ export class Client {
     this.#onClosed = onClosed
     this.calls = new Calls(clock, timeout)
     this.#background = new Calls(clock, 0)
-    const ask = (op: number, ino: bigint, args: Uint8Array, rank?: number): Promise<unknown> =>
+    const request = (op: number, ino: bigint, args: Uint8Array, rank?: number): Promise<unknown> =>
       this.mds.request(new Call(this.#background, { syscall: 'open' }), { op, path: { ino, path: '' }, args, rank })
     this.caps = new Caps({
       clock,
-      reopen: (ino, access) => ask(MdsOp.Open, ino, encode(openArgs, { ...openArgs.zero, flags: accessFlags(access) })),
-      getRealms: (ino, rank) => ask(MdsOp.Getattr, ino, encode(getattrArgs, { mask: 0 }), rank),
+      reopen: (ino, access) =>
+        request(MdsOp.Open, ino, encode(openArgs, { ...openArgs.zero, flags: accessFlags(access) })),
+      getRealms: (ino, rank) => request(MdsOp.Getattr, ino, encode(getattrArgs, { mask: 0 }), rank),
       diagnose: rank => this.ranks.diagnose(this.ranks.existing(rank))
     })
     const metadata = { root: `/${root.join('/')}`, hostname: hostname(), entity_id: entityId, pid: `${process.pid}` }
@@ -124,9 +125,9 @@ export class Client {
         drainIo: session => this.caps.drainIo(session),
         reclaimCaps: session => this.caps.reclaim(session),
         isBusy: () => !this.calls.isIdle || this.caps.files.length > 0,
-        hasOpenChanges: rank => this.mds.hasOpenChanges(rank),
+        hasPendingChanges: rank => this.mds.hasPendingChanges(rank),
         abandonChanges: rank => this.mds.abandonChanges(rank),
-        onUse: isInUse => setExitHook(this.#leave, isInUse),
+        onUse: isInUse => setExitHook(this.#closeBeforeExit, isInUse),
         onChange: () => {
           this.mds.resume()
           for (const file of this.caps.files) file.resume()
@@ -175,7 +176,7 @@ export class Client {
     return pool
   }
 
-  /** Converts an error of rados. A blocklisted client stops for good. */
+  /** Converts an error of rados. A blocklisted client stops permanently. */
   translate(cause: unknown, timeout: number): ErrorFactory {
     if (cause instanceof BlocklistedError) {
       this.stop(evictedError)
@@ -224,8 +225,8 @@ export class Client {
   }
 
   /** Closes the sessions when the process has nothing left to do. The client stays usable. */
-  readonly #leave = (): void => {
-    setExitHook(this.#leave, false)
+  readonly #closeBeforeExit = (): void => {
+    setExitHook(this.#closeBeforeExit, false)
     this.#closeSessions(DESTROY_TIMEOUT_MS, DESTROY_TIMEOUT_MS).catch(() => undefined)
   }
 
@@ -241,7 +242,7 @@ export class Client {
     try {
       await Promise.all(this.caps.files.map(file => file.settle(call)))
       // Another listener of `beforeExit` has made a call.
-      if (this.calls.stopped === undefined && !this.calls.isIdle) return setExitHook(this.#leave, true)
+      if (this.calls.stopped === undefined && !this.calls.isIdle) return setExitHook(this.#closeBeforeExit, true)
       const timedOut = new Promise<void>(resolve => (cancelTimer = setTimer(clock, closeTimeout, resolve)))
       await Promise.race([this.ranks.close(), timedOut])
     } finally {

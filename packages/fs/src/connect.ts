@@ -26,7 +26,7 @@ export interface CephFsOptions extends RadosOptions {
    * path needs that path here. Default: `/`.
    */
   readonly root?: string | undefined
-  /** Subvolume that the client sees as `/`: `NAME` or `GROUP/NAME`. The manager is asked for its path. Default: none. */
+  /** Subvolume that the client sees as `/`: `NAME` or `GROUP/NAME`. Its path is looked up through the manager. Default: none. */
   readonly subvolume?: string | undefined
   /** Owner of new files. Default: the uid of the process, or 0 on Windows. */
   readonly uid?: number | undefined
@@ -111,7 +111,7 @@ async function findFileSystem(call: Call, mon: MonClient, name: string | undefin
   }
 }
 
-/** Asks the manager for the path of a subvolume. */
+/** Returns the path of a subvolume, from the manager's command `fs subvolume getpath`. */
 export async function findSubvolume(
   call: Call,
   mon: Pick<MonClient, 'mgrCommand'>,
@@ -224,6 +224,6 @@ async function checkRoot(client: Client, { signal }: Call): Promise<void> {
     if (!isDirectory(inode)) throw call.error('ENOTDIR')
   } catch (error) {
     if (!hasCode(error, 'ENOTDIR')) throw error
-    throw call.error('ENOTDIR', 'the root must be a directory, with no symbolic link on the way')
+    throw call.error('ENOTDIR', 'the root must be a directory, and no component of its path may be a symbolic link')
   }
 }

@@ -30,7 +30,7 @@ async function lookUpEntry(client: Client, call: Call, { dir, name }: Parent): P
   return ignoreCodes(client.resolver.lookUp(call, [...dir.names, name]), 'ENOENT')
 }
 
-/** Returns the reason why no entry of this kind may be created in a directory, or else counts it against the quotas. */
+/** Returns the error that forbids a new entry in a directory. If there is none, charges the entry to the quotas. */
 export async function refusalToCreate(
   client: Client,
   call: Call,
@@ -40,7 +40,7 @@ export async function refusalToCreate(
   if (isInSnapshot(dir)) return call.error('EROFS')
   if (isEncrypted(dir.inode)) return encryptedDirectory(call)
   if (kind !== 'link' && (dir.inode.xattrs?.get('system.posix_acl_default')?.length ?? 0) > 0) {
-    return call.error('ENOTSUP', 'the directory has a default ACL, which this client cannot pass on')
+    return call.error('ENOTSUP', 'the directory has a default ACL, which this client cannot apply to new entries')
   }
   if (kind === 'file' && client.ranks.map.inlineDataEnabled) {
     return call.error('ENOTSUP', 'files with inline data are not supported, and the file system has inline_data set')
@@ -48,7 +48,7 @@ export async function refusalToCreate(
   return (await client.quotas.charge(call, dir.realms, 'files', 1)) ? undefined : call.error('EDQUOT')
 }
 
-/** Throws unless a new directory or link may be created. EEXIST comes before any other reason. */
+/** Throws unless a new directory or link may be created. EEXIST takes precedence over other errors. */
 async function checkCreation(client: Client, call: Call, parent: Parent, kind: 'directory' | 'link'): Promise<void> {
   const { dir, name, hasSlash } = parent
   if (!isEntryName(name) || name === SNAP_DIR_NAME) throw call.error('EEXIST')

@@ -68,7 +68,7 @@ export type TimeoutReason =
   | 'no-mds'
   /** The MDS or the monitors cannot be reached. */
   | 'unreachable'
-  /** The MDS has not granted the cap for a read or a write. Usually another client does not give its cap back. */
+  /** The MDS has not granted the cap for a read or a write. Usually another client does not release its cap. */
   | 'cap'
   /** The MDS has not replied to a request. The request may be waiting for a cap of another client. */
   | 'slow'
@@ -117,7 +117,7 @@ export class CephFsClosedError extends CephFsError {
 export class MdsProtocolError extends CephFsError {
   override readonly code = 'ERR_CEPH_FS_PROTOCOL'
 
-  /** @param problem what is wrong with the message */
+  /** @param problem description of the defect in the message */
   constructor(call: CallRef, problem: string, cause?: unknown) {
     super(Errno.EPROTO, call, { reason: `the MDS has sent a malformed message (${problem})`, cause })
   }

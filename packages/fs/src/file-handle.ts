@@ -39,7 +39,7 @@ const DEFAULT_READ_BYTES = 16_384
 
 /**
  * An open file, as Node's `FileHandle`. Nothing is buffered: each read and write goes to the OSDs, and a write that has
- * resolved is durable. Calls that use the current position run one after the other. Do not modify a buffer while it is
+ * resolved is durable. Calls that use the current position run sequentially. Do not modify a buffer while it is
  * being written, nor after that write was aborted or has timed out. The event `close` is emitted when `close()` is called.
  */
 export class FileHandle extends EventEmitter implements AsyncDisposable {
@@ -107,7 +107,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
     return this.#run(operation, 'read', options, async call => {
       if (into.length === 0) return 0
       if (position !== undefined) return this.#io.read(call, into, position)
-      return this.#inTurn(call, async () => {
+      return this.#sequential(call, async () => {
         const bytesRead = await this.#io.read(call, into, this.#position)
         this.#position += bytesRead
         return bytesRead
@@ -122,7 +122,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   async readFile(options?: EncodingOptions | BufferEncoding | null): Promise<string | Buffer> {
     const checked = args.parseOptions<EncodingOptions>(options, kinds.encodingKinds, 'handle.readFile')
     return this.#run('readFile', 'read', checked, call =>
-      this.#inTurn(call, async () => {
+      this.#sequential(call, async () => {
         const data = await this.#io.readToEnd(call, this.#position)
         this.#position += data.length
         return fromBytes(data, checked.encoding)
@@ -180,7 +180,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   #write(operation: string, data: Uint8Array, position: number | undefined, options: CallOptions): Promise<void> {
     return this.#run(operation, 'write', options, async call => {
       if (position !== undefined) await this.#io.write(call, data, position)
-      else await this.#inTurn(call, async () => (this.#position = await this.#io.write(call, data, this.#position)))
+      else await this.#sequential(call, async () => (this.#position = await this.#io.write(call, data, this.#position)))
     })
   }
 
@@ -199,7 +199,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
     const { encoding, flush } = checked
     const source = args.parseFileData(data, encoding)
     return this.#run(operation, 'write', checked, call =>
-      this.#inTurn(call, async () => {
+      this.#sequential(call, async () => {
         this.#position = await writeAll(call, this.#io, source, this.#position, encoding)
         if (flush === true) await this.#io.sync(call)
       })
@@ -330,7 +330,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
 
   /**
    * Destroys the read streams, ends the write streams, waits for them and for the calls in flight, flushes size and
-   * mtime, and gives the cap back. The handle is closed even if this rejects. Idempotent. Implements `ceph_close()`.
+   * mtime, and releases the cap. The handle is closed even if this rejects. Idempotent. Implements `ceph_close()`.
    * @throws CephFsError; the error of a write stream that it has waited for
    */
   async close(options?: CallOptions): Promise<void> {
@@ -393,7 +393,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   }
 
   /** Runs `work` after the earlier calls that use the position. */
-  #inTurn<T>(call: Call, work: () => Promise<T>): Promise<T> {
+  #sequential<T>(call: Call, work: () => Promise<T>): Promise<T> {
     const previous = this.#lastSequential
     const result = call.waitFor(previous).then(work)
     this.#lastSequential = Promise.allSettled([previous, result]).then(() => undefined)
@@ -410,7 +410,8 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
     const run: StreamSource['run'] = work => this.#run(operation, syscall, options, work, continues)
     return {
       path: this.#path,
-      open: () => run(call => this.#inTurn(call, () => Promise.resolve({ io: this.#io, position: this.#position }))),
+      open: () =>
+        run(call => this.#sequential(call, () => Promise.resolve({ io: this.#io, position: this.#position }))),
       run,
       advance: position => (this.#position = position),
       release: () => {

@@ -32,7 +32,7 @@ const S_ISGID = 0o2000
 /** A range of a file that has been read. The parts outside of `extents` are holes. */
 export interface Chunk extends Extent {
   readonly extents: readonly DataExtent[]
-  /** Whether the file ends before the range that was asked for. */
+  /** Whether the file ends before the end of the requested range. */
   readonly isShort: boolean
 }
 
@@ -174,14 +174,14 @@ export class FileIo implements Target {
 
   async #readChunk(call: Call, range: Extent, into?: Uint8Array): Promise<Chunk> {
     const { offset } = range
-    for (let hasAsked = false; ;) {
+    for (let hasFetchedSize = false; ;) {
       const ref = await this.#acquireRead(call)
       const length = Math.max(0, Math.min(range.length, ref.size - offset))
       const isShort = length < range.length
-      if (isShort && !ref.isSizeCurrent && !hasAsked) {
+      if (isShort && !ref.isSizeCurrent && !hasFetchedSize) {
         ref.release()
         await this.getSize(call)
-        hasAsked = true
+        hasFetchedSize = true
         continue
       }
       let extents: readonly DataExtent[]
@@ -227,7 +227,7 @@ export class FileIo implements Target {
     const file = this.#file!
     if (data.length === 0) return position
     if (!this.appends) return this.#writeAt(call, file, data, position)
-    // The appends of this client follow each other. Those of different clients can overwrite each other.
+    // The appends of this client are serialized. Appends of different clients can overwrite each other.
     const previous = file.lastAppend
     const append = call.waitFor(previous).then(async () => this.#writeAt(call, file, data, await this.getSize(call)))
     file.lastAppend = Promise.allSettled([previous, append]).then(() => undefined)
@@ -256,7 +256,7 @@ export class FileIo implements Target {
     return end
   }
 
-  /** Throws unless the limit of the file system and the quotas allow the file this size. */
+  /** Throws unless `max_file_size` and the quotas allow this size, and charges the growth to the quotas. */
   async #allowSize(call: Call, file: OpenFile, size: number): Promise<void> {
     const { ranks, quotas } = this.#client
     if (!Number.isSafeInteger(size) || size > ranks.map.maxFileSize) throw call.error('EFBIG')

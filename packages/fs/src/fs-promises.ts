@@ -262,12 +262,12 @@ export class FsPromises {
    * @throws CephFsError with EXDEV between directories under different quotas
    */
   async rename(oldPath: PathLike, newPath: PathLike, options?: CallOptions): Promise<void> {
-    return this.#runOnTwo('rename', 'rename', oldPath, newPath, this.#parse('rename', options), entries.rename)
+    return this.#runOnPaths('rename', 'rename', oldPath, newPath, this.#parse('rename', options), entries.rename)
   }
 
   /** Creates a hard link. Implements `ceph_link()`. */
   async link(existingPath: PathLike, newPath: PathLike, options?: CallOptions): Promise<void> {
-    return this.#runOnTwo('link', 'link', existingPath, newPath, this.#parse('link', options), entries.link)
+    return this.#runOnPaths('link', 'link', existingPath, newPath, this.#parse('link', options), entries.link)
   }
 
   /** Creates a symbolic link at `path`. `type` has no effect, as in Node outside of Windows. Implements `ceph_symlink()`. */
@@ -283,7 +283,7 @@ export class FsPromises {
       throw args.invalidValue('type', "one of 'file', 'dir' and 'junction'")
     }
     const checked = this.#parse('symlink', typeof type === 'string' ? options : (type ?? options))
-    return this.#runOnTwo('symlink', 'symlink', target, path, checked, entries.symlink)
+    return this.#runOnPaths('symlink', 'symlink', target, path, checked, entries.symlink)
   }
 
   /** Returns the target of a symbolic link. Implements `ceph_readlink()`. */
@@ -367,7 +367,7 @@ export class FsPromises {
    */
   async copyFile(source: PathLike, destination: PathLike, mode = 0, options?: CallOptions): Promise<void> {
     args.parseInteger(mode, 'mode', 0, 7)
-    return this.#runOnTwo('copyFile', 'copyfile', source, destination, this.#parse('copyFile', options), (...given) =>
+    return this.#runOnPaths('copyFile', 'copyfile', source, destination, this.#parse('copyFile', options), (...given) =>
       copyFile(...given, mode)
     )
   }
@@ -380,9 +380,9 @@ export class FsPromises {
     const checked = this.#parse('cp', options, kinds.copyKinds)
     args.parseInteger(checked.mode ?? 0, 'mode', 0, 7)
     if (checked.dereference === true && checked.verbatimSymlinks === true) {
-      throw args.invalidValue('options', 'without one of dereference and verbatimSymlinks')
+      throw args.invalidValue('options', 'an object that does not set both dereference and verbatimSymlinks')
     }
-    return this.#runOnTwo('cp', 'cp', source, destination, checked, (client, call, from, to) =>
+    return this.#runOnPaths('cp', 'cp', source, destination, checked, (client, call, from, to) =>
       new Copy(client, call, checked).run(from, to)
     )
   }
@@ -421,7 +421,7 @@ export class FsPromises {
     return this.#client.run({ operation, syscall, path }, options, call => work(call, path))
   }
 
-  #runOnTwo(
+  #runOnPaths(
     operation: string,
     syscall: string,
     first: PathLike,

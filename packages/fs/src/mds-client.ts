@@ -3,22 +3,30 @@
 
     request() → #send() → [forward → #send()] → [unsafe reply] → safe reply → #finish()
 
-  A change resolves at its safe reply, when it is in the journal, so nothing is ever replayed. After a failover each open
-  request is sent again with its tid, and the MDS does not repeat a change that it finds in its journal.
+  A change resolves at its safe reply, when it is in the journal, so nothing is ever replayed. After a failover each pending
+  request is resent with its tid, and the MDS does not repeat a change that it finds in its journal.
 */
 import { CodecError, encode, Errno, utimeFromMillis } from '@cephwire/codec'
 import { setTimer } from '@cephwire/internal'
 import * as wire from '@cephwire/messages/mds'
 import { CephFsError, hasCode } from './errors.js'
 import { decodeReply } from './reply.js'
-import { encodeRequest, explainRefusal, isChange, isOpenChange, isReplaced, MAX_ATTEMPTS, NO_PATH } from './request.js'
+import {
+  encodeRequest,
+  explainRefusal,
+  isChange,
+  isPendingChange,
+  isReplaced,
+  MAX_ATTEMPTS,
+  NO_PATH
+} from './request.js'
 import type { Clock } from '@cephwire/internal'
 import type { InodeStat, MClientReply, MClientRequestForward } from '@cephwire/messages/mds'
 import type { Call, Waiter } from './call.js'
 import type { ErrorFactory, TimeoutCause } from './errors.js'
 import type { Ranks } from './ranks.js'
 import type { Reply } from './reply.js'
-import type { Answer, Identity, Request, RequestSpec } from './request.js'
+import type { RankReply, Identity, Request, RequestSpec } from './request.js'
 import type { Session } from './session.js'
 
 /** The owner of the requests. */
@@ -33,11 +41,11 @@ export interface MdsClientHost {
 const { MdsOp } = wire
 /** Maximum number of requests in flight. Further requests wait in the order of their calls. */
 const MAX_REQUESTS = 1024
-/** Total size of the values of the requests in flight from which further requests wait. A connection holds 64 MiB. */
+/** Maximum total size of the data sections in flight. A lossless session buffers at most 64 MiB. */
 const MAX_DATA_BYTES = 16 * 1024 * 1024
-/** Maximum number of inodes whose rank is remembered. */
+/** Maximum number of inodes whose authoritative rank is cached. */
 const MAX_RANK_HINTS = 4096
-/** Time after which a request is assumed to wait for a journal entry that no client has asked the MDS to write. */
+/** Time after which a request is assumed to wait for a journal flush that no client has requested. */
 const STALL_MS = 200
 
 /** The last tid. An MDS remembers tids by global id, which a later client on the same MonClient shares. */
@@ -47,16 +55,16 @@ export const nextTid = (): bigint => ++lastTid
 /** Sends requests to the ranks, and follows forwards and failovers. */
 export class MdsClient {
   readonly #host: MdsClientHost
-  /** Open requests, oldest first. */
+  /** Requests that have passed the throttle, oldest first. */
   readonly #requests = new Map<bigint, Request>()
-  /** Requests that wait for one of the open requests to end. */
+  /** Requests that wait for capacity in the throttle. */
   readonly #throttled = new Set<Request>()
   /** Requests that wait for the end of this turn of the event loop, by batch key. */
   readonly #batches = new Map<string, Request>()
   /** Latest unsafe change of each inode. */
   readonly #unsafe = new Map<bigint, Request>()
   readonly #rankHints = new Map<bigint, number>()
-  /** Total size of the data of the open requests. */
+  /** Total size of the data sections of `#requests`. */
   #dataBytes = 0
   #cancelStallTimer: (() => void) | undefined
 
@@ -74,7 +82,7 @@ export class MdsClient {
     } catch (error) {
       if (!hasCode(error, 'ESTALE')) throw error
     }
-    // The rank does not have an inode in memory. A lookup by number loads it, at the rank that is in charge of it.
+    // The rank does not have an inode in memory. A lookup by number loads it, at its authoritative rank.
     let rank: number | undefined
     for (const { ino } of [spec.path2 ?? NO_PATH, spec.path]) {
       if (ino === 0n) continue
@@ -84,9 +92,9 @@ export class MdsClient {
     return this.#submit(call, { ...spec, rank, batchKey: undefined })
   }
 
-  #submit(call: Call, spec: RequestSpec): Promise<Answer> {
+  #submit(call: Call, spec: RequestSpec): Promise<RankReply> {
     let request: Request
-    return call.wait<Answer>(
+    return call.wait<RankReply>(
       waiter => {
         const batch = spec.batchKey === undefined ? undefined : this.#batches.get(spec.batchKey)
         request = batch ?? this.#create(spec)
@@ -130,7 +138,7 @@ export class MdsClient {
     this.#admit()
   }
 
-  /** Opens the waiting requests, as far as the limits allow. */
+  /** Sends throttled requests while the throttle has capacity. */
   #admit(): void {
     for (const request of this.#throttled) {
       if (this.#requests.size >= MAX_REQUESTS || this.#dataBytes >= MAX_DATA_BYTES) return
@@ -147,7 +155,7 @@ export class MdsClient {
     const { ranks, identity } = this.#host
     request.rank = ranks.existing(request.rank)
     const session = ranks.sessionOf(request.rank)
-    if (session === undefined || (session.mode === 'recover' && !isOpenChange(request))) return
+    if (session === undefined || (session.mode === 'recover' && !isPendingChange(request))) return
     const oldestClientTid = this.#oldestChange(request.tid)
     const message = encodeRequest(request, identity, { oldestClientTid, mdsmapEpoch: ranks.map.epoch })
     if (isChange(request)) {
@@ -160,7 +168,7 @@ export class MdsClient {
     session.send(message)
   }
 
-  /** Returns the tid from which on the MDS must remember the outcome of changes. Changes are in the order of their tids. */
+  /** Returns `oldest_client_tid`: the MDS must remember the outcome of this and later changes. Changes are in tid order. */
   #oldestChange(tid: bigint): bigint {
     for (const request of this.#requests.values()) if (isChange(request)) return request.tid < tid ? request.tid : tid
     return tid
@@ -220,8 +228,8 @@ export class MdsClient {
   #finish(request: Request): void {
     const { dependents, session } = request
     this.#remove(request)
-    const answer = { ...request.reply!, rank: request.rank }
-    for (const waiter of request.waiters.keys()) waiter.resolve(answer)
+    const reply = { ...request.reply!, rank: request.rank }
+    for (const waiter of request.waiters.keys()) waiter.resolve(reply)
     for (const dependent of dependents) if (this.#requests.has(dependent.tid)) this.#finish(dependent)
     if (session?.mode === 'recover') this.#host.ranks.update()
   }
@@ -256,7 +264,7 @@ export class MdsClient {
   }
 
   /** Removes a call from a request. A request in flight stays, since other requests may depend on its safe reply. */
-  #giveUp(request: Request, waiter: Waiter<Answer>): void {
+  #giveUp(request: Request, waiter: Waiter<RankReply>): void {
     request.waiters.delete(waiter)
     if (request.waiters.size === 0 && request.session === undefined) this.#remove(request)
   }
@@ -284,11 +292,11 @@ export class MdsClient {
     const name = session?.name ?? `rank ${rank}`
     const hint = isUnsafe
       ? `${name} has not written its journal: check the OSDs of the metadata pool`
-      : `${name} has not replied: it may be waiting for a cap that another client does not give back (see ceph health detail)`
+      : `${name} has not replied: it may be waiting for a cap that another client does not release (see ceph health detail)`
     return this.#host.ranks.diagnose(rank) ?? { reason: 'slow', hint }
   }
 
-  // Changes of sessions
+  // Session events
 
   /** Sends the requests that wait for a session. */
   resume(): void {
@@ -305,15 +313,15 @@ export class MdsClient {
     }
   }
 
-  hasOpenChanges(rank: number): boolean {
-    return [...this.#requests.values()].some(request => request.rank === rank && isOpenChange(request))
+  hasPendingChanges(rank: number): boolean {
+    return [...this.#requests.values()].some(request => request.rank === rank && isPendingChange(request))
   }
 
   /** Fails the changes that were sent to a rank. In a new session the MDS could execute them a second time. */
   abandonChanges(rank: number): void {
     const reason = 'messages of the MDS were lost, and the outcome of the change is unknown'
     for (const request of [...this.#requests.values()]) {
-      if (request.rank !== rank || !isOpenChange(request)) continue
+      if (request.rank !== rank || !isPendingChange(request)) continue
       this.#fail(request, call => new CephFsError(Errno.ECONNRESET, call, { reason }))
     }
   }

@@ -69,8 +69,8 @@ export async function readObjects(
 }
 
 /**
- * Writes a range of a file, and releases the cap reference when the OSDs have answered. If the call gives up earlier,
- * the ops that were sent go on and keep the reference: another client must not get the file while they can still land.
+ * Writes a range of a file, and releases the cap reference when the OSDs have replied. After a timeout or an abort,
+ * the ops that were sent continue and keep the reference: another client must not get the file while they can still land.
  */
 export async function writeObjects(
   client: Client,
@@ -87,7 +87,7 @@ export async function writeObjects(
     ref.release()
     throw error
   }
-  const unanswered = new Set<string>()
+  const pending = new Set<string>()
   /** Controllers of the ops that have not been sent yet. */
   const unsent = new Set<AbortController>()
   let end: number | undefined
@@ -102,19 +102,19 @@ export async function writeObjects(
     }
     const markWritten = (): void => void (end = Math.max(end ?? 0, logicalOffset + length))
     const part = data.subarray(logicalOffset - position, logicalOffset - position + length)
-    unanswered.add(name)
+    pending.add(name)
     unsent.add(controller)
     try {
-      // Without `try`, a write to a full pool would wait with the cap in hand.
+      // Without `try`, a write to a full pool would wait while it holds the cap.
       const view = pool.with({ ...viewOf(ref, object), snapContext: ref.snapContext, full: 'try', beforeSend })
       await view.write(name, part, { offset, timeout: 0, signal: controller.signal })
       markWritten()
     } catch (error) {
-      // Bytes beyond the size would appear later in the place of zeros.
+      // The size must cover a write that may have executed, or its bytes would reappear when the file is extended.
       if (error instanceof RadosError ? error.mayHaveExecuted : !unsent.has(controller)) markWritten()
       throw error
     } finally {
-      unanswered.delete(name)
+      pending.delete(name)
     }
   })
   const written = settleAll(writes).finally(() => ref.release(end))
@@ -123,13 +123,13 @@ export async function writeObjects(
   })
   try {
     await call.waitFor(translated, () => {
-      const [name = ''] = unanswered
+      const [name = ''] = pending
       const hint = `no OSD has acknowledged the write to ${pool.name}/${name} (see ceph health detail)`
       const isHeld = ref.session?.isLive === false
       return (isHeld ? client.ranks.diagnose(ref.session.rank) : undefined) ?? { reason: 'osd', hint }
     })
   } finally {
-    // An op that waits for an OSD would keep the file from other clients, and the session from closing.
+    // An op that waits for an OSD would block other clients of the file, and the close of the session.
     for (const controller of unsent) controller.abort()
   }
 }

@@ -54,7 +54,7 @@ export interface NameOptions extends CallOptions {
 export interface OpendirOptions extends NameOptions {
   /** Whether subdirectories are listed too. Links are not followed. Default: false. */
   readonly recursive?: boolean | undefined
-  /** Accepted for Node's sake. The MDS chooses the size of a page, which has more entries than Node's default of 32. */
+  /** Accepted for compatibility with Node. The MDS chooses the size of a page, which has more entries than Node's default of 32. */
   readonly bufferSize?: number | undefined
 }
 
@@ -72,7 +72,7 @@ export interface StatOptions extends CallOptions {
 
 /** Options of `mkdir()`. */
 export interface MkdirOptions extends CallOptions {
-  /** Whether missing ancestors are created, and an existing directory is no error. Default: false. */
+  /** Whether missing ancestors are created, and an existing directory is not an error. Default: false. */
   readonly recursive?: boolean | undefined
   /** Permissions, before the umask. Default: 0o777. */
   readonly mode?: Mode | undefined
@@ -90,7 +90,7 @@ export interface RmdirOptions extends CallOptions {
 
 /** Options of `rm()`. */
 export interface RmOptions extends RmdirOptions {
-  /** Whether a missing path is no error. Default: false. */
+  /** Whether a missing path is not an error. Default: false. */
   readonly force?: boolean | undefined
   /** Called with the path of each entry that has been removed. The removal waits for it, and ends with its error. */
   readonly onRemoved?: ((path: string) => void | Promise<void>) | undefined
@@ -146,7 +146,7 @@ export interface HandleReadStreamOptions extends StreamOptions, RangeOptions {
 export interface HandleWriteStreamOptions extends StreamOptions {
   /** Whether the handle is closed when the stream ends. Default: true. */
   readonly autoClose?: boolean | undefined
-  /** Accepted for Node's sake: `finish` is always emitted after the flush. */
+  /** Accepted for compatibility with Node: `finish` is always emitted after the flush. */
   readonly flush?: boolean | undefined
 }
 
@@ -154,7 +154,7 @@ export interface HandleWriteStreamOptions extends StreamOptions {
 export interface WebStreamOptions extends CallOptions {
   /** Whether the handle is closed when the stream ends or is cancelled. Default: false. */
   readonly autoClose?: boolean | undefined
-  /** Accepted for Node's sake: the stream is always a byte stream. */
+  /** Accepted for compatibility with Node: the stream is always a byte stream. */
   readonly type?: 'bytes' | undefined
 }
 

@@ -2,7 +2,7 @@
   Quotas. The MDS enforces none: each client checks them before it adds bytes or files.
 
   Every directory with a quota is a snap realm, so the realms of a reply name all candidates. Their recursive statistics
-  are up to half a minute late, so the client adds what it has written itself until the statistics show it.
+  lag by up to 30 s, so the client adds what it has written itself until the statistics show it.
 */
 import { encode } from '@cephwire/codec'
 import { getattrArgs, MdsOp, STAT_RSTAT } from '@cephwire/messages/mds'
@@ -38,7 +38,7 @@ const MAX_AGE_MS = 1000
 /** Time after which the statistics are assumed to include a change. */
 const PROPAGATION_MS = 30_000
 const MAX_REALMS = 1024
-/** MDS_INO_GLOBAL_SNAPREALM: the realm of files with hard links, which is no directory. */
+/** MDS_INO_GLOBAL_SNAPREALM: the realm of files with hard links, which is not a directory. */
 const GLOBAL_REALM = 3n
 
 const hasLimit = ({ bytes, files }: RealmQuota): boolean => bytes.max > 0 || files.max > 0
@@ -81,7 +81,7 @@ export class Quotas {
     return true
   }
 
-  /** Takes back the charge for a file that turned out to exist. */
+  /** Reverts the charge for a file that turned out to exist. */
   refundFile(realms: readonly SnapRealmInfo[]): void {
     for (const { ino } of realms) {
       const account = this.#realms.get(ino)?.files
@@ -95,12 +95,12 @@ export class Quotas {
     return quotas.find(quota => resource === undefined || quota[resource].max > 0)
   }
 
-  /** Forgets the usage of this client after it has freed space, of which it does not know the amount. */
+  /** Resets the pending usage after this client has freed an unknown amount of space. */
   forgetPending(): void {
     for (const { bytes, files } of this.#realms.values()) bytes.pending = files.pending = 0
   }
 
-  /** Forgets all quotas after one has been set. */
+  /** Clears the cache after a quota has been set. */
   clear(): void {
     this.#realms.clear()
   }

@@ -28,7 +28,7 @@ export interface RanksHost extends Omit<SessionHost, 'sessionTimeout' | 'onLive'
   /** Called when the first session is needed (true), and when the last one has closed (false). */
   onUse(isInUse: boolean): void
   /** Returns whether a change that was sent to the rank has no outcome yet. */
-  hasOpenChanges(rank: number): boolean
+  hasPendingChanges(rank: number): boolean
   /** Fails the changes that were sent to the rank, since the session that knows their outcome is gone or about to close. */
   abandonChanges(rank: number): void
 }
@@ -39,7 +39,7 @@ export class Ranks {
   readonly #host: RanksHost
   readonly #sessionHost: SessionHost
   readonly #sessions = new Map<number, Session>()
-  /** Ranks that may have a session of this client, although the client has none with them. */
+  /** Ranks that may still have a session which has ended on the client's side. */
   readonly #leftOpen = new Set<number>()
   /** Timers of the ranks that wait for a retry or for the end of a recovery. */
   readonly #timers = new Map<number, () => void>()
@@ -70,7 +70,7 @@ export class Ranks {
     this.update()
   }
 
-  /** Returns the session with a rank if it can take requests. A `recover` session takes only repeated changes. */
+  /** Returns the session with a rank if it can take requests. A `recover` session takes only resent changes. */
   sessionOf(rank: number): Session | undefined {
     const session = this.#sessions.get(rank)
     return session?.state === 'open' && !session.isStale && isServing(this.#daemonOf(rank)) ? session : undefined
@@ -81,12 +81,12 @@ export class Ranks {
     return this.map.in.has(rank) ? rank : this.map.root
   }
 
-  /** Asks every rank to write its journal. */
+  /** Requests a journal flush from every rank. */
   flushJournals(): void {
     for (const rank of this.#sessions.keys()) this.sessionOf(rank)?.flushJournal()
   }
 
-  /** Returns why a rank cannot answer, or undefined if it is active and connected. */
+  /** Returns why a rank cannot reply, or undefined if it is active and connected. */
   diagnose(rank: number): TimeoutCause | undefined {
     const daemon = this.#daemonOf(rank)
     const subject = `rank ${rank} of the file system ${this.map.fsName}`
@@ -128,7 +128,7 @@ export class Ranks {
     })
   }
 
-  /** Ends all sessions for good, without telling the ranks. */
+  /** Ends all sessions permanently, without notifying the ranks. */
   stop(): void {
     this.#isStopped = true
     this.#isWanted = false
@@ -164,7 +164,7 @@ export class Ranks {
     const { rank } = session
     if (session.state !== 'open') return
     if (session.wasForgotten) this.#host.abandonChanges(rank)
-    if (!this.#host.hasOpenChanges(rank)) return session.close()
+    if (!this.#host.hasPendingChanges(rank)) return session.close()
     if (this.#timers.has(rank)) return
     this.#setTimer(rank, RECOVERY_TIMEOUT_MS, () => this.#host.abandonChanges(rank))
   }
@@ -173,7 +173,7 @@ export class Ranks {
     const { rank } = session
     this.#sessions.delete(rank)
     if (end.isLeftOpen) this.#leftOpen.add(rank)
-    // The delay keeps a daemon that rejects or resets each session from being asked in a tight loop.
+    // The delay keeps a daemon that rejects or resets each session from being redialled in a tight loop.
     const hasFailed = end.error !== undefined || (end.isLeftOpen && session.mode !== 'open')
     this.#setTimer(rank, hasFailed ? RETRY_DELAY_MS : 0, () => undefined)
     this.#host.onEnded(session, end)

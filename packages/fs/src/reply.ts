@@ -1,5 +1,5 @@
 /*
-  Decoding and validation of replies. The code above this file can trust every name, size and layout.
+  Decoding and validation of replies. Callers can trust every name, size and layout.
 */
 import { CodecError, decode } from '@cephwire/codec'
 import * as wire from '@cephwire/messages/mds'
@@ -24,7 +24,7 @@ export interface Page {
 
 /** A decoded reply. */
 export interface Reply {
-  /** The inode that the request refers to. A repeated change is answered without it. */
+  /** The inode that the request refers to. Undefined in the reply to a resent change. */
   readonly inode: InodeStat | undefined
   /** The directory in which the last name of the path was looked up. */
   readonly dir: InodeStat | undefined

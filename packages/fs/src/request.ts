@@ -26,7 +26,7 @@ export interface RequestSpec {
   /** Encoded arguments of the op. */
   readonly args?: Uint8Array | undefined
   readonly data?: Uint8Array | undefined
-  /** Rank to ask first. Default: the rank that was last in charge of the inode, or else the root's rank. */
+  /** Rank that gets the request first. Default: the last known authoritative rank of the inode, or else the root's rank. */
   readonly rank?: number | undefined
   /** Called with the inode of each reply before its cap is handled, so that an open file can keep the cap. */
   readonly claim?: ((inode: InodeStat) => void) | undefined
@@ -41,8 +41,8 @@ export interface Request {
   readonly tid: bigint
   readonly spec: RequestSpec
   readonly stamp: Utime
-  /** Calls that wait for the reply. The set is empty once all of them have given up. */
-  readonly waiters: Map<Waiter<Answer>, Call>
+  /** Calls that wait for the reply. The map is empty once all of them have timed out or were aborted. */
+  readonly waiters: Map<Waiter<RankReply>, Call>
   rank: number
   /** Session in which the request is in flight; undefined while it waits for one. */
   session: Session | undefined
@@ -51,12 +51,12 @@ export interface Request {
   reply: Reply | undefined
   /** Whether the MDS has executed the change, and has not written it to the journal yet. */
   isUnsafe: boolean
-  /** Answered requests that have seen the inode of this unsafe change, and resolve with it. */
+  /** Requests whose reply shows the inode of this unsafe change. They resolve when the change is safe. */
   dependents: Request[]
 }
 
-export interface Answer extends Reply {
-  /** Rank that has answered. */
+export interface RankReply extends Reply {
+  /** Rank that has sent the reply. */
   readonly rank: number
 }
 
@@ -101,14 +101,15 @@ export function encodeRequest(
   return { ...message, tid, data: spec.data ?? NO_BYTES }
 }
 
+/** Returns whether a request modifies the file system. */
 export const isChange = ({ spec }: Request): boolean => (spec.op & wire.MDS_OP_WRITE) !== 0
 
 /** Returns whether a change has been sent more often than it has been forwarded, so that its rank may have executed it. */
-export const isOpenChange = (request: Request): boolean => isChange(request) && request.attempts > request.forwards
+export const isPendingChange = (request: Request): boolean => isChange(request) && request.attempts > request.forwards
 
 /**
- * Returns whether a repeated exclusive Create was answered with a file that it has not created. The MDS opens whatever has
- * the name by then. A new file gets the stamp of its request as its birth time, which every release reports.
+ * Returns whether the reply to a resent exclusive Create has a file that the request has not created. The MDS opens the
+ * file that has the name by then. A new file gets the stamp of its request as its birth time, which every release reports.
  */
 export function isReplaced({ spec, attempts, stamp }: Request, { btime }: InodeStat): boolean {
   if (spec.op !== MdsOp.Create || spec.isIdempotent === true || attempts === 1) return false

@@ -13,7 +13,7 @@ import type { Filepath, InodeStat, SnapRealmInfo } from '@cephwire/messages/mds'
 import type { Call } from './call.js'
 import type { MdsClient } from './mds-client.js'
 
-/** An inode, with the way to name it in a request. */
+/** An inode, with the filepath that addresses it in a request. */
 export interface Target {
   readonly inode: InodeStat
   /** The inode number, or in a snapshot the path from the directory that has `.snap`. */
@@ -46,11 +46,11 @@ export interface ResolveOptions {
 
 /** Name of the hidden directory that lists the snapshots of a directory. */
 export const SNAP_DIR_NAME = '.snap'
-/** Mask for a stat. With STAT_RSTAT the rank in charge answers, and not a replica. */
+/** Mask for a stat. With STAT_RSTAT the authoritative rank replies, not a replica. */
 export const STAT_MASK = Cap.AuthShared | Cap.LinkShared | Cap.FileShared | STAT_RSTAT
 /** Mask for the directory of a new entry. Its xattrs show a default ACL. */
 const PARENT_MASK = Cap.XattrShared
-export const MAX_NAME_BYTES = 255
+const MAX_NAME_BYTES = 255
 /** Maximum number of links in one path, as on Linux. */
 export const MAX_LINKS = 40
 
@@ -98,15 +98,15 @@ export class Resolver {
     let done: readonly string[] = []
     let todo = namesOf(path)
     let mustBeDirectory = endsAtDirectory(path)
-    let triesAll = true
+    let triesWholePath = true
     for (let links = 0; ;) {
       let found: Resolved | undefined
-      if (triesAll && todo.length > 1 && todo.every(isPlain)) {
+      if (triesWholePath && todo.length > 1 && todo.every(isPlain)) {
         // ENOTDIR may mean that a path component is a symbolic link.
         found = await ignoreCodes(this.lookUp(call, [...done, ...todo], mask), 'ENOTDIR')
         if (found !== undefined) todo = []
       }
-      triesAll = false
+      triesWholePath = false
       if (found === undefined) {
         for (; todo[0] === '..'; todo.shift()) done = done.slice(0, -1)
         const next = todo.splice(0, 1)
@@ -121,7 +121,7 @@ export class Resolver {
         done = target.startsWith('/') ? [] : found.names.slice(0, -1)
         todo = [...namesOf(target), ...todo]
         mustBeDirectory ||= isLast && endsAtDirectory(target)
-        triesAll = true
+        triesWholePath = true
         continue
       }
       if ((mustBeDirectory || !isLast) && !isDirectory(found.inode)) throw call.error('ENOTDIR')
@@ -177,7 +177,7 @@ export class Resolver {
   }
 
   async #getattr(call: Call, path: Filepath, mask: number): Promise<Pick<Resolved, 'inode' | 'realms'>> {
-    // Calls that create many files in one directory ask for it once.
+    // Calls that create many files in one directory share one lookup of that directory.
     const batchKey = mask === PARENT_MASK ? `${path.ino} ${path.path}` : undefined
     const args = encode(getattrArgs, { mask })
     const { inode, realms } = await this.#mds.request(call, { op: MdsOp.Getattr, path, args, batchKey })

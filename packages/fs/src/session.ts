@@ -3,7 +3,7 @@
 
     connecting → opening → open → closing → ended
 
-  The connection resumes by itself after a cut. A session that has ended is never used again: ranks.ts starts another.
+  The connection reconnects by itself after a fault. A session that has ended is never used again: ranks.ts starts another.
 */
 import { CodecError, encode, Errno, isError } from '@cephwire/codec'
 import { setTimer } from '@cephwire/internal'
@@ -32,7 +32,7 @@ export type ConnectToMds = (
 ) => Promise<MdsConnection>
 
 /**
- * How a session begins.
+ * Mode in which a session begins.
  * - `open`: the rank has no session of this client.
  * - `reconnect`: another daemon has taken over the rank, with the session.
  * - `recover`: the daemon has the session, but messages were lost. The session only learns the outcome of changes, and closes.
@@ -62,7 +62,7 @@ export interface SessionHost {
   epochBarrier(): number
   /** Resolves when no read or write in flight relies on a lost cap that the session does not reclaim. */
   drainIo(session: Session): Promise<void>
-  /** Returns the caps that the session takes over from that with the previous daemon, by inode number. */
+  /** Returns the caps that the session reclaims from the rank's previous daemon, by inode number. */
   reclaimCaps(session: Session): ReadonlyMap<bigint, ReclaimedCap>
   /** Called when the session has opened, or has been renewed. */
   onLive(session: Session): void
@@ -89,9 +89,9 @@ const FEATURES = [
 
 /** Maximum number of caps in one release message. */
 const MAX_RELEASES = 10_000
-/** Interval at which an unanswered close is repeated. An MDS ignores it during an import. */
+/** Interval at which a close request is resent. An MDS ignores the request during an import. */
 const CLOSE_RETRY_MS = 1000
-/** Types of the messages that count as pushes. A close must name their number. */
+/** Types of the messages that advance the push seq of a session. A close request must carry that seq. */
 const PUSHES: ReadonlySet<number> = new Set(
   [wire.clientCaps, wire.clientLease, wire.clientSnap, wire.clientQuota].map(({ type }) => type)
 )
@@ -110,21 +110,21 @@ export class Session {
   readonly daemon: MdsInfo
   readonly mode: SessionMode
   state: 'connecting' | 'opening' | 'open' | 'closing' | 'ended' = 'connecting'
-  /** Whether the MDS has declared the caps void, and has not answered a renewal since. */
+  /** Whether the MDS has marked the session as stale, and has not acknowledged a renewal since. */
   isStale = false
-  /** Whether the MDS no longer had the earlier session, which knew the outcome of changes. Valid once it has answered. */
+  /** Whether the MDS has lost the previous session, and with it the outcome of changes. Valid after its first reply. */
   wasForgotten = false
   readonly #host: SessionHost
   readonly #ending = new AbortController()
   #connection: MdsConnection | undefined
   /** Reason why there is no connection yet. */
-  #obstacle = 'this client waits for an OSD to answer a read or write of its previous session'
+  #connectFault = 'this client waits for an OSD to complete a read or write of its previous session'
   #pushCount = 0n
   /** Time at which the request to open the session was sent. */
   #openedAt = 0
   /** Time until which caps may be used. */
   #validUntil = 0
-  /** Send times of the unanswered renewals, by seq. */
+  /** Send times of the renewals in flight, by seq. */
   readonly #renewals = new Map<bigint, number>()
   #renewalSeq = 0n
   #releases: CapItem[] = []
@@ -152,7 +152,7 @@ export class Session {
 
   /** Reason why the daemon cannot be reached; undefined while it is connected. */
   get fault(): string | undefined {
-    return this.#connection === undefined ? this.#obstacle : this.#connection.lastError?.message
+    return this.#connection === undefined ? this.#connectFault : this.#connection.lastError?.message
   }
 
   /** Whether the daemon may know of this session. */
@@ -169,7 +169,7 @@ export class Session {
     }
   }
 
-  /** Gives a cap back, together with the other caps of this turn of the event loop. */
+  /** Releases a cap, in one message with the other caps of this turn of the event loop. */
   release(cap: CapItem): void {
     if (this.#releases.push(cap) >= MAX_RELEASES) this.sendReleases()
     else this.#scheduleTurn()
@@ -182,7 +182,7 @@ export class Session {
     this.send(encodeMessage(wire.clientCapRelease, { caps, osdEpochBarrier: this.#host.epochBarrier() }))
   }
 
-  /** Asks the MDS to write its journal, at most once in a turn of the event loop. It would otherwise wait up to 5 s. */
+  /** Requests a journal flush, at most once in a turn of the event loop. The MDS would otherwise wait up to 5 s. */
   flushJournal(): void {
     this.#needsJournalFlush = true
     this.#scheduleTurn()
@@ -197,7 +197,7 @@ export class Session {
     this.#setTimer(CLOSE_RETRY_MS, () => this.close())
   }
 
-  /** Ends the session without telling the MDS. Idempotent. */
+  /** Ends the session without notifying the MDS. Idempotent. */
   end(end: SessionEnd = { isLeftOpen: this.isKnownToMds }): void {
     if (this.state === 'ended') return
     this.state = 'ended'
@@ -210,13 +210,13 @@ export class Session {
   async #run(): Promise<void> {
     const { signal } = this.#ending
     try {
-      // The MDS finds the size of a file by its objects once it knows that the caps are gone.
+      // The MDS recovers the size of a file from its objects once the caps are gone, so writes have to complete first.
       await this.#host.drainIo(this)
       signal.throwIfAborted()
-      this.#obstacle = 'it has not accepted the connection'
+      this.#connectFault = 'it has not accepted the connection'
       const connection = await this.#host.connect(this.daemon, {
         signal,
-        onFault: error => (this.#obstacle = error.message)
+        onFault: error => (this.#connectFault = error.message)
       })
       if (signal.aborted) return connection.destroy()
       this.#connection = connection
@@ -240,7 +240,7 @@ export class Session {
       const data = encode(wire.reconnectDataCodec, { caps: this.#host.reclaimCaps(this), realms: [], more: false })
       return this.send({ ...encodeMessage(wire.clientReconnect, {}), data })
     }
-    // The answer to the open does not say whether the session is new. Only a session that exists can be renewed.
+    // The reply to the open does not say whether the session is new. Only a session that exists can be renewed.
     this.wasForgotten = this.mode === 'recover'
     if (this.mode === 'recover') this.#sendOp(SessionOp.RequestRenewcaps, 0n)
     const { metadata } = this.#host
@@ -266,11 +266,11 @@ export class Session {
   #handleSession({ op, seq, metadata }: MClientSession): void {
     switch (op) {
       case SessionOp.Open:
-        // A rank that has opened the session by itself, for an import, answers twice. Only the second answer has a count.
+        // A rank that has opened the session by itself, for an import, replies twice. Only the second reply has the seq.
         if (seq > 0n) this.#pushCount = seq
         if (this.state !== 'opening') return
         this.state = 'open'
-        // The answer may have taken a good part of the timeout.
+        // The reply may have taken much of the timeout.
         this.#setTimer(this.#openedAt + this.#host.sessionTimeout() / 3 - this.#host.clock.now(), () => this.#renew())
         return this.#extendValidity(this.#openedAt)
       case SessionOp.Renewcaps:

@@ -13,7 +13,7 @@ export interface StatsFs<T extends number | bigint = number> {
   readonly bavail: T
   /** Number of files and directories below the client's root. */
   readonly files: T
-  /** Number of files that can be created: what a quota leaves, or else 2⁵³ − 1. */
+  /** Number of files that can be created: the remainder of the quota, or else 2⁵³ − 1. */
   readonly ffree: T
 }
 

@@ -9,7 +9,7 @@ const BLOCK_BYTES = 512n
 /** `blksize` of an inode without a layout. */
 const DEFAULT_IO_BYTES = 4 * 1024 * 1024
 
-export const toMillis = ({ sec, nsec }: Utime): number => sec * 1e3 + nsec / 1e6
+const toMillis = ({ sec, nsec }: Utime): number => sec * 1e3 + nsec / 1e6
 export const toDate = (time: Utime): Date => new Date(Math.round(toMillis(time)))
 const toNanos = ({ sec, nsec }: Utime): bigint => BigInt(sec) * 1_000_000_000n + BigInt(nsec)
 
@@ -60,7 +60,7 @@ export abstract class StatsBase<T extends number | bigint> extends FileType {
   readonly uid: T
   readonly gid: T
   readonly rdev: T
-  /** Size in bytes. For a directory, the size of all files below it, which is up to half a minute late. */
+  /** Size in bytes. For a directory, the size of all files below it, which lags by up to 30 s. */
   readonly size: T
   /** Stripe unit of the file in bytes. */
   readonly blksize: T

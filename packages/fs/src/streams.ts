@@ -1,6 +1,6 @@
 /*
   Streams and iterators over the data of a file. Each of their steps is a call of its own, so a slow consumer does not time
-  out, and an abandoned stream does not hold `close()` up.
+  out, and an abandoned stream does not delay `close()`.
 */
 import { finished, Readable, Writable } from 'node:stream'
 import { ReadableStream } from 'node:stream/web'
@@ -20,7 +20,7 @@ export interface StreamSource {
   open(): Promise<{ readonly io: FileIo; readonly position: number }>
   /** Runs one step of the stream as a call. */
   readonly run: <T>(work: (call: Call) => Promise<T>) => Promise<T>
-  /** Reports how far a stream without `start` has come. */
+  /** Reports the position of a stream without `start`. */
   advance?(position: number): void
   /** Ends the use of the file, without waiting for the cluster. */
   release(io: FileIo): void
@@ -87,10 +87,10 @@ export async function writeAll(
   }
 }
 
-/** Size of the chunks of a web stream whose reader brings no buffer. */
+/** Size of the chunks of a web stream whose reader supplies no buffer. */
 const WEB_CHUNK_BYTES = 1024 * 1024
 
-/** Returns a byte stream of what `read` puts into its buffers. `end` is called at its end, its error or its cancellation. */
+/** Returns a byte stream whose buffers `read` fills. `end` is called when the stream ends, fails or is cancelled. */
 export function webStream(
   read: (into: ArrayBufferView) => Promise<{ bytesRead: number }>,
   end: () => Promise<void> | undefined
@@ -186,7 +186,7 @@ export class ReadStream extends Readable {
 }
 
 /**
- * A stream into a file, as Node's `fs.WriteStream`. It joins small chunks, so the callback of `write()` means only that
+ * A stream into a file, as Node's `fs.WriteStream`. It coalesces small chunks, so the callback of `write()` means only that
  * the chunk was copied. `finish` is emitted when all data, the size and the mtime are durable.
  */
 export class WriteStream extends Writable {

@@ -21,7 +21,7 @@ import type { Resolved, Target } from './resolver.js'
 
 const { O_RDONLY, O_WRONLY, O_CREAT, O_EXCL, COPYFILE_EXCL, COPYFILE_FICLONE_FORCE } = constants
 
-/** Number of entries that `rm()` and `cp()` work on at a time. They share the writes of the journal. */
+/** Number of entries that `rm()` and `cp()` work on at a time. They share journal flushes. */
 const ENTRIES_IN_FLIGHT = 32
 /** Time that a failed or aborted `cp()` waits for each reply while it removes a temporary file. */
 const CLEANUP_TIMEOUT_MS = 2000

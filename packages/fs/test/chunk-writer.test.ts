@@ -6,7 +6,7 @@ import { errorOf, MiB, track } from './support/scripted.js'
 const turn = (): Promise<void> => new Promise(resolve => setImmediate(resolve))
 
 describe('chunks', () => {
-  it('a ChunkWriter joins small pieces up to the borders of objects, and the caller may reuse its buffer', async () => {
+  it('a ChunkWriter coalesces small pieces up to the object boundaries, and the caller may reuse its buffer', async () => {
     const chunks: [position: number, data: Buffer][] = []
     const writer = new ChunkWriter(MiB, (data, position) => Promise.resolve(chunks.push([position, Buffer.from(data)])))
     const piece = Buffer.alloc(50_000)

@@ -19,7 +19,7 @@ describe('the option subvolume', () => {
     expect(await refusalOf('csi/volume', Errno.ENOENT)).not.to.include('GROUP/NAME')
   })
 
-  it('the error for a key that may not ask the manager suggests the option root', async () => {
+  it('the error for a key that may not send manager commands suggests the option root', async () => {
     expect(await refusalOf('volume', Errno.EACCES)).to.include('option root')
   })
 })

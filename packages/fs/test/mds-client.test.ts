@@ -28,7 +28,7 @@ async function startCreate(scene: Scene, flag: string): Promise<Outcome<void>> {
 describe('requests', () => {
   const start = useScenes()
 
-  it('a change asks for the journal at its unsafe reply, and resolves only at its safe reply', async () => {
+  it('a change requests a journal flush at its unsafe reply, and resolves only at its safe reply', async () => {
     const scene = await start()
     const call = await startChange(scene)
     scene.mds.reply({ inode: file(), safe: false })
@@ -97,7 +97,7 @@ describe('requests', () => {
     expect(scene.client.caps.files).to.have.length(0)
   })
 
-  it('a change that was given up has an unknown outcome, and is not sent again after a failover', async () => {
+  it('a change that has timed out has an unknown outcome, and is not sent again after a failover', async () => {
     const scene = await start()
     const call = await startChange(scene, { timeout: 100 })
     await scene.settle(100)
@@ -151,7 +151,7 @@ describe('requests', () => {
     expect(call.error).to.include({ code: 'ESTALE' })
   })
 
-  it('files that are created at the same time ask for their directory once, and each Create names only that directory', async () => {
+  it('files that are created at the same time share one lookup of their directory, and each Create names only that directory', async () => {
     const { fs, mds } = await start()
     mds.override = ({ op }) => (op === MdsOp.Getattr ? { inode: directory({ ino: 5n }) } : undefined)
     await Promise.all(['x', 'y', 'z'].map(name => fs.writeFile(`/a/b/${name}`, '')))
@@ -171,7 +171,7 @@ describe('requests', () => {
     expect(scene.mds.requests).to.have.length(1025)
   })
 
-  it('at most 16 MiB of values are in flight, and the others follow', async () => {
+  it('at most 16 MiB of xattr values are in flight, and the others follow', async () => {
     const scene = await start()
     const { mds } = scene
     mds.answers.requests = false

@@ -54,7 +54,7 @@ describe('caps', () => {
     expect([closing.state, scene.mds.releases.length]).to.deep.equal(['resolved', 1])
   })
 
-  it('the flush of close() gives the exclusive caps back, and asks for the journal again after a second', async () => {
+  it('the flush of close() releases the exclusive caps, and requests another journal flush after a second', async () => {
     const { scene, handle } = await open()
     const { mds } = scene
     const journalRequests = (): number => mds.sent(SessionOp.RequestFlushMdlog).length
@@ -82,7 +82,7 @@ describe('caps', () => {
     expect(scene.mds.flushes).to.have.length(1)
   })
 
-  it('a revoked Fw is given back only after the write in flight and the acknowledgement of its flush', async () => {
+  it('a revoked Fw is released only after the write in flight and the acknowledgement of its flush', async () => {
     const { scene, handle } = await open()
     const { mds, osds } = scene
     const holdsWrite = (): boolean => (mds.updates.at(-1)!.caps & Cap.FileWr) !== 0
@@ -106,7 +106,7 @@ describe('caps', () => {
     expect(osds.ops).to.have.length(2)
   })
 
-  it('a file that closes during a revoke gives Fw back before its release, which the MDS may ignore', async () => {
+  it('a file that closes during a revoke acknowledges the revoke of Fw before its release, which the MDS may ignore', async () => {
     const { scene, handle } = await open()
     const { mds } = scene
     mds.answers.flushes = false
@@ -122,7 +122,7 @@ describe('caps', () => {
     expect(mds.names.slice(-2)).to.deep.equal(['MClientCaps', 'MClientCapRelease'])
   })
 
-  it('a write that has timed out keeps the cap until the OSD answers, also after close()', async () => {
+  it('a write that has timed out keeps the cap until the OSD replies, also after close()', async () => {
     const { scene, handle } = await open()
     scene.osds.holdsWrites = true
     const write = track(handle.write('more', 4, null, { timeout: 10 }))
@@ -136,7 +136,7 @@ describe('caps', () => {
     expect([scene.mds.flushes[0]!.size, scene.mds.releases.length]).to.deep.equal([8n, 1])
   })
 
-  it('a write that times out before it is sent gives the cap back at once', async () => {
+  it('a write that times out before it is sent releases the cap at once', async () => {
     const { scene, handle } = await open()
     scene.osds.isPaused = true
     const write = track(handle.write('more', 4, null, { timeout: 10 }))
@@ -147,7 +147,7 @@ describe('caps', () => {
     expect([scene.mds.flushes.length, scene.mds.releases.length]).to.deep.equal([0, 1])
   })
 
-  it('a write beyond the max size asks for more, and waits for the grant', async () => {
+  it('a write beyond the max size requests a larger one, and waits for the grant', async () => {
     const { scene, handle } = await open()
     const write = track(handle.write('far', 9 * MiB))
     await scene.settle()
@@ -167,7 +167,7 @@ describe('caps', () => {
     expect(read.error).to.include({ code: 'ERR_CEPH_FS_TIMEOUT', reason: 'cap' })
   })
 
-  it('a read without Fs asks for the size, and has zeros where the objects end', async () => {
+  it('a read without Fs fetches the size, and has zeros where the objects end', async () => {
     const { scene, handle } = await open()
     scene.mds.caps(CapOp.Revoke, { caps: Cap.FileRd | Cap.FileWr })
     await scene.settle()
@@ -212,7 +212,7 @@ describe('caps', () => {
     ])
   })
 
-  it('an open for writing that is answered with a file in a snapshot fails with EROFS', async () => {
+  it('an open for writing whose reply has a file in a snapshot fails with EROFS', async () => {
     const scene = await start()
     scene.mds.override = () => ({ inode: file({ snapid: 5n }) })
     expect(await errorOf(scene.fs.open('/file', 'r+'))).to.include({ code: 'EROFS' })
@@ -381,7 +381,7 @@ describe('caps', () => {
     expect(scene.mds.releases).to.deep.equal([{ ino: FILE_INO, capId: 8n, migrateSeq: 1, issueSeq: 3 }])
   })
 
-  it('simultaneous appends of one client follow each other', async () => {
+  it('simultaneous appends of one client are serialized', async () => {
     const { fs, osds } = await start()
     const handles = [await fs.open('/file', 'a'), await fs.open('/file', 'a')]
     await Promise.all(handles.map(handle => handle.write('abc', 0)))

@@ -10,16 +10,16 @@ const { CapOp, MdsOp } = wire
 const layout = { stripeUnit: 0, stripeCount: 1, objectSize: 0, poolId: 2 }
 const trace = wire.encodeReplyTrace({ target: directory() })
 
-const answer = (fields: Answer) => (mds: ScriptedMds) => mds.reply(fields)
+const replyWith = (fields: Answer) => (mds: ScriptedMds) => mds.reply(fields)
 
 /** Messages that arrive instead of the reply to a stat. */
 const malformed: Readonly<Record<string, (mds: ScriptedMds) => void>> = {
-  'a reply without an inode': answer({}),
-  'a reply with a cut inode': answer({ ...trace, trace: trace.trace.subarray(0, 100) }),
-  'a reply with a cut snap trace': answer({ inode: directory(), snapTrace: new Uint8Array(5) }),
-  'a reply for another op': answer({ op: MdsOp.Mkdir }),
-  'a file with a stripe unit of 0': answer({ inode: file({ layout }) }),
-  'a file of 2⁶³ bytes': answer({ inode: file({ size: 2n ** 63n }) }),
+  'a reply without an inode': replyWith({}),
+  'a reply with a truncated inode': replyWith({ ...trace, trace: trace.trace.subarray(0, 100) }),
+  'a reply with a truncated snap trace': replyWith({ inode: directory(), snapTrace: new Uint8Array(5) }),
+  'a reply for another op': replyWith({ op: MdsOp.Mkdir }),
+  'a file with a stripe unit of 0': replyWith({ inode: file({ layout }) }),
+  'a file of 2⁶³ bytes': replyWith({ inode: file({ size: 2n ** 63n }) }),
   'a grant with a stripe unit of 0': mds => mds.caps(CapOp.Grant, { layout }),
   'a forward that does not count': mds => {
     const forward = { destMds: 0, numFwd: 0, clientMustResend: true }

@@ -45,7 +45,7 @@ describe('sessions', () => {
     expect(scene.mds.sent(SessionOp.RequestClose)).to.have.length(0)
   })
 
-  it('a close names the number of pushes, and is sent again when a push crosses it', async () => {
+  it('a close request carries the push seq, and is sent again when a push crosses it', async () => {
     const scene = await start()
     const { mds } = scene
     mds.snap()
@@ -94,7 +94,7 @@ describe('sessions', () => {
     expect([stream.writableFinished, String(osds.ops[0]!.data)]).to.deep.equal([true, 'last words'])
   })
 
-  it('a flush message and the revoke of a lease are answered', async () => {
+  it('a flush message is acknowledged, and a revoked lease is released', async () => {
     const scene = await start()
     const lease = {
       action: LeaseAction.Revoke,
@@ -131,7 +131,7 @@ describe('sessions', () => {
     expect(scene.connections).to.have.length(1)
   })
 
-  it('after a reset the client repeats its open change in the old session, closes it, and opens a new one', async () => {
+  it('after a reset the client resends its pending change in the old session, closes it, and opens a new one', async () => {
     const scene = await start()
     const handle = await scene.fs.open('/file')
     scene.mds.answers.requests = false
@@ -147,7 +147,7 @@ describe('sessions', () => {
     expect(calls.map(({ state }) => state)).to.deep.equal(['resolved', 'resolved'])
   })
 
-  it('a change that gets no answer after a reset fails with an unknown outcome, and is not sent in a new session', async () => {
+  it('a change that gets no reply after a reset fails with an unknown outcome, and is not sent in a new session', async () => {
     const scene = await start()
     const handle = await scene.fs.open('/file')
     scene.onConnect = mds => (mds.answers.requests = false)

@@ -1,5 +1,5 @@
 /*
-  Commands for what CephFS keeps beside the files: snapshots, quotas and extended attributes
+  Commands for snapshots, quotas and extended attributes
 */
 import { isUtf8 } from 'node:buffer'
 import { encodeByteString } from '@cephwire/codec'
@@ -7,7 +7,7 @@ import { readInput } from '../files.js'
 import { parseSize, print } from '../rados/context.js'
 import { textTable } from '../terminal/text-table.js'
 import { formatBytes } from '../terminal/units.js'
-import { jsonFormatOf, printResult, shown } from './context.js'
+import { displayName, jsonFormatOf, printResult } from './context.js'
 import { formatFields, formatMinute } from './list.js'
 import type { CephfsContext } from './context.js'
 
@@ -21,7 +21,7 @@ export async function listSnapshots(context: CephfsContext): Promise<void> {
     created: created.toISOString(),
     inherited: isInherited
   }))
-  const rows = snapshots.map(({ id, name, created }) => [String(id), formatMinute(created), shown(io, name)])
+  const rows = snapshots.map(({ id, name, created }) => [String(id), formatMinute(created), displayName(io, name)])
   await printResult(context, json, textTable([['SNAPID', '>'], ['CREATED'], ['NAME']], rows))
 }
 
@@ -70,7 +70,7 @@ export async function getAttributes(context: CephfsContext): Promise<void> {
     return
   }
   const entries = [...values].map(([key, value]) => [key, formatValue(Buffer.from(value))] as const).sort()
-  const text = entries.map(([key, value]) => `${shown(io, key)}=${value}\n`).join('')
+  const text = entries.map(([key, value]) => `${displayName(io, key)}=${value}\n`).join('')
   await printResult(context, Object.fromEntries(entries), text)
 }
 

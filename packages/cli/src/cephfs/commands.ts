@@ -18,8 +18,8 @@ const treeFlags = ['recursive', 'verbose', 'noProgress', ...common] as const
 const syncFlags = ['delete', 'dryRun', 'verbose', 'noProgress', 'format', ...common] as const
 
 const COPY_NOTE =
-  'A file gets its name only when it is complete. It keeps its mtime, its holes and its permissions, less the umask, ' +
-  'setuid and setgid. Symbolic links within a tree are copied as links, and never followed. Special files are errors.'
+  'A file is written under a temporary name and then renamed. It keeps its mtime, its holes and its permissions, ' +
+  'without the bits of the umask, setuid and setgid. Symbolic links within a tree are copied as links, and never followed. Special files are errors.'
 const SYNC_NOTE = `Copies the files whose size or mtime differs, and creates the destination if it is missing. ${COPY_NOTE}`
 
 /** The `cephfs` subcommands, grouped by their heading in the help. */
@@ -44,7 +44,7 @@ export const groups: Readonly<Record<string, Readonly<Record<string, Command>>>>
     du: {
       args: '[PATH...]',
       summary: 'Show the size and number of files below a directory',
-      details: 'The MDS keeps these totals. They can be half a minute late, and are not reliable in snapshots.',
+      details: 'The MDS keeps these totals. They can lag by 30 s, and are not reliable in snapshots.',
       flags: ['format', ...common],
       run: diskUsage
     },
@@ -90,7 +90,7 @@ export const groups: Readonly<Record<string, Readonly<Record<string, Command>>>>
     'sync put': {
       args: 'LOCAL DIR',
       summary: 'Update a directory of CephFS from a local directory',
-      details: `${SYNC_NOTE} An mtime before 1970 or after 2106 counts as the nearest one that CephFS can store.`,
+      details: `${SYNC_NOTE} An mtime before 1970 or after 2106 counts as the nearest time that CephFS can store.`,
       flags: syncFlags,
       run: syncPut
     }
@@ -99,7 +99,8 @@ export const groups: Readonly<Record<string, Readonly<Record<string, Command>>>>
     'snap ls': {
       args: '[DIR]',
       summary: 'List the snapshots of a directory',
-      details: 'The files of a snapshot are in DIR/.snap/NAME. Names that begin with _ belong to a directory above.',
+      details:
+        'The files of a snapshot are in DIR/.snap/NAME. Names that begin with _ belong to an ancestor directory.',
       flags: ['format', ...common],
       run: listSnapshots
     },

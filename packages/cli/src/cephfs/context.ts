@@ -70,6 +70,7 @@ export async function forEachPath(
 ): Promise<void> {
   const walk = startWalk(context)
   for (const path of paths) {
+    // The task may walk a tree, which only the task of a directory may do.
     await walk.forEach(
       [{ isDirectory: true }],
       () => '',
@@ -93,8 +94,8 @@ export function printResult(
   return print(io, format === undefined ? text : `${escapeJson(formatted(format, '', json)).trimEnd()}\n`)
 }
 
-/** Returns a name for stdout. On a terminal it is escaped, so that it cannot pass for several lines. */
-export const shown = ({ stdout }: Io, name: string): string => (stdout.isTTY === true ? escapeLine(name) : name)
+/** Returns a name for stdout. On a terminal it is escaped, so that it cannot look like several lines. */
+export const displayName = ({ stdout }: Io, name: string): string => (stdout.isTTY === true ? escapeLine(name) : name)
 
 /** Returns the last name of a CephFS path, or '' for the root. */
 export const baseName = (path: string): string => path.split('/').findLast(name => name !== '') ?? ''

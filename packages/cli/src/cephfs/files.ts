@@ -6,7 +6,7 @@ import { printData } from '../rados/context.js'
 import { withSpinner } from '../terminal/progress.js'
 import { withTransferProgress } from '../terminal/transfer.js'
 import { ToolError } from '../tool-error.js'
-import { baseName, forEachPath, printResult, refuseSnapshotPath, shown } from './context.js'
+import { baseName, displayName, forEachPath, printResult, refuseSnapshotPath } from './context.js'
 import { ifExists, joinPath } from './tree/file-system.js'
 import { remoteFileSystem } from './tree/remote.js'
 import { removeTree } from './tree/walk.js'
@@ -77,7 +77,7 @@ export function remove(context: CephfsContext): Promise<void> {
   let count = 0
   const onRemoved = async (path: string): Promise<void> => {
     count++
-    if (flags.verbose === true) await printResult(context, {}, `delete ${shown(io, path)}\n`)
+    if (flags.verbose === true) await printResult(context, {}, `delete ${displayName(io, path)}\n`)
   }
   const removing = forEachPath(context, context.args, async (given, walk) => {
     if (/^\.{0,2}$/.test(baseName(given))) {

@@ -6,7 +6,7 @@ import { formattedList } from '../rados/format.js'
 import { escapeJson } from '../terminal/escape.js'
 import { textTable } from '../terminal/text-table.js'
 import { formatBytes } from '../terminal/units.js'
-import { forEachPath, jsonFormatOf, printResult, shown } from './context.js'
+import { displayName, forEachPath, jsonFormatOf, printResult } from './context.js'
 import { typeLetterOf, typeOf } from './tree/file-system.js'
 import type { Stats } from '@cephwire/fs'
 import type { Io } from '../io.js'
@@ -30,16 +30,16 @@ export async function list(context: CephfsContext): Promise<void> {
   const format = jsonFormatOf(flags)
   if (format !== undefined) return printJsonList(io, format, batches)
   for await (const batch of batches) {
-    const lines = flags.long === true ? longLines(io, batch) : batch.map(({ name }) => shown(io, name))
+    const lines = flags.long === true ? longLines(io, batch) : batch.map(({ name }) => displayName(io, name))
     if (!(await printUnlessClosed(io, lines.map(line => `${line}\n`).join('')))) return
   }
 }
 
-/** Returns the entries of a directory, or the path itself if it is no directory. */
+/** Returns the entries of a directory, or the path itself if it is not a directory. */
 async function entriesOf(context: CephfsContext, path: string): Promise<AsyncIterable<Listed> | Iterable<Listed>> {
   const { fs, flags, op } = context
   const entry = await describe(context, path)
-  // As in ls(1), a link to a directory is followed unless the link's own details are asked for.
+  // As in ls(1), a link to a directory is followed unless the link's own details are requested.
   const follows = entry.target !== undefined && flags.long !== true
   const stats = follows ? await fs.stat(path, op).catch(() => entry.stats) : entry.stats
   return stats.isDirectory() ? fs.opendir(path, op) : [entry]
@@ -104,7 +104,7 @@ function longLines(io: Io, entries: readonly Listed[]): readonly string[] {
   const widths = [0, 1, 2, 3].map(i => numbers.reduce((max, row) => Math.max(max, row[i]!.length), 0))
   return entries.map(({ name, stats, target }, row) => {
     const columns = numbers[row]!.map((text, i) => text.padStart(widths[i]!))
-    const label = shown(io, target === undefined ? name : `${name} -> ${target}`)
+    const label = displayName(io, target === undefined ? name : `${name} -> ${target}`)
     return [formatMode(stats.mode), ...columns, formatMinute(stats.mtime), label].join(' ')
   })
 }
@@ -128,7 +128,7 @@ export function formatMinute(time: Date): string {
 export function formatFields(io: Io, fields: Readonly<Record<string, string | number>>): string {
   const width = Math.max(...Object.keys(fields).map(name => name.length)) + 2
   return Object.entries(fields)
-    .map(([name, value]) => `${`${name}:`.padEnd(width)}${shown(io, String(value))}\n`)
+    .map(([name, value]) => `${`${name}:`.padEnd(width)}${displayName(io, String(value))}\n`)
     .join('')
 }
 
@@ -151,7 +151,7 @@ export async function diskUsage(context: CephfsContext): Promise<void> {
   })
   const text = textTable(
     [['SIZE', '>'], ['FILES', '>'], ['DIRS', '>'], ['PATH']],
-    rows.map(row => [formatBytes(row.bytes), String(row.files), String(row.directories), shown(io, row.path)])
+    rows.map(row => [formatBytes(row.bytes), String(row.files), String(row.directories), displayName(io, row.path)])
   )
   await printResult(context, rows, text)
 }

@@ -18,6 +18,7 @@ import type { Command } from './commands.js'
 
 /** Time in milliseconds that a command has after ^C to finish its calls and remove its temporary files. */
 const INTERRUPT_GRACE_MS = 5000
+/** Further time in milliseconds that a command has for its cleanup after the client was destroyed. */
 const CLEANUP_GRACE_MS = 500
 const MAX_ID = 2 ** 32 - 2
 
@@ -54,7 +55,7 @@ export async function runCephfs({ flags, line }: CephfsLine, io: Io): Promise<nu
 }
 
 /**
- * Opens the file system, calls `use`, and closes the MDS sessions however that ends. A session that stays behind delays
+ * Opens the file system, calls `use`, and closes the MDS sessions however that ends. An abandoned session delays
  * the next failover for every client.
  */
 async function withFileSystem(options: CephFsOptions, io: Io, use: (fs: CephFs) => Promise<void>): Promise<void> {

@@ -8,7 +8,7 @@ import { withSpinner } from '../terminal/progress.js'
 import { formatRate, withTransferProgress } from '../terminal/transfer.js'
 import { formatBytes } from '../terminal/units.js'
 import { ToolError } from '../tool-error.js'
-import { printResult, refuseSnapshotPath, shown, startWalk } from './context.js'
+import { displayName, printResult, refuseSnapshotPath, startWalk } from './context.js'
 import { cat, needsRecursiveError, notDirectoryError } from './files.js'
 import { TreeCopy } from './tree/copy.js'
 import { ifExists, typeOf } from './tree/file-system.js'
@@ -174,7 +174,7 @@ export async function sync(context: CopyContext, from: Side, to: Side): Promise<
 function changePrinter(context: CopyContext): (action: Action, path: string) => Promise<void> {
   const { flags, io } = context
   if (flags.verbose !== true && flags.dryRun !== true) return () => Promise.resolve()
-  return (action, path) => printResult(context, { action, path }, `${action} ${shown(io, path)}\n`)
+  return (action, path) => printResult(context, { action, path }, `${action} ${displayName(io, path)}\n`)
 }
 
 interface CopyProgress {

@@ -55,7 +55,7 @@ export function describeFeatures(testbed: Testbed): void {
       expect(await read(`${dir}/file`)).to.equal('data')
     })
 
-    it('the key of a subvolume writes to its namespace, reads its snapshots and is held to its size', async () => {
+    it('the key of a subvolume writes to its namespace, reads its snapshots and is limited by its quota', async () => {
       // The directories, attributes and caps of `fs subvolume create --namespace-isolated` and `authorize`.
       const { libcephfs } = testbed
       const { fs: admin, dir: subvolume } = await testbed.begin()

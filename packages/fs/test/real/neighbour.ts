@@ -82,7 +82,7 @@ export function describeNeighbour(testbed: Testbed): void {
   })
 
   describe('timeouts', () => {
-    it('a call that waits for the cap of a stopped client says so, and the client goes on afterwards', async () => {
+    it('a call that waits for the cap of a stopped client times out with a hint about the cap, and the client still works afterwards', async () => {
       const { libcephfs } = testbed
       const { fs, dir } = await testbed.begin()
       await fs.writeFile(`${dir}/file`, 'older')
@@ -112,7 +112,7 @@ export function describeNeighbour(testbed: Testbed): void {
       expect(error.message).to.include(name)
     })
 
-    it('a write to stopped OSDs says so', async () => {
+    it('a write to stopped OSDs times out with the reason osd', async () => {
       const { fs, dir } = await testbed.begin()
       const handle = await fs.open(`${dir}/file`, 'w')
       await handle.write('before')
@@ -122,7 +122,7 @@ export function describeNeighbour(testbed: Testbed): void {
       await expectTimeout(handle.writeFile('after', { timeout }), 'osd', /osd/i)
     })
 
-    it('a call to a file system without an active MDS says so, and a waiting call completes when one is back', async () => {
+    it('a call to a file system without an active MDS times out with the reason no-mds, and a waiting call completes when one is back', async () => {
       const { cluster, second } = testbed
       const { fs, dir } = await testbed.begin({ fs: 'second' })
       await cluster.ask('fs fail second')

@@ -202,7 +202,7 @@ async function compare(ceph: Fs, root: string, seed: number, codes: Set<unknown>
 }
 
 export function describeNodeFs(testbed: Testbed): void {
-  describe('beside node:fs/promises', () => {
+  describe('compared with node:fs/promises', () => {
     let directory: string
     before(async () => void (directory = await local.realpath(await local.mkdtemp(join(tmpdir(), 'cephwire-fs-')))))
     after(() => local.rm(directory, { recursive: true }))

@@ -182,7 +182,7 @@ export const clientCaps: MessageCodec<MClientCaps, 'MClientCaps'> = {
 const capItem = record({ ino: u64, capId: u64, migrateSeq: u32, issueSeq: u32 })
 export type CapItem = Value<typeof capItem>
 
-/** MClientCapRelease: gives caps back to the MDS. */
+/** MClientCapRelease: releases caps. */
 export const clientCapRelease = message(
   'MClientCapRelease',
   { caps: list(capItem, { max: 1_048_576, noun: 'caps' }), osdEpochBarrier: since(2, u32) },

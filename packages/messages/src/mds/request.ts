@@ -1,7 +1,7 @@
 /*
   Requests to an MDS                         src/messages/MClientRequest.h, MClientRequestForward.h, src/include/ceph_fs.h
 
-  The tid of a request, and of the reply or the forward that answers it, is in the message header.
+  The tid of a request, and of its reply or forward, is in the message header.
 */
 import { utimeCodec } from '@cephwire/codec'
 import {
@@ -155,7 +155,7 @@ export const setxattrArgs = record({
   osdmapEpoch: u32
 })
 
-/** Codec for `filepath`: an inode number, and the names that lead on from it, joined by `/`. */
+/** Codec for `filepath`: an inode number, and a path relative to that inode. */
 export const filepathCodec = padded([1], record({ ino: u64, path: byteString }))
 export type Filepath = Value<typeof filepathCodec>
 

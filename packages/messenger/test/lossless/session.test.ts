@@ -119,7 +119,7 @@ describe('resuming a lossless session', () => {
     session.destroy()
   })
 
-  it('a CLIENT_IDENT that is answered with WAIT is repeated with the same address and cookie', async () => {
+  it('after WAIT a CLIENT_IDENT is repeated with the same address and cookie', async () => {
     const peer = new LosslessPeer()
     const server = await peer.next()
     const { addrs, cookie } = await server.readIdent()

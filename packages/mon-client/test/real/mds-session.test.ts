@@ -39,7 +39,7 @@ class Cutter {
 }
 
 function send(session: LosslessSession, op: number, seq = 0n): void {
-  // Feature 16 makes the MDS answer an open of a session that is already open.
+  // Feature 16 makes the MDS reply to an open of a session that is already open.
   const supportedFeatures = 0x1bbffn
   session.send(encodeMessage(clientSession, { op, seq, metadata: new Map([['root', '/']]), supportedFeatures }))
 }
@@ -99,7 +99,7 @@ for (const release of releasesUnderTest()) {
     }
 
     for (const msMode of ['crc', 'secure'] as const) {
-      it(`each renewal is answered once and in order while connections are cut at every step (${msMode})`, async () => {
+      it(`each renewal is acknowledged once and in order while connections are cut at every step (${msMode})`, async () => {
         await start({ msMode })
         // A cut at each step of the handshake, from the last to the first, alternates with a cut among messages.
         cutter.plan = [6, 5, 4, 3, 2, 1, 6].flatMap((step, n) => [step, HANDSHAKE_WRITES + 4 + n])

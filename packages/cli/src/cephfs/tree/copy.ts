@@ -1,10 +1,10 @@
 /*
   Copying and synchronizing trees between two file systems
 
-  Why no write leaves the destination: a path is a directory that this copy has created, or has seen with lstat(), plus
-  one checked name. Such a directory stays one, because the copy replaces entries only by rename(), which cannot put a
+  No write can escape the destination: each path is a directory that this copy has created, or has seen with lstat(), plus
+  one checked name. Such a path remains a directory, because the copy replaces entries only by rename(), which cannot put a
   symbolic link in the place of a directory, and because it deletes in a directory only before it copies into it. Of
-  two names that the destination takes for the same, the second is refused.
+  two names that are equal in the destination, the second is refused.
 */
 import { Errno } from '@cephwire/codec'
 import { forEachConcurrent } from '@cephwire/internal'
@@ -58,11 +58,11 @@ const refusal = (message: string, exitCode: number): ToolError => new ToolError(
 /** Code points that HFS+ ignores in names. */
 const IGNORED = /[\u200c-\u200f\u202a-\u202e\u206a-\u206f\ufeff]/g
 
-/** Returns a key that is equal for the names that a case-insensitive disk takes for the same. */
+/** Returns a key that is equal for the names that a case-insensitive disk treats as equal. */
 const fold = (name: string): string => name.replace(IGNORED, '').normalize('NFD').toLowerCase().toUpperCase()
 
 /** Returns whether an entry of the destination has to be deleted before a source of this type can take its place. */
-function isInTheWay(existing: FileStats, source: FileStats): boolean {
+function conflictsWith(existing: FileStats, source: FileStats): boolean {
   const type = typeOf(existing)
   return typeOf(source) === 'directory' ? type !== 'directory' : type !== 'file' && type !== 'symlink'
 }
@@ -144,7 +144,7 @@ export class TreeCopy {
     if (!isCopyable(stats)) throw refusal(`it is a ${type}`, Errno.EOPNOTSUPP)
     if ((type === 'directory') !== entry.isDirectory) throw changedError()
     let existing = parent.isNew ? undefined : await ifExists(destination.lstat(to))
-    if (existing !== undefined && isInTheWay(existing, stats)) {
+    if (existing !== undefined && conflictsWith(existing, stats)) {
       if (!dryRun || this.#options.delete !== true) {
         throw refusal(`${to} is a ${typeOf(existing)}, which a ${type} does not replace`, Errno.EEXIST)
       }
@@ -181,7 +181,7 @@ export class TreeCopy {
       walk.signal.throwIfAborted()
       const file = await source.open(from)
       try {
-        // The size in a listing may be behind that of a writer.
+        // The size in a listing may be stale while another client writes the file.
         const before = await file.stat()
         if (typeOf(before) !== 'file') throw changedError()
         const finish = async (): Promise<FileStats> => {
@@ -230,7 +230,7 @@ export class TreeCopy {
         const path = childPath(destination, to, entry.name)
         const original = await ifExists(source.lstat(childPath(source, from, entry.name)))
         if (original !== undefined) {
-          if (!isCopyable(original) || !isInTheWay(entry.stats ?? (await destination.lstat(path)), original)) return
+          if (!isCopyable(original) || !conflictsWith(entry.stats ?? (await destination.lstat(path)), original)) return
         }
         await (listing ??= readToEnd(source.list(from), walk.signal))
         if ((await source.stat(from)).ino !== directory.ino) throw refusal(`${from} was replaced`, Errno.ESTALE)

@@ -45,8 +45,8 @@ export interface FileSystem {
   /** Returns the reason why an entry cannot have this name, or undefined if it can. */
   refuseName(name: string): string | undefined
   /**
-   * Returns whether a directory takes names that differ in case or Unicode normalization for the same name. A dry run gets
-   * a guess, because finding out takes a write.
+   * Returns whether a directory treats names that differ in case or Unicode normalization as equal. A dry run gets a
+   * guess, because the probe has to write.
    */
   foldsNames(directory: string, options: { readonly dryRun: boolean }): Promise<boolean>
   list(directory: string): AsyncIterable<Entry>

@@ -54,7 +54,7 @@ export function localFileSystem(platform: NodeJS.Platform = process.platform): F
     // Without a type, Node on Windows visits the target, which may be a share on another host.
     symlink: (target, path) => fs.symlink(raw(target), raw(path), 'file'),
     mkdir: (path, mode) => fs.mkdir(raw(path), mode),
-    // Node takes a negative number, but not a negative string, for the current time.
+    // Node interprets a negative number, but not a negative string, as the current time.
     setMtime: (path, mtimeMs) => fs.utimes(raw(path), new Date(), String(mtimeMs / 1000)),
     rename: (from, to) => fs.rename(raw(from), raw(to)),
     unlink: path => fs.unlink(raw(path)),
