@@ -26,3 +26,21 @@ export function isAllZero(bytes: Uint8Array): boolean {
   }
   return true
 }
+
+/** Size and alignment of the blocks that `withoutZeroBlocks()` omits. */
+const ZERO_BLOCK_BYTES = 64 * 1024
+
+/** Splits an extent of a file at the aligned blocks of 64 KiB that consist of zeros, and yields the other parts as views. */
+export function* withoutZeroBlocks(
+  offset: number,
+  data: Buffer
+): Generator<{ readonly offset: number; readonly data: Buffer }, void, undefined> {
+  let start = 0
+  for (let at = 0, end; at < data.length; at = end) {
+    end = at + ZERO_BLOCK_BYTES - ((offset + at) % ZERO_BLOCK_BYTES)
+    if (!isAllZero(data.subarray(at, end))) continue
+    if (at > start) yield { offset: offset + start, data: data.subarray(start, at) }
+    start = end
+  }
+  if (start < data.length) yield { offset: offset + start, data: data.subarray(start) }
+}

@@ -55,3 +55,8 @@ export async function* mapConcurrent<T, R>(
   }
   while (inFlight.length > 0) yield await inFlight.shift()!
 }
+
+/** Waits until all promises have settled, then throws the first error, if any. */
+export async function settleAll(all: Iterable<Promise<unknown>>): Promise<void> {
+  for (const result of await Promise.allSettled(all)) if (result.status === 'rejected') throw result.reason
+}

@@ -1,5 +1,5 @@
 import { setImmediate as turn } from 'node:timers/promises'
-import { forEachConcurrent, mapConcurrent } from '@cephwire/internal'
+import { forEachConcurrent, mapConcurrent, settleAll } from '@cephwire/internal'
 import { expect } from 'chai'
 import { failure } from './failure.js'
 
@@ -77,5 +77,15 @@ describe('mapConcurrent()', () => {
     const results = mapConcurrent(numbers(3), item => (item === 1 ? Promise.reject(error) : turn(item)))
     expect(await results.next()).to.include({ value: 0 })
     expect(await failure(results.next())).to.equal(error)
+  })
+})
+
+describe('settleAll()', () => {
+  it('settleAll() waits for the other promises before it throws the error of a rejected promise', async () => {
+    const error = new Error('first')
+    let isDone = false
+    const slow = turn().then(() => (isDone = true))
+    expect(await failure(settleAll([Promise.reject(error), slow]))).to.equal(error)
+    expect(isDone).to.equal(true)
   })
 })

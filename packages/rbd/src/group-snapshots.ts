@@ -6,6 +6,7 @@
   incomplete until all of them exist.
 */
 import { encode } from '@cephwire/codec'
+import { settleAll } from '@cephwire/internal'
 import { ignoreErrno, isErrno } from '@cephwire/rados'
 import * as admin from './cls-admin.js'
 import * as cls from './cls-rbd.js'
@@ -21,7 +22,6 @@ import { whileQuiesced } from './quiesce.js'
 import { findInterrupted, removeSnapshot } from './remove.js'
 import { Settings } from './settings.js'
 import { rollback } from './rollback.js'
-import { settleAll } from './wait.js'
 import type { OpOptions } from '@cephwire/rados'
 import type { BulkOptions } from './bulk.js'
 import type { MemberSpec, SnapshotRecord } from './cls-admin.js'

@@ -9,6 +9,7 @@
   EOPNOTSUPP, which makes librbd acquire the lock and do the work itself. Any other error would fail a quiesce.
 */
 import { encode, Errno } from '@cephwire/codec'
+import { settleAll } from '@cephwire/internal'
 import { isErrno, PoolFullError, RadosError } from '@cephwire/rados'
 import * as cls from './cls-rbd.js'
 import { setModifyTimestamp } from './cls-io.js'
@@ -23,7 +24,7 @@ import { Lease, writesAlike } from './lease.js'
 import { drainEndedOwners, fenceLocalOwner, registerOwner } from './local-owners.js'
 import { createWriteContext, ObjectWriter } from './object-writer.js'
 import { OwnedLocks } from './owned-locks.js'
-import { settleAll, track, waitFor } from './wait.js'
+import { track, waitFor } from './wait.js'
 import { NOT_SUPPORTED, NOTIFY_TIMEOUT_MS, NotifyOp, ownerMessage } from './watch-notify.js'
 import type { Locker, OpOptions, Pool, Rados, Watch } from '@cephwire/rados'
 import type { Header } from './header.js'

@@ -4,13 +4,13 @@
   A request is split by object. It completes when the OSDs have stored all its parts, so there is no cache to flush.
 */
 import { Writable } from 'node:stream'
-import { onAbort } from '@cephwire/internal'
+import { onAbort, settleAll } from '@cephwire/internal'
 import { countObjects, periodOf, toObjects } from '@cephwire/rados/layout'
 import { forEachObject } from './bulk.js'
 import { imageError } from './errors.js'
 import { headerOid, opKinds } from './header.js'
 import { streamKinds } from './image-types.js'
-import { settleAll, track, waitFor } from './wait.js'
+import { track, waitFor } from './wait.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { DataExtent, OpOptions } from '@cephwire/rados'
 import type { Extent, Layout } from '@cephwire/rados/layout'

@@ -7,6 +7,7 @@
   Each method marks the object map before it changes the object. `rbd object-map check` also compares the states "dirty" and
   "clean", so an object is marked as dirty only if it is really going to change.
 */
+import { settleAll } from '@cephwire/internal'
 import { ignoreErrno, isErrno } from '@cephwire/rados'
 import { countObjects, toImage } from '@cephwire/rados/layout'
 import * as cls from './cls-rbd.js'
@@ -18,7 +19,7 @@ import { bindImageCtx, withCurrentParents } from './image-ctx.js'
 import { ImageReader } from './image-reader.js'
 import { objectMapOid, ObjectState } from './object-map.js'
 import { isZero } from './output.js'
-import { settleAll, waitFor } from './wait.js'
+import { waitFor } from './wait.js'
 import type { DataExtent, OpOptions, Pool, Rados, SendGuard, SnapSet, WriteOp } from '@cephwire/rados'
 import type { Extent } from '@cephwire/rados/layout'
 import type { HeadMap } from './head-map.js'

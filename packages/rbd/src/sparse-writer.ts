@@ -1,12 +1,12 @@
 /*
   Pipelined sparse writes for imports and copies
 */
+import { settleAll } from '@cephwire/internal'
 import { DEFAULT_CONCURRENCY } from './bulk.js'
 import { endOf } from './extents.js'
 import { writeImage, zeroImage } from './image-writer.js'
 import { isZero } from './output.js'
 import { outOfRange } from './spec.js'
-import { settleAll } from './wait.js'
 import type { DataExtent, OpOptions } from '@cephwire/rados'
 import type { Extent } from '@cephwire/rados/layout'
 import type { BulkOptions } from './bulk.js'

@@ -40,8 +40,3 @@ export function track<T>(pending: Set<Promise<unknown>>, work: Promise<T>): Prom
   work.then(remove, remove)
   return work
 }
-
-/** Waits until all promises have settled, then throws the first error, if any. */
-export async function settleAll(all: Iterable<Promise<unknown>>): Promise<void> {
-  for (const result of await Promise.allSettled(all)) if (result.status === 'rejected') throw result.reason
-}

@@ -7,7 +7,7 @@ import { withSpinner } from '../terminal/progress.js'
 import { withTransferProgress } from '../terminal/transfer.js'
 import { ToolError } from '../tool-error.js'
 import { baseName, displayName, forEachPath, printResult, refuseSnapshotPath } from './context.js'
-import { ifExists, joinPath } from './tree/file-system.js'
+import { ifExists, joinPath, notDirectoryError } from './tree/file-system.js'
 import { remoteFileSystem } from './tree/remote.js'
 import { removeTree } from './tree/walk.js'
 import type { CephfsContext } from './context.js'
@@ -64,9 +64,6 @@ async function isLinkTo({ fs, op }: CephfsContext, path: string, file: string): 
   const [target, replaced] = await Promise.all([fs.stat(path, op), fs.lstat(file, op)].map(orUndefined))
   return target !== undefined && target.ino === replaced?.ino && target.dev === replaced.dev
 }
-
-export const notDirectoryError = (path: string): ToolError =>
-  new ToolError(`${path} is not a directory`, { exitCode: Errno.ENOTDIR })
 
 export const needsRecursiveError = (path: string): ToolError =>
   new ToolError(`${path} is a directory; -r includes directories`, { exitCode: Errno.EISDIR })

@@ -9,7 +9,7 @@
 import { Errno } from '@cephwire/codec'
 import { forEachConcurrent } from '@cephwire/internal'
 import { ToolError } from '../../tool-error.js'
-import { childPath, ifExists, joinPath, typeOf } from './file-system.js'
+import { childPath, ifExists, joinPath, notDirectoryError, typeOf } from './file-system.js'
 import { READ_BYTES } from './local.js'
 import { replaceFile, replaceWith } from './replace.js'
 import { Semaphore, removeTree } from './walk.js'
@@ -92,11 +92,9 @@ export class TreeCopy {
   async copyContent(from: string, to: string): Promise<void> {
     const { source, destination } = this.#options
     const stats = await source.stat(from)
-    if (typeOf(stats) !== 'directory') throw refusal(`${from} is not a directory`, Errno.ENOTDIR)
+    if (typeOf(stats) !== 'directory') throw notDirectoryError(from)
     const existing = await ifExists(destination.stat(to))
-    if (existing !== undefined && typeOf(existing) !== 'directory') {
-      throw refusal(`${to} is not a directory`, Errno.ENOTDIR)
-    }
+    if (existing !== undefined && typeOf(existing) !== 'directory') throw notDirectoryError(to)
     await this.#copyDirectory({ from, to, isNew: existing === undefined }, stats)
   }
 

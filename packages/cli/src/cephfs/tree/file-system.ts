@@ -108,6 +108,9 @@ export function childPath(fs: FileSystem, directory: string, name: string): stri
   throw new ToolError(`refusing the name ${JSON.stringify(name)}: ${reason}`, { exitCode: Errno.EINVAL })
 }
 
+export const notDirectoryError = (path: string): ToolError =>
+  new ToolError(`${path} is not a directory`, { exitCode: Errno.ENOTDIR })
+
 /** Awaits a call, and returns undefined if it fails with ENOENT. */
 export async function ifExists<T>(call: Promise<T>): Promise<T | undefined> {
   try {

@@ -2,12 +2,10 @@
   Atomic replacement of one file: the new file gets its name only when it is complete
 */
 import { randomBytes } from 'node:crypto'
-import { forEachConcurrent, isAllZero } from '@cephwire/internal'
+import { forEachConcurrent, toBuffer, withoutZeroBlocks } from '@cephwire/internal'
 import { joinPath } from './file-system.js'
 import type { Extent, FileSystem } from './file-system.js'
 
-/** Granularity of hole detection: a block of this many zero bytes is not written. */
-const HOLE_BLOCK_BYTES = 64 * 1024
 /** Number of writes in flight for one file. */
 const WRITE_CONCURRENCY = 4
 
@@ -80,12 +78,6 @@ async function* withoutZeros(
 ): AsyncGenerator<Extent, void, undefined> {
   for await (const { offset, data } of extents) {
     signal.throwIfAborted()
-    let start = 0
-    for (let at = 0; at < data.length; at += HOLE_BLOCK_BYTES) {
-      if (!isAllZero(data.subarray(at, at + HOLE_BLOCK_BYTES))) continue
-      if (at > start) yield { offset: offset + start, data: data.subarray(start, at) }
-      start = at + HOLE_BLOCK_BYTES
-    }
-    if (start < data.length) yield { offset: offset + start, data: data.subarray(start) }
+    yield* withoutZeroBlocks(offset, toBuffer(data))
   }
 }
