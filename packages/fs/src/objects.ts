@@ -4,6 +4,7 @@
   Each op carries the file's last truncation. The MDS truncates objects later, in the background, and the OSDs put that
   truncation and the op in order by its seq.
 */
+import { settleAll } from '@cephwire/internal'
 import { NO_SNAP } from '@cephwire/messages/osd-ops'
 import { ignoreErrno, RadosError } from '@cephwire/rados'
 import { objectTruncation, toObjects } from '@cephwire/rados/layout'
@@ -35,12 +36,6 @@ function checkSession({ calls }: Client, { session }: CapRef): Promise<void> | u
   return calls.clock.sleep(RENEWAL_POLL_MS)
 }
 
-/** Waits for all promises, so that no op outlives the call, and then throws the first error. */
-async function settleAll<T>(promises: readonly Promise<T>[]): Promise<T[]> {
-  if (promises.length > 1) await Promise.allSettled(promises)
-  return Promise.all(promises)
-}
-
 /**
  * Reads a range of a file. Returns the data that the objects have, in order; the rest of the range consists of holes.
  * @param into buffer for the range, whose holes are set to zero
@@ -65,7 +60,9 @@ export async function readObjects(
     part?.fill(0, data?.length ?? 0)
     return data === undefined || data.length === 0 ? [] : [{ offset: logicalOffset, data: data.subarray(0, length) }]
   })
-  return (await settleAll(reads)).flat()
+  // No read may outlive the call, since it writes into the caller's buffer.
+  if (reads.length > 1) await settleAll(reads)
+  return (await Promise.all(reads)).flat()
 }
 
 /**
