@@ -19,6 +19,8 @@ export interface Scenario<Ours extends Client = Client> {
   readonly period?: number
   /** Error code of our calls after a fault, if the fault is the end of our client. */
   readonly lossCode?: string
+  /** Returns whether the MDS has crashed in the last fault. A change in flight then has an unknown outcome: ECONNRESET. */
+  hasCrashed?(): boolean
   /** Whether the MDS may have to find sizes from the objects. It gets those of striped files wrong, so there are none. */
   readonly recoversSizes?: boolean
   /** Data pool of the files. Default: that of the file system. */
@@ -129,7 +131,7 @@ export class Run<Ours extends Client> implements Clients {
       try {
         for (let i = 0; (i < STEPS_PER_ROUND || !state.isFaultOver) && !state.hasFailed; i++) await file.step()
       } catch (error) {
-        if (hasFault && lossCode !== undefined && (error as NodeJS.ErrnoException).code === lossCode) return
+        if (fault !== undefined && (await this.#isLoss(error, fault))) return
         state.hasFailed = true
         throw error
       }
@@ -142,6 +144,16 @@ export class Run<Ours extends Client> implements Clients {
     await this.#ours.end()
     this.#ours = await this.#scenario.connect()
     await this.#eachFile(file => file.recover())
+  }
+
+  /** Returns whether an error is the expected result of a fault that ends our client. */
+  async #isLoss(error: unknown, fault: Promise<unknown>): Promise<boolean> {
+    const { code } = error as NodeJS.ErrnoException
+    if (code !== 'ECONNRESET' || this.#scenario.hasCrashed === undefined) {
+      return code !== undefined && code === this.#scenario.lossCode
+    }
+    await fault
+    return this.#scenario.hasCrashed()
   }
 
   /** Starts the fault shortly after one of our next calls. */

@@ -13,7 +13,7 @@ import { SEED } from '../support/testbed.js'
 import { LocalClient } from './client.js'
 import { Run } from './run.js'
 import type { FileSystem } from '@cephwire/tools/ceph'
-import type { Testbed } from '../support/testbed.js'
+import type { Eviction, Testbed } from '../support/testbed.js'
 import type { Client } from './client.js'
 import type { Scenario } from './run.js'
 
@@ -114,8 +114,15 @@ export function describeModel(testbed: Testbed): void {
     })
 
     it('files and snapshots equal the model while our client is evicted and replaced', async () => {
-      const fault = async (ours: Client): Promise<void> => testbed.evict(await idOf(ours))
-      await run({ connect, period: 2, lossCode: 'ERR_CEPH_FS_EVICTED', recoversSizes: true, fault })
+      let outcome: Eviction | undefined
+      await run({
+        connect,
+        period: 2,
+        lossCode: 'ERR_CEPH_FS_EVICTED',
+        recoversSizes: true,
+        fault: async ours => void (outcome = await testbed.evict(await idOf(ours))),
+        hasCrashed: () => outcome === 'crashed'
+      })
     })
 
     it('files and snapshots equal the model while an OSD is killed and restarts', async () => {

@@ -21,6 +21,9 @@ export interface MdsSession {
   readonly client_metadata: Readonly<Record<string, unknown>>
 }
 
+/** Outcome of an eviction: `crashed` if the MDS has aborted, and a standby has taken over. */
+export type Eviction = 'evicted' | 'crashed'
+
 const settings = {
   // An MDS writes its journal, exports pinned directories and stops a rank at its ticks, every 5 s by default.
   mds_tick_interval: '0.25',
@@ -115,19 +118,21 @@ export class Testbed {
    * Evicts a client of `first`, and blocklists it. An MDS of Reef or later can abort if it evicts a client whose getattr
    * waits for a lock (https://tracker.ceph.com/issues/79951). After that crash, and no other, a standby takes over.
    */
-  async evict(id: number | bigint): Promise<void> {
+  async evict(id: number | bigint): Promise<Eviction> {
     const daemon = await this.first.daemonOf(0)
     try {
       await this.first.admin(0, 'session evict', { filters: [`id=${id}`] })
-      if (this.release === 'pacific') return
+      if (this.release === 'pacific') return 'evicted'
       // The crash can also follow the reply, when the lock is granted.
       await setTimeout(CRASH_DELAY_MS)
       await this.first.admin(0, 'status')
+      return 'evicted'
     } catch (error) {
       const output = await readFile(join(this.cluster.dir, 'log', `${daemon}.out`), 'utf8')
       if (!BATCH_CRASH.test(output)) throw error
       console.log(`${daemon} of ${this.release} has crashed in an eviction, and is replaced`)
       await this.first.failOver(0)
+      return 'crashed'
     }
   }
 }
