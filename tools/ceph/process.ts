@@ -1,7 +1,8 @@
 import type { ChildProcess } from 'node:child_process'
 import { spawn } from 'node:child_process'
-import { closeSync, existsSync, openSync, readFileSync, rmSync } from 'node:fs'
+import { closeSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { once } from 'node:events'
+import type { Duplex } from 'node:stream'
 
 /** Exit code (128 + n for signal n) and output of a program. */
 export interface Finished {
@@ -82,6 +83,13 @@ export async function mustRun(command: readonly string[], options: RunOptions = 
   return finished
 }
 
+/**
+ * Shell script that starts a watchdog and then executes its arguments. The watchdog kills its own process group, which is
+ * the daemon's, when the pipe on descriptor 3 closes: also if this process is killed before its exit handler can run. A
+ * parent-death signal would not do, since an MDS loses it when it respawns.
+ */
+const WITH_WATCHDOG = `sh -c 'read _; kill -KILL 0' <&3 & exec "$@" 3<&-`
+
 /** A daemon in the foreground of its own session, with its output in a file. */
 export class Daemon {
   readonly #child: ChildProcess
@@ -92,11 +100,14 @@ export class Daemon {
   constructor(command: readonly string[], output: string) {
     this.again = () => new Daemon(command, output)
     const out = openSync(output, 'a')
-    // setpriv makes the kernel kill the daemon if this process is killed before its exit handler can run.
-    const guard = existsSync('/usr/bin/setpriv') ? ['/usr/bin/setpriv', '--pdeathsig', 'KILL'] : []
-    const [program, ...args] = [...guard, ...command]
-    this.#child = spawn(program!, args, { stdio: ['ignore', out, out], detached: true })
+    this.#child = spawn('sh', ['-c', WITH_WATCHDOG, 'sh', ...command], {
+      stdio: ['ignore', out, out, 'pipe'],
+      detached: true
+    })
     closeSync(out)
+    const pipe = this.#child.stdio[3] as Duplex & { unref(): void }
+    pipe.unref()
+    this.#child.once('exit', () => pipe.destroy())
     killOnExit(this.#child)
     this.#exited = new Promise(resolve => this.#child.once('exit', () => resolve()).once('error', () => resolve()))
   }
