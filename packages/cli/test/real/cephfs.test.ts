@@ -17,7 +17,11 @@ import type { Cluster } from '@cephwire/tools/ceph'
 
 const main = new URL('../../src/main.ts', import.meta.url).pathname
 const MIB = 1024 * 1024
-const programs = ['ceph-mon', 'ceph-osd', 'ceph-mds'] as const
+const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd', 'ceph-mds'] as const
+
+interface MdsSession {
+  readonly client_metadata: { readonly entity_id?: string }
+}
 
 for (const release of releasesUnderTest()) {
   describeWithCeph(`cephwire cephfs (${release})`, { release, programs }, function () {
@@ -28,9 +32,13 @@ for (const release of releasesUnderTest()) {
     let connection: readonly string[]
 
     before(async () => {
-      cluster = await startCluster({ release, monitors: 1, osds: 1, mds: 1 })
+      cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 1, mds: 1 })
       const fileSystem = await cluster.createFileSystem('a')
-      sessions = () => fileSystem.admin(0, 'session ls')
+      // The manager keeps a session of its own after a command on a subvolume.
+      sessions = async () =>
+        ((await fileSystem.admin(0, 'session ls')) as MdsSession[]).filter(
+          each => each.client_metadata.entity_id !== 'x'
+        )
       connection = ['-c', cluster.conf, '-k', cluster.keyring]
     })
     afterEach(async () => expect(await sessions(), 'sessions left behind').to.deep.equal([]))
@@ -178,6 +186,16 @@ fs.shutdown()`)
     it('a missing file system and a missing root are named in the error', async () => {
       expect(await cephfs('ls --fs other', 2)).to.include('other')
       expect(await cephfs('ls --root /nowhere', 2)).to.include('/nowhere')
+    })
+
+    it('--subvolume GROUP/NAME makes that subvolume the root, and NAME alone does not find it', async () => {
+      await cluster.ask('fs subvolumegroup create a csi')
+      await cluster.ask('fs subvolume create a volume --group_name csi')
+      await write('/file --subvolume csi/volume', 'inside')
+      expect(await cephfs('ls --subvolume csi/volume')).to.equal('file\n')
+      const uuid = /^[\da-f-]{36}$/m.exec(await cephfs('ls /volumes/csi/volume'))![0]
+      expect(await cephfs(`cat /volumes/csi/volume/${uuid}/file`)).to.equal('inside')
+      expect(await cephfs('ls --subvolume volume', 2)).to.include('GROUP/NAME, such as csi/volume')
     })
 
     it('a closed pipe fails cat with EPIPE, ends ls quietly, and leaves no session', async () => {
