@@ -327,6 +327,23 @@ describe('copying between two file systems', () => {
       expect(stderr).to.include('it changed while it was being copied')
     })
 
+    it('a file that has fewer bytes than its size says is reported, not padded with zeros', async () => {
+      const open: FileSystem['open'] = async path => {
+        const file = await disk.open(path)
+        return { ...file, stat: async () => Object.assign(await file.stat(), { size: 6 * MIB }) }
+      }
+      expect((await syncTree({ source: { open } })).exitCode).to.equal(Errno.EAGAIN)
+    })
+
+    it('a symbolic link that takes the place of a file before it is opened is not followed', async () => {
+      const open: FileSystem['open'] = path => {
+        fs.renameSync(path, `${base}/moved`)
+        fs.symlinkSync(`${outside}/precious`, path)
+        return disk.open(path)
+      }
+      expect((await syncTree({ source: { open } })).exitCode).to.equal(Errno.EAGAIN)
+    })
+
     it('a full disk that is noticed only at close stops the whole copy', async () => {
       const full = errorOf('ENOSPC')
       const create: FileSystem['create'] = async (path, mode) => {
@@ -348,6 +365,15 @@ describe('copying between two file systems', () => {
       writeTree(to, { extra: 'stays' })
       expect((await syncTree()).stdout).to.equal('3 copied (3 B), 2 unchanged, 0 deleted, 0 failed\n')
       expect(readTree(to)).to.deep.equal({ ...readTree(from), extra: 'stays' })
+    })
+
+    it('sync copies a file that has changed although its listing has the old size and mtime', async () => {
+      writeTree(from, { log: 'one' })
+      await syncTree()
+      const stats = fs.lstatSync(`${from}/log`)
+      fs.appendFileSync(`${from}/log`, ' two')
+      await syncTree({ source: { list: () => listing([{ name: 'log', isDirectory: false, stats }]) } })
+      expect(readTree(to)).to.deep.equal({ log: 'one two' })
     })
 
     it('sync --delete does not follow a link that has replaced a directory since the listing', async () => {

@@ -9,7 +9,7 @@
 import { Errno } from '@cephwire/codec'
 import { forEachConcurrent } from '@cephwire/internal'
 import { ToolError } from '../../tool-error.js'
-import { childPath, ifExists, joinPath, notDirectoryError, typeOf } from './file-system.js'
+import { changedError, childPath, ifExists, joinPath, notDirectoryError, typeOf } from './file-system.js'
 import { READ_BYTES } from './local.js'
 import { replaceFile, replaceWith } from './replace.js'
 import { Semaphore, removeTree } from './walk.js'
@@ -150,7 +150,7 @@ export class TreeCopy {
       existing = undefined
     }
     if (type === 'directory') return this.#copyDirectory({ from, to, isNew: existing === undefined }, stats)
-    if (existing !== undefined && (await this.#isUnchanged(from, stats, to, existing))) {
+    if (existing !== undefined && (await this.#isUnchanged(entry, from, stats, to, existing))) {
       this.totals.unchanged++
       if (type === 'file') this.totals.unchangedBytes += stats.size
       return
@@ -163,12 +163,15 @@ export class TreeCopy {
     await this.#options.onChange?.('copy', to)
   }
 
-  async #isUnchanged(from: string, stats: FileStats, to: string, existing: FileStats): Promise<boolean> {
+  async #isUnchanged(entry: Entry, from: string, stats: FileStats, to: string, existing: FileStats): Promise<boolean> {
     const { source, destination, skipUnchanged = false } = this.#options
     if (!skipUnchanged || typeOf(stats) !== typeOf(existing)) return false
     if (typeOf(stats) === 'symlink') return (await source.readlink(from)) === (await destination.readlink(to))
-    const mtimeMs = destination.storedMtime?.(stats.mtimeMs) ?? stats.mtimeMs
-    return stats.size === existing.size && Math.abs(mtimeMs - existing.mtimeMs) < MTIME_TOLERANCE_MS
+    const matches = ({ size, mtimeMs }: FileStats): boolean =>
+      size === existing.size &&
+      Math.abs((destination.storedMtime?.(mtimeMs) ?? mtimeMs) - existing.mtimeMs) < MTIME_TOLERANCE_MS
+    // A listing lacks the writes of a client that still has the file open.
+    return matches(stats) && (entry.stats === undefined || matches(await source.lstat(from)))
   }
 
   async #copyFile(from: string, listed: FileStats, target: Target, existing: FileStats | undefined): Promise<void> {
@@ -182,6 +185,8 @@ export class TreeCopy {
         // The size in a listing may be stale while another client writes the file.
         const before = await file.stat()
         if (typeOf(before) !== 'file') throw changedError()
+        // open() would have followed a symbolic link that has taken the place of the file.
+        if (before.ino !== listed.ino && before.ino !== (await source.lstat(from)).ino) throw changedError()
         const finish = async (): Promise<FileStats> => {
           const after = await file.stat()
           if (after.size !== before.size || after.mtimeMs !== before.mtimeMs) throw changedError()
@@ -237,8 +242,6 @@ export class TreeCopy {
     )
   }
 }
-
-const changedError = (): ToolError => refusal('it changed while it was being copied', Errno.EAGAIN)
 
 async function readToEnd(entries: AsyncIterable<Entry>, signal: AbortSignal): Promise<void> {
   await forEachConcurrent(entries, () => (signal.aborted ? Promise.reject(signal.reason as Error) : Promise.resolve()))

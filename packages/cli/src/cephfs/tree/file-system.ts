@@ -111,6 +111,9 @@ export function childPath(fs: FileSystem, directory: string, name: string): stri
 export const notDirectoryError = (path: string): ToolError =>
   new ToolError(`${path} is not a directory`, { exitCode: Errno.ENOTDIR })
 
+export const changedError = (): ToolError =>
+  new ToolError('it changed while it was being copied', { exitCode: Errno.EAGAIN })
+
 /** Awaits a call, and returns undefined if it fails with ENOENT. */
 export async function ifExists<T>(call: Promise<T>): Promise<T | undefined> {
   try {

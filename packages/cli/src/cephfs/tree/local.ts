@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { constants, promises as fs } from 'node:fs'
 import { decodeByteString, encodeByteString } from '@cephwire/codec'
 import { toBuffer } from '@cephwire/internal'
-import { ifExists, joinPath } from './file-system.js'
+import { changedError, ifExists, joinPath } from './file-system.js'
 import type { FileHandle } from 'node:fs/promises'
 import type { Extent, FileSystem, NewFile } from './file-system.js'
 
@@ -81,6 +81,8 @@ async function* readExtents(file: FileHandle, size: number): AsyncGenerator<Exte
     // Files such as those in /proc have more bytes than their size says. One more byte reveals that.
     const length = size - offset > READ_BYTES ? READ_BYTES : size - offset + 1
     const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(length), 0, length, offset)
+    // Files such as those in /sys have fewer. The rest must not pass for a hole.
+    if (bytesRead === 0 && offset < size) throw changedError()
     if (bytesRead === 0) return
     yield { offset, data: buffer.subarray(0, bytesRead) }
     offset += bytesRead
