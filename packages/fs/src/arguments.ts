@@ -1,6 +1,7 @@
 /*
   Validation of the arguments of public methods, with the conventions and the error codes of node:fs
 */
+import { Readable } from 'node:stream'
 import { isDate, isUint8Array } from 'node:util/types'
 import { decodeByteString, encodeByteString, toBytes } from '@cephwire/codec'
 import { checkOptions, toBuffer } from '@cephwire/internal'
@@ -202,6 +203,8 @@ export function parseFileData(
   data: unknown,
   encoding: BufferEncoding | null | undefined
 ): Uint8Array | Iterable<unknown> | AsyncIterable<unknown> {
+  // An error while the file is being opened would be uncaught. The iteration reports it later.
+  if (data instanceof Readable) data.on('error', () => undefined)
   const isObject = typeof data === 'object' && data !== null && !isBytes(data)
   if (isObject && (Symbol.asyncIterator in data || Symbol.iterator in data)) return data as Iterable<unknown>
   return parseData(data, encoding)

@@ -22,7 +22,7 @@ export class Caps {
   readonly #refs = new Map<Session, Map<OpenFile, number>>()
   #onRefsReleased: (() => void)[] = []
 
-  constructor(host: Pick<OpenFileHost, 'clock' | 'reopen' | 'getRealms' | 'diagnose'>) {
+  constructor(host: Pick<OpenFileHost, 'clock' | 'caller' | 'reopen' | 'getRealms' | 'diagnose'>) {
     this.#fileHost = {
       ...host,
       epochBarrier: () => this.epochBarrier,

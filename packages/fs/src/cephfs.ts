@@ -3,7 +3,7 @@
 */
 import { Errno } from '@cephwire/codec'
 import { checkOptions, fromBytes } from '@cephwire/internal'
-import { MdsOp, STAT_RSTAT } from '@cephwire/messages/mds'
+import { Cap, MdsOp, STAT_RSTAT } from '@cephwire/messages/mds'
 import * as args from './arguments.js'
 import * as attributes from './attributes.js'
 import { isDirectory } from './constants.js'
@@ -240,7 +240,8 @@ export class CephFs extends FsPromises implements AsyncDisposable {
   /** Returns the layout of a file, or the layout that new files get in a directory. */
   async getLayout(path: PathLike, options?: CallOptions): Promise<FileLayout> {
     const checked = args.parseOptions(options, args.callKinds, 'fs.getLayout')
-    return this.#run('getLayout', path, checked, STAT_RSTAT, (call, target) =>
+    // FileShared waits for another client's change of a file's layout, which is acknowledged before it is in the journal.
+    return this.#run('getLayout', path, checked, STAT_RSTAT | Cap.FileShared, (call, target) =>
       attributes.getLayout(this.#client, call, target)
     )
   }
@@ -361,11 +362,12 @@ export class CephFs extends FsPromises implements AsyncDisposable {
     const mode = args.parseMode(options.mode, 0o666)
     // A write stream that exists when close() is called may finish.
     const continues = syscall === 'write' && !client.calls.isDraining
-    const open = (call: Call): Promise<Awaited<ReturnType<StreamSource['open']>>> =>
-      openFile(client, call, path, flags, mode).then(io => ({ io, position: 0 }))
     return {
       path,
-      open: () => client.run({ operation, syscall: 'open', path, continues }, options, open),
+      open: () =>
+        client.run({ operation, syscall: 'open', path, continues }, options, call =>
+          openFile(client, call, path, flags, mode)
+        ),
       run: work => client.run({ operation, syscall, path, continues }, options, work),
       release: io => io.abandon()
     }

@@ -2,6 +2,7 @@ import { CHUNK_BYTES, CHUNKS_IN_FLIGHT } from './file-io.js'
 
 /** Size of the first buffer. Most files are small. */
 const FIRST_BUFFER_BYTES = 64 * 1024
+const CANCELLED = { value: new Error('The writer was cancelled') }
 
 /**
  * Coalesces small pieces of data into chunks, and keeps several chunks in flight. A chunk that is not full is written as soon
@@ -32,7 +33,9 @@ export class ChunkWriter {
   }
 
   /** Copies the data, and resolves when the writer can take more. Calls must not overlap. */
-  async add(data: Uint8Array): Promise<void> {
+  async add(data: Uint8Array, position: number = this.position): Promise<void> {
+    if (position !== this.position) this.#send()
+    this.position = position
     for (let at = 0; at < data.length;) {
       while (this.#inFlight.size >= CHUNKS_IN_FLIGHT) await Promise.race(this.#inFlight)
       this.#throwIfFailed()
@@ -53,9 +56,16 @@ export class ChunkWriter {
     this.#throwIfFailed()
   }
 
+  /** Does the same as `finish()` for a caller other than the owner, to which a cancellation is no error. */
+  async flush(): Promise<void> {
+    await this.finish().catch((error: unknown) => {
+      if (error !== CANCELLED.value) throw error
+    })
+  }
+
   /** Drops the data that is not in flight, and resolves when no write is. */
   async cancel(): Promise<void> {
-    this.#error ??= { value: new Error('The writer was cancelled') }
+    this.#error ??= CANCELLED
     await Promise.all(this.#inFlight)
   }
 

@@ -15,7 +15,14 @@ import { BlocklistedError, RadosClosedError, RadosError, RadosTimeoutError } fro
 import { Call, Calls } from './call.js'
 import { Caps } from './caps.js'
 import { constants } from './constants.js'
-import { CephFsClosedError, CephFsError, CephFsTimeoutError, closedError, evictedError } from './errors.js'
+import {
+  CephFsClosedError,
+  CephFsError,
+  CephFsTimeoutError,
+  closedError,
+  evictedError,
+  MdsProtocolError
+} from './errors.js'
 import { MdsClient } from './mds-client.js'
 import { Quotas } from './quota.js'
 import { Ranks } from './ranks.js'
@@ -92,6 +99,8 @@ export class Client {
   readonly quotas: Quotas
   /** The public object, for traces. */
   owner: object = this
+  /** Whether the key may match only by a supplementary group. Cap updates name none, so the MDS would drop them all. */
+  mayNeedGroups: boolean
   readonly #onClosed: () => void
   readonly #pools = new Map<number, Pool>()
   /** Calls that the client makes itself. They continue while `destroy()` flushes. */
@@ -102,6 +111,7 @@ export class Client {
   constructor({ rados, connect, map, clock, timeout, identity, umask, root, entityId, onClosed }: ClientInit) {
     this.rados = rados
     this.identity = identity
+    this.mayNeedGroups = identity.groups.some(gid => gid !== identity.gid)
     this.umask = umask
     this.#onClosed = onClosed
     this.calls = new Calls(clock, timeout)
@@ -110,6 +120,7 @@ export class Client {
       this.mds.request(new Call(this.#background, { syscall: 'open' }), { op, path: { ino, path: '' }, args, rank })
     this.caps = new Caps({
       clock,
+      caller: { callerUid: identity.uid, callerGid: identity.gid },
       reopen: (ino, access) =>
         request(MdsOp.Open, ino, encode(openArgs, { ...openArgs.zero, flags: accessFlags(access) })),
       getRealms: (ino, rank) => request(MdsOp.Getattr, ino, encode(getattrArgs, { mask: 0 }), rank),
@@ -168,12 +179,25 @@ export class Client {
   /** Returns a data pool, once the client has the osdmap that fences the previous holders of its caps. */
   async getPool(call: Call, id: number): Promise<Pool> {
     const barrier = Math.max(this.caps.epochBarrier, this.ranks.map.lastFailureOsdEpoch)
-    if (this.rados.epoch < barrier) await this.request(call, options => this.rados.waitForEpoch(barrier, options))
+    if (this.rados.epoch < barrier) await this.#waitForBarrier(call, barrier)
     const pool =
       this.#pools.get(id) ??
       (await this.request(call, options => this.rados.openPool(id, { ...options, cached: true })))
     this.#pools.set(id, pool)
     return pool
+  }
+
+  /** @throws MdsProtocolError for a barrier that no osdmap would reach */
+  async #waitForBarrier(call: Call, barrier: number): Promise<void> {
+    const { rados, caps } = this
+    if (rados.epoch === 0) await this.request(call, options => rados.waitForEpoch(1, options))
+    // A listing of the pools fetches the latest osdmap.
+    if (barrier > rados.epoch + 1) await this.request(call, options => rados.listPools(options))
+    // An mdsmap may name the epoch that the monitors are about to commit.
+    if (barrier <= rados.epoch + 1) return this.request(call, options => rados.waitForEpoch(barrier, options))
+    // The latest osdmap has passed every real barrier.
+    caps.epochBarrier = Math.min(caps.epochBarrier, rados.epoch)
+    throw new MdsProtocolError(call, `its epoch barrier is ${barrier}, but the latest osdmap has epoch ${rados.epoch}`)
   }
 
   /** Converts an error of rados. A blocklisted client stops permanently. */

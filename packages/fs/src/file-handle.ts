@@ -15,6 +15,7 @@ import type { BytesLike } from '@cephwire/codec'
 import type { DataExtent } from '@cephwire/rados'
 import type { FileData, Mode, Position, TimeLike } from './arguments.js'
 import type { Call, CallOptions } from './call.js'
+import type { ChunkWriter } from './chunk-writer.js'
 import type { Client } from './client.js'
 import type { FileIo } from './file-io.js'
 import type {
@@ -48,6 +49,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   readonly #path: string
   readonly #pending = new Set<Promise<unknown>>()
   readonly #streams = new Set<ReadStream | WriteStream>()
+  readonly #writers = new Set<ChunkWriter>()
   #position = 0
   /** Settles when the last call that uses the position has ended. */
   #lastSequential: Promise<unknown> = Promise.resolve()
@@ -212,7 +214,10 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   stat(options?: StatOptions): Promise<Stats | BigIntStats>
   async stat(options?: StatOptions): Promise<Stats | BigIntStats> {
     const checked = args.parseOptions(options, kinds.statKinds, 'handle.stat')
-    return this.#run('stat', 'fstat', checked, async call => statsOf(await this.#io.stat(call), checked.bigint))
+    return this.#run('stat', 'fstat', checked, async call => {
+      await this.#flushWriters(call)
+      return statsOf(await this.#io.stat(call), checked.bigint)
+    })
   }
 
   /** Shortens the file, or extends it with zeros. Implements `ceph_ftruncate()`. */
@@ -350,7 +355,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
     const pending = Promise.allSettled([...this.#pending, ...writers])
     try {
       // A client that is closed has flushed its files, and an evicted client's writes are recovered by the MDS.
-      if (calls.stopped !== undefined) return
+      if (calls.stopped !== undefined) return void (await Promise.all(writers))
       await this.#client.run(init, options, async call => {
         await call.waitFor(pending)
         await this.#io.close(call)
@@ -371,7 +376,16 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
     options: CallOptions | undefined,
     work: (call: Call) => Promise<void>
   ): Promise<void> {
-    return this.#run(operation, syscall, args.parseOptions(options, args.callKinds, `handle.${operation}`), work)
+    const checked = args.parseOptions(options, args.callKinds, `handle.${operation}`)
+    return this.#run(operation, syscall, checked, async call => {
+      await this.#flushWriters(call)
+      await work(call)
+    })
+  }
+
+  /** Writes the data that the write streams have accepted. */
+  async #flushWriters(call: Call): Promise<void> {
+    if (this.#writers.size > 0) await call.waitFor(Promise.all(Array.from(this.#writers, writer => writer.flush())))
   }
 
   async #run<T>(
@@ -400,6 +414,13 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
     return result
   }
 
+  /** Returns the position after the earlier calls that use it, and advances it by `length`. */
+  #takePosition(length: number): Promise<number> {
+    const taken = this.#lastSequential.then(() => (this.#position += length) - length)
+    this.#lastSequential = taken
+    return taken
+  }
+
   #source(
     operation: string,
     syscall: string,
@@ -408,13 +429,15 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
     // A write stream that exists when the handle or the client is closed may finish.
     const continues = syscall === 'write' && this.#closed === undefined
     const run: StreamSource['run'] = work => this.#run(operation, syscall, options, work, continues)
+    let writer: ChunkWriter | undefined
     return {
       path: this.#path,
-      open: () =>
-        run(call => this.#sequential(call, () => Promise.resolve({ io: this.#io, position: this.#position }))),
+      open: () => run(() => Promise.resolve(this.#io)),
       run,
-      advance: position => (this.#position = position),
+      cursor: { take: length => this.#takePosition(length), set: position => (this.#position = position) },
+      onWriter: created => this.#writers.add((writer = created)),
       release: () => {
+        if (writer !== undefined) this.#writers.delete(writer)
         // A write stream has flushed before it finishes, so this close has nothing to report.
         if (options.autoClose !== false) this.close().catch(() => undefined)
       }

@@ -2,11 +2,11 @@
   The data of one opened file. Each chunk of a read or write takes its own cap reference, so that a revoke waits only for the
   chunks in flight.
 */
-import { forEachConcurrent, isAllZero, mapConcurrent } from '@cephwire/internal'
+import { forEachConcurrent, mapConcurrent, withoutZeroBlocks } from '@cephwire/internal'
 import { Cap, STAT_RSTAT } from '@cephwire/messages/mds'
 import { setAttributes } from './attributes.js'
 import { constants, isDirectory, PERMISSION_BITS } from './constants.js'
-import { hasCode } from './errors.js'
+import { hasCode, ignoreCodes } from './errors.js'
 import { CAP_LOST, readObjects, writeObjects } from './objects.js'
 import { STAT_MASK } from './resolver.js'
 import type { Filepath, InodeStat } from '@cephwire/messages/mds'
@@ -22,8 +22,6 @@ import type { Target } from './resolver.js'
 export const CHUNK_BYTES = 4 * 1024 * 1024
 /** Number of chunks in flight for one call or stream. */
 export const CHUNKS_IN_FLIGHT = 4
-/** Size of the blocks that a sparse read omits if they consist of zeros. */
-const SPARSE_BLOCK_BYTES = 64 * 1024
 /** Largest file that `readFile()` reads, as in Node. */
 const MAX_READ_FILE_BYTES = 2 ** 31 - 1
 const S_ISUID = 0o4000
@@ -36,10 +34,10 @@ export interface Chunk extends Extent {
   readonly isShort: boolean
 }
 
-/** Splits a range at the multiples of `size`. */
-function* split(start: number, end: number, size = CHUNK_BYTES): Generator<Extent, void, undefined> {
+/** Splits a range into aligned chunks. */
+function* split(start: number, end: number): Generator<Extent, void, undefined> {
   for (let offset = start; offset < end;) {
-    const length = Math.min(size - (offset % size), end - offset)
+    const length = Math.min(CHUNK_BYTES - (offset % CHUNK_BYTES), end - offset)
     yield { offset, length }
     offset += length
   }
@@ -63,16 +61,13 @@ export function bytesOf({ offset, length, extents }: Chunk): Buffer {
 
 /** Yields the parts of a chunk that are neither holes nor blocks of zeros. */
 export function* dataOf({ extents }: Chunk): Generator<DataExtent, void, undefined> {
-  for (const { offset, data } of extents) {
-    let start = 0
-    for (const block of split(offset, offset + data.length, SPARSE_BLOCK_BYTES)) {
-      const at = block.offset - offset
-      if (!isAllZero(data.subarray(at, at + block.length))) continue
-      if (at > start) yield { offset: offset + start, data: data.subarray(start, at) }
-      start = at + block.length
-    }
-    if (start < data.length) yield { offset: offset + start, data: data.subarray(start) }
-  }
+  for (const { offset, data } of extents) yield* withoutZeroBlocks(offset, data)
+}
+
+/** Size to which writes have extended a file, and the truncation that they have followed. */
+interface Extension {
+  readonly end: number
+  readonly truncateSeq: number
 }
 
 export interface FileIoInit extends Target {
@@ -95,6 +90,8 @@ export class FileIo implements Target {
   readonly #file: OpenFile | undefined
   readonly #access: Access
   readonly #syncs: boolean
+  /** Extension by the writes since the last `sync()`. */
+  #extension: Extension | undefined
   #isClosed = false
 
   constructor(client: Client, { inode, at, file, access, flags, isCreated }: FileIoInit) {
@@ -212,7 +209,7 @@ export class FileIo implements Target {
     try {
       await this.#client.resolver.refresh(call, this, 0)
     } catch (error) {
-      throw hasCode(error, 'ENOENT') ? call.error('ESTALE', 'the snapshot has been removed') : error
+      throw hasCode(error, 'ENOENT') ? call.error('ESTALE', 'the snapshot has been removed or renamed') : error
     }
   }
 
@@ -245,15 +242,21 @@ export class FileIo implements Target {
       for (;;) {
         const ref = await file.acquireWrite(call, offset + length)
         try {
-          return await writeObjects(this.#client, call, this.inode, ref, offset, chunk)
+          await writeObjects(this.#client, call, this.inode, ref, offset, chunk)
+          return this.#noteExtension(ref, offset + length)
         } catch (error) {
           if (error !== CAP_LOST) throw error
         }
       }
     }
     await forEachChunk(position, end, writeChunk)
-    if (this.#syncs || (file.isStriped && end >= file.size)) await file.flush(call)
+    if (this.#syncs || (file.isStriped && end >= file.size)) await this.sync(call)
     return end
+  }
+
+  #noteExtension({ size, data: { truncateSeq } }: CapRef, end: number): void {
+    const known = this.#extension?.truncateSeq === truncateSeq ? this.#extension.end : 0
+    if (end > Math.max(size, known)) this.#extension = { end, truncateSeq }
   }
 
   /** Throws unless `max_file_size` and the quotas allow this size, and charges the growth to the quotas. */
@@ -296,7 +299,27 @@ export class FileIo implements Target {
 
   /** Resolves when the size and the mtime are in the journal. */
   async sync(call: Call): Promise<void> {
+    const extension = this.#extension
     await this.#file?.flush(call)
+    if (extension !== undefined && this.#mayDropFlush()) await this.#verifySize(call, extension)
+    if (this.#extension === extension) this.#extension = undefined
+  }
+
+  /** Returns whether a key with `uid=` might not allow a flush. An MDS of Ceph 16 acknowledges such a flush, and drops it. */
+  #mayDropFlush(): boolean {
+    const { identity, mayNeedGroups } = this.#client
+    return mayNeedGroups || this.inode.uid !== identity.uid || (this.#file!.mode & constants.S_IWUSR) === 0
+  }
+
+  async #verifySize(call: Call, { end, truncateSeq }: Extension): Promise<void> {
+    // The file may have been removed, or may not be readable.
+    const inode = await ignoreCodes(this.#client.resolver.refresh(call, this, STAT_RSTAT), 'ENOENT', 'ESTALE', 'EACCES')
+    if (inode?.truncateSeq !== truncateSeq) return
+    if (inode.size < end) {
+      const advice = 'with a key that has uid=, the mode must let the uid or the primary gid write the file'
+      throw call.error('EACCES', `the MDS has dropped the size of the file (${advice})`)
+    }
+    this.#client.mayNeedGroups = false
   }
 
   /** Closes the file, and waits for the flush of its writes. */

@@ -32,6 +32,8 @@ import type { ReclaimedCap, Session } from './session.js'
 /** The owner of the open files. */
 export interface OpenFileHost {
   readonly clock: Clock
+  /** The user that an MDS of Ceph 16 checks a cap update for, as it does a request. */
+  readonly caller: Pick<MClientCaps, 'callerUid' | 'callerGid'>
   epochBarrier(): number
   /** Opens a file again by its inode number. The reply reaches the file through `takeReply()`. */
   reopen(ino: bigint, access: Access): Promise<unknown>
@@ -259,6 +261,7 @@ export class OpenFile {
     const flags = cap.needsMaxSize(demand) ? CapsFlag.Sync : 0
     return {
       ...cap.update(demand),
+      ...this.#host.caller,
       ino: this.ino,
       snapFollows: this.#snapContext.seq,
       size: BigInt(this.size),
@@ -290,7 +293,7 @@ export class OpenFile {
       flags: sharesJournal ? 0 : CapsFlag.Sync
     }
     if (!this.#isSnapContextCurrent) this.#flushSnap(cap)
-    cap.session.send({ ...encodeMessage(clientCaps, this.#lastFlush), tid })
+    cap.session.send({ tid, ...encodeMessage(clientCaps, this.#lastFlush) })
   }
 
   /** Gives the last flush to the snapshots. An update misses those of a file with hard links, and leaves the MDS waiting. */

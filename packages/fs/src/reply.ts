@@ -38,6 +38,8 @@ export interface Reply {
 }
 
 const { MdsOp } = wire
+/** Largest errno of Linux: MAX_ERRNO. */
+const MAX_ERRNO = 4095
 const MAX_SIZE = BigInt(Number.MAX_SAFE_INTEGER)
 /** CEPH_MIN_STRIPE_UNIT. */
 const MIN_STRIPE_UNIT_BYTES = 65_536
@@ -72,6 +74,7 @@ function decodePage(extra: Uint8Array): Page {
 export function decodeReply(reply: MClientReply): Reply {
   const { op, result, extra } = reply
   const { dentry, target: inode } = wire.decodeReplyTrace(reply)
+  if (Math.abs(result) > MAX_ERRNO) throw new CodecError(`Invalid result ${result}`)
   const isOk = result >= 0
   if (isOk && inode === undefined && WITH_INODE.has(op)) throw new CodecError('The reply has no inode')
   if (inode !== undefined && isFile(inode)) checkFile(inode)

@@ -7,7 +7,7 @@ import { ReadableStream } from 'node:stream/web'
 import { onAbort } from '@cephwire/internal'
 import { outOfRange, parseData, parseInteger } from './arguments.js'
 import { ChunkWriter } from './chunk-writer.js'
-import { bytesOf, dataOf } from './file-io.js'
+import { bytesOf, CHUNK_BYTES, dataOf } from './file-io.js'
 import type { DataExtent } from '@cephwire/rados'
 import type { Call } from './call.js'
 import type { Chunk, FileIo } from './file-io.js'
@@ -16,12 +16,17 @@ import type { RangeOptions, StreamOptions } from './options.js'
 /** The file of a stream: one that the stream opens itself, or that of a FileHandle. */
 export interface StreamSource {
   readonly path: string
-  /** Opens the file, and returns it with the position at which the stream begins by default. */
-  open(): Promise<{ readonly io: FileIo; readonly position: number }>
+  open(): Promise<FileIo>
   /** Runs one step of the stream as a call. */
   readonly run: <T>(work: (call: Call) => Promise<T>) => Promise<T>
-  /** Reports the position of a stream without `start`. */
-  advance?(position: number): void
+  /** The position of a handle, which a stream without `start` shares with the handle's other calls and streams. */
+  readonly cursor?: {
+    /** Returns the position after the earlier calls, and advances it by `length`. */
+    take(length: number): Promise<number>
+    set(position: number): void
+  }
+  /** Called with the writer of a write stream, which has data that the file does not have yet. */
+  onWriter?(writer: ChunkWriter): void
   /** Ends the use of the file, without waiting for the cluster. */
   release(io: FileIo): void
 }
@@ -35,12 +40,13 @@ export function endOf({ start = 0, end = Infinity }: RangeOptions): number {
 /** Yields the chunks of a range. Without `start`, `end` counts from the position of the file, as in Node. */
 async function* chunksOf(
   source: StreamSource,
-  { io, position }: Awaited<ReturnType<StreamSource['open']>>,
+  io: FileIo,
   start: number | undefined,
   end: number
 ): AsyncGenerator<Chunk, void, undefined> {
-  for await (const chunk of io.chunks(source.run, start ?? position, start === undefined ? position + end : end)) {
-    if (start === undefined) source.advance?.(chunk.offset + chunk.length)
+  const position = start ?? (await source.cursor?.take(0)) ?? 0
+  for await (const chunk of io.chunks(source.run, position, start === undefined ? position + end : end)) {
+    if (start === undefined) source.cursor?.set(chunk.offset + chunk.length)
     yield chunk
   }
 }
@@ -51,11 +57,11 @@ export async function* sparseData(
   start: number,
   end: number
 ): AsyncGenerator<DataExtent, void, undefined> {
-  const opened = await source.open()
+  const io = await source.open()
   try {
-    for await (const chunk of chunksOf(source, opened, start, end)) yield* dataOf(chunk)
+    for await (const chunk of chunksOf(source, io, start, end)) yield* dataOf(chunk)
   } finally {
-    source.release(opened.io)
+    source.release(io)
   }
 }
 
@@ -153,9 +159,9 @@ export class ReadStream extends Readable {
   }
 
   override _construct(callback: Callback): void {
-    this.#source.open().then(opened => {
-      this.#io = opened.io
-      this.#chunks = chunksOf(this.#source, opened, this.#start, this.#end)
+    this.#source.open().then(io => {
+      this.#io = io
+      this.#chunks = chunksOf(this.#source, io, this.#start, this.#end)
       this.pending = false
       callback()
       this.emit('ready')
@@ -215,10 +221,11 @@ export class WriteStream extends Writable {
 
   override _construct(callback: Callback): void {
     const source = this.#source
-    source.open().then(({ io, position }) => {
+    source.open().then(io => {
       const write = (data: Uint8Array, at: number): Promise<number> => source.run(call => io.write(call, data, at))
       this.#io = io
-      this.#writer = new ChunkWriter(this.#start ?? position, write, error => this.destroy(error))
+      this.#writer = new ChunkWriter(this.#start ?? 0, write, error => this.destroy(error))
+      source.onWriter?.(this.#writer)
       this.pending = false
       callback()
       this.emit('ready')
@@ -232,13 +239,22 @@ export class WriteStream extends Writable {
   }
 
   override _write(chunk: Buffer, _encoding: BufferEncoding, callback: Callback): void {
-    this.#writer!.add(chunk).then(() => callback(), callback)
+    this.#add(chunk).then(() => callback(), callback)
+  }
+
+  async #add(chunk: Buffer): Promise<void> {
+    const writer = this.#writer!
+    const cursor = this.#start === undefined ? this.#source.cursor : undefined
+    const position = cursor === undefined ? writer.position : await cursor.take(chunk.length)
+    if (!this.#io!.appends) return writer.add(chunk, position)
+    // An append ignores the position. A chunk that was split could get the append of another stream in its middle.
+    const fits = (writer.position % CHUNK_BYTES) + chunk.length <= CHUNK_BYTES
+    return writer.add(chunk, fits ? writer.position : 0)
   }
 
   override _final(callback: Callback): void {
     const finish = async (): Promise<void> => {
       await this.#writer!.finish()
-      if (this.#start === undefined) this.#source.advance?.(this.#writer!.position)
       await this.#source.run(call => this.#io!.sync(call))
     }
     finish().then(() => callback(), callback)

@@ -4,7 +4,7 @@
 import { randomBytes } from 'node:crypto'
 import { posix } from 'node:path'
 import { forEachConcurrent } from '@cephwire/internal'
-import { MdsOp } from '@cephwire/messages/mds'
+import { Cap, MdsOp } from '@cephwire/messages/mds'
 import { checkWritable, setAttributes } from './attributes.js'
 import { Call } from './call.js'
 import { constants, isDirectory, isFile, isSymlink, PERMISSION_BITS } from './constants.js'
@@ -222,6 +222,10 @@ export class Copy {
       if (this.#options.dereference === true) await this.#checkOutside(await this.#stat(from), to)
       return this.#copyDirectory(call, source, from, to, existing, [...ancestors, inode])
     }
+    if (existing !== undefined && this.#options.force === false) {
+      if (this.#options.errorOnExist === true) throw withNodeCode('ERR_FS_CP_EEXIST', call.error('EEXIST'))
+      return
+    }
     if (isSymlink(inode)) return this.#copyLink(call, inode, from, to, existing)
     if (isFile(inode)) return this.#copyFile(call, from, to, existing)
     throw withNodeCode('ERR_FS_CP_UNKNOWN', call.error('EINVAL', 'FIFOs, sockets and devices cannot be copied'))
@@ -237,7 +241,8 @@ export class Copy {
   ): Promise<void> {
     const client = this.#client
     const { filter, dereference } = this.#options
-    const mode = source.inode.mode & PERMISSION_BITS
+    // A listing lacks a chmod that another client has not flushed yet.
+    const mode = (await client.resolver.refresh(call, source, Cap.AuthShared)).mode & PERMISSION_BITS
     if (existing === undefined) await mkdir(client, call, to, mode | constants.S_IRWXU)
     await this.#walk.forEach(new Listing(client.mds, source).entries(call), async ({ name, inode }) => {
       const [childFrom, childTo] = [joinPath(from, name), joinPath(to, name)]
@@ -252,11 +257,7 @@ export class Copy {
 
   async #copyFile(call: Call, from: string, to: string, existing: InodeStat | undefined): Promise<void> {
     const client = this.#client
-    const { force = true, errorOnExist, preserveTimestamps, mode = 0 } = this.#options
-    if (existing !== undefined && !force) {
-      if (errorOnExist === true) throw withNodeCode('ERR_FS_CP_EEXIST', call.error('EEXIST'))
-      return
-    }
+    const { preserveTimestamps, mode = 0 } = this.#options
     await (existing === undefined ? copyFile : replaceFile)(client, call, from, to, mode)
     if (preserveTimestamps !== true) return
     const [source, target] = await Promise.all([this.#stat(from), client.resolver.resolve(call, to)])

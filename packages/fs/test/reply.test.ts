@@ -17,6 +17,8 @@ const malformed: Readonly<Record<string, (mds: ScriptedMds) => void>> = {
   'a reply without an inode': replyWith({}),
   'a reply with a truncated inode': replyWith({ ...trace, trace: trace.trace.subarray(0, 100) }),
   'a reply with a truncated snap trace': replyWith({ inode: directory(), snapTrace: new Uint8Array(5) }),
+  'a reply whose result is no errno': replyWith({ result: -(2 ** 24) }),
+  'a reply with a huge positive result': replyWith({ inode: directory(), result: 2 ** 24 }),
   'a reply for another op': replyWith({ op: MdsOp.Mkdir }),
   'a file with a stripe unit of 0': replyWith({ inode: file({ layout }) }),
   'a file of 2⁶³ bytes': replyWith({ inode: file({ size: 2n ** 63n }) }),
@@ -70,6 +72,18 @@ describe('malformed messages of an MDS', () => {
       expect(await errorOf(fs.readdir('/'))).to.be.instanceOf(MdsProtocolError)
     })
   }
+
+  it('an epoch barrier beyond the latest osdmap fails one write with MdsProtocolError, also without a timeout', async () => {
+    const scene = await start()
+    const handle = await scene.fs.open('/file', 'r+')
+    scene.mds.caps(CapOp.Grant, { osdEpochBarrier: 2 ** 24 })
+    await scene.settle()
+    const write = track(handle.write('x', 0, null, { timeout: 0 }))
+    await scene.settle()
+    expect(write.error).to.be.instanceOf(MdsProtocolError).and.to.have.property('message').that.includes('16777216')
+    await handle.write('x')
+    expect(scene.osds.ops).to.have.length(1)
+  })
 
   it('a message of an unknown type and a reply with an unknown tid are ignored', async () => {
     const { fs, mds, connections } = await start()

@@ -33,6 +33,13 @@ export function describeEdges(testbed: Testbed): void {
       expect(await errorOf(copy)).to.include({ code: 'ERR_FS_CP_EINVAL' })
     })
 
+    it('without force, a link does not replace a link', async () => {
+      const { fs, dir } = await testbed.begin()
+      for (const name of ['a', 'b']) await fs.symlink(`/${name}`, `${dir}/${name}`)
+      await fs.cp(`${dir}/a`, `${dir}/b`, { force: false })
+      expect(await fs.readlink(`${dir}/b`)).to.equal('/b')
+    })
+
     it('a source that cannot be copied leaves the destination as it is', async () => {
       const { fs, dir } = await testbed.begin()
       for (const name of ['a', 'b']) await fs.writeFile(`${dir}/${name}`, name)

@@ -45,6 +45,20 @@ export function describeFeatures(testbed: Testbed): void {
       expect(await codeOf(fs.setQuota('/', { maxBytes: MiB }))).to.be.oneOf(['EACCES', 'EPERM'])
     })
 
+    it('a key that is limited to a uid writes whole files, and never reports success for a file that stays empty', async () => {
+      const { fs: admin, dir } = await testbed.begin()
+      await admin.chmod(dir, 0o777)
+      const fs = await testbed.connect({ ...(await createKey('allow rw uid=1000 gids=1000')), uid: 1000, gid: 1000 })
+      await fs.writeFile(`${dir}/file`, 'data')
+      expect(await read(`${dir}/file`)).to.equal('data')
+      // An MDS of Ceph 16 drops the size of a read-only file.
+      const outcome = await fs.writeFile(`${dir}/read-only`, 'data', { mode: 0o444 }).then(
+        () => read(`${dir}/read-only`),
+        (error: unknown) => (error as NodeJS.ErrnoException).code
+      )
+      expect(outcome).to.be.oneOf(['data', 'EACCES'])
+    })
+
     it('a read-only key reads, and changes nothing', async () => {
       const { fs: admin, dir } = await testbed.begin()
       await admin.writeFile(`${dir}/file`, 'data')

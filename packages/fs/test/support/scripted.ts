@@ -29,6 +29,7 @@ const base: InodeStat = {
   ...wire.inodeStatCodec.zero,
   snapid: NO_SNAP,
   nlink: 1,
+  uid: 1000,
   layout: { stripeUnit: 4 * MiB, stripeCount: 1, objectSize: 4 * MiB, poolId: 2 },
   truncateSeq: 1,
   truncateSize: 2n ** 64n - 1n,
@@ -292,7 +293,7 @@ export class Scene {
   /** Prepares each new connection. */
   onConnect: (mds: ScriptedMds) => void = () => undefined
 
-  constructor(map = mapOf(1)) {
+  constructor(map = mapOf(1), groups: readonly number[] = []) {
     this.client = new Client({
       rados: this.osds as unknown as Rados,
       connect: () => {
@@ -304,7 +305,7 @@ export class Scene {
       map,
       clock: this.clock,
       timeout: 30_000,
-      identity: { uid: 1000, gid: 1001, groups: [] },
+      identity: { uid: 1000, gid: 1001, groups },
       umask: 0o022,
       root: [],
       entityId: 'test',
@@ -338,13 +339,13 @@ export class Scene {
 }
 
 /** Returns a function that creates a Scene with open sessions. The client is stopped after the test. */
-export function useScenes(): (map?: MDSMap) => Promise<Scene> {
+export function useScenes(): (map?: MDSMap, groups?: readonly number[]) => Promise<Scene> {
   const scenes: Scene[] = []
   afterEach(() => {
     for (const { client } of scenes.splice(0)) client.stop(() => new Error('The test has ended'))
   })
-  return async map => {
-    const scene = new Scene(map)
+  return async (map, groups) => {
+    const scene = new Scene(map, groups)
     scenes.push(scene)
     scene.client.ranks.use()
     await scene.settle()

@@ -1,0 +1,50 @@
+import { MdsOp } from '@cephwire/messages/mds'
+import { expect } from 'chai'
+import { errorOf, file, FILE_INO, useScenes } from './support/scripted.js'
+import type { InodeStat } from '@cephwire/messages/mds'
+import type { Scene } from './support/scripted.js'
+
+describe('a flush that the key may not allow', () => {
+  const start = useScenes()
+
+  /** Extends a file of 4 bytes to 6, and closes it. After the write, the MDS reports the changes in `later`. */
+  async function extend({ fs, mds }: Scene, inode: Partial<InodeStat>, later: Partial<InodeStat> = {}): Promise<void> {
+    mds.override = ({ path }) => (path.ino === 1n && path.path === '' ? undefined : { inode: file(inode) })
+    const handle = await fs.open('/file', 'r+')
+    await handle.write('longer')
+    mds.override = () => ({ inode: file({ ...inode, ...later }) })
+    await handle.close()
+  }
+
+  const checksOf = ({ mds }: Scene): number =>
+    mds.requests.filter(({ op, path }) => op === MdsOp.Getattr && path.ino === FILE_INO).length
+
+  it('a flush names the user, and takes no further request if that user owns the file and may write it', async () => {
+    const scene = await start()
+    await extend(scene, {})
+    expect(scene.mds.flushes[0]).to.include({ callerUid: 1000, callerGid: 1001 })
+    expect(checksOf(scene)).to.equal(0)
+  })
+
+  for (const [name, inode] of [
+    ['a read-only file', { mode: 0o100444 }],
+    ['the file of another user', { uid: 7 }]
+  ] as const) {
+    it(`close() of ${name} fails with EACCES if the MDS has acknowledged the size and dropped it`, async () => {
+      expect(await errorOf(extend(await start(), inode))).to.include({ code: 'EACCES' })
+    })
+  }
+
+  it('close() succeeds if another client has truncated the file since the flush', async () => {
+    const scene = await start()
+    await extend(scene, { uid: 7 }, { size: 0n, truncateSeq: 2 })
+    expect(checksOf(scene)).to.equal(1)
+  })
+
+  it('with supplementary groups the sizes are checked until the MDS has kept one', async () => {
+    const scene = await start(undefined, [2000])
+    expect(await errorOf(extend(scene, {}))).to.include({ code: 'EACCES' })
+    for (let i = 0; i < 2; i++) await extend(scene, {}, { size: 6n })
+    expect(checksOf(scene)).to.equal(2)
+  })
+})

@@ -1,0 +1,101 @@
+import { once } from 'node:events'
+import { Readable } from 'node:stream'
+import { text } from 'node:stream/consumers'
+import { finished } from 'node:stream/promises'
+import { expect } from 'chai'
+import { CephFsClosedError } from '../src/index.js'
+import { errorOf, MiB, track, useScenes } from './support/scripted.js'
+import type { FileHandle, WriteStream } from '../src/index.js'
+import type { Scene } from './support/scripted.js'
+
+const write = (stream: WriteStream, data: string | Buffer): Promise<unknown> =>
+  new Promise(resolve => stream.write(data, resolve))
+
+/** Returns the bytes that the writes have left in the first object. */
+function contentOf({ osds }: Scene): string {
+  const content = Buffer.alloc(100)
+  for (const { offset, data } of osds.ops) data?.copy(content, offset)
+  return content.toString('latin1', 0, content.indexOf(0))
+}
+
+describe('streams', () => {
+  const start = useScenes()
+
+  async function open(): Promise<{ scene: Scene; handle: FileHandle }> {
+    const scene = await start()
+    return { scene, handle: await scene.fs.open('/file', 'r+') }
+  }
+
+  it('a handle and its write streams share the position, and do not overwrite each other', async () => {
+    const { scene, handle } = await open()
+    const [first, second] = [handle.createWriteStream(), handle.createWriteStream()]
+    await once(second, 'ready')
+    await handle.write('one ')
+    await write(first, 'two ')
+    await handle.write('three ')
+    await write(second, 'four ')
+    await write(first, 'five')
+    await handle.close()
+    expect(contentOf(scene)).to.equal('one two three four five')
+  })
+
+  it('a read stream begins at the position that the handle has at its first read', async () => {
+    const { handle } = await open()
+    const stream = handle.createReadStream()
+    await once(stream, 'ready')
+    await handle.read(Buffer.alloc(1))
+    expect(await text(stream)).to.equal('ata')
+  })
+
+  it('sync() and stat() of a handle include the data that its write stream has accepted', async () => {
+    const { scene, handle } = await open()
+    const stream = handle.createWriteStream()
+    await write(stream, 'first')
+    await handle.sync()
+    expect(scene.mds.flushes.map(({ size }) => size)).to.deep.equal([5n])
+    await write(stream, 'second')
+    expect(await handle.stat()).to.include({ size: 11 })
+  })
+
+  it('sync() of a handle succeeds while its write stream is being destroyed', async () => {
+    const { handle } = await open()
+    const stream = handle.createWriteStream({ autoClose: false })
+    await write(stream, 'dropped')
+    stream.destroy()
+    await handle.sync()
+  })
+
+  it('writeFile() of a handle takes a read stream of the same handle that has a start', async () => {
+    const { scene, handle } = await open()
+    const writing = track(handle.writeFile(handle.createReadStream({ start: 1, autoClose: false })))
+    await scene.settle()
+    expect([writing.state, contentOf(scene)]).to.deep.equal(['resolved', 'ata'])
+  })
+
+  it('close() of a handle rejects if its write stream cannot finish because the client has stopped', async () => {
+    const { scene, handle } = await open()
+    handle.createWriteStream().end('lost')
+    void scene.fs.destroy()
+    expect(await errorOf(handle.close())).to.be.instanceOf(CephFsClosedError)
+  })
+
+  it('a stream that appends does not split a chunk between two writes', async () => {
+    const scene = await start()
+    const stream = scene.fs.createWriteStream('/file', { flags: 'a' })
+    const lengths: number[] = []
+    const { quotas } = scene.client
+    // Each append is charged with its length. The refusal spares the script a larger max size.
+    quotas.charge = (_call, _realms, resource, amount) =>
+      Promise.resolve(resource === 'files' || lengths.push(amount) === 0)
+    stream.write(Buffer.alloc(3 * MiB))
+    await errorOf(finished(stream.end(Buffer.alloc(2 * MiB))))
+    expect(lengths[0]).to.equal(3 * MiB)
+  })
+
+  it('writeFile() rejects with the error of a source that fails while the file is being opened', async () => {
+    const { fs } = await start()
+    const error = new Error('no such source')
+    const source = new Readable({ construct: callback => callback(error) })
+    expect(await errorOf(fs.writeFile('/file', source))).to.equal(error)
+  })
+})
