@@ -228,7 +228,7 @@ export class MdsClient {
   #finish(request: Request): void {
     const { dependents, session } = request
     this.#remove(request)
-    const reply = { ...request.reply!, rank: request.rank }
+    const reply = { rank: request.rank, ...request.reply! }
     for (const waiter of request.waiters.keys()) waiter.resolve(reply)
     for (const dependent of dependents) if (this.#requests.has(dependent.tid)) this.#finish(dependent)
     if (session?.mode === 'recover') this.#host.ranks.update()

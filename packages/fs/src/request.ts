@@ -98,7 +98,7 @@ export function encodeRequest(
     stamp: request.stamp,
     gidList: identity.groups.map(BigInt)
   })
-  return { ...message, tid, data: spec.data ?? NO_BYTES }
+  return { tid, data: spec.data ?? NO_BYTES, ...message }
 }
 
 /** Returns whether a request modifies the file system. */
@@ -121,7 +121,7 @@ export function explainRefusal({ op, path2 }: RequestSpec, errno: number): strin
   if (errno === Errno.EPERM && ENTRY_OPS.has(op))
     return 'operation not permitted (the directory may be one that ignores case)'
   if (errno !== Errno.EACCES) return undefined
-  if (op === MdsOp.Mksnap || op === MdsOp.Rmsnap)
+  if (op === MdsOp.Mksnap || op === MdsOp.Rmsnap || op === MdsOp.Renamesnap)
     return 'permission denied (snapshots need a key with the MDS caps rws; in a subvolume, use ceph fs subvolume snapshot)'
   if (op === MdsOp.Setxattr && /^ceph\.(quota|(dir|file)\.layout)/.test(path2?.path ?? ''))
     return 'permission denied (quotas and layouts need a key with the MDS caps rwp)'

@@ -66,6 +66,8 @@ export const namesOf = (path: string): string[] => path.split('/').filter(name =
 /** Returns the path of an entry. Unlike `path.join()`, it keeps `..`, which may follow a link. */
 export const joinPath = (dir: string, name: string): string => (dir.endsWith('/') ? dir + name : `${dir}/${name}`)
 
+/** Returns the `.snap` of a directory, for which the MDS has no inode. It has the directory's attributes, but no xattrs. */
+const snapDirOf = (dir: InodeStat): InodeStat => ({ ...dir, snapid: SNAP_DIR, xattrs: new Map() })
 const isPlain = (name: string): boolean => name !== '..' && !isTooLong(name)
 const endsAtDirectory = (path: string): boolean => /(^|\/)\.?$/.test(path)
 
@@ -150,7 +152,7 @@ export class Resolver {
 
   /** Looks up names below the root, without following links. */
   async lookUp(call: Call, names: readonly string[], mask = 0): Promise<Resolved> {
-    return { ...(await this.lookUpAbsolute(call, [...this.root, ...names], mask)), names }
+    return { names, ...(await this.lookUpAbsolute(call, [...this.root, ...names], mask)) }
   }
 
   /** Looks up names below the root of the file system, without following links. */
@@ -160,18 +162,18 @@ export class Resolver {
     const below = snap < 0 ? [] : names.slice(snap + 1)
     const found = await this.#getattr(call, { ino: INO_ROOT, path: head.join('/') }, below.length > 0 ? 0 : mask)
     const { ino } = found.inode
-    if (snap < 0) return { ...found, at: { ino, path: '' } }
+    if (snap < 0) return { at: { ino, path: '' }, ...found }
     if (!isDirectory(found.inode)) throw call.error('ENOTDIR')
-    if (below.length === 0) return { ...found, inode: { ...found.inode, snapid: SNAP_DIR }, at: { ino, path: '' } }
+    if (below.length === 0) return { ...found, inode: snapDirOf(found.inode), at: { ino, path: '' } }
     // An empty first name stands for `.snap`.
     const at = { ino, path: `/${below.join('/')}` }
-    return { ...(await this.#getattr(call, at, mask)), at }
+    return { at, ...(await this.#getattr(call, at, mask)) }
   }
 
   /** Returns the current inode of a target. */
   async refresh(call: Call, target: Target, mask: number): Promise<InodeStat> {
     const { inode } = await this.#getattr(call, target.at, mask)
-    if (isSnapDir(target)) return { ...inode, snapid: SNAP_DIR }
+    if (isSnapDir(target)) return snapDirOf(inode)
     if (inode.snapid !== target.inode.snapid) throw call.error('ESTALE', 'the snapshot has been replaced')
     return inode
   }

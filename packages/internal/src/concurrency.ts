@@ -15,22 +15,30 @@ export async function forEachConcurrent<T>(
   concurrency = DEFAULT_CONCURRENCY
 ): Promise<number> {
   const errors: unknown[] = []
-  const running = new Set<Promise<unknown>>()
+  let running = 0
   let count = 0
+  // Promise.race() over the running tasks would add a callback to each of them for every item.
+  let wake: (() => void) | undefined
+  const taskEnded = (): Promise<void> => new Promise(resolve => (wake = resolve))
+  const onEnd = (): void => {
+    running--
+    wake?.()
+  }
   try {
     for await (const item of items) {
-      if (running.size >= concurrency) await Promise.race(running)
+      if (running >= concurrency) await taskEnded()
       if (errors.length > 0) break
-      const settled: Promise<unknown> = task(item)
-        .catch((error: unknown) => errors.push(error))
-        .then(() => running.delete(settled))
-      running.add(settled)
+      task(item).then(onEnd, (error: unknown) => {
+        errors.push(error)
+        onEnd()
+      })
+      running++
       count++
     }
   } catch (error) {
     errors.push(error)
   }
-  await Promise.all(running)
+  while (running > 0) await taskEnded()
   if (errors.length > 0) throw errors[0]
   return count
 }

@@ -130,10 +130,10 @@ export class Pool {
     if (view.snapContext !== undefined) schemas.checkSnapContext(view.snapContext)
     if (view.truncation !== undefined) schemas.checkTruncation(view.truncation)
     const io = this.#io
-    const merged = { ...io.view, ...view }
+    const merged = Object.assign({}, io.view, view)
     const snapshot = merged.snapshot === undefined ? undefined : snapshotId(io, merged.snapshot)
     const client = view.background === true ? io.client.background() : io.client
-    return new Pool(new IoContext(client, io.id, io.name, { ...merged, snapshot }))
+    return new Pool(new IoContext(client, io.id, io.name, Object.assign(merged, { snapshot })))
   }
 
   /**

@@ -327,8 +327,9 @@ const isRetryable = (error: unknown): boolean =>
  * @throws RangeError or TypeError now, as the message may only be encoded after a reconnect
  */
 function toRetained(message: OutgoingMessage): RetainedMessage {
-  const [front, middle, data] = encodeMessageV2(message, 0n, 0n)
-    .slice(1)
-    .map(section => (section.length < MIN_UNCOPIED_BYTES ? new Uint8Array(section) : section))
-  return { ...message, front: front!, middle: middle!, data: data! }
+  const [, front, middle, data] = encodeMessageV2(message, 0n, 0n)
+  return Object.assign({}, message, { front: retain(front!), middle: retain(middle!), data: retain(data!) })
 }
+
+const retain = (section: Uint8Array): Uint8Array =>
+  section.length > 0 && section.length < MIN_UNCOPIED_BYTES ? new Uint8Array(section) : section
