@@ -2,6 +2,7 @@
   One file of the model, and the random steps in which our client and libcephfs change and read it. The steps of a file
   run one after the other, so its content is known. The steps of different files run at the same time.
 */
+import { posix } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { dataOf, truncated, verifyBetween, verifyEqual, written } from './content.js'
 import type { Random } from '@cephwire/codec/testing'
@@ -37,17 +38,18 @@ export class ModelFile {
   /** The latest calls, for the report of a failure. */
   readonly log: string[] = []
   readonly #clients: Clients
-  /** The two paths between which the file is renamed. */
-  readonly #paths: readonly string[]
+  /** The two directories between which the file moves. */
+  readonly #directories: readonly string[]
   readonly #openBy = new Set<Side>()
   readonly #random: Random
   /** States that the change in flight can leave if it is interrupted. */
-  #inFlight: { readonly versions: readonly Buffer[]; readonly mayMove?: true; readonly mayVanish?: true } | undefined
+  #inFlight: { readonly versions: readonly Buffer[]; readonly newPath?: string; readonly mayVanish?: true } | undefined
+  #renames = 0
 
-  constructor(id: number, paths: readonly string[], clients: Clients, random: Random) {
+  constructor(id: number, directories: readonly string[], clients: Clients, random: Random) {
     this.id = id
-    this.path = paths[id % paths.length]!
-    this.#paths = paths
+    this.path = `${directories[id % directories.length]!}/${id}`
+    this.#directories = directories
     this.#clients = clients
     this.#random = random
   }
@@ -104,9 +106,9 @@ export class ModelFile {
   async recover(): Promise<void> {
     this.#openBy.delete('cephwire')
     if (this.#inFlight === undefined) return await this.verify('libcephfs')
-    const { versions, mayMove, mayVanish } = this.#inFlight
+    const { versions, newPath, mayVanish } = this.#inFlight
     this.#inFlight = undefined
-    for (const path of mayMove ? this.#paths : [this.path]) {
+    for (const path of newPath === undefined ? [this.path] : [this.path, newPath]) {
       const content = await this.#call<Buffer>('libcephfs', 'readFile', path).catch((error: unknown) => {
         if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
       })
@@ -151,8 +153,10 @@ export class ModelFile {
 
   /** Moves the file to the other directory, which may be on another rank. */
   async #rename(side: Side): Promise<void> {
-    const path = this.#paths.find(other => other !== this.path)!
-    this.#inFlight = { versions: [this.content], mayMove: true }
+    // Each name is new. If libcephfs 18 renames a file back to a name that it has cached, it keeps both names in its cache.
+    const directory = this.#directories.find(other => other !== posix.dirname(this.path))!
+    const path = `${directory}/${this.id}.${++this.#renames}`
+    this.#inFlight = { versions: [this.content], newPath: path }
     await this.#call(side, 'rename', this.path, path)
     this.#inFlight = undefined
     this.path = path

@@ -2,6 +2,7 @@
   A run of the model: rounds of random steps on a few files, a snapshot after each round, and the faults of a scenario
   in the middle of the rounds. At the end both clients read all files and snapshots, libcephfs with empty caches.
 */
+import { posix } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { createRandom } from '@cephwire/codec/testing'
 import { expect } from 'chai'
@@ -71,10 +72,10 @@ export class Run<Ours extends Client> implements Clients {
     this.#options = options
     this.#random = createRandom(options.seed)
     this.#directories = Object.keys(LAYOUTS).map(name => `${options.root}/${name}`)
-    this.#files = Array.from({ length: FILES }, (_, id) => {
-      const paths = this.#directories.map(directory => `${directory}/${id}`)
-      return new ModelFile(id, paths, this, createRandom(this.#random.below(2 ** 32)))
-    })
+    this.#files = Array.from(
+      { length: FILES },
+      (_, id) => new ModelFile(id, this.#directories, this, createRandom(this.#random.below(2 ** 32)))
+    )
   }
 
   call<T = void>(side: Side, method: string, ...args: readonly unknown[]): Promise<T> {
@@ -227,7 +228,9 @@ export class Run<Ours extends Client> implements Clients {
         for (const version of [file, ...file.snapshots.values()]) await file.verify(side, version)
       })
       for (const directory of this.#directories) {
-        const names = this.#files.filter(({ path }) => path.startsWith(directory)).map(({ id }) => String(id))
+        const names = this.#files
+          .filter(({ path }) => path.startsWith(directory))
+          .map(({ path }) => posix.basename(path))
         expect(await this.call(side, 'readdir', directory), `${directory} for ${side}`).to.deep.equal([
           ...names,
           'keep'
