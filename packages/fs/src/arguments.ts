@@ -37,8 +37,8 @@ const KNOWN_FLAGS = Object.entries(constants).reduce((all, [name, bit]) => (name
 export const invalidType = (name: string, expected: string): TypeError =>
   Object.assign(new TypeError(`The "${name}" argument must be ${expected}`), { code: 'ERR_INVALID_ARG_TYPE' })
 
-export const invalidValue = (name: string, expected: string): TypeError =>
-  Object.assign(new TypeError(`The argument '${name}' must be ${expected}`), { code: 'ERR_INVALID_ARG_VALUE' })
+export const invalidValue = (name: string, expected: string, code = 'ERR_INVALID_ARG_VALUE'): TypeError =>
+  Object.assign(new TypeError(`The argument '${name}' must be ${expected}`), { code })
 
 export const outOfRange = (name: string, expected: string): RangeError =>
   Object.assign(new RangeError(`The value of "${name}" is out of range. It must be ${expected}`), {
@@ -60,6 +60,9 @@ export function parseOptions<T extends object>(
     const all = options as Readonly<Record<string, unknown>>
     options = Object.fromEntries(Object.keys(kinds).map(key => [key, all[key] ?? undefined]))
   }
+  const { encoding } = options as { readonly encoding?: unknown }
+  // Node takes an unknown encoding for a wrong value, and checkOptions() for a wrong type.
+  if (typeof encoding === 'string' && 'encoding' in kinds) checkNameEncoding(encoding)
   checkOptions(options, kinds, method)
   return options as Partial<T>
 }
@@ -78,9 +81,9 @@ export function parsePath(path: unknown, name = 'path'): string {
 }
 
 function pathOfUrl({ protocol, hostname, pathname }: URL, name: string): string {
-  if (protocol !== 'file:' || hostname !== '' || /%2f/i.test(pathname)) {
-    throw invalidValue(name, 'a file: URL without a host and without encoded slashes')
-  }
+  if (protocol !== 'file:') throw invalidValue(name, 'a file: URL', 'ERR_INVALID_URL_SCHEME')
+  if (hostname !== '') throw invalidValue(name, 'a URL without a host', 'ERR_INVALID_FILE_URL_HOST')
+  if (/%2f/i.test(pathname)) throw invalidValue(name, 'a URL without encoded slashes', 'ERR_INVALID_FILE_URL_PATH')
   return decodeURIComponent(pathname)
 }
 
@@ -190,6 +193,14 @@ export function parseBuffer(
 export function parseBuffers(buffers: unknown): Uint8Array[] {
   if (!Array.isArray(buffers)) throw invalidType('buffers', 'an array of Buffers, TypedArrays, or DataViews')
   return buffers.map(buffer => parseBuffer(buffer, {}))
+}
+
+/** Converts the string of `FileHandle#write()` to bytes. As in Node, half a byte of hex is refused and not dropped. */
+export function parseText(text: string, encoding: BufferEncoding | null | undefined): Uint8Array {
+  if (/^hex$/i.test(encoding ?? '') && text.length % 2 !== 0) {
+    throw invalidValue('buffer', 'an even number of hex digits')
+  }
+  return parseData(text, encoding)
 }
 
 const isBytes = (data: unknown): boolean =>

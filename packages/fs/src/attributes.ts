@@ -44,6 +44,8 @@ export interface FileLayout {
 export const xattrMask = (name = ''): number => Cap.XattrShared | (name.startsWith('ceph.') ? STAT_MASK : 0)
 
 const XATTR_PREFIXES = ['user.', 'trusted.', 'security.', 'ceph.']
+/** Names of the xattrs that the MDS maintains, and refuses to change with a bare EINVAL. */
+const STATISTICS_XATTR = /^ceph\.(dir\.(r?(entries|files|subdirs)|rbytes|rctime|rsnaps)|snap\.btime)$/
 /** Maximum size of the value of an xattr, as on Linux. */
 const MAX_XATTR_BYTES = 64 * 1024
 
@@ -90,6 +92,7 @@ export async function changeXattr(
   if (!XATTR_PREFIXES.some(prefix => name.startsWith(prefix))) {
     throw call.error('ENOTSUP', `the name of an xattr must begin with ${XATTR_PREFIXES.join(' or ')}`)
   }
+  if (STATISTICS_XATTR.test(name)) throw call.error('ENOTSUP', `the xattr ${name} is read-only`)
   if (isTooLong(name)) throw call.error('ERANGE', 'the name of the xattr is too long')
   if (value !== undefined && value.length > MAX_XATTR_BYTES) throw call.error('E2BIG', 'the value exceeds 64 KiB')
   const flags = flag === undefined ? 0 : flag === 'create' ? XattrFlag.Create : XattrFlag.Replace
@@ -110,12 +113,13 @@ export async function getXattr(client: Client, call: Call, target: Target, name:
   let value: Uint8Array | undefined = inode.xattrs?.get(name)
   if (value === undefined && name.startsWith('ceph.')) {
     const text = name.includes('.layout') ? (await layoutXattrs(client, call, inode))[name] : virtualXattrs(inode)[name]
-    if (text !== undefined) return encodeByteString(String(text))
-    if (!isSnapDir(target)) {
-      // An MDS computes a few more, depending on its release.
+    // An MDS computes a few more, depending on its release. An inode shows a new pin only once it is in the journal.
+    const asksMds = text === undefined ? !isSnapDir(target) : name === 'ceph.dir.pin' && !isInSnapshot(target)
+    if (asksMds) {
       const request = client.mds.request(call, { op: MdsOp.Getvxattr, path: at, path2: { ino: 0n, path: name } })
       value = (await ignoreCodes(request, 'ENOTSUP'))?.value
     }
+    if (text !== undefined) value ??= encodeByteString(String(text))
   }
   if (value === undefined) throw call.error('ENODATA')
   return value

@@ -155,10 +155,9 @@ export async function removeEntry(
 export async function rmdir(client: Client, call: Call, path: string): Promise<void> {
   const { dir, name } = await client.resolver.resolveParent(call, path)
   if (!isEntryName(name)) throw call.error(name === '.' ? 'EINVAL' : name === '..' ? 'ENOTEMPTY' : 'EBUSY')
+  if (isSnapDir(dir)) return changeSnapshot(client, call, dir, name, MdsOp.Rmsnap)
   if (name === SNAP_DIR_NAME) throw call.error('EROFS')
-  await (isSnapDir(dir)
-    ? changeSnapshot(client, call, dir, name, MdsOp.Rmsnap)
-    : removeEntry(client, call, dir, name, MdsOp.Rmdir))
+  await removeEntry(client, call, dir, name, MdsOp.Rmdir)
 }
 
 export async function unlink(client: Client, call: Call, path: string): Promise<void> {
@@ -194,6 +193,13 @@ export async function link(client: Client, call: Call, existingPath: string, pat
 const isAbove = ({ dir, name }: Parent, other: Parent): boolean =>
   [...dir.names, name].every((each, i) => other.dir.names[i] === each)
 
+/** Renames a snapshot within its `.snap`. The MDS never replaces a snapshot. */
+async function renameSnapshot(client: Client, call: Call, from: Parent, to: Parent): Promise<void> {
+  if (isTooLong(from.name) || isTooLong(to.name)) throw call.error('ENAMETOOLONG')
+  await client.mds.request(call, { op: MdsOp.Renamesnap, path: to.at, path2: from.at })
+}
+
+/** Moves an entry, or renames a snapshot. */
 export async function rename(client: Client, call: Call, oldPath: string, newPath: string): Promise<void> {
   const { resolver, quotas } = client
   const resolving = resolver.resolveParent(call, newPath)
@@ -201,6 +207,11 @@ export async function rename(client: Client, call: Call, oldPath: string, newPat
   const from = await resolver.resolveParent(call, oldPath)
   const to = await resolving
   for (const { name } of [from, to]) if (!isEntryName(name)) throw call.error('EBUSY')
+  if (isSnapDir(from.dir) && isSnapDir(to.dir) && from.at.ino === to.at.ino) {
+    return renameSnapshot(client, call, from, to)
+  }
+  if (from.dir.inode.snapid !== to.dir.inode.snapid)
+    throw call.error('EXDEV', 'nothing moves into or out of a snapshot')
   for (const { dir, name } of [from, to]) if (isInSnapshot(dir) || name === SNAP_DIR_NAME) throw call.error('EROFS')
   if (isEncrypted(from.dir.inode) || isEncrypted(to.dir.inode)) throw encryptedDirectory(call)
   if (from.dir.inode.ino !== to.dir.inode.ino) {

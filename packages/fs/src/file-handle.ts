@@ -161,7 +161,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
     const isText = typeof buffer === 'string'
     const options = kinds.parseTransferOptions(isText ? [0, undefined, rest[0], rest[2]] : rest, 'handle.write')
     const data = isText
-      ? args.parseData(buffer, rest[1] as BufferEncoding | undefined)
+      ? args.parseText(buffer, rest[1] as BufferEncoding | undefined)
       : args.parseBuffer(buffer, options)
     await this.#write('write', data, args.parsePosition(options.position), options)
     return { bytesWritten: data.length, buffer }

@@ -258,8 +258,8 @@ export class FsPromises {
   }
 
   /**
-   * Moves a file or a directory atomically. Implements `ceph_rename()`.
-   * @throws CephFsError with EXDEV between directories under different quotas
+   * Moves a file or a directory atomically; within one `.snap`, renames a snapshot. Implements `ceph_rename()`.
+   * @throws CephFsError with EXDEV between directories under different quotas, and into or out of a snapshot
    */
   async rename(oldPath: PathLike, newPath: PathLike, options?: CallOptions): Promise<void> {
     return this.#runOnPaths('rename', 'rename', oldPath, newPath, this.#parse('rename', options), entries.rename)
@@ -365,10 +365,10 @@ export class FsPromises {
    * Copies the data and the mode of a file through this client, and keeps its holes. After an error the copy is incomplete.
    * @param mode `COPYFILE_*` flags
    */
-  async copyFile(source: PathLike, destination: PathLike, mode = 0, options?: CallOptions): Promise<void> {
-    args.parseInteger(mode, 'mode', 0, 7)
+  async copyFile(source: PathLike, destination: PathLike, mode?: number | null, options?: CallOptions): Promise<void> {
+    const flags = args.parseInteger(mode ?? 0, 'mode', 0, 7)
     return this.#runOnPaths('copyFile', 'copyfile', source, destination, this.#parse('copyFile', options), (...given) =>
-      copyFile(...given, mode)
+      copyFile(...given, flags)
     )
   }
 
@@ -380,7 +380,8 @@ export class FsPromises {
     const checked = this.#parse('cp', options, kinds.copyKinds)
     args.parseInteger(checked.mode ?? 0, 'mode', 0, 7)
     if (checked.dereference === true && checked.verbatimSymlinks === true) {
-      throw args.invalidValue('options', 'an object that does not set both dereference and verbatimSymlinks')
+      const expected = 'an object that does not set both dereference and verbatimSymlinks'
+      throw args.invalidValue('options', expected, 'ERR_INCOMPATIBLE_OPTION_PAIR')
     }
     return this.#runOnPaths('cp', 'cp', source, destination, checked, (client, call, from, to) =>
       new Copy(client, call, checked).run(from, to)

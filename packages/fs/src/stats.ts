@@ -147,7 +147,10 @@ export class Dirent<Name extends string | Buffer = string> extends FileType {
     this.#inode = inode
   }
 
-  /** Result of `lstat()` at the time of the listing. Size and mtime may be a second behind those of another client's open file. */
+  /**
+   * Attributes at the time of the listing. Unlike `lstat()`, a listing lacks the changes of size, times, mode and owner
+   * that another client has not flushed yet, even if that client has closed the file.
+   */
   get stats(): Stats {
     return (this.#stats ??= new Stats(this.#inode))
   }

@@ -1,6 +1,6 @@
 import { constants as local } from 'node:fs'
 import { expect } from 'chai'
-import { encodeName, parseFlags, parsePath, parseTime } from '../src/arguments.js'
+import { encodeName, parseFlags, parseOptions, parsePath, parseText, parseTime } from '../src/arguments.js'
 import { constants } from '../src/index.js'
 
 describe('arguments', () => {
@@ -20,6 +20,31 @@ describe('arguments', () => {
     expect(() => parsePath(undefined))
       .to.throw(TypeError)
       .with.property('code', 'ERR_INVALID_ARG_TYPE')
+  })
+
+  for (const [url, code] of Object.entries({
+    'http://host/a': 'ERR_INVALID_URL_SCHEME',
+    'file://host/a': 'ERR_INVALID_FILE_URL_HOST',
+    'file:///a%2Fb': 'ERR_INVALID_FILE_URL_PATH'
+  })) {
+    it(`the URL ${url} as a path is a TypeError with the code ${code}`, () => {
+      expect(() => parsePath(new URL(url)))
+        .to.throw(TypeError)
+        .with.property('code', code)
+    })
+  }
+
+  it("an unknown encoding is a TypeError with Node's code", () => {
+    expect(() => parseOptions('utf9', { encoding: 'encoding' }, 'fs.readFile'))
+      .to.throw(TypeError)
+      .with.property('code', 'ERR_INVALID_ARG_VALUE')
+  })
+
+  it('a string for write() with an odd number of hex digits is a TypeError', () => {
+    expect([...parseText('abcd', 'hex')]).to.deep.equal([0xab, 0xcd])
+    expect(() => parseText('abc', 'hex'))
+      .to.throw(TypeError)
+      .with.property('code', 'ERR_INVALID_ARG_VALUE')
   })
 
   it('flags of open() become the bits of Linux, and unknown flags are a TypeError', () => {

@@ -1,6 +1,7 @@
 import { describeWithCeph, releasesUnderTest } from '@cephwire/tools/ceph'
 import { describeEdges } from './edges.js'
 import { describeFeatures } from './features.js'
+import { describeLibcephfs } from './libcephfs.js'
 import { describeModel } from './model/scenarios.js'
 import { describeNeighbour } from './neighbour.js'
 import { describeNodeFs } from './node-fs.js'
@@ -18,6 +19,7 @@ for (const release of releasesUnderTest()) {
     describeNodeFs(testbed)
     describeFeatures(testbed)
     describeEdges(testbed)
+    describeLibcephfs(testbed)
     describeReadme(testbed)
     describeRefusals(testbed)
     describeNeighbour(testbed)
