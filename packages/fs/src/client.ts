@@ -15,6 +15,7 @@ import { BlocklistedError, RadosClosedError, RadosError, RadosTimeoutError } fro
 import { Call, Calls } from './call.js'
 import { Caps } from './caps.js'
 import { constants } from './constants.js'
+import { ControllerPool } from './controller-pool.js'
 import {
   CephFsClosedError,
   CephFsError,
@@ -97,6 +98,7 @@ export class Client {
   readonly caps: Caps
   readonly resolver: Resolver
   readonly quotas: Quotas
+  readonly controllers: ControllerPool = new ControllerPool()
   /** The public object, for traces. */
   owner: object = this
   /** Whether the key may match only by a supplementary group. Cap updates name none, so the MDS would drop them all. */
@@ -169,9 +171,14 @@ export class Client {
   /** Runs a request to the monitors or a read of an OSD, which enforces the timeout itself. */
   request<T>(call: Call, start: (options: { signal: AbortSignal; timeout: number }) => Promise<T>): Promise<T> {
     return call.wait<T>(({ resolve, fail }) => {
-      const controller = new AbortController()
-      const work = start({ signal: controller.signal, timeout: call.timeout })
-      work.then(resolve, (error: unknown) => fail(this.translate(error, call.timeout)))
+      const controller = this.controllers.acquire()
+      start({ signal: controller.signal, timeout: call.timeout }).then(
+        result => {
+          resolve(result)
+          this.controllers.release(controller)
+        },
+        (error: unknown) => fail(this.translate(error, call.timeout))
+      )
       return () => controller.abort()
     })
   }

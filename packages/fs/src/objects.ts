@@ -51,17 +51,18 @@ export async function readObjects(
   const pool = await client.getPool(call, ref.data.layout.poolId)
   const snapshot = file.snapid === NO_SNAP ? undefined : file.snapid
   const beforeSend = (): Promise<void> | undefined => checkSession(client, ref)
-  const reads = Array.from(toObjects(ref.data.layout, range), async ({ object, offset, length, logicalOffset }) => {
+  const reads = [...toObjects(ref.data.layout, range)].map(async ({ object, offset, length, logicalOffset }) => {
     const part = into?.subarray(logicalOffset - range.offset, logicalOffset - range.offset + length)
-    const view = pool.with({ ...viewOf(ref, object), snapshot, beforeSend })
+    const view = pool.with({ snapshot, beforeSend, ...viewOf(ref, object) })
     const data = await client.request(call, options =>
-      ignoreErrno('ENOENT', view.read(objectName(file, object), { ...options, offset, length, into: part }))
+      ignoreErrno('ENOENT', view.read(objectName(file, object), { offset, length, into: part, ...options }))
     )
     part?.fill(0, data?.length ?? 0)
     return data === undefined || data.length === 0 ? [] : [{ offset: logicalOffset, data: data.subarray(0, length) }]
   })
+  if (reads.length === 1) return reads[0]!
   // No read may outlive the call, since it writes into the caller's buffer.
-  if (reads.length > 1) await settleAll(reads)
+  await settleAll(reads)
   return (await Promise.all(reads)).flat()
 }
 
@@ -89,9 +90,9 @@ export async function writeObjects(
   const unsent = new Set<AbortController>()
   let end: number | undefined
   const extents = toObjects(ref.data.layout, { offset: position, length: data.length })
-  const writes = Array.from(extents, async ({ object, offset, length, logicalOffset }) => {
+  const writes = [...extents].map(async ({ object, offset, length, logicalOffset }) => {
     const name = objectName(file, object)
-    const controller = new AbortController()
+    const controller = client.controllers.acquire()
     const beforeSend = (): Promise<void> | undefined => {
       const hold = checkSession(client, ref)
       if (hold === undefined && unsent.delete(controller)) call.countChange(1)
@@ -103,9 +104,10 @@ export async function writeObjects(
     unsent.add(controller)
     try {
       // Without `try`, a write to a full pool would wait while it holds the cap.
-      const view = pool.with({ ...viewOf(ref, object), snapContext: ref.snapContext, full: 'try', beforeSend })
+      const view = pool.with({ snapContext: ref.snapContext, full: 'try', beforeSend, ...viewOf(ref, object) })
       await view.write(name, part, { offset, timeout: 0, signal: controller.signal })
       markWritten()
+      client.controllers.release(controller)
     } catch (error) {
       // The size must cover a write that may have executed, or its bytes would reappear when the file is extended.
       if (error instanceof RadosError ? error.mayHaveExecuted : !unsent.has(controller)) markWritten()

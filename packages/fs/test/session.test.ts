@@ -7,6 +7,8 @@ import { IDLE_TIMEOUT_MS } from '../src/ranks.js'
 import { errorOf, mapOf, track, useScenes } from './support/scripted.js'
 import type { Scene } from './support/scripted.js'
 
+const EMPTY_LEASE = { action: LeaseAction.Release, mask: 0, ino: 1n, first: 0n, last: 0n, durationMs: 0, dname: '' }
+
 const reset = (): Error => Object.create(SessionResetError.prototype) as Error
 
 /** Makes the MDS reject the next sessions with a reason. */
@@ -25,6 +27,17 @@ describe('sessions', () => {
     await scene.setMap(1, 2, 3)
     expect(scene.connections.map(mds => mds.sent(SessionOp.RequestOpen).length)).to.deep.equal([1, 1, 1])
     expect(scene.mds.sessionOps[0]!.metadata.get('root')).to.equal('/')
+  })
+
+  it('the messages of one turn reach the connection together and in order, also if the session ends first', async () => {
+    const scene = await start()
+    const session = scene.client.ranks.sessionOf(0)!
+    for (const seq of [1, 2]) session.send(encodeMessage(clientLease, { ...EMPTY_LEASE, seq }))
+    await new Promise(resolve => process.nextTick(resolve))
+    const { leases } = scene.mds
+    expect(leases).to.have.length(0)
+    session.end()
+    expect(leases.map(({ seq }) => seq)).to.deep.equal([1, 2])
   })
 
   it('an idle client closes its sessions, and opens new ones for its next call', async () => {
