@@ -177,28 +177,63 @@ describe('copying between two file systems', () => {
       expect(fs.statSync(to).mode & 0o777).to.equal(0o600)
     })
 
-    it('32 files are copied at a time, and the listing is not read ahead of them', async () => {
-      writeTree(from, { a: 'x' })
-      const stats = fs.statSync(`${from}/a`)
-      const seen = { listed: 0, opened: 0 }
-      const interrupt = new AbortController()
-      const source: Partial<FileSystem> = {
-        async *list() {
-          for (;;) yield await Promise.resolve({ name: String(seen.listed++), isDirectory: false, stats })
-        },
-        open: () =>
-          new Promise((_resolve, reject) => {
-            seen.opened++
-            interrupt.signal.addEventListener('abort', () => reject(errorOf('EIO')))
-          })
+    for (const [size, concurrency] of [
+      [1, 128],
+      [MIB, 32],
+      [5 * MIB, 4]
+    ] as const) {
+      it(`${concurrency} files of ${size} bytes are copied at a time, and the listing is read only 128 files ahead`, async () => {
+        writeTree(from, { a: 'x' })
+        fs.truncateSync(`${from}/a`, size)
+        const stats = fs.statSync(`${from}/a`)
+        const seen = { listed: 0, opened: 0 }
+        const interrupt = new AbortController()
+        const source: Partial<FileSystem> = {
+          async *list() {
+            for (;;) yield await Promise.resolve({ name: String(seen.listed++), isDirectory: false, stats })
+          },
+          open: () =>
+            new Promise((_resolve, reject) => {
+              seen.opened++
+              interrupt.signal.addEventListener('abort', () => reject(errorOf('EIO')))
+            })
+        }
+        setMaxListeners(concurrency, interrupt.signal)
+        const copying = rejection(get([from, to], { source, io: fakeIo({ signal: interrupt.signal }) }))
+        await until('the first file', () => seen.opened > 0)
+        await nextTurn()
+        expect(seen).to.deep.equal({ listed: 129, opened: concurrency })
+        interrupt.abort()
+        await copying
+      })
+    }
+
+    it('a small file that has not changed since it was listed takes one stat', async () => {
+      writeTree(from, { a: 'one' })
+      let stats = 0
+      const open: FileSystem['open'] = async path => {
+        const file = await disk.open(path)
+        return { ...file, stat: () => file.stat().finally(() => stats++) }
       }
-      setMaxListeners(32, interrupt.signal)
-      const copying = rejection(get([from, to], { source, io: fakeIo({ signal: interrupt.signal }) }))
-      await until('the first file', () => seen.opened > 0)
-      await nextTurn()
-      expect(seen).to.deep.equal({ listed: 33, opened: 32 })
-      interrupt.abort()
-      await copying
+      await get([from, to], { source: { open } })
+      expect([readTree(to), stats]).to.deep.equal([{ a: 'one' }, 1])
+    })
+
+    for (const content of ['x', 'two', 'longer']) {
+      it(`a small file that is rewritten as "${content}" while it is first read is read again`, async () => {
+        writeTree(from, { a: 'one' })
+        fs.utimesSync(`${from}/a`, 1, 1)
+        let reads = 0
+        const source = afterFirstExtent(path => reads++ === 0 && fs.writeFileSync(path, content))
+        expect(await get([from, to], { source })).to.include({ exitCode: 0 })
+        expect(readTree(to)).to.deep.equal({ a: content })
+      })
+    }
+
+    it('a small file that changes during both of its reads is reported', async () => {
+      writeTree(from, { a: 'one' })
+      const { exitCode } = await get([from, to], { source: afterFirstExtent(path => fs.appendFileSync(path, 'x')) })
+      expect([exitCode, readTree(to)]).to.deep.equal([Errno.EAGAIN, {}])
     })
 
     it('a tree that is deeper and wider than the number of walkers is copied', async () => {

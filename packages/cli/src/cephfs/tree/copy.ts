@@ -10,15 +10,17 @@ import { Errno } from '@cephwire/codec'
 import { forEachConcurrent } from '@cephwire/internal'
 import { ToolError } from '../../tool-error.js'
 import { changedError, childPath, ifExists, joinPath, notDirectoryError, typeOf } from './file-system.js'
-import { READ_BYTES } from './local.js'
+import { READ_BYTES, SMALL_FILE_BYTES } from './local.js'
 import { replaceFile, replaceWith } from './replace.js'
-import { Semaphore, removeTree } from './walk.js'
-import type { Entry, Extent, FileStats, FileSystem } from './file-system.js'
+import { Semaphore, concernsOneFile, removeTree } from './walk.js'
+import type { Entry, Extent, FileStats, FileSystem, SourceFile } from './file-system.js'
 import type { Target } from './replace.js'
 import type { Walk } from './walk.js'
 
 /** Number of files larger than one read that are copied at a time. Each has several reads and writes in memory. */
 const LARGE_FILE_CONCURRENCY = 4
+/** Number of the files between small and large that are copied at a time. Each may be in memory as a whole. */
+const MEDIUM_FILE_CONCURRENCY = 32
 /** Mtimes that differ by less than this count as equal, because file systems round them differently. */
 const MTIME_TOLERANCE_MS = 1
 /** Bits of the mode that are copied. Setuid, setgid and sticky are not among them. */
@@ -67,6 +69,9 @@ function conflictsWith(existing: FileStats, source: FileStats): boolean {
   return typeOf(source) === 'directory' ? type !== 'directory' : type !== 'file' && type !== 'symlink'
 }
 
+const isSameVersion = (a: FileStats, b: FileStats): boolean =>
+  a.ino === b.ino && a.size === b.size && a.mtimeMs === b.mtimeMs
+
 const isCopyable = (stats: FileStats): boolean => ['file', 'directory', 'symlink'].includes(typeOf(stats))
 
 /** One copy of files and trees. Errors of single files go to the Walk, and the methods throw the others. */
@@ -74,6 +79,7 @@ export class TreeCopy {
   /** Running totals. `files` counts the copied files and symbolic links, and `bytes` includes holes. */
   readonly totals = { files: 0, bytes: 0, directories: 0, unchanged: 0, unchangedBytes: 0, deleted: 0 }
   readonly #options: CopyOptions
+  readonly #mediumFiles = new Semaphore(MEDIUM_FILE_CONCURRENCY)
   readonly #largeFiles = new Semaphore(LARGE_FILE_CONCURRENCY)
 
   constructor(options: CopyOptions) {
@@ -176,23 +182,26 @@ export class TreeCopy {
 
   async #copyFile(from: string, listed: FileStats, target: Target, existing: FileStats | undefined): Promise<void> {
     const { source, walk } = this.#options
-    const slots = listed.size > READ_BYTES ? this.#largeFiles : undefined
+    const isSmall = listed.size <= SMALL_FILE_BYTES
+    const slots = isSmall ? undefined : listed.size > READ_BYTES ? this.#largeFiles : this.#mediumFiles
     await slots?.acquire()
     try {
       walk.signal.throwIfAborted()
       const file = await source.open(from)
       try {
+        // A small file is read first, which saves the second stat unless the file has changed since it was listed.
+        const content = isSmall ? await tryRead(file, listed.size) : undefined
         // The size in a listing may be stale while another client writes the file.
         const before = await file.stat()
         if (typeOf(before) !== 'file') throw changedError()
         // open() would have followed a symbolic link that has taken the place of the file.
         if (before.ino !== listed.ino && before.ino !== (await source.lstat(from)).ino) throw changedError()
+        const isRead = content !== undefined && isSameVersion(before, listed)
         const finish = async (): Promise<FileStats> => {
-          const after = await file.stat()
-          if (after.size !== before.size || after.mtimeMs !== before.mtimeMs) throw changedError()
+          if (!isRead && !isSameVersion(await file.stat(), before)) throw changedError()
           return before
         }
-        const extents = this.#counted(file.read(before.size), before.size)
+        const extents = this.#counted(isRead ? content : file.read(before.size), before.size)
         const mode = before.mode & PERMISSION_BITS
         await replaceFile(target, { mode, extents, finish, replaces: existing !== undefined }, walk.signal)
       } finally {
@@ -203,7 +212,10 @@ export class TreeCopy {
     }
   }
 
-  async *#counted(extents: AsyncIterable<Extent>, size: number): AsyncGenerator<Extent, void, undefined> {
+  async *#counted(
+    extents: AsyncIterable<Extent> | Iterable<Extent>,
+    size: number
+  ): AsyncGenerator<Extent, void, undefined> {
     let position = 0
     for await (const extent of extents) {
       const end = extent.offset + extent.data.length
@@ -240,6 +252,18 @@ export class TreeCopy {
         await removeTree({ fs: destination, walk, dryRun, onRemoved }, path, entry)
       }
     )
+  }
+}
+
+/** Returns the extents of a file, or undefined after an error. If the error persists, the next read reports it. */
+async function tryRead(file: SourceFile, size: number): Promise<Extent[] | undefined> {
+  const extents: Extent[] = []
+  try {
+    for await (const extent of file.read(size)) extents.push(extent)
+    return extents
+  } catch (error) {
+    if (concernsOneFile(error)) return undefined
+    throw error
   }
 }
 

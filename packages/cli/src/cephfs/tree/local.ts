@@ -8,6 +8,8 @@ import type { Extent, FileSystem, NewFile } from './file-system.js'
 
 /** Size of one read of a local file in bytes. It is the default object size of CephFS. */
 export const READ_BYTES: number = 4 * 1024 * 1024
+/** Size in bytes up to which the requests for a file take longer than its data. */
+export const SMALL_FILE_BYTES: number = 128 * 1024
 
 // eslint-disable-next-line no-control-regex -- Windows forbids control characters
 const WINDOWS_FORBIDDEN = /[\0-\x1f\\:*?"<>|]|[. ]$|\p{Cs}/u

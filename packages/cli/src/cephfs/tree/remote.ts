@@ -1,4 +1,4 @@
-import { newFile } from './local.js'
+import { SMALL_FILE_BYTES, newFile } from './local.js'
 import type { CephFs } from '@cephwire/fs'
 import type { FileSystem } from './file-system.js'
 
@@ -28,7 +28,9 @@ export function remoteFileSystem(fs: CephFs): FileSystem {
       return {
         stat: () => file.stat(),
         async *read(size) {
-          if (size > 0) yield* file.readSparse({ end: size - 1 })
+          if (size > SMALL_FILE_BYTES) return yield* file.readSparse({ end: size - 1 })
+          const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(size), 0, size, 0)
+          if (bytesRead > 0) yield { offset: 0, data: buffer.subarray(0, bytesRead) }
         },
         close: () => file.close()
       }

@@ -5,8 +5,8 @@ import { ToolError } from '../../tool-error.js'
 import { childPath, joinPath, typeOf } from './file-system.js'
 import type { FileSystem } from './file-system.js'
 
-/** Number of files that are worked on at a time. */
-const FILE_CONCURRENCY = 32
+/** Number of files that are worked on at a time. Their changes share the journal flushes of the MDS. */
+const FILE_CONCURRENCY = 128
 /** Number of directories that are walked at a time. */
 const DIRECTORY_CONCURRENCY = 16
 /** Errors that the remaining files would get too. */
@@ -39,7 +39,7 @@ export class Semaphore {
 }
 
 /** Returns whether an error concerns only one file, unlike a timeout, an eviction or a full disk. */
-function concernsOneFile(error: unknown): boolean {
+export function concernsOneFile(error: unknown): boolean {
   const { code = '' } = error as NodeJS.ErrnoException
   return error instanceof ToolError || (/^E[A-Z\d]+$/.test(code) && !FATAL_CODES.includes(code))
 }
