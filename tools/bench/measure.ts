@@ -53,9 +53,16 @@ export async function measure(
   const cluster = await startCluster(init)
   const env = { ...process.env, CEPH_CONF: cluster.conf }
 
+  /** Writes back what earlier programs have left in the journal of the MDS and in the page cache. */
+  async function settle(): Promise<void> {
+    await cluster.ceph(['tell', 'mds.a', 'flush', 'journal'])
+    await runFile('sync')
+  }
+
   /** Runs a program and returns the figures that it prints as JSON, plus its wall time. */
   async function run(command: string, cwd = directory): Promise<Figures> {
     const [program, ...args] = command.split(' ')
+    if (hasFileSystem) await settle()
     const start = performance.now()
     const { stdout } = await runFile(program!, args, { cwd, env })
     const wall = (performance.now() - start) * 1000

@@ -75,7 +75,11 @@ const cephfs = (name: string, work: string, size: number, input?: string): Workl
   rows: { [`cephfs: ${name}`]: 'time' },
   ours: `node cephfs.mjs ${work} ${scaled(size)}`,
   other: `./libcephfs ${work} ${scaled(size)}`,
-  prepare: input === undefined ? [] : [`node cephfs-prepare.mjs ${input} ${scaled(size)}`]
+  // The first reader would otherwise fill the caches of the MDS and the OSD for the second.
+  prepare:
+    input === undefined
+      ? []
+      : [`node cephfs-prepare.mjs ${input} ${scaled(size)}`, `node cephfs.mjs ${work} ${scaled(size)}`]
 })
 
 /** Creates a workload that compares the peak memory of `@cephwire/fs` with that for a twentieth of the size. */

@@ -11,7 +11,7 @@ import { forEachConcurrent } from '@cephwire/internal'
 
 const MiB = 2 ** 20
 /** Number of files in flight, as in `cephwire cephfs put -r` and `get -r`. */
-const CONCURRENCY = 32
+const CONCURRENCY = 128
 
 /** The calls that copy a tree, which node:fs/promises and CephFs both have. */
 interface Tree {
