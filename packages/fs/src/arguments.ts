@@ -61,7 +61,7 @@ export function parseOptions<T extends object>(
     options = Object.fromEntries(Object.keys(kinds).map(key => [key, all[key] ?? undefined]))
   }
   const { encoding } = options as { readonly encoding?: unknown }
-  // Node takes an unknown encoding for a wrong value, and checkOptions() for a wrong type.
+  // Node reports an unknown encoding as an invalid value, but checkOptions() would report an invalid type.
   if (typeof encoding === 'string' && 'encoding' in kinds) checkNameEncoding(encoding)
   checkOptions(options, kinds, method)
   return options as Partial<T>

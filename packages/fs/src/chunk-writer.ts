@@ -56,7 +56,7 @@ export class ChunkWriter {
     this.#throwIfFailed()
   }
 
-  /** Does the same as `finish()` for a caller other than the owner, to which a cancellation is no error. */
+  /** Does the same as `finish()` for a caller other than the owner, and ignores a cancellation. */
   async flush(): Promise<void> {
     await this.finish().catch((error: unknown) => {
       if (error !== CANCELLED.value) throw error

@@ -101,7 +101,7 @@ export class Client {
   readonly controllers: ControllerPool = new ControllerPool()
   /** The public object, for traces. */
   owner: object = this
-  /** Whether the key may match only by a supplementary group. Cap updates name none, so the MDS would drop them all. */
+  /** Whether the key may match only by a supplementary group. Cap updates carry no such groups, so the MDS would drop them all. */
   mayNeedGroups: boolean
   readonly #onClosed: () => void
   readonly #pools = new Map<number, Pool>()

@@ -16,7 +16,7 @@ export class ControllerPool {
     return controller
   }
 
-  /** Takes back the controller of an op that has succeeded. The caller must not abort it afterwards. */
+  /** Returns the controller of a successful op to the pool. The caller must not abort it afterwards. */
   release(controller: AbortController): void {
     if (!controller.signal.aborted && this.#idle.length < MAX_IDLE) this.#idle.push(controller)
   }

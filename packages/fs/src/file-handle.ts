@@ -1,11 +1,11 @@
 import { EventEmitter } from 'node:events'
 import { createInterface } from 'node:readline'
-import { finished } from 'node:stream/promises'
 import { Errno } from '@cephwire/codec'
 import { fromBytes } from '@cephwire/internal'
 import * as args from './arguments.js'
 import { changeXattr, getXattr, listXattrs, xattrMask } from './attributes.js'
 import { CephFsError } from './errors.js'
+import { HandleState } from './handle-state.js'
 import * as kinds from './options.js'
 import { statsOf } from './stats.js'
 import { endOf, ReadStream, sparseData, webStream, writeAll, WriteStream } from './streams.js'
@@ -15,7 +15,6 @@ import type { BytesLike } from '@cephwire/codec'
 import type { DataExtent } from '@cephwire/rados'
 import type { FileData, Mode, Position, TimeLike } from './arguments.js'
 import type { Call, CallOptions } from './call.js'
-import type { ChunkWriter } from './chunk-writer.js'
 import type { Client } from './client.js'
 import type { FileIo } from './file-io.js'
 import type {
@@ -30,7 +29,6 @@ import type {
   WriteDataOptions
 } from './options.js'
 import type { BigIntStats, Stats } from './stats.js'
-import type { StreamSource } from './streams.js'
 
 type AsBuffer = (EncodingOptions & { readonly encoding?: null | undefined }) | null
 type AsString = (EncodingOptions & { readonly encoding: BufferEncoding }) | BufferEncoding
@@ -47,13 +45,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   readonly #client: Client
   readonly #io: FileIo
   readonly #path: string
-  readonly #pending = new Set<Promise<unknown>>()
-  readonly #streams = new Set<ReadStream | WriteStream>()
-  readonly #writers = new Set<ChunkWriter>()
-  #position = 0
-  /** Settles when the last call that uses the position has ended. */
-  #lastSequential: Promise<unknown> = Promise.resolve()
-  #closed: Promise<void> | undefined
+  readonly #state: HandleState
 
   /** @internal use open() */
   constructor(client: Client, io: FileIo, path: string) {
@@ -61,6 +53,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
     this.#client = client
     this.#io = io
     this.#path = path
+    this.#state = new HandleState(client, io, path, () => this.close())
   }
 
   /** @throws CephFsError with ENOTSUP, always: the functions of `node:fs` would take any number for a local file */
@@ -106,12 +99,12 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   }
 
   #read(operation: string, into: Uint8Array, position: number | undefined, options: CallOptions): Promise<number> {
-    return this.#run(operation, 'read', options, async call => {
+    return this.#state.run(operation, 'read', options, async call => {
       if (into.length === 0) return 0
       if (position !== undefined) return this.#io.read(call, into, position)
-      return this.#sequential(call, async () => {
-        const bytesRead = await this.#io.read(call, into, this.#position)
-        this.#position += bytesRead
+      return this.#state.sequential(call, async () => {
+        const bytesRead = await this.#io.read(call, into, this.#state.position)
+        this.#state.position += bytesRead
         return bytesRead
       })
     })
@@ -123,10 +116,10 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   readFile(options?: EncodingOptions | BufferEncoding | null): Promise<string | Buffer>
   async readFile(options?: EncodingOptions | BufferEncoding | null): Promise<string | Buffer> {
     const checked = args.parseOptions<EncodingOptions>(options, kinds.encodingKinds, 'handle.readFile')
-    return this.#run('readFile', 'read', checked, call =>
-      this.#sequential(call, async () => {
-        const data = await this.#io.readToEnd(call, this.#position)
-        this.#position += data.length
+    return this.#state.run('readFile', 'read', checked, call =>
+      this.#state.sequential(call, async () => {
+        const data = await this.#io.readToEnd(call, this.#state.position)
+        this.#state.position += data.length
         return fromBytes(data, checked.encoding)
       })
     )
@@ -135,7 +128,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   /** Yields the parts of the file that are not holes, as `CephFs#readSparse()` does. */
   readSparse(options?: RangeOptions): AsyncGenerator<DataExtent, void, undefined> {
     const checked = args.parseOptions(options, kinds.rangeKinds, 'handle.readSparse')
-    const source = this.#source('readSparse', 'read', { ...checked, autoClose: false })
+    const source = this.#state.source('readSparse', 'read', { ...checked, autoClose: false })
     return sparseData(source, checked.start ?? 0, endOf(checked))
   }
 
@@ -180,9 +173,13 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   }
 
   #write(operation: string, data: Uint8Array, position: number | undefined, options: CallOptions): Promise<void> {
-    return this.#run(operation, 'write', options, async call => {
+    return this.#state.run(operation, 'write', options, async call => {
       if (position !== undefined) await this.#io.write(call, data, position)
-      else await this.#sequential(call, async () => (this.#position = await this.#io.write(call, data, this.#position)))
+      else
+        await this.#state.sequential(
+          call,
+          async () => (this.#state.position = await this.#io.write(call, data, this.#state.position))
+        )
     })
   }
 
@@ -200,9 +197,9 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
     const checked = args.parseOptions<WriteDataOptions>(options, kinds.writeDataKinds, `handle.${operation}`)
     const { encoding, flush } = checked
     const source = args.parseFileData(data, encoding)
-    return this.#run(operation, 'write', checked, call =>
-      this.#sequential(call, async () => {
-        this.#position = await writeAll(call, this.#io, source, this.#position, encoding)
+    return this.#state.run(operation, 'write', checked, call =>
+      this.#state.sequential(call, async () => {
+        this.#state.position = await writeAll(call, this.#io, source, this.#state.position, encoding)
         if (flush === true) await this.#io.sync(call)
       })
     )
@@ -214,8 +211,8 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   stat(options?: StatOptions): Promise<Stats | BigIntStats>
   async stat(options?: StatOptions): Promise<Stats | BigIntStats> {
     const checked = args.parseOptions(options, kinds.statKinds, 'handle.stat')
-    return this.#run('stat', 'fstat', checked, async call => {
-      await this.#flushWriters(call)
+    return this.#state.run('stat', 'fstat', checked, async call => {
+      await this.#state.flushWriters(call)
       return statsOf(await this.#io.stat(call), checked.bigint)
     })
   }
@@ -256,7 +253,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   async getXattr(name: string, options?: AsBuffer | AsString): Promise<Buffer | string> {
     const checked = args.parseOptions<EncodingOptions>(options, kinds.encodingKinds, 'handle.getXattr')
     const key = args.parsePath(name, 'name')
-    return this.#run('getXattr', 'getXattr', checked, async call => {
+    return this.#state.run('getXattr', 'getXattr', checked, async call => {
       const target = { at: this.#io.at, inode: await this.#client.resolver.refresh(call, this.#io, xattrMask(key)) }
       return fromBytes(await getXattr(this.#client, call, target, key), checked.encoding)
     })
@@ -267,7 +264,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   getXattrs(options: AsString): Promise<Map<string, string>>
   async getXattrs(options?: AsBuffer | AsString): Promise<Map<string, unknown>> {
     const checked = args.parseOptions<EncodingOptions>(options, kinds.encodingKinds, 'handle.getXattrs')
-    return this.#run('getXattrs', 'getXattrs', checked, async call =>
+    return this.#state.run('getXattrs', 'getXattrs', checked, async call =>
       listXattrs(await this.#client.resolver.refresh(call, this.#io, xattrMask()), checked.encoding)
     )
   }
@@ -276,7 +273,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   async setXattr(name: string, value: BytesLike, options?: HandleSetXattrOptions): Promise<void> {
     const checked = args.parseOptions(options, kinds.handleSetXattrKinds, 'handle.setXattr')
     const [key, bytes] = [args.parsePath(name, 'name'), args.parseData(value, 'utf8', 'value')]
-    return this.#run('setXattr', 'setXattr', checked, call =>
+    return this.#state.run('setXattr', 'setXattr', checked, call =>
       changeXattr(this.#client, call, this.#io, key, bytes, checked.flag)
     )
   }
@@ -303,7 +300,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   createReadStream(options?: HandleReadStreamOptions | BufferEncoding): ReadStream {
     const method = 'handle.createReadStream'
     const checked = args.parseOptions<HandleReadStreamOptions>(options, kinds.handleReadStreamKinds, method)
-    return this.#track(new ReadStream(this.#source('createReadStream', 'read', checked), checked))
+    return this.#state.track(new ReadStream(this.#state.source('createReadStream', 'read', checked), checked))
   }
 
   /** Returns the lines of `createReadStream()`, for `for await`. */
@@ -324,13 +321,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   createWriteStream(options?: HandleWriteStreamOptions | BufferEncoding): WriteStream {
     const method = 'handle.createWriteStream'
     const checked = args.parseOptions<HandleWriteStreamOptions>(options, kinds.handleWriteStreamKinds, method)
-    return this.#track(new WriteStream(this.#source('createWriteStream', 'write', checked), checked))
-  }
-
-  #track<T extends ReadStream | WriteStream>(stream: T): T {
-    for (const each of this.#streams) if (each.destroyed) this.#streams.delete(each)
-    this.#streams.add(stream)
-    return stream
+    return this.#state.track(new WriteStream(this.#state.source('createWriteStream', 'write', checked), checked))
   }
 
   /**
@@ -340,30 +331,10 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
    */
   async close(options?: CallOptions): Promise<void> {
     const checked = args.parseOptions(options, args.callKinds, 'handle.close')
-    if (this.#closed !== undefined) return this.#closed.catch(() => undefined)
-    this.#closed = this.#close(checked)
-    this.emit('close')
-    return this.#closed
-  }
-
-  async #close(options: CallOptions): Promise<void> {
-    const { calls } = this.#client
-    const init = { operation: 'handle.close', syscall: 'close', path: this.#path, continues: true }
-    const streams = [...this.#streams].filter(stream => !stream.destroyed)
-    const writers = streams.filter(stream => stream instanceof WriteStream).map(stream => finished(stream))
-    for (const stream of streams) stream.close()
-    const pending = Promise.allSettled([...this.#pending, ...writers])
-    try {
-      // A client that is closed has flushed its files, and an evicted client's writes are recovered by the MDS.
-      if (calls.stopped !== undefined) return void (await Promise.all(writers))
-      await this.#client.run(init, options, async call => {
-        await call.waitFor(pending)
-        await this.#io.close(call)
-        await Promise.all(writers)
-      })
-    } finally {
-      void pending.then(() => this.#io.abandon())
-    }
+    const wasOpen = this.#state.isOpen
+    const closed = this.#state.close(checked)
+    if (wasOpen) this.emit('close')
+    return closed
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -377,70 +348,9 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
     work: (call: Call) => Promise<void>
   ): Promise<void> {
     const checked = args.parseOptions(options, args.callKinds, `handle.${operation}`)
-    return this.#run(operation, syscall, checked, async call => {
-      await this.#flushWriters(call)
+    return this.#state.run(operation, syscall, checked, async call => {
+      await this.#state.flushWriters(call)
       await work(call)
     })
-  }
-
-  /** Writes the data that the write streams have accepted. */
-  async #flushWriters(call: Call): Promise<void> {
-    if (this.#writers.size > 0) await call.waitFor(Promise.all(Array.from(this.#writers, writer => writer.flush())))
-  }
-
-  async #run<T>(
-    operation: string,
-    syscall: string,
-    options: CallOptions,
-    work: (call: Call) => Promise<T>,
-    continues = false
-  ): Promise<T> {
-    const init = { operation: `handle.${operation}`, syscall, path: this.#path, continues }
-    if (this.#closed !== undefined && !continues) throw new CephFsError(Errno.EBADF, init, { reason: 'file closed' })
-    const result = this.#client.run(init, options, work)
-    this.#pending.add(result)
-    try {
-      return await result
-    } finally {
-      this.#pending.delete(result)
-    }
-  }
-
-  /** Runs `work` after the earlier calls that use the position. */
-  #sequential<T>(call: Call, work: () => Promise<T>): Promise<T> {
-    const previous = this.#lastSequential
-    const result = call.waitFor(previous).then(work)
-    this.#lastSequential = Promise.allSettled([previous, result]).then(() => undefined)
-    return result
-  }
-
-  /** Returns the position after the earlier calls that use it, and advances it by `length`. */
-  #takePosition(length: number): Promise<number> {
-    const taken = this.#lastSequential.then(() => (this.#position += length) - length)
-    this.#lastSequential = taken
-    return taken
-  }
-
-  #source(
-    operation: string,
-    syscall: string,
-    options: CallOptions & { autoClose?: boolean | undefined }
-  ): StreamSource {
-    // A write stream that exists when the handle or the client is closed may finish.
-    const continues = syscall === 'write' && this.#closed === undefined
-    const run: StreamSource['run'] = work => this.#run(operation, syscall, options, work, continues)
-    let writer: ChunkWriter | undefined
-    return {
-      path: this.#path,
-      open: () => run(() => Promise.resolve(this.#io)),
-      run,
-      cursor: { take: length => this.#takePosition(length), set: position => (this.#position = position) },
-      onWriter: created => this.#writers.add((writer = created)),
-      release: () => {
-        if (writer !== undefined) this.#writers.delete(writer)
-        // A write stream has flushed before it finishes, so this close has nothing to report.
-        if (options.autoClose !== false) this.close().catch(() => undefined)
-      }
-    }
   }
 }

@@ -64,7 +64,7 @@ export function* dataOf({ extents }: Chunk): Generator<DataExtent, void, undefin
   for (const { offset, data } of extents) yield* withoutZeroBlocks(offset, data)
 }
 
-/** Size to which writes have extended a file, and the truncation that they have followed. */
+/** Size to which writes have extended a file, and the truncate seq with which they were sent. */
 interface Extension {
   readonly end: number
   readonly truncateSeq: number

@@ -9,7 +9,7 @@ import type { Outcome, Scene } from './support/scripted.js'
 /** Starts a chmod whose Setattr is in flight. */
 async function startChange(scene: Scene, options = {}): Promise<Outcome<void>> {
   const [mds] = scene.connections
-  mds!.answers.requests = false
+  mds!.autoReply.requests = false
   const call = track(scene.fs.chmod('/file', 0o600, options))
   await scene.settle()
   mds!.reply({ inode: file() })
@@ -162,7 +162,7 @@ describe('requests', () => {
 
   it('at most 1,024 requests are in flight, and the others follow', async () => {
     const scene = await start()
-    scene.mds.answers.requests = false
+    scene.mds.autoReply.requests = false
     for (let i = 0; i < 1025; i++) track(scene.fs.access('/'))
     await scene.settle()
     expect(scene.mds.requests).to.have.length(1024)
@@ -174,7 +174,7 @@ describe('requests', () => {
   it('at most 16 MiB of xattr values are in flight, and the others follow', async () => {
     const scene = await start()
     const { mds } = scene
-    mds.answers.requests = false
+    mds.autoReply.requests = false
     for (let i = 0; i < 258; i++) track(scene.fs.setXattr('/file', 'user.a', new Uint8Array(65_536)))
     await scene.settle()
     for (const request of mds.requests.splice(0)) mds.reply({ inode: file() }, request)
@@ -187,7 +187,7 @@ describe('requests', () => {
 
   it('a timeout names the rank without an active MDS, or the MDS that cannot be reached', async () => {
     const scene = await start()
-    scene.mds.answers.requests = false
+    scene.mds.autoReply.requests = false
     scene.mds.lastError = new Error('connection refused')
     const unreachable = track(scene.fs.stat('/', { timeout: 10 }))
     await scene.settle(10)

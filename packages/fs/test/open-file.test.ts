@@ -43,7 +43,7 @@ describe('caps', () => {
 
   it('close() flushes the size, and releases the cap only after the acknowledgement', async () => {
     const { scene, handle } = await open()
-    scene.mds.answers.flushes = false
+    scene.mds.autoReply.flushes = false
     await handle.write('more', 4)
     const closing = track(handle.close())
     await scene.settle()
@@ -58,7 +58,7 @@ describe('caps', () => {
     const { scene, handle } = await open()
     const { mds } = scene
     const journalRequests = (): number => mds.sent(SessionOp.RequestFlushMdlog).length
-    mds.answers.flushes = false
+    mds.autoReply.flushes = false
     mds.caps(CapOp.Grant, { caps: READ_WRITE | Cap.AuthExcl | Cap.XattrExcl })
     await scene.settle()
     await handle.write('more', 4)
@@ -86,7 +86,7 @@ describe('caps', () => {
     const { scene, handle } = await open()
     const { mds, osds } = scene
     const holdsWrite = (): boolean => (mds.updates.at(-1)!.caps & Cap.FileWr) !== 0
-    mds.answers.flushes = false
+    mds.autoReply.flushes = false
     osds.holdsWrites = true
     track(handle.write('more', 4))
     await scene.settle()
@@ -109,7 +109,7 @@ describe('caps', () => {
   it('a file that closes during a revoke acknowledges the revoke of Fw before its release, which the MDS may ignore', async () => {
     const { scene, handle } = await open()
     const { mds } = scene
-    mds.answers.flushes = false
+    mds.autoReply.flushes = false
     await handle.write('more', 4)
     mds.caps(CapOp.Revoke, { caps: READ_ONLY })
     await scene.settle()
@@ -193,7 +193,7 @@ describe('caps', () => {
   it('after a snap message the old writes are flushed with the old context, and new ones use the new context', async () => {
     const { scene, handle } = await open()
     const { mds, osds } = scene
-    mds.answers.flushes = false
+    mds.autoReply.flushes = false
     mds.override = () => ({ inode: file(), realms: [realm({ seq: 5n, mySnaps: [5n] })] })
     await handle.write('old', 4)
     mds.snap()
@@ -222,7 +222,7 @@ describe('caps', () => {
     it(`a flush of ${method}() that crosses a snap message is repeated once for the snapshot`, async () => {
       const { scene, handle } = await open()
       const { mds } = scene
-      mds.answers.flushes = false
+      mds.autoReply.flushes = false
       await handle.write('old', 4)
       const flushed = track(handle[method]())
       await scene.settle()
@@ -278,7 +278,7 @@ describe('caps', () => {
 
   it('no write is sent while the session is not renewed', async () => {
     const { scene, handle } = await open()
-    scene.mds.answers.sessions = false
+    scene.mds.autoReply.sessions = false
     await scene.settle(60_000)
     const write = track(handle.write('x'))
     await scene.settle()
@@ -362,7 +362,7 @@ describe('caps', () => {
   it('an unacknowledged flush is sent again to the rank that imports the cap', async () => {
     const { scene, handle } = await open(mapOf(1, 2))
     const [first, second] = scene.connections
-    first!.answers.flushes = false
+    first!.autoReply.flushes = false
     await handle.write('more', 4)
     const sync = track(handle.sync())
     await scene.settle()

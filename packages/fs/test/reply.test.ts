@@ -4,20 +4,20 @@ import { expect } from 'chai'
 import { MdsProtocolError } from '../src/index.js'
 import { snapContextOf } from '../src/reply.js'
 import { directory, errorOf, file, pageOf, realm, track, useScenes } from './support/scripted.js'
-import type { Answer, ScriptedMds } from './support/scripted.js'
+import type { ReplyInit, ScriptedMds } from './support/scripted.js'
 
 const { CapOp, MdsOp } = wire
 const layout = { stripeUnit: 0, stripeCount: 1, objectSize: 0, poolId: 2 }
 const trace = wire.encodeReplyTrace({ target: directory() })
 
-const replyWith = (fields: Answer) => (mds: ScriptedMds) => mds.reply(fields)
+const replyWith = (fields: ReplyInit) => (mds: ScriptedMds) => mds.reply(fields)
 
 /** Messages that arrive instead of the reply to a stat. */
 const malformed: Readonly<Record<string, (mds: ScriptedMds) => void>> = {
   'a reply without an inode': replyWith({}),
   'a reply with a truncated inode': replyWith({ ...trace, trace: trace.trace.subarray(0, 100) }),
   'a reply with a truncated snap trace': replyWith({ inode: directory(), snapTrace: new Uint8Array(5) }),
-  'a reply whose result is no errno': replyWith({ result: -(2 ** 24) }),
+  'a reply whose result is not an errno': replyWith({ result: -(2 ** 24) }),
   'a reply with a huge positive result': replyWith({ inode: directory(), result: 2 ** 24 }),
   'a reply for another op': replyWith({ op: MdsOp.Mkdir }),
   'a file with a stripe unit of 0': replyWith({ inode: file({ layout }) }),
@@ -43,7 +43,7 @@ describe('malformed messages of an MDS', () => {
       const scene = await start()
       const { mds, fs } = scene
       await fs.open('/file')
-      mds.answers.requests = false
+      mds.autoReply.requests = false
       const call = track(fs.stat('/'))
       await scene.settle()
       send(mds)

@@ -14,7 +14,7 @@ const reset = (): Error => Object.create(SessionResetError.prototype) as Error
 /** Makes the MDS reject the next sessions with a reason. */
 function reject(scene: Scene, reason: string): void {
   scene.onConnect = mds => {
-    mds.answers.sessions = false
+    mds.autoReply.sessions = false
     mds.session(SessionOp.Reject, 0n, new Map([['error_string', reason]]))
   }
 }
@@ -62,7 +62,7 @@ describe('sessions', () => {
     const scene = await start()
     const { mds } = scene
     mds.snap()
-    mds.answers.sessions = false
+    mds.autoReply.sessions = false
     const closing = track(scene.fs.close())
     await scene.settle()
     mds.caps(CapOp.Grant)
@@ -76,7 +76,7 @@ describe('sessions', () => {
 
   it('destroy() rejects a call at once, and gives up on a silent MDS after 2 s', async () => {
     const scene = await start()
-    Object.assign(scene.mds.answers, { sessions: false, requests: false })
+    Object.assign(scene.mds.autoReply, { sessions: false, requests: false })
     const call = track(scene.fs.stat('/'))
     const destroying = track(scene.fs.destroy())
     await scene.settle(1999)
@@ -147,7 +147,7 @@ describe('sessions', () => {
   it('after a reset the client resends its pending change in the old session, closes it, and opens a new one', async () => {
     const scene = await start()
     const handle = await scene.fs.open('/file')
-    scene.mds.answers.requests = false
+    scene.mds.autoReply.requests = false
     const calls = [track(handle.chmod(0o600)), track(scene.fs.stat('/'))]
     await scene.settle()
     scene.mds.destroy(reset())
@@ -163,7 +163,7 @@ describe('sessions', () => {
   it('a change that gets no reply after a reset fails with an unknown outcome, and is not sent in a new session', async () => {
     const scene = await start()
     const handle = await scene.fs.open('/file')
-    scene.onConnect = mds => (mds.answers.requests = false)
+    scene.onConnect = mds => (mds.autoReply.requests = false)
     scene.onConnect(scene.mds)
     const call = track(handle.chmod(0o600))
     await scene.settle()
@@ -177,11 +177,11 @@ describe('sessions', () => {
   it('a change is not repeated after a reset if the MDS no longer has the session that knew its outcome', async () => {
     const scene = await start()
     const handle = await scene.fs.open('/file')
-    scene.mds.answers.requests = false
+    scene.mds.autoReply.requests = false
     const call = track(handle.chmod(0o600))
     await scene.settle()
     // An MDS ignores the renewal of a session that it does not have.
-    scene.onConnect = mds => (mds.answers.sessions = false)
+    scene.onConnect = mds => (mds.autoReply.sessions = false)
     scene.mds.destroy(reset())
     await scene.settle()
     scene.mds.session(SessionOp.Open)
@@ -193,10 +193,10 @@ describe('sessions', () => {
   it('a change is not repeated after a failover if the MDS refuses the reconnect', async () => {
     const scene = await start()
     const handle = await scene.fs.open('/file')
-    scene.mds.answers.requests = false
+    scene.mds.autoReply.requests = false
     const call = track(handle.chmod(0o600))
     await scene.settle()
-    scene.onConnect = mds => (mds.answers.sessions = scene.connections.length > 1)
+    scene.onConnect = mds => (mds.autoReply.sessions = scene.connections.length > 1)
     await scene.setMap([2, MdsState.RECONNECT])
     scene.mds.session(SessionOp.Close)
     await scene.settle()
@@ -209,7 +209,7 @@ describe('sessions', () => {
     const others = process.listeners('beforeExit')
     const scene = await start()
     const leave = process.listeners('beforeExit').find(listener => !others.includes(listener))!
-    scene.mds.answers.requests = false
+    scene.mds.autoReply.requests = false
     leave(0)
     const call = track(scene.fs.chmod('/', 0o700))
     await scene.settle()

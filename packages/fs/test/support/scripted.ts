@@ -1,5 +1,5 @@
 /*
-  A client whose MDS daemons and OSDs are scripts. They keep no files: a test decides each answer, or takes the default one.
+  A client whose MDS daemons and OSDs are scripts. They keep no files: a test decides each reply, or takes the default.
 */
 import { decode, encode } from '@cephwire/codec'
 import { abortable, Queue } from '@cephwire/internal'
@@ -85,10 +85,13 @@ export function pageOf(names: readonly string[], { frag = 0, isEnd = true } = {}
 
 export type Request = MClientRequest & { readonly tid: bigint }
 export type CapUpdate = MClientCaps & { readonly tid: bigint }
-export type Answer = Partial<MClientReply> & { readonly inode?: InodeStat; readonly realms?: readonly SnapRealmInfo[] }
+export type ReplyInit = Partial<MClientReply> & {
+  readonly inode?: InodeStat
+  readonly realms?: readonly SnapRealmInfo[]
+}
 
-/** Returns the default answer: the names `file`, `link` and `missing` are what they say, and all else is a directory. */
-function defaultAnswer({ op, path }: Request): Answer {
+/** Returns the default reply: the names `file`, `link` and `missing` are what they say, and all else is a directory. */
+function defaultReply({ op, path }: Request): ReplyInit {
   if (path.path.endsWith('missing')) return { result: -2 }
   if (op === MdsOp.Readdir || op === MdsOp.Lssnap) return { extra: pageOf(['file']) }
   if (op === MdsOp.Create) return { inode: file({ size: 0n }), extra: new Uint8Array(8) }
@@ -100,10 +103,10 @@ function defaultAnswer({ op, path }: Request): Answer {
 export class ScriptedMds implements MdsConnection {
   lastError: Error | undefined
   isDestroyed = false
-  /** Which messages get their default answer. */
-  readonly answers = { sessions: true, requests: true, flushes: true }
-  /** Replaces the default answer of a request unless it returns undefined. */
-  override: (request: Request) => Answer | undefined = () => undefined
+  /** Kinds of messages that get their default reply. */
+  readonly autoReply = { sessions: true, requests: true, flushes: true }
+  /** Replaces the default reply of a request unless it returns undefined. */
+  override: (request: Request) => ReplyInit | undefined = () => undefined
   /** Names of the messages that the client has sent. */
   readonly names: string[] = []
   readonly sessionOps: wire.MClientSession[] = []
@@ -123,24 +126,24 @@ export class ScriptedMds implements MdsConnection {
     if (name === 'MClientCapRelease') this.releases.push(...value.caps)
     if (name === 'MClientLease') this.leases.push(value)
     if (name === 'MClientReconnect') this.reclaimed = decode(wire.reconnectDataCodec, message.data!).caps
-    if (name === 'MClientReconnect' && this.answers.sessions) this.session(SessionOp.Open)
+    if (name === 'MClientReconnect' && this.autoReply.sessions) this.session(SessionOp.Open)
     if (name === 'MClientSession') this.#takeSessionOp(value)
     if (name === 'MClientRequest') {
       const request = { ...value, tid }
       this.requests.push(request)
-      if (this.answers.requests) this.reply(this.override(request) ?? defaultAnswer(request), request)
+      if (this.autoReply.requests) this.reply(this.override(request) ?? defaultReply(request), request)
     }
     if (name === 'MClientCaps' && value.op === CapOp.Flushsnap) this.snapFlushes.push(value)
     else if (name === 'MClientCaps') {
       this.updates.push({ ...value, tid })
-      if (value.dirty !== 0 && this.answers.flushes) this.ackFlush()
+      if (value.dirty !== 0 && this.autoReply.flushes) this.ackFlush()
     }
   }
 
   #takeSessionOp(message: wire.MClientSession): void {
     this.sessionOps.push(message)
-    const isAnswered = [SessionOp.RequestOpen, SessionOp.RequestClose, SessionOp.RequestRenewcaps] as number[]
-    if (!this.answers.sessions || !isAnswered.includes(message.op)) return
+    const opsWithReply = [SessionOp.RequestOpen, SessionOp.RequestClose, SessionOp.RequestRenewcaps] as number[]
+    if (!this.autoReply.sessions || !opsWithReply.includes(message.op)) return
     this.session(message.op + 1, message.op === SessionOp.RequestRenewcaps ? message.seq : 0n)
   }
 
@@ -157,8 +160,8 @@ export class ScriptedMds implements MdsConnection {
     this.push(encodeMessage(wire.clientSession, { op, seq, metadata, supportedFeatures: 0n }))
   }
 
-  /** Answers a request, by default the last one. */
-  reply({ inode, realms = [realm()], ...fields }: Answer = {}, { op, tid } = this.requests.at(-1)!): void {
+  /** Replies to a request, by default the latest. */
+  reply({ inode, realms = [realm()], ...fields }: ReplyInit = {}, { op, tid } = this.requests.at(-1)!): void {
     const snapTrace = encode(wire.snapTraceCodec, inode === undefined ? [] : realms)
     const trace = wire.encodeReplyTrace({ target: inode })
     const reply = { op, result: 0, mdsmapEpoch: 1, safe: true, extra: NO_BYTES, snapTrace, ...trace, ...fields }

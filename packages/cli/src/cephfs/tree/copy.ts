@@ -19,7 +19,7 @@ import type { Walk } from './walk.js'
 
 /** Number of files larger than one read that are copied at a time. Each has several reads and writes in memory. */
 const LARGE_FILE_CONCURRENCY = 4
-/** Number of the files between small and large that are copied at a time. Each may be in memory as a whole. */
+/** Number of medium-sized files that are copied at a time. Each may be in memory as a whole. */
 const MEDIUM_FILE_CONCURRENCY = 32
 /** Mtimes that differ by less than this count as equal, because file systems round them differently. */
 const MTIME_TOLERANCE_MS = 1

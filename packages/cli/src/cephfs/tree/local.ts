@@ -83,7 +83,7 @@ async function* readExtents(file: FileHandle, size: number): AsyncGenerator<Exte
     // Files such as those in /proc have more bytes than their size says. One more byte reveals that.
     const length = size - offset > READ_BYTES ? READ_BYTES : size - offset + 1
     const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(length), 0, length, offset)
-    // Files such as those in /sys have fewer. The rest must not pass for a hole.
+    // Files such as those in /sys have fewer bytes than their size says. The rest must not be copied as a hole.
     if (bytesRead === 0 && offset < size) throw changedError()
     if (bytesRead === 0) return
     yield { offset, data: buffer.subarray(0, bytesRead) }

@@ -1,0 +1,128 @@
+import { finished } from 'node:stream/promises'
+import { Errno } from '@cephwire/codec'
+import { CephFsError } from './errors.js'
+import { WriteStream } from './streams.js'
+import type { Call, CallOptions } from './call.js'
+import type { ChunkWriter } from './chunk-writer.js'
+import type { Client } from './client.js'
+import type { FileIo } from './file-io.js'
+import type { ReadStream, StreamSource } from './streams.js'
+
+/** The state that the methods of one FileHandle share: its position, its calls in flight and its streams. */
+export class HandleState {
+  /** Current offset in the file. A call uses it within `sequential()`. */
+  position = 0
+  readonly #client: Client
+  readonly #io: FileIo
+  readonly #path: string
+  readonly #closeHandle: () => Promise<void>
+  readonly #pending = new Set<Promise<unknown>>()
+  readonly #streams = new Set<ReadStream | WriteStream>()
+  readonly #writers = new Set<ChunkWriter>()
+  /** Settles when the last call that uses the position has ended. */
+  #lastSequential: Promise<unknown> = Promise.resolve()
+  #closed: Promise<void> | undefined
+
+  /** @param closeHandle called when a stream with `autoClose` has ended */
+  constructor(client: Client, io: FileIo, path: string, closeHandle: () => Promise<void>) {
+    this.#client = client
+    this.#io = io
+    this.#path = path
+    this.#closeHandle = closeHandle
+  }
+
+  get isOpen(): boolean {
+    return this.#closed === undefined
+  }
+
+  /** Runs a call that `close()` waits for. After `close()`, only a call that continues a write stream is accepted. */
+  async run<T>(
+    operation: string,
+    syscall: string,
+    options: CallOptions,
+    work: (call: Call) => Promise<T>,
+    continues = false
+  ): Promise<T> {
+    const init = { operation: `handle.${operation}`, syscall, path: this.#path, continues }
+    if (this.#closed !== undefined && !continues) throw new CephFsError(Errno.EBADF, init, { reason: 'file closed' })
+    const result = this.#client.run(init, options, work)
+    this.#pending.add(result)
+    try {
+      return await result
+    } finally {
+      this.#pending.delete(result)
+    }
+  }
+
+  /** Runs `work` after the earlier calls that use the position. */
+  sequential<T>(call: Call, work: () => Promise<T>): Promise<T> {
+    const previous = this.#lastSequential
+    const result = call.waitFor(previous).then(work)
+    this.#lastSequential = Promise.allSettled([previous, result]).then(() => undefined)
+    return result
+  }
+
+  /** Returns the position after the earlier calls that use it, and advances it by `length`. */
+  #takePosition(length: number): Promise<number> {
+    const taken = this.#lastSequential.then(() => (this.position += length) - length)
+    this.#lastSequential = taken
+    return taken
+  }
+
+  /** Returns the source for a stream or an iterator of the handle. */
+  source(operation: string, syscall: string, options: CallOptions & { autoClose?: boolean | undefined }): StreamSource {
+    // A write stream that exists when the handle or the client is closed may finish.
+    const continues = syscall === 'write' && this.#closed === undefined
+    const run: StreamSource['run'] = work => this.run(operation, syscall, options, work, continues)
+    let writer: ChunkWriter | undefined
+    return {
+      path: this.#path,
+      open: () => run(() => Promise.resolve(this.#io)),
+      run,
+      cursor: { take: length => this.#takePosition(length), set: position => (this.position = position) },
+      onWriter: created => this.#writers.add((writer = created)),
+      release: () => {
+        if (writer !== undefined) this.#writers.delete(writer)
+        // A write stream has flushed before it finishes, so this close has nothing to report.
+        if (options.autoClose !== false) this.#closeHandle().catch(() => undefined)
+      }
+    }
+  }
+
+  /** Registers a stream, which `close()` then ends. */
+  track<T extends ReadStream | WriteStream>(stream: T): T {
+    for (const each of this.#streams) if (each.destroyed) this.#streams.delete(each)
+    this.#streams.add(stream)
+    return stream
+  }
+
+  /** Writes the data that the write streams have accepted. */
+  async flushWriters(call: Call): Promise<void> {
+    if (this.#writers.size > 0) await call.waitFor(Promise.all(Array.from(this.#writers, writer => writer.flush())))
+  }
+
+  /** Closes the file. Only the first call reports an error. */
+  close(options: CallOptions): Promise<void> {
+    return this.#closed?.catch(() => undefined) ?? (this.#closed = this.#close(options))
+  }
+
+  async #close(options: CallOptions): Promise<void> {
+    const { calls } = this.#client
+    const init = { operation: 'handle.close', syscall: 'close', path: this.#path, continues: true }
+    const streams = [...this.#streams].filter(stream => !stream.destroyed)
+    const writers = streams.filter(stream => stream instanceof WriteStream).map(stream => finished(stream))
+    for (const stream of streams) stream.close()
+    const pending = Promise.allSettled([...this.#pending, ...writers])
+    try {
+      // A client that is closed has flushed its files, and an evicted client's writes are recovered by the MDS.
+      if (calls.stopped !== undefined) return void (await Promise.all(writers))
+      await this.#client.run(init, options, async call => {
+        await call.waitFor(pending)
+        await this.#io.close(call)
+        await Promise.all(writers)
+      })
+    } finally {
+      void pending.then(() => this.#io.abandon())
+    }
+  }
+}
