@@ -1,7 +1,7 @@
 /*
   Baseline of the cephfs rows: the works of ../programs/bench/cephfs.mts with libcephfs, with the same arguments and output.
 
-    libcephfs write|read|put|get|list SIZE
+    libcephfs write|read|stream|put|get|list SIZE
 
   CEPH_CONF names the cluster. The program makes one call at a time, with the default cache and readahead, and syncs once
   at the end.
@@ -123,7 +123,7 @@ int main(int argc, char **argv) {
 
   double start = microseconds();
   if (strcmp(work, "write") == 0) done = write_file(output, size);
-  if (strcmp(work, "read") == 0) done = read_file(file);
+  if (strcmp(work, "read") == 0 || strcmp(work, "stream") == 0) done = read_file(file);
   if (strcmp(work, "put") == 0) done = put(tree, output);
   if (strcmp(work, "put") == 0) MUST(ceph_sync_fs(fs));
   if (strcmp(work, "get") == 0) done = get(tree, output);

@@ -191,6 +191,7 @@ export const groups: readonly Group[] = [
     works: [
       cephfs(`write a file of ${count(512)} MiB`, 'write', 512),
       cephfs(`read a file of ${count(512)} MiB`, 'read', 512, 'file'),
+      cephfs(`read a file of ${count(512)} MiB as a stream`, 'stream', 512, 'file'),
       cephfs(`copy ${count(10_000)} files of 4 KiB in`, 'put', 10_000, 'tree'),
       cephfs(`copy ${count(10_000)} files of 4 KiB out`, 'get', 10_000, 'tree'),
       cephfs(`list ${count(50_000)} entries`, 'list', 50_000, 'listing'),

@@ -36,7 +36,18 @@ async function write(path: string): Promise<number> {
   return stream.bytesWritten / MiB
 }
 
+/** Reads into one buffer, as the C program does. The chunks of a large buffer take the place of its readahead. */
 async function read(path: string): Promise<number> {
+  const file = await fs.open(path)
+  const buffer = Buffer.allocUnsafe(32 * MiB)
+  let bytes = 0
+  for (let length; (length = (await file.read(buffer)).bytesRead) > 0;) bytes += length
+  await file.close()
+  return bytes / MiB
+}
+
+/** Reads with a stream, whose chunks are new memory that the garbage collector has to free. */
+async function stream(path: string): Promise<number> {
   let bytes = 0
   for await (const data of fs.createReadStream(path)) bytes += (data as Buffer).length
   return bytes / MiB
@@ -68,7 +79,8 @@ async function list(): Promise<number> {
 const works: Readonly<Record<string, () => Promise<number>>> = {
   write: () => write(output),
   read: () => read(`file-${size}`),
-  'write-read': () => write(output).then(() => read(output)),
+  stream: () => stream(`file-${size}`),
+  'write-read': () => write(output).then(() => stream(output)),
   put: () => copy(local, fs),
   get: () => copy(fs, local),
   list
