@@ -1,6 +1,6 @@
 /*
   The caps of the client. Each inode of each reply carries a cap, asked for or not. An open file keeps one; all others are
-  released in the same turn of the event loop. Grants and revokes of a released cap are ignored: the release answers them.
+  released in the same turn of the event loop. Grants and revokes of a released cap are ignored: the release settles them.
 */
 import { CapOp } from '@cephwire/messages/mds'
 import { NO_SNAP } from '@cephwire/messages/osd-ops'

@@ -43,8 +43,8 @@ export async function quota(context: CephfsContext): Promise<void> {
   }
   if (Object.keys(limits).length > 0) await fs.setQuota(path, limits, op)
   const [{ maxBytes, maxFiles }, usage] = await Promise.all([fs.getQuota(path, op), fs.getUsage(path, op)])
-  // Directories count towards the limit of files.
-  const files = usage.files + usage.directories
+  // Directories count towards the limit of files, including the directory that has the quota.
+  const files = usage.files + usage.directories + 1
   const text = formatFields(io, {
     bytes: `${formatBytes(usage.bytes)}${maxBytes === 0 ? ', no limit' : ` of ${formatBytes(maxBytes)}`}`,
     files: `${files}${maxFiles === 0 ? ', no limit' : ` of ${maxFiles}`}`
