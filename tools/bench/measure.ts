@@ -55,7 +55,7 @@ export async function measure(
 
   /** Writes back what earlier programs have left in the journal of the MDS and in the page cache. */
   async function settle(): Promise<void> {
-    await cluster.ceph(['tell', 'mds.a', 'flush', 'journal'])
+    await cluster.ceph(['tell', 'mds.a', 'flush', 'journal'], { timeout: 300_000 })
     await runFile('sync')
   }
 
