@@ -19,6 +19,8 @@ export class ChunkWriter {
   readonly #free: Buffer[] = []
   #buffer: Buffer | undefined
   #filled = 0
+  /** Range that covers all data that was accepted. */
+  readonly #covered = { start: Infinity, end: 0 }
   #error: { readonly value: unknown } | undefined
   #isTurnScheduled = false
 
@@ -36,6 +38,8 @@ export class ChunkWriter {
   async add(data: Uint8Array, position: number = this.position): Promise<void> {
     if (position !== this.position) this.#send()
     this.position = position
+    this.#covered.start = Math.min(this.#covered.start, position)
+    this.#covered.end = Math.max(this.#covered.end, position + data.length)
     for (let at = 0; at < data.length;) {
       while (this.#inFlight.size >= CHUNKS_IN_FLIGHT) await Promise.race(this.#inFlight)
       this.#throwIfFailed()
@@ -47,6 +51,11 @@ export class ChunkWriter {
       if (this.position % CHUNK_BYTES === 0) this.#send()
     }
     this.#sendWhenIdle()
+  }
+
+  /** Returns whether the writer may have accepted data for a range. */
+  overlaps(offset: number, length: number): boolean {
+    return offset < this.#covered.end && offset + length > this.#covered.start
   }
 
   /** Writes the rest, and resolves when everything is acknowledged. */

@@ -101,8 +101,8 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   #read(operation: string, into: Uint8Array, position: number | undefined, options: CallOptions): Promise<number> {
     return this.#state.run(operation, 'read', options, async call => {
       if (into.length === 0) return 0
-      if (position !== undefined) return this.#io.read(call, into, position)
-      return this.#state.sequential(call, async () => {
+      if (position !== undefined) return this.#state.flushWriters(call).then(() => this.#io.read(call, into, position))
+      return this.#state.sequentialRead(call, async () => {
         const bytesRead = await this.#io.read(call, into, this.#state.position)
         this.#state.position += bytesRead
         return bytesRead
@@ -117,7 +117,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   async readFile(options?: EncodingOptions | BufferEncoding | null): Promise<string | Buffer> {
     const checked = args.parseOptions<EncodingOptions>(options, kinds.encodingKinds, 'handle.readFile')
     return this.#state.run('readFile', 'read', checked, call =>
-      this.#state.sequential(call, async () => {
+      this.#state.sequentialRead(call, async () => {
         const data = await this.#io.readToEnd(call, this.#state.position)
         this.#state.position += data.length
         return fromBytes(data, checked.encoding)
@@ -174,7 +174,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
 
   #write(operation: string, data: Uint8Array, position: number | undefined, options: CallOptions): Promise<void> {
     return this.#state.run(operation, 'write', options, async call => {
-      if (position !== undefined) await this.#io.write(call, data, position)
+      if (position !== undefined) await this.#state.flushWriters(call).then(() => this.#io.write(call, data, position))
       else
         await this.#state.sequential(
           call,
@@ -197,12 +197,15 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
     const checked = args.parseOptions<WriteDataOptions>(options, kinds.writeDataKinds, `handle.${operation}`)
     const { encoding, flush } = checked
     const source = args.parseFileData(data, encoding)
-    return this.#state.run(operation, 'write', checked, call =>
-      this.#state.sequential(call, async () => {
+    return this.#state.run(operation, 'write', checked, call => {
+      const write = async (): Promise<void> => {
         this.#state.position = await writeAll(call, this.#io, source, this.#state.position, encoding)
         if (flush === true) await this.#io.sync(call)
-      })
-    )
+      }
+      return ArrayBuffer.isView(source)
+        ? this.#state.sequential(call, write)
+        : this.#state.sequentialIteration(call, write)
+    })
   }
 
   /** Returns the attributes of the file. Implements `ceph_fstatx()`. */

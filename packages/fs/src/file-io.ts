@@ -308,7 +308,8 @@ export class FileIo implements Target {
   /** Returns whether a key with `uid=` might not allow a flush. An MDS of Ceph 16 acknowledges such a flush, and drops it. */
   #mayDropFlush(): boolean {
     const { identity, mayNeedGroups } = this.#client
-    return mayNeedGroups || this.inode.uid !== identity.uid || (this.#file!.mode & constants.S_IWUSR) === 0
+    const { mode, uid, mayHaveNewPermissions } = this.#file!
+    return mayNeedGroups || mayHaveNewPermissions || uid !== identity.uid || (mode & constants.S_IWUSR) === 0
   }
 
   async #verifySize(call: Call, { end, truncateSeq }: Extension): Promise<void> {

@@ -21,6 +21,8 @@ export class HandleState {
   readonly #writers = new Set<ChunkWriter>()
   /** Settles when the last call that uses the position has ended. */
   #lastSequential: Promise<unknown> = Promise.resolve()
+  /** Number of calls in `sequential()` that depend on an iterable of the caller. */
+  #iterations = 0
   #closed: Promise<void> | undefined
 
   /** @param closeHandle called when a stream with `autoClose` has ended */
@@ -54,12 +56,27 @@ export class HandleState {
     }
   }
 
-  /** Runs `work` after the earlier calls that use the position. */
+  /** Runs `work` after the earlier calls that use the position, and after the data of the write streams. */
   sequential<T>(call: Call, work: () => Promise<T>): Promise<T> {
     const previous = this.#lastSequential
-    const result = call.waitFor(previous).then(work)
+    const result = call
+      .waitFor(previous)
+      .then(() => this.flushWriters(call))
+      .then(work)
     this.#lastSequential = Promise.allSettled([previous, result]).then(() => undefined)
     return result
+  }
+
+  /** Does the same as `sequential()` for work that consumes an iterable. */
+  sequentialIteration(call: Call, work: () => Promise<void>): Promise<void> {
+    this.#iterations++
+    return this.sequential(call, work).finally(() => this.#iterations--)
+  }
+
+  /** Does the same as `sequential()` for a read. It does not wait for an iteration, which may be waiting for this read. */
+  sequentialRead<T>(call: Call, work: () => Promise<T>): Promise<T> {
+    if (this.#iterations === 0) return this.sequential(call, work)
+    throw call.error('EBUSY', 'writeFile() is using the position of the handle: give the read a position or a start')
   }
 
   /** Returns the position after the earlier calls that use it, and advances it by `length`. */
@@ -73,14 +90,26 @@ export class HandleState {
   source(operation: string, syscall: string, options: CallOptions & { autoClose?: boolean | undefined }): StreamSource {
     // A write stream that exists when the handle or the client is closed may finish.
     const continues = syscall === 'write' && this.#closed === undefined
-    const run: StreamSource['run'] = work => this.run(operation, syscall, options, work, continues)
+    const run: StreamSource['run'] = work => {
+      const read = (call: Call): ReturnType<typeof work> => this.flushWriters(call).then(() => work(call))
+      return this.run(operation, syscall, options, syscall === 'read' ? read : work, continues)
+    }
     let writer: ChunkWriter | undefined
     return {
       path: this.#path,
       open: () => run(() => Promise.resolve(this.#io)),
       run,
-      cursor: { take: length => this.#takePosition(length), set: position => (this.position = position) },
+      cursor: {
+        get: call => this.sequentialRead(call, () => Promise.resolve(this.position)),
+        take: length => this.#takePosition(length),
+        set: position => (this.position = position)
+      },
       onWriter: created => this.#writers.add((writer = created)),
+      flushOthers: (offset, length) => {
+        const precedes = (other: ChunkWriter): boolean =>
+          other !== writer && (this.#io.appends || other.overlaps(offset, length))
+        return Promise.all([...this.#writers].filter(precedes).map(other => other.flush()))
+      },
       release: () => {
         if (writer !== undefined) this.#writers.delete(writer)
         // A write stream has flushed before it finishes, so this close has nothing to report.

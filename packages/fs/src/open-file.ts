@@ -55,6 +55,9 @@ export class OpenFile {
   readonly ino: bigint
   size: number
   mode: number
+  uid: number
+  /** Whether another client may have changed the mode or the owner: the MDS has revoked As. */
+  mayHaveNewPermissions = false
   /** Snap realms of the file, up to the root. */
   realms: readonly SnapRealmInfo[] = []
   /** Size up to which the file has been counted against the quotas, writes in flight included. */
@@ -91,6 +94,7 @@ export class OpenFile {
     this.ino = inode.ino
     this.size = Number(inode.size)
     this.mode = inode.mode
+    this.uid = inode.uid
     this.#data = inode
     this.#changeAttr = inode.changeAttr
   }
@@ -194,7 +198,9 @@ export class OpenFile {
       return { reason: 'slow', hint: `${name} has not acknowledged the size of the file` }
     }
     const suspect = 'another client may not be giving its cap back (see ceph health detail)'
-    return { reason: 'cap', hint: `${name} has not granted the cap to ${purpose} the file: ${suspect}` }
+    // An MDS of Ceph 16 ignores the request for a larger max size if the key does not allow the write.
+    const key = purpose === 'write' && this.#may(Cap.FileWr) ? ', or a key with uid= may not write the file' : ''
+    return { reason: 'cap', hint: `${name} has not granted the cap to ${purpose} the file: ${suspect}${key}` }
   }
 
   #takeRef(kind: 'reads' | 'writes'): CapRef {
@@ -334,6 +340,7 @@ export class OpenFile {
     const cap = keeps ? this.#adopt(session, capId, isAuth) : undefined
     this.#takeSize(inode)
     this.mode = inode.mode
+    this.uid = inode.uid
     if (cap !== undefined) {
       Object.assign(cap, { realm, issueSeq: seq, migrateSeq: mseq })
       this.#takeGrant(cap, { seq, caps, wanted, maxSize: inode.maxSize, layout: inode.layout, poolNs: inode.poolNs })
@@ -389,6 +396,7 @@ export class OpenFile {
     cap: HeldCap,
     grant: Pick<MClientCaps, 'seq' | 'caps' | 'wanted' | 'maxSize' | 'layout' | 'poolNs'>
   ): void {
+    if ((cap.issued & ~grant.caps & Cap.AuthShared) !== 0) this.mayHaveNewPermissions = true
     cap.takeGrant(grant)
     const { truncateSeq, truncateSize } = this.#data
     this.#data = { layout: grant.layout, poolNs: grant.poolNs, truncateSeq, truncateSize }

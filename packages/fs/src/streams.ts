@@ -21,12 +21,16 @@ export interface StreamSource {
   readonly run: <T>(work: (call: Call) => Promise<T>) => Promise<T>
   /** The position of a handle, which a stream without `start` shares with the handle's other calls and streams. */
   readonly cursor?: {
+    /** Returns the position for a read, after the earlier calls. */
+    get(call: Call): Promise<number>
     /** Returns the position after the earlier calls, and advances it by `length`. */
     take(length: number): Promise<number>
     set(position: number): void
   }
   /** Called with the writer of a write stream, which has data that the file does not have yet. */
   onWriter?(writer: ChunkWriter): void
+  /** Writes the data of the handle's other streams that has to precede a write to a range. */
+  flushOthers?(offset: number, length: number): Promise<unknown>
   /** Ends the use of the file, without waiting for the cluster. */
   release(io: FileIo): void
 }
@@ -44,9 +48,10 @@ async function* chunksOf(
   start: number | undefined,
   end: number
 ): AsyncGenerator<Chunk, void, undefined> {
-  const position = start ?? (await source.cursor?.take(0)) ?? 0
+  const { cursor } = source
+  const position = start ?? (cursor === undefined ? 0 : await source.run(call => cursor.get(call)))
   for await (const chunk of io.chunks(source.run, position, start === undefined ? position + end : end)) {
-    if (start === undefined) source.cursor?.set(chunk.offset + chunk.length)
+    if (start === undefined) cursor?.set(chunk.offset + chunk.length)
     yield chunk
   }
 }
@@ -65,6 +70,14 @@ export async function* sparseData(
   }
 }
 
+type WriteChunk = (data: Uint8Array, position: number) => Promise<unknown>
+
+/** Makes each append depend on the previous one. After an error, the next chunk would take the place of the failed one. */
+function chainAppends(io: FileIo, write: WriteChunk): WriteChunk {
+  let last: Promise<unknown> = Promise.resolve()
+  return io.appends ? (data, position) => (last = last.then(() => write(data, position))) : write
+}
+
 /** Writes the pieces of an iterable from `position` on. Returns the position after them. */
 export async function writeAll(
   call: Call,
@@ -75,7 +88,8 @@ export async function writeAll(
 ): Promise<number> {
   if (ArrayBuffer.isView(data)) return data.length === 0 ? position : io.write(call, data, position)
   let end = position
-  const writer = new ChunkWriter(position, async (chunk, at) => (end = Math.max(end, await io.write(call, chunk, at))))
+  const write: WriteChunk = async (chunk, at) => (end = Math.max(end, await io.write(call, chunk, at)))
+  const writer = new ChunkWriter(position, chainAppends(io, write))
   const pieces = (async function* () {
     yield* data
   })()
@@ -222,9 +236,12 @@ export class WriteStream extends Writable {
   override _construct(callback: Callback): void {
     const source = this.#source
     source.open().then(io => {
-      const write = (data: Uint8Array, at: number): Promise<number> => source.run(call => io.write(call, data, at))
+      const write: WriteChunk = async (data, at) => {
+        const end = await source.run(call => io.write(call, data, at))
+        if (io.appends && this.#start === undefined) source.cursor?.set(end)
+      }
       this.#io = io
-      this.#writer = new ChunkWriter(this.#start ?? 0, write, error => this.destroy(error))
+      this.#writer = new ChunkWriter(this.#start ?? 0, chainAppends(io, write), error => this.destroy(error))
       source.onWriter?.(this.#writer)
       this.pending = false
       callback()
@@ -245,7 +262,9 @@ export class WriteStream extends Writable {
   async #add(chunk: Buffer): Promise<void> {
     const writer = this.#writer!
     const cursor = this.#start === undefined ? this.#source.cursor : undefined
-    const position = cursor === undefined ? writer.position : await cursor.take(chunk.length)
+    // An append moves the position when its end is known.
+    const position = cursor === undefined ? writer.position : await cursor.take(this.#io!.appends ? 0 : chunk.length)
+    await this.#source.flushOthers?.(position, chunk.length)
     if (!this.#io!.appends) return writer.add(chunk, position)
     // An append ignores the position. A chunk that was split could get the append of another stream in its middle.
     const fits = (writer.position % CHUNK_BYTES) + chunk.length <= CHUNK_BYTES

@@ -1,6 +1,6 @@
-import { MdsOp } from '@cephwire/messages/mds'
+import { Cap, CapOp, MdsOp } from '@cephwire/messages/mds'
 import { expect } from 'chai'
-import { errorOf, file, FILE_INO, useScenes } from './support/scripted.js'
+import { capOf, errorOf, file, FILE_INO, MiB, READ_WRITE, track, useScenes } from './support/scripted.js'
 import type { InodeStat } from '@cephwire/messages/mds'
 import type { Scene } from './support/scripted.js'
 
@@ -34,6 +34,24 @@ describe('a flush that the key may not allow', () => {
       expect(await errorOf(extend(await start(), inode))).to.include({ code: 'EACCES' })
     })
   }
+
+  it('close() fails with EACCES if another client has changed the mode or the owner, and the size was dropped', async () => {
+    const scene = await start()
+    scene.mds.override = () => ({ inode: file({ cap: capOf({ caps: READ_WRITE | Cap.AuthShared }) }) })
+    const handle = await scene.fs.open('/file', 'r+')
+    scene.mds.caps(CapOp.Revoke)
+    await scene.settle()
+    await handle.write('longer')
+    expect(await errorOf(handle.close())).to.include({ code: 'EACCES' })
+  })
+
+  it('the timeout of a write that gets no larger max size names the key as a possible cause', async () => {
+    const scene = await start()
+    const writing = track((await scene.fs.open('/file', 'r+')).write('far', 8 * MiB))
+    await scene.settle()
+    await scene.settle(30_000)
+    expect(writing.error).to.have.property('hint').that.includes('uid=')
+  })
 
   it('close() succeeds if another client has truncated the file since the flush', async () => {
     const scene = await start()

@@ -1,7 +1,8 @@
 import { once } from 'node:events'
 import { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
-import { finished } from 'node:stream/promises'
+import { finished, pipeline } from 'node:stream/promises'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect } from 'chai'
 import { CephFsClosedError } from '../src/index.js'
 import { errorOf, MiB, track, useScenes } from './support/scripted.js'
@@ -56,6 +57,86 @@ describe('streams', () => {
     await write(stream, 'second')
     expect(await handle.stat()).to.include({ size: 11 })
   })
+
+  for (const [name, overwrite] of Object.entries<(handle: FileHandle) => Promise<unknown>>({
+    'write() at an offset': handle => handle.write('new', 0),
+    'write() at the position': handle => handle.write('new'),
+    'a second write stream': handle => finished(handle.createWriteStream({ autoClose: false }).end('new'))
+  })) {
+    it(`${name} is not overwritten by the data that a write stream has accepted before`, async () => {
+      const { scene, handle } = await open()
+      const stream = handle.createWriteStream({ start: 0 })
+      scene.osds.holdsWrites = true
+      await write(stream, 'o')
+      await scene.settle()
+      await write(stream, 'ld data')
+      scene.osds.holdsWrites = false
+      const overwriting = overwrite(handle)
+      await scene.settle()
+      scene.osds.ops[0]!.complete()
+      await overwriting
+      await handle.close()
+      expect(contentOf(scene)).to.equal('new data')
+    })
+  }
+
+  it('a write stream does not wait for another one that writes a different range', async () => {
+    const { scene, handle } = await open()
+    scene.osds.holdsWrites = true
+    for (const start of [0, 5])
+      handle
+        .createWriteStream({ start })
+        .on('error', () => undefined)
+        .write('range')
+    await scene.settle()
+    expect(scene.osds.ops.map(({ offset }) => offset)).to.deep.equal([0, 5])
+  })
+
+  it('the appends of a handle and its stream keep their order, and leave the position at the end', async () => {
+    const scene = await start()
+    const handle = await scene.fs.open('/file', 'a+')
+    const stream = handle.createWriteStream()
+    await write(stream, 'one')
+    expect(await handle.readFile('utf8')).to.equal('')
+    await write(stream, 'two')
+    await handle.write('three')
+    const writes = scene.osds.ops.map(({ offset, data }) => `${offset} ${String(data)}`)
+    expect(writes).to.deep.equal(['0 one', '3 two', '6 three'])
+  })
+
+  for (const [name, read] of Object.entries<(handle: FileHandle) => Promise<number>>({
+    'read()': async handle => (await handle.read(Buffer.alloc(9), 0, 9, 0)).bytesRead,
+    'a read stream': async handle => (await text(handle.createReadStream({ start: 0 }))).length
+  })) {
+    it(`${name} of a handle includes the data that its write stream has accepted`, async () => {
+      const { handle } = await open()
+      await write(handle.createWriteStream(), 'longer')
+      expect(await read(handle)).to.equal(6)
+    })
+  }
+
+  it('writeFile() of a handle fails with EBUSY if its source reads at the position of that handle', async () => {
+    const { scene, handle } = await open()
+    const writing = track(handle.writeFile(handle.createReadStream({ autoClose: false })))
+    await scene.settle()
+    expect(writing.error).to.include({ code: 'EBUSY' })
+    expect(await handle.readFile('utf8')).to.equal('data')
+  })
+
+  for (const [name, append] of Object.entries<(scene: Scene, pieces: Buffer[]) => Promise<void>>({
+    'appendFile()': ({ fs }, pieces) => fs.appendFile('/file', pieces),
+    'a write stream': ({ fs }, pieces) => pipeline(pieces, fs.createWriteStream('/file', { flags: 'a' }))
+  })) {
+    it(`${name} appends nothing after a chunk that has failed`, async () => {
+      const scene = await start()
+      scene.client.quotas.charge = async (_call, _realms, _resource, amount) => {
+        await nextTurn()
+        return amount < MiB
+      }
+      expect(await errorOf(append(scene, [Buffer.alloc(4 * MiB), Buffer.from('tail')]))).to.include({ code: 'EDQUOT' })
+      expect(scene.osds.ops).to.deep.equal([])
+    })
+  }
 
   it('sync() of a handle succeeds while its write stream is being destroyed', async () => {
     const { handle } = await open()
