@@ -411,6 +411,26 @@ describe('copying between two file systems', () => {
       expect(readTree(to)).to.deep.equal({ log: 'one two' })
     })
 
+    it('a directory gets its current mode, not that of an outdated listing', async () => {
+      writeTree(from, { d: {} })
+      const listed = { name: 'd', isDirectory: true, stats: await disk.lstat(`${from}/d`) }
+      fs.chmodSync(`${from}/d`, 0o700)
+      await syncTree({ source: { list: path => listing(path === from ? [listed] : []) } })
+      expect(fs.statSync(`${to}/d`).mode & 0o777).to.equal(0o700)
+    })
+
+    it('a symbolic link that takes the place of a directory during its copy is reported', async () => {
+      writeTree(from, { d: {} })
+      const list: FileSystem['list'] = path => {
+        if (path === `${from}/d`) {
+          fs.rmdirSync(path)
+          fs.symlinkSync(outside, path)
+        }
+        return disk.list(path)
+      }
+      expect((await syncTree({ source: { list } })).exitCode).to.equal(Errno.EAGAIN)
+    })
+
     it('sync --delete does not follow a link that has replaced a directory since the listing', async () => {
       writeTree(base, { to: { swapped: '-> ../outside' } })
       const destination = {

@@ -141,9 +141,10 @@ export class TreeCopy {
     )
   }
 
-  async #copyEntry(entry: Entry, from: string, to: string, parent: Directories): Promise<void> {
+  async #copyEntry(entry: Source, from: string, to: string, parent: Directories): Promise<void> {
     const { source, destination, dryRun = false } = this.#options
-    const stats = entry.stats ?? (await source.lstat(from))
+    // A listing can lag behind a chmod of another client. A file is examined again when it is open.
+    const stats = (entry.isDirectory ? undefined : entry.stats) ?? (await source.lstat(from))
     const type = typeOf(stats)
     if (!isCopyable(stats)) throw refusal(`it is a ${type}`, Errno.EOPNOTSUPP)
     if ((type === 'directory') !== entry.isDirectory) throw changedError()
@@ -155,7 +156,12 @@ export class TreeCopy {
       // A real run would have deleted it by now.
       existing = undefined
     }
-    if (type === 'directory') return this.#copyDirectory({ from, to, isNew: existing === undefined }, stats)
+    if (type === 'directory') {
+      await this.#copyDirectory({ from, to, isNew: existing === undefined }, stats)
+      // The paths below the directory would have followed a symbolic link that has taken its place.
+      if (entry.path === undefined && typeOf(await source.lstat(from)) !== 'directory') throw changedError()
+      return
+    }
     if (existing !== undefined && (await this.#isUnchanged(entry, from, stats, to, existing))) {
       this.totals.unchanged++
       if (type === 'file') this.totals.unchangedBytes += stats.size
