@@ -88,8 +88,9 @@ export class HandleState {
 
   /** Returns the source for a stream or an iterator of the handle. */
   source(operation: string, syscall: string, options: CallOptions & { autoClose?: boolean | undefined }): StreamSource {
+    const wasOpen = this.isOpen
     // A write stream that exists when the handle or the client is closed may finish.
-    const continues = syscall === 'write' && this.#closed === undefined
+    const continues = syscall === 'write' && wasOpen
     const run: StreamSource['run'] = work => {
       const read = (call: Call): ReturnType<typeof work> => this.flushWriters(call).then(() => work(call))
       return this.run(operation, syscall, options, syscall === 'read' ? read : work, continues)
@@ -97,7 +98,8 @@ export class HandleState {
     let writer: ChunkWriter | undefined
     return {
       path: this.#path,
-      open: () => run(() => Promise.resolve(this.#io)),
+      // A stream opens a tick later. If close() has destroyed it by then, an error might have no listener.
+      open: () => (wasOpen && !this.isOpen ? Promise.resolve(this.#io) : run(() => Promise.resolve(this.#io))),
       run,
       cursor: {
         get: call => this.sequentialRead(call, () => Promise.resolve(this.position)),

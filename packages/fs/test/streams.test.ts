@@ -138,6 +138,12 @@ describe('streams', () => {
     })
   }
 
+  it('a read stream whose handle is closed in the same turn closes without an error', async () => {
+    const { handle } = await open()
+    const closed = once(handle.createReadStream(), 'close')
+    await Promise.all([closed, handle.close()])
+  })
+
   it('sync() of a handle succeeds while its write stream is being destroyed', async () => {
     const { handle } = await open()
     const stream = handle.createWriteStream({ autoClose: false })
