@@ -146,7 +146,8 @@ export async function connect(options: CephFsOptions = {}): Promise<CephFs> {
   const identity = identityOf({ uid, gid, groups })
   const rootNames = namesOf(parsePath(root, 'root'))
   // An unset variable must not select the whole file system.
-  if (root === '') throw invalid('root', 'expected a path, such as /')
+  if (root === '') throw invalid('root', 'expected a path, not an empty string')
+  if (fs === '') throw invalid('fs', 'expected a name, not an empty string')
   if (rootNames.includes('..')) throw invalid('root', 'expected a path without ..')
   if (subvolume !== undefined && !/^[^/]+(\/[^/]+)?$/.test(subvolume))
     throw invalid('subvolume', 'expected NAME or GROUP/NAME')
@@ -223,6 +224,8 @@ async function checkRoot(client: Client, { signal }: Call): Promise<void> {
     const { inode } = await calls.run(call, () => resolver.lookUp(call, []))
     if (!isDirectory(inode)) throw call.error('ENOTDIR')
   } catch (error) {
+    if (hasCode(error, 'ENOENT'))
+      throw call.error('ENOENT', 'the root directory does not exist: create it, or correct the option root')
     if (!hasCode(error, 'ENOTDIR')) throw error
     throw call.error('ENOTDIR', 'the root must be a directory, and no component of its path may be a symbolic link')
   }

@@ -3,7 +3,7 @@ import { createSystemClock } from '@cephwire/internal'
 import { MonCommandError } from '@cephwire/mon-client'
 import { expect } from 'chai'
 import { Call, Calls } from '../src/call.js'
-import { findSubvolume } from '../src/connect.js'
+import { connect, findSubvolume } from '../src/connect.js'
 import { errorOf } from './support/scripted.js'
 
 /** Returns the message of the error for a subvolume whose path the manager refuses with `errno`. */
@@ -12,6 +12,15 @@ async function refusalOf(subvolume: string, errno: number): Promise<string> {
   const mon = { mgrCommand: () => Promise.reject(new MonCommandError({ code: -errno, status: 'refused' })) }
   return ((await errorOf(findSubvolume(call, mon, 'cephfs', subvolume))) as Error).message
 }
+
+describe('connect()', () => {
+  for (const option of ['root', 'fs']) {
+    it(`an empty option ${option}, as from an unset variable, is refused before any connection`, async () => {
+      const { message } = (await errorOf(connect({ [option]: '' }))) as Error
+      expect(message).to.match(new RegExp(`option ${option}: expected a \\w+, not an empty string$`))
+    })
+  }
+})
 
 describe('the option subvolume', () => {
   it('the error for an unknown subvolume suggests a group only if none was given', async () => {

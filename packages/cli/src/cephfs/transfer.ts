@@ -25,13 +25,15 @@ import type { Extent, FileStats, FileSystem } from './tree/file-system.js'
 export interface Side {
   readonly fs: FileSystem
   readonly path: Pick<PlatformPath, 'basename' | 'dirname' | 'sep'>
+  /** Phrase for error messages, such as `in CephFS`. */
+  readonly location: string
 }
 
 /** The part of a command's context that a copy needs. It works between any two file systems. */
 export type CopyContext = Pick<CephfsContext, 'args' | 'flags' | 'io' | 'failures'>
 
-const remote = ({ fs }: CephfsContext): Side => ({ fs: remoteFileSystem(fs), path: posix })
-const local = (): Side => ({ fs: localFileSystem(), path: platformPath })
+const remote = ({ fs }: CephfsContext): Side => ({ fs: remoteFileSystem(fs), path: posix, location: 'in CephFS' })
+const local = (): Side => ({ fs: localFileSystem(), path: platformPath, location: 'on this machine' })
 
 /** Runs `cephfs get PATH... LOCAL`. */
 export function get(context: CephfsContext): Promise<void> {
@@ -71,7 +73,7 @@ export async function copy(context: CopyContext, verb: string, from: Side, to: S
     paths.map((path, i) => ({ path, i, isDirectory: false })),
     () => '',
     async ({ path, i }) => {
-      const stats = await from.fs.stat(path)
+      const stats = await statSource(from, path)
       const isDirectory = typeOf(stats) === 'directory'
       if (isDirectory && flags.recursive !== true) throw needsRecursiveError(path)
       sources[i] = { path, name: from.path.basename(path), isDirectory, stats }
@@ -98,6 +100,13 @@ export async function copy(context: CopyContext, verb: string, from: Side, to: S
       signal
     )
   await withCopyProgress(context, { verb, tree, measure }, copyAll())
+}
+
+/** Returns the attributes of a source. The error for a missing source names the side, since the two are easily swapped. */
+async function statSource({ fs, location }: Side, path: string): Promise<FileStats> {
+  const stats = await ifExists(fs.stat(path))
+  if (stats === undefined) throw new ToolError(`${path} does not exist ${location}`, { exitCode: Errno.ENOENT })
+  return stats
 }
 
 async function isDirectory({ fs }: Side, path: string): Promise<boolean> {
@@ -150,6 +159,7 @@ export async function putStdin(context: CopyContext, to: Side): Promise<void> {
 export async function sync(context: CopyContext, from: Side, to: Side): Promise<void> {
   const { flags, failures } = context
   const [source = '', destination = ''] = context.args
+  await statSource(from, source)
   const dryRun = flags.dryRun === true
   const tree = new TreeCopy({
     source: from.fs,

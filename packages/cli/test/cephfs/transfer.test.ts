@@ -82,8 +82,8 @@ describe('copying between two file systems', () => {
   async function execute(command: 'copy' | 'sync' | 'stdin', args: readonly string[], setup: Setup): Promise<Result> {
     const { flags = {}, io = fakeIo() } = setup
     const context = { args, flags, io, failures: new Failures(io) }
-    const source = { fs: { ...disk, ...setup.source }, path: posix }
-    const destination = { fs: { ...disk, ...setup.destination }, path: posix }
+    const source = { fs: { ...disk, ...setup.source }, path: posix, location: 'in the source' }
+    const destination = { fs: { ...disk, ...setup.destination }, path: posix, location: 'in the destination' }
     if (command === 'copy') await copy(context, 'getting', source, destination)
     else if (command === 'sync') await sync(context, source, destination)
     else await putStdin(context, destination)
@@ -114,7 +114,10 @@ describe('copying between two file systems', () => {
       const { exitCode, stderr } = await get([`${from}/d`, `${from}/a`, to], { flags: {} })
       expect([exitCode, stderr]).to.deep.equal([21, `cephfs: ${from}/d is a directory; -r includes directories\n`])
       expect(readTree(to)).to.deep.equal({ a: '1' })
-      expect((await get([`${from}/missing`, to])).exitCode).to.equal(Errno.ENOENT)
+      expect(await get([`${from}/missing`, to])).to.include({
+        exitCode: Errno.ENOENT,
+        stderr: `cephfs: ${from}/missing does not exist in the source\n`
+      })
     })
 
     it('the second of two sources with the same name is refused', async () => {
@@ -488,7 +491,10 @@ describe('copying between two file systems', () => {
 
       it('sync --delete deletes nothing if the source is missing', async () => {
         fs.rmSync(from, { recursive: true })
-        expect(await rejection(syncTree({ flags }))).to.include({ code: 'ENOENT' })
+        expect(await rejection(syncTree({ flags }))).to.include({
+          exitCode: Errno.ENOENT,
+          message: `${from} does not exist in the source`
+        })
       })
     })
   })

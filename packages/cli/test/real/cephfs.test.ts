@@ -185,7 +185,7 @@ fs.shutdown()`)
 
     it('a missing file system and a missing root are named in the error', async () => {
       expect(await cephfs('ls --fs other', 2)).to.include('other')
-      expect(await cephfs('ls --root /nowhere', 2)).to.include('/nowhere')
+      expect(await cephfs('ls --root /nowhere', 2)).to.include("create it, or correct --root, root '/nowhere'")
     })
 
     it('--subvolume GROUP/NAME makes that subvolume the root, and NAME alone does not find it', async () => {

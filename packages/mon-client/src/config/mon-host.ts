@@ -123,6 +123,8 @@ function parseAddr(text: string, pos: number): MonHostCandidate {
   if (match[3] !== undefined)
     fail('Invalid IP address: an IPv6 address with a port must be in brackets, as in [fd00::1]:3300', hostPos)
   if (match[2] !== undefined || /^[0-9.]*$/.test(host)) fail('Invalid IP address', hostPos)
+  // Rook's ConfigMap rook-ceph-mon-endpoints lists the monitors as a=10.0.0.1:6789.
+  if (host.includes('=')) fail('Expected a monitor address, not NAME=ADDRESS: remove NAME=', hostPos)
   if (!HOST_NAME.test(host)) fail('Invalid host name', hostPos)
   if (match[6] !== undefined) fail('A host name cannot have a nonce', pos + text.lastIndexOf('/'))
   return { kind: 'name', name: host, type, port }

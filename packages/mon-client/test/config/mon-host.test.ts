@@ -97,6 +97,7 @@ describe('parseMonHost()', () => {
     ['[v2:1.2.3.4:3300]x', 18, 'Unexpected text after'],
     ['-', 1, 'Invalid host name'],
     ['a,b@c', 3, 'Invalid host name'],
+    ['a=10.0.0.1:6789,b=10.0.0.2:6789', 1, 'not NAME=ADDRESS: remove NAME='],
     ['mon1/5', 5, 'A host name cannot have a nonce'],
     ['http://1.2.3.4:3300', 1, 'Expected a monitor address, not a URL: remove http://'],
     ['[]', 2, 'Invalid IP address'],
