@@ -99,7 +99,7 @@ export class HandleState {
     return {
       path: this.#path,
       // A stream opens a tick later. If close() has destroyed it by then, an error might have no listener.
-      open: () => (wasOpen && !this.isOpen ? Promise.resolve(this.#io) : run(() => Promise.resolve(this.#io))),
+      open: () => (wasOpen && this.#closed !== undefined ? Promise.resolve(this.#io) : run(() => Promise.resolve(this.#io))),
       run,
       cursor: {
         get: call => this.sequentialRead(call, () => Promise.resolve(this.position)),
@@ -146,7 +146,7 @@ export class HandleState {
     const pending = Promise.allSettled([...this.#pending, ...writers])
     try {
       // A client that is closed has flushed its files, and an evicted client's writes are recovered by the MDS.
-      if (calls.stopped !== undefined) return void (await Promise.all(writers))
+      if (calls.stopped !== undefined) return await Promise.all(writers).then(() => undefined)
       await this.#client.run(init, options, async call => {
         await call.waitFor(pending)
         await this.#io.close(call)
