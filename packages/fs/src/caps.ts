@@ -57,7 +57,13 @@ export class Caps {
     const { dir, inode, page, realms } = reply
     // The MDS issues the caps of a listing before the cap of its directory.
     const entries = page?.entries.map(entry => ({ name: entry.name, inode: take(entry.inode) })) ?? []
-    return { ...reply, dir: dir && take(dir), inode: inode && take(inode, realms), page: page && { ...page, entries } }
+    return {
+      ...reply,
+      dir: dir && take(dir),
+      inode: inode && take(inode, realms),
+      page: page && { ...page, entries },
+      flushedSize: inode?.size
+    }
   }
 
   /** @throws CodecError for a malformed message */

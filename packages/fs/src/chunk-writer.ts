@@ -2,7 +2,8 @@ import { CHUNK_BYTES, CHUNKS_IN_FLIGHT } from './file-io.js'
 
 /** Size of the first buffer. Most files are small. */
 const FIRST_BUFFER_BYTES = 64 * 1024
-const CANCELLED = { value: new Error('The writer was cancelled') }
+/** Error of the data that is dropped by a cancellation. It is the error that Node reports for a destroyed stream. */
+const CANCELLED = { value: Object.assign(new Error('Premature close'), { code: 'ERR_STREAM_PREMATURE_CLOSE' }) }
 
 /**
  * Coalesces small pieces of data into chunks, and keeps several chunks in flight. A chunk that is not full is written as soon
@@ -42,7 +43,7 @@ export class ChunkWriter {
     this.#covered.end = Math.max(this.#covered.end, position + data.length)
     for (let at = 0; at < data.length;) {
       while (this.#inFlight.size >= CHUNKS_IN_FLIGHT) await Promise.race(this.#inFlight)
-      this.#throwIfFailed()
+      this.throwIfFailed()
       const length = Math.min(data.length - at, CHUNK_BYTES - (this.position % CHUNK_BYTES))
       this.#reserve(length).set(data.subarray(at, at + length), this.#filled)
       this.#filled += length
@@ -62,7 +63,7 @@ export class ChunkWriter {
   async finish(): Promise<void> {
     this.#send()
     await Promise.all(this.#inFlight)
-    this.#throwIfFailed()
+    this.throwIfFailed()
   }
 
   /** Does the same as `finish()` for a caller other than the owner, and ignores a cancellation. */
@@ -78,7 +79,8 @@ export class ChunkWriter {
     await Promise.all(this.#inFlight)
   }
 
-  #throwIfFailed(): void {
+  /** Throws the error of the first write that has failed. */
+  throwIfFailed(): void {
     if (this.#error !== undefined) throw this.#error.value
   }
 

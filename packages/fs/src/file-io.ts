@@ -2,11 +2,12 @@
   The data of one opened file. Each chunk of a read or write takes its own cap reference, so that a revoke waits only for the
   chunks in flight.
 */
+import { encode } from '@cephwire/codec'
 import { forEachConcurrent, mapConcurrent, withoutZeroBlocks } from '@cephwire/internal'
-import { Cap, STAT_RSTAT } from '@cephwire/messages/mds'
+import { Cap, getattrArgs, MdsOp, STAT_RSTAT } from '@cephwire/messages/mds'
 import { setAttributes } from './attributes.js'
 import { constants, isDirectory, PERMISSION_BITS } from './constants.js'
-import { hasCode, ignoreCodes } from './errors.js'
+import { hasCode } from './errors.js'
 import { CAP_LOST, readObjects, writeObjects } from './objects.js'
 import { STAT_MASK } from './resolver.js'
 import type { Filepath, InodeStat } from '@cephwire/messages/mds'
@@ -16,6 +17,7 @@ import type { Call } from './call.js'
 import type { Client } from './client.js'
 import type { Access, CapRef } from './held-cap.js'
 import type { OpenFile } from './open-file.js'
+import type { Reply } from './reply.js'
 import type { Target } from './resolver.js'
 
 /** Size of the chunks of large reads and writes: that of an object in the default layout. */
@@ -305,18 +307,31 @@ export class FileIo implements Target {
     if (this.#extension === extension) this.#extension = undefined
   }
 
-  /** Returns whether a key with `uid=` might not allow a flush. An MDS of Ceph 16 acknowledges such a flush, and drops it. */
+  /** Returns whether the key might not allow a flush. An MDS of Ceph 16 acknowledges such a flush, and drops it. */
   #mayDropFlush(): boolean {
     const { identity, mayNeedGroups } = this.#client
+    return mayNeedGroups || this.#file!.uid !== identity.uid || this.#mayHaveLostAccess()
+  }
+
+  /** Returns whether the open is no evidence that the key may write the file now. A Create ignores the new mode. */
+  #mayHaveLostAccess(): boolean {
     const { mode, uid, mayHaveNewPermissions } = this.#file!
-    return mayNeedGroups || mayHaveNewPermissions || uid !== identity.uid || (mode & constants.S_IWUSR) === 0
+    return mayHaveNewPermissions || (uid === this.#client.identity.uid && (mode & constants.S_IWUSR) === 0)
   }
 
   async #verifySize(call: Call, { end, truncateSeq }: Extension): Promise<void> {
-    // The file may have been removed, or may not be readable.
-    const inode = await ignoreCodes(this.#client.resolver.refresh(call, this, STAT_RSTAT), 'ENOENT', 'ESTALE', 'EACCES')
-    if (inode?.truncateSeq !== truncateSeq) return
-    if (inode.size < end) {
+    const args = encode(getattrArgs, { mask: STAT_RSTAT })
+    let reply: Reply
+    try {
+      reply = await this.#client.mds.request(call, { op: MdsOp.Getattr, path: this.at, args })
+    } catch (error) {
+      if (!hasCode(error, 'ENOENT', 'ESTALE', 'EACCES')) throw error
+      // A file that was removed has nothing to lose, and a write-only file cannot be checked.
+      if (!hasCode(error, 'EACCES') || !this.#file!.hasCheckedFlushes || !this.#mayHaveLostAccess()) return
+      throw call.error('EACCES', 'the MDS may have dropped the size of the file, which the key may no longer read')
+    }
+    if (reply.inode!.truncateSeq !== truncateSeq) return
+    if (reply.flushedSize! < end) {
       const advice = 'with a key that has uid=, the mode must let the uid or the primary gid write the file'
       throw call.error('EACCES', `the MDS has dropped the size of the file (${advice})`)
     }

@@ -24,6 +24,8 @@ export class HandleState {
   /** Number of calls in `sequential()` that depend on an iterable of the caller. */
   #iterations = 0
   #closed: Promise<void> | undefined
+  /** The close that a stream has started, until a call of `close()` has taken over its result. */
+  #autoClosed: Promise<void> | undefined
 
   /** @param closeHandle called when a stream with `autoClose` has ended */
   constructor(client: Client, io: FileIo, path: string, closeHandle: () => Promise<void>) {
@@ -99,7 +101,8 @@ export class HandleState {
     return {
       path: this.#path,
       // A stream opens a tick later. If close() has destroyed it by then, an error might have no listener.
-      open: () => (wasOpen && this.#closed !== undefined ? Promise.resolve(this.#io) : run(() => Promise.resolve(this.#io))),
+      open: () =>
+        wasOpen && this.#closed !== undefined ? Promise.resolve(this.#io) : run(() => Promise.resolve(this.#io)),
       run,
       cursor: {
         get: call => this.sequentialRead(call, () => Promise.resolve(this.position)),
@@ -114,8 +117,9 @@ export class HandleState {
       },
       release: () => {
         if (writer !== undefined) this.#writers.delete(writer)
-        // A write stream has flushed before it finishes, so this close has nothing to report.
-        if (options.autoClose !== false) this.#closeHandle().catch(() => undefined)
+        if (options.autoClose === false || !this.isOpen) return
+        this.#autoClosed = this.#closeHandle()
+        this.#autoClosed.catch(() => undefined)
       }
     }
   }
@@ -132,9 +136,11 @@ export class HandleState {
     if (this.#writers.size > 0) await call.waitFor(Promise.all(Array.from(this.#writers, writer => writer.flush())))
   }
 
-  /** Closes the file. Only the first call reports an error. */
+  /** Closes the file. Only the first call reports an error, which may be that of a close by a stream. */
   close(options: CallOptions): Promise<void> {
-    return this.#closed?.catch(() => undefined) ?? (this.#closed = this.#close(options))
+    const autoClosed = this.#autoClosed
+    this.#autoClosed = undefined
+    return autoClosed ?? this.#closed?.catch(() => undefined) ?? (this.#closed = this.#close(options))
   }
 
   async #close(options: CallOptions): Promise<void> {

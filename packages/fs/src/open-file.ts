@@ -56,8 +56,10 @@ export class OpenFile {
   size: number
   mode: number
   uid: number
-  /** Whether another client may have changed the mode or the owner: the MDS has revoked As. */
+  /** Whether another client may have changed the mode, the owner or the path: the MDS has revoked As or Ls. */
   mayHaveNewPermissions = false
+  /** Whether an MDS that has issued a cap for the file checks flushes against the key. */
+  hasCheckedFlushes = false
   /** Snap realms of the file, up to the root. */
   realms: readonly SnapRealmInfo[] = []
   /** Size up to which the file has been counted against the quotas, writes in flight included. */
@@ -396,7 +398,8 @@ export class OpenFile {
     cap: HeldCap,
     grant: Pick<MClientCaps, 'seq' | 'caps' | 'wanted' | 'maxSize' | 'layout' | 'poolNs'>
   ): void {
-    if ((cap.issued & ~grant.caps & Cap.AuthShared) !== 0) this.mayHaveNewPermissions = true
+    if ((cap.issued & ~grant.caps & (Cap.AuthShared | Cap.LinkShared)) !== 0) this.mayHaveNewPermissions = true
+    this.hasCheckedFlushes ||= cap.session.checksFlushes
     cap.takeGrant(grant)
     const { truncateSeq, truncateSize } = this.#data
     this.#data = { layout: grant.layout, poolNs: grant.poolNs, truncateSeq, truncateSize }

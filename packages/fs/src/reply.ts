@@ -35,6 +35,8 @@ export interface Reply {
   readonly value: Uint8Array | undefined
   /** Whether a Create has made a new file. */
   readonly isCreated: boolean
+  /** Size of `inode` according to the MDS, without the writes that this client has not flushed. */
+  readonly flushedSize?: bigint | undefined
 }
 
 const { MdsOp } = wire

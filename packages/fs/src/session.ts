@@ -114,6 +114,8 @@ export class Session {
   isStale = false
   /** Whether the MDS has lost the previous session, and with it the outcome of changes. Valid after its first reply. */
   wasForgotten = false
+  /** Whether the MDS may check a flush against the key, and drop it. An MDS with MdsAuthCapsCheck leaves that to the client. */
+  checksFlushes = true
   readonly #host: SessionHost
   readonly #ending = new AbortController()
   #connection: MdsConnection | undefined
@@ -275,13 +277,14 @@ export class Session {
     }
   }
 
-  #handleSession({ op, seq, metadata }: MClientSession): void {
+  #handleSession({ op, seq, metadata, supportedFeatures }: MClientSession): void {
     switch (op) {
       case SessionOp.Open:
         // A rank that has opened the session by itself, for an import, replies twice. Only the second reply has the seq.
         if (seq > 0n) this.#pushCount = seq
         if (this.state !== 'opening') return
         this.state = 'open'
+        this.checksFlushes = (supportedFeatures & (1n << BigInt(CephfsFeature.MdsAuthCapsCheck))) === 0n
         // The reply may have taken much of the timeout.
         this.#setTimer(this.#openedAt + this.#host.sessionTimeout() / 3 - this.#host.clock.now(), () => this.#renew())
         return this.#extendValidity(this.#openedAt)

@@ -89,13 +89,20 @@ export async function writeAll(
   if (ArrayBuffer.isView(data)) return data.length === 0 ? position : io.write(call, data, position)
   let end = position
   const write: WriteChunk = async (chunk, at) => (end = Math.max(end, await io.write(call, chunk, at)))
-  const writer = new ChunkWriter(position, chainAppends(io, write))
+  let interrupt: ((error: Error) => void) | undefined
+  const writer = new ChunkWriter(position, chainAppends(io, write), error => interrupt?.(error))
   const pieces = (async function* () {
     yield* data
   })()
+  const nextPiece = (): Promise<IteratorResult<unknown>> =>
+    new Promise((resolve, reject) => {
+      writer.throwIfFailed()
+      interrupt = reject
+      pieces.next().then(resolve, reject)
+    })
   try {
-    // A source that has stalled must not outlast the signal or the client.
-    for (let next; (next = await call.waitFor(pieces.next())).done !== true;) {
+    // A source that has stalled must not outlast the signal, the client or a failed write.
+    for (let next; (next = await call.waitFor(nextPiece())).done !== true;) {
       await writer.add(parseData(next.value, encoding))
     }
     await writer.finish()

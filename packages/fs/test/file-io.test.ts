@@ -1,7 +1,9 @@
+import { Errno } from '@cephwire/codec'
 import { Cap, CapOp, MdsOp } from '@cephwire/messages/mds'
 import { expect } from 'chai'
 import { capOf, errorOf, file, FILE_INO, MiB, READ_WRITE, track, useScenes } from './support/scripted.js'
 import type { InodeStat } from '@cephwire/messages/mds'
+import type { CephFsError } from '../src/index.js'
 import type { Scene } from './support/scripted.js'
 
 describe('a flush that the key may not allow', () => {
@@ -43,6 +45,40 @@ describe('a flush that the key may not allow', () => {
     await scene.settle()
     await handle.write('longer')
     expect(await errorOf(handle.close())).to.include({ code: 'EACCES' })
+  })
+
+  for (const [name, mode, revoked, outcome] of [
+    ['was moved out of the path of the key', 0o100644, Cap.LinkShared, 'EACCES'],
+    ['was given to another user', 0o100600, Cap.AuthShared, 'EACCES'],
+    ['was created without permissions', 0o100000, 0, 'EACCES'],
+    ['is write-only', 0o100200, 0, undefined]
+  ] as const) {
+    it(`close() of an unreadable file that ${name} ${outcome === undefined ? 'succeeds' : 'fails with EACCES'}`, async () => {
+      const scene = await start(undefined, mode === 0o100200 ? [2000] : [])
+      scene.mds.override = () => ({ inode: file({ mode, cap: capOf({ caps: READ_WRITE | revoked }) }) })
+      const handle = await scene.fs.open('/file', 'r+')
+      scene.mds.caps(CapOp.Revoke)
+      await scene.settle()
+      await handle.write('longer')
+      scene.mds.override = () => ({ result: -Errno.EACCES })
+      expect(await handle.close().catch((error: unknown) => (error as CephFsError).code)).to.equal(outcome)
+      expect(checksOf(scene)).to.equal(1)
+    })
+  }
+
+  it('sync() fails with EACCES for a dropped size although a later write is not flushed yet', async () => {
+    const scene = await start()
+    scene.mds.override = () => ({ inode: file({ mode: 0o100444 }) })
+    const handle = await scene.fs.open('/file', 'r+')
+    await handle.write('longer')
+    scene.mds.autoReply.requests = false
+    const syncing = track(handle.sync())
+    await scene.settle()
+    await handle.write('more')
+    scene.mds.reply({ inode: file({ mode: 0o100444 }) })
+    await scene.settle()
+    scene.mds.autoReply.requests = true
+    expect(syncing.error).to.include({ code: 'EACCES' })
   })
 
   it('the timeout of a write that gets no larger max size names the key as a possible cause', async () => {

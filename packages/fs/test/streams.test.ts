@@ -166,6 +166,37 @@ describe('streams', () => {
     expect(await errorOf(handle.close())).to.be.instanceOf(CephFsClosedError)
   })
 
+  it('the first close() of a handle that a read stream has closed rejects with the error of its write stream', async () => {
+    const { scene, handle } = await open()
+    scene.client.quotas.charge = () => Promise.resolve(false)
+    const stream = handle.createWriteStream()
+    stream.cork()
+    stream.write('beyond the quota')
+    await text(handle.createReadStream())
+    await scene.settle()
+    expect(await errorOf(handle.close())).to.include({ code: 'EDQUOT' })
+    await handle.close()
+  })
+
+  it('writeFile() rejects with the error of a write while its source has stalled', async () => {
+    const { scene, handle } = await open()
+    scene.client.quotas.charge = () => Promise.resolve(false)
+    const source = new Readable({ read: () => undefined })
+    source.push('beyond the quota')
+    const writing = track(handle.writeFile(source))
+    await scene.settle()
+    expect(writing.error).to.include({ code: 'EDQUOT' })
+  })
+
+  it('a write stream that is destroyed while it takes a chunk reports a premature close', async () => {
+    const { handle } = await open()
+    const stream = handle.createWriteStream()
+    await once(stream, 'ready')
+    await nextTurn()
+    stream.write('dropped')
+    expect(await errorOf(finished(stream.destroy()))).to.include({ code: 'ERR_STREAM_PREMATURE_CLOSE' })
+  })
+
   it('a stream that appends does not split a chunk between two writes', async () => {
     const scene = await start()
     const stream = scene.fs.createWriteStream('/file', { flags: 'a' })

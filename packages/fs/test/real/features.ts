@@ -59,6 +59,18 @@ export function describeFeatures(testbed: Testbed): void {
       expect(outcome).to.be.oneOf(['data', 'EACCES'])
     })
 
+    it('close() of a file that was moved out of the path of its key succeeds if and only if the size was kept', async () => {
+      const { fs: admin, dir } = await testbed.begin()
+      await admin.mkdir(`${dir}/incoming`)
+      const key = await createKey(`allow rw path=${dir}/incoming`)
+      const handle = await (await testbed.connect({ ...key, root: `${dir}/incoming` })).open('/file', 'w')
+      await admin.rename(`${dir}/incoming/file`, `${dir}/file`)
+      await handle.write('data')
+      const outcome = await handle.close().catch((error: unknown) => (error as NodeJS.ErrnoException).code)
+      // An MDS of Ceph 16 drops the size.
+      expect(outcome).to.equal((await admin.stat(`${dir}/file`)).size === 4 ? undefined : 'EACCES')
+    })
+
     it('a read-only key reads, and changes nothing', async () => {
       const { fs: admin, dir } = await testbed.begin()
       await admin.writeFile(`${dir}/file`, 'data')
