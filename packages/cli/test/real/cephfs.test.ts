@@ -183,6 +183,11 @@ fs.shutdown()`)
       expect(await cephfs('ls /hidden/empty/.snap')).to.equal('kept\n')
     })
 
+    it('the error for a missing source says whether it was looked for in CephFS or on this machine', async () => {
+      expect(await cephfs(`get /nowhere ${local('copy')}`, 2)).to.include('/nowhere does not exist in CephFS')
+      expect(await cephfs(`sync put ${local('nowhere')} /copy`, 2)).to.include('nowhere does not exist on this machine')
+    })
+
     it('a missing file system and a missing root are named in the error', async () => {
       expect(await cephfs('ls --fs other', 2)).to.include('other')
       expect(await cephfs('ls --root /nowhere', 2)).to.include("create it, or correct --root, root '/nowhere'")
