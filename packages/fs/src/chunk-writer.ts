@@ -3,7 +3,9 @@ import { CHUNK_BYTES, CHUNKS_IN_FLIGHT } from './file-io.js'
 /** Size of the first buffer. Most files are small. */
 const FIRST_BUFFER_BYTES = 64 * 1024
 /** Error of the data that is dropped by a cancellation. It is the error that Node reports for a destroyed stream. */
-const CANCELLED = { value: Object.assign(new Error('Premature close'), { code: 'ERR_STREAM_PREMATURE_CLOSE' }) }
+export const PREMATURE_CLOSE: Error = Object.assign(new Error('Premature close'), {
+  code: 'ERR_STREAM_PREMATURE_CLOSE'
+})
 
 /**
  * Coalesces small pieces of data into chunks, and keeps several chunks in flight. A chunk that is not full is written as soon
@@ -69,13 +71,13 @@ export class ChunkWriter {
   /** Does the same as `finish()` for a caller other than the owner, and ignores a cancellation. */
   async flush(): Promise<void> {
     await this.finish().catch((error: unknown) => {
-      if (error !== CANCELLED.value) throw error
+      if (error !== PREMATURE_CLOSE) throw error
     })
   }
 
   /** Drops the data that is not in flight, and resolves when no write is. */
   async cancel(): Promise<void> {
-    this.#error ??= CANCELLED
+    this.#error ??= { value: PREMATURE_CLOSE }
     await Promise.all(this.#inFlight)
   }
 

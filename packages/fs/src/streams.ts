@@ -6,7 +6,7 @@ import { finished, Readable, Writable } from 'node:stream'
 import { ReadableStream } from 'node:stream/web'
 import { onAbort } from '@cephwire/internal'
 import { outOfRange, parseData, parseInteger } from './arguments.js'
-import { ChunkWriter } from './chunk-writer.js'
+import { ChunkWriter, PREMATURE_CLOSE } from './chunk-writer.js'
 import { bytesOf, CHUNK_BYTES, dataOf } from './file-io.js'
 import type { DataExtent } from '@cephwire/rados'
 import type { Call } from './call.js'
@@ -290,7 +290,9 @@ export class WriteStream extends Writable {
     this.#unsubscribe()
     const release = (): void => {
       if (this.#io !== undefined) this.#source.release(this.#io)
-      callback(error)
+      // finished() and pipeline() would report success for an ended stream whose chunks were all copied.
+      const isCutShort = this.writableEnded && !this.writableFinished && this.listenerCount('error') > 0
+      callback(error ?? (isCutShort ? PREMATURE_CLOSE : null))
     }
     if (this.#writer === undefined) release()
     else void this.#writer.cancel().then(release)

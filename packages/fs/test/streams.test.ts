@@ -197,6 +197,24 @@ describe('streams', () => {
     expect(await errorOf(finished(stream.destroy()))).to.include({ code: 'ERR_STREAM_PREMATURE_CLOSE' })
   })
 
+  it('pipeline() rejects if its write stream is destroyed between end() and finish', async () => {
+    const scene = await start()
+    const stream = scene.fs.createWriteStream('/file', { flags: 'r+' })
+    scene.osds.holdsWrites = true
+    const piping = errorOf(pipeline(['unacknowledged'], stream))
+    await scene.settle()
+    stream.destroy()
+    scene.osds.ops[0]!.complete()
+    expect(await piping).to.include({ code: 'ERR_STREAM_PREMATURE_CLOSE' })
+  })
+
+  it('a write stream without listeners emits no error if it is destroyed after end()', async () => {
+    const { handle } = await open()
+    const stream = handle.createWriteStream().end().destroy()
+    await new Promise<void>(resolve => stream.on('close', resolve))
+    expect(stream.errored).to.equal(null)
+  })
+
   it('a stream that appends does not split a chunk between two writes', async () => {
     const scene = await start()
     const stream = scene.fs.createWriteStream('/file', { flags: 'a' })
