@@ -88,7 +88,7 @@ export async function writeAll(
 ): Promise<number> {
   if (ArrayBuffer.isView(data)) return data.length === 0 ? position : io.write(call, data, position)
   let end = position
-  const write: WriteChunk = async (chunk, at) => (end = Math.max(end, await io.write(call, chunk, at)))
+  const write: WriteChunk = (chunk, at) => io.write(call, chunk, at).then(after => (end = Math.max(end, after)))
   let interrupt: ((error: Error) => void) | undefined
   const writer = new ChunkWriter(position, chainAppends(io, write), error => interrupt?.(error))
   const pieces = (async function* () {

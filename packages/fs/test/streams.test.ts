@@ -197,6 +197,26 @@ describe('streams', () => {
     expect(await errorOf(finished(stream.destroy()))).to.include({ code: 'ERR_STREAM_PREMATURE_CLOSE' })
   })
 
+  it('writeFile() leaves the position after its data if the OSDs acknowledge the chunks out of order', async () => {
+    const { scene, handle } = await open()
+    async function* pieces(): AsyncGenerator<string> {
+      yield 'one '
+      while (scene.osds.ops.length === 0) await nextTurn()
+      yield 'two '
+    }
+    scene.osds.holdsWrites = true
+    const writing = handle.writeFile(pieces())
+    while (scene.osds.ops.length < 2) await scene.settle()
+    for (const index of [1, 0]) {
+      scene.osds.ops[index]!.complete()
+      await scene.settle()
+    }
+    scene.osds.holdsWrites = false
+    await writing
+    await handle.write('three')
+    expect(contentOf(scene)).to.equal('one two three')
+  })
+
   it('pipeline() rejects if its write stream is destroyed between end() and finish', async () => {
     const scene = await start()
     const stream = scene.fs.createWriteStream('/file', { flags: 'r+' })
