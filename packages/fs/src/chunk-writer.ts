@@ -56,6 +56,12 @@ export class ChunkWriter {
     this.#sendWhenIdle()
   }
 
+  /** Does the same as `add()` for a file that ignores positions. Data that was split could get another append in its middle. */
+  append(data: Uint8Array): Promise<void> {
+    const fits = (this.position % CHUNK_BYTES) + data.length <= CHUNK_BYTES
+    return this.add(data, fits ? this.position : 0)
+  }
+
   /** Returns whether the writer may have accepted data for a range. */
   overlaps(offset: number, length: number): boolean {
     return offset < this.#covered.end && offset + length > this.#covered.start

@@ -7,7 +7,7 @@ import { ReadableStream } from 'node:stream/web'
 import { onAbort } from '@cephwire/internal'
 import { outOfRange, parseData, parseInteger } from './arguments.js'
 import { ChunkWriter, PREMATURE_CLOSE } from './chunk-writer.js'
-import { bytesOf, CHUNK_BYTES, dataOf } from './file-io.js'
+import { bytesOf, dataOf } from './file-io.js'
 import type { DataExtent } from '@cephwire/rados'
 import type { Call } from './call.js'
 import type { Chunk, FileIo } from './file-io.js'
@@ -103,7 +103,8 @@ export async function writeAll(
   try {
     // A source that has stalled must not outlast the signal, the client or a failed write.
     for (let next; (next = await call.waitFor(nextPiece())).done !== true;) {
-      await writer.add(parseData(next.value, encoding))
+      const piece = parseData(next.value, encoding)
+      await (io.appends ? writer.append(piece) : writer.add(piece))
     }
     await writer.finish()
     return end
@@ -272,10 +273,7 @@ export class WriteStream extends Writable {
     // An append moves the position when its end is known.
     const position = cursor === undefined ? writer.position : await cursor.take(this.#io!.appends ? 0 : chunk.length)
     await this.#source.flushOthers?.(position, chunk.length)
-    if (!this.#io!.appends) return writer.add(chunk, position)
-    // An append ignores the position. A chunk that was split could get the append of another stream in its middle.
-    const fits = (writer.position % CHUNK_BYTES) + chunk.length <= CHUNK_BYTES
-    return writer.add(chunk, fits ? writer.position : 0)
+    return this.#io!.appends ? writer.append(chunk) : writer.add(chunk, position)
   }
 
   override _final(callback: Callback): void {

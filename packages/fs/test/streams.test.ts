@@ -248,6 +248,15 @@ describe('streams', () => {
     expect(lengths[0]).to.equal(3 * MiB)
   })
 
+  it('appendFile() does not split a piece between two writes', async () => {
+    const scene = await start()
+    const lengths: number[] = []
+    scene.client.quotas.charge = (_call, _realms, resource, amount) =>
+      Promise.resolve(resource === 'files' || lengths.push(amount) === 0)
+    await errorOf(scene.fs.appendFile('/file', [Buffer.alloc(3 * MiB), Buffer.alloc(2 * MiB)]))
+    expect(lengths[0]).to.equal(3 * MiB)
+  })
+
   it('writeFile() rejects with the error of a source that fails while the file is being opened', async () => {
     const { fs } = await start()
     const error = new Error('no such source')
