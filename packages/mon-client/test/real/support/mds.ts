@@ -17,7 +17,7 @@ export async function ceph(cluster: Cluster, ...args: string[]): Promise<string>
   return stdout.toString()
 }
 
-/** Time after which `ceph` is killed and run again. It can hang forever on an MDS that has just become active. */
+/** Time after which `ceph` is killed and run again. It can hang on a new MDS, and has hung in `config rm` under load. */
 const CLI_TIMEOUT_MS = 20_000
 const KILLED = 137
 
