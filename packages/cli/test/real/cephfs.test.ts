@@ -193,15 +193,22 @@ fs.shutdown()`)
       expect(await cephfs('ls --root /nowhere', 2)).to.include("create it, or correct --root, root '/nowhere'")
     })
 
-    it('--subvolume GROUP/NAME makes that subvolume the root, and NAME alone does not find it', async () => {
-      await cluster.ask('fs subvolumegroup create a csi')
-      await cluster.ask('fs subvolume create a volume --group_name csi')
-      await write('/file --subvolume csi/volume', 'inside')
-      expect(await cephfs('ls --subvolume csi/volume')).to.equal('file\n')
-      const uuid = /^[\da-f-]{36}$/m.exec(await cephfs('ls /volumes/csi/volume'))![0]
-      expect(await cephfs(`cat /volumes/csi/volume/${uuid}/file`)).to.equal('inside')
-      expect(await cephfs('ls --subvolume volume', 2)).to.include('GROUP/NAME, such as csi/volume')
-    })
+    // Debian's manager of Reef cannot load its Python modules.
+    if (release === 'reef') {
+      it('--subvolume names the failed command if the manager lacks the volumes module', async () => {
+        expect(await cephfs('ls --subvolume csi/volume', 22)).to.include('fs subvolume getpath')
+      })
+    } else {
+      it('--subvolume GROUP/NAME makes that subvolume the root, and NAME alone does not find it', async () => {
+        await cluster.ask('fs subvolumegroup create a csi')
+        await cluster.ask('fs subvolume create a volume --group_name csi')
+        await write('/file --subvolume csi/volume', 'inside')
+        expect(await cephfs('ls --subvolume csi/volume')).to.equal('file\n')
+        const uuid = /^[\da-f-]{36}$/m.exec(await cephfs('ls /volumes/csi/volume'))![0]
+        expect(await cephfs(`cat /volumes/csi/volume/${uuid}/file`)).to.equal('inside')
+        expect(await cephfs('ls --subvolume volume', 2)).to.include('GROUP/NAME, such as csi/volume')
+      })
+    }
 
     it('a closed pipe fails cat with EPIPE, ends ls quietly, and leaves no session', async () => {
       await write('/piped', 'data')
