@@ -306,7 +306,8 @@ export class CephFs extends FsPromises implements AsyncDisposable {
    * sessions, and closes the MonClient unless it was passed to `connect()`. Idempotent. Implements `ceph_unmount()`.
    *
    * @param options `signal` and `timeout` (default: none) destroy the client
-   * @throws the signal's reason; CephFsTimeoutError if an open file could not be flushed. The client is closed in both cases
+   * @throws the signal's reason; CephFsTimeoutError if an open file could not be flushed; CephFsError with EACCES if the
+   *   MDS has dropped its size. The client is closed in all cases
    */
   async close(options?: CallOptions): Promise<void> {
     return this.#client.close(args.parseOptions(options, args.callKinds, 'fs.close'))

@@ -103,6 +103,10 @@ export class Client {
   owner: object = this
   /** Whether the key may match only by a supplementary group. Cap updates carry no such groups, so the MDS would drop them all. */
   mayNeedGroups: boolean
+  /** Whether the key may not read the root of the file system. A rename of any directory can then take a file out of its reach. */
+  isConfined = false
+  /** Open files that have grown since their last `sync()`, with their paths. */
+  readonly extended = new Map<{ sync(call: Call): Promise<void> }, string | undefined>()
   readonly #onClosed: () => void
   readonly #pools = new Map<number, Pool>()
   /** Calls that the client makes itself. They continue while `destroy()` flushes. */
@@ -251,6 +255,7 @@ export class Client {
     this.calls.stop(error)
     this.#background.stop(error)
     this.mds.stop()
+    this.extended.clear()
     for (const file of this.caps.files) file.stop(error)
     this.ranks.stop()
   }
@@ -264,25 +269,29 @@ export class Client {
   /**
    * Flushes the open files and closes the sessions.
    * @throws CephFsTimeoutError if a file could not be flushed. Sessions that do not close in time are no error
+   * @throws CephFsError with EACCES if `checksSizes` is set and the MDS has dropped a size. The sessions are closed first
    */
-  async #closeSessions(flushTimeout: number, closeTimeout: number): Promise<void> {
+  async #closeSessions(flushTimeout: number, closeTimeout: number, { checksSizes = false } = {}): Promise<void> {
     const { hold, clock } = this.calls
     const call = new Call(this.#background, { syscall: 'close' }, { timeout: flushTimeout })
     let cancelTimer: (() => void) | undefined
     hold.acquire()
     try {
       await Promise.all(this.caps.files.map(file => file.settle(call)))
+      const checks = checksSizes ? Array.from(this.extended, ([io, path]) => io.sync(call.step('close', path))) : []
+      if (checks.length > 0) await Promise.allSettled(checks)
       // Another listener of `beforeExit` has made a call.
       if (this.calls.stopped === undefined && !this.calls.isIdle) return setExitHook(this.#closeBeforeExit, true)
       const timedOut = new Promise<void>(resolve => (cancelTimer = setTimer(clock, closeTimeout, resolve)))
       await Promise.race([this.ranks.close(), timedOut])
+      await Promise.all(checks)
     } finally {
       cancelTimer?.()
       hold.release()
     }
   }
 
-  /** @throws the signal's reason; CephFsError if an open file could not be flushed */
+  /** @throws the signal's reason; CephFsError if an open file could not be flushed, or has lost its size */
   async close({ signal, timeout = 0 }: CallOptions): Promise<void> {
     const destroy = (): void => void this.destroy()
     if (signal?.aborted === true) destroy()
@@ -305,7 +314,7 @@ export class Client {
     this.calls.stop(closedError)
     const { timeout } = this.calls
     try {
-      await this.#closeSessions(timeout, Math.min(timeout || Infinity, CLOSE_TIMEOUT_MS))
+      await this.#closeSessions(timeout, Math.min(timeout || Infinity, CLOSE_TIMEOUT_MS), { checksSizes: true })
     } finally {
       await this.#shutDown()
     }

@@ -7,7 +7,7 @@ import { Call, Calls } from './call.js'
 import { CephFs } from './cephfs.js'
 import { Client } from './client.js'
 import { isDirectory } from './constants.js'
-import { CephFsError, closedError, hasCode } from './errors.js'
+import { CephFsError, closedError, hasCode, ignoreCodes } from './errors.js'
 import { namesOf } from './resolver.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { MonClient, WatchIterator } from '@cephwire/mon-client'
@@ -189,6 +189,7 @@ export async function connect(options: CephFsOptions = {}): Promise<CephFs> {
       })
       void client.follow(maps)
       await checkRoot(client, call)
+      client.isConfined = await isConfined(client, call)
       const cephFs = new CephFs(client)
       cleanups.push(onAbort(signal, () => void cephFs.destroy()))
       return cephFs
@@ -215,6 +216,13 @@ async function connectUntilAborted(options: RadosOptions, signal: AbortSignal | 
   } finally {
     unsubscribe()
   }
+}
+
+/** Returns whether the key is limited to a path. A client cannot read the caps of its key, so it tries the root of the file system. */
+async function isConfined({ resolver, calls }: Client, { signal, path }: Call): Promise<boolean> {
+  if (resolver.root.length === 0) return false
+  const call = new Call(calls, { syscall: 'mount', path }, { signal })
+  return (await calls.run(call, () => ignoreCodes(resolver.lookUpAbsolute(call, []), 'EACCES'))) === undefined
 }
 
 async function checkRoot(client: Client, { signal }: Call): Promise<void> {

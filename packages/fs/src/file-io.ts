@@ -245,7 +245,7 @@ export class FileIo implements Target {
         const ref = await file.acquireWrite(call, offset + length)
         try {
           await writeObjects(this.#client, call, this.inode, ref, offset, chunk)
-          return this.#noteExtension(ref, offset + length)
+          return this.#noteExtension(call, ref, offset + length)
         } catch (error) {
           if (error !== CAP_LOST) throw error
         }
@@ -256,9 +256,11 @@ export class FileIo implements Target {
     return end
   }
 
-  #noteExtension({ size, data: { truncateSeq } }: CapRef, end: number): void {
+  #noteExtension({ path }: Call, { size, data: { truncateSeq } }: CapRef, end: number): void {
     const known = this.#extension?.truncateSeq === truncateSeq ? this.#extension.end : 0
-    if (end > Math.max(size, known)) this.#extension = { end, truncateSeq }
+    if (end <= Math.max(size, known)) return
+    this.#extension = { end, truncateSeq }
+    if (!this.#isClosed) this.#client.extended.set(this, path)
   }
 
   /** Throws unless `max_file_size` and the quotas allow this size, and charges the growth to the quotas. */
@@ -304,12 +306,15 @@ export class FileIo implements Target {
     const extension = this.#extension
     await this.#file?.flush(call)
     if (extension !== undefined && this.#mayDropFlush()) await this.#verifySize(call, extension)
-    if (this.#extension === extension) this.#extension = undefined
+    if (this.#extension !== extension) return
+    this.#extension = undefined
+    this.#client.extended.delete(this)
   }
 
   /** Returns whether the key might not allow a flush. An MDS of Ceph 16 acknowledges such a flush, and drops it. */
   #mayDropFlush(): boolean {
-    const { identity, mayNeedGroups } = this.#client
+    const { identity, isConfined, mayNeedGroups } = this.#client
+    if (isConfined && this.#file!.hasCheckedFlushes) return true
     return mayNeedGroups || this.#file!.uid !== identity.uid || this.#mayHaveLostAccess()
   }
 
@@ -327,7 +332,9 @@ export class FileIo implements Target {
     } catch (error) {
       if (!hasCode(error, 'ENOENT', 'ESTALE', 'EACCES')) throw error
       // A file that was removed has nothing to lose, and a write-only file cannot be checked.
-      if (!hasCode(error, 'EACCES') || !this.#file!.hasCheckedFlushes || !this.#mayHaveLostAccess()) return
+      const { mode, hasCheckedFlushes } = this.#file!
+      const isWriteOnly = (mode & constants.S_IRUSR) === 0 && !this.#mayHaveLostAccess()
+      if (!hasCode(error, 'EACCES') || !hasCheckedFlushes || isWriteOnly) return
       throw call.error('EACCES', 'the MDS may have dropped the size of the file, which the key may no longer read')
     }
     if (reply.inode!.truncateSeq !== truncateSeq) return
@@ -349,6 +356,7 @@ export class FileIo implements Target {
   abandon(): void {
     if (this.#isClosed) return
     this.#isClosed = true
+    this.#client.extended.delete(this)
     this.#file?.countHandle(this.#access, -1)
   }
 

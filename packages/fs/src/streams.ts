@@ -263,6 +263,13 @@ export class WriteStream extends Writable {
     if (!this.writableEnded) this.end()
   }
 
+  /** @internal After `destroy()`, Node would mark the stream as ended, which `finished()` takes for success. */
+  override end(...args: unknown[]): this {
+    if (!this.destroyed || this.writableEnded) return super.end(...(args as Parameters<Writable['end']>))
+    // A chunk makes the call fail instead.
+    return super.end('', args.find(arg => typeof arg === 'function') as (() => void) | undefined)
+  }
+
   override _write(chunk: Buffer, _encoding: BufferEncoding, callback: Callback): void {
     this.#add(chunk).then(() => callback(), callback)
   }

@@ -1,5 +1,5 @@
 import { Errno } from '@cephwire/codec'
-import { Cap, CapOp, MdsOp } from '@cephwire/messages/mds'
+import { Cap, CapOp, MdsOp, SessionOp } from '@cephwire/messages/mds'
 import { expect } from 'chai'
 import { capOf, errorOf, file, FILE_INO, MiB, READ_WRITE, track, useScenes } from './support/scripted.js'
 import type { InodeStat } from '@cephwire/messages/mds'
@@ -65,6 +65,30 @@ describe('a flush that the key may not allow', () => {
       expect(checksOf(scene)).to.equal(1)
     })
   }
+
+  it('close() with a key that is limited to a path fails with EACCES if a directory above the file has left that path', async () => {
+    const scene = await start()
+    scene.client.isConfined = true
+    const handle = await scene.fs.open('/file', 'r+')
+    await handle.write('longer')
+    scene.mds.override = () => ({ result: -Errno.EACCES })
+    expect(await errorOf(handle.close())).to.include({ code: 'EACCES' })
+  })
+
+  it('close() of the client fails with EACCES for the dropped size of an open file, and closes the session', async () => {
+    const { fs, mds } = await start()
+    mds.override = () => ({ inode: file({ mode: 0o100444 }) })
+    await (await fs.open('/file', 'r+')).write('longer')
+    expect(await errorOf(fs.close())).to.include({ code: 'EACCES', syscall: 'close', path: '/file' })
+    expect(mds.sent(SessionOp.RequestClose)).to.have.length(1)
+  })
+
+  it('close() of the client does not repeat the error of a file that is closed', async () => {
+    const scene = await start()
+    await errorOf(extend(scene, { mode: 0o100444 }))
+    await scene.fs.close()
+    expect(checksOf(scene)).to.equal(1)
+  })
 
   it('sync() fails with EACCES for a dropped size although a later write is not flushed yet', async () => {
     const scene = await start()

@@ -235,6 +235,28 @@ describe('streams', () => {
     expect(stream.errored).to.equal(null)
   })
 
+  it('finished() rejects if end() follows the destroy() that has dropped the data of a write stream', async () => {
+    const { handle } = await open()
+    const stream = handle.createWriteStream()
+    await write(stream, 'dropped')
+    await once(stream.destroy(), 'close')
+    expect(await new Promise(resolve => stream.end(resolve))).to.include({ code: 'ERR_STREAM_DESTROYED' })
+    expect(await errorOf(finished(stream))).to.include({ code: 'ERR_STREAM_PREMATURE_CLOSE' })
+  })
+
+  for (const isReady of [false, true]) {
+    it(`close() of a handle rejects if its ${isReady ? 'open' : 'new'} write stream without the event close is destroyed`, async () => {
+      const { scene, handle } = await open()
+      const stream = handle.createWriteStream({ emitClose: false })
+      if (isReady) await once(stream, 'ready')
+      stream.write('dropped')
+      const closing = track(handle.close())
+      stream.destroy()
+      await scene.settle()
+      expect(closing.error).to.include({ code: 'ERR_STREAM_PREMATURE_CLOSE' })
+    })
+  }
+
   it('a stream that appends does not split a chunk between two writes', async () => {
     const scene = await start()
     const stream = scene.fs.createWriteStream('/file', { flags: 'a' })

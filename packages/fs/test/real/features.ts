@@ -71,6 +71,18 @@ export function describeFeatures(testbed: Testbed): void {
       expect(outcome).to.equal((await admin.stat(`${dir}/file`)).size === 4 ? undefined : 'EACCES')
     })
 
+    it('close() of the client succeeds if and only if an open file, whose directory has left the path of the key, has its size', async () => {
+      const { fs: admin, dir } = await testbed.begin()
+      await admin.mkdir(`${dir}/incoming/batch`, { recursive: true })
+      const key = await createKey(`allow rw path=${dir}/incoming`)
+      const fs = await testbed.connect({ ...key, root: `${dir}/incoming` })
+      const handle = await fs.open('/batch/file', 'w')
+      await admin.rename(`${dir}/incoming/batch`, `${dir}/batch`)
+      await handle.write('data')
+      const outcome = await fs.close().catch((error: unknown) => (error as NodeJS.ErrnoException).code)
+      expect(outcome).to.equal((await admin.stat(`${dir}/batch/file`)).size === 4 ? undefined : 'EACCES')
+    })
+
     it('a read-only key reads, and changes nothing', async () => {
       const { fs: admin, dir } = await testbed.begin()
       await admin.writeFile(`${dir}/file`, 'data')
