@@ -101,8 +101,9 @@ export async function mkdirRecursive(
   }
   const existing = client.resolver.resolve(call, path)
   const found = await (isAncestor ? ignoreCodes(existing, 'ENOENT') : existing)
-  if (found === undefined || !isDirectory(found.inode)) throw call.error(isAncestor ? 'ENOTDIR' : 'EEXIST')
-  return first
+  if (found !== undefined && isDirectory(found.inode)) return first
+  // As in Node, the error names the ancestor that is in the way.
+  throw isAncestor ? call.step('mkdir', path).error('ENOTDIR') : call.error('EEXIST')
 }
 
 /** Creates a directory whose path is `prefix` and six random characters. Returns that path. */
