@@ -30,7 +30,7 @@ async function lookUpEntry(client: Client, call: Call, { dir, name }: Parent): P
   return ignoreCodes(client.resolver.lookUp(call, [...dir.names, name]), 'ENOENT')
 }
 
-/** Returns the error that forbids a new entry in a directory. If there is none, charges the entry to the quotas. */
+/** Charges a new entry to the quotas of its directory, or returns the error that forbids creating the entry. */
 export async function refusalToCreate(
   client: Client,
   call: Call,
