@@ -224,9 +224,9 @@ export async function rename(client: Client, call: Call, oldPath: string, newPat
     const source = await lookUpEntry(client, call, from)
     if (source === undefined) throw call.error('ENOENT')
     if (isTooLong(to.name)) throw call.error('ENAMETOOLONG')
-    if ((from.hasSlash || to.hasSlash) && !isDirectory(source.inode)) throw call.error('ENOTDIR')
     if (isAbove(from, to)) throw call.error('EINVAL')
     if (isAbove(to, from)) throw call.error('ENOTEMPTY')
+    if ((from.hasSlash || to.hasSlash) && !isDirectory(source.inode)) throw call.error('ENOTDIR')
   }
   // Only a rename that replaces an entry frees anything.
   const hasQuota = (await quotas.nearest(call, to.dir.realms)) !== undefined
