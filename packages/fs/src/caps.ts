@@ -27,7 +27,7 @@ export class Caps {
       ...host,
       epochBarrier: () => this.epochBarrier,
       countRef: (session, file, delta) => this.#countRef(session, file, delta),
-      onClosed: file => void this.#files.delete(file.ino)
+      onClosed: file => void this.#files.delete(file.state.ino)
     }
   }
 
@@ -52,7 +52,7 @@ export class Caps {
       if (!isKept && cap.capId !== 0n) {
         session.release({ ino, capId: cap.capId, migrateSeq: cap.mseq, issueSeq: cap.seq })
       }
-      return file?.withUnflushed(inode) ?? inode
+      return file?.state.withUnflushed(inode) ?? inode
     }
     const { dir, inode, page, realms } = reply
     // The MDS issues the caps of a listing before the cap of its directory.
@@ -88,7 +88,7 @@ export class Caps {
     const caps = new Map<bigint, ReclaimedCap>()
     for (const file of this.files) {
       const cap = file.reclaim(session)
-      if (cap !== undefined) caps.set(file.ino, cap)
+      if (cap !== undefined) caps.set(file.state.ino, cap)
     }
     return caps
   }

@@ -28,6 +28,7 @@ import { MdsClient } from './mds-client.js'
 import { Quotas } from './quota.js'
 import { Ranks } from './ranks.js'
 import { Resolver } from './resolver.js'
+import { SizeCheck } from './size-check.js'
 import { traceOp } from './tracing.js'
 import type { Clock } from '@cephwire/internal'
 import type { MDSMap } from '@cephwire/maps'
@@ -98,13 +99,10 @@ export class Client {
   readonly caps: Caps
   readonly resolver: Resolver
   readonly quotas: Quotas
+  readonly sizeCheck: SizeCheck
   readonly controllers: ControllerPool = new ControllerPool()
   /** The public object, for traces. */
   owner: object = this
-  /** Whether the key may match only by a supplementary group. Cap updates carry no such groups, so the MDS would drop them all. */
-  mayNeedGroups: boolean
-  /** Whether the key may not read the root of the file system. A rename of any directory can then take a file out of its reach. */
-  isConfined = false
   /** Open files that have grown since their last `sync()`, with their paths. */
   readonly extended = new Map<{ sync(call: Call): Promise<void> }, string | undefined>()
   readonly #onClosed: () => void
@@ -117,7 +115,6 @@ export class Client {
   constructor({ rados, connect, map, clock, timeout, identity, umask, root, entityId, onClosed }: ClientInit) {
     this.rados = rados
     this.identity = identity
-    this.mayNeedGroups = identity.groups.some(gid => gid !== identity.gid)
     this.umask = umask
     this.#onClosed = onClosed
     this.calls = new Calls(clock, timeout)
@@ -161,6 +158,7 @@ export class Client {
     this.mds = new MdsClient({ clock, identity, ranks: this.ranks, takeCaps })
     this.resolver = new Resolver(this.mds, root)
     this.quotas = new Quotas(this.mds, clock)
+    this.sizeCheck = new SizeCheck(this.mds, identity)
   }
 
   /** Runs and traces a public call. */

@@ -189,7 +189,7 @@ export async function connect(options: CephFsOptions = {}): Promise<CephFs> {
       })
       void client.follow(maps)
       await checkRoot(client, call)
-      client.isConfined = await isConfined(client, call)
+      client.sizeCheck.isConfined = await isConfined(client, call)
       const cephFs = new CephFs(client)
       cleanups.push(onAbort(signal, () => void cephFs.destroy()))
       return cephFs

@@ -2,9 +2,8 @@
   The data of one opened file. Each chunk of a read or write takes its own cap reference, so that a revoke waits only for the
   chunks in flight.
 */
-import { encode } from '@cephwire/codec'
 import { forEachConcurrent, mapConcurrent, withoutZeroBlocks } from '@cephwire/internal'
-import { Cap, getattrArgs, MdsOp, STAT_RSTAT } from '@cephwire/messages/mds'
+import { Cap, STAT_RSTAT } from '@cephwire/messages/mds'
 import { setAttributes } from './attributes.js'
 import { constants, isDirectory, PERMISSION_BITS } from './constants.js'
 import { hasCode } from './errors.js'
@@ -15,10 +14,11 @@ import type { DataExtent, Extent } from '@cephwire/rados'
 import type { Attributes } from './attributes.js'
 import type { Call } from './call.js'
 import type { Client } from './client.js'
+import type { FileState } from './file-state.js'
 import type { Access, CapRef } from './held-cap.js'
 import type { OpenFile } from './open-file.js'
-import type { Reply } from './reply.js'
 import type { Target } from './resolver.js'
+import type { Extension } from './size-check.js'
 
 /** Size of the chunks of large reads and writes: that of an object in the default layout. */
 export const CHUNK_BYTES = 4 * 1024 * 1024
@@ -66,12 +66,6 @@ export function* dataOf({ extents }: Chunk): Generator<DataExtent, void, undefin
   for (const { offset, data } of extents) yield* withoutZeroBlocks(offset, data)
 }
 
-/** Size to which writes have extended a file, and the truncate seq with which they were sent. */
-interface Extension {
-  readonly end: number
-  readonly truncateSeq: number
-}
-
 export interface FileIoInit extends Target {
   /** Undefined for a directory and for a file in a snapshot, which have no cap. */
   readonly file: OpenFile | undefined
@@ -112,7 +106,7 @@ export class FileIo implements Target {
     const file = this.#file
     if (file === undefined) return Number(this.inode.size)
     if (!file.isSizeCurrent) await this.#client.resolver.refresh(call, this, Cap.FileShared | STAT_RSTAT)
-    return file.size
+    return file.state.size
   }
 
   stat(call: Call): Promise<InodeStat> {
@@ -123,7 +117,7 @@ export class FileIo implements Target {
   async read(call: Call, into: Uint8Array, position: number): Promise<number> {
     this.#checkReadable(call)
     let end = position + into.length
-    const isInside = end <= (this.#file?.size ?? 0)
+    const isInside = end <= (this.#file?.state.size ?? 0)
     if (!isInside) end = Math.min(end, await this.getSize(call))
     const readChunk = async (range: Extent): Promise<void> => {
       const { length, isShort } = await this.#readChunk(call, range, into.subarray(range.offset - position))
@@ -235,8 +229,9 @@ export class FileIo implements Target {
 
   async #writeAt(call: Call, file: OpenFile, data: Uint8Array, position: number): Promise<number> {
     const end = position + data.length
-    await this.#allowSize(call, file, end)
-    await this.#dropPrivileges(call, file)
+    const { state } = file
+    await this.#allowSize(call, state, end)
+    await this.#dropPrivileges(call, state)
     // A file that is written in large chunks is likely to grow further.
     file.reserve(data.length < CHUNK_BYTES ? end : end + CHUNKS_IN_FLIGHT * CHUNK_BYTES)
     const writeChunk = async ({ offset, length }: Extent): Promise<void> => {
@@ -252,7 +247,7 @@ export class FileIo implements Target {
       }
     }
     await forEachChunk(position, end, writeChunk)
-    if (this.#syncs || (file.isStriped && end >= file.size)) await this.sync(call)
+    if (this.#syncs || (state.isStriped && end >= state.size)) await this.sync(call)
     return end
   }
 
@@ -264,7 +259,7 @@ export class FileIo implements Target {
   }
 
   /** Throws unless `max_file_size` and the quotas allow this size, and charges the growth to the quotas. */
-  async #allowSize(call: Call, file: OpenFile, size: number): Promise<void> {
+  async #allowSize(call: Call, file: FileState, size: number): Promise<void> {
     const { ranks, quotas } = this.#client
     if (!Number.isSafeInteger(size) || size > ranks.map.maxFileSize) throw call.error('EFBIG')
     const before = Math.max(file.size, file.chargedSize)
@@ -280,7 +275,7 @@ export class FileIo implements Target {
   }
 
   /** Removes setuid and setgid before a user other than root changes the data, as Linux does. */
-  async #dropPrivileges(call: Call, { mode }: OpenFile): Promise<void> {
+  async #dropPrivileges(call: Call, { mode }: FileState): Promise<void> {
     const privileges = mode & (S_ISUID | ((mode & constants.S_IXGRP) === 0 ? 0 : S_ISGID))
     if (privileges === 0 || this.#client.identity.uid === 0) return
     await setAttributes(this.#client, call, this, { mode: mode & PERMISSION_BITS & ~privileges })
@@ -288,7 +283,7 @@ export class FileIo implements Target {
 
   async truncate(call: Call, size: number): Promise<void> {
     if (!this.#access.writes) throw call.step('ftruncate').error('EINVAL')
-    const file = this.#file!
+    const file = this.#file!.state
     if (size > 0) await this.#allowSize(call, file, size)
     await this.#dropPrivileges(call, file)
     const shrinks = size < file.size
@@ -304,45 +299,14 @@ export class FileIo implements Target {
   /** Resolves when the size and the mtime are in the journal. */
   async sync(call: Call): Promise<void> {
     const extension = this.#extension
-    await this.#file?.flush(call)
-    if (extension !== undefined && this.#mayDropFlush()) await this.#verifySize(call, extension)
+    const file = this.#file
+    if (file === undefined) return
+    await file.flush(call)
+    const { sizeCheck } = this.#client
+    if (extension !== undefined && sizeCheck.isNeeded(file.state)) await sizeCheck.verify(call, file.state, extension)
     if (this.#extension !== extension) return
     this.#extension = undefined
     this.#client.extended.delete(this)
-  }
-
-  /** Returns whether the key might not allow a flush. An MDS of Ceph 16 acknowledges such a flush, and drops it. */
-  #mayDropFlush(): boolean {
-    const { identity, isConfined, mayNeedGroups } = this.#client
-    if (isConfined && this.#file!.hasCheckedFlushes) return true
-    return mayNeedGroups || this.#file!.uid !== identity.uid || this.#mayHaveLostAccess()
-  }
-
-  /** Returns whether the open is no evidence that the key may write the file now. A Create ignores the new mode. */
-  #mayHaveLostAccess(): boolean {
-    const { mode, uid, mayHaveNewPermissions } = this.#file!
-    return mayHaveNewPermissions || (uid === this.#client.identity.uid && (mode & constants.S_IWUSR) === 0)
-  }
-
-  async #verifySize(call: Call, { end, truncateSeq }: Extension): Promise<void> {
-    const args = encode(getattrArgs, { mask: STAT_RSTAT })
-    let reply: Reply
-    try {
-      reply = await this.#client.mds.request(call, { op: MdsOp.Getattr, path: this.at, args })
-    } catch (error) {
-      if (!hasCode(error, 'ENOENT', 'ESTALE', 'EACCES')) throw error
-      // A file that was removed has nothing to lose, and a write-only file cannot be checked.
-      const { mode, hasCheckedFlushes } = this.#file!
-      const isWriteOnly = (mode & constants.S_IRUSR) === 0 && !this.#mayHaveLostAccess()
-      if (!hasCode(error, 'EACCES') || !hasCheckedFlushes || isWriteOnly) return
-      throw call.error('EACCES', 'the MDS may have dropped the size of the file, which the key may no longer read')
-    }
-    if (reply.inode!.truncateSeq !== truncateSeq) return
-    if (reply.flushedSize! < end) {
-      const advice = 'with a key that has uid=, the mode must let the uid or the primary gid write the file'
-      throw call.error('EACCES', `the MDS has dropped the size of the file (${advice})`)
-    }
-    this.#client.mayNeedGroups = false
   }
 
   /** Closes the file, and waits for the flush of its writes. */

@@ -1,5 +1,5 @@
 /*
-  An open file: its cap, size, layout and snap context, shared by all its handles
+  The cap of an open file: references for I/O, the messages of the MDS, and the recovery of a lost cap
 
   Each read and write holds a cap reference. While a reference is held, nothing may wait for an MDS, which may need that cap
   back in order to reply. Revokes and snapshots wait for the references.
@@ -13,28 +13,20 @@
   Every change of state ends in #check(), which decides what to tell the MDS.
 */
 import { Errno } from '@cephwire/codec'
-import { setTimer } from '@cephwire/internal'
-import { encodeMessage } from '@cephwire/messages'
-import { Cap, CAP_FLAG_AUTH, CapOp, CapsFlag, clientCaps } from '@cephwire/messages/mds'
-import { DirtyState } from './dirty-state.js'
+import { Cap, CAP_FLAG_AUTH, CapOp } from '@cephwire/messages/mds'
+import { CapReporter } from './cap-reporter.js'
 import { CephFsError, hasCode } from './errors.js'
-import { bitsOf, HeldCap } from './held-cap.js'
-import { nextTid } from './mds-client.js'
-import { snapContextOf } from './reply.js'
-import type { Clock } from '@cephwire/internal'
+import { FileState } from './file-state.js'
+import { HeldCap } from './held-cap.js'
 import type { InodeStat, MClientCaps, SnapRealmInfo } from '@cephwire/messages/mds'
-import type { SnapContext } from '@cephwire/rados'
 import type { Call, Waiter } from './call.js'
+import type { CapReporterHost } from './cap-reporter.js'
 import type { ErrorFactory, TimeoutCause } from './errors.js'
-import type { Access, CapDemand, CapRef, DataLayout } from './held-cap.js'
+import type { Access, CapRef } from './held-cap.js'
 import type { ReclaimedCap, Session } from './session.js'
 
 /** The owner of the open files. */
-export interface OpenFileHost {
-  readonly clock: Clock
-  /** The user that an MDS of Ceph 16 checks a cap update for, as it does a request. */
-  readonly caller: Pick<MClientCaps, 'callerUid' | 'callerGid'>
-  epochBarrier(): number
+export interface OpenFileHost extends CapReporterHost {
   /** Opens a file again by its inode number. The reply reaches the file through `takeReply()`. */
   reopen(ino: bigint, access: Access): Promise<unknown>
   /** Requests an inode and its snap realms from a rank. The reply reaches the file through `takeReply()`. */
@@ -46,46 +38,22 @@ export interface OpenFileHost {
   onClosed(file: OpenFile): void
 }
 
-/** Time after a write at which size and mtime are flushed, for recursive statistics, quotas and listings. */
-const FLUSH_DELAY_MS = 1000
 const MAX_REFRESH_DELAY_MS = 1000
 
 /** An open regular file outside of snapshots. */
 export class OpenFile {
-  readonly ino: bigint
-  size: number
-  mode: number
-  uid: number
-  /** Whether another client may have changed the mode, the owner or the path: the MDS has revoked As or Ls. */
-  mayHaveNewPermissions = false
-  /** Whether an MDS that has issued a cap for the file checks flushes against the key. */
-  hasCheckedFlushes = false
-  /** Snap realms of the file, up to the root. */
-  realms: readonly SnapRealmInfo[] = []
-  /** Size up to which the file has been counted against the quotas, writes in flight included. */
-  chargedSize = 0
+  readonly state: FileState
   /** Settles when the last append of this client has ended. */
   lastAppend: Promise<unknown> = Promise.resolve()
   readonly #host: OpenFileHost
-  #data: DataLayout
-  #changeAttr: bigint
+  readonly #reporter: CapReporter
   #cap: HeldCap | undefined
   /** Cap whose session has ended, if the file is striped or has I/O in flight. */
   #lostCap: HeldCap | undefined
   /** Rank of the last cap. */
   #rank = 0
-  #snapContext: SnapContext = { seq: 0n, snaps: [] }
-  #isSnapContextCurrent = false
-  /** Whether the cap is new, and the size that belongs to it has not been taken yet. */
-  #awaitsSize = false
-  readonly #handles = { all: 0, reads: 0, writes: 0 }
-  readonly #refs = { reads: 0, writes: 0 }
-  readonly #dirty = new DirtyState()
-  #lastFlush: MClientCaps | undefined
-  #wantedMaxSize = 0
   /** Calls that wait for a change of state, each with a function that returns true once the call can continue. */
   readonly #waiters = new Map<() => boolean, Pick<Waiter<never>, 'fail'>>()
-  #cancelFlushTimer: (() => void) | undefined
   #isRefreshing = false
   #isClosed = false
   /** Error of all further I/O, set if the file no longer exists. */
@@ -93,12 +61,8 @@ export class OpenFile {
 
   constructor(host: OpenFileHost, inode: InodeStat) {
     this.#host = host
-    this.ino = inode.ino
-    this.size = Number(inode.size)
-    this.mode = inode.mode
-    this.uid = inode.uid
-    this.#data = inode
-    this.#changeAttr = inode.changeAttr
+    this.state = new FileState(inode)
+    this.#reporter = new CapReporter(host, this.state)
   }
 
   /** Whether no other client can have changed the size. */
@@ -106,27 +70,14 @@ export class OpenFile {
     return this.#may(Cap.FileShared)
   }
 
-  /** Bits that the reads and writes in flight rely on. */
-  get #usedBits(): number {
-    return bitsOf({ reads: this.#refs.reads > 0, writes: this.#refs.writes > 0 })
-  }
-
-  /** Whether no write is in flight, and all completed writes are flushed. */
-  get #isSettled(): boolean {
-    return this.#dirty.isClean && this.#refs.writes === 0
-  }
-
-  get isStriped(): boolean {
-    return this.#data.layout.stripeCount > 1
-  }
-
   /** Counts a handle that is opened (1) or closed (-1). */
   countHandle({ reads, writes }: Access, delta: 1 | -1): void {
-    this.#handles.all += delta
-    if (reads) this.#handles.reads += delta
-    if (writes) this.#handles.writes += delta
+    const { handles, dirty, isStriped } = this.state
+    handles.all += delta
+    if (reads) handles.reads += delta
+    if (writes) handles.writes += delta
     // The acknowledgement of this flush says that the journal has no max size for this client any more.
-    if (writes && this.#handles.writes === 0 && this.isStriped && this.#gone === undefined) this.#dirty.markDirty()
+    if (writes && handles.writes === 0 && isStriped && this.#gone === undefined) dirty.markDirty()
     // An opened handle is followed by the cap of its reply.
     if (delta < 0) this.#check()
   }
@@ -139,28 +90,29 @@ export class OpenFile {
   /** Waits for the cap to write up to the offset `end`. */
   acquireWrite(call: Call, end: number): Promise<CapRef> {
     return this.#until(call, 'write', () => {
-      this.#wantedMaxSize = Math.max(this.#wantedMaxSize, end)
-      const isAllowed = this.#may(Cap.FileWr) && this.#isSnapContextCurrent && end <= this.#cap!.maxSize
+      this.state.wantedMaxSize = Math.max(this.state.wantedMaxSize, end)
+      const isAllowed = this.#may(Cap.FileWr) && this.state.isSnapContextCurrent && end <= this.#cap!.maxSize
       return isAllowed ? this.#takeRef('writes') : undefined
     })
   }
 
   /** Requests a max size of `end` in advance, since each request costs the MDS a write of its journal. */
   reserve(end: number): void {
-    if (end <= this.#wantedMaxSize) return
-    this.#wantedMaxSize = end
+    if (end <= this.state.wantedMaxSize) return
+    this.state.wantedMaxSize = end
     this.#check()
   }
 
   /** Resolves when the size and the mtime of all completed writes are in the journal. */
   async flush(call: Call): Promise<void> {
-    const isFlushed = this.#dirty.requestFlush()
+    const isFlushed = this.state.dirty.requestFlush()
     if (!isFlushed()) await this.#until(call, 'flush', () => isFlushed() || undefined)
   }
 
   /** Resolves when no write is in flight and everything is flushed. */
   async settle(call: Call): Promise<void> {
-    if (this.#refs.writes > 0) await this.#until(call, 'flush', () => this.#refs.writes === 0 || undefined)
+    const { refs } = this.state
+    if (refs.writes > 0) await this.#until(call, 'flush', () => refs.writes === 0 || undefined)
     await this.flush(call)
   }
 
@@ -178,7 +130,7 @@ export class OpenFile {
         }
         const retry = (): boolean => {
           // A stream that was destroyed leaves its read-ahead behind.
-          if (purpose === 'read' && this.#handles.reads === 0) {
+          if (purpose === 'read' && this.state.handles.reads === 0) {
             waiter.fail(call => new CephFsError(Errno.EBADF, call))
             return true
           }
@@ -196,7 +148,7 @@ export class OpenFile {
 
   #diagnose(purpose: 'read' | 'write' | 'flush'): TimeoutCause {
     const name = this.#cap?.session.name ?? `rank ${this.#rank}`
-    if (purpose === 'flush' && this.#dirty.isFlushing) {
+    if (purpose === 'flush' && this.state.dirty.isFlushing) {
       return { reason: 'slow', hint: `${name} has not acknowledged the size of the file` }
     }
     const suspect = 'another client may not be giving its cap back (see ceph health detail)'
@@ -207,28 +159,24 @@ export class OpenFile {
 
   #takeRef(kind: 'reads' | 'writes'): CapRef {
     const { session } = this.#cap!
-    const data = this.#data
-    this.#refs[kind]++
+    const { data, size, snapContext, refs } = this.state
+    refs[kind]++
     this.#host.countRef(session, this, 1)
     const release = (end?: number): void => {
-      this.#refs[kind]--
+      refs[kind]--
       // A truncation can only have overtaken the write if the cap was lost.
-      if (end !== undefined && data.truncateSeq === this.#data.truncateSeq) this.#markDirty(end)
+      if (end !== undefined && data.truncateSeq === this.state.data.truncateSeq) this.#markDirty(end)
       this.#host.countRef(session, this, -1)
       this.#check()
     }
-    const { size, isSizeCurrent } = this
-    return { session, data, size, isSizeCurrent, snapContext: this.#snapContext, release }
+    return { session, data, size, isSizeCurrent: this.isSizeCurrent, snapContext, release }
   }
 
   #markDirty(end: number): void {
-    this.size = Math.max(this.size, end)
-    this.#dirty.addWrite(end)
-    this.#cancelFlushTimer ??= setTimer(this.#host.clock, FLUSH_DELAY_MS, () => {
-      this.#cancelFlushTimer = undefined
-      this.#dirty.requestFlush()
+    this.state.addWrite(end)
+    this.#reporter.scheduleFlush(() => {
       // An MDS puts a flush off while the directory is frozen, and it then misses the request to write the journal.
-      if (this.#dirty.isFlushing) this.#cap?.session.flushJournal()
+      if (this.state.dirty.isFlushing) this.#cap?.session.flushJournal()
       this.#check()
     })
   }
@@ -237,85 +185,17 @@ export class OpenFile {
   #check(): void {
     for (const retry of this.#waiters.keys()) if (retry()) this.#waiters.delete(retry)
     if (this.#isClosed) return
-    if (this.#handles.all + this.#refs.reads + this.#refs.writes === 0 && this.#dirty.isClean) return this.#close()
-    if (this.#cap !== undefined) this.#updateCap(this.#cap)
+    if (this.state.isUnused) return this.#close()
+    if (this.#cap !== undefined) this.#reporter.report(this.#cap)
     if (this.#needsRefresh() && !this.#isRefreshing) void this.#refresh()
-  }
-
-  #updateCap(cap: HeldCap): void {
-    const dirty = this.#dirty
-    const isWriting = this.#refs.writes > 0
-    const hasWriters = this.#handles.writes > 0
-    const mustStopWriting = (cap.issued & Cap.FileWr) === 0 || !this.#isSnapContextCurrent || !hasWriters
-    const flushes = (dirty.isDue || (dirty.hasUnsent && mustStopWriting && !isWriting)) && (cap.held & Cap.FileWr) !== 0
-    // The last flush gives Fw back in the same message, which saves the MDS a journal entry. No truncation can come between.
-    const isLast = flushes && !hasWriters && !isWriting
-    if (isLast) {
-      cap.stopWriting()
-      this.#wantedMaxSize = 0
-    }
-    const wantsWrite = hasWriters || (dirty.hasUnsent && !isLast)
-    const demand = {
-      // Otherwise Fw is kept until the flush is acknowledged: a flush that is sent again must not undo a truncation.
-      used: this.#usedBits | (!dirty.isClean && !isLast ? Cap.FileWr : 0),
-      wanted: Cap.FileShared | bitsOf({ reads: this.#handles.reads > 0, writes: wantsWrite }),
-      maxSize: hasWriters ? this.#wantedMaxSize : 0
-    }
-    if (flushes) this.#sendFlush(cap, demand, isLast)
-    else if (cap.needsUpdate(demand)) cap.session.send(encodeMessage(clientCaps, this.#makeUpdate(cap, demand)))
-  }
-
-  #makeUpdate(cap: HeldCap, demand: CapDemand): MClientCaps {
-    const flags = cap.needsMaxSize(demand) ? CapsFlag.Sync : 0
-    return {
-      ...cap.update(demand),
-      ...this.#host.caller,
-      ino: this.ino,
-      snapFollows: this.#snapContext.seq,
-      size: BigInt(this.size),
-      truncateSeq: this.#data.truncateSeq,
-      truncateSize: this.#data.truncateSize,
-      mtime: this.#dirty.mtime,
-      ctime: this.#dirty.mtime,
-      changeAttr: this.#changeAttr,
-      osdEpochBarrier: this.#host.epochBarrier(),
-      flags
-    }
-  }
-
-  #sendFlush(cap: HeldCap, demand: CapDemand, isLast: boolean): void {
-    const tid = nextTid()
-    this.#dirty.startFlush(tid)
-    this.#changeAttr++
-    // Sync costs a write of the journal for each message. The files that are closed in one turn share one instead.
-    const sharesJournal = isLast && this.#cancelFlushTimer !== undefined
-    if (sharesJournal) cap.session.flushJournal()
-    this.#lastFlush = {
-      ...this.#makeUpdate(cap, demand),
-      dirty: Cap.FileWr,
-      // The MDS gives the size to the snapshots that are newer than the context of the writes. So a flush has only the
-      // end of those writes: the size of the file may include what another client did after such a snapshot.
-      size: BigInt(this.#dirty.end),
-      // A flush is never repeated with the same tid, so the MDS need not remember earlier ones.
-      oldestFlushTid: tid,
-      flags: sharesJournal ? 0 : CapsFlag.Sync
-    }
-    if (!this.#isSnapContextCurrent) this.#flushSnap(cap)
-    cap.session.send({ tid, ...encodeMessage(clientCaps, this.#lastFlush) })
-  }
-
-  /** Gives the last flush to the snapshots. An update misses those of a file with hard links, and leaves the MDS waiting. */
-  #flushSnap({ session }: HeldCap): void {
-    if (this.#refs.writes > 0 || this.#dirty.end === 0) return
-    session.send(encodeMessage(clientCaps, { ...this.#lastFlush!, op: CapOp.Flushsnap, oldestFlushTid: 0n, flags: 0 }))
   }
 
   #close(): void {
     this.#isClosed = true
-    this.#cancelFlushTimer?.()
+    this.#reporter.cancelScheduledFlush()
     // The MDS ignores a release that crosses the reply to another open, and would wait for the revoked bits for ever.
     const cap = this.#cap
-    if (cap !== undefined && cap.held !== cap.issued && this.#gone === undefined) this.#updateCap(cap)
+    if (cap !== undefined && cap.held !== cap.issued && this.#gone === undefined) this.#reporter.report(cap)
     this.#releaseCap()
     this.#host.onClosed(this)
   }
@@ -323,7 +203,7 @@ export class OpenFile {
   #releaseCap(): void {
     if (this.#cap === undefined) return
     const { session, capId, migrateSeq, issueSeq } = this.#cap
-    session.release({ ino: this.ino, capId, migrateSeq, issueSeq })
+    session.release({ ino: this.state.ino, capId, migrateSeq, issueSeq })
     this.#cap = undefined
   }
 
@@ -340,20 +220,14 @@ export class OpenFile {
         : current.session === session || (isAuth && (!current.isAuth || mseq > current.migrateSeq))
     const keeps = capId !== 0n && isBetter
     const cap = keeps ? this.#adopt(session, capId, isAuth) : undefined
-    this.#takeSize(inode)
-    this.mode = inode.mode
-    this.uid = inode.uid
+    this.state.takeSize(inode)
+    this.state.mode = inode.mode
+    this.state.uid = inode.uid
     if (cap !== undefined) {
       Object.assign(cap, { realm, issueSeq: seq, migrateSeq: mseq })
       this.#takeGrant(cap, { seq, caps, wanted, maxSize: inode.maxSize, layout: inode.layout, poolNs: inode.poolNs })
     }
-    // The context changes only when all writes with the previous context have been flushed.
-    const needsContext = !this.#isSnapContextCurrent && this.#isSettled
-    if (needsContext && realms.length > 0 && this.#cap?.session === session) {
-      this.realms = realms
-      this.#snapContext = snapContextOf(realms)
-      this.#isSnapContextCurrent = true
-    }
+    if (this.#cap?.session === session) this.state.takeRealms(realms)
     this.#check()
     return keeps
   }
@@ -371,10 +245,10 @@ export class OpenFile {
     const cap = this.#cap
     if (cap?.session !== session || cap.capId !== capId) return true
     if (op === CapOp.Export) this.#forgetCap()
-    else if (op === CapOp.FlushAck) this.#dirty.acknowledge(tid)
-    else if (op === CapOp.Trunc) this.#takeSize(message)
+    else if (op === CapOp.FlushAck) this.state.dirty.acknowledge(tid)
+    else if (op === CapOp.Trunc) this.state.takeSize(message)
     else if (op === CapOp.Grant || op === CapOp.Revoke || op === CapOp.Import) {
-      this.#takeSize(message)
+      this.state.takeSize(message)
       this.#takeGrant(cap, message)
       cap.needsAck ||= op === CapOp.Revoke
     }
@@ -389,7 +263,7 @@ export class OpenFile {
     if (this.#cap?.isAuth === false) this.#releaseCap()
     this.#forgetCap()
     this.#rank = session.rank
-    this.#awaitsSize = true
+    this.state.awaitsSize = true
     this.#lostCap = undefined
     return (this.#cap = new HeldCap(session, capId, isAuth))
   }
@@ -398,47 +272,23 @@ export class OpenFile {
     cap: HeldCap,
     grant: Pick<MClientCaps, 'seq' | 'caps' | 'wanted' | 'maxSize' | 'layout' | 'poolNs'>
   ): void {
-    if ((cap.issued & ~grant.caps & (Cap.AuthShared | Cap.LinkShared)) !== 0) this.mayHaveNewPermissions = true
-    this.hasCheckedFlushes ||= cap.session.checksFlushes
+    if ((cap.issued & ~grant.caps & (Cap.AuthShared | Cap.LinkShared)) !== 0) this.state.mayHaveNewPermissions = true
+    this.state.hasCheckedFlushes ||= cap.session.checksFlushes
     cap.takeGrant(grant)
-    const { truncateSeq, truncateSize } = this.#data
-    this.#data = { layout: grant.layout, poolNs: grant.poolNs, truncateSeq, truncateSize }
-  }
-
-  /** A later truncation replaces the size, and so does a new cap if nothing is unflushed. Otherwise the larger size is the newer one. */
-  #takeSize(from: Pick<InodeStat, 'size' | 'truncateSeq' | 'truncateSize' | 'changeAttr'>): void {
-    const { truncateSeq, truncateSize, changeAttr } = from
-    if (changeAttr > this.#changeAttr) this.#changeAttr = changeAttr
-    // A failover can undo a truncation whose reply was unsafe. A write that carried it would truncate the objects.
-    const replaces = this.#awaitsSize && this.#isSettled
-    this.#awaitsSize = false
-    if (!replaces && truncateSeq < this.#data.truncateSeq) return
-    if (!replaces && truncateSeq === this.#data.truncateSeq) this.size = Math.max(this.size, Number(from.size))
-    else {
-      this.size = Number(from.size)
-      this.#wantedMaxSize = this.chargedSize = 0
-      // A size that was left unflushed when the cap was lost would undo the truncation.
-      this.#dirty.discard()
-    }
-    this.#data = { layout: this.#data.layout, poolNs: this.#data.poolNs, truncateSeq, truncateSize }
-  }
-
-  /** Returns the inode with the size and mtime that are not flushed. The MDS does not ask a client that has Fx for them. */
-  withUnflushed(inode: InodeStat): InodeStat {
-    const isBehind = !this.#dirty.isClean && inode.truncateSeq === this.#data.truncateSeq
-    return isBehind ? this.#dirty.applyTo(inode, this.size) : inode
+    this.state.takeLayout(grant)
   }
 
   /** Holds new writes back until those with the old snap context are flushed, and the new context is known. */
   invalidateSnapContext(): void {
     const cap = this.#cap
     // A flush in flight may have crossed the snap message. Once the session has lapsed, a truncation may have followed it.
-    const hasCrossed = this.#isSnapContextCurrent && !this.#dirty.isClean && !this.#dirty.hasUnsent
+    const { isSnapContextCurrent, dirty } = this.state
+    const hasCrossed = isSnapContextCurrent && !dirty.isClean && !dirty.hasUnsent
     if (hasCrossed && cap?.session.isLive === true) {
-      this.#flushSnap(cap)
+      this.#reporter.flushSnap(cap)
       cap.session.flushJournal()
     }
-    this.#isSnapContextCurrent = false
+    this.state.isSnapContextCurrent = false
     this.#check()
   }
 
@@ -451,7 +301,7 @@ export class OpenFile {
 
   handleSessionEnd(session: Session): void {
     if (this.#cap?.session === session) {
-      this.#lostCap = (this.isStriped || this.#usedBits !== 0) && this.#cap.isAuth ? this.#cap : undefined
+      this.#lostCap = (this.state.isStriped || this.state.usedBits !== 0) && this.#cap.isAuth ? this.#cap : undefined
       this.#forgetCap()
     }
     this.#check()
@@ -466,7 +316,7 @@ export class OpenFile {
   reclaim(session: Session): ReclaimedCap | undefined {
     if (!this.isReclaimedBy(session)) return undefined
     const lost = this.#lostCap!
-    return this.#adopt(session, lost.capId, true).reclaim(lost, this.#usedBits)
+    return this.#adopt(session, lost.capId, true).reclaim(lost, this.state.usedBits)
   }
 
   /** Continues the calls that have waited for a session. */
@@ -479,27 +329,29 @@ export class OpenFile {
   /** Drops the cap. Unacknowledged flushes are sent again with the next cap. */
   #forgetCap(): void {
     this.#cap = undefined
-    this.#isSnapContextCurrent = false
-    this.#dirty.requeue()
+    this.state.isSnapContextCurrent = false
+    this.state.dirty.requeue()
   }
 
   #needsCap(): boolean {
-    return this.#cap === undefined || (!this.#cap.isAuth && (this.#handles.writes > 0 || !this.#dirty.isClean))
+    return this.#cap === undefined || (!this.#cap.isAuth && this.state.needsWriteAccess)
   }
 
   #needsRefresh(): boolean {
     if (this.#isClosed || this.#gone !== undefined) return false
-    if (this.#needsCap()) return this.#waiters.size > 0 || !this.#dirty.isClean
-    return !this.#isSnapContextCurrent && this.#isSettled && this.#handles.writes > 0 && this.#waiters.size > 0
+    const { dirty, isSnapContextCurrent, isSettled, handles } = this.state
+    if (this.#needsCap()) return this.#waiters.size > 0 || !dirty.isClean
+    return !isSnapContextCurrent && isSettled && handles.writes > 0 && this.#waiters.size > 0
   }
 
   /** Gets a new cap or a new snap context. A reply has no cap while the inode moves to another rank. */
   async #refresh(): Promise<void> {
     this.#isRefreshing = true
     for (let delay = 0; this.#needsRefresh(); delay = Math.min(2 * delay + 1, MAX_REFRESH_DELAY_MS)) {
-      const access = { reads: this.#handles.reads > 0, writes: this.#handles.writes > 0 || !this.#dirty.isClean }
+      const { ino, handles, needsWriteAccess } = this.state
+      const access = { reads: handles.reads > 0, writes: needsWriteAccess }
       try {
-        await (this.#needsCap() ? this.#host.reopen(this.ino, access) : this.#host.getRealms(this.ino, this.#rank))
+        await (this.#needsCap() ? this.#host.reopen(ino, access) : this.#host.getRealms(ino, this.#rank))
       } catch (error) {
         this.#handleRefreshError(error as CephFsError)
       }
@@ -526,8 +378,8 @@ export class OpenFile {
   stop(error: ErrorFactory): void {
     this.#gone ??= error
     this.#failWaiters(error)
-    this.#cancelFlushTimer?.()
-    this.#dirty.discard()
+    this.#reporter.cancelScheduledFlush()
+    this.state.dirty.discard()
     this.#check()
   }
 }

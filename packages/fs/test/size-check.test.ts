@@ -68,7 +68,7 @@ describe('a flush that the key may not allow', () => {
 
   it('close() with a key that is limited to a path fails with EACCES if a directory above the file has left that path', async () => {
     const scene = await start()
-    scene.client.isConfined = true
+    scene.client.sizeCheck.isConfined = true
     const handle = await scene.fs.open('/file', 'r+')
     await handle.write('longer')
     scene.mds.override = () => ({ result: -Errno.EACCES })
