@@ -106,8 +106,7 @@ export type TimeoutReason =
 
 /** Diagnosis of an operation that has not completed. */
 export interface TimeoutCause {
-  /**
-   */
+  /** Probable cause, for programs. */
   readonly reason: TimeoutReason
   /** ID of the object's PG, such as `3.1f`; empty if unknown. */
   readonly pg: string

@@ -69,8 +69,6 @@ for (const release of releasesUnderTest()) {
       const began = performance.now()
       await command
       const millis = performance.now() - began
-      /**
-       */
       measured(`answered ${Math.round(millis)} ms after the monitor was back`)
       expect(millis).to.be.lessThan(patience(5000))
     })
