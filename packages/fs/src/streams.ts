@@ -88,7 +88,11 @@ export async function writeAll(
 ): Promise<number> {
   if (ArrayBuffer.isView(data)) return data.length === 0 ? position : io.write(call, data, position)
   let end = position
-  const write: WriteChunk = (chunk, at) => io.write(call, chunk, at).then(after => (end = Math.max(end, after)))
+  const write: WriteChunk = async (chunk, at) => {
+    const after = await io.write(call, chunk, at)
+    // After a truncation, an append can end before the position. Other chunks complete in any order.
+    end = io.appends ? after : Math.max(end, after)
+  }
   let interrupt: ((error: Error) => void) | undefined
   const writer = new ChunkWriter(position, chainAppends(io, write), error => interrupt?.(error))
   const pieces = (async function* () {
