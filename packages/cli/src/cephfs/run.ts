@@ -113,6 +113,11 @@ function selectionOf({ fs, root, subvolume, uid, gid }: CephfsFlags): CephFsOpti
  */
 function checkFlags(name: string, command: Command, flags: CephfsFlags): void {
   const refused = refusedFlag(cephfsTool, command, flags)
+  if (name === 'rm' && refused?.name === 'format') {
+    throw new UsageError(
+      'cephfs: rm does not take -f, which is short for --format; to ignore missing files, use --force'
+    )
+  }
   if (refused !== undefined) {
     throw new UsageError(`cephfs: ${name} does not take ${refused.spelling}; see "cephwire cephfs ${name} --help"`)
   }

@@ -16,6 +16,7 @@ describe('the command line of cephwire cephfs', () => {
     [['rm', '-r', '/a', '--root', '/b', '--root', '/c'], '--root is given twice'],
     [['rm', '/a', '--client_mountpoint=/b'], 'use --root instead of the option client_mountpoint'],
     [['rm', '-rf', '/a'], 'unknown flag -rf'],
+    [['rm', '-f', '/a'], 'to ignore missing files, use --force'],
     [['ls', '-f', 'xml'], '--format takes plain, json or json-pretty'],
     [['ls', '--uid', '4294967295'], '--uid takes a number from 0 to 4294967294'],
     [['quota', '/a', '--max-bytes', '1.5G'], "Invalid value for --max-bytes: '1.5G'"]
