@@ -277,7 +277,7 @@ export const guarantees = [
     id: 'A34',
     name: 'files as in node:fs',
     statement: 'Random calls have the same results and errors in CephFS as with node:fs/promises on a local disk',
-    env: { CEPHWIRE_FS_CALLS: '20000' },
-    proofs: [of('fs', ['test/real/fs.test.ts'], 'as on a local disk')]
+    env: { CEPHWIRE_FS_CALLS: '20000', CEPHWIRE_FS_SEQUENCES: '1000' },
+    proofs: [of('fs', ['test/real/fs.test.ts'], 'random calls have|random sequences on')]
   }
 ]

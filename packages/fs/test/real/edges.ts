@@ -74,6 +74,17 @@ export function describeEdges(testbed: Testbed): void {
       expect(await errorOf(handle.close())).to.include({ code: 'EDQUOT' })
     })
 
+    it('an iterable that is appended after a truncation leaves the position at the new end', async () => {
+      const { fs, dir } = await testbed.begin()
+      const handle = await fs.open(`${dir}/file`, 'a+')
+      await handle.write('0123456789')
+      await handle.truncate(0)
+      await handle.writeFile(['a', 'b'])
+      await fs.appendFile(`${dir}/file`, 'cd')
+      expect(await handle.readFile('utf8')).to.equal('cd')
+      await handle.close()
+    })
+
     it('readLines() and readableWebStream() read the file, close is emitted once, and fd is refused', async () => {
       const { fs, dir } = await testbed.begin()
       await fs.writeFile(`${dir}/file`, 'one\r\ntwo\n')
@@ -158,6 +169,21 @@ export function describeEdges(testbed: Testbed): void {
       const removed: string[] = []
       await fs.rm(`${dir}/a`, { recursive: true, onRemoved: path => void removed.push(path) })
       expect(removed).to.deep.equal([`${dir}/a/b`, `${dir}/a`])
+    })
+
+    it('rename() of a file with a trailing slash onto an ancestor fails with ENOTEMPTY, and elsewhere with ENOTDIR', async () => {
+      const { fs, dir } = await testbed.begin()
+      await fs.mkdir(`${dir}/a`)
+      await fs.writeFile(`${dir}/a/file`, '')
+      expect(await errorOf(fs.rename(`${dir}/a/file/`, `${dir}/a`))).to.include({ code: 'ENOTEMPTY' })
+      expect(await errorOf(fs.rename(`${dir}/a/file/`, `${dir}/b`))).to.include({ code: 'ENOTDIR' })
+    })
+
+    it('the error of a recursive mkdir() below a dangling link names the link', async () => {
+      const { fs, dir } = await testbed.begin()
+      await fs.symlink('missing', `${dir}/link`)
+      const error = await errorOf(fs.mkdir(`${dir}/link/a/b`, { recursive: true }))
+      expect(error).to.include({ code: 'ENOTDIR', syscall: 'mkdir', path: `${dir}/link` })
     })
 
     it('an empty root is refused, and does not select the whole file system', async () => {

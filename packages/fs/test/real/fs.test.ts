@@ -1,6 +1,7 @@
 import { describeWithCeph, releasesUnderTest } from '@cephwire/tools/ceph'
 import { describeEdges } from './edges.js'
 import { describeFeatures } from './features.js'
+import { describeHandles } from './handles.js'
 import { describeLibcephfs } from './libcephfs.js'
 import { describeModel } from './model/scenarios.js'
 import { describeNeighbour } from './neighbour.js'
@@ -17,6 +18,7 @@ for (const release of releasesUnderTest()) {
     after(() => testbed.stop())
 
     describeNodeFs(testbed)
+    describeHandles(testbed)
     describeFeatures(testbed)
     describeEdges(testbed)
     describeLibcephfs(testbed)

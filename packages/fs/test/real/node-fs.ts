@@ -3,8 +3,9 @@
 */
 import * as local from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
+import { Errno } from '@cephwire/codec'
 import { createRandom } from '@cephwire/codec/testing'
 import { measured } from '@cephwire/tools/measured'
 import { expect } from 'chai'
@@ -167,6 +168,20 @@ async function copiesDirectory([method, source]: Call): Promise<boolean> {
   return method === 'copyFile' && (await local.stat(source as string).catch(() => undefined))?.isDirectory() === true
 }
 
+/** Returns whether the call renames a path onto one of its ancestors, with a trailing slash on either. */
+async function movesOntoAncestor([method, ...paths]: Call): Promise<boolean> {
+  if (method !== 'rename' || !paths.some(path => (path as string).endsWith('/'))) return false
+  const resolve = async (path: string): Promise<string> => join(await local.realpath(dirname(path)), basename(path))
+  const [from, to] = await Promise.all(paths.map(path => resolve(path as string).catch(() => undefined)))
+  return to !== undefined && from?.startsWith(`${to}/`) === true
+}
+
+/** Gives the result of a rename onto an ancestor the error of current Linux. Older kernels check the slash first. */
+const withCurrentOrder = (result: unknown): unknown =>
+  (result as { code?: string }).code === 'ENOTDIR'
+    ? { ...(result as object), code: 'ENOTEMPTY', errno: -Errno.ENOTEMPTY }
+    : result
+
 /** Removes the links that lead out of the root. No other link can, because a target has at most one `..`. */
 async function removeEscapes(root: string, both: readonly Fs[]): Promise<void> {
   for (const name of await local.readdir(root)) {
@@ -188,6 +203,7 @@ async function compare(ceph: Fs, root: string, seed: number, codes: Set<unknown>
     if ((await leavesRoot(root, call)) || (await copiesDirectory(call))) continue
     const before = await treeOf(local, root)
     let results = await Promise.all(both.map(fs => perform(fs, call)))
+    if (await movesOntoAncestor(call)) results[0] = withCurrentOrder(results[0])
     for (const [, code] of JSON.stringify(results[0]).matchAll(/"code":"(\w+)"/g)) codes.add(code)
     await removeEscapes(root, both)
     if (i % 20 === 0 && isDeepStrictEqual(results[0], results[1])) {
