@@ -18,9 +18,15 @@ export function cat(context: CephfsContext): Promise<void> {
   return forEachPath(context, context.args, path => {
     let bytes = 0
     const copy = async (): Promise<void> => {
-      for await (const chunk of fs.createReadStream(path, op) as AsyncIterable<Uint8Array>) {
-        await printData(io, chunk)
-        bytes += chunk.length
+      try {
+        for await (const chunk of fs.createReadStream(path, op) as AsyncIterable<Uint8Array>) {
+          await printData(io, chunk)
+          bytes += chunk.length
+        }
+      } catch (error) {
+        // As in Node, this error of a read has no path.
+        if ((error as NodeJS.ErrnoException).code !== 'EISDIR') throw error
+        throw new ToolError(`${path} is a directory`, { exitCode: Errno.EISDIR })
       }
     }
     if (io.stdout.isTTY === true || flags.noProgress === true) return copy()

@@ -64,6 +64,9 @@ function commandPage({ table, placeholders, flags }: ToolHelp, name: string, com
   const { tool, aliases } = table
   const spellings = { ...tool.valueFlags, ...tool.booleanFlags }
   const used: readonly string[] = command.args.match(/[A-Z]+/g) ?? []
+  const argumentRows = Object.entries(placeholders)
+    .filter(([placeholder]) => used.includes(placeholder))
+    .sort(([a], [b]) => used.indexOf(a) - used.indexOf(b))
   const otherNames = Object.keys(aliases).filter(alias => aliases[alias] === name)
   const overrides: Readonly<Record<string, string | undefined>> = command.flagHelp ?? {}
   const flagRows = command.flags.map(flag => {
@@ -77,7 +80,7 @@ function commandPage({ table, placeholders, flags }: ToolHelp, name: string, com
     blocks: [
       `${command.summary}. ${command.details ?? ''}`,
       otherNames.length === 0 ? '' : `Alias: ${otherNames.join(', ')}`,
-      { title: 'Arguments', rows: Object.entries(placeholders).filter(([placeholder]) => used.includes(placeholder)) },
+      { title: 'Arguments', rows: argumentRows },
       { title: 'Flags', rows: flagRows },
       CONNECTION_NOTE
     ]

@@ -61,6 +61,11 @@ describe('the general help', () => {
     expect(await page('help')).to.equal(text)
   })
 
+  it('the help of a subcommand lists its arguments in the order of its usage line', async () => {
+    expect((await page('cephfs put --help')).match(/^ {2}(LOCAL|PATH)/gm)).to.deep.equal(['  LOCAL', '  PATH'])
+    expect((await page('cephfs get --help')).match(/^ {2}(LOCAL|PATH)/gm)).to.deep.equal(['  PATH', '  LOCAL'])
+  })
+
   it('`cephwire help flags` lists every global flag', async () => {
     const flags = flagNames.filter(name => name !== 'completion').flatMap(name => spellings[name])
     expect(flagsOn(await page('help flags'))).to.include.members(flags)

@@ -62,7 +62,12 @@ export async function replaceWith(
 ): Promise<void> {
   const temporary = joinPath(directory, `.cephwire-${randomBytes(8).toString('hex')}.partial`)
   try {
-    await create(temporary)
+    await create(temporary).catch((error: unknown) => {
+      // The user knows the file by its final name.
+      if (error instanceof Error && error.message.includes(temporary))
+        error.message = error.message.split(temporary).join(path)
+      throw error
+    })
     await fs.rename(temporary, path)
   } catch (error) {
     // The first error is the one to report. A file that stays behind is recognizable by its name.
