@@ -4,7 +4,7 @@ import { connect } from '@cephwire/fs'
 
 const fs = await connect()
 // Without this, ^C would leave the session behind.
-process.once('SIGINT', () => void fs.destroy())
+process.once('SIGINT', () => void fs.destroy()) // the calls below then reject
 try {
   await pipeline(fs.createReadStream('/notes/today.txt'), createGzip(), fs.createWriteStream('/notes/today.txt.gz'))
 

@@ -206,6 +206,8 @@ export function parseText(text: string, encoding: BufferEncoding | null | undefi
 const isBytes = (data: unknown): boolean =>
   ArrayBuffer.isView(data) || Object.prototype.toString.call(data) === '[object ArrayBuffer]'
 
+/** A Buffer that `Response` and `Blob` accept: `Buffer<ArrayBuffer>`, in a form that TypeScript before 5.7 also compiles. */
+export type FileBuffer = ReturnType<typeof Buffer.alloc>
 /** Data of `writeFile()`: bytes, or a stream or another iterable of bytes. */
 export type FileData = BytesLike | Iterable<BytesLike> | AsyncIterable<BytesLike>
 

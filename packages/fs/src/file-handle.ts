@@ -13,7 +13,7 @@ import type { Interface } from 'node:readline'
 import type { ReadableStream } from 'node:stream/web'
 import type { BytesLike } from '@cephwire/codec'
 import type { DataExtent } from '@cephwire/rados'
-import type { FileData, Mode, Position, TimeLike } from './arguments.js'
+import type { FileBuffer, FileData, Mode, Position, TimeLike } from './arguments.js'
 import type { Call, CallOptions } from './call.js'
 import type { Client } from './client.js'
 import type { FileIo } from './file-io.js'
@@ -111,7 +111,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   }
 
   /** Reads from the current position to the end of the file. */
-  readFile(options?: AsBuffer): Promise<Buffer>
+  readFile(options?: AsBuffer): Promise<FileBuffer>
   readFile(options: AsString): Promise<string>
   readFile(options?: EncodingOptions | BufferEncoding | null): Promise<string | Buffer>
   async readFile(options?: EncodingOptions | BufferEncoding | null): Promise<string | Buffer> {

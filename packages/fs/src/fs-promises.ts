@@ -17,7 +17,7 @@ import { statfs } from './statfs.js'
 import { statsOf } from './stats.js'
 import { writeAll } from './streams.js'
 import { Copy, copyFile, rm } from './trees.js'
-import type { FileData, Kinds, Mode, NameEncoding, OpenFlags, PathLike, TimeLike } from './arguments.js'
+import type { FileData, Kinds, Mode, NameEncoding, FileBuffer, OpenFlags, PathLike, TimeLike } from './arguments.js'
 import type { Attributes } from './attributes.js'
 import type { Call, CallOptions } from './call.js'
 import type { Client } from './client.js'
@@ -35,11 +35,22 @@ type AsBigInts = Options.StatOptions & { readonly bigint: true }
 type Names = Options.ReaddirOptions & { readonly withFileTypes?: false | undefined }
 type Dirents = Options.ReaddirOptions & { readonly withFileTypes: true }
 
-/** Binds the methods of a prototype to an object, since libraries call the functions of an `fs` without it. */
+/**
+ * Binds the methods of a prototype to an object, since libraries call the functions of an `fs` without it. A method that
+ * is given a callback throws: its caller would never look at a rejected promise.
+ */
 export function bindMethods(target: object, prototype: object): void {
   for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(prototype))) {
     if (name === 'constructor' || typeof value !== 'function') continue
-    Object.assign(target, { [name]: (value as () => unknown).bind(target) })
+    const method = (...given: unknown[]): unknown => {
+      // watch() has a refusal of its own.
+      if (typeof given.at(-1) === 'function' && name !== 'watch') {
+        const reason = 'callbacks are not supported: await the result, or wrap the method with util.callbackify()'
+        throw new CephFsError(Errno.ENOTSUP, { syscall: name }, { reason })
+      }
+      return Reflect.apply(value as () => unknown, target, given)
+    }
+    Object.assign(target, { [name]: method })
   }
 }
 
@@ -68,7 +79,7 @@ export class FsPromises {
   readFile(
     path: PathLike | FileHandle,
     options?: (Options.ReadFileOptions & { readonly encoding?: null | undefined }) | null
-  ): Promise<Buffer>
+  ): Promise<FileBuffer>
   readFile(
     path: PathLike | FileHandle,
     options: (Options.ReadFileOptions & { readonly encoding: BufferEncoding }) | BufferEncoding

@@ -117,13 +117,27 @@ export function isReplaced({ spec, attempts, stamp }: Request, { btime }: InodeS
 }
 
 /** Returns the probable cause of a refusal, since the MDS sends only an errno. */
-export function explainRefusal({ op, path2 }: RequestSpec, errno: number): string | undefined {
+export function explainRefusal(spec: RequestSpec, errno: number): string | undefined {
+  const { op, path } = spec
+  if (errno === Errno.EACCES) return explainDenial(spec)
   if (errno === Errno.EPERM && ENTRY_OPS.has(op))
     return 'operation not permitted (the directory may be one that ignores case)'
-  if (errno !== Errno.EACCES) return undefined
+  if (errno === Errno.ENOTEMPTY && op === MdsOp.Rmdir) return 'directory not empty (it has entries, or snapshots)'
+  if (errno === Errno.EEXIST && op === MdsOp.Mksnap) return `the snapshot ${path.path.slice(1)} already exists`
+  if (errno === Errno.ENOENT && op === MdsOp.Rmsnap) return `there is no snapshot ${path.path.slice(1)}`
+  if (errno === Errno.EINVAL && op === MdsOp.Mksnap && path.path.startsWith('/_'))
+    return 'the name of a snapshot cannot begin with _'
+  return undefined
+}
+
+function explainDenial({ op, path, path2 }: RequestSpec): string | undefined {
   if (op === MdsOp.Mksnap || op === MdsOp.Rmsnap || op === MdsOp.Renamesnap)
     return 'permission denied (snapshots need a key with the MDS caps rws; in a subvolume, use ceph fs subvolume snapshot)'
   if (op === MdsOp.Setxattr && /^ceph\.(quota|(dir|file)\.layout)/.test(path2?.path ?? ''))
     return 'permission denied (quotas and layouts need a key with the MDS caps rwp)'
+  if ((op & wire.MDS_OP_WRITE) !== 0) return 'permission denied (the MDS caps of the key do not allow this change)'
+  // A path in a snapshot begins with an empty name.
+  if (path.path.startsWith('/'))
+    return 'permission denied (if a directory above the entry was removed after the snapshot, the key may need to read /: https://tracker.ceph.com/issues/66828)'
   return undefined
 }

@@ -53,7 +53,7 @@ describe('requests', () => {
     ].map(call => track(call))
     await scene.settle()
     for (const { error } of calls) expect(error).to.include({ code: 'EACCES' })
-    const caps = calls.map(({ error }) => /MDS caps (\w+)/.exec((error as Error).message)?.[1])
+    const caps = calls.map(({ error }) => /MDS caps (rw\w*)/.exec((error as Error).message)?.[1])
     expect(caps).to.deep.equal(['rws', 'rws', 'rwp', 'rwp', undefined])
   })
 
@@ -111,7 +111,7 @@ describe('requests', () => {
     const call = await startChange(scene)
     scene.mds.reply({ result: -13 })
     await scene.settle()
-    const message = "EACCES: permission denied, chmod '/file'"
+    const message = "EACCES: permission denied (the MDS caps of the key do not allow this change), chmod '/file'"
     expect(call.error).to.include({ message, errno: -13, syscall: 'chmod', path: '/file', mayHaveExecuted: false })
   })
 

@@ -239,6 +239,16 @@ export function describeEdges(testbed: Testbed): void {
       expect([...(await fs.getXattrs('/')).keys()].filter(name => name.startsWith('ceph.'))).to.deep.equal([])
     })
 
+    it('the errors of snapshots name the snapshot, and rm() of its directory names snapshots as a cause', async () => {
+      const { fs, dir } = await testbed.begin()
+      await fs.createSnapshot(dir, 'monday')
+      expect((await errorOf(fs.createSnapshot(dir, 'monday'))).message).to.match(/^EEXIST: the snapshot monday already/)
+      expect((await errorOf(fs.createSnapshot(dir, '_a'))).message).to.match(/^EINVAL: .* cannot begin with _/)
+      expect((await errorOf(fs.removeSnapshot(dir, 'sunday'))).message).to.match(/^ENOENT: there is no snapshot sunday/)
+      expect((await errorOf(fs.rm(dir, { recursive: true }))).message).to.match(/^ENOTEMPTY: .*snapshots/)
+      await fs.removeSnapshot(dir, 'monday')
+    })
+
     it('a snapshot keeps the metadata that it was created with', async () => {
       const { fs, dir } = await testbed.begin()
       await fs.createSnapshot(dir, 'plain')

@@ -4,7 +4,7 @@
 import { until } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
 import { errorOf } from './support/testbed.js'
-import type { CephFs, CephFsOptions } from '@cephwire/fs'
+import type { CephFs, CephFsError, CephFsOptions } from '@cephwire/fs'
 import type { Testbed } from './support/testbed.js'
 
 const MiB = 2 ** 20
@@ -81,6 +81,24 @@ export function describeFeatures(testbed: Testbed): void {
       await handle.write('data')
       const outcome = await fs.close().catch((error: unknown) => (error as NodeJS.ErrnoException).code)
       expect(outcome).to.equal((await admin.stat(`${dir}/batch/file`)).size === 4 ? undefined : 'EACCES')
+    })
+
+    it('a snapshot of a removed directory is read with a key for /, and with a key for a path unless the MDS has a known bug', async () => {
+      const { fs: admin, dir } = await testbed.begin()
+      await admin.mkdir(`${dir}/gone/a/b`, { recursive: true })
+      const paths = ['gone/file', 'gone/a/b/file']
+      for (const path of paths) await admin.writeFile(`${dir}/${path}`, 'old')
+      await admin.createSnapshot(dir, 's')
+      await admin.rm(`${dir}/gone`, { recursive: true })
+      const readAll = async (caps: string): Promise<unknown[]> => {
+        const fs = await testbed.connect({ ...(await createKey(caps)), root: dir })
+        const isExplained = ({ code, message }: CephFsError): unknown => message.includes('issues/66828') && code
+        return Promise.all(paths.map(path => fs.readFile(`/.snap/s/${path}`, 'utf8').catch(isExplained)))
+      }
+      expect(await readAll(`allow r, allow rw path=${dir}`)).to.deep.equal(['old', 'old'])
+      const expected = testbed.release === 'pacific' ? 'EACCES' : 'old'
+      expect(await readAll(`allow rw path=${dir}`)).to.deep.equal([expected, expected])
+      await admin.removeSnapshot(dir, 's')
     })
 
     it('a read-only key reads, and changes nothing', async () => {

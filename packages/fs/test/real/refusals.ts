@@ -1,6 +1,7 @@
 /*
   What the client refuses, on files that libcephfs has made.
 */
+import { callbackify } from 'node:util'
 import { expect } from 'chai'
 import { errorOf } from './support/testbed.js'
 import type { Testbed } from './support/testbed.js'
@@ -115,6 +116,18 @@ export function describeRefusals(testbed: Testbed): void {
           .to.throw(name)
           .with.property('code', 'ENOTSUP')
       }
+    })
+
+    it('a call with a callback throws ENOTSUP and changes nothing, and callbackify() makes it work', async () => {
+      const { fs, dir } = await testbed.begin()
+      for (const methods of [fs, fs.promises]) {
+        const mkdir = methods.mkdir.bind(undefined) as (...args: unknown[]) => unknown
+        expect(() => mkdir(`${dir}/new`, { recursive: true }, () => undefined))
+          .to.throw('util.callbackify')
+          .that.includes({ code: 'ENOTSUP', syscall: 'mkdir' })
+      }
+      const readdir = callbackify(fs.promises.readdir.bind(undefined) as (path: string) => Promise<string[]>)
+      expect(await new Promise(resolve => readdir(dir, (_error, names) => resolve(names)))).to.deep.equal([])
     })
 
     it('modes are not checked: another uid reads a file with mode 0600', async () => {
