@@ -47,6 +47,8 @@ const MAX_DATA_BYTES = 16 * 1024 * 1024
 const MAX_RANK_HINTS = 4096
 /** Time after which a request is assumed to wait for a journal flush that no client has requested. */
 const STALL_MS = 200
+/** Time that a request waits for a stopping rank with which the client has no session. */
+const REDIRECT_DELAY_MS = 1000
 
 /** The last tid. An MDS remembers tids by global id, which a later client on the same MonClient shares. */
 let lastTid = 0n
@@ -67,6 +69,7 @@ export class MdsClient {
   /** Total size of the data sections of `#requests`. */
   #dataBytes = 0
   #cancelStallTimer: (() => void) | undefined
+  #cancelRedirectTimer: (() => void) | undefined
 
   constructor(host: MdsClientHost) {
     this.#host = host
@@ -155,6 +158,7 @@ export class MdsClient {
     const { ranks, identity } = this.#host
     request.rank = ranks.existing(request.rank)
     const session = ranks.sessionOf(request.rank)
+    if (session?.isLive !== true && ranks.isStopping(request.rank)) this.#scheduleRedirect()
     if (session === undefined || (session.mode === 'recover' && !isPendingChange(request))) return
     const oldestClientTid = this.#oldestChange(request.tid)
     const message = encodeRequest(request, identity, { oldestClientTid, mdsmapEpoch: ranks.map.epoch })
@@ -166,6 +170,19 @@ export class MdsClient {
     request.attempts++
     request.session = session
     session.send(message)
+  }
+
+  /** Sends the requests that wait for a stopping rank to the root's rank, which forwards them until their inodes have moved. */
+  #scheduleRedirect(): void {
+    const { clock, ranks } = this.#host
+    this.#cancelRedirectTimer ??= setTimer(clock, REDIRECT_DELAY_MS, () => {
+      this.#cancelRedirectTimer = undefined
+      for (const request of this.#requests.values()) {
+        const isWaiting = request.session === undefined && !isPendingChange(request)
+        if (isWaiting && ranks.isStopping(request.rank)) request.rank = ranks.map.root
+      }
+      this.resume()
+    })
   }
 
   /** Returns `oldest_client_tid`: the MDS must remember the outcome of this and later changes. Changes are in tid order. */
@@ -329,6 +346,7 @@ export class MdsClient {
   /** Drops all requests. Their calls have been stopped. */
   stop(): void {
     this.#cancelStallTimer?.()
+    this.#cancelRedirectTimer?.()
     this.#requests.clear()
     this.#throttled.clear()
   }

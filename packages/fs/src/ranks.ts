@@ -39,8 +39,8 @@ export class Ranks {
   readonly #host: RanksHost
   readonly #sessionHost: SessionHost
   readonly #sessions = new Map<number, Session>()
-  /** Ranks that may still have a session which has ended on the client's side. */
-  readonly #leftOpen = new Set<number>()
+  /** Ranks that may still have a session which has ended on the client's side, each with a lower bound of its push seq. */
+  readonly #leftOpen = new Map<number, bigint>()
   /** Timers of the ranks that wait for a retry or for the end of a recovery. */
   readonly #timers = new Map<number, () => void>()
   readonly #onClosed: (() => void)[] = []
@@ -81,6 +81,11 @@ export class Ranks {
     return this.map.in.has(rank) ? rank : this.map.root
   }
 
+  /** Returns whether a rank is giving its directories to the other ranks. It then accepts no new session. */
+  isStopping(rank: number): boolean {
+    return this.#daemonOf(rank)?.state === MdsState.STOPPING
+  }
+
   /** Requests a journal flush from every rank. */
   flushJournals(): void {
     for (const rank of this.#sessions.keys()) this.sessionOf(rank)?.flushJournal()
@@ -111,7 +116,7 @@ export class Ranks {
       else if (!this.#isWanted && session.state === 'open') session.close()
       else if (!this.#isWanted && !session.isKnownToMds) session.end()
     }
-    for (const rank of this.#leftOpen) if (!map.in.has(rank)) this.#leftOpen.delete(rank)
+    for (const rank of this.#leftOpen.keys()) if (!map.in.has(rank)) this.#leftOpen.delete(rank)
     for (const rank of map.up.keys()) this.#start(rank)
     this.#host.onChange()
     this.#reportClosed()
@@ -149,19 +154,23 @@ export class Ranks {
     if (daemon === undefined || this.#sessions.has(rank) || this.#timers.has(rank)) return
     const mode = this.#modeFor(rank, daemon)
     if (mode === undefined) return
+    const minPushSeq = mode === 'recover' ? this.#leftOpen.get(rank)! : 0n
     this.#leftOpen.delete(rank)
-    this.#sessions.set(rank, new Session(this.#sessionHost, daemon, mode))
+    this.#sessions.set(rank, new Session(this.#sessionHost, daemon, mode, minPushSeq))
   }
 
-  #modeFor(rank: number, { state }: MdsInfo): SessionMode | undefined {
+  #modeFor(rank: number, daemon: MdsInfo): SessionMode | undefined {
+    const { state } = daemon
     if (!this.#leftOpen.has(rank)) return this.#isWanted && state === MdsState.ACTIVE ? 'open' : undefined
     if (state === MdsState.RECONNECT) return 'reconnect'
-    return state === MdsState.ACTIVE ? 'recover' : undefined
+    // A stopping rank waits for the caps of that session.
+    return isServing(daemon) ? 'recover' : undefined
   }
 
   /** Closes a `recover` session once its changes have an outcome. Only a close frees the caps whose messages were lost. */
   #finishRecovery(session: Session): void {
     const { rank } = session
+    if (this.isStopping(rank)) session.openWithoutReply()
     if (session.state !== 'open') return
     if (session.wasForgotten) this.#host.abandonChanges(rank)
     if (!this.#host.hasPendingChanges(rank)) return session.close()
@@ -172,7 +181,7 @@ export class Ranks {
   #handleEnd(session: Session, end: SessionEnd): void {
     const { rank } = session
     this.#sessions.delete(rank)
-    if (end.isLeftOpen) this.#leftOpen.add(rank)
+    if (end.isLeftOpen) this.#leftOpen.set(rank, session.minPushSeq)
     // The delay keeps a daemon that rejects or resets each session from being redialled in a tight loop.
     const hasFailed = end.error !== undefined || (end.isLeftOpen && session.mode !== 'open')
     this.#setTimer(rank, hasFailed ? RETRY_DELAY_MS : 0, () => undefined)

@@ -64,7 +64,7 @@ export interface SessionHost {
   drainIo(session: Session): Promise<void>
   /** Returns the caps that the session reclaims from the rank's previous daemon, by inode number. */
   reclaimCaps(session: Session): ReadonlyMap<bigint, ReclaimedCap>
-  /** Called when the session has opened, or has been renewed. */
+  /** Called when the session has opened, or the MDS has replied to a renewal. */
   onLive(session: Session): void
   onStale(session: Session): void
   /** Called with replies, forwards, caps and snap messages. It throws a CodecError for a malformed message. */
@@ -91,6 +91,8 @@ const FEATURES = [
 const MAX_RELEASES = 10_000
 /** Interval at which a close request is resent. An MDS ignores the request during an import. */
 const CLOSE_RETRY_MS = 1000
+/** Number of push seqs that one round of close requests tries, if the seq is unknown. */
+const CLOSE_GUESSES = 256
 /** Types of the messages that advance the push seq of a session. A close request must carry that seq. */
 const PUSHES: ReadonlySet<number> = new Set(
   [wire.clientCaps, wire.clientLease, wire.clientSnap, wire.clientQuota].map(({ type }) => type)
@@ -122,6 +124,10 @@ export class Session {
   /** Reason why there is no connection yet. */
   #connectFault = 'this client waits for an OSD to complete a read or write of its previous session'
   #pushCount = 0n
+  /** Lower bound of the push seq at the end of the session that this one recovers. */
+  readonly #recoveredPushSeq: bigint
+  /** Push seq of the next close request, if the session has opened without learning the seq. */
+  #nextGuess: bigint | undefined
   /** Time at which the request to open the session was sent. */
   #openedAt = 0
   /** Time until which caps may be used. */
@@ -135,11 +141,13 @@ export class Session {
   #isTurnScheduled = false
   #cancelTimer: (() => void) | undefined
 
-  constructor(host: SessionHost, daemon: MdsInfo, mode: SessionMode) {
+  /** @param minPushSeq `minPushSeq` of the session that this one recovers; otherwise 0 */
+  constructor(host: SessionHost, daemon: MdsInfo, mode: SessionMode, minPushSeq: bigint) {
     this.#host = host
     this.rank = daemon.rank
     this.daemon = daemon
     this.mode = mode
+    this.#recoveredPushSeq = minPushSeq
     void this.#run()
   }
 
@@ -151,6 +159,11 @@ export class Session {
   /** Whether the caps of this session may be used now. */
   get isLive(): boolean {
     return this.state === 'open' && this.mode !== 'recover' && this.#host.clock.now() < this.#validUntil
+  }
+
+  /** Lower bound of the push seq that the MDS has for this session. */
+  get minPushSeq(): bigint {
+    return this.mode === 'recover' ? this.#recoveredPushSeq : this.#pushCount
   }
 
   /** Reason why the daemon cannot be reached; undefined while it is connected. */
@@ -201,12 +214,21 @@ export class Session {
     this.#scheduleTurn()
   }
 
+  /** Opens a `recover` session that the MDS has renewed. A stopping rank does not reply to the open, which has the push seq. */
+  openWithoutReply(): void {
+    if (this.state !== 'opening' || this.wasForgotten) return
+    this.state = 'open'
+    this.#nextGuess = this.#recoveredPushSeq
+  }
+
   /** Asks the MDS to close an open session. */
   close(): void {
     if (this.state !== 'open' && this.state !== 'closing') return
     this.state = 'closing'
     this.sendReleases()
-    this.#sendOp(SessionOp.RequestClose, this.#pushCount)
+    if (this.#nextGuess === undefined) this.#sendOp(SessionOp.RequestClose, this.#pushCount)
+    // The MDS ignores the seqs that are too low, and all requests after the right one.
+    else for (let i = 0; i < CLOSE_GUESSES; i++) this.#sendOp(SessionOp.RequestClose, this.#nextGuess++)
     this.#setTimer(CLOSE_RETRY_MS, () => this.close())
   }
 
@@ -289,8 +311,9 @@ export class Session {
         this.#setTimer(this.#openedAt + this.#host.sessionTimeout() / 3 - this.#host.clock.now(), () => this.#renew())
         return this.#extendValidity(this.#openedAt)
       case SessionOp.Renewcaps:
-        if (this.state === 'opening') this.wasForgotten = false
-        return this.#handleRenewal(seq)
+        if (this.state !== 'opening') return this.#handleRenewal(seq)
+        this.wasForgotten = false
+        return this.#host.onLive(this)
       case SessionOp.Stale:
         this.isStale = true
         this.#validUntil = 0

@@ -1,6 +1,6 @@
 import { MdsState } from '@cephwire/maps'
 import { encodeMessage } from '@cephwire/messages'
-import { CapOp, clientLease, LeaseAction, MdsOp, SessionOp } from '@cephwire/messages/mds'
+import { CapOp, clientLease, clientRequestForward, LeaseAction, MdsOp, SessionOp } from '@cephwire/messages/mds'
 import { SessionResetError } from '@cephwire/messenger'
 import { expect } from 'chai'
 import { IDLE_TIMEOUT_MS } from '../src/ranks.js'
@@ -158,6 +158,41 @@ describe('sessions', () => {
     expect(recovered!.sent(SessionOp.RequestClose)).to.have.length(1)
     expect(fresh!.requests.map(({ op }) => op)).to.deep.equal([MdsOp.Getattr])
     expect(calls.map(({ state }) => state)).to.deep.equal(['resolved', 'resolved'])
+  })
+
+  it('after a reset, the session with a stopping rank is closed by trying the push seqs in ascending order', async () => {
+    const scene = await start(mapOf(1, 2))
+    for (let i = 0; i < 3; i++) scene.mds.snap()
+    await scene.setMap(1, [2, MdsState.STOPPING])
+    // A stopping rank replies to a renewal, and not to an open.
+    scene.onConnect = mds => (mds.autoReply.sessions = false)
+    scene.mds.destroy(reset())
+    await scene.settle()
+    const { mds } = scene
+    expect(mds.sent(SessionOp.RequestClose)).to.deep.equal([])
+    mds.session(SessionOp.Renewcaps)
+    await scene.settle()
+    await scene.settle(1000)
+    const seqs = mds.sent(SessionOp.RequestClose).map(({ seq }) => Number(seq))
+    expect(seqs).to.deep.equal(Array.from({ length: 512 }, (_, i) => 3 + i))
+    mds.session(SessionOp.Close)
+    await scene.settle(1000)
+    expect([mds.isDestroyed, scene.connections.length]).to.deep.equal([true, 3])
+  })
+
+  it("a request that is forwarded to a stopping rank without a session goes back to the root's rank", async () => {
+    const scene = await start(mapOf(1, [2, MdsState.STOPPING]))
+    const { mds } = scene
+    mds.autoReply.requests = false
+    const call = track(scene.fs.stat('/file'))
+    await scene.settle()
+    const forward = encodeMessage(clientRequestForward, { destMds: 1, numFwd: 1, clientMustResend: true })
+    mds.push({ ...forward, tid: mds.requests[0]!.tid })
+    mds.autoReply.requests = true
+    await scene.settle()
+    expect(call.state).to.equal('pending')
+    await scene.settle(1000)
+    expect([call.state, mds.requests.map(({ numFwd }) => numFwd)]).to.deep.equal(['resolved', [0, 1]])
   })
 
   it('a change that gets no reply after a reset fails with an unknown outcome, and is not sent in a new session', async () => {
