@@ -105,12 +105,18 @@ export class FileIo implements Target {
   async getSize(call: Call): Promise<number> {
     const file = this.#file
     if (file === undefined) return Number(this.inode.size)
-    if (!file.isSizeCurrent) await this.#client.resolver.refresh(call, this, Cap.FileShared | STAT_RSTAT)
+    if (!file.isSizeCurrent) await this.#refresh(call, Cap.FileShared | STAT_RSTAT)
     return file.state.size
   }
 
   stat(call: Call): Promise<InodeStat> {
-    return this.#client.resolver.refresh(call, this, STAT_MASK)
+    return this.#refresh(call, STAT_MASK)
+  }
+
+  async #refresh(call: Call, mask: number): Promise<InodeStat> {
+    const inode = await this.#client.resolver.refresh(call, this, mask)
+    this.#file?.throwIfGone(call)
+    return inode
   }
 
   /** Fills a buffer from `position` on. Returns the number of bytes, which is smaller only at the end of the file. */

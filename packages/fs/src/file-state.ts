@@ -25,6 +25,8 @@ export class FileState {
   realms: readonly SnapRealmInfo[] = []
   snapContext: SnapContext = { seq: 0n, snaps: [] }
   isSnapContextCurrent = false
+  /** Whether the snap context has changed since the file was opened or last written. */
+  #hasNewSnapContext = false
   /** Size up to which the file has been counted against the quotas, writes in flight included. */
   chargedSize = 0
   /** Offset up to which the file is to be written. */
@@ -70,6 +72,18 @@ export class FileState {
     return this.handles.writes > 0 || !this.dirty.isClean
   }
 
+  /**
+   * Requests an empty flush at the first write with a new snap context, so that the MDS copies the inode at that seq now.
+   * It would otherwise copy the inode at a later seq, and split the copy at the flush of the write. If the file has another
+   * writer, that split can leave the file locked in the snapshot until the MDS restarts.
+   */
+  announceSnapContext(): void {
+    if (!this.#hasNewSnapContext) return
+    this.#hasNewSnapContext = false
+    this.dirty.markDirty()
+    this.dirty.requestFlush()
+  }
+
   /** Records a completed write that ends at the offset `end`. */
   addWrite(end: number): void {
     this.size = Math.max(this.size, end)
@@ -102,8 +116,10 @@ export class FileState {
   /** Takes a new snap context, but only when all writes with the previous context have been flushed. */
   takeRealms(realms: readonly SnapRealmInfo[]): void {
     if (this.isSnapContextCurrent || !this.isSettled || realms.length === 0) return
+    const context = snapContextOf(realms)
+    this.#hasNewSnapContext ||= this.realms.length > 0 && context.seq !== this.snapContext.seq
     this.realms = realms
-    this.snapContext = snapContextOf(realms)
+    this.snapContext = context
     this.isSnapContextCurrent = true
   }
 

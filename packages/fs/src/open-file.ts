@@ -40,6 +40,11 @@ export interface OpenFileHost extends CapReporterHost {
 
 const MAX_REFRESH_DELAY_MS = 1000
 
+function purgedError(cause?: CephFsError): ErrorFactory {
+  const reason = 'the file was removed while this client had no cap for it'
+  return call => new CephFsError(Errno.ESTALE, call, { reason, cause })
+}
+
 /** An open regular file outside of snapshots. */
 export class OpenFile {
   readonly state: FileState
@@ -50,6 +55,8 @@ export class OpenFile {
   #cap: HeldCap | undefined
   /** Cap whose session has ended, if the file is striped or has I/O in flight. */
   #lostCap: HeldCap | undefined
+  /** Whether a session has ended since the file last had a cap. The MDS does not keep a removed file for it then. */
+  #mayBePurged = false
   /** Rank of the last cap. */
   #rank = 0
   /** Calls that wait for a change of state, each with a function that returns true once the call can continue. */
@@ -92,7 +99,9 @@ export class OpenFile {
     return this.#until(call, 'write', () => {
       this.state.wantedMaxSize = Math.max(this.state.wantedMaxSize, end)
       const isAllowed = this.#may(Cap.FileWr) && this.state.isSnapContextCurrent && end <= this.#cap!.maxSize
-      return isAllowed ? this.#takeRef('writes') : undefined
+      if (!isAllowed) return undefined
+      this.state.announceSnapContext()
+      return this.#takeRef('writes')
     })
   }
 
@@ -114,6 +123,11 @@ export class OpenFile {
     const { refs } = this.state
     if (refs.writes > 0) await this.#until(call, 'flush', () => refs.writes === 0 || undefined)
     await this.flush(call)
+  }
+
+  /** @throws CephFsError with ESTALE if the file no longer exists */
+  throwIfGone(call: Call): void {
+    if (this.#gone !== undefined) throw this.#gone(call)
   }
 
   #may(bit: number): boolean {
@@ -211,6 +225,11 @@ export class OpenFile {
 
   /** Takes the size, the cap and the snap context of a reply. Returns false if the caller has to release the cap. */
   takeReply(session: Session, inode: InodeStat, realms: readonly SnapRealmInfo[], isOpen: boolean): boolean {
+    // If a snapshot still needs the inode of a purged file, the MDS keeps it, with size 0.
+    if (this.#mayBePurged && inode.nlink === 0 && inode.size === 0n) {
+      this.stop(purgedError())
+      return false
+    }
     const { capId, seq, mseq, realm, caps, wanted, flags } = inode.cap
     const isAuth = (flags & CAP_FLAG_AUTH) !== 0
     const current = this.#cap
@@ -265,6 +284,7 @@ export class OpenFile {
     this.#rank = session.rank
     this.state.awaitsSize = true
     this.#lostCap = undefined
+    this.#mayBePurged = false
     return (this.#cap = new HeldCap(session, capId, isAuth))
   }
 
@@ -304,6 +324,7 @@ export class OpenFile {
       this.#lostCap = (this.state.isStriped || this.state.usedBits !== 0) && this.#cap.isAuth ? this.#cap : undefined
       this.#forgetCap()
     }
+    this.#mayBePurged ||= this.#cap === undefined
     this.#check()
   }
 
@@ -361,10 +382,7 @@ export class OpenFile {
   }
 
   #handleRefreshError(cause: CephFsError): void {
-    if (hasCode(cause, 'ESTALE', 'ENOENT')) {
-      const reason = 'the file was removed while this client had no cap for it'
-      return this.stop(call => new CephFsError(Errno.ESTALE, call, { reason, cause }))
-    }
+    if (hasCode(cause, 'ESTALE', 'ENOENT')) return this.stop(purgedError(cause))
     const reason = `the file cannot be opened again (${cause.message})`
     this.#failWaiters(call => new CephFsError(cause.errno, call, { reason, cause }))
   }

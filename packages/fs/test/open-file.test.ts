@@ -359,6 +359,46 @@ describe('caps', () => {
     expect(await errorOf(handle.write('x'))).to.include({ code: 'ESTALE', path: '/file' })
   })
 
+  for (const method of ['readFile', 'stat'] as const) {
+    it(`${method}() of a file that was purged after a failover fails with ESTALE, although a snapshot keeps its empty inode`, async () => {
+      const { scene, handle } = await open()
+      scene.onConnect = mds => (mds.override = () => ({ inode: file({ nlink: 0, size: 0n }) }))
+      await scene.failOver()
+      expect(await errorOf(method === 'stat' ? handle.stat() : handle.readFile())).to.include({
+        code: 'ESTALE',
+        path: '/file'
+      })
+      expect(await errorOf(handle.write('x'))).to.include({ code: 'ESTALE' })
+    })
+  }
+
+  it('a removed file stays usable while it has its cap, and after a failover if it still has its data', async () => {
+    const { scene, handle } = await open()
+    scene.onConnect = mds => (mds.override = () => ({ inode: file({ nlink: 0 }) }))
+    await scene.failOver()
+    expect(await handle.readFile('utf8')).to.equal('data')
+    scene.mds.override = () => ({ inode: file({ nlink: 0, size: 0n, truncateSeq: 2 }) })
+    expect(await handle.stat()).to.include({ nlink: 0, size: 0 })
+  })
+
+  it('only the first write with a new snap context is preceded by an empty flush', async () => {
+    const { scene, handle } = await open()
+    const { mds } = scene
+    const flushes = (): unknown => mds.flushes.map(({ size, snapFollows }) => [size, snapFollows])
+    await handle.write('a')
+    await handle.sync()
+    mds.override = () => ({ inode: file(), realms: [realm({ seq: 5n, mySnaps: [5n] })] })
+    mds.snap()
+    await scene.settle()
+    for (const text of ['b', 'c']) await handle.write(text)
+    await handle.sync()
+    expect(flushes()).to.deep.equal([
+      [1n, 1n],
+      [0n, 5n],
+      [3n, 5n]
+    ])
+  })
+
   it('an unacknowledged flush is sent again to the rank that imports the cap', async () => {
     const { scene, handle } = await open(mapOf(1, 2))
     const [first, second] = scene.connections

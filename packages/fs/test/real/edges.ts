@@ -9,6 +9,15 @@ import { expect } from 'chai'
 import { errorOf } from './support/testbed.js'
 import type { Testbed } from './support/testbed.js'
 
+/** Blocks the event loop until a file exists, so that the client sees no message of the MDS meanwhile. */
+function blockUntil(path: string): void {
+  const cell = new Int32Array(new SharedArrayBuffer(4))
+  for (let i = 0; i < 1000 && !existsSync(path); i++) Atomics.wait(cell, 0, 0, 10)
+}
+
+/** Returns Python code that creates a file in the cluster's directory, which has another path in a chroot. */
+const touch = (name: string): string => `open(os.path.dirname(sys.argv[1]) + '/${name}', 'w').close()`
+
 export function describeEdges(testbed: Testbed): void {
   describe('cp()', () => {
     /** Returns a filter that ends a copy which would never end. */
@@ -123,12 +132,6 @@ export function describeEdges(testbed: Testbed): void {
   })
 
   describe('a snapshot of a file with hard links and two writers', () => {
-    /** Blocks the event loop until a file exists, so that the client sees no message of the MDS meanwhile. */
-    function blockUntil(path: string): void {
-      const cell = new Int32Array(new SharedArrayBuffer(4))
-      for (let i = 0; i < 1000 && !existsSync(path); i++) Atomics.wait(cell, 0, 0, 10)
-    }
-
     for (const order of ['before', 'after'] as const) {
       it(`has the size of a write that is flushed ${order} the snap message arrives`, async () => {
         const { libcephfs, cluster } = testbed
@@ -147,8 +150,7 @@ export function describeEdges(testbed: Testbed): void {
           `fs.mkdir('${dir}/.snap/s', 0o755)`,
           `fs.write(handles['${dir}'], b'L', 0)`,
           `fs.fsync(handles['${dir}'], 0)`,
-          // libcephfs may run in a chroot, where the cluster's directory has another path.
-          `open(os.path.dirname(sys.argv[1]) + '/flushed-${order}', 'w').close()`
+          touch(`flushed-${order}`)
         ]
         const other = libcephfs.call('evaluate', `[${steps.join(', ')}]`)
         blockUntil(marker)
@@ -159,6 +161,38 @@ export function describeEdges(testbed: Testbed): void {
         await fs.removeSnapshot(dir, 's')
       })
     }
+  })
+
+  describe('a snapshot of a file with several writers', () => {
+    it('stays readable if another snapshot is removed while a write is not flushed', async () => {
+      const { libcephfs, cluster, first } = testbed
+      const [{ fs, dir }, third] = [await testbed.begin(), await testbed.mount(first)]
+      const path = `${dir}/file`
+      await fs.writeFile(path, 'old')
+      await fs.createSnapshot(dir, 'removed')
+      await libcephfs.call('open', dir, path)
+      await libcephfs.call('write', dir, 0, Buffer.from('o'))
+      await libcephfs.call('fsync', dir)
+      const handle = await fs.open(path, 'r+')
+      await handle.write('o', 0)
+      await handle.sync()
+      await fs.createSnapshot(dir, 'kept')
+      await handle.write('newer', 0)
+      // The max size of a new writer makes the MDS copy the inode for the snapshot, before the write is flushed.
+      const steps = [
+        `fs.rmdir('${dir}/.snap/removed')`,
+        `handles.update(third=fs.open('${path}', os.O_WRONLY))`,
+        touch('copied')
+      ]
+      const other = third.call('evaluate', `[${steps.join(', ')}]`)
+      blockUntil(join(cluster.dir, 'copied'))
+      await other
+      await handle.close()
+      await Promise.all([libcephfs.call('close', dir), third.call('close', 'third')])
+      expect(await fs.readFile(`${dir}/.snap/kept/file`, { encoding: 'utf8', timeout: 15_000 })).to.equal('old')
+      expect(await fs.readFile(path, 'utf8')).to.equal('newer')
+      await fs.removeSnapshot(dir, 'kept')
+    })
   })
 
   describe('less common calls', () => {
