@@ -179,7 +179,9 @@ export class MdsClient {
       this.#cancelRedirectTimer = undefined
       for (const request of this.#requests.values()) {
         const isWaiting = request.session === undefined && !isPendingChange(request)
-        if (isWaiting && ranks.isStopping(request.rank)) request.rank = ranks.map.root
+        // A request that has used up half of its forwards waits until the rank is gone.
+        const hasForwardsLeft = request.forwards < MAX_ATTEMPTS / 2
+        if (isWaiting && hasForwardsLeft && ranks.isStopping(request.rank)) request.rank = ranks.map.root
       }
       this.resume()
     })

@@ -180,20 +180,27 @@ describe('sessions', () => {
     expect([mds.isDestroyed, scene.connections.length]).to.deep.equal([true, 3])
   })
 
-  it("a request that is forwarded to a stopping rank without a session goes back to the root's rank", async () => {
-    const scene = await start(mapOf(1, [2, MdsState.STOPPING]))
-    const { mds } = scene
-    mds.autoReply.requests = false
-    const call = track(scene.fs.stat('/file'))
-    await scene.settle()
-    const forward = encodeMessage(clientRequestForward, { destMds: 1, numFwd: 1, clientMustResend: true })
-    mds.push({ ...forward, tid: mds.requests[0]!.tid })
-    mds.autoReply.requests = true
-    await scene.settle()
-    expect(call.state).to.equal('pending')
-    await scene.settle(1000)
-    expect([call.state, mds.requests.map(({ numFwd }) => numFwd)]).to.deep.equal(['resolved', [0, 1]])
-  })
+  for (const [numFwd, outcome, resent] of [
+    [1, "goes back to the root's rank", [1]],
+    [200, 'stays there if it is about to run out of forwards', []]
+  ] as const) {
+    it(`a request that is forwarded to a stopping rank without a session ${outcome}`, async () => {
+      const scene = await start(mapOf(1, [2, MdsState.STOPPING]))
+      const { mds } = scene
+      mds.autoReply.requests = false
+      const call = track(scene.fs.stat('/file'))
+      await scene.settle()
+      const forward = encodeMessage(clientRequestForward, { destMds: 1, numFwd, clientMustResend: true })
+      mds.push({ ...forward, tid: mds.requests.pop()!.tid })
+      mds.autoReply.requests = true
+      await scene.settle()
+      expect(call.state).to.equal('pending')
+      await scene.settle(1000)
+      expect(mds.requests.map(request => request.numFwd)).to.deep.equal(resent)
+      await scene.setMap(1)
+      expect(call.state).to.equal('resolved')
+    })
+  }
 
   it('a change that gets no reply after a reset fails with an unknown outcome, and is not sent in a new session', async () => {
     const scene = await start()

@@ -2,6 +2,7 @@
   Atomic replacement of one file: the new file gets its name only when it is complete
 */
 import { randomBytes } from 'node:crypto'
+import { isError } from '@cephwire/codec'
 import { forEachConcurrent, toBuffer, withoutZeroBlocks } from '@cephwire/internal'
 import { joinPath } from './file-system.js'
 import type { Extent, FileSystem } from './file-system.js'
@@ -64,8 +65,7 @@ export async function replaceWith(
   try {
     await create(temporary).catch((error: unknown) => {
       // The user knows the file by its final name.
-      if (error instanceof Error && error.message.includes(temporary))
-        error.message = error.message.split(temporary).join(path)
+      if (isError(error) && error.message.includes(temporary)) error.message = error.message.split(temporary).join(path)
       throw error
     })
     await fs.rename(temporary, path)
