@@ -11,7 +11,7 @@ export type { FileType, StatsBase } from './stats.js'
 export type { StatsFs } from './statfs.js'
 export { ReadStream, WriteStream } from './streams.js'
 export { constants } from './constants.js'
-export type { FileData, Mode, NameEncoding, FileBuffer, OpenFlags, PathLike, Position, TimeLike } from './arguments.js'
+export type { FileBuffer, FileData, Mode, NameEncoding, OpenFlags, PathLike, Position, TimeLike } from './arguments.js'
 export type { FileLayout } from './attributes.js'
 export type { CallOptions } from './call.js'
 export type {
