@@ -116,7 +116,12 @@ export class Ranks {
       else if (!this.#isWanted && session.state === 'open') session.close()
       else if (!this.#isWanted && !session.isKnownToMds) session.end()
     }
-    for (const rank of this.#leftOpen.keys()) if (!map.in.has(rank)) this.#leftOpen.delete(rank)
+    for (const rank of this.#leftOpen.keys()) {
+      if (map.in.has(rank)) continue
+      this.#leftOpen.delete(rank)
+      // The outcomes of its changes have gone with the rank.
+      this.#host.abandonChanges(rank)
+    }
     for (const rank of map.up.keys()) this.#start(rank)
     this.#host.onChange()
     this.#reportClosed()

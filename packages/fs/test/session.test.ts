@@ -202,6 +202,21 @@ describe('sessions', () => {
     })
   }
 
+  it('a change without a reply from a rank that has stopped fails with an unknown outcome, and is not sent to another rank', async () => {
+    const scene = await start(mapOf(1, 2))
+    const [root, other] = scene.connections
+    const handle = await scene.fs.open('/file')
+    root!.autoReply.requests = other!.autoReply.requests = false
+    const call = track(handle.chmod(0o600))
+    await scene.settle()
+    const forward = encodeMessage(clientRequestForward, { destMds: 1, numFwd: 1, clientMustResend: true })
+    root!.push({ ...forward, tid: root!.requests.pop()!.tid })
+    await scene.settle()
+    await scene.setMap(1)
+    expect(call.error).to.include({ code: 'ECONNRESET', mayHaveExecuted: true })
+    expect([root!, other!].map(mds => mds.requests.filter(({ op }) => op === MdsOp.Setattr).length)).to.eql([0, 1])
+  })
+
   it('a change that gets no reply after a reset fails with an unknown outcome, and is not sent in a new session', async () => {
     const scene = await start()
     const handle = await scene.fs.open('/file')
