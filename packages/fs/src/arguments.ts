@@ -3,9 +3,10 @@
 */
 import { Readable } from 'node:stream'
 import { isDate, isUint8Array } from 'node:util/types'
-import { decodeByteString, encodeByteString, toBytes } from '@cephwire/codec'
+import { decodeByteString, encodeByteString, Errno, toBytes } from '@cephwire/codec'
 import { checkOptions, toBuffer } from '@cephwire/internal'
 import { constants, PERMISSION_BITS } from './constants.js'
+import { CephFsError } from './errors.js'
 import type { BytesLike, Utime } from '@cephwire/codec'
 import type { OptionKind, OptionKinds } from '@cephwire/internal'
 import type { CallOptions } from './call.js'
@@ -221,4 +222,11 @@ export function parseFileData(
   const isObject = typeof data === 'object' && data !== null && !isBytes(data)
   if (isObject && (Symbol.asyncIterator in data || Symbol.iterator in data)) return data as Iterable<unknown>
   return parseData(data, encoding)
+}
+
+/** Throws ENOTSUP if the last argument is a callback. Its caller would never look at a rejected promise. */
+export function refuseCallback(syscall: string, given: readonly unknown[]): void {
+  if (typeof given.at(-1) !== 'function') return
+  const reason = 'callbacks are not supported: await the result, or wrap the method with util.callbackify()'
+  throw new CephFsError(Errno.ENOTSUP, { syscall }, { reason })
 }

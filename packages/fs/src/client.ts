@@ -232,10 +232,11 @@ export class Client {
     else if (message.name === 'MClientSnap') this.caps.invalidateSnapContexts()
   }
 
-  #handleSessionEnd(session: Session, { error }: SessionEnd): void {
+  #handleSessionEnd(session: Session, end: SessionEnd): void {
+    const { error } = end
     if (error === evictedError) return this.stop(evictedError)
     this.mds.handleSessionEnd(session, error)
-    for (const file of this.caps.files) file.handleSessionEnd(session)
+    for (const file of this.caps.files) file.handleSessionEnd(session, end)
   }
 
   /** Follows the mdsmap until the client or its MonClient is closed. */

@@ -2,7 +2,7 @@
   readdir(), opendir() and Dir
 */
 import { Errno } from '@cephwire/codec'
-import { encodeName } from './arguments.js'
+import { encodeName, refuseCallback } from './arguments.js'
 import { isDirectory } from './constants.js'
 import { CephFsError, withNodeCode } from './errors.js'
 import { Listing } from './listing.js'
@@ -89,7 +89,13 @@ export class Dir<Name extends string | Buffer = string> implements AsyncIterable
   }
 
   /** Returns the next entry, or null at the end. `.`, `..` and `.snap` are not listed. Implements `ceph_readdirplus_r()`. */
-  async read(): Promise<Dirent<Name> | null> {
+  read(): Promise<Dirent<Name> | null>
+  read(...given: unknown[]): Promise<Dirent<Name> | null> {
+    refuseCallback('readdir', given)
+    return this.#read()
+  }
+
+  async #read(): Promise<Dirent<Name> | null> {
     const init = { operation: 'dir.read', syscall: 'readdir', path: this.path }
     for (;;) {
       const walker = this.#walker
@@ -107,7 +113,9 @@ export class Dir<Name extends string | Buffer = string> implements AsyncIterable
   }
 
   /** Drops the entries in memory. Idempotent. */
-  close(): Promise<void> {
+  close(): Promise<void>
+  close(...given: unknown[]): Promise<void> {
+    refuseCallback('closedir', given)
     this.#walker = undefined
     return Promise.resolve()
   }

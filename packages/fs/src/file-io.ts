@@ -300,6 +300,7 @@ export class FileIo implements Target {
   async setAttributes(call: Call, attributes: Attributes): Promise<void> {
     await this.sync(call)
     await setAttributes(this.#client, call, this, attributes)
+    this.#file?.throwIfGone(call)
   }
 
   /** Resolves when the size and the mtime are in the journal. */

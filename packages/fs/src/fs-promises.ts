@@ -36,18 +36,15 @@ type Names = Options.ReaddirOptions & { readonly withFileTypes?: false | undefin
 type Dirents = Options.ReaddirOptions & { readonly withFileTypes: true }
 
 /**
- * Binds the methods of a prototype to an object, since libraries call the functions of an `fs` without it. A method that
- * is given a callback throws: its caller would never look at a rejected promise.
+ * Binds the methods of a prototype to an object, since libraries call the functions of an `fs` without it. The methods
+ * refuse callbacks.
  */
 export function bindMethods(target: object, prototype: object): void {
   for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(prototype))) {
     if (name === 'constructor' || typeof value !== 'function') continue
     const method = (...given: unknown[]): unknown => {
       // watch() has a refusal of its own.
-      if (typeof given.at(-1) === 'function' && name !== 'watch') {
-        const reason = 'callbacks are not supported: await the result, or wrap the method with util.callbackify()'
-        throw new CephFsError(Errno.ENOTSUP, { syscall: name }, { reason })
-      }
+      if (name !== 'watch') args.refuseCallback(name, given)
       return Reflect.apply(value as () => unknown, target, given)
     }
     Object.assign(target, { [name]: method })

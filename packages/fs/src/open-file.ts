@@ -23,7 +23,7 @@ import type { Call, Waiter } from './call.js'
 import type { CapReporterHost } from './cap-reporter.js'
 import type { ErrorFactory, TimeoutCause } from './errors.js'
 import type { Access, CapRef } from './held-cap.js'
-import type { ReclaimedCap, Session } from './session.js'
+import type { ReclaimedCap, Session, SessionEnd } from './session.js'
 
 /** The owner of the open files. */
 export interface OpenFileHost extends CapReporterHost {
@@ -225,8 +225,8 @@ export class OpenFile {
 
   /** Takes the size, the cap and the snap context of a reply. Returns false if the caller has to release the cap. */
   takeReply(session: Session, inode: InodeStat, realms: readonly SnapRealmInfo[], isOpen: boolean): boolean {
-    // If a snapshot still needs the inode of a purged file, the MDS keeps it, with size 0.
-    if (this.#mayBePurged && inode.nlink === 0 && inode.size === 0n) {
+    // If a snapshot still needs the inode of a purged file, the MDS keeps it, without its data.
+    if (this.#mayBePurged && inode.nlink === 0) {
       this.stop(purgedError())
       return false
     }
@@ -319,11 +319,13 @@ export class OpenFile {
     this.invalidateSnapContext()
   }
 
-  handleSessionEnd(session: Session): void {
+  handleSessionEnd(session: Session, { isLeftOpen }: SessionEnd): void {
     if (this.#cap?.session === session) {
       this.#lostCap = (this.state.isStriped || this.state.usedBits !== 0) && this.#cap.isAuth ? this.#cap : undefined
       this.#forgetCap()
     }
+    // A rank that has closed the session has dropped the cap.
+    if (!isLeftOpen && this.#lostCap?.session.rank === session.rank) this.#lostCap = undefined
     this.#mayBePurged ||= this.#cap === undefined
     this.#check()
   }

@@ -1,6 +1,7 @@
 import { MdsState } from '@cephwire/maps'
 import { encodeMessage } from '@cephwire/messages'
 import { Cap, CapOp, clientCaps, EMPTY_CLIENT_CAPS, MdsOp, SessionOp } from '@cephwire/messages/mds'
+import { SessionResetError } from '@cephwire/messenger'
 import { expect } from 'chai'
 import { capOf, errorOf, file, FILE_INO, mapOf, MiB, READ_WRITE, realm, track, useScenes } from './support/scripted.js'
 import type { MDSMap } from '@cephwire/maps'
@@ -359,26 +360,41 @@ describe('caps', () => {
     expect(await errorOf(handle.write('x'))).to.include({ code: 'ESTALE', path: '/file' })
   })
 
-  for (const method of ['readFile', 'stat'] as const) {
-    it(`${method}() of a file that was purged after a failover fails with ESTALE, although a snapshot keeps its empty inode`, async () => {
+  const calls: Readonly<Record<string, (handle: FileHandle) => Promise<unknown>>> = {
+    readFile: handle => handle.readFile(),
+    stat: handle => handle.stat(),
+    truncate: handle => handle.truncate(8)
+  }
+  for (const [name, call] of Object.entries(calls)) {
+    it(`${name}() of a file that was purged after a failover fails with ESTALE, although a snapshot keeps its inode`, async () => {
       const { scene, handle } = await open()
-      scene.onConnect = mds => (mds.override = () => ({ inode: file({ nlink: 0, size: 0n }) }))
+      const sizeAfter = (op: number): bigint => (op === MdsOp.Setattr ? 8n : 0n)
+      scene.onConnect = mds => (mds.override = ({ op }) => ({ inode: file({ nlink: 0, size: sizeAfter(op) }) }))
       await scene.failOver()
-      expect(await errorOf(method === 'stat' ? handle.stat() : handle.readFile())).to.include({
-        code: 'ESTALE',
-        path: '/file'
-      })
+      expect(await errorOf(call(handle))).to.include({ code: 'ESTALE', path: '/file' })
       expect(await errorOf(handle.write('x'))).to.include({ code: 'ESTALE' })
     })
   }
 
-  it('a removed file stays usable while it has its cap, and after a failover if it still has its data', async () => {
+  it('a file that is removed after it has got its cap again stays usable', async () => {
     const { scene, handle } = await open()
-    scene.onConnect = mds => (mds.override = () => ({ inode: file({ nlink: 0 }) }))
     await scene.failOver()
     expect(await handle.readFile('utf8')).to.equal('data')
-    scene.mds.override = () => ({ inode: file({ nlink: 0, size: 0n, truncateSeq: 2 }) })
-    expect(await handle.stat()).to.include({ nlink: 0, size: 0 })
+    scene.mds.override = () => ({ inode: file({ nlink: 0 }) })
+    expect(await handle.stat()).to.include({ nlink: 0, size: 4 })
+  })
+
+  it('the cap of a striped file is not reclaimed in a failover if its session had been closed before', async () => {
+    const scene = await start()
+    scene.mds.override = () => ({ inode: file({ layout: { ...file().layout, stripeCount: 2 } }) })
+    const handle = await scene.fs.open('/file')
+    scene.mds.destroy(Object.create(SessionResetError.prototype) as Error)
+    await scene.settle()
+    await scene.settle()
+    scene.onConnect = mds => (mds.override = () => ({ inode: file({ nlink: 0, size: 0n }) }))
+    await scene.failOver()
+    expect([scene.connections.length, scene.mds.reclaimed.size]).to.deep.equal([4, 0])
+    expect(await errorOf(handle.readFile())).to.include({ code: 'ESTALE' })
   })
 
   it('only the first write with a new snap context is preceded by an empty flush', async () => {

@@ -126,6 +126,8 @@ export function describeRefusals(testbed: Testbed): void {
           .to.throw('util.callbackify')
           .that.includes({ code: 'ENOTSUP', syscall: 'mkdir' })
       }
+      const directory = (await fs.opendir(dir)) as unknown as Record<string, (callback: unknown) => unknown>
+      for (const name of ['read', 'close']) expect(() => directory[name]!(() => undefined)).to.throw('callbacks')
       const readdir = callbackify(fs.promises.readdir.bind(undefined) as (path: string) => Promise<string[]>)
       expect(await new Promise(resolve => readdir(dir, (_error, names) => resolve(names)))).to.deep.equal([])
     })
