@@ -1,6 +1,6 @@
 /*
   The caps of the client. Each inode of each reply carries a cap, asked for or not. An open file keeps one; all others are
-  released in the same turn of the event loop. Grants and revokes of a released cap are ignored: the release settles them.
+  released in the same turn of the event loop. A grant of a released cap is ignored, and a revoke gets another release.
 */
 import { CapOp } from '@cephwire/messages/mds'
 import { NO_SNAP } from '@cephwire/messages/osd-ops'
@@ -75,7 +75,9 @@ export class Caps {
     const file = this.#files.get(ino)
     if (file !== undefined && op !== CapOp.Export && op !== CapOp.FlushAck) checkFile(message)
     const isKept = file?.takeCaps(session, message, tid) ?? false
-    if (op === CapOp.Import && !isKept) session.release({ ino, capId, migrateSeq, issueSeq: seq })
+    // The MDS defers a release while it freezes a directory, and the freeze may then wait for this revoke.
+    const isReleased = op === CapOp.Revoke && file === undefined
+    if (isReleased || (op === CapOp.Import && !isKept)) session.release({ ino, capId, migrateSeq, issueSeq: seq })
   }
 
   /** Makes every open file ask for its snap context before its next write. The client keeps no tree of realms. */

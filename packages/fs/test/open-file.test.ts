@@ -397,6 +397,15 @@ describe('caps', () => {
     expect(await errorOf(handle.readFile())).to.include({ code: 'ESTALE' })
   })
 
+  it('a revoke of a cap that was released gets another release, and a grant gets nothing', async () => {
+    const { scene, handle } = await open()
+    await handle.close()
+    scene.mds.caps(CapOp.Grant, { seq: 4 })
+    scene.mds.caps(CapOp.Revoke, { seq: 5, caps: READ_ONLY })
+    await scene.settle()
+    expect(scene.mds.releases.map(({ issueSeq }) => issueSeq)).to.deep.equal([1, 5])
+  })
+
   it('only the first write with a new snap context is preceded by an empty flush', async () => {
     const { scene, handle } = await open()
     const { mds } = scene
