@@ -122,6 +122,11 @@ export class LosslessSession implements AsyncIterable<Message> {
     return this.#connection!.peer
   }
 
+  /** Whether the session can survive a connection fault: false on msgr1, and with a peer that only offers a lossy session. */
+  get isResumable(): boolean {
+    return this.#state.resumable !== undefined
+  }
+
   /** The latest fault while the session is reconnecting, or the error that closed it. Otherwise undefined. */
   get lastError(): Error | undefined {
     return this.#lastError

@@ -72,7 +72,7 @@ describe('resuming a lossless session', () => {
     await server.seq(Tag.SessionReconnectOk, 1n)
     expect(await server.readMessage()).to.deep.include({ seq: 2n, tid: 2n, front: ascii('two') })
     expect(await server.readMessage()).to.include({ seq: 3n, tid: 3n })
-    expect(session).to.include({ state: 'ready', lastError: undefined, unacknowledgedBytes: 4 })
+    expect(session).to.include({ state: 'ready', isResumable: true, lastError: undefined, unacknowledgedBytes: 4 })
     session.destroy()
   })
 
@@ -323,6 +323,7 @@ describe('the end of a lossless session', () => {
     const session = await opening
     await server.raw(messageBytes({ seq: 500n }))
     expect((await receive(session)).seq).to.equal(500n)
+    expect(session.isResumable).to.equal(false)
     expect(concat(await server.take(9))).to.deep.equal(pack([8, 8], [64, 500]))
     server.destroy()
     expect(await session.closed).to.be.instanceOf(SessionResetError)
