@@ -240,10 +240,13 @@ export class FileIo implements Target {
     await this.#dropPrivileges(call, state)
     // A file that is written in large chunks is likely to grow further.
     file.reserve(data.length < CHUNK_BYTES ? end : end + CHUNKS_IN_FLIGHT * CHUNK_BYTES)
+    const needs = { sync: this.#syncs }
     const writeChunk = async ({ offset, length }: Extent): Promise<void> => {
       const chunk = data.subarray(offset - position, offset - position + length)
       for (;;) {
         const ref = await file.acquireWrite(call, offset + length)
+        // A fault would make this client close the session, and the MDS recovers no size at a close.
+        needs.sync ||= !ref.session!.isResumable
         try {
           await writeObjects(this.#client, call, this.inode, ref, offset, chunk)
           return this.#noteExtension(call, ref, offset + length)
@@ -253,7 +256,7 @@ export class FileIo implements Target {
       }
     }
     await forEachChunk(position, end, writeChunk)
-    if (this.#syncs || (state.isStriped && end >= state.size)) await this.sync(call)
+    if (needs.sync || (state.isStriped && end >= state.size)) await this.sync(call)
     return end
   }
 

@@ -4,8 +4,8 @@
   Each read and write holds a cap reference. While a reference is held, nothing may wait for an MDS, which may need that cap
   back in order to reply. Revokes and snapshots wait for the references.
 
-  A write is durable without a flush: the max size is in the journal, and if the session ends, the MDS finds the size from the
-  objects. The cap is therefore never released, nor Fw given back, before the size has been sent.
+  A write is durable without a flush: the max size is in the journal, and after an eviction or a failover the MDS finds the
+  size from the objects. The cap is therefore never released, nor Fw given back, before the size has been sent.
 
   The MDS gets that size wrong if the file is striped over several objects: too small, or padded with zeros. So for a striped
   file a write that extends it waits for the flush, the cap is reclaimed after a failover, and the last handle ends with a flush.

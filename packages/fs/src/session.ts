@@ -22,7 +22,7 @@ const { CephfsFeature, SessionOp } = wire
 /** The part of a LosslessSession that a session uses. */
 export type MdsConnection = Pick<
   LosslessSession,
-  'send' | 'close' | 'destroy' | 'lastError' | typeof Symbol.asyncIterator
+  'send' | 'close' | 'destroy' | 'isResumable' | 'lastError' | typeof Symbol.asyncIterator
 >
 
 /** Connects to an MDS, and retries until the signal is aborted. */
@@ -159,6 +159,11 @@ export class Session {
   /** Whether the caps of this session may be used now. */
   get isLive(): boolean {
     return this.state === 'open' && this.mode !== 'recover' && this.#host.clock.now() < this.#validUntil
+  }
+
+  /** Whether the session survives a connection fault. Otherwise a `recover` session closes it. */
+  get isResumable(): boolean {
+    return this.#connection?.isResumable === true
   }
 
   /** Lower bound of the push seq that the MDS has for this session. */

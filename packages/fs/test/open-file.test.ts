@@ -406,6 +406,17 @@ describe('caps', () => {
     expect(scene.mds.releases.map(({ issueSeq }) => issueSeq)).to.deep.equal([1, 5])
   })
 
+  it('on a connection that cannot be resumed, a write resolves when its flush is acknowledged', async () => {
+    const { scene, handle } = await open()
+    scene.mds.isResumable = scene.mds.autoReply.flushes = false
+    const write = track(handle.write('longer'))
+    await scene.settle()
+    expect([write.state, scene.mds.flushes.map(({ size }) => size)]).to.deep.equal(['pending', [6n]])
+    scene.mds.ackFlush()
+    await scene.settle()
+    expect(write.state).to.equal('resolved')
+  })
+
   it('only the first write with a new snap context is preceded by an empty flush', async () => {
     const { scene, handle } = await open()
     const { mds } = scene

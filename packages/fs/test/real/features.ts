@@ -1,9 +1,12 @@
 /*
   Keys, subvolumes, several file systems, quotas, snapshots and connection modes.
 */
+import { connect } from 'node:net'
 import { until } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
 import { errorOf } from './support/testbed.js'
+import type { Socket } from 'node:net'
+import type { EntityAddr } from '@cephwire/codec'
 import type { CephFs, CephFsError, CephFsOptions } from '@cephwire/fs'
 import type { Testbed } from './support/testbed.js'
 
@@ -158,6 +161,23 @@ export function describeFeatures(testbed: Testbed): void {
         expect(data.equals(await testbed.libcephfs.call<Buffer>('readFile', `${dir}/file`))).to.equal(true)
       })
     }
+
+    it('on msgr1, a write survives a fault after which the client closes its session and cannot open another', async () => {
+      const sockets: { readonly port: number; readonly socket: Socket }[] = []
+      let isRefused = (_port: number): boolean => false
+      const dial = ({ host, port }: EntityAddr): Socket => {
+        const socket = connect({ host, port: isRefused(port) ? 1 : port })
+        sockets.push({ port, socket })
+        return socket
+      }
+      const { fs, dir } = await testbed.begin({ msMode: 'legacy', dial })
+      const mds = sockets.at(-1)!
+      await (await fs.open(`${dir}/file`, 'w')).write('acknowledged')
+      isRefused = port => port === mds.port && sockets.filter(each => each.port === port).length >= 2
+      mds.socket.resetAndDestroy()
+      await until('the session is closed', async () => (await testbed.sessionOf(fs.mon.globalId!)) === undefined)
+      expect(await read(`${dir}/file`)).to.equal('acknowledged')
+    })
   })
 
   describe('striped files', () => {

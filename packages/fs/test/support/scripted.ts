@@ -102,6 +102,7 @@ function defaultReply({ op, path }: Request): ReplyInit {
 /** One connection to an MDS. */
 export class ScriptedMds implements MdsConnection {
   lastError: Error | undefined
+  isResumable = true
   isDestroyed = false
   /** Kinds of messages that get their default reply. */
   readonly autoReply = { sessions: true, requests: true, flushes: true }
