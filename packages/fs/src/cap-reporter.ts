@@ -51,6 +51,18 @@ export class CapReporter {
     this.#cancelFlushTimer?.()
   }
 
+  /**
+   * Makes the next report acknowledge a revoke. If Fw is revoked, that report repeats the flushes in flight: the MDS defers
+   * a flush while it freezes the directory, and the freeze may now be waiting for Fw.
+   */
+  takeRevoke(cap: HeldCap): void {
+    const { dirty } = this.#file
+    cap.needsAck = true
+    if ((cap.held & ~cap.issued & Cap.FileWr) === 0 || !dirty.isFlushing) return
+    dirty.requeue()
+    dirty.requestFlush()
+  }
+
   /** Sends a flush or an update, if the MDS needs one. */
   report(cap: HeldCap): void {
     const file = this.#file

@@ -269,7 +269,7 @@ export class OpenFile {
     else if (op === CapOp.Grant || op === CapOp.Revoke || op === CapOp.Import) {
       this.state.takeSize(message)
       this.#takeGrant(cap, message)
-      cap.needsAck ||= op === CapOp.Revoke
+      if (op === CapOp.Revoke) this.#reporter.takeRevoke(cap)
     }
     this.#check()
     return true

@@ -417,6 +417,21 @@ describe('caps', () => {
     expect(write.state).to.equal('resolved')
   })
 
+  it('a revoke of Fw repeats a flush that is not acknowledged, and Fw is given back when the repetition is', async () => {
+    const { scene, handle } = await open()
+    const { mds } = scene
+    mds.autoReply.flushes = false
+    await handle.write('longer')
+    const sync = track(handle.sync())
+    await scene.settle()
+    mds.caps(CapOp.Revoke, { caps: READ_ONLY })
+    await scene.settle()
+    expect(mds.flushes.map(({ size, caps }) => [size, caps])).to.deep.equal(Array(2).fill([6n, READ_WRITE]))
+    mds.ackFlush()
+    await scene.settle()
+    expect([sync.state, mds.updates.at(-1)!.caps]).to.deep.equal(['resolved', READ_ONLY])
+  })
+
   it('only the first write with a new snap context is preceded by an empty flush', async () => {
     const { scene, handle } = await open()
     const { mds } = scene

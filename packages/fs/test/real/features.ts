@@ -164,7 +164,7 @@ export function describeFeatures(testbed: Testbed): void {
 
     it('on msgr1, a write survives a fault after which the client closes its session and cannot open another', async () => {
       const sockets: { readonly port: number; readonly socket: Socket }[] = []
-      let isRefused = (_port: number): boolean => false
+      let isRefused: (port: number) => boolean = () => false
       const dial = ({ host, port }: EntityAddr): Socket => {
         const socket = connect({ host, port: isRefused(port) ? 1 : port })
         sockets.push({ port, socket })
@@ -175,7 +175,7 @@ export function describeFeatures(testbed: Testbed): void {
       await (await fs.open(`${dir}/file`, 'w')).write('acknowledged')
       isRefused = port => port === mds.port && sockets.filter(each => each.port === port).length >= 2
       mds.socket.resetAndDestroy()
-      await until('the session is closed', async () => (await testbed.sessionOf(fs.mon.globalId!)) === undefined)
+      await until('the session is closed', async () => (await testbed.sessionOf(fs.mon.globalId)) === undefined)
       expect(await read(`${dir}/file`)).to.equal('acknowledged')
     })
   })
