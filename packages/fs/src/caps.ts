@@ -76,8 +76,8 @@ export class Caps {
     if (file !== undefined && op !== CapOp.Export && op !== CapOp.FlushAck) checkFile(message)
     const isKept = file?.takeCaps(session, message, tid) ?? false
     // The MDS defers a release while it freezes a directory, and the freeze may then wait for this revoke.
-    const isReleased = op === CapOp.Revoke && file === undefined
-    if (isReleased || (op === CapOp.Import && !isKept)) session.release({ ino, capId, migrateSeq, issueSeq: seq })
+    if (!isKept && (op === CapOp.Import || op === CapOp.Revoke))
+      session.release({ ino, capId, migrateSeq, issueSeq: seq })
   }
 
   /** Makes every open file ask for its snap context before its next write. The client keeps no tree of realms. */

@@ -251,7 +251,7 @@ export class OpenFile {
     return keeps
   }
 
-  /** Handles a cap message. Returns false for an import that the caller has to release. */
+  /** Handles a cap message. Returns false if the file does not need its cap, which the caller may then release. */
   takeCaps(session: Session, message: MClientCaps, tid: bigint): boolean {
     const { op, capId, seq, migrateSeq, realm } = message
     if (op === CapOp.Import) {
@@ -262,7 +262,8 @@ export class OpenFile {
       Object.assign(this.#adopt(session, capId, true), { realm, issueSeq: seq, migrateSeq })
     }
     const cap = this.#cap
-    if (cap?.session !== session || cap.capId !== capId) return true
+    // The release of a lost cap would drop the size of unflushed writes.
+    if (cap?.session !== session || cap.capId !== capId) return !this.state.isSettled
     if (op === CapOp.Export) this.#forgetCap()
     else if (op === CapOp.FlushAck) this.state.dirty.acknowledge(tid)
     else if (op === CapOp.Trunc) this.state.takeSize(message)

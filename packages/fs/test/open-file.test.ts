@@ -417,6 +417,18 @@ describe('caps', () => {
     expect(write.state).to.equal('resolved')
   })
 
+  it("a revoke of another rank's cap for an open file gets a release, but not while a write is unflushed", async () => {
+    const { scene, handle } = await open(mapOf(1, 2))
+    const other = scene.connections[1]!
+    await handle.write('longer')
+    other.caps(CapOp.Revoke, { capId: 8n, seq: 4, caps: READ_ONLY })
+    await scene.settle()
+    await handle.sync()
+    other.caps(CapOp.Revoke, { capId: 8n, seq: 5, caps: READ_ONLY })
+    await scene.settle()
+    expect(other.releases.map(({ capId, issueSeq }) => [capId, issueSeq])).to.deep.equal([[8n, 5]])
+  })
+
   it('a revoke of Fw repeats a flush that is not acknowledged, and Fw is given back when the repetition is', async () => {
     const { scene, handle } = await open()
     const { mds } = scene
