@@ -70,10 +70,11 @@ for (const release of releasesUnderTest()) {
       const read = (pool: Pool, oid: string): Promise<Uint8Array> => pool.read(oid)
       const crushLocation = 'datacenter=west host=mine'
       // A replica serves reads only once heartbeats have established the clock delta to the primary, seconds after
-      // peering.
+      // peering. Each of the two OSDs gets there in its own time.
       for (let tries = 0; tries < 20; tries++) {
-        const [far] = await readersOf({ readPolicy: 'nearest', crushLocation }, read)
-        if (far === 0) break
+        const [fromEast] = await readersOf({ readPolicy: 'nearest', crushLocation }, read)
+        const [, fromWest] = await readersOf({ readPolicy: 'nearest', crushLocation: 'datacenter=east' }, read)
+        if (fromEast === 0 && fromWest === 0) break
         await new Promise(resolve => setTimeout(resolve, 1000))
       }
       expect(await readersOf({ readPolicy: 'nearest', crushLocation }, read)).to.deep.equal([0, OBJECTS])
