@@ -1,4 +1,3 @@
-import { measured } from '@cephwire/tools/measured'
 import { expect } from 'chai'
 import { expectCodeOnce, runMutant } from './run-mutant.js'
 import type { Mutant } from './run-mutant.js'
@@ -87,6 +86,4 @@ describe('Mutation tests of the monitor client', function () {
     const outcome = runMutant(unchanged, { CEPHWIRE_SIM_SEED: [...seeds].join(), CEPHWIRE_SIM_SEEDS: '1' })
     expect(outcome).to.deep.equal([1, 0, undefined])
   })
-
-  after(() => measured(`${bugs.length} mutations`))
 })

@@ -1,4 +1,3 @@
-import { measured } from '@cephwire/tools/measured'
 import { expect } from 'chai'
 import { expectCodeOnce, runMutant } from './run-mutant.js'
 import type { Mutant } from './run-mutant.js'
@@ -49,6 +48,4 @@ describe('Mutation tests of files', function () {
       expect(failure!.split('\n')[1]).to.match(each.finding)
     })
   }
-
-  after(() => measured(`${mutants.length} mutants`))
 })

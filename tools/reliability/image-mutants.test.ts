@@ -1,4 +1,3 @@
-import { measured } from '@cephwire/tools/measured'
 import { expect } from 'chai'
 import { expectCodeOnce, runMutant } from './run-mutant.js'
 import type { Mutant } from './run-mutant.js'
@@ -84,6 +83,4 @@ describe('Mutation tests of block images', function () {
       expect(FAILED_LIFE.exec(failure!)![2]).to.match(each.finding)
     })
   }
-
-  after(() => measured(`${mutants.length} mutants`))
 })

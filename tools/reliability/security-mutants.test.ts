@@ -1,4 +1,3 @@
-import { measured } from '@cephwire/tools/measured'
 import { expect } from 'chai'
 import { expectCodeOnce, runMutant } from './run-mutant.js'
 import type { Mutant } from './run-mutant.js'
@@ -153,6 +152,4 @@ describe('Mutation tests of security checks', function () {
       expect(runMutant(check)[1]).to.be.greaterThan(0)
     })
   }
-
-  after(() => measured(`${checks.length} checks`))
 })

@@ -1,3 +1,4 @@
+import { SEED, sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { CephError, Reader } from '@cephwire/codec'
 import { createRandom } from '@cephwire/codec/testing'
@@ -7,9 +8,8 @@ import { SECURE, authenticated, beginAuth, client, createMon, keyTypes } from '.
 import { readVector, recordedRandom, stoppedClock } from './support/vectors.js'
 import type { Decode } from '@cephwire/codec'
 
-const SEED = 20260601
 /** Number of random inputs per decoder. */
-const ROUNDS = Number(process.env['CEPHWIRE_MUTATIONS'] ?? 500)
+const ROUNDS = sized(500, 10_000)
 const isCodec = (value: unknown): value is { decode: Decode<unknown> } =>
   typeof value === 'object' && value !== null && 'decode' in value
 

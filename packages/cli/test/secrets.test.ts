@@ -2,7 +2,6 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync, rmSync } from 'node:fs'
 import { createTestCluster } from '@cephwire/test-monitor'
-import { measured } from '@cephwire/tools/measured'
 import { expect } from 'chai'
 import { temporaryDirectory } from './support/files.js'
 import type { Faults, TestCluster } from '@cephwire/test-monitor'
@@ -84,7 +83,6 @@ describe('secrets used by a cephwire process', function () {
     const { secrets } = await run(['fsid'], cluster.adminKey, heap)
     const snapshot = readFileSync(heap)
     rmSync(heap)
-    measured(`${secrets.length} secrets of a session, heap of ${Math.round(snapshot.length / 1e6)} MB`)
     expect(snapshot.includes('client.admin')).to.equal(true)
     expect(snapshot.includes(cluster.adminKey)).to.equal(false)
   })

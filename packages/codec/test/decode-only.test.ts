@@ -1,3 +1,4 @@
+import { SEED } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import fc from 'fast-check'
 import { TrailingBytesError, TruncatedError } from '@cephwire/codec'
@@ -5,8 +6,6 @@ import { packed } from '@cephwire/codec/packed'
 import { createParser, createView } from '@cephwire/codec/decode-only'
 import { fromHex } from '@cephwire/codec/testing'
 import type { PackedFields, PackedKind } from '@cephwire/codec/decode-only'
-
-const seed = 20240531
 
 describe('createParser()', () => {
   const parser = createParser({ tag: 'u8', port: 'u16be', id: 's64', raw: 'bytes:2' })
@@ -68,7 +67,7 @@ describe('createView()', () => {
     expect(createView(fields)(fromHex('01 02')).map(field => field.name)).to.deep.equal(['__proto__', 'constructor'])
   })
 
-  it(`createView() and packed() decode random structs identically (seed ${seed})`, () => {
+  it(`createView() and packed() decode random structs identically (seed ${SEED})`, () => {
     const kinds: readonly PackedKind[] = [
       'u8',
       'u16',
@@ -97,6 +96,6 @@ describe('createView()', () => {
       for (const { name, offset } of seen) expect(codec.offsetOf(name)).to.equal(offset)
       expect(codec.toBytes(codec.decodeAt(slice))).to.deep.equal(slice)
     })
-    fc.assert(property, { seed, numRuns: 150 })
+    fc.assert(property, { seed: SEED, numRuns: 150 })
   })
 })

@@ -1,3 +1,4 @@
+import { SEED, sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import fc from 'fast-check'
 import {
@@ -15,9 +16,8 @@ import { packed } from '@cephwire/codec/packed'
 import { createRandom } from '@cephwire/codec/testing'
 import type { Codec } from '@cephwire/codec'
 
-const seed = 7
 /** Number of random inputs per decoder. */
-const ROUNDS = Number(process.env['CEPHWIRE_MUTATIONS'] ?? 750)
+const ROUNDS = sized(750, 10_000)
 
 /** Erases a codec's value type, so that different codecs fit in one table. */
 const erase = <T>(codec: Codec<T>): Codec<unknown> => codec as unknown as Codec<unknown>
@@ -64,13 +64,13 @@ function attempt<T>(act: () => T): T | CodecError {
 
 describe('decoders', () => {
   for (const [name, codec] of Object.entries(codecs)) {
-    it(`${name} throws only CodecError for random input (seed ${seed})`, () => {
+    it(`${name} throws only CodecError for random input (seed ${SEED})`, () => {
       const property = fc.property(fc.uint8Array({ maxLength: 160 }), bytes => void attempt(() => decode(codec, bytes)))
-      fc.assert(property, { seed, numRuns: ROUNDS })
+      fc.assert(property, { seed: SEED, numRuns: ROUNDS })
     })
 
-    it(`${name} round-trips every value that it decodes from random input (seed ${seed})`, () => {
-      const random = createRandom(seed)
+    it(`${name} round-trips every value that it decodes from random input (seed ${SEED})`, () => {
+      const random = createRandom(SEED)
       let accepted = 0
       for (let i = 0; i < ROUNDS; i++) {
         const bytes = plausible(random.bytes(180), i)

@@ -1,16 +1,17 @@
 import { CodecError } from '@cephwire/codec'
 import { createRandom, fromHex } from '@cephwire/codec/testing'
 import { decodeFront } from '@cephwire/messages'
+import { SEED, sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { samples } from './samples/index.js'
 
 /** Number of fuzzed inputs per message type. */
-const ROUNDS = Number(process.env['CEPHWIRE_MUTATIONS'] ?? 300)
+const ROUNDS = sized(300, 10_000)
 
 describe('Message decoders on malformed input', () => {
   for (const [i, { codec, front: hex }] of samples.entries()) {
     it(`decoding a fuzzed ${codec.name} throws only CodecError`, () => {
-      const random = createRandom(0xcef0 + i)
+      const random = createRandom(SEED + i)
       const front = fromHex(hex)
       for (let round = 0; round < ROUNDS; round++) {
         const bytes = round % 2 === 0 ? random.bytes(random.below(120)) : front.slice()

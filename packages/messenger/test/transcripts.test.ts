@@ -1,3 +1,4 @@
+import { seeds, sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { createRandom, toHex } from '@cephwire/codec/testing'
 import { ConnectionFaultError } from '@cephwire/messenger'
@@ -7,7 +8,7 @@ import { STEP } from './support/bytes.js'
 import { eventTrace, readTranscript, replay, serverBytes, transcriptNames } from './support/replay.js'
 
 /** Number of random chunkings to test per transcript. */
-const SPLITS = Number(process.env['CEPHWIRE_SPLITS'] ?? '100')
+const SPLITS = sized(100, 2000)
 
 describe('recorded sessions', function () {
   this.timeout(300_000)
@@ -56,7 +57,7 @@ describe('recorded sessions', function () {
         const { trace: whole } = await eventTrace(transcript, [bytes])
         const single = Array.from({ length: bytes.length }, (_, at) => bytes.subarray(at, at + 1))
         expect((await eventTrace(transcript, single)).trace).to.deep.equal(whole)
-        for (let seed = 1; seed <= SPLITS; seed++) {
+        for (const seed of seeds(SPLITS)) {
           const { trace } = await eventTrace(transcript, randomPieces(bytes, seed))
           expect(trace, `seed ${seed}`).to.deep.equal(whole)
         }

@@ -1,11 +1,10 @@
-import { measured } from '@cephwire/tools/measured'
+import { IS_FULL_SIZE } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { SmallWorld, NOTHING } from './support/small-world.js'
 import type { TransportDial, Transport } from '@cephwire/messenger'
 
-/** Whether to cut the connection at every byte offset instead of at a sample (CEPHWIRE_EVERY_BYTE=1). */
-const EVERY_BYTE = process.env['CEPHWIRE_EVERY_BYTE'] === '1'
-const STEP = EVERY_BYTE ? 1 : 61
+/** Distance in bytes between the offsets at which the connection is cut. */
+const STEP = IS_FULL_SIZE ? 1 : 61
 /** Maximum time to recover: one hunting interval, plus one second for latency. */
 const RECOVERY_LIMIT_MS = 3000 + 1000
 
@@ -94,23 +93,19 @@ describe('A client whose connection is cut', function () {
 
     it(`a command succeeds within four seconds when the connection is cut at any byte in ${msMode} mode`, async () => {
       const { bytes } = await runCommand()
-      let [breaks, slowest] = [0, 0]
       for (const to of ['server', 'client'] as const) {
         for (let after = 0; after < bytes[to]; after += STEP) {
           // Test both kinds of cut at every byte, or alternate between them in a sample.
-          for (const reset of EVERY_BYTE ? [true, false] : [after % 2 === 0]) {
+          for (const reset of IS_FULL_SIZE ? [true, false] : [after % 2 === 0]) {
             const { millis, dials } = await runCommand({ to, after, reset })
             const where = `${reset ? 'reset' : 'end'} after ${after} bytes to the ${to}`
             expect(dials, where).to.equal(2)
             expect(millis, where).to.be.lessThan(RECOVERY_LIMIT_MS)
             expect(await world.left(), where).to.deep.equal(NOTHING)
             expect(world.cluster.monitor('a').connections, where).to.deep.equal([])
-            slowest = Math.max(slowest, millis)
-            breaks++
           }
         }
       }
-      measured(`${msMode}: ${breaks} breaks, slowest ${Math.round(slowest)} ms`)
     })
   }
 })

@@ -1,10 +1,8 @@
-import { measured } from '@cephwire/tools/measured'
+import { IS_FULL_SIZE } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { NOTHING, SmallWorld } from './support/small-world.js'
 import type { MonClient } from '@cephwire/mon-client'
 
-/** Whether to abort the client at every microtask turn instead of at a sample (CEPHWIRE_EVERY_TURN=1). */
-const EVERY_TURN = process.env['CEPHWIRE_EVERY_TURN'] === '1'
 /** Upper bound on the chain of microtasks that one network event triggers. */
 const TURNS = 40
 /** Maximum time that closing a client may take. */
@@ -97,7 +95,7 @@ describe('A client that is aborted', function () {
     it(`a client that is aborted at any point closes within 500 ms and leaks no timer or connection (scenario: ${name})`, async () => {
       let ends = 0
       // Opening and closing a session covers most of the abort points.
-      const step = EVERY_TURN ? 1 : name === 'idle' ? 4 : TURNS
+      const step = IS_FULL_SIZE ? 1 : name === 'idle' ? 4 : TURNS
       for (let event = 1, more = true; more; event++) {
         for (let turns = (7 * event) % step; more && turns < TURNS; turns += step) {
           more = await endAt(scenario, event, turns)
@@ -105,7 +103,6 @@ describe('A client that is aborted', function () {
         }
       }
       expect(ends).to.be.greaterThan(10)
-      measured(`${name}: aborted at ${ends} points`)
     })
   }
 })

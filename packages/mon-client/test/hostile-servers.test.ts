@@ -2,7 +2,6 @@ import { MessengerError } from '@cephwire/messenger'
 import { encodeBanner, encodePreamble } from '@cephwire/messenger/frames'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { connect, MonHuntError } from '@cephwire/mon-client'
-import { measured } from '@cephwire/tools/measured'
 import { expect } from 'chai'
 import { rejection } from './support/canary.js'
 import { startTcpServer } from './support/servers.js'
@@ -62,7 +61,6 @@ describe('Two hundred hostile servers at the same time', function () {
           String(error)
         ).to.equal(true)
       }
-      measured(`${name} frames: ${Math.ceil(peak / MIB)} MiB`)
       expect(peak).to.be.lessThan(64 * MIB)
     })
   }

@@ -7,7 +7,7 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { createTestCluster } from '@cephwire/test-monitor'
-import { measured } from '@cephwire/tools/measured'
+import { IS_FULL_SIZE, sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { connect } from '../src/connect.js'
 import { MonClientFullError } from '../src/errors.js'
@@ -16,10 +16,8 @@ import type { TestCluster } from '@cephwire/test-monitor'
 import type { MonClient } from '../src/client.js'
 import type { RequestEndDiagnostics } from '../src/diagnostics.js'
 
-/** Whether to run the full-length leak tests (CEPHWIRE_LEAKS=1). */
-const IS_FULL_RUN = process.env['CEPHWIRE_LEAKS'] === '1'
-const COMMANDS = IS_FULL_RUN ? 100_000 : 4000
-const RECONNECTS = IS_FULL_RUN ? 1000 : 40
+const COMMANDS = sized(4000, 100_000)
+const RECONNECTS = sized(40, 1000)
 /** The default hunting interval. */
 const HUNTING_INTERVAL_MS = 3000
 /**
@@ -30,7 +28,7 @@ const MAX_WAITING_COMMANDS = 16_384 - 1
 /** Number of concurrent commands. */
 const CONCURRENCY = 50
 /** Maximum growth of the heap. External memory may grow by half as much. */
-const MAX_GROWTH_BYTES = (IS_FULL_RUN ? 2 : 0.8) * 1024 * 1024
+const MAX_GROWTH_BYTES = (IS_FULL_SIZE ? 2 : 0.8) * 1024 * 1024
 
 setFlagsFromString('--expose-gc')
 const gc = runInNewContext('gc') as () => void
@@ -57,15 +55,13 @@ async function expectFlat(warmUp: number, times: number, run: (times: number) =>
   await run(times)
   const after = await memory()
   const [heap, external] = [after.heapUsed - before.heapUsed, after.external - before.external]
-  const [heapKib, externalKib] = [heap, external].map(bytes => Math.round(bytes / 1024))
-  measured(`${times} times: heap ${heapKib} KiB, external ${externalKib} KiB`)
   expect(heap, 'heapUsed').to.be.lessThan(MAX_GROWTH_BYTES)
   expect(external, 'external').to.be.lessThan(MAX_GROWTH_BYTES / 2)
 }
 
 describe('Memory leaks of a client', function () {
   // Only a guard against hangs: a busy machine is slow.
-  this.timeout(600_000).slow(IS_FULL_RUN ? 600_000 : 15_000)
+  this.timeout(600_000).slow(IS_FULL_SIZE ? 600_000 : 15_000)
   let cluster: TestCluster
 
   before(async () => {
@@ -95,7 +91,7 @@ describe('Memory leaks of a client', function () {
     const run = async (times: number): Promise<void> => {
       await Promise.all(Array.from({ length: CONCURRENCY }, () => lane(times / CONCURRENCY)))
     }
-    const warmUp = IS_FULL_RUN ? 10_000 : 1000
+    const warmUp = IS_FULL_SIZE ? 10_000 : 1000
     await expectFlat(warmUp, COMMANDS, run)
     expect(ended).to.deep.equal({ resolved: (warmUp + COMMANDS) * 0.8, rejected: (warmUp + COMMANDS) * 0.2 })
     await client.close()
@@ -130,7 +126,7 @@ describe('Memory leaks of a client', function () {
       await Promise.all(issued.splice(0))
     }
     try {
-      const warmUp = IS_FULL_RUN ? 500 : 20
+      const warmUp = IS_FULL_SIZE ? 500 : 20
       await expectFlat(warmUp, RECONNECTS, run)
       await maps.return!()
       await client.close()
@@ -205,7 +201,7 @@ const program = (options: readonly object[]): string => `
     await Promise.all(settled)
     const ending = ownTime()
     process.once('exit', () => {
-      console.log(JSON.stringify({ states, closed, ended: ending(), settled: settled.length }))
+      console.log(JSON.stringify({ states, ended: ending(), settled: settled.length }))
     })
   })
 `
@@ -235,9 +231,8 @@ describe('A process whose clients were closed', function () {
     for (const connection of clusters[1]!.monitor('a').connections) connection.faults.set({ stallAfterFrame: 1 })
     await clusters[2]!.destroy()
     child.stdin.write('close\n')
-    const { states, closed, ended, settled } = JSON.parse(String((await lines.next()).value)) as Record<string, unknown>
+    const { states, ended, settled } = JSON.parse(String((await lines.next()).value)) as Record<string, unknown>
     const [code] = (await exited) as [number | null]
-    measured(`closed in ${Math.round(Number(closed))} ms, the process ended in ${Math.round(Number(ended))} ms`)
     expect(code).to.equal(0)
     expect(ended).to.be.lessThan(1000)
     expect({ states, settled }).to.deep.equal({ states: ['have_session', 'have_session', 'hunting'], settled: 3 * 107 })

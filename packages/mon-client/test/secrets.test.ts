@@ -5,7 +5,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { createTestMonitor } from '@cephwire/test-monitor'
-import { measured } from '@cephwire/tools/measured'
 import { expect } from 'chai'
 import type { TestCluster } from '@cephwire/test-monitor'
 
@@ -79,7 +78,6 @@ describe('The memory of a process whose client is closed', function () {
     const [name, text, hex, bytes] = countInMemory(child.pid!, [...spellings, secret])
     child.stdin.write('\n')
     expect(await exited).to.deep.equal([0, null])
-    measured(`key in memory after close(): ${text} times as text, ${bytes} times as bytes`)
     expect(name).to.be.greaterThan(0)
     expect({ text, hex }).to.deep.equal({ text: 0, hex: 0 })
     expect(bytes).to.be.at.most(1)

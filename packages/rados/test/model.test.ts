@@ -1,16 +1,15 @@
 import { connect } from '@cephwire/rados'
 import { createRandom } from '@cephwire/codec/testing'
 import { createTestMonitor } from '@cephwire/test-monitor'
+import { SEED } from '@cephwire/tools/sweep'
 import { runModel } from './support/model.js'
 
 describe('Model test with test OSDs', () => {
-  const seed = Number(process.env['CEPHWIRE_SEED'] ?? 1291)
-
-  it(`3000 random ops match an in-memory model while test OSDs restart and drop replies (seed ${seed})`, async () => {
+  it(`3000 random ops match an in-memory model while test OSDs restart and drop replies (seed ${SEED})`, async () => {
     const cluster = await createTestMonitor({ osds: 3 })
     cluster.state.osdmap.addPool('data', { pgNum: 8 })
     const rados = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
-    const random = createRandom(seed)
+    const random = createRandom(SEED)
     const pool = await rados.openPool('data')
     const shouldContinue = (done: number): boolean => {
       if (done % 300 === 100) void cluster.osd(random.below(3)).stop()

@@ -2,8 +2,8 @@ import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createTestMonitor } from '@cephwire/test-monitor'
-import { measured } from '@cephwire/tools/measured'
 import { ownTime, slowness } from '@cephwire/tools/own-time'
+import { sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { attacks } from './support/attackers.js'
 import { TestClient } from './test-client.js'
@@ -12,7 +12,7 @@ import type { TestCluster } from '@cephwire/test-monitor'
 import type { Victim } from './support/attackers.js'
 
 /** Number of commands that a well-behaved client sends during each attack. */
-const COMMANDS_PER_ATTACK = Number(process.env['CEPHWIRE_SIEGE'] ?? '25')
+const COMMANDS_PER_ATTACK = sized(25, 1000)
 /** Interval between commands. */
 const COMMAND_INTERVAL_MS = 5
 /** Upper bound for the 99th percentile of command latency. */
@@ -61,9 +61,8 @@ describe('A monitor under a denial-of-service attack', function () {
         await sleep(COMMAND_INTERVAL_MS)
       }
       millis.sort((a, b) => a - b)
-      const [p99, slowest] = [millis[Math.floor((COMMANDS_PER_ATTACK - 1) * 0.99)]!, millis.at(-1)!]
+      const p99 = millis[Math.floor((COMMANDS_PER_ATTACK - 1) * 0.99)]!
       const mib = Math.round(memory / MIB)
-      measured(`while ${name}: p99 ${p99.toFixed(1)} ms, slowest ${slowest.toFixed(1)} ms, ${mib} MiB`)
       // Calibrating for a slow machine takes longer than all commands together, so do it only when needed.
       if (p99 >= MAX_P99_MS) expect(p99).to.be.lessThan(MAX_P99_MS * slowness())
       expect(mib).to.be.lessThan(256)

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { run } from '@cephwire/cli'
 import { connect } from '@cephwire/mon-client'
+import { sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { fakeIo } from '../support/io.js'
@@ -11,7 +12,7 @@ import type { Cluster } from '@cephwire/tools/ceph'
 import type { FakeIo } from '../support/io.js'
 
 /** Duration for which both programs follow the log, in seconds. */
-const SECONDS = Number(process.env['CEPHWIRE_WATCH_SECONDS'] ?? 4)
+const SECONDS = sized(4, 20)
 
 const watches: readonly (readonly string[])[] = [
   ['-w'],

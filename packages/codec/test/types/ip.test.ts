@@ -1,4 +1,5 @@
 import net from 'node:net'
+import { SEED } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import fc from 'fast-check'
 import { isIPv4, isIPv6 } from '@cephwire/codec'
@@ -23,7 +24,7 @@ describe('isIPv4() and isIPv6()', () => {
         seen.add(`${isIPv4(text)} ${isIPv6(text)}`)
         expect([isIPv4(text), isIPv6(text)], text).to.deep.equal([net.isIPv4(text), net.isIPv6(text)])
       }),
-      { seed: 7, numRuns: 5000 }
+      { seed: SEED, numRuns: 5000 }
     )
     expect(seen.size, 'addresses of both kinds, and other texts').to.equal(3)
   })

@@ -7,6 +7,7 @@ import { gunzipSync } from 'node:zlib'
 import { InvalidCommandError } from '@cephwire/commands'
 import { CommandFlag, resolveCommand, parseDescriptions } from '@cephwire/commands/words'
 import { describeWithCeph, releasesUnderTest } from '@cephwire/tools/ceph'
+import { SEED } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { callByName, callByPosition, seeded } from '../support/calls.js'
 import { startCephArgparse } from '../support/ceph-argparse.js'
@@ -15,7 +16,6 @@ import type { CephArgparse } from '../support/ceph-argparse.js'
 import type { Pick } from '../support/calls.js'
 
 const LINES = 300
-const seed = Number(process.env['CEPHWIRE_LINES_SEED'] ?? Date.now() % 1_000_000)
 
 interface Sent {
   readonly json?: string | null
@@ -41,8 +41,8 @@ for (const release of releasesUnderTest()) {
     })
     after(() => ceph.stop())
 
-    it(`resolveCommand() produces the same JSON and target as ceph for ${LINES} random command lines (CEPHWIRE_LINES_SEED=${seed})`, async () => {
-      const pick = seeded(seed)
+    it(`resolveCommand() produces the same JSON and target as ceph for ${LINES} random command lines (seed ${SEED})`, async () => {
+      const pick = seeded(SEED)
       for (let compared = 0; compared < LINES;) {
         const line = lineOf(used[pick(used.length)]!, pick)
         const { json = null, flags = false } = await ceph.request<Sent>({ send: line })

@@ -7,6 +7,7 @@
   - Python accepts Unicode digits and infinite floats; this package accepts only 0 to 9.
   - Input that crashes the script with a traceback yields a command or a one-line error here.
 */
+import { sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { describeWithCeph, releasesUnderTest } from '@cephwire/tools/ceph'
 import { commandList, complete, parseDescriptions, validateCommand } from '@cephwire/commands/words'
@@ -17,7 +18,7 @@ import { mutate } from '../support/mutate.js'
 import type { CephArgparse } from '../support/ceph-argparse.js'
 
 /** Number of randomly mutated command lines to test per command. */
-const MUTATIONS = Number(process.env['CEPHWIRE_ARGPARSE_MUTATIONS'] ?? 1)
+const MUTATIONS = sized(1, 3)
 
 type Tagged = string | boolean | { readonly int: string } | { readonly float: string } | readonly Tagged[]
 

@@ -9,9 +9,8 @@ import { finished } from 'node:stream/promises'
 import { setTimeout } from 'node:timers/promises'
 import { createRandom } from '@cephwire/codec/testing'
 import { forEachConcurrent } from '@cephwire/internal'
-import { measured } from '@cephwire/tools/measured'
+import { SEED, sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
-import { SEED } from './support/testbed.js'
 import type { EventEmitter } from 'node:events'
 import type { WriteStream } from 'node:fs'
 import type { Readable, Writable } from 'node:stream'
@@ -19,7 +18,7 @@ import type { Random } from '@cephwire/codec/testing'
 import type { CallOptions, CephFs, FileHandle } from '@cephwire/fs'
 import type { Testbed } from './support/testbed.js'
 
-const SEQUENCES = Number(process.env['CEPHWIRE_FS_SEQUENCES'] ?? 40)
+const SEQUENCES = sized(40, 1000)
 const SEEDS = Array.from({ length: SEQUENCES }, (_, i) => SEED * 1_000_000 + i)
 const STEPS = 20
 /** Number of sequences that run at the same time. */
@@ -256,7 +255,6 @@ export function describeHandles(testbed: Testbed): void {
         expect(actual, `seed ${seed}:\n${expected.join('\n')}\n`).to.deep.equal(expected)
       }
       await forEachConcurrent(SEEDS, compare, CONCURRENCY)
-      measured(`${SEQUENCES} sequences on a handle`)
     })
 
     it('calls and streams that overlap, fail and are aborted all end, and lose no acknowledged write', async () => {
@@ -267,7 +265,6 @@ export function describeHandles(testbed: Testbed): void {
       const count = races.flatMap(({ acknowledged }) => acknowledged).length
       expect(count).to.be.above(SEQUENCES)
       expect(races.flatMap(({ codes }) => [...codes])).to.include('EBADF')
-      measured(`${count} acknowledged writes in ${SEQUENCES} races`)
     })
   })
 }

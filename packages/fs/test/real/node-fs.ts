@@ -7,9 +7,8 @@ import { basename, dirname, join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { Errno } from '@cephwire/codec'
 import { createRandom } from '@cephwire/codec/testing'
-import { measured } from '@cephwire/tools/measured'
+import { SEED, sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
-import { SEED } from './support/testbed.js'
 import type { Stats } from 'node:fs'
 import type { Random } from '@cephwire/codec/testing'
 import type { Testbed } from './support/testbed.js'
@@ -18,7 +17,7 @@ import type { Testbed } from './support/testbed.js'
 type Fs = typeof local
 type Call = readonly [method: string, ...args: unknown[]]
 
-const CALLS = Number(process.env['CEPHWIRE_FS_CALLS'] ?? 1200)
+const CALLS = sized(1200, 20_000)
 /** Number of trees that change at the same time. */
 const TREES = 4
 const FLAGS = ['r', 'r+', 'w', 'w+', 'wx', 'a', 'a+', 'ax']
@@ -235,7 +234,6 @@ export function describeNodeFs(testbed: Testbed): void {
       const differences = (await Promise.all(trees)).flat()
       expect(differences.length, differences.slice(0, 40).join('\n\n')).to.equal(0)
       expect([...codes]).to.include.members(['ENOENT', 'EEXIST', 'ENOTDIR', 'EISDIR', 'EBADF'])
-      measured(`${CALLS} calls beside node:fs, ${codes.size} error codes`)
     })
   })
 }

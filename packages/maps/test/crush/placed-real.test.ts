@@ -5,6 +5,7 @@ import { promisify } from 'node:util'
 import { decode, encode } from '@cephwire/codec'
 import { crushDoRule, crushMapCodec } from '@cephwire/maps'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { commandOf, innerDir } from '../support/real.js'
 import { readVector } from '../support/vectors.js'
@@ -13,8 +14,8 @@ import type { CrushMap } from '@cephwire/maps'
 import type { Cluster } from '@cephwire/tools/ceph'
 
 const INPUTS = 1024
-/** Number of random CRUSH maps to test. Override it with CEPHWIRE_CRUSH_MAPS. */
-const maps = Number(process.env['CEPHWIRE_CRUSH_MAPS'] ?? 6)
+/** Number of random CRUSH maps to test. */
+const maps = sized(6, 30)
 
 /**
  * Returns a random CRUSH map with MSR rules and no empty buckets, which would crash Ceph. The root is the last bucket.

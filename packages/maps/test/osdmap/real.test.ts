@@ -13,14 +13,15 @@ import {
   osdMapToJson
 } from '@cephwire/maps'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { commandOf, innerDir } from '../support/real.js'
 import { nextMap } from './support.js'
 import type { OSDMapJson } from '@cephwire/maps'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-/** Number of consecutive osdmap changes to test. Override it with CEPHWIRE_INCREMENTS. */
-const changes = Number(process.env['CEPHWIRE_INCREMENTS'] ?? 60)
+/** Number of consecutive osdmap changes to test. */
+const changes = sized(15, 60)
 const MS_PER_CHANGE = 500
 
 /** Commands that populate every kind of field in the osdmap. */

@@ -2,13 +2,13 @@ import { getHeapStatistics } from 'node:v8'
 import { CEPH_FEATURES_ALL, CodecError, decode, encode } from '@cephwire/codec'
 import { acceptedTruncations, createRandom } from '@cephwire/codec/testing'
 import { ownTime, slowness } from '@cephwire/tools/own-time'
+import { IS_FULL_SIZE, SEED, sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import type { Codec } from '@cephwire/codec'
 import type { Random } from '@cephwire/codec/testing'
 
-/** Default number of random mutations per type. Override it with CEPHWIRE_MUTATIONS. */
-const DEFAULT_MUTATIONS = 150
-const mutations = Number(process.env['CEPHWIRE_MUTATIONS'] ?? DEFAULT_MUTATIONS)
+/** Number of random mutations per type. */
+const MUTATIONS = sized(150, 10_000)
 
 const TIMEOUT_MS = 600_000
 
@@ -66,8 +66,8 @@ export function itHandlesCorruption<T>(
 
   it(`the decoder accepts ${label} intact and rejects every truncation`, function () {
     this.timeout(TIMEOUT_MS)
-    // In quick mode, truncate only the last encoding, which has the most fields.
-    const cut = mutations > DEFAULT_MUTATIONS ? originals : originals.slice(-1)
+    // The sample truncates only the last encoding, which has the most fields.
+    const cut = IS_FULL_SIZE ? originals : originals.slice(-1)
     for (const bytes of originals) decode(codec, bytes)
     for (const bytes of cut) {
       const accepted = acceptedTruncations(codec, bytes)
@@ -77,8 +77,8 @@ export function itHandlesCorruption<T>(
 
   it(`fuzzing the decoder with mutations of ${label} and random bytes throws only CodecError`, function () {
     this.timeout(TIMEOUT_MS)
-    const random = createRandom(0x5eed)
-    for (let round = 0; round < mutations; round++) {
+    const random = createRandom(SEED)
+    for (let round = 0; round < MUTATIONS; round++) {
       const original = originals[round % originals.length]!
       const bytes = round % 10 === 0 ? random.bytes(random.below(200)) : mutate(random, original)
       attempt(bytes, round % 2 === 0 ? CEPH_FEATURES_ALL : 0n)

@@ -1,5 +1,6 @@
 import type { ErrorContext, MessengerLimits } from '@cephwire/messenger'
 import { defaultMessengerLimits } from '@cephwire/messenger'
+import { IS_FULL_SIZE } from '@cephwire/tools/sweep'
 
 export const context: ErrorContext = { peer: 'v2:10.0.0.1:3300/0', phase: 'TESTING' }
 
@@ -10,10 +11,10 @@ export function concat(...pieces: readonly Uint8Array[]): Uint8Array {
 }
 
 /**
- * Stride of the exhaustive bit and byte tests. The default of 7 flips at least one bit per byte and rotates through all
- * bit positions. docs/testing.md explains how to test every bit.
+ * Stride of the exhaustive bit and byte tests. A stride of 7 flips at least one bit per byte and rotates through all
+ * bit positions.
  */
-export const STEP = process.env['CEPHWIRE_EVERY_BYTE'] === '1' ? 1 : 7
+export const STEP = IS_FULL_SIZE ? 1 : 7
 
 /** Returns a copy of the bytes with one bit flipped. */
 export function flipBit(bytes: Uint8Array, bit: number): Uint8Array {

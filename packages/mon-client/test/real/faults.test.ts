@@ -2,7 +2,6 @@ import { expect } from 'chai'
 import { FrameTooLargeError } from '@cephwire/messenger'
 import { MonOutcomeUnknownError, connect } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { measured } from '@cephwire/tools/measured'
 import { patience } from '@cephwire/tools/own-time'
 import { rejection } from '../support/canary.js'
 import type { Cluster } from '@cephwire/tools/ceph'
@@ -69,7 +68,6 @@ for (const release of releasesUnderTest()) {
       const began = performance.now()
       await command
       const millis = performance.now() - began
-      measured(`answered ${Math.round(millis)} ms after the monitor was back`)
       expect(millis).to.be.lessThan(patience(5000))
     })
 

@@ -2,7 +2,6 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'chai'
 import { MonOutcomeUnknownError, MonTimeoutError, connect } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { measured } from '@cephwire/tools/measured'
 import { ownTime, patience } from '@cephwire/tools/own-time'
 import { rejection } from '../support/canary.js'
 import { FAST_ELECTIONS } from './support/fast-elections.js'
@@ -44,9 +43,6 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
         while ((client.session?.monitor ?? stopped.name) === stopped.name) await sleep(20)
         const moved = elapsed()
         const [code, answered] = await result
-        measured(
-          `${role} stopped: another monitor after ${Math.round(moved)} ms, an answer after ${Math.round(answered)} ms`
-        )
         expect(code).to.equal(0)
         expect(role === 'leader' ? moved : answered).to.be.lessThan(patience(3000))
         expect((await once).cause).to.have.property(

@@ -1,7 +1,6 @@
 import { expect } from 'chai'
 import { connect, custom } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { measured } from '@cephwire/tools/measured'
 import { ownTime, patience } from '@cephwire/tools/own-time'
 import { FAST_ELECTIONS } from './support/fast-elections.js'
 import { UpdateRecorder } from './support/update-recorder.js'
@@ -47,7 +46,6 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
         await recorder.until(() => recorder.changes.length >= 25 && recorder.lines.includes(`${role} 24`))
         const millis = (await elapsed)()
 
-        measured(`${role} killed: 100 commands in ${Math.round(millis)} ms`)
         expect(codes).to.deep.equal(Array.from({ length: 100 }, () => 0))
         expect(client.session!.monitor).not.to.equal(monitor.name)
         expect(client.globalId).to.equal(globalId)

@@ -1,7 +1,7 @@
+import { sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { MonOutcomeUnknownError, connect } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { measured } from '@cephwire/tools/measured'
 import { patience } from '@cephwire/tools/own-time'
 import { Injector } from './support/injector.js'
 import { FAST_ELECTIONS } from './support/fast-elections.js'
@@ -9,7 +9,7 @@ import type { Cluster } from '@cephwire/tools/ceph'
 import type { MonClient } from '@cephwire/mon-client'
 
 /** Number of commands per test. */
-const COMMANDS = Number(process.env['CEPHWIRE_REPEATS'] ?? '60')
+const COMMANDS = sized(60, 1000)
 const CALLERS = 8
 /** Failure injection periods: one in this many socket operations fails on the monitor and on the client. */
 const MONITOR_FAILS = 50
@@ -84,17 +84,11 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
             [...outcomes].filter(([, each]) => each === outcome).map(([line]) => times.get(line) ?? 0)
           const [ok, unknown] = [timesOf('ok'), timesOf('unknown')]
           const twice = [...ok, ...unknown].filter(count => count > 1).length
-          millis.sort((a, b) => a - b)
-          const [p99, slowest] = [millis[Math.floor(millis.length * 0.99)]!, millis.at(-1)!].map(Math.round)
-          measured(
-            `${msMode}, resend ${resend}: ${ok.length} answered, ${unknown.length} unknown, ${twice} executed twice, ` +
-              `${injector.faults} faults of the client, p99 ${p99} ms, slowest ${slowest} ms`
-          )
           expect(outcomes.size).to.equal(COMMANDS)
           expect(ok.filter(count => count === 0)).to.deep.equal([])
           if (!resend) expect(twice).to.equal(0)
           expect(injector.faults).to.be.greaterThan(0)
-          expect(slowest).to.be.lessThan(patience(10_000))
+          expect(Math.max(...millis)).to.be.lessThan(patience(10_000))
         })
       }
     }

@@ -1,7 +1,7 @@
+import { sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { connect } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { measured } from '@cephwire/tools/measured'
 import { Load } from './support/load.js'
 import { FAST_ELECTIONS } from './support/fast-elections.js'
 import { UpdateRecorder } from './support/update-recorder.js'
@@ -9,7 +9,7 @@ import type { Cluster } from '@cephwire/tools/ceph'
 import type { MonClient, MonClientStatus } from '@cephwire/mon-client'
 
 /** Number of rolling restarts of all three monitors. */
-const ROLLS = Number(process.env['CEPHWIRE_ROLLS'] ?? '2')
+const ROLLS = sized(2, 33)
 
 for (const release of releasesUnderTest().filter(release => release === 'pacific')) {
   describeWithCeph(`a rolling restart of all monitors (${release})`, { release }, () => {
@@ -46,7 +46,6 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
       await load.stop()
       await recorder.end()
 
-      measured(`${3 * ROLLS} restarts, ${load.started} commands, ${recorder.epochs.length} epochs of the osdmap`)
       expect(load.completed.reduce((sum, replies) => sum + replies)).to.equal(load.started)
       expect([...load.ends.values()].filter(times => times !== 1)).to.deep.equal([])
       expect(load.ends.size).to.be.at.least(load.started)

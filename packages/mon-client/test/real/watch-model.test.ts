@@ -1,8 +1,8 @@
-import { randomInt } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { dialTcp } from '@cephwire/messenger'
 import { connect } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { SEED, sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { createRandom } from '../sim/random.js'
 import { FAST_ELECTIONS } from './support/fast-elections.js'
@@ -14,8 +14,7 @@ import type { Cluster } from '@cephwire/tools/ceph'
 import type { Random } from '../sim/random.js'
 import type { Model } from './watch-model/models.js'
 
-const SECONDS = Number(process.env['CEPHWIRE_WATCH_MODEL_SECONDS'] ?? 15)
-const SEED = Number(process.env['CEPHWIRE_WATCH_MODEL_SEED'] ?? randomInt(2 ** 31))
+const SECONDS = sized(15, 60)
 const MAX_WATCHERS = 24
 const CATCH_UP_MS = 60_000
 
@@ -240,9 +239,8 @@ for (const release of releasesUnderTest()) {
         await round.finish()
       } catch (cause) {
         const events = round.events.slice(-40).join('\n')
-        throw new Error(`CEPHWIRE_WATCH_MODEL_SEED=${SEED}: ${(cause as Error).message}\n${events}`, { cause })
+        throw new Error(`CEPHWIRE_SEED=${SEED}: ${(cause as Error).message}\n${events}`, { cause })
       }
-      if (process.env['CEPHWIRE_WATCH_MODEL_SECONDS'] !== undefined) console.log(round.counts)
 
       // No session outlives its watcher.
       for (const client of watching) await client.command('fsid')

@@ -1,7 +1,7 @@
 import { createRandom } from '@cephwire/codec/testing'
 import { connect } from '@cephwire/rados'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { measured } from '@cephwire/tools/measured'
+import { SEED, sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { runModel } from '../support/model.js'
 import { Python } from '../support/python.js'
@@ -10,8 +10,7 @@ import type { Cluster } from '@cephwire/tools/ceph'
 
 const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
 /** Duration of each test in seconds. Runs of ten minutes or more find bugs that short runs miss. */
-const SECONDS = Number(process.env['CEPHWIRE_MODEL_SECONDS'] ?? 12)
-const seed = Number(process.env['CEPHWIRE_SEED'] ?? 1291)
+const SECONDS = sized(12, 60)
 const sleep = (millis: number): Promise<void> => new Promise(resolve => setTimeout(resolve, millis))
 
 const settings = {
@@ -76,13 +75,12 @@ for (const release of releasesUnderTest()) {
       }
     }
 
-    it(`${SECONDS} s of random ops match an in-memory model while OSDs are thrashed (seed ${seed})`, async () => {
+    it(`${SECONDS} s of random ops match an in-memory model while OSDs are thrashed (seed ${SEED})`, async () => {
       const python = new Python(cluster, 'secure')
       let over = false
       const trouble = thrash().finally(() => (over = true))
       try {
-        const counts = await runModel({ pool, random: createRandom(seed), shouldContinue: () => !over, python })
-        measured(`${counts.operations} operations, ${counts.byPython} of ${counts.reads} reads by python3-rados`)
+        const counts = await runModel({ pool, random: createRandom(SEED), shouldContinue: () => !over, python })
         expect(counts.byPython / counts.reads, 'the share of python3-rados').to.be.greaterThan(0.4)
       } finally {
         await trouble

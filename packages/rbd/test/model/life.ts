@@ -4,6 +4,7 @@
 import { ignoreErrno } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
 import { until } from '@cephwire/tools/ceph'
+import { SEED } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { partsOf, viewsOf } from './client.js'
 import { DATA_POOL, DIRECTORIES, Generator } from './generator.js'
@@ -33,9 +34,6 @@ export interface LifeOptions {
   /** Share of the steps in which our process is killed. */
   readonly killRate: number
 }
-
-/** Numbers of what the lives have done, by action type. `steps`, `races` and `kills` count steps. */
-export type Counts = Map<string, number>
 
 const POOLS = [...new Set(DIRECTORIES.map(directory => directory.split('/')[0]!)), DATA_POOL]
 /** Objects that belong to a pool or a namespace, and not to an image. */
@@ -98,7 +96,7 @@ export async function prepareCluster(rados: Rados): Promise<void> {
  * Runs one life.
  * @throws Error with the seed and the steps so far
  */
-export async function live(world: World, { seed, steps, killRate }: LifeOptions, counts: Counts): Promise<void> {
+export async function live(world: World, { seed, steps, killRate }: LifeOptions): Promise<void> {
   const generator = new Generator(seed, killRate)
   const life = new Life(world, await world.spawn())
   const history: string[] = []
@@ -107,10 +105,6 @@ export async function live(world: World, { seed, steps, killRate }: LifeOptions,
       const step = history.length < steps ? generator.next(life.model) : generator.nextRemoval(life.model)
       history.push(JSON.stringify(step))
       await life.take(step)
-      const kinds = [step.killAt !== undefined && 'kills', step.ours && step.peer && 'races', 'steps']
-      for (const kind of [...kinds, ...actionsOf(step).map(({ type }) => type)]) {
-        if (typeof kind === 'string') counts.set(kind, (counts.get(kind) ?? 0) + 1)
-      }
     }
     await life.expectNothingLeft()
   } catch (cause) {

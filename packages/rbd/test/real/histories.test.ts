@@ -4,15 +4,14 @@ import { text } from 'node:stream/consumers'
 import { connect } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { measured } from '@cephwire/tools/measured'
+import { SEED, sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import type { Rados } from '@cephwire/rados'
 import type { DiffOptions, Image } from '@cephwire/rbd'
 import type { Cluster } from '@cephwire/tools/ceph'
 
 const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
-const seed = Number(process.env['CEPHWIRE_SEED'] ?? 1291)
-const IMAGES = Number(process.env['CEPHWIRE_IMAGES'] ?? 8)
+const IMAGES = sized(8, 16)
 
 /**
  * Python program that applies random histories to images through librbd, and prints a digest of each snapshot and of
@@ -70,7 +69,7 @@ live('rolled', [['write', b'old', 0], ['create_snap', 'a'], ['create_snap', 'b']
 api.create(io, 'base', 4 * OBJECT, 16)
 live('base', [['write', b'parent' * 30000, 0], ['create_snap', 's']])
 for i in range(${IMAGES}):
-    random.seed(${seed} + i)
+    random.seed(${SEED} + i)
     name, is_clone = 'image%d' % i, i % 2 == 1
     kind = random.choice([{}, {}, {'features': rbd.RBD_FEATURE_LAYERING}, {'stripe_unit': 8192, 'stripe_count': 3}])
     if is_clone:
@@ -127,9 +126,8 @@ for (const release of releasesUnderTest()) {
 
     for (const wholeObject of [false, true]) {
       const what = wholeObject ? 'whole-object diffs' : 'exact diffs'
-      it(`${what} reproduce every snapshot of images that librbd has randomly modified (seed ${seed})`, async () => {
+      it(`${what} reproduce every snapshot of images that librbd has randomly modified (seed ${SEED})`, async () => {
         const wrong: string[] = []
-        let count = 0
         for (const { name, digests, history } of made) {
           const image = await rbd.open(`rbd/${name}`)
           const earlier = new Map<string | undefined, Uint8Array>([[undefined, new Uint8Array(0)]])
@@ -139,7 +137,6 @@ for (const release of releasesUnderTest()) {
             const content = await then.read()
             if (digestOf(content) !== digests[i]) wrong.push(`${name} at ${to}`)
             for (const [from, bytes] of earlier) {
-              count++
               const restored = await restore(bytes, then, { from, wholeObject })
               if (digestOf(restored) !== digests[i]) wrong.push(`${name} from ${from} to ${to}`)
             }
@@ -148,7 +145,6 @@ for (const release of releasesUnderTest()) {
           if (wrong.length > before) wrong.push(history)
         }
         expect(wrong, wrong.join('\n')).to.deep.equal([])
-        measured(`${made.length} images, ${count} diffs`)
       })
     }
 

@@ -8,7 +8,7 @@ import { connect } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { runProgram } from '@cephwire/tools/examples'
-import { measured } from '@cephwire/tools/measured'
+import { SEED, sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import type { Rados } from '@cephwire/rados'
 import type { Image } from '@cephwire/rbd'
@@ -17,8 +17,7 @@ import type { RunningProgram } from '@cephwire/tools/examples'
 import type { Readable } from 'node:stream'
 
 const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
-const seed = Number(process.env['CEPHWIRE_SEED'] ?? 1291)
-const IMAGES = Number(process.env['CEPHWIRE_IMAGES'] ?? 8)
+const IMAGES = sized(8, 16)
 
 /**
  * Python program that creates varied images through librbd, with random writes, discards, resizes, snapshots and
@@ -26,7 +25,7 @@ const IMAGES = Number(process.env['CEPHWIRE_IMAGES'] ?? 8)
  */
 const generator = `
 import json, random, rados, rbd, sys
-random.seed(${seed})
+random.seed(${SEED})
 cluster = rados.Rados(conffile=sys.argv[1], name='client.admin', conf={'rbd_default_clone_format': '2'})
 cluster.connect()
 pools = [cluster.open_ioctx(name) for name in ['rbd', 'other']]
@@ -204,10 +203,8 @@ for (const release of releasesUnderTest()) {
       return runProgram(program, { args, env }).ended
     }
 
-    it(`export(), exportTo(), read() and createReadStream() return the same content as \`rbd export\` (seed ${seed})`, async () => {
-      let count = 0
+    it(`export(), exportTo(), read() and createReadStream() return the same content as \`rbd export\` (seed ${SEED})`, async () => {
       await forEach(async (spec, image) => {
-        count++
         const expected = await contentOf(spec)
         expectSame(await bytesOf(image.export()), expected, spec)
         expectSame(await fileOf(path => image.exportTo(path)), expected, `the file of ${spec}`)
@@ -219,14 +216,11 @@ for (const release of releasesUnderTest()) {
           `a range of ${spec}`
         )
       })
-      measured(`${made.length} images, ${count} states`)
     })
 
     it('diff() and exportDiff() match `rbd diff` and `rbd export-diff` between any two snapshots', async () => {
-      let count = 0
       await forEach(async (spec, image, earlier) => {
         for (const from of earlier) {
-          count++
           const since = from === undefined ? [] : ['--from-snap', from]
           const listed = JSON.parse((await theirs('diff', spec, ...since, '--format', 'json')).toString()) as Listed[]
           const ours: Listed[] = []
@@ -252,7 +246,6 @@ for (const release of releasesUnderTest()) {
           )
         }
       })
-      measured(`${count} diffs`)
     })
 
     it("whole-object diffs and listChildren() match the output of Ceph's rbd tool", async () => {

@@ -5,19 +5,17 @@ import { fileURLToPath } from 'node:url'
 import { connect } from '@cephwire/rados'
 import { bundleScript } from '@cephwire/tools/bundle'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { measured } from '@cephwire/tools/measured'
+import { seeds, sized } from '@cephwire/tools/sweep'
 import { DATA_POOL } from '../model/generator.js'
 import { Librbd } from '../model/librbd.js'
 import { live, prepareCluster } from '../model/life.js'
 import type { Rados } from '@cephwire/rados'
 import type { Cluster } from '@cephwire/tools/ceph'
 import type { Victim } from '../model/client.js'
-import type { Counts } from '../model/life.js'
 import type { Action } from '../model/model.js'
 import type { WorkerReply, WorkerRequest } from '../model/worker.js'
 
-const firstSeed = Number(process.env['CEPHWIRE_MODEL_SEED'] ?? 1)
-const LIVES = Number(process.env['CEPHWIRE_MODEL_LIVES'] ?? 1)
+const LIVES = sized(1, 10)
 
 const WORKER_SOURCE = fileURLToPath(new URL('../model/worker.ts', import.meta.url))
 const bundleOf = ({ dir }: Cluster): string => join(dir, 'worker.mjs')
@@ -57,7 +55,6 @@ for (const release of releasesUnderTest()) {
       let cluster: Cluster | undefined
       let rados: Rados | undefined
       let librbd: Librbd | undefined
-      const counts: Counts = new Map()
 
       before(async () => {
         const settings = {
@@ -85,14 +82,13 @@ for (const release of releasesUnderTest()) {
         await librbd?.destroy()
         await rados?.destroy()
         await cluster?.stop()
-        measured(`${counts.get('steps')} steps, ${counts.get('races')} races, ${counts.get('kills')} kills`)
       })
 
-      for (let seed = firstSeed; seed < firstSeed + LIVES; seed++) {
+      for (const seed of seeds(LIVES)) {
         it(`images that cephwire and librbd modify at random match an in-memory reference model, even if cephwire is killed with SIGKILL (seed ${seed})`, async () => {
           const spawn = (): Promise<Victim> => spawnWorker(cluster!)
           const world = { rados: rados!, peer: librbd!, peerFlags: librbdFlags, spawn, trimTimeout: 60_000 }
-          await live(world, { seed, steps: 24, killRate: 0.2 }, counts)
+          await live(world, { seed, steps: 24, killRate: 0.2 })
         }).timeout(600_000)
       }
     }

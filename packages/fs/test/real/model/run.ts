@@ -39,12 +39,6 @@ export interface RunOptions {
   readonly libcephfs: Client
 }
 
-export interface Counts {
-  calls: number
-  snapshots: number
-  faults: number
-}
-
 const FILES = 4
 const STEPS_PER_ROUND = 8
 const MAX_SNAPSHOTS = 3
@@ -56,7 +50,7 @@ const LAYOUTS = {
 }
 
 export class Run<Ours extends Client> implements Clients {
-  readonly #counts: Counts = { calls: 0, snapshots: 0, faults: 0 }
+  #faults = 0
   readonly #scenario: Scenario<Ours>
   readonly #options: RunOptions
   readonly #random: Random
@@ -79,7 +73,6 @@ export class Run<Ours extends Client> implements Clients {
   }
 
   call<T = void>(side: Side, method: string, ...args: readonly unknown[]): Promise<T> {
-    this.#counts.calls++
     if (side === 'cephwire') this.#onOurCall()
     const call = (side === 'cephwire' ? this.#ours : this.#options.libcephfs).call<T>(method, ...args)
     const settled = new AbortController()
@@ -93,7 +86,7 @@ export class Run<Ours extends Client> implements Clients {
     return side === 'cephwire' || this.#scenario.hasTwoRanks !== true || this.#isRemounted
   }
 
-  async run(): Promise<Counts> {
+  async run(): Promise<number> {
     this.#ours = await this.#scenario.connect()
     try {
       await this.#create()
@@ -103,7 +96,7 @@ export class Run<Ours extends Client> implements Clients {
         await this.#snapshot(round)
       }
       await this.#verifyAll()
-      return this.#counts
+      return this.#faults
     } finally {
       await this.#ours.end()
     }
@@ -167,7 +160,7 @@ export class Run<Ours extends Client> implements Clients {
     })
     await setTimeout(this.#random.below(4))
     this.#note('the fault begins')
-    await this.#scenario.fault!(this.#ours, this.#counts.faults++)
+    await this.#scenario.fault!(this.#ours, this.#faults++)
     this.#note('the fault is over')
   }
 
@@ -185,7 +178,6 @@ export class Run<Ours extends Client> implements Clients {
     const name = `s${round}`
     this.#note(`${side} createSnapshot ${directory} ${name}`)
     await this.call(side, 'createSnapshot', directory, name)
-    this.#counts.snapshots++
     this.#snapshots.push({ directory, name })
     for (const { path, content, snapshots } of this.#files) {
       snapshots.set(name, { path: `${directory}/.snap/${name}${path.slice(directory.length)}`, content })

@@ -6,10 +6,9 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { bundleScript } from '@cephwire/tools/bundle'
 import { until } from '@cephwire/tools/ceph'
-import { measured } from '@cephwire/tools/measured'
+import { SEED, sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { EXITED, Remote } from '../support/remote.js'
-import { SEED } from '../support/testbed.js'
 import { LocalClient } from './client.js'
 import { Run } from './run.js'
 import type { FileSystem } from '@cephwire/tools/ceph'
@@ -17,7 +16,7 @@ import type { Eviction, Testbed } from '../support/testbed.js'
 import type { Client } from './client.js'
 import type { Scenario } from './run.js'
 
-const ROUNDS = Number(process.env['CEPHWIRE_FS_ROUNDS'] ?? 4)
+const ROUNDS = sized(4, 60)
 const WORKER_SOURCE = fileURLToPath(new URL('worker.ts', import.meta.url))
 
 interface Subtree {
@@ -28,7 +27,6 @@ interface Subtree {
 export function describeModel(testbed: Testbed): void {
   describe(`the model of files, with libcephfs as a second client (seed ${SEED}, ${ROUNDS} rounds)`, function () {
     this.timeout(120_000 + ROUNDS * 20_000)
-    const totals = { calls: 0, snapshots: 0, faults: 0 }
     let root: string
     let seed: number
     beforeEach(function () {
@@ -36,22 +34,20 @@ export function describeModel(testbed: Testbed): void {
       // Each scenario has other steps, which do not depend on the tests that are selected.
       seed = SEED * 1000 + this.currentTest!.title.length
     })
-    after(() => measured(`${totals.calls} calls, ${totals.snapshots} snapshots, ${totals.faults} faults`))
 
     const connect = (fs = 'first'): Promise<LocalClient> => LocalClient.connect({ conf: testbed.cluster.conf, fs })
     const idOf = (ours: Client): Promise<number> => ours.call<number>('globalId')
 
     async function run<Ours extends Client>(scenario: Scenario<Ours>, fileSystem = testbed.first): Promise<void> {
       const libcephfs = await testbed.mount(fileSystem)
-      const counts = await new Run(scenario, {
+      const faults = await new Run(scenario, {
         seed,
         rounds: ROUNDS,
         fileSystem: fileSystem.name,
         root,
         libcephfs
       }).run()
-      if (scenario.fault !== undefined) expect(counts.faults, 'the number of faults').to.be.greaterThan(0)
-      for (const key of ['calls', 'snapshots', 'faults'] as const) totals[key] += counts[key]
+      if (scenario.fault !== undefined) expect(faults, 'the number of faults').to.be.greaterThan(0)
     }
 
     async function gidOf({ name }: FileSystem): Promise<number> {

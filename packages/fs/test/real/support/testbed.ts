@@ -11,8 +11,6 @@ import type { CephFs, CephFsOptions } from '@cephwire/fs'
 import type { Cluster, FileSystem, Release } from '@cephwire/tools/ceph'
 import type { Remote } from './remote.js'
 
-export const SEED = Number(process.env['CEPHWIRE_MODEL_SEED'] ?? 1)
-
 /** Entry of `session ls`. */
 export interface MdsSession {
   readonly id: number
