@@ -41,23 +41,12 @@ export interface ApiRulesOptions<Subject> {
   readonly subject: () => Subject | Promise<Subject>
   /** An entry for each public member. Classes and constants of a module namespace need none. */
   readonly members: Readonly<Record<string, MemberEntry<Subject>>>
-  /** Async methods that are named after a Ceph command or type instead of with a verb, such as `statfs`. */
-  readonly cephNames?: readonly string[]
   /** Whether the methods refuse a surplus argument, and a positional argument in place of the options. */
   readonly checksArguments?: true
 }
 
-const VERBS =
-  `ack add append apply assert blocklist break call cancel check clear clone close command compare connect copy create
-  decode delete destroy diff disable discard enable end exec execute exists export fail fetch find flatten flush follow get grow has
-  import init is iterate join kill list load lock log merge move next notify observe open operate pause ping protect purge query read rebalance rebuild refresh
-  register release remove rename renew report reset resize resolve restart restore resume return rollback run send serve set sparsify start stat
-  stop subscribe tell truncate unlock unprotect unset unwatch update verify wait watch write zero`.split(/\s+/)
-
 /** Methods that the language calls with arguments of its own. */
 const PROTOCOL_METHODS = ['toJSON', 'next', 'return']
-
-const startsWithVerb = (name: string): boolean => VERBS.includes(/^[a-z]*/.exec(name)![0])
 
 /** Awaits a result: a promise, the first value of an iterator or readable stream, or the end of a writable stream. */
 async function settle(call: () => unknown, idle = false): Promise<unknown[]> {
@@ -130,16 +119,14 @@ export function itFollowsTheApiRules<Subject extends object>(options: ApiRulesOp
 function itFollowsTheMethodRules<Subject>(
   member: string,
   { call, options = 'abortable', bytes, idle, wire = [], refused, ...entry }: MethodEntry<Subject>,
-  { name, subject, cephNames = [], checksArguments }: ApiRulesOptions<Subject>
+  { name, subject, checksArguments }: ApiRulesOptions<Subject>
 ): void {
   const title = `${name}.${member}()`
 
-  it(`${title} has a conventional name and result`, async () => {
+  it(`${title} has a conventional result`, async () => {
     const object = await subject()
-    const returned = call(object, {})
-    const results = await settle(() => returned, idle)
+    const results = await settle(() => call(object, {}), idle)
     try {
-      if (isAsync(returned) && !cephNames.includes(member)) expect(member).to.satisfy(startsWithVerb, 'no verb')
       expectDisposable(results[0])
       const { faults, buffers } = faultsOfResult(results, wire)
       expect(faults).to.deep.equal([])

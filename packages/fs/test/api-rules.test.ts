@@ -53,7 +53,6 @@ describe('the API conventions in @cephwire/fs', () => {
   itFollowsTheApiRules<CephFs>({
     name: 'fs',
     subject,
-    cephNames: Object.keys(nodeMethods),
     members: {
       ...nodeMethods,
       ...Object.fromEntries(['watch', ...syncNames].map(name => [name, { exempt: 'it only throws ENOTSUP' }])),
@@ -100,7 +99,6 @@ describe('the API conventions in @cephwire/fs', () => {
   itFollowsTheApiRules<FileHandle>({
     name: 'handle',
     subject: async () => (await subject()).open('/file', 'r+'),
-    cephNames: ['readv', 'writev', 'chmod', 'chown', 'utimes', 'sync', 'datasync', 'readableWebStream'],
     members: {
       read: { call: (handle, o) => handle.read(o), bytes: true },
       readv: { call: (handle, o) => handle.readv([Buffer.alloc(1)], 0, o), bytes: true },

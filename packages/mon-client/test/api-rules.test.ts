@@ -41,7 +41,6 @@ describe('the API conventions in @cephwire/mon-client', () => {
   itFollowsTheApiRules({
     name: 'mon-client',
     subject: () => api,
-    cephNames: ['authenticateLegacy', 'parseCephArgs'],
     members: {
       connect: {
         call: ({ connect }, options) => connect({ ...connection, ...options }),
@@ -105,7 +104,6 @@ describe('the API conventions in @cephwire/mon-client', () => {
     name: 'MonClient',
     checksArguments: true,
     subject: () => client,
-    cephNames: ['statfs', 'mgrCommand', 'keepalive'],
     members: {
       watch: 'methods',
       pools: 'methods',
@@ -230,13 +228,11 @@ describe('the API conventions in @cephwire/mon-client', () => {
     log: { call: (watch, options) => watch.log('info', options), idle: true },
     raw: { call: (watch, options) => watch.raw('fsmap', options), wire: ['message'] }
   }
-  // These are named after Ceph's subscriptions; the verb is `watch`.
   itFollowsTheApiRules({
     name: 'MonClient.watch',
     checksArguments: true,
     subject: () => client.watch,
-    members: watchers,
-    cephNames: Object.keys(watchers)
+    members: watchers
   })
 
   describe('a registered service', () => {

@@ -392,7 +392,6 @@ describe('the API conventions in @cephwire/rados', () => {
   itFollowsTheApiRules<Notification>({
     name: 'Notification',
     subject: async () => notified(await openWatch()),
-    cephNames: ['reply'],
     members: {
       kind: 'property',
       id: 'property',

@@ -123,7 +123,6 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
     itFollowsTheApiRules<Image>({
       name: 'Image',
       checksArguments: true,
-      cephNames: ['deepCopy'],
       subject: () => image,
       members: {
         name: 'property',
