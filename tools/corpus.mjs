@@ -3,14 +3,13 @@
  * none, fetches the first twelve objects of each release and type in docs/compatibility.md into `.corpus`.
  */
 import { spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
+import { mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { fetchedCorpus as copy, findCorpus } from './needs/optional.mjs'
 import { root } from './workspace.mjs'
 
 const repository = 'https://github.com/ceph/ceph-object-corpus'
 const commit = 'ba321101f05288ea09e835c2aef195d9385bd491'
-const copy = join(root, '.corpus')
-const places = ['/usr/share/ceph-object-corpus', copy]
 
 /** Selects the corpus paths that docs/compatibility.md covers. */
 function select(paths) {
@@ -62,7 +61,7 @@ function fetchCorpus() {
 }
 
 try {
-  console.log(process.env.CEPH_OBJECT_CORPUS || (places.find(place => existsSync(place)) ?? fetchCorpus()))
+  console.log(findCorpus() ?? fetchCorpus())
 } catch (error) {
   console.error(`There is no ceph-object-corpus here, and it cannot be fetched: ${error.message}`)
   console.error('Run tools/corpus.mjs where the network reaches it, and copy the folder that it prints to .corpus here')

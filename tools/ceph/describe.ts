@@ -1,54 +1,38 @@
 import type { Suite } from 'mocha'
+import type { Need } from '../needs/index.js'
+import { describeWith } from '../needs/index.js'
 import type { Program, Release } from './releases.js'
-import { cephInstalled, requiredReleases } from './releases.js'
+import { missingCeph } from './releases.js'
 
-/** Ceph release and programs that a suite requires. */
+/** What a suite with real Ceph requires. */
 export interface CephNeeds {
   /** Default: `pacific`, the host's packages. */
   readonly release?: Release
-  /** Default: `ceph-mon`. */
+  /** A daemon includes what every cluster needs. Default: `ceph-mon`. */
   readonly programs?: readonly Program[]
+  /** Needs besides Ceph. */
+  readonly needs?: readonly Need[]
 }
 
-/** A suite that starts real daemons; the reporter counts a test skipped in it against `CEPHWIRE_REQUIRE_CEPH`. */
-export interface CephSuite extends Suite {
-  cephRelease?: Release
-  skipReason?: string
-}
+const DAEMONS: readonly Program[] = ['ceph-mon', 'ceph-mgr', 'ceph-osd', 'ceph-mds']
+
+/** The programs that create a cluster, and the clients that a `Cluster` runs. */
+const CLUSTER: readonly Program[] = ['ceph-mon', 'ceph-authtool', 'monmaptool', 'ceph', 'rados', 'rbd']
 
 /**
- * Declares a suite that starts real daemons. If they are not installed, the suite is reported as skipped, or fails if
- * `CEPHWIRE_REQUIRE_CEPH` names the release. The timeout is generous, because only a failing test reaches it.
+ * Declares a suite that runs Ceph's programs, and is skipped without them. The timeout is generous, because only a
+ * failing test reaches it.
  */
-export function describeWithCeph(title: string, needs: CephNeeds, define: (this: Suite) => void): void {
-  const release = needs.release ?? 'pacific'
-  const missing = (needs.programs ?? ['ceph-mon']).find(program => !cephInstalled(release, program))
-  const reason = `${missing ?? ''} (${release}) is not installed`
-  if (missing === undefined) {
-    mark(describe(title, withTimeout(define)), release)
-  } else if (requiredReleases().includes(release)) {
-    describe(title, () => {
-      it(`needs ${missing} (${release})`, () => {
-        throw new Error(`${reason}, and CEPHWIRE_REQUIRE_CEPH requires it`)
-      })
-    })
-  } else {
-    // An empty body would leave nothing to count.
-    const suite = describe.skip(title, define)
-    if (suite && suite.total() === 0) suite.addTest(it(`needs ${missing} (${release})`))
-    if (suite) mark(suite, release, reason)
-  }
-}
-
-function withTimeout(define: (this: Suite) => void): (this: Suite) => void {
-  return function (this: Suite) {
+export function describeWithCeph(
+  title: string,
+  { release = 'pacific', programs = ['ceph-mon'], needs = [] }: CephNeeds,
+  define: (this: Suite) => void
+): void {
+  const all = new Set([...(programs.some(program => DAEMONS.includes(program)) ? CLUSTER : []), ...programs])
+  const ofCeph = [...all].map(name => ({ name, missing: () => missingCeph(release, name) }))
+  describeWith(title, [...ofCeph, ...needs], function () {
     this.timeout(600_000)
     this.slow(20_000)
     define.call(this)
-  }
-}
-
-function mark(suite: CephSuite, release: Release, reason?: string): void {
-  suite.cephRelease = release
-  if (reason !== undefined) suite.skipReason = reason
+  })
 }

@@ -1,6 +1,9 @@
 import { execFileSync } from 'node:child_process'
-import { accessSync, constants, existsSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { Missing } from '../needs/index.js'
+import type { cephPrograms } from '../needs/optional.mjs'
+import { hasProgram } from '../needs/optional.mjs'
 
 /**
  * The releases that tests know by name. `pacific` stands for the packages of the host (16.2 on Debian 12);
@@ -8,8 +11,8 @@ import { join } from 'node:path'
  */
 export type Release = 'pacific' | 'reef' | 'tentacle'
 
-/** A program of Ceph's that a test may need. */
-export type Program = 'ceph' | 'ceph-mon' | 'ceph-mgr' | 'ceph-osd' | 'ceph-mds' | 'ceph-authtool' | 'monmaptool'
+/** A program or Python binding of Ceph's that a test may need. `ceph` itself needs python3-rados. */
+export type Program = (typeof cephPrograms)[number] | 'python3-rbd' | 'python3-cephfs'
 
 /** Every release, oldest first. */
 export const releases: readonly Release[] = ['pacific', 'reef', 'tentacle']
@@ -22,9 +25,17 @@ export function releaseRoot(release: Release): string {
 
 /** Returns whether this program of the release can run here. Chroots require root. */
 export function cephInstalled(release: Release = 'pacific', program: Program = 'ceph-mon'): boolean {
-  if (release !== 'pacific' && process.getuid?.() !== 0) return false
-  const directories = release === 'pacific' ? (process.env['PATH'] ?? '').split(':') : ['usr/bin', 'usr/sbin']
-  return directories.some(directory => isExecutable(join(releaseRoot(release), directory, program)))
+  return missingCeph(release, program) === undefined
+}
+
+/** Returns why this program of the release cannot run here, or undefined if it can. */
+export function missingCeph(release: Release, program: Program): Missing | undefined {
+  if (!isPresent(release, program)) {
+    const what = isPresent(release, 'ceph') ? `${program} of Ceph ${release}` : `Ceph ${release}`
+    return { what, remedy: `sudo tools/ceph/install.sh ${release}` }
+  }
+  if (release === 'pacific' || process.getuid?.() === 0) return undefined
+  return { what: `root, for the chroot of Ceph ${release}`, remedy: 'sudo -E env "PATH=$PATH:/usr/sbin" npm test' }
 }
 
 /** Returns the version of each installed release: `{ pacific: '16.2.15' }`. */
@@ -43,12 +54,6 @@ export function cephReleases(): Partial<Record<Release, string>> {
 /** Returns the releases to test: those in `CEPHWIRE_RELEASES`, or the host's. */
 export function releasesUnderTest(): Release[] {
   return parseReleases(process.env['CEPHWIRE_RELEASES'] ?? 'pacific')
-}
-
-/** Returns the releases in `CEPHWIRE_REQUIRE_CEPH`, whose absence is a failure. `1` means the host's. */
-export function requiredReleases(): Release[] {
-  const value = process.env['CEPHWIRE_REQUIRE_CEPH'] ?? ''
-  return value === '1' ? ['pacific'] : parseReleases(value)
 }
 
 /** Returns the argv that runs a program of the release. */
@@ -80,11 +85,17 @@ function parseReleases(list: string): Release[] {
   })
 }
 
-function isExecutable(path: string): boolean {
-  try {
-    accessSync(path, constants.X_OK)
-    return true
-  } catch {
-    return false
+function isPresent(release: Release, program: Program): boolean {
+  const root = releaseRoot(release)
+  if (program.startsWith('python3-')) {
+    const modules = join(root, 'usr/lib/python3/dist-packages')
+    const prefix = `${program.slice('python3-'.length)}.`
+    // A binding is part of a release only together with its `ceph`, so that a PATH without Ceph hides it too.
+    return (
+      isPresent(release, 'ceph') && existsSync(modules) && readdirSync(modules).some(name => name.startsWith(prefix))
+    )
   }
+  return release === 'pacific'
+    ? hasProgram(program)
+    : hasProgram(program, [join(root, 'usr/bin'), join(root, 'usr/sbin')])
 }

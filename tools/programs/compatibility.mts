@@ -5,12 +5,12 @@
     node --conditions=@cephwire/source --import @cephwire/tools/typescript tools/programs/compatibility.mts CORPUS \
       > docs/compatibility.md
 */
-import { createHash } from 'node:crypto'
 import { existsSync, readFileSync, readdirSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { join } from 'node:path'
 import { run } from '@cephwire/cli'
 import { messageCodecs } from '@cephwire/messages'
 import { format, resolveConfig } from 'prettier'
+import { corpusFingerprint } from '../needs/corpus-fingerprint.js'
 import type { Io } from '@cephwire/cli'
 
 interface CorpusObject {
@@ -145,8 +145,7 @@ for (const type of decodable) {
   if (objects.length > 0) rows.push(...(await rowsOf(type, objects, releases)))
 }
 
-const paths = found.map(({ file }) => relative(corpus, file)).sort()
-const fingerprint = createHash('sha256').update(paths.join('\n')).digest('hex').slice(0, 16)
+const fingerprint = corpusFingerprint(corpus)
 const names = (types: readonly string[]): string => types.map(type => `\`${type}\``).join(', ')
 const absent = decodable.filter(type => !present.has(type))
 const unknownObjects = found.filter(({ type }) => !decodable.includes(type))

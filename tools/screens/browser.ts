@@ -1,4 +1,4 @@
-import { spawn, spawnSync } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -9,7 +9,6 @@ import type { Readable, Writable } from 'node:stream'
 
 /** Debian's browser. */
 const BROWSER = 'chromium'
-export const browserInstalled = (): boolean => spawnSync(BROWSER, ['--version']).status === 0
 
 interface Answer {
   readonly id?: number
@@ -33,10 +32,11 @@ export class Browser {
   #rest = ''
 
   constructor() {
-    const flags = ['--headless', '--disable-gpu', '--remote-debugging-pipe', ...OFFLINE_FLAGS]
-    // Chromium refuses to run as root with its sandbox.
-    if (process.getuid?.() === 0) flags.push('--no-sandbox')
+    // The sandbox does not start as root, nor in most containers. The browser opens only our own pages.
+    const flags = ['--headless', '--no-sandbox', '--disable-gpu', '--remote-debugging-pipe', ...OFFLINE_FLAGS]
     this.#child = spawn(BROWSER, [...flags, `--user-data-dir=${this.#profile}`], {
+      // Chromium crashes if it cannot write to the home directory.
+      env: { ...process.env, HOME: this.#profile },
       stdio: ['ignore', 'ignore', 'ignore', 'pipe', 'pipe']
     })
     const answers = this.#child.stdio[4] as Readable

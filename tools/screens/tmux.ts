@@ -1,11 +1,6 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 
-/** Returns whether tmux is installed. */
-export function tmuxInstalled(): boolean {
-  return spawnSync('tmux', ['-V']).status === 0
-}
-
 /** tmux session of a fixed size that runs one program, and shows its exit code when it has exited. */
 export class Tmux {
   readonly #socket = `cephwire-${randomUUID()}`
@@ -53,6 +48,8 @@ export class Tmux {
   }
 
   #tmux(...args: readonly string[]): string {
-    return execFileSync('tmux', ['-L', this.#socket, ...args], { encoding: 'utf8' })
+    // tmux runs the script with the user's shell, which may be fish or nologin.
+    const env = { ...process.env, SHELL: '/bin/sh' }
+    return execFileSync('tmux', ['-L', this.#socket, ...args], { encoding: 'utf8', env })
   }
 }

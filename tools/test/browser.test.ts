@@ -1,7 +1,8 @@
 import { readdirSync } from 'node:fs'
 import { expect } from 'chai'
 import { bundleForBrowser, printedInBrowser, runsInBrowser } from '../examples/browser.js'
-import { Browser, browserInstalled } from '../screens/index.js'
+import { describeWith } from '../needs/index.js'
+import { Browser } from '../screens/index.js'
 
 /** Wraps a synchronous script in an expression that returns its console output. */
 const expression = (script: string): string => `(() => {
@@ -12,15 +13,11 @@ const expression = (script: string): string => `(() => {
   return JSON.stringify(texts)
 })()`
 
-describe('in Chromium', () => {
+describeWith('in Chromium', ['chromium'], () => {
   let browser: Browser | undefined
   let evaluate: (expression: string) => Promise<string>
 
-  before(async function () {
-    if (!browserInstalled()) {
-      console.log('skipped: in Chromium: chromium is not installed')
-      this.skip()
-    }
+  before(async () => {
     browser = new Browser()
     evaluate = await browser.open('about:blank')
   })

@@ -2,11 +2,22 @@ import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
+import { corpusFingerprint } from '../needs/corpus-fingerprint.js'
+import { describeWith, findCorpus } from '../needs/index.js'
+import type { CustomNeed } from '../needs/index.js'
 
 const root = join(import.meta.dirname, '../..')
-const corpus = process.env['CEPH_OBJECT_CORPUS']
+const corpus = findCorpus()
+const committed = readFileSync(join(root, 'docs/compatibility.md'), 'utf8')
 
-const fingerprintOf = (page: string): string | undefined => /^Corpus ([0-9a-f]+):/m.exec(page)?.[1]
+const name = 'the selection of ceph-object-corpus that docs/compatibility.md describes'
+const sameSelection: CustomNeed = {
+  name,
+  missing: () =>
+    corpus === undefined || committed.includes(`\nCorpus ${corpusFingerprint(corpus)}:`)
+      ? undefined
+      : { what: name, remedy: 'unset CEPH_OBJECT_CORPUS; rm -rf .corpus; node tools/corpus.mjs' }
+}
 
 function print(folder: string): string {
   const program = join(root, 'tools/programs/compatibility.mts')
@@ -19,21 +30,10 @@ function print(folder: string): string {
   return stdout
 }
 
-describe('docs/compatibility.md', function () {
+describeWith('docs/compatibility.md', ['ceph-object-corpus', sameSelection], function () {
   this.slow(20_000)
 
-  it('docs/compatibility.md matches the results of decoding ceph-object-corpus', function () {
-    if (corpus === undefined) {
-      console.log('      CEPH_OBJECT_CORPUS is not set: the table was not made again')
-      this.skip()
-    }
-    const committed = readFileSync(join(root, 'docs/compatibility.md'), 'utf8')
-    const printed = print(corpus)
-    expect(fingerprintOf(printed)).to.be.a('string')
-    if (fingerprintOf(printed) !== fingerprintOf(committed)) {
-      console.log('      CEPH_OBJECT_CORPUS is another selection than that of docs/compatibility.md')
-      this.skip()
-    }
-    expect(committed).to.equal(printed)
+  it('docs/compatibility.md matches the results of decoding ceph-object-corpus', () => {
+    expect(committed).to.equal(print(corpus!))
   })
 })

@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { until } from '../ceph/until.js'
+import { describeWith } from '../needs/index.js'
 
 /** Returns the name of a running process; undefined if the process is gone or a zombie. */
 function nameOf(pid: number): string | undefined {
@@ -12,9 +13,8 @@ function nameOf(pid: number): string | undefined {
   }
 }
 
-describe('Daemon', () => {
+describeWith('Daemon', ['Linux', 'setpriv'], () => {
   it('a daemon without a parent-death signal, such as a respawned MDS, ends when the test run is killed', async function () {
-    if (process.platform !== 'linux') this.skip()
     this.timeout(20_000)
     const script = `import { Daemon } from '${new URL('../ceph/process.ts', import.meta.url).href}'
       console.log(String(new Daemon(['setpriv', '--pdeathsig', 'clear', 'sleep', '30'], '/dev/null').pid))`

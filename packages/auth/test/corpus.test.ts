@@ -1,5 +1,6 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { describeWithCorpus } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { decode } from '@cephwire/codec'
 import { acceptedTruncations, checkRoundTrip } from '@cephwire/codec/testing'
@@ -61,8 +62,6 @@ const types: Readonly<Record<string, CorpusType>> = {
   EntityName: { codec: erase(authEntityCodec) }
 }
 
-const corpus = process.env['CEPH_OBJECT_CORPUS']
-
 /**
  * Lists the corpus files of a type and release, in RELEASE/TYPE/HASH or the upstream layout RELEASE/objects/TYPE/HASH.
  */
@@ -71,15 +70,7 @@ function objects(root: string, release: string, type: string): string[] {
   return folder === undefined ? [] : readdirSync(folder).map(name => join(folder, name))
 }
 
-describe('ceph-object-corpus, authentication', () => {
-  if (corpus === undefined) {
-    it('is skipped: set CEPH_OBJECT_CORPUS to a folder with RELEASE/TYPE/HASH', function () {
-      console.log('      CEPH_OBJECT_CORPUS is not set: nothing was compared with what Ceph itself encoded')
-      this.skip()
-    })
-    return
-  }
-
+describeWithCorpus('ceph-object-corpus, authentication', corpus => {
   for (const [type, { codec, isCurrentForm = () => true }] of Object.entries(types)) {
     describe(type, () => {
       let exact = 0

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { describeWithCorpus } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import {
   CEPH_FEATURES_ALL,
@@ -25,8 +26,6 @@ const types: Readonly<Record<string, { codec: Codec<unknown>; features?: (bytes:
   uuid_d: { codec: erase(uuidCodec) }
 }
 
-const corpus = process.env['CEPH_OBJECT_CORPUS']
-
 /**
  * Returns the paths of a type's corpus objects: RELEASE/TYPE/HASH, or the upstream layout RELEASE/objects/TYPE/HASH.
  */
@@ -35,15 +34,7 @@ function objects(root: string, release: string, type: string): string[] {
   return folder === undefined ? [] : readdirSync(folder).map(name => join(folder, name))
 }
 
-describe('ceph-object-corpus', () => {
-  if (corpus === undefined) {
-    it('the ceph-object-corpus tests are skipped unless CEPH_OBJECT_CORPUS points to the corpus directory', function () {
-      console.log('      CEPH_OBJECT_CORPUS is not set: skipping the comparison with Ceph-encoded objects')
-      this.skip()
-    })
-    return
-  }
-
+describeWithCorpus('ceph-object-corpus', corpus => {
   for (const [type, { codec, features }] of Object.entries(types)) {
     describe(type, () => {
       let seen = 0

@@ -1,4 +1,5 @@
-import { execFileSync, spawnSync } from 'node:child_process'
+import { execFileSync } from 'node:child_process'
+import { itWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { errnoName, errnoNumber, errnoText } from '../src/errno.js'
 
@@ -32,22 +33,25 @@ describe('errno', () => {
     expect(errnoText(-41)).to.equal('Unknown error 41')
   })
 
-  it("errnoText() matches the host's strerror() for errnos 1 to 133", function () {
-    const texts = python(this, 'import os\nfor i in range(1, 134): print(os.strerror(i))')
+  itWith("errnoText() matches the host's strerror() for errnos 1 to 133", ['Linux', 'python3'], () => {
+    const texts = python('import os\nfor i in range(1, 134): print(os.strerror(i))')
     expect(Array.from({ length: 133 }, (_, i) => errnoText(i + 1))).to.deep.equal(texts)
   })
 
-  it('errnoName() matches the names that the ceph CLI prints, including for aliased errnos', function () {
-    const names = python(this, 'import errno\nfor i in range(1, 133): print(errno.errorcode.get(i, "errno(%d)" % i))')
-    expect(Array.from({ length: 132 }, (_, i) => errnoName(i + 1))).to.deep.equal(names)
-  })
+  itWith(
+    'errnoName() matches the names that the ceph CLI prints, including for aliased errnos',
+    ['Linux', 'python3'],
+    () => {
+      const names = python('import errno\nfor i in range(1, 133): print(errno.errorcode.get(i, "errno(%d)" % i))')
+      expect(Array.from({ length: 132 }, (_, i) => errnoName(i + 1))).to.deep.equal(names)
+    }
+  )
 })
 
 /**
  * Runs a Python program and returns its output lines. Python is the reference because the `ceph` CLI is written in it.
  */
-function python(test: Mocha.Context, program: string): readonly string[] {
-  if (process.platform !== 'linux' || spawnSync('python3', ['--version']).error !== undefined) test.skip()
+function python(program: string): readonly string[] {
   const env = { ...process.env, LC_ALL: 'C' }
   return execFileSync('python3', ['-c', program], { encoding: 'utf8', env }).trim().split('\n')
 }

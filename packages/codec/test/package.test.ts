@@ -25,7 +25,12 @@ describe('the npm tarball', () => {
   before(async () => {
     if (!existsSync(join(root, 'dist/index.js'))) await bundleLibrary(root)
     folder = mkdtempSync(join(tmpdir(), 'cephwire-codec-'))
-    run('npm', ['pack', '--silent', '--ignore-scripts', '--pack-destination', folder], root)
+    // npm's default cache is in the home directory, which may not be writable.
+    run(
+      'npm',
+      ['pack', '--silent', '--ignore-scripts', '--cache', join(folder, 'cache'), '--pack-destination', folder],
+      root
+    )
     const tarball = readdirSync(folder).find(name => name.endsWith('.tgz'))!
     run('tar', ['-xzf', tarball])
     mkdirSync(join(folder, 'node_modules/@cephwire'), { recursive: true })

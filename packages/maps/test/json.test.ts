@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { CEPH_FEATURES_ALL, CephFeature, decode, encode, stringifyJson, toJson } from '@cephwire/codec'
 import { parseJson } from '@cephwire/codec/testing'
 import * as maps from '@cephwire/maps'
+import { findCorpus, itWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { dumpBytes, readChain } from './osdmap/support.js'
 import { erase } from './support/corpus.js'
@@ -188,12 +189,8 @@ describe('JSON of maps', () => {
     expect(parseJson(stringifyJson(osdXinfo))).to.deep.equal(parseJson(stringifyJson(toJson([...osdXinfo]))))
   })
 
-  const corpus = process.env['CEPH_OBJECT_CORPUS']
-  it('JSON.stringify() matches stringifyJson() for every map in ceph-object-corpus', function () {
-    if (corpus === undefined) {
-      console.log('      CEPH_OBJECT_CORPUS is not set: skipping the corpus maps')
-      this.skip()
-    }
+  itWith('JSON.stringify() matches stringifyJson() for every map in ceph-object-corpus', ['ceph-object-corpus'], () => {
+    const corpus = findCorpus()!
     for (const release of readdirSync(corpus)) {
       for (const [type, codec] of Object.entries(codecs)) {
         const folder = [join(corpus, release, type), join(corpus, release, 'objects', type)].find(existsSync)

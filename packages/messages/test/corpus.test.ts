@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { CodecError, encode } from '@cephwire/codec'
 import { everyTruncation, toHex } from '@cephwire/codec/testing'
 import { decodeFront, messageCodecs } from '@cephwire/messages'
+import { describeWithCorpus } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { unwrap } from './support/unwrap.js'
 import type { EncodedMessage, MessageCodec } from '@cephwire/messages'
@@ -19,8 +20,6 @@ const optionalTail: Readonly<Record<string, (length: number, full: number) => bo
   MAuth: (length, full) => length === full - 4,
   MLogAck: length => length === 24
 }
-
-const corpus = process.env['CEPH_OBJECT_CORPUS']
 
 function objects(root: string, release: string, type: string): string[] {
   const folder = [join(root, release, type), join(root, release, 'objects', type)].find(path => existsSync(path))
@@ -61,14 +60,7 @@ function checkObject(codec: MessageCodec<unknown>, bytes: Uint8Array): void {
   }
 }
 
-describe('ceph-object-corpus', () => {
-  if (corpus === undefined) {
-    it('the ceph-object-corpus tests are skipped unless CEPH_OBJECT_CORPUS points to the corpus directory', function () {
-      console.log("      CEPH_OBJECT_CORPUS is not set: skipped the comparison with Ceph's own encodings")
-      this.skip()
-    })
-    return
-  }
+describeWithCorpus('ceph-object-corpus', corpus => {
   const found = releases(corpus).flatMap(release =>
     messageCodecs.map(codec => ({ release, codec, files: objects(corpus, release, codec.name) }))
   )

@@ -2,15 +2,12 @@ import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { describeWithCeph } from '@cephwire/tools/ceph'
+import type { Program } from '@cephwire/tools/ceph'
 
-/**
- * Declares a suite that runs one of Ceph's tools. If the tool is not installed, the suite is skipped with a note in its
- * title.
- */
-export function describeWithTool(tool: string, title: string, body: (run: Run) => void): void {
-  const found = spawnSync(tool, ['--help'], { env: cleanEnv({}) }).error === undefined
-  if (found) describe(title, () => body((args, env) => run(tool, args, env)))
-  else describe.skip(`${title} (skipped: ${tool} is not installed)`, () => body((args, env) => run(tool, args, env)))
+/** Declares a suite that runs one of Ceph's tools. */
+export function describeWithTool(tool: Program, title: string, body: (run: Run) => void): void {
+  describeWithCeph(title, { programs: [tool] }, () => body((args, env) => run(tool, args, env)))
 }
 
 export interface ToolResult {

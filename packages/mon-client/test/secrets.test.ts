@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { createTestMonitor } from '@cephwire/test-monitor'
+import { describeWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import type { TestCluster } from '@cephwire/test-monitor'
 
@@ -47,12 +48,13 @@ const program = (options: object): string => `
   process.stdin.once('data', () => process.stdin.destroy())
 `
 
-describe('The memory of a process whose client is closed', function () {
+describeWith('The memory of a process whose client is closed', ['Linux'], function () {
   this.timeout(120_000).slow(20_000)
-  const directory = mkdtempSync(join(tmpdir(), 'cephwire-secrets-'))
+  let directory: string
   let cluster: TestCluster
 
   before(async () => {
+    directory = mkdtempSync(join(tmpdir(), 'cephwire-secrets-'))
     cluster = await createTestMonitor()
   })
   after(async () => {

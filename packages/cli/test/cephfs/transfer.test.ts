@@ -4,6 +4,7 @@ import * as fs from 'node:fs'
 import { posix } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { Errno } from '@cephwire/codec'
+import { itWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { Failures } from '../../src/cephfs/context.js'
 import { copy, putStdin, sync } from '../../src/cephfs/transfer.js'
@@ -160,7 +161,7 @@ describe('copying between two file systems', () => {
       expect(fs.readdirSync(to, 'buffer')).to.deep.equal([name])
     })
 
-    it('a FIFO is reported with its name escaped, and the other files are copied', async () => {
+    itWith('a FIFO is reported with its name escaped, and the other files are copied', ['mkfifo'], async () => {
       writeTree(from, { a: '1' })
       execFileSync('mkfifo', [`${from}/pipe\x1b\n`])
       const { exitCode, stderr } = await get([from, to])

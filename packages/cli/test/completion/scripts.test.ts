@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { describeWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { completionScripts } from '../../src/completion/scripts.js'
 
@@ -40,10 +41,7 @@ const shellArgv: Readonly<Record<Shell, (script: string, line: string) => readon
 }
 
 for (const shell of Object.keys(completionScripts) as Shell[]) {
-  const installed = isInstalled(shell)
-  if (!installed) console.log(`skipped: completion in ${shell}: ${shell} is not installed`)
-  const suite = installed ? describe : describe.skip
-  suite(`completion in ${shell}`, () => {
+  describeWith(`completion in ${shell}`, [shell], () => {
     let directory: string
     let script: string
     before(() => {
@@ -111,13 +109,4 @@ for (const shell of Object.keys(completionScripts) as Shell[]) {
       expect(words).to.deep.equal({ bash: [' ', '#remove it'], zsh: ['message remove it'], fish: [] }[shell])
     })
   })
-}
-
-function isInstalled(shell: string): boolean {
-  try {
-    execFileSync(shell, ['-c', 'true'], { stdio: 'ignore' })
-    return true
-  } catch {
-    return false
-  }
 }

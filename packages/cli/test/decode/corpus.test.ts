@@ -1,11 +1,10 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { run } from '@cephwire/cli'
+import { describeWithCorpus } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { decodableTypes } from '../../src/decode/types.js'
 import { fakeIo } from '../support/io.js'
-
-const corpus = process.env['CEPH_OBJECT_CORPUS']
 
 /** Types whose older encodings are no longer written. Only objects of the newest release are re-encoded. */
 const changed = new Set([
@@ -56,14 +55,7 @@ const decodeAll = async (flags: readonly string[], files: readonly string[]) => 
   return { exitCode, stderr: io.stderr.text(), lines: io.stdout.text().trimEnd().split('\n') }
 }
 
-describe('ceph-object-corpus through cephwire decode', () => {
-  if (corpus === undefined) {
-    it('the ceph-object-corpus tests are skipped unless CEPH_OBJECT_CORPUS points to a directory laid out as RELEASE/TYPE/HASH', function () {
-      console.log('      CEPH_OBJECT_CORPUS is not set: decode was not tested against objects encoded by Ceph')
-      this.skip()
-    })
-    return
-  }
+describeWithCorpus('ceph-object-corpus through cephwire decode', corpus => {
   const found = [...decodableTypes.keys()].map(type => ({ type, objects: objectsOf(corpus, type) }))
   const some = found.filter(({ objects }) => objects.length > 0)
 

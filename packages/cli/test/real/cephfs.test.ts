@@ -6,6 +6,7 @@ import { text } from 'node:stream/consumers'
 import { run } from '@cephwire/cli'
 import { connect } from '@cephwire/fs'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { itWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { remoteFileSystem } from '../../src/cephfs/tree/remote.js'
 import { removeTree, Walk } from '../../src/cephfs/tree/walk.js'
@@ -17,7 +18,7 @@ import type { Cluster } from '@cephwire/tools/ceph'
 
 const main = new URL('../../src/main.ts', import.meta.url).pathname
 const MIB = 1024 * 1024
-const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd', 'ceph-mds'] as const
+const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd', 'ceph-mds', 'python3-cephfs'] as const
 
 interface MdsSession {
   readonly client_metadata: { readonly entity_id?: string }
@@ -128,7 +129,7 @@ fs.shutdown()`)
       expect([await cephfs('ls /limited'), await cephfs('cat /limited/a')]).to.deep.equal(['a\n', 'old'])
     })
 
-    it('a repository that isomorphic-git has made in CephFS passes git fsck after get -r', async () => {
+    itWith('a repository that isomorphic-git has made in CephFS passes git fsck after get -r', ['git'], async () => {
       await expectGitToAccept(cluster.conf, local('repository'), dir => cephfs(`get -r ${dir} ${local('repository')}`))
     })
 

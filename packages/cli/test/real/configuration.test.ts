@@ -22,7 +22,7 @@ const commands: Readonly<Record<Program, readonly string[]>> = { ceph: ['fsid'],
 const programs = Object.keys(commands) as readonly Program[]
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`client configuration (${release})`, { release }, () => {
+  describeWithCeph(`client configuration (${release})`, { release, programs: ['ceph-mgr', 'ceph-osd'] }, () => {
     let cluster: Cluster
     /** Path of a ceph.conf that selects crc mode for all connections. */
     let plainConf: string

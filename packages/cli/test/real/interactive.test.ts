@@ -115,7 +115,7 @@ for (const release of releasesUnderTest()) {
     })
   })
 
-  describeWithCeph(`polling commands, compared with ceph (${release})`, { release }, () => {
+  describeWithCeph(`polling commands, compared with ceph (${release})`, { release, programs: ['ceph-mgr'] }, () => {
     let cluster: Cluster
     before(async () => {
       cluster = await startCluster({ release, monitors: 1, mgr: true })

@@ -8,7 +8,7 @@ const unavailable =
   /is not enabled|is disabled|No orchestrator|Refusing to reweight|may break quorum|not authorized on pool|requires format=plain/
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`cephwire mcp (${release})`, { release }, function () {
+  describeWithCeph(`cephwire mcp (${release})`, { release, programs: ['ceph-mgr', 'ceph-osd'] }, function () {
     this.timeout(180_000)
     let cluster: Cluster
     let assistant: Assistant

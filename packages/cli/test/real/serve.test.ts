@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { run } from '@cephwire/cli'
 import { connect } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { Browser, browserInstalled } from '@cephwire/tools/screens'
+import { Browser } from '@cephwire/tools/screens'
 import { ownTime } from '@cephwire/tools/own-time'
 import { expect } from 'chai'
 import { fakeIo } from '../support/io.js'
@@ -19,86 +19,87 @@ async function until(what: string, condition: () => Promise<boolean>): Promise<v
 }
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`cephwire serve (${release})`, { release }, function () {
-    let cluster: Cluster
-    let url: string
-    const stop = new AbortController()
-    let running: Promise<number> | undefined
-    let browser: Browser | undefined
-    let read: (expression: string) => Promise<string>
+  describeWithCeph(
+    `cephwire serve (${release})`,
+    { release, programs: ['ceph-mgr', 'ceph-osd'], needs: ['chromium'] },
+    function () {
+      let cluster: Cluster
+      let url: string
+      const stop = new AbortController()
+      let running: Promise<number> | undefined
+      let browser: Browser | undefined
+      let read: (expression: string) => Promise<string>
 
-    before(async function () {
-      if (!browserInstalled()) {
-        console.log(`skipped: cephwire serve (${release}): chromium is not installed`)
-        this.skip()
-      }
-      // Let a single OSD report a peer as down, after a short grace period.
-      const settings = { mon_osd_min_down_reporters: '1', osd_heartbeat_grace: '4', osd_heartbeat_interval: '1' }
-      cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 3, settings })
-      const printed = new Promise<string>(resolve => {
-        const io = tap(fakeIo({ signal: stop.signal }), text => text.endsWith('\n') && resolve(text.trim()))
-        running = run(['-c', cluster.conf, '-k', cluster.keyring, 'serve', '--listen', '127.0.0.1:0'], io)
+      before(async () => {
+        // Let a single OSD report a peer as down, after a short grace period.
+        const settings = { mon_osd_min_down_reporters: '1', osd_heartbeat_grace: '4', osd_heartbeat_interval: '1' }
+        cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 3, settings })
+        const printed = new Promise<string>(resolve => {
+          const io = tap(fakeIo({ signal: stop.signal }), text => text.endsWith('\n') && resolve(text.trim()))
+          running = run(['-c', cluster.conf, '-k', cluster.keyring, 'serve', '--listen', '127.0.0.1:0'], io)
+        })
+        url = await printed
+        browser = new Browser()
+        read = await browser.open(url)
       })
-      url = await printed
-      browser = new Browser()
-      read = await browser.open(url)
-    })
-    after(() => browser?.close())
-    after(async () => {
-      stop.abort()
-      await running
-      await cluster.stop()
-    })
-
-    const metrics = async (): Promise<string> => (await fetch(new URL('metrics', url))).text()
-    /** Returns the visible text of the page. */
-    const text = async (): Promise<string> => (await read('document.body.innerText')).replace(/\s+/g, ' ')
-    const cephOutput = async (...command: string[]): Promise<string> => (await cluster.ceph(command)).stdout.toString()
-
-    it('`cephwire serve` shows the fsid, monitors and OSD tree in a browser', async () => {
-      await until('complete', async () => /ceph_cluster_total_bytes [1-9]/.test(await metrics()))
-      await until('on the page', async () => (await text()).includes('default root'))
-      expect((await fetch(new URL('readyz', url))).status).to.equal(200)
-      expect(await text())
-        .to.include(cluster.fsid)
-        .and.include('live from mon.a')
-        .and.include('3 of 3 up')
-        .and.match(/a leader/)
-    })
-
-    it('the `cephwire serve` web page shows HTML and control characters from the cluster log as plain text', async () => {
-      // Use the library, because `ceph` does not send such characters.
-      const client = await connect({ conf: cluster.conf })
-      await client.command({ prefix: 'log', logtext: ['<img src=x onerror="document.title=1"> \u202egnp.exe'] })
-      await client.close()
-      await until('on the page', async () =>
-        (await text()).includes('<img src=x onerror="document.title=1"> \\u202egnp.exe')
-      )
-      expect(await read('String(document.images.length)')).to.equal('0')
-    })
-
-    it('the `cephwire serve` web page shows a down OSD within three seconds, even when the manager is down', async () => {
-      await cluster.daemons.get('mgr.x')!.end('SIGKILL')
-      await cluster.daemons.get('osd.1')!.end('SIGKILL')
-      await until('down for Ceph', async () => (await cephOutput('osd', 'dump')).includes('osd.1 down'))
-      const taken = ownTime()
-      await until('down on the page', async () => (await text()).includes('osd.1 down on'))
-      expect(taken()).to.be.lessThan(3000)
-      expect(await metrics()).to.include('ceph_osd_up{ceph_daemon="osd.1"} 0')
-    })
-
-    it('`cephwire serve` reports stale data when the monitor acks keepalives but stops sending health reports', async () => {
-      await cephOutput('tell', 'mon.a', 'config', 'set', 'mon_mgr_digest_period', '3600')
-      await until('down in the metrics', async () => (await metrics()).includes('cephwire_up 0'))
-      expect(await metrics()).to.not.include('ceph_health_status')
-      const taken = ownTime()
-      await until('stale on the page', async () => (await text()).includes('Stale: mon.a has sent no health'))
-      expect(taken()).to.be.lessThan(3000)
-      expect(await read('document.title')).to.match(/^Unknown/)
-      expect(await (await fetch(new URL('state', url))).json()).to.nested.include({
-        stale: 'mon.a has sent no health report for 12 s or more',
-        'session.state': 'have_session'
+      after(() => browser?.close())
+      after(async () => {
+        stop.abort()
+        await running
+        await cluster.stop()
       })
-    })
-  })
+
+      const metrics = async (): Promise<string> => (await fetch(new URL('metrics', url))).text()
+      /** Returns the visible text of the page. */
+      const text = async (): Promise<string> => (await read('document.body.innerText')).replace(/\s+/g, ' ')
+      const cephOutput = async (...command: string[]): Promise<string> =>
+        (await cluster.ceph(command)).stdout.toString()
+
+      it('`cephwire serve` shows the fsid, monitors and OSD tree in a browser', async () => {
+        await until('complete', async () => /ceph_cluster_total_bytes [1-9]/.test(await metrics()))
+        await until('on the page', async () => (await text()).includes('default root'))
+        expect((await fetch(new URL('readyz', url))).status).to.equal(200)
+        expect(await text())
+          .to.include(cluster.fsid)
+          .and.include('live from mon.a')
+          .and.include('3 of 3 up')
+          .and.match(/a leader/)
+      })
+
+      it('the `cephwire serve` web page shows HTML and control characters from the cluster log as plain text', async () => {
+        // Use the library, because `ceph` does not send such characters.
+        const client = await connect({ conf: cluster.conf })
+        await client.command({ prefix: 'log', logtext: ['<img src=x onerror="document.title=1"> \u202egnp.exe'] })
+        await client.close()
+        await until('on the page', async () =>
+          (await text()).includes('<img src=x onerror="document.title=1"> \\u202egnp.exe')
+        )
+        expect(await read('String(document.images.length)')).to.equal('0')
+      })
+
+      it('the `cephwire serve` web page shows a down OSD within three seconds, even when the manager is down', async () => {
+        await cluster.daemons.get('mgr.x')!.end('SIGKILL')
+        await cluster.daemons.get('osd.1')!.end('SIGKILL')
+        await until('down for Ceph', async () => (await cephOutput('osd', 'dump')).includes('osd.1 down'))
+        const taken = ownTime()
+        await until('down on the page', async () => (await text()).includes('osd.1 down on'))
+        expect(taken()).to.be.lessThan(3000)
+        expect(await metrics()).to.include('ceph_osd_up{ceph_daemon="osd.1"} 0')
+      })
+
+      it('`cephwire serve` reports stale data when the monitor acks keepalives but stops sending health reports', async () => {
+        await cephOutput('tell', 'mon.a', 'config', 'set', 'mon_mgr_digest_period', '3600')
+        await until('down in the metrics', async () => (await metrics()).includes('cephwire_up 0'))
+        expect(await metrics()).to.not.include('ceph_health_status')
+        const taken = ownTime()
+        await until('stale on the page', async () => (await text()).includes('Stale: mon.a has sent no health'))
+        expect(taken()).to.be.lessThan(3000)
+        expect(await read('document.title')).to.match(/^Unknown/)
+        expect(await (await fetch(new URL('state', url))).json()).to.nested.include({
+          stale: 'mon.a has sent no health report for 12 s or more',
+          'session.state': 'have_session'
+        })
+      })
+    }
+  )
 }

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { run } from '@cephwire/cli'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { Tmux, tmuxInstalled } from '@cephwire/tools/screens'
+import { Tmux } from '@cephwire/tools/screens'
 import { expect } from 'chai'
 import { fakeIo } from '../support/io.js'
 import { tap } from '../support/tap.js'
@@ -30,124 +30,120 @@ function programIn(tmux: Tmux): number {
 }
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`cephwire top (${release})`, { release }, function () {
-    let cluster: Cluster
-    let started = false
-    let terminals: Tmux[] = []
+  describeWithCeph(
+    `cephwire top (${release})`,
+    { release, programs: ['ceph-mgr', 'ceph-osd'], needs: ['tmux', 'pgrep'] },
+    function () {
+      let cluster: Cluster
+      let terminals: Tmux[] = []
 
-    before(async function () {
-      if (!tmuxInstalled()) {
-        console.log(`skipped: cephwire top (${release}): tmux is not installed`)
-        this.skip()
-      }
-      // By default, a new cluster waits a minute before it raises MON_DOWN.
-      cluster = await startCluster({ release, mgr: true, osds: 1, settings: { mon_down_mkfs_grace: '0' } })
-      started = true
-    })
-    after(async () => {
-      if (started) await cluster.stop()
-    })
-    afterEach(() => {
-      for (const terminal of terminals) terminal.close()
-      terminals = []
-    })
-
-    function open(size: { readonly columns: number; readonly rows: number }, ...environment: string[]): Tmux {
-      const node = [process.execPath, '--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', main]
-      const tmux = new Tmux(size, ['env', ...environment, ...node, '-c', cluster.conf, '-k', cluster.keyring, 'top'])
-      terminals.push(tmux)
-      return tmux
-    }
-
-    it('`cephwire top` shows the cluster on 80×24 and 200×50 terminals, and reports a killed monitor', async () => {
-      const tmuxes = sizes.map(size => open(size))
-      for (const [i, tmux] of tmuxes.entries()) {
-        const text = await until(
-          tmux,
-          'everything',
-          text => /quorum a,b,c\n/.test(text) && / ms\b/.test(text) && !text.includes('waiting for data')
-        )
-        const { rows } = sizes[i]!
-        expect(tmux.screen()).to.have.length(rows)
-        expect(tmux.screen()[0]).to.match(new RegExp(`^HEALTH_\\w+ {2}${cluster.fsid} {2}.*\\d\\d:\\d\\d:\\d\\d$`))
-        expect(text).to.match(/^session {2}mon\.[abc] at v[12]:127\.0\.0\.1:\d+\/0 for \d+s$/m)
-        expect(text).to.match(/^mon {6}3 daemons, quorum a,b,c$/m)
-        expect(text).to.match(/^mgr {6}x\(active, since \d+\w\)$/m)
-        expect(text).to.match(/^osd {6}1 osds: 1 up, 1 in; epoch \d+/m)
-        expect(text).to.match(/^LOG$/m)
-        expect(tmux.cursor).to.equal('0')
-      }
-
-      const sessionOf = (text: string): string => /^session {2}mon\.(\w)/m.exec(text)?.[1] ?? ''
-      const stopped = sessionOf(tmuxes[0]!.screen().join('\n'))
-      const left = ['a', 'b', 'c'].filter(name => name !== stopped)
-      await cluster.monitors.find(({ name }) => name === stopped)!.kill()
-      for (const [i, tmux] of tmuxes.entries()) {
-        const out = `3 daemons, quorum ${left.join(',')}, out of quorum: ${stopped}`
-        const unreachable = new RegExp(`\\b${stopped} +unreachable for \\d+s`)
-        // A new Tentacle cluster waits a minute before it raises MON_DOWN, regardless of the settings.
-        const hasMonDown = (text: string): boolean =>
-          release === 'tentacle' || text.includes(`1/3 mons down, quorum ${left.join(',')}`)
-        const text = await until(
-          tmux,
-          'the monitor that is down',
-          text => text.includes(out) && unreachable.test(text) && hasMonDown(text) && sessionOf(text) !== ''
-        )
-        expect(left).to.include(sessionOf(text))
-        if (i === 0) expect(text).to.match(new RegExp(`^session .*, previously mon\\.${stopped}$`, 'm'))
-      }
-      await cluster.monitors.find(({ name }) => name === stopped)!.start()
-      await cluster.waitForQuorum()
-      for (const tmux of tmuxes) await until(tmux, 'all in quorum again', text => /quorum a,b,c\n/.test(text))
-
-      const [small, large] = tmuxes as [Tmux, Tmux]
-      small.resize(100, 30)
-      await until(
-        small,
-        'thirty lines',
-        text => text.startsWith('HEALTH') && / {2}\d\d:\d\d:\d\d$/.test(text.slice(0, 100).trimEnd())
-      )
-      await until(small, 'the keys', text => text.includes('q quit'))
-      small.keys('q')
-      large.keys('C-c')
-      for (const tmux of tmuxes) {
-        const text = await until(tmux, 'the restored screen', text => text.includes('ended with 0'))
-        expect(text).to.match(/^before\nended with 0\n/)
-        expect(tmux.cursor).to.equal('1')
-      }
-    })
-
-    it('`cephwire top` lists the OSDs and shows the metadata of the selected OSD', async () => {
-      const tmux = open(sizes[0]!)
-      await until(tmux, 'the OSD', text => text.includes('1 up, 1 in'))
-      tmux.keys('o')
-      await until(tmux, 'its use', text => /^> osd\.0 +up\/in +\S+ +1\.00 +\d+ .*\d\.\d\d$/m.test(text))
-      tmux.keys('Enter')
-      await until(tmux, 'its metadata', text => /^hostname: \S+$/m.test(text))
-      tmux.keys('Escape')
-      await until(tmux, 'the list', text => text.includes('OSDs: 1, by state'))
-      tmux.keys('Escape')
-      await until(tmux, 'the overview', text => text.includes('\nsession '))
-    })
-
-    it('`cephwire top` restores the terminal and exits with 0 on SIGTERM', async () => {
-      const tmux = open(sizes[0]!, 'NO_COLOR=1')
-      await until(tmux, 'health', text => text.startsWith('HEALTH'))
-      process.kill(programIn(tmux), 'SIGTERM')
-      expect(await until(tmux, 'its end', text => text.includes('ended with'))).to.match(/^before\nended with 0\n/)
-      expect(tmux.cursor).to.equal('1')
-    })
-
-    it('`cephwire top` prints one status line per change when stdout is not a terminal', async () => {
-      const stop = new AbortController()
-      const io = fakeIo({ signal: stop.signal })
-      const whole = /^\S+ HEALTH_\w+.*; mon 3\/3 in quorum a,b,c; mgr x; osd 1: 1 up, 1 in; pgs \d+/m
-      // On a busy machine, the cluster takes a while to reach full quorum.
-      const tapped = tap(io, text => {
-        if (whole.test(text)) stop.abort()
+      before(async () => {
+        // By default, a new cluster waits a minute before it raises MON_DOWN.
+        cluster = await startCluster({ release, mgr: true, osds: 1, settings: { mon_down_mkfs_grace: '0' } })
       })
-      expect(await run(['-c', cluster.conf, '-k', cluster.keyring, 'top'], tapped)).to.equal(0)
-      expect(io.stdout.text().trimEnd().split('\n').at(-1)).to.match(whole)
-    })
-  })
+      after(() => cluster.stop())
+      afterEach(() => {
+        for (const terminal of terminals) terminal.close()
+        terminals = []
+      })
+
+      function open(size: { readonly columns: number; readonly rows: number }, ...environment: string[]): Tmux {
+        const node = [process.execPath, '--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', main]
+        const tmux = new Tmux(size, ['env', ...environment, ...node, '-c', cluster.conf, '-k', cluster.keyring, 'top'])
+        terminals.push(tmux)
+        return tmux
+      }
+
+      it('`cephwire top` shows the cluster on 80×24 and 200×50 terminals, and reports a killed monitor', async () => {
+        const tmuxes = sizes.map(size => open(size))
+        for (const [i, tmux] of tmuxes.entries()) {
+          const text = await until(
+            tmux,
+            'everything',
+            text => /quorum a,b,c\n/.test(text) && / ms\b/.test(text) && !text.includes('waiting for data')
+          )
+          const { rows } = sizes[i]!
+          expect(tmux.screen()).to.have.length(rows)
+          expect(tmux.screen()[0]).to.match(new RegExp(`^HEALTH_\\w+ {2}${cluster.fsid} {2}.*\\d\\d:\\d\\d:\\d\\d$`))
+          expect(text).to.match(/^session {2}mon\.[abc] at v[12]:127\.0\.0\.1:\d+\/0 for \d+s$/m)
+          expect(text).to.match(/^mon {6}3 daemons, quorum a,b,c$/m)
+          expect(text).to.match(/^mgr {6}x\(active, since \d+\w\)$/m)
+          expect(text).to.match(/^osd {6}1 osds: 1 up, 1 in; epoch \d+/m)
+          expect(text).to.match(/^LOG$/m)
+          expect(tmux.cursor).to.equal('0')
+        }
+
+        const sessionOf = (text: string): string => /^session {2}mon\.(\w)/m.exec(text)?.[1] ?? ''
+        const stopped = sessionOf(tmuxes[0]!.screen().join('\n'))
+        const left = ['a', 'b', 'c'].filter(name => name !== stopped)
+        await cluster.monitors.find(({ name }) => name === stopped)!.kill()
+        for (const [i, tmux] of tmuxes.entries()) {
+          const out = `3 daemons, quorum ${left.join(',')}, out of quorum: ${stopped}`
+          const unreachable = new RegExp(`\\b${stopped} +unreachable for \\d+s`)
+          // A new Tentacle cluster waits a minute before it raises MON_DOWN, regardless of the settings.
+          const hasMonDown = (text: string): boolean =>
+            release === 'tentacle' || text.includes(`1/3 mons down, quorum ${left.join(',')}`)
+          const text = await until(
+            tmux,
+            'the monitor that is down',
+            text => text.includes(out) && unreachable.test(text) && hasMonDown(text) && sessionOf(text) !== ''
+          )
+          expect(left).to.include(sessionOf(text))
+          if (i === 0) expect(text).to.match(new RegExp(`^session .*, previously mon\\.${stopped}$`, 'm'))
+        }
+        await cluster.monitors.find(({ name }) => name === stopped)!.start()
+        await cluster.waitForQuorum()
+        for (const tmux of tmuxes) await until(tmux, 'all in quorum again', text => /quorum a,b,c\n/.test(text))
+
+        const [small, large] = tmuxes as [Tmux, Tmux]
+        small.resize(100, 30)
+        await until(
+          small,
+          'thirty lines',
+          text => text.startsWith('HEALTH') && / {2}\d\d:\d\d:\d\d$/.test(text.slice(0, 100).trimEnd())
+        )
+        await until(small, 'the keys', text => text.includes('q quit'))
+        small.keys('q')
+        large.keys('C-c')
+        for (const tmux of tmuxes) {
+          const text = await until(tmux, 'the restored screen', text => text.includes('ended with 0'))
+          expect(text).to.match(/^before\nended with 0\n/)
+          expect(tmux.cursor).to.equal('1')
+        }
+      })
+
+      it('`cephwire top` lists the OSDs and shows the metadata of the selected OSD', async () => {
+        const tmux = open(sizes[0]!)
+        await until(tmux, 'the OSD', text => text.includes('1 up, 1 in'))
+        tmux.keys('o')
+        await until(tmux, 'its use', text => /^> osd\.0 +up\/in +\S+ +1\.00 +\d+ .*\d\.\d\d$/m.test(text))
+        tmux.keys('Enter')
+        await until(tmux, 'its metadata', text => /^hostname: \S+$/m.test(text))
+        tmux.keys('Escape')
+        await until(tmux, 'the list', text => text.includes('OSDs: 1, by state'))
+        tmux.keys('Escape')
+        await until(tmux, 'the overview', text => text.includes('\nsession '))
+      })
+
+      it('`cephwire top` restores the terminal and exits with 0 on SIGTERM', async () => {
+        const tmux = open(sizes[0]!, 'NO_COLOR=1')
+        await until(tmux, 'health', text => text.startsWith('HEALTH'))
+        process.kill(programIn(tmux), 'SIGTERM')
+        expect(await until(tmux, 'its end', text => text.includes('ended with'))).to.match(/^before\nended with 0\n/)
+        expect(tmux.cursor).to.equal('1')
+      })
+
+      it('`cephwire top` prints one status line per change when stdout is not a terminal', async () => {
+        const stop = new AbortController()
+        const io = fakeIo({ signal: stop.signal })
+        const whole = /^\S+ HEALTH_\w+.*; mon 3\/3 in quorum a,b,c; mgr x; osd 1: 1 up, 1 in; pgs \d+/m
+        // On a busy machine, the cluster takes a while to reach full quorum.
+        const tapped = tap(io, text => {
+          if (whole.test(text)) stop.abort()
+        })
+        expect(await run(['-c', cluster.conf, '-k', cluster.keyring, 'top'], tapped)).to.equal(0)
+        expect(io.stdout.text().trimEnd().split('\n').at(-1)).to.match(whole)
+      })
+    }
+  )
 }

@@ -77,56 +77,63 @@ async function happen(client: MonClient, round: number): Promise<void> {
 }
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`cephwire -w compared with ceph -w (${release})`, { release }, function () {
-    this.timeout(120_000 + SECONDS * 3000)
-    let cluster: Cluster
-    let client: MonClient
-    let pairs: readonly Pair[] = []
-    before(async () => {
-      cluster = await startCluster({ release, mgr: true, osds: 1 })
-      client = await connect({ conf: cluster.conf, keyring: cluster.keyring })
-    })
-    after(async () => {
-      await client.close()
-      await Promise.all(pairs.map(pair => pair.stop()))
-      await cluster.stop()
-    })
+  describeWithCeph(
+    `cephwire -w compared with ceph -w (${release})`,
+    { release, programs: ['ceph-mgr', 'ceph-osd'] },
+    function () {
+      this.timeout(120_000 + SECONDS * 3000)
+      let cluster: Cluster
+      let client: MonClient
+      let pairs: readonly Pair[] = []
+      before(async () => {
+        cluster = await startCluster({ release, mgr: true, osds: 1 })
+        client = await connect({ conf: cluster.conf, keyring: cluster.keyring })
+      })
+      after(async () => {
+        await client.close()
+        await Promise.all(pairs.map(pair => pair.stop()))
+        await cluster.stop()
+      })
 
-    it('`cephwire -w` prints the cluster status and the same log lines as `ceph -w` while a monitor restarts', async () => {
-      pairs = watches.map(args => new Pair(cluster, args))
-      // The status is printed before the log, so all watchers are ready once each has printed a later marker.
-      let begin = ''
-      for (let i = 0; begin === ''; i++) {
-        if (i >= 600)
-          throw new Error(
-            `Not all watchers started: ${pairs.map(({ ceph, io }) => ceph.stderr + io.stderr.text()).join('')}`
-          )
-        await mark(client, `begin ${i}`)
-        await sleep(100)
-        if (pairs.every(pair => pair.both(` begin ${i}\n`))) begin = `begin ${i}`
-      }
-      const end = Date.now() + SECONDS * 1000
-      for (let round = 0; round === 0 || Date.now() < end; round++) {
-        if (round === 1) await cluster.monitors[2]!.kill()
-        if (round === 3) await cluster.monitors[2]!.start()
-        await happen(client, round)
-      }
-      await mark(client, 'the end')
-      await until('the last line', () => pairs.every(pair => pair.both(' the end\n')))
+      it('`cephwire -w` prints the cluster status and the same log lines as `ceph -w` while a monitor restarts', async () => {
+        pairs = watches.map(args => new Pair(cluster, args))
+        // The status is printed before the log, so all watchers are ready once each has printed a later marker.
+        let begin = ''
+        for (let i = 0; begin === ''; i++) {
+          if (i >= 600)
+            throw new Error(
+              `Not all watchers started: ${pairs.map(({ ceph, io }) => ceph.stderr + io.stderr.text()).join('')}`
+            )
+          await mark(client, `begin ${i}`)
+          await sleep(100)
+          if (pairs.every(pair => pair.both(` begin ${i}\n`))) begin = `begin ${i}`
+        }
+        const end = Date.now() + SECONDS * 1000
+        for (let round = 0; round === 0 || Date.now() < end; round++) {
+          if (round === 1) await cluster.monitors[2]!.kill()
+          if (round === 3) await cluster.monitors[2]!.start()
+          await happen(client, round)
+        }
+        await mark(client, 'the end')
+        await until('the last line', () => pairs.every(pair => pair.both(' the end\n')))
 
-      for (const [index, { ceph, io }] of pairs.entries()) {
-        const theirs = between(ceph.stdout, begin, 'the end')
-        const ours = between(io.stdout.text(), begin, 'the end')
-        expect(theirs, watches[index]!.join(' ')).to.have.lengthOf.at.least(3)
-        expect(ours, watches[index]!.join(' ')).to.deep.equal(theirs)
-        const head = `  cluster:\n    id:     ${cluster.fsid}\n`
-        expect([ceph.stdout.slice(0, head.length), io.stdout.text().slice(0, head.length)]).to.deep.equal([head, head])
-        expect(blankBehindStatus(io.stdout.text())).to.deep.equal(blankBehindStatus(ceph.stdout))
-        expect(io.stderr.text()).to.equal('')
-      }
-      expect(await Promise.all(pairs.map(pair => pair.stop()))).to.deep.equal(watches.map(() => [0, 0]))
-    })
-  })
+        for (const [index, { ceph, io }] of pairs.entries()) {
+          const theirs = between(ceph.stdout, begin, 'the end')
+          const ours = between(io.stdout.text(), begin, 'the end')
+          expect(theirs, watches[index]!.join(' ')).to.have.lengthOf.at.least(3)
+          expect(ours, watches[index]!.join(' ')).to.deep.equal(theirs)
+          const head = `  cluster:\n    id:     ${cluster.fsid}\n`
+          expect([ceph.stdout.slice(0, head.length), io.stdout.text().slice(0, head.length)]).to.deep.equal([
+            head,
+            head
+          ])
+          expect(blankBehindStatus(io.stdout.text())).to.deep.equal(blankBehindStatus(ceph.stdout))
+          expect(io.stderr.text()).to.equal('')
+        }
+        expect(await Promise.all(pairs.map(pair => pair.stop()))).to.deep.equal(watches.map(() => [0, 0]))
+      })
+    }
+  )
 }
 
 /** Returns the blank-line pattern between the status and the first log line. */

@@ -9,7 +9,7 @@ import type { FakeIo } from '../support/io.js'
 const STAMP = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}[+-]\d{4} /gm
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`cephwire watch (${release})`, { release }, () => {
+  describeWithCeph(`cephwire watch (${release})`, { release, programs: ['ceph-mgr'] }, () => {
     let cluster: Cluster
     before(async () => {
       // By default, a new cluster waits a minute before it raises MON_DOWN.

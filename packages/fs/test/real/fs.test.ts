@@ -11,20 +11,24 @@ import { describeRefusals } from './refusals.js'
 import { Testbed } from './support/testbed.js'
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`CephFS (${release})`, { release, programs: ['ceph-mon', 'ceph-osd', 'ceph-mds'] }, () => {
-    const testbed = new Testbed(release)
-    before(() => testbed.start())
-    afterEach(() => testbed.cleanUp())
-    after(() => testbed.stop())
+  describeWithCeph(
+    `CephFS (${release})`,
+    { release, programs: ['ceph-mon', 'ceph-osd', 'ceph-mds', 'python3-cephfs'] },
+    () => {
+      const testbed = new Testbed(release)
+      before(() => testbed.start())
+      afterEach(() => testbed.cleanUp())
+      after(() => testbed.stop())
 
-    describeNodeFs(testbed)
-    describeHandles(testbed)
-    describeFeatures(testbed)
-    describeEdges(testbed)
-    describeLibcephfs(testbed)
-    describeReadme(testbed)
-    describeRefusals(testbed)
-    describeNeighbour(testbed)
-    describeModel(testbed)
-  })
+      describeNodeFs(testbed)
+      describeHandles(testbed)
+      describeFeatures(testbed)
+      describeEdges(testbed)
+      describeLibcephfs(testbed)
+      describeReadme(testbed)
+      describeRefusals(testbed)
+      describeNeighbour(testbed)
+      describeModel(testbed)
+    }
+  )
 }

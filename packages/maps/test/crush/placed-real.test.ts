@@ -35,7 +35,7 @@ async function placedBy(cluster: Cluster, args: readonly string[]): Promise<stri
 }
 
 for (const release of releasesUnderTest()) {
-  const programs = ['ceph-mon'] as const
+  const programs = ['ceph-mon', 'crushtool'] as const
   describeWithCeph(`CRUSH placement against crushtool (${release})`, { release, programs }, () => {
     let cluster: Cluster
 

@@ -108,7 +108,7 @@ function handBuiltMap(): CrushMap {
 }
 
 for (const release of releasesUnderTest()) {
-  const programs = ['ceph-mon', 'ceph'] as const
+  const programs = ['ceph-mon', 'ceph', 'crushtool'] as const
   describeWithCeph(`CRUSH map of a real cluster (${release})`, { release, programs }, () => {
     let cluster: Cluster
 

@@ -2,7 +2,6 @@ import { CodecError, decode, encode } from '@cephwire/codec'
 import { checkRoundTrip, fromHex, toHex } from '@cephwire/codec/testing'
 import { compatSetCodec, fsMapUserCodec } from '@cephwire/maps'
 import { expect } from 'chai'
-import { describeCorpus, erase } from '../support/corpus.js'
 import { itHandlesCorruption } from '../support/hostile.js'
 
 /** FSMapUser captured from an MFSMapUser message of Ceph 16.2.15. */
@@ -67,5 +66,3 @@ describe('compatSetCodec', () => {
 
   itHandlesCorruption('CompatSet', compatSetCodec, [fromHex(`${named} ${none} ${named}`)])
 })
-
-describeCorpus({ CompatSet: erase(compatSetCodec) })

@@ -46,37 +46,41 @@ const dump = async (cluster: Cluster, ...epoch: string[]): Promise<FSMapJson> =>
   cephJson<FSMapJson>(cluster, 'fs', 'dump', ...epoch)
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`fsmaps of a real cluster (${release})`, { release, programs: ['ceph-mon', 'ceph-mds'] }, () => {
-    it("FSMaps from a real monitor's store round-trip and match `ceph fs dump`", async () => {
-      const daemons: ChildProcess[] = []
-      // The monitor assigns ranks to standby daemons on each tick.
-      const cluster = await startCluster({ release, monitors: 1, settings: { mon_tick_interval: '1' } })
-      try {
-        await makeFileSystems(cluster)
-        for (const name of ['x', 'y', 'z']) daemons.push(await startMds(cluster, name))
-        await waitUntil(async () => {
-          const { filesystems, standbys } = await dump(cluster)
-          // Every daemon starts as a standby, so the standby count alone does not prove that the ranks are filled.
-          return standbys.length === 1 && filesystems.every(({ mdsmap }) => Object.keys(mdsmap.info).length === 1)
-        })
-        const { epoch } = await dump(cluster)
-        const dumps = new Map<number, FSMapJson>()
-        for (let e = epoch; e > epoch - 5; e--) dumps.set(e, await dump(cluster, String(e)))
-        await cluster.monitors[0]!.kill('SIGTERM')
+  describeWithCeph(
+    `fsmaps of a real cluster (${release})`,
+    { release, programs: ['ceph-mon', 'ceph-mds', 'ceph-kvstore-tool'] },
+    () => {
+      it("FSMaps from a real monitor's store round-trip and match `ceph fs dump`", async () => {
+        const daemons: ChildProcess[] = []
+        // The monitor assigns ranks to standby daemons on each tick.
+        const cluster = await startCluster({ release, monitors: 1, settings: { mon_tick_interval: '1' } })
+        try {
+          await makeFileSystems(cluster)
+          for (const name of ['x', 'y', 'z']) daemons.push(await startMds(cluster, name))
+          await waitUntil(async () => {
+            const { filesystems, standbys } = await dump(cluster)
+            // Every daemon starts as a standby, so the standby count alone does not prove that the ranks are filled.
+            return standbys.length === 1 && filesystems.every(({ mdsmap }) => Object.keys(mdsmap.info).length === 1)
+          })
+          const { epoch } = await dump(cluster)
+          const dumps = new Map<number, FSMapJson>()
+          for (let e = epoch; e > epoch - 5; e--) dumps.set(e, await dump(cluster, String(e)))
+          await cluster.monitors[0]!.kill('SIGTERM')
 
-        for (const [e, printed] of dumps) {
-          const map = checkRoundTrip(fsMapCodec, await stored(cluster, 'mdsmap', String(e)))
-          expect(stringifyJson(fsMapToJson(map)), `epoch ${e}`).to.equal(stringifyJson(printed))
+          for (const [e, printed] of dumps) {
+            const map = checkRoundTrip(fsMapCodec, await stored(cluster, 'mdsmap', String(e)))
+            expect(stringifyJson(fsMapToJson(map)), `epoch ${e}`).to.equal(stringifyJson(printed))
+          }
+          const { filesystems, standbys } = dumps.get(epoch)!
+          expect(filesystems.map(({ mdsmap }) => mdsmap.fs_name)).to.deep.equal(['one', 'two'])
+          expect(filesystems.map(({ mdsmap }) => Object.keys(mdsmap.info).length)).to.deep.equal([1, 1])
+          expect(filesystems[1]?.mirror_info?.peers).to.have.all.keys(PEER)
+          expect(standbys[0]?.state).to.equal('up:standby')
+        } finally {
+          await Promise.all(daemons.map(killDaemon))
+          await cluster.stop()
         }
-        const { filesystems, standbys } = dumps.get(epoch)!
-        expect(filesystems.map(({ mdsmap }) => mdsmap.fs_name)).to.deep.equal(['one', 'two'])
-        expect(filesystems.map(({ mdsmap }) => Object.keys(mdsmap.info).length)).to.deep.equal([1, 1])
-        expect(filesystems[1]?.mirror_info?.peers).to.have.all.keys(PEER)
-        expect(standbys[0]?.state).to.equal('up:standby')
-      } finally {
-        await Promise.all(daemons.map(killDaemon))
-        await cluster.stop()
-      }
-    })
-  })
+      })
+    }
+  )
 }

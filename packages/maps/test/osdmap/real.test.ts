@@ -159,7 +159,7 @@ const settings = {
 }
 
 for (const release of releasesUnderTest()) {
-  const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
+  const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd', 'osdmaptool', 'ceph-kvstore-tool'] as const
   describeWithCeph(`osdmaps of ${release}`, { release, programs }, () => {
     it(`osdmaps of a real cluster match "ceph osd dump", and can be rebuilt from incrementals after ${changes} changes`, async function () {
       this.timeout(300_000 + 10 * changes * MS_PER_CHANGE)

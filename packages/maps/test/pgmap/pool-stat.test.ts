@@ -8,7 +8,6 @@ import {
   storeStatfsCodec
 } from '@cephwire/maps'
 import { expect } from 'chai'
-import { describeCorpus, erase } from '../support/corpus.js'
 import { LARGE_INPUT_BYTES, expectBoundedDecode, itHandlesCorruption } from '../support/hostile.js'
 import { readText, readVector, releases } from '../support/vectors.js'
 
@@ -99,11 +98,4 @@ describe('objectStatSumCodec', () => {
     expect(encoding?.structV).to.equal(3)
     expect(toHex(encode(objectStatSumCodec, constructed).subarray(0, 14))).to.equal('140e300100000100000000000000')
   })
-})
-
-describeCorpus({
-  pool_stat_t: erase(poolStatCodec),
-  object_stat_collection_t: erase(objectStatCollectionCodec),
-  object_stat_sum_t: erase(objectStatSumCodec),
-  store_statfs_t: erase(storeStatfsCodec)
 })

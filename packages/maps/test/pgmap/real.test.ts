@@ -35,7 +35,7 @@ function digestOf(report: Uint8Array): Uint8Array {
 }
 
 for (const release of releasesUnderTest()) {
-  const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
+  const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd', 'ceph-kvstore-tool'] as const
   describeWithCeph(`PG statistics and health of a real cluster (${release})`, { release, programs }, () => {
     it("the PGMapDigest, health checks and mutes from a real monitor's store round-trip and match Ceph's output", async () => {
       const settings = { mgr_stats_period: '1' }

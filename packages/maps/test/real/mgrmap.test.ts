@@ -52,7 +52,7 @@ function serviceMapOf(report: Uint8Array): ServiceMap {
 }
 
 for (const release of releasesUnderTest()) {
-  const programs = ['ceph-mon', 'ceph-mgr'] as const
+  const programs = ['ceph-mon', 'ceph-mgr', 'ceph-kvstore-tool'] as const
   describeWithCeph(`mgrmaps and servicemaps of a cluster (${release})`, { release, programs }, () => {
     it("mgrmaps and servicemaps from a real monitor's store round-trip and match Ceph's output", async () => {
       // Disable no modules.

@@ -2,6 +2,7 @@ import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { CEPH_FEATURES_ALL, decode, encode } from '@cephwire/codec'
 import { toHex } from '@cephwire/codec/testing'
+import { describeWithCorpus } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { itHandlesCorruption } from './hostile.js'
 import type { Codec, Features } from '@cephwire/codec'
@@ -34,15 +35,7 @@ export function describeCorpus(
   types: Readonly<Record<string, Codec<unknown>>>,
   peers: readonly Features[] = [CEPH_FEATURES_ALL]
 ): void {
-  const corpus = process.env['CEPH_OBJECT_CORPUS']
-  describe(`ceph-object-corpus: ${Object.keys(types).join(', ')}`, () => {
-    if (corpus === undefined) {
-      it(`the ceph-object-corpus tests for ${Object.keys(types).join(', ')} are skipped unless CEPH_OBJECT_CORPUS is set`, function () {
-        console.log('      CEPH_OBJECT_CORPUS is not set: skipping the comparison with Ceph-encoded objects')
-        this.skip()
-      })
-      return
-    }
+  describeWithCorpus(`ceph-object-corpus: ${Object.keys(types).join(', ')}`, corpus => {
     const releases = readdirSync(corpus, { withFileTypes: true }).filter(entry => entry.isDirectory())
     for (const [type, codec] of Object.entries(types)) {
       const found = releases.map(({ name: release }) => ({ release, files: objects(corpus, release, type) }))

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { CephFeature, haveFeature } from '@cephwire/codec'
+import { describeWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { pcapOf } from '../support/pcap.js'
 import { readTranscript } from '../support/replay.js'
@@ -10,13 +11,7 @@ import { readTranscript } from '../support/replay.js'
 /** The port on which Wireshark's dissector expects msgr1. The dissector does not support msgr2. */
 const PORT = 6789
 
-const installed = spawnSync('tshark', ['--version']).error === undefined
-const title = "a recorded msgr1 session, read by Wireshark's dissector"
-// This suite needs tshark, not Ceph. The reporter reads the skip reason from the title.
-if (installed) describe(title, define)
-else describe.skip(`${title} (skipped: tshark is not installed)`, define)
-
-function define(this: Mocha.Suite): void {
+describeWith("a recorded msgr1 session, read by Wireshark's dissector", ['tshark'], function () {
   this.slow(10_000)
 
   const transcript = readTranscript('Client-v1-cephx')
@@ -88,4 +83,4 @@ function define(this: Mocha.Suite): void {
     })
     expect(dissected(entries, '_ws.malformed').filter(line => line.startsWith('> '))).to.have.length(1)
   })
-}
+})

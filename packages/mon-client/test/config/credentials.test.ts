@@ -1,8 +1,9 @@
-import { spawnSync } from 'node:child_process'
+import { execFileSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { inspect } from 'node:util'
 import { KeyringError, parseKey } from '@cephwire/auth'
 import { ownTime } from '@cephwire/tools/own-time'
+import { itWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { loadCredentials, RenewedCredentials } from '../../src/config/credentials.js'
 import { inlineKey } from '../../src/config/key-source.js'
@@ -112,11 +113,14 @@ describe('loadCredentials()', () => {
     expect(await failure(inlineKey('AQ=='))).to.be.instanceOf(KeyringError)
   })
 
-  it('loadCredentials() rejects a directory, a FIFO or an oversized file as keyring without blocking', async function () {
+  it('loadCredentials() rejects a directory or an oversized file as keyring', async () => {
     mkdirSync(temporary('directory'))
     expect((await failure(keyring(temporary('directory')))).message).to.include('is a directory')
     expect((await failure(keyring(write('large', ' '.repeat(1024 * 1024 + 1))))).message).to.include('larger than')
-    if (spawnSync('mkfifo', [temporary('fifo')]).status !== 0) this.skip()
+  })
+
+  itWith('loadCredentials() rejects a FIFO as keyring without blocking', ['mkfifo'], async () => {
+    execFileSync('mkfifo', [temporary('fifo')])
     expect((await failure(keyring(temporary('fifo')))).message).to.include('not a regular file')
   })
 

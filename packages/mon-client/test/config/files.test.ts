@@ -1,5 +1,6 @@
-import { spawnSync } from 'node:child_process'
+import { execFileSync } from 'node:child_process'
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import { itWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { isMissing, MAX_CONF_BYTES, readCephConf } from '../../src/config/files.js'
 import { ConfigError } from '../../src/errors.js'
@@ -40,8 +41,8 @@ describe('readCephConf()', () => {
     expect(failure(temporary('dir.conf')).message).to.contain('is a directory')
   })
 
-  it('readCephConf() rejects a FIFO as ceph.conf without blocking', function () {
-    if (spawnSync('mkfifo', [temporary('fifo.conf')]).status !== 0) this.skip()
+  itWith('readCephConf() rejects a FIFO as ceph.conf without blocking', ['mkfifo'], () => {
+    execFileSync('mkfifo', [temporary('fifo.conf')])
     expect(failure(temporary('fifo.conf')).message).to.contain('not a regular file')
   })
 

@@ -12,7 +12,7 @@ import type { ChildProcess } from 'node:child_process'
 import type { Rados } from '@cephwire/rados'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
+const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd', 'python3-rbd'] as const
 const writerPath = fileURLToPath(new URL('support/sleeping-writer.ts', import.meta.url))
 const names = ['idle', 'taken', 'expired', 'unlocked'] as const
 type Name = (typeof names)[number]

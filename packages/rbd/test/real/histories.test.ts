@@ -10,7 +10,7 @@ import type { Rados } from '@cephwire/rados'
 import type { DiffOptions, Image } from '@cephwire/rbd'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
+const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd', 'python3-rbd'] as const
 const IMAGES = sized(8, 16)
 
 /**

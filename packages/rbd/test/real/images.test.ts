@@ -16,7 +16,7 @@ import type { Cluster } from '@cephwire/tools/ceph'
 import type { RunningProgram } from '@cephwire/tools/examples'
 import type { Readable } from 'node:stream'
 
-const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
+const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd', 'python3-rbd'] as const
 const IMAGES = sized(8, 16)
 
 /**

@@ -50,7 +50,7 @@ const librbdFlags = ({ type }: Action): boolean => type === 'rollback'
 for (const release of releasesUnderTest()) {
   describeWithCeph(
     `Model-based test of RBD images (${release})`,
-    { release, programs: ['ceph-mon', 'ceph-osd'] },
+    { release, programs: ['ceph-mon', 'ceph-osd', 'python3-rbd'] },
     () => {
       let cluster: Cluster | undefined
       let rados: Rados | undefined

@@ -14,13 +14,14 @@ import { Rbd } from '@cephwire/rbd'
 import { serveNbd } from '@cephwire/rbd/nbd'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { runProgram } from '@cephwire/tools/examples'
+import { itWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { CMD, ERR, NbdClient } from '../support/nbd-client.js'
 import type { Rados } from '@cephwire/rados'
 import type { NbdServer } from '@cephwire/rbd/nbd'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
+const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd', 'python3-rbd'] as const
 const MiB = 2 ** 20
 
 /** Python program that creates a parent and its striped clones through librbd. */
@@ -115,111 +116,135 @@ for (const release of releasesUnderTest()) {
       await rm(directory, { recursive: true })
     })
 
-    it('qemu-img and nbdcopy read the same bytes over NBD as `rbd export` produces', async () => {
-      const errors = await serving('rbd/disk@tuesday', { tcp: true }, async ({ uri }) => {
-        expect(uri).to.match(/^nbd:\/\/127\.0\.0\.1:\d+$/)
-        expect(await run(`qemu-img compare -f raw -F raw ${uri} tuesday.raw`)).to.equal('Images are identical.\n')
-        await run(`qemu-img convert -f raw -O raw ${uri}/rbd/disk@tuesday converted.raw`)
-        await run(`nbdcopy --connections=4 --threads=4 ${uri} copied.raw`)
-        const { exports } = JSON.parse(await run(`nbdinfo --json --list ${uri}`)) as { exports: object[] }
-        expect(exports[0]).to.deep.include({
-          'export-name': 'rbd/disk@tuesday',
-          'export-size': 9 * MiB,
-          contexts: ['base:allocation', 'qemu:dirty-bitmap:monday'],
-          is_read_only: true,
-          can_multi_conn: true
+    itWith(
+      'qemu-img and nbdcopy read the same bytes over NBD as `rbd export` produces',
+      ['qemu-img', 'nbdcopy', 'nbdinfo'],
+      async () => {
+        const errors = await serving('rbd/disk@tuesday', { tcp: true }, async ({ uri }) => {
+          expect(uri).to.match(/^nbd:\/\/127\.0\.0\.1:\d+$/)
+          expect(await run(`qemu-img compare -f raw -F raw ${uri} tuesday.raw`)).to.equal('Images are identical.\n')
+          await run(`qemu-img convert -f raw -O raw ${uri}/rbd/disk@tuesday converted.raw`)
+          await run(`nbdcopy --connections=4 --threads=4 ${uri} copied.raw`)
+          const { exports } = JSON.parse(await run(`nbdinfo --json --list ${uri}`)) as { exports: object[] }
+          expect(exports[0]).to.deep.include({
+            'export-name': 'rbd/disk@tuesday',
+            'export-size': 9 * MiB,
+            contexts: ['base:allocation', 'qemu:dirty-bitmap:monday'],
+            is_read_only: true,
+            can_multi_conn: true
+          })
         })
-      })
-      expect(digest(await fileOf('converted.raw'))).to.equal(digest(tuesday))
-      expect(digest(await fileOf('copied.raw'))).to.equal(digest(tuesday))
-      expect(errors).to.deep.equal([])
-    })
+        expect(digest(await fileOf('converted.raw'))).to.equal(digest(tuesday))
+        expect(digest(await fileOf('copied.raw'))).to.equal(digest(tuesday))
+        expect(errors).to.deep.equal([])
+      }
+    )
 
-    it('`nbdinfo --map` shows the extents written by librbd, aligned outwards to sector boundaries', async () => {
-      await serving('rbd/base@gold', {}, async ({ uri }) => {
-        const map = JSON.parse(await run(`nbdinfo --json --map ${uri}`)) as Mapped[]
-        expect(map.map(({ offset, length, type }) => [offset, offset + length, type])).to.deep.equal([
-          [0, 2 * MiB + 1024, 0],
-          [2 * MiB + 1024, 5 * MiB, 3],
-          [5 * MiB, 5 * MiB + 512, 0],
-          [5 * MiB + 512, 8 * MiB, 3]
-        ])
-      })
-    })
+    itWith(
+      '`nbdinfo --map` shows the extents written by librbd, aligned outwards to sector boundaries',
+      ['nbdinfo'],
+      async () => {
+        await serving('rbd/base@gold', {}, async ({ uri }) => {
+          const map = JSON.parse(await run(`nbdinfo --json --map ${uri}`)) as Mapped[]
+          expect(map.map(({ offset, length, type }) => [offset, offset + length, type])).to.deep.equal([
+            [0, 2 * MiB + 1024, 0],
+            [2 * MiB + 1024, 5 * MiB, 3],
+            [5 * MiB, 5 * MiB + 512, 0],
+            [5 * MiB + 512, 8 * MiB, 3]
+          ])
+        })
+      }
+    )
 
-    it('an incremental backup made with qemu-img and the NBD dirty bitmap matches the newer snapshot', async () => {
-      const backup = Buffer.concat([monday], tuesday.length)
-      await serving('rbd/disk@tuesday', {}, async ({ uri, address }) => {
-        const context = 'qemu:dirty-bitmap:monday'
-        const map = JSON.parse(await run(`nbdinfo --json --map=${context} ${uri}`)) as Mapped[]
-        const dirty = map.filter(({ type }) => type === 1)
-        expect(dirty.reduce((sum, { length }) => sum + length, 0)).to.be.below(2 * MiB)
-        // QEMU shows a dirty range as one without data.
-        const source = `driver=nbd,server.type=unix,server.path=${address as string},x-dirty-bitmap=${context}`
-        const ofQemu = JSON.parse(await run(`qemu-img map --output=json --image-opts ${source}`)) as readonly {
-          start: number
-          length: number
-          data: boolean
-        }[]
-        expect(ofQemu.filter(({ data }) => !data).map(({ start, length }) => [start, length])).to.deep.equal(
-          dirty.map(({ offset, length }) => [offset, length])
-        )
-        const client = await new NbdClient(address).negotiate()
-        for (const { offset, length } of dirty) {
-          backup.set((await client.request({ type: CMD.read, offset, length })).data!, offset)
-        }
-        client.socket.destroy()
-      })
-      expect(digest(backup)).to.equal(digest(tuesday))
-    })
+    itWith(
+      'an incremental backup made with qemu-img and the NBD dirty bitmap matches the newer snapshot',
+      ['qemu-img', 'nbdinfo'],
+      async () => {
+        const backup = Buffer.concat([monday], tuesday.length)
+        await serving('rbd/disk@tuesday', {}, async ({ uri, address }) => {
+          const context = 'qemu:dirty-bitmap:monday'
+          const map = JSON.parse(await run(`nbdinfo --json --map=${context} ${uri}`)) as Mapped[]
+          const dirty = map.filter(({ type }) => type === 1)
+          expect(dirty.reduce((sum, { length }) => sum + length, 0)).to.be.below(2 * MiB)
+          // QEMU shows a dirty range as one without data.
+          const source = `driver=nbd,server.type=unix,server.path=${address as string},x-dirty-bitmap=${context}`
+          const ofQemu = JSON.parse(await run(`qemu-img map --output=json --image-opts ${source}`)) as readonly {
+            start: number
+            length: number
+            data: boolean
+          }[]
+          expect(ofQemu.filter(({ data }) => !data).map(({ start, length }) => [start, length])).to.deep.equal(
+            dirty.map(({ offset, length }) => [offset, length])
+          )
+          const client = await new NbdClient(address).negotiate()
+          for (const { offset, length } of dirty) {
+            backup.set((await client.request({ type: CMD.read, offset, length })).data!, offset)
+          }
+          client.socket.destroy()
+        })
+        expect(digest(backup)).to.equal(digest(tuesday))
+      }
+    )
 
-    it('librbd reads back the changes that nbdcopy and the QEMU tools made to a clone over NBD', async () => {
-      const content = Buffer.alloc(8 * MiB)
-      const writers = [
-        (uri: string) => `nbdcopy --flush --connections=4 --threads=4 source.raw ${uri}`,
-        (uri: string) => `qemu-img convert -n -W -f raw -O raw source.raw ${uri}`
-      ]
-      const errors = await serving('rbd/target', { writable: true }, async ({ uri }) => {
-        for (const [i, writer] of writers.entries()) {
-          content.fill(0).set(randomBytes(3 * MiB), (1 + 3 * i) * MiB + 1000)
-          await writeFile(join(directory, 'source.raw'), content)
-          await run(writer(uri))
-          // The snapshot takes the exclusive lock from the server, which acquires it again for its next write.
-          await cluster.rbd(['snap', 'create', `target@${i}`])
-          expect(digest(await exportOf(`target@${i}`))).to.equal(digest(content))
-        }
-        const commands = ['write -f -P 7 100 5000', 'write -z 5M 70000', 'discard 6M 1M', 'flush']
-        await promisify(execFile)('qemu-io', [
-          '-f',
-          'raw',
-          '-d',
-          'unmap',
-          ...commands.flatMap(each => ['-c', each]),
-          uri
-        ])
-      })
-      content.fill(7, 100, 5100).fill(0, 5 * MiB, 5 * MiB + 70_000)
-      content.fill(0, 6 * MiB, 7 * MiB)
-      expect(digest(await exportOf('target'))).to.equal(digest(content))
-      expect(errors).to.deep.equal([])
-    })
+    itWith(
+      'librbd reads back the changes that nbdcopy and the QEMU tools made to a clone over NBD',
+      ['nbdcopy', 'qemu-img', 'qemu-io'],
+      async () => {
+        const content = Buffer.alloc(8 * MiB)
+        const writers = [
+          (uri: string) => `nbdcopy --flush --connections=4 --threads=4 source.raw ${uri}`,
+          (uri: string) => `qemu-img convert -n -W -f raw -O raw source.raw ${uri}`
+        ]
+        const errors = await serving('rbd/target', { writable: true }, async ({ uri }) => {
+          for (const [i, writer] of writers.entries()) {
+            content.fill(0).set(randomBytes(3 * MiB), (1 + 3 * i) * MiB + 1000)
+            await writeFile(join(directory, 'source.raw'), content)
+            await run(writer(uri))
+            // The snapshot takes the exclusive lock from the server, which acquires it again for its next write.
+            await cluster.rbd(['snap', 'create', `target@${i}`])
+            expect(digest(await exportOf(`target@${i}`))).to.equal(digest(content))
+          }
+          const commands = ['write -f -P 7 100 5000', 'write -z 5M 70000', 'discard 6M 1M', 'flush']
+          await promisify(execFile)('qemu-io', [
+            '-f',
+            'raw',
+            '-d',
+            'unmap',
+            ...commands.flatMap(each => ['-c', each]),
+            uri
+          ])
+        })
+        content.fill(7, 100, 5100).fill(0, 5 * MiB, 5 * MiB + 70_000)
+        content.fill(0, 6 * MiB, 7 * MiB)
+        expect(digest(await exportOf('target'))).to.equal(digest(content))
+        expect(errors).to.deep.equal([])
+      }
+    )
 
-    it('random writes by fio over NBD pass verification, both over NBD and in the output of `rbd export`', async () => {
-      const job = 'fio --name=job --rw=randwrite --bsrange=4k-64k --size=8m --verify=crc32c --verify_state_save=0'
-      const errors = await serving('rbd/fio', { writable: true }, async ({ uri }) => {
-        await run(`${job} --ioengine=nbd --uri=${uri} --iodepth=16`)
-      })
-      await writeFile(join(directory, 'fio.raw'), await exportOf('fio'))
-      await run(`${job} --filename=fio.raw --verify_only`)
-      expect(errors).to.deep.equal([])
-    })
+    itWith(
+      'random writes by fio over NBD pass verification, both over NBD and in the output of `rbd export`',
+      ['fio'],
+      async () => {
+        const job = 'fio --name=job --rw=randwrite --bsrange=4k-64k --size=8m --verify=crc32c --verify_state_save=0'
+        const errors = await serving('rbd/fio', { writable: true }, async ({ uri }) => {
+          await run(`${job} --ioengine=nbd --uri=${uri} --iodepth=16`)
+        })
+        await writeFile(join(directory, 'fio.raw'), await exportOf('fio'))
+        await run(`${job} --filename=fio.raw --verify_only`)
+        expect(errors).to.deep.equal([])
+      }
+    )
 
-    it('the serve-nbd example converts a snapshot to a qcow2 file with identical content', async () => {
-      const program = readFileSync(new URL('../../examples/serve-nbd.ts', import.meta.url), 'utf8')
-      const args = ['rbd/disk@tuesday', join(directory, 'disk.qcow2')]
-      expect(await runProgram(program, { args, env: { CEPH_CONF: cluster.conf } }).ended).to.include({ code: 0 })
-      await run('qemu-img compare -f qcow2 -F raw disk.qcow2 tuesday.raw')
-    })
+    itWith(
+      'the serve-nbd example converts a snapshot to a qcow2 file with identical content',
+      ['qemu-img'],
+      async () => {
+        const program = readFileSync(new URL('../../examples/serve-nbd.ts', import.meta.url), 'utf8')
+        const args = ['rbd/disk@tuesday', join(directory, 'disk.qcow2')]
+        expect(await runProgram(program, { args, env: { CEPH_CONF: cluster.conf } }).ended).to.include({ code: 0 })
+        await run('qemu-img compare -f qcow2 -F raw disk.qcow2 tuesday.raw')
+      }
+    )
 
     it('NBD reads and block status requests fail with EIO once the exported snapshot has been removed', async () => {
       await cluster.rbd(['snap', 'create', 'disk@doomed'])

@@ -15,7 +15,7 @@ import type { Rados } from '@cephwire/rados'
 import type { CreateOptions } from '@cephwire/rbd'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
+const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd', 'python3-rbd'] as const
 
 /**
  * Returns a Python program that opens an image with librbd, writes to it, prints `ready`, and then evaluates each line

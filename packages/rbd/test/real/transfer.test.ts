@@ -11,7 +11,7 @@ import { collect } from '../support/transfer.js'
 import type { Rados } from '@cephwire/rados'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
+const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd', 'python3-rbd'] as const
 const OBJECT = 2 ** 16
 
 const prelude = `

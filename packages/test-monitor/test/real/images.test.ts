@@ -5,7 +5,7 @@ import { RealClient } from './real-client.js'
 import type { TestCluster } from '@cephwire/test-monitor'
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`rbd (${release}) against test OSDs`, { release, programs: ['ceph'] }, () => {
+  describeWithCeph(`rbd (${release}) against test OSDs`, { release, programs: ['ceph', 'rbd'] }, () => {
     let cluster: TestCluster
     let client: RealClient
 

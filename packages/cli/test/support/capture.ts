@@ -1,11 +1,8 @@
-import { spawn, spawnSync } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { createConnection } from 'node:net'
 import type { ChildProcess } from 'node:child_process'
-
-/** Name of the installed packet capture program, or undefined if there is none. */
-export const capturer = ['tcpdump', 'dumpcap'].find(name => spawnSync(name, ['--version']).error === undefined)
 
 /** Closed port used as a sentinel: a connection attempt marks the end of a capture and carries no payload. */
 const SENTINEL_PORT = 1
@@ -21,7 +18,7 @@ function hasEnd(capture: Buffer): boolean {
   return false
 }
 
-/** A running tcpdump or dumpcap process that captures loopback packets into a file. */
+/** A running dumpcap process that captures loopback packets into a file. */
 export class Capture {
   readonly #child: ChildProcess
   readonly #file: string
@@ -31,19 +28,16 @@ export class Capture {
     this.#file = file
     const filter = `tcp and (${[...ports, SENTINEL_PORT].map(port => `port ${port}`).join(' or ')})`
     // A 64 MiB capture buffer prevents packet loss on a busy machine.
-    const args =
-      capturer === 'dumpcap'
-        ? ['-q', '-B', '64', '-i', 'lo', '-w', file, '-f', filter]
-        : ['-B', '65536', '-U', '-Z', 'root', '-i', 'lo', '-w', file, filter]
-    this.#child = spawn(capturer!, args, { stdio: ['ignore', 'ignore', 'pipe'] })
+    const args = ['-q', '-B', '64', '-i', 'lo', '-w', file, '-f', filter]
+    this.#child = spawn('dumpcap', args, { stdio: ['ignore', 'ignore', 'pipe'] })
     this.#child.stderr!.on('data', (chunk: Buffer) => (this.#stderr += chunk.toString()))
   }
 
   /** Starts a capture, and resolves once it is listening. */
   static async start(file: string, ports: readonly number[]): Promise<Capture> {
     const capture = new Capture(file, ports)
-    while (!/listening on|^File: /m.test(capture.#stderr)) {
-      if (capture.#child.exitCode !== null) throw new Error(`${capturer} has ended: ${capture.#stderr}`)
+    while (!/^File: /m.test(capture.#stderr)) {
+      if (capture.#child.exitCode !== null) throw new Error(`dumpcap has ended: ${capture.#stderr}`)
       await new Promise(resolve => setTimeout(resolve, 20))
     }
     return capture
