@@ -28,7 +28,7 @@ export type Need = keyof typeof debianPackages | keyof typeof conditions | Custo
 export interface SuiteWithNeeds extends Suite {
   /** Names of the declared needs. */
   needs?: readonly string[]
-  /** Only on a suite that is skipped. */
+  /** Only on a suite that is skipped. Includes what its enclosing suites lack. */
   missing?: readonly Missing[]
 }
 
@@ -60,6 +60,9 @@ function check(need: Need): Missing | undefined {
 
 const isCondition = (name: string): name is keyof typeof conditions => name in conditions
 
+const missingIn = (suite: SuiteWithNeeds | undefined): readonly Missing[] =>
+  suite === undefined ? [] : (suite.missing ?? missingIn(suite.parent))
+
 const nameOf = (need: Need): string => (typeof need === 'string' ? need : need.name)
 
 /**
@@ -68,11 +71,11 @@ const nameOf = (need: Need): string => (typeof need === 'string' ? need : need.n
  */
 export function describeWith(title: string, needs: readonly Need[], define: (this: Suite) => void): void {
   const found = needs.flatMap(need => check(need) ?? [])
-  const missing = [...new Map(found.map(each => [each.what, each])).values()]
-  const declare = missing.length === 0 ? describe : describe.skip
+  const declare = found.length === 0 ? describe : describe.skip
   declare(title, function (this: SuiteWithNeeds) {
     this.needs = needs.map(nameOf)
-    if (missing.length > 0) this.missing = missing
+    const missing = [...missingIn(this.parent), ...found]
+    if (missing.length > 0) this.missing = [...new Map(missing.map(each => [each.what, each])).values()]
     define.call(this)
     // A skipped suite without tests would not be counted.
     if (missing.length > 0 && this.total() === 0) it(title)

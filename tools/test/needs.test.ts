@@ -56,9 +56,14 @@ describe('suites with needs', () => {
         itWith('optional', ['fio'], nothing)
       })
     )
-    const pending: Record<string, boolean> = {}
-    suite.eachTest(test => (pending[test.title] = test.isPending()))
-    expect(pending).to.deep.equal({ plain: false, optional: true })
+    const pending: string[] = []
+    suite.eachTest(test => test.isPending() && pending.push(test.title))
+    expect(pending).to.deep.equal(['optional'])
+  })
+
+  it('a test inside a skipped suite reports what both lack', () => {
+    const suite = declared([], () => describeWith('suite', ['tmux'], () => itWith('test', ['fio'], nothing)))
+    expect((suite.suites[0] as SuiteWithNeeds).missing?.map(({ what }) => what)).to.deep.equal(['tmux', 'fio'])
   })
 
   it('a release that is not installed is one reason, beside the other needs', () => {
