@@ -2,7 +2,7 @@ import { expect } from 'chai'
 import { defaultReaderLimits } from '@cephwire/codec'
 
 describe('defaultReaderLimits', () => {
-  it('defaultReaderLimits is frozen and matches docs/limits.md', () => {
+  it('defaultReaderLimits is frozen and has the documented values', () => {
     expect(defaultReaderLimits).to.deep.equal({
       maxCount: 16_777_216,
       maxStringBytes: 16_777_216,

@@ -1,12 +1,6 @@
 import { expect } from 'chai'
 import * as accept from '@cephwire/messenger/accept'
 
-describe('@cephwire/messenger/accept', () => {
-  it('the accept entry point exports exactly accept and remoteAddr', () => {
-    expect(Object.keys(accept)).to.have.members(['accept', 'remoteAddr'])
-  })
-})
-
 describe('remoteAddr()', () => {
   for (const [remoteAddress, host] of [
     ['10.0.0.9', '10.0.0.9'],

@@ -1,0 +1,4 @@
+import { describeExamples } from '@cephwire/tools/examples'
+
+// test/real/objects.test.ts runs the examples, since they need real OSDs.
+describeExamples(import.meta.url)

@@ -1,0 +1,4 @@
+import { describeExamples } from '@cephwire/tools/examples'
+
+// backup-recipe.test.ts and real/images.test.ts run the backup examples.
+describeExamples(import.meta.url)
