@@ -142,7 +142,7 @@ export class IncompatibleVersionError extends CodecError {
   }
 }
 
-/** Error for a count, length or nesting depth that exceeds a limit (see docs/limits.md). */
+/** Error for a count, length or nesting depth that exceeds a limit. */
 export class LimitError extends CodecError {
   override readonly code = 'ERR_CEPH_CODEC_LIMIT'
 }

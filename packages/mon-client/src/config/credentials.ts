@@ -26,7 +26,7 @@ export interface Credentials {
   renew?(rejected: CryptoKey | undefined, now: number): Promise<boolean>
 }
 
-/** Minimum interval between two reloads of a rejected key (docs/limits.md). */
+/** Minimum interval between two reloads of a rejected key. */
 const RELOAD_INTERVAL_MS = 1000
 
 /**

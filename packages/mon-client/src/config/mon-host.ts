@@ -20,7 +20,7 @@ export type MonHostCandidate =
   | { readonly kind: 'addr'; readonly addr: EntityAddr }
   | { readonly kind: 'name'; readonly name: string; readonly type: EntityAddrType; readonly port: number }
 
-/** Maximum length of `mon_host` in characters, enough for 10,000 address vectors (docs/limits.md). */
+/** Maximum length of `mon_host` in characters, enough for 10,000 address vectors. */
 const MAX_MON_HOST_LENGTH = 1024 * 1024
 
 const SEPARATORS = /[,; \t\r\n]/

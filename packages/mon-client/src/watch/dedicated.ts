@@ -27,9 +27,9 @@ import type { MonSession } from '../session/mon-session.js'
 import type { MonMapKeeper } from '../session/monmap.js'
 import type { AnyWatcher, Feed } from './watcher.js'
 
-/** Timeout of one attempt to open a watcher's own monitor session (docs/limits.md). */
+/** Timeout of one attempt to open a watcher's own monitor session. */
 const CONNECT_TIMEOUT_MS = 10_000
-/** Bounds of the backoff between attempts to open a watcher's own monitor session (docs/limits.md). */
+/** Bounds of the backoff between attempts to open a watcher's own monitor session. */
 const MIN_RETRY_DELAY_MS = 50
 const MAX_RETRY_DELAY_MS = 3000
 /** Number of consecutive non-retryable errors, such as a rejected key, after which the watcher fails. */
