@@ -7,8 +7,8 @@ const inspectFlags = process.argv.filter(argument => argument.startsWith('--insp
 module.exports = {
   extension: ['test.ts'],
   recursive: true,
-  require: [join(__dirname, 'tools/test-hooks.mjs')],
-  reporter: join(__dirname, 'tools/reporter.mjs'),
+  require: [join(__dirname, 'tools/runner/hooks.mjs')],
+  reporter: join(__dirname, 'tools/runner/reporter.mjs'),
   'node-option': ['conditions=@cephwire/source', 'import=@cephwire/tools/typescript', ...inspectFlags],
   slow: 2000,
   timeout: 180_000,

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, readFileSync, readdirSync, rmSync } from 'node:fs'
+import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 
 /** The repository's root directory. */
@@ -33,14 +33,6 @@ export function selectPackages(names) {
 
 /** Mocha arguments that exclude the tests which start real Ceph daemons. */
 export const WITHOUT_REAL_CEPH = ['--ignore', '**/real/**', '--ignore', '**/*real.test.ts']
-
-/** Creates an empty directory for the results of a run, and returns its path. */
-export function emptyResults(name) {
-  const directory = join(root, '.test-results', name)
-  rmSync(directory, { recursive: true, force: true })
-  mkdirSync(directory, { recursive: true })
-  return directory
-}
 
 /** Runs Node with inherited output and resolves to the exit code. */
 export async function node(args, options = {}) {

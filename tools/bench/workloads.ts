@@ -65,7 +65,7 @@ const rbd = (work: string, rows: Workload['rows']): Workload => ({
 const transfer = (work: string, name: string): Workload => rbd(work, { [name]: 'time', [`${name}, memory`]: 'memory' })
 
 /** Factor for the sizes of the cephfs rows, for a quick trial. */
-const SCALE = Number(process.env['CEPHWIRE_BENCH_SCALE'] ?? 1)
+const SCALE = Number(process.env['CEPHWIRE_SCALE'] ?? 1)
 /** Scales a number of MiB or of files. The programs write in chunks of 4 MiB. */
 const scaled = (size: number): number => 4 * Math.ceil((size * SCALE) / 4)
 const count = (size: number): string => scaled(size).toLocaleString('en')

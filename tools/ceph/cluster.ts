@@ -61,7 +61,7 @@ export interface Cluster {
   /** Runs this release's `ceph` against the cluster. */
   ceph: (args: readonly string[], options?: RunOptions) => Promise<Finished>
   /**
-   * Runs a monitor command in a `ceph` that stays open, which is much faster than `ceph()`. Returns its JSON output, and
+   * Runs a monitor command in a process that stays open, which is much faster than `ceph()`. Returns its JSON output, and
    * throws if it fails.
    */
   ask: (line: string) => Promise<Record<string, unknown>>
@@ -170,7 +170,7 @@ class RealCluster implements Cluster {
   }
 
   async ask(line: string): Promise<Record<string, unknown>> {
-    this.#shell ??= new Shell(this.#home.command('ceph'), this.fsid)
+    this.#shell ??= new Shell(this.#home)
     return await this.#shell.ask(line)
   }
 
@@ -206,13 +206,7 @@ class RealCluster implements Cluster {
   }
 
   python(program: string): ChildProcessByStdio<Writable, Readable, null> {
-    // The directory where Ceph's own Python programs find librados, whichever Python is first in PATH.
-    const [command, ...args] = inside(this.release, [
-      '/usr/bin/python3',
-      '-c',
-      program,
-      `${this.#home.inner}/daemons.conf`
-    ])
+    const [command, ...args] = this.#home.python(program)
     const child = spawn(command!, args, { stdio: ['pipe', 'pipe', 'inherit'] })
     killOnExit(child)
     return child

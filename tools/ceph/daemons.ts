@@ -8,7 +8,6 @@ import { until } from './until.js'
 
 /** The cluster that daemons belong to. */
 interface Owner {
-  readonly fsid: string
   /** By name, such as `osd.0`. A daemon is added as soon as its process runs. */
   readonly daemons: Map<string, Daemon>
 }
@@ -25,7 +24,7 @@ interface Wanted {
 
 /** Starts `mgr.x`, OSDs and MDS daemons at the same time. Resolves when the manager is active and the OSDs are up. */
 export async function startDaemons(owner: Owner, home: Home, wanted: Wanted): Promise<void> {
-  const shell = new Shell(home.command('ceph'), owner.fsid)
+  const shell = new Shell(home)
   try {
     const starts = [
       startOsds(owner, home, shell, wanted.osds),
@@ -41,7 +40,7 @@ export async function startDaemons(owner: Owner, home: Home, wanted: Wanted): Pr
 
 async function startManager(owner: Owner, home: Home, shell: Shell): Promise<void> {
   const keyring = await makeKey(home, shell, 'mgr.x', "mon 'allow profile mgr' osd 'allow *' mds 'allow *'")
-  start(owner, home, 'mgr.x', 'ceph-mgr', '-i', 'x', '--keyring', keyring)
+  start(owner, home, 'mgr.x', home.manager('-i', 'x', '--keyring', keyring))
   const active = async (): Promise<boolean> => (await shell.ask('mgr stat'))['available'] === true
   await until('mgr.x is active', active, { interval: POLL_INTERVAL_MS, log: () => home.logTail('mgr.x') })
 }
@@ -49,7 +48,8 @@ async function startManager(owner: Owner, home: Home, shell: Shell): Promise<voi
 /** Starts `mds.ID`, which becomes a standby shortly afterwards. */
 export async function startMds(owner: Owner, home: Home, shell: Pick<Shell, 'ask'>, id: string): Promise<void> {
   const caps = "mon 'allow profile mds' mgr 'allow profile mds' osd 'allow *' mds 'allow *'"
-  start(owner, home, `mds.${id}`, 'ceph-mds', '-i', id, '--keyring', await makeKey(home, shell, `mds.${id}`, caps))
+  const keyring = await makeKey(home, shell, `mds.${id}`, caps)
+  start(owner, home, `mds.${id}`, home.command('ceph-mds', '-i', id, '--keyring', keyring))
 }
 
 async function startOsds(owner: Owner, home: Home, shell: Shell, count: number): Promise<void> {
@@ -60,7 +60,7 @@ async function startOsds(owner: Owner, home: Home, shell: Shell, count: number):
     const caps = "mon 'allow profile osd' mgr 'allow profile osd' osd 'allow *'"
     const options = ['-i', String(id), '--keyring', await makeKey(home, shell, `osd.${id}`, caps)]
     await mustRun(home.command('ceph-osd', ...options, '--mkfs', '--osd-uuid', uuid))
-    start(owner, home, `osd.${id}`, 'ceph-osd', ...options)
+    start(owner, home, `osd.${id}`, home.command('ceph-osd', ...options))
   })
   for (const result of await Promise.allSettled(starts)) if (result.status === 'rejected') throw result.reason
   const up = async (): Promise<boolean> => (await shell.ask('osd stat'))['num_up_osds'] === count
@@ -68,9 +68,8 @@ async function startOsds(owner: Owner, home: Home, shell: Shell, count: number):
   await until(`${count} OSDs are up`, up, { interval: POLL_INTERVAL_MS, log })
 }
 
-function start(owner: Owner, home: Home, name: string, program: string, ...options: readonly string[]): void {
-  const command = home.command(program, ...options, '-f')
-  owner.daemons.set(name, new Daemon(command, join(home.host, 'log', `${name}.out`)))
+function start(owner: Owner, home: Home, name: string, command: readonly string[]): void {
+  owner.daemons.set(name, new Daemon([...command, '-f'], join(home.host, 'log', `${name}.out`)))
 }
 
 /** Creates the daemon's data directory and keyring. Returns the keyring's path as the daemon sees it. */

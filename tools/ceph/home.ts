@@ -5,6 +5,8 @@ import { rememberDirectory } from './process.js'
 import type { Release } from './releases.js'
 import { inside, releaseRoot } from './releases.js'
 
+const HOST_BYTECODE_CACHE = join(import.meta.dirname, '../../node_modules/.cache/python-bytecode')
+
 /** Temporary directory of a cluster. It has two paths if the release runs in a chroot. */
 export class Home {
   readonly release: Release
@@ -27,6 +29,21 @@ export class Home {
   /** Returns the argv that runs a daemon or tool of this cluster. */
   command(program: string, ...args: readonly string[]): string[] {
     return inside(this.release, [program, '-c', `${this.inner}/daemons.conf`, ...args])
+  }
+
+  /** Returns the argv that runs a Python program with this release's Ceph bindings. Its argument is the path of ceph.conf. */
+  python(program: string): string[] {
+    // The directory where Ceph's own Python programs find librados, whichever Python is first in PATH.
+    return inside(this.release, ['/usr/bin/python3', '-c', program, `${this.inner}/daemons.conf`])
+  }
+
+  /**
+   * Returns the argv that runs the manager, with a cache of Python bytecode. Debian does not compile the manager's
+   * modules, and compiling them is half of its start-up time.
+   */
+  manager(...args: readonly string[]): string[] {
+    const cache = this.release === 'pacific' ? HOST_BYTECODE_CACHE : '/var/cache/python-bytecode'
+    return ['env', 'PYTHONDONTWRITEBYTECODE=', `PYTHONPYCACHEPREFIX=${cache}`, ...this.command('ceph-mgr', ...args)]
   }
 
   /** Returns the last lines of a daemon's log, for error messages. */

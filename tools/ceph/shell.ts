@@ -1,73 +1,71 @@
-import type { ChildProcess } from 'node:child_process'
+import type { ChildProcessByStdio } from 'node:child_process'
 import { spawn } from 'node:child_process'
+import { createInterface } from 'node:readline'
+import type { Readable, Writable } from 'node:stream'
+import type { Home } from './home.js'
 import { killOnExit } from './process.js'
 
+/** Reads a command line per line, and writes `[code, output, status]` as JSON. Only a command's first word is searched. */
+const PROGRAM = `
+import json, shlex, sys
+import rados
+from ceph_argparse import json_command, parse_json_funcsigs, validate_command
+
+cluster = rados.Rados(conffile=sys.argv[1])
+cluster.connect()
+descriptions = json.loads(json_command(cluster, prefix='get_command_descriptions')[1])
+commands = {}
+for line in sys.stdin:
+    if line not in commands:
+        args = shlex.split(line)
+        candidates = {tag: each for tag, each in descriptions.items() if each['sig'][0] == args[0]}
+        commands[line] = validate_command(parse_json_funcsigs(json.dumps(candidates), 'cli'), args)
+    code, output, status = -22, b'', 'invalid command'
+    if commands[line]:
+        code, output, status = json_command(cluster, argdict={**commands[line], 'format': 'json'})
+    print(json.dumps([code, output.decode(), status]), flush=True)
+`
+
 /**
- * Interactive `ceph` process that reads one command per line and replies in JSON. Starting `ceph` for each command
- * would cost a third of a CPU second each time, while the daemons are starting.
+ * Python process that runs command lines with Ceph's own parser and librados. `ceph` itself would need half a CPU second
+ * to start, and in its interactive mode still a tenth for each line.
  */
 export class Shell {
-  readonly #child: ChildProcess
+  readonly #child: ChildProcessByStdio<Writable, Readable, Readable>
   readonly #closed: Promise<void>
-  /** Output of `fsid`, which is sent after each command to mark the end of its output. */
-  readonly #mark: string
-  #stdout = ''
+  readonly #replies: AsyncIterator<string, undefined>
   #stderr = ''
-  #changed = (): void => undefined
-  #last: Promise<unknown> = Promise.resolve()
 
-  /** @param command the command line of `ceph`, without a command for the cluster */
-  constructor(command: readonly string[], fsid: string) {
-    const [program, ...args] = [...command, '--format', 'json']
-    this.#child = spawn(program, args, {
-      stdio: ['pipe', 'pipe', 'pipe'],
-      env: { ...process.env, PYTHONUNBUFFERED: '1' }
-    })
+  constructor(home: Home) {
+    const [program, ...args] = home.python(PROGRAM)
+    this.#child = spawn(program!, args)
     killOnExit(this.#child)
-    this.#mark = JSON.stringify({ fsid })
-    this.#child.stdout!.setEncoding('utf8').on('data', (text: string) => {
-      this.#stdout += text
-      this.#changed()
-    })
-    this.#child.stderr!.setEncoding('utf8').on('data', (text: string) => (this.#stderr += text))
-    // Writes fail after `ceph` has exited; `ask()` reports the exit.
-    this.#child.stdin!.on('error', () => undefined)
+    this.#replies = createInterface({ input: this.#child.stdout })[Symbol.asyncIterator]()
+    this.#child.stderr.setEncoding('utf8').on('data', (text: string) => (this.#stderr += text))
+    // Writes fail after the process has exited; `ask()` reports the exit.
+    this.#child.stdin.on('error', () => undefined)
     this.#closed = new Promise(resolve => this.#child.once('error', () => resolve()).once('close', () => resolve()))
-    void this.#closed.then(() => this.#changed())
   }
 
-  /**
-   * Runs a command and returns its JSON output, or an empty object. Throws with the stderr of `ceph` if the command
-   * fails.
-   */
+  /** Runs a command and returns its JSON output, or an empty object. Throws if the command fails. */
   async ask(line: string): Promise<Record<string, unknown>> {
-    const answer = this.#last.then(() => this.#ask(line))
-    this.#last = answer.catch(() => undefined)
-    return await answer
+    this.#child.stdin.write(`${line}\n`)
+    const { value } = await this.#replies.next()
+    if (value === undefined) throw new Error(`Python exited before it replied to ${line}: ${this.#stderr}`)
+    const [code, output, status] = JSON.parse(value) as [number, string, string]
+    if (code !== 0) throw new Error(`ceph ${line}: error ${code}: ${status}\n${this.#stderr}`)
+    return JSON.parse(output.trim() === '' ? '{}' : output) as Record<string, unknown>
   }
 
+  /** Closes the session and ends the process. */
   async end(): Promise<void> {
-    this.#child.stdin!.end()
+    this.#child.stdin.end()
     await this.#closed
   }
 
-  /** Ends `ceph` at once, also while it waits for monitors that are down. */
+  /** Ends the process at once, also while it waits for monitors that are down. */
   async kill(): Promise<void> {
     this.#child.kill('SIGKILL')
     await this.#closed
-  }
-
-  async #ask(line: string): Promise<Record<string, unknown>> {
-    this.#stdout = this.#stderr = ''
-    this.#child.stdin!.write(`${line}\nfsid\n`)
-    while (!this.#stdout.includes(this.#mark)) {
-      if (this.#child.exitCode !== null || this.#child.signalCode !== null) {
-        throw new Error(`ceph exited before it replied to ${line}: ${this.#stderr}`)
-      }
-      await new Promise<void>(resolve => (this.#changed = resolve))
-    }
-    if (/^Error/m.test(this.#stderr)) throw new Error(`ceph ${line}: ${this.#stderr}`)
-    const text = this.#stdout.slice(0, this.#stdout.indexOf(this.#mark)).trim()
-    return JSON.parse(text === '' ? '{}' : text) as Record<string, unknown>
   }
 }

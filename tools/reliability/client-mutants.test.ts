@@ -4,6 +4,8 @@ import type { Mutant } from './run-mutant.js'
 
 /** Number of schedules within which the simulation must detect each mutation. */
 const SEEDS = 1000
+/** Number of schedules of the simulation at full size. */
+const FULL_SIZE = 10_000
 /** First line of the simulation's report of a failed schedule. */
 const FAILED_SEED = /^SEED=(\d+)\n/
 
@@ -70,20 +72,20 @@ describe('Mutation tests of the monitor client', function () {
   it('the code of each mutation occurs exactly once in its source file', () => bugs.forEach(expectCodeOnce))
 
   /** Seeds whose schedules failed with a mutation. */
-  const seeds = new Set<string>()
+  const seeds = new Set<number>()
 
   for (const bug of bugs) {
     it(`the simulation detects within ${SEEDS} schedules that ${bug.what}`, () => {
-      const [, , failure] = runMutant(bug, { CEPHWIRE_SIM_SEED: '1', CEPHWIRE_SIM_SEEDS: String(SEEDS) })
+      const [, , failure] = runMutant(bug, SEEDS / FULL_SIZE)
       // Any other failure, such as a module that does not load, is not a finding of the simulation.
       expect(failure).to.match(FAILED_SEED)
-      seeds.add(FAILED_SEED.exec(failure!)![1]!)
+      seeds.add(Number(FAILED_SEED.exec(failure!)![1]))
     })
   }
 
   it('the schedules that detected a mutation pass with the unchanged source', () => {
     const unchanged = { ...bugs[0]!, instead: bugs[0]!.code }
-    const outcome = runMutant(unchanged, { CEPHWIRE_SIM_SEED: [...seeds].join(), CEPHWIRE_SIM_SEEDS: '1' })
+    const outcome = runMutant(unchanged, Math.max(...seeds) / FULL_SIZE)
     expect(outcome).to.deep.equal([1, 0, undefined])
   })
 })

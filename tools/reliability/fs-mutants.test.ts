@@ -4,6 +4,8 @@ import type { Mutant } from './run-mutant.js'
 
 /** Number of rounds within which the model test has to detect a mutant. */
 const ROUNDS = 30
+/** Number of rounds of the model test at full size. */
+const FULL_SIZE = 60
 
 interface FsMutant extends Mutant {
   /** The finding that the model test has to report. */
@@ -42,7 +44,7 @@ describe('Mutation tests of files', function () {
 
   for (const each of mutants) {
     it(`the model test detects within ${ROUNDS} rounds that ${each.what}`, () => {
-      const [, , failure] = runMutant(each, { CEPHWIRE_MODEL_SEED: '1', CEPHWIRE_FS_ROUNDS: String(ROUNDS) })
+      const [, , failure] = runMutant(each, ROUNDS / FULL_SIZE)
       // Any other failure, such as a cluster that does not start, is not a finding of the model test.
       expect(failure).to.match(/^File \d differs from the model/)
       expect(failure!.split('\n')[1]).to.match(each.finding)

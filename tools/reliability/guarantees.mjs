@@ -1,5 +1,11 @@
-/** Selects test files of a package. `grep` optionally selects tests by title, as mocha's `--grep` does. */
-const of = (name, files, grep) => ({ package: name, files, grep })
+/**
+ * Selects test files of a package.
+ *
+ * @param {string} name
+ * @param {string[]} files
+ * @param {string} [grep] Selects tests by title, as mocha's `--grep` does.
+ */
+const of = (name, files, grep) => ({ directory: name === 'tools' ? name : `packages/${name}`, files, grep })
 
 /** The tests of each guarantee that docs/reliability.md states, by the guarantee's name. */
 export const guarantees = {

@@ -4,6 +4,8 @@ import type { Mutant } from './run-mutant.js'
 
 /** Number of lives within which the model test has to detect a mutant. */
 const LIVES = 20
+/** Number of lives of the model test at full size. */
+const FULL_SIZE = 10
 /** First two lines of the model test's report of a failed life: its seed, and the finding. */
 const FAILED_LIFE = /^SEED=(\d+)\n(.*)/
 
@@ -77,7 +79,7 @@ describe('Mutation tests of block images', function () {
 
   for (const each of mutants) {
     it(`the model test detects within ${LIVES} lives that ${each.what}`, () => {
-      const [, , failure] = runMutant(each, { CEPHWIRE_MODEL_SEED: '1', CEPHWIRE_MODEL_LIVES: String(LIVES) })
+      const [, , failure] = runMutant(each, LIVES / FULL_SIZE)
       // Any other failure, such as a module that does not load, is not a finding of the model test.
       expect(failure).to.match(FAILED_LIFE)
       expect(FAILED_LIFE.exec(failure!)![2]).to.match(each.finding)

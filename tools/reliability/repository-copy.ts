@@ -5,7 +5,7 @@ import { devNull, tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 
 export const root = join(import.meta.dirname, '../..')
-const left = new Set(['node_modules', 'dist', 'out-tsc', 'coverage', '.nx', '.git', '.test-results', '.corpus'])
+const left = new Set(['node_modules', 'dist', 'out-tsc', 'coverage', '.nx', '.git', '.corpus'])
 
 export interface Outcome {
   readonly code: number | null

@@ -34,10 +34,14 @@ interface MochaReport {
   readonly failures: readonly { readonly err: { readonly message?: string } }[]
 }
 
-/** Runs the tests of a mutant. @returns the numbers of passed and failed tests, and the message of the first failure */
+/**
+ * Runs the tests of a mutant, with sweeps at `scale` times their full size.
+ *
+ * @returns the numbers of passed and failed tests, and the message of the first failure
+ */
 export function runMutant(
   mutant: Mutant,
-  env: NodeJS.ProcessEnv = {}
+  scale = 0
 ): readonly [passed: number, failed: number, failure: string | undefined] {
   const { file, code, instead, tests } = mutant
   const [path, words, name = file.split('/')[0]!] = tests
@@ -49,8 +53,8 @@ export function runMutant(
     encoding: 'utf8',
     env: {
       ...process.env,
-      CEPHWIRE_MEASURED: '',
-      ...env,
+      CEPHWIRE_SEED: '1',
+      CEPHWIRE_SCALE: String(scale),
       MUTANT: JSON.stringify(change),
       NODE_OPTIONS: `--import ${hook}`
     },

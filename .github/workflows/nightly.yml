@@ -1,0 +1,29 @@
+name: Nightly
+
+on:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  long:
+    name: npm run ${{ matrix.script }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        script: ['test:full -- --strict', 'test:matrix', 'test:mutants']
+    # Debian 12 has Ceph Pacific. Reef and Tentacle run in chroots, which mount /proc and /dev.
+    container:
+      image: node:20-bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: tools/needs/install.sh
+      - run: node tools/corpus.mjs
+      - run: npm run ${{ matrix.script }}

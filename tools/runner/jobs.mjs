@@ -1,0 +1,39 @@
+/** Divides the test files into jobs, each of which is one mocha process. */
+import { readdirSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { root } from '../workspace.mjs'
+
+/** The jobs that take longest, by name. They start first, so that the run does not end with one of them alone. */
+const SLOWEST = []
+
+/** Orders jobs: the slowest, then those with a cluster, which wait while the others compute. */
+export function bySlowness(a, b) {
+  const rank = ({ name }) => (SLOWEST.includes(name) ? SLOWEST.indexOf(name) : SLOWEST.length + (isReal(name) ? 0 : 1))
+  return rank(a) - rank(b)
+}
+
+/** Returns whether a file or job has tests with Ceph's programs: it is in `real/`, or is named `…real.test.ts`. */
+export const isReal = path => /\/real\/|real(\.test\.ts)?$/.test(path)
+
+/** Returns the test files in a folder of a package, relative to the package. */
+export function testFilesOf(directory, folder = 'test') {
+  const names = readdirSync(join(root, directory, folder), { recursive: true })
+  return names
+    .filter(name => name.endsWith('.test.ts'))
+    .map(name => `${folder}/${name}`)
+    .sort()
+}
+
+/** Returns a job that runs one file. */
+export function fileJob(directory, file) {
+  const row = basename(directory)
+  return { row, name: `${row}${file.replace(/^\w+|\.test\.ts$/g, '')}`, directory, files: [file] }
+}
+
+/** Returns the jobs of a package: one for each file for which `runsAlone` is true, and one for all other files. */
+export function packageJobs(directory, files, runsAlone) {
+  const row = basename(directory)
+  const others = files.filter(file => !runsAlone(file))
+  const jobs = files.filter(runsAlone).map(file => fileJob(directory, file))
+  return others.length === 0 ? jobs : [{ row, name: row, directory, files: others }, ...jobs]
+}

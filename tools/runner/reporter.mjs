@@ -1,0 +1,89 @@
+import { writeFileSync } from 'node:fs'
+import { relative } from 'node:path'
+import { inspect } from 'node:util'
+import mocha from 'mocha'
+import { formatSkips } from './summary.mjs'
+
+const { Base } = mocha.reporters
+const colour = Base.color
+
+/**
+ * Mocha reporter that prints one line per suite, failures in full, and slow and skipped tests. A suite or file without
+ * tests counts as skipped, which mocha would not report. `--reporter-option output=FILE` also writes the results as JSON.
+ */
+export default class Reporter extends Base {
+  #skipped = []
+  #slow = []
+  #failures = []
+  #failedSuites = new Set()
+
+  constructor(runner, options) {
+    super(runner, options)
+    runner.once('start', () => this.#skipped.push(...describeEmpty(runner.suite, options.files ?? [])))
+    runner.on('suite end', suite => this.#suiteEnd(suite))
+    runner.on('pending', test => this.#skipped.push(describeSkip(test)))
+    runner.on('pass', test => {
+      if (test.speed === 'slow') this.#slow.push(`${test.fullTitle()} (${test.duration} ms)`)
+    })
+    runner.on('fail', (runnable, error) => {
+      this.#failures.push({ title: runnable.fullTitle(), file: runnable.file, error: describeError(error) })
+      for (const suite of parentsOf(runnable)) this.#failedSuites.add(suite)
+    })
+    runner.once('end', () => this.#end(options.reporterOption?.output))
+  }
+
+  #suiteEnd(suite) {
+    if (suite.root || !suite.parent.root) return
+    const tests = testsOf(suite)
+    const passed = tests.filter(test => test.state === 'passed').length
+    const counts = `${passed} of ${tests.length}`
+    const failed = this.#failedSuites.has(suite)
+    const mark = failed ? colour('fail', Base.symbols.err) : colour('checkmark', Base.symbols.ok)
+    Base.consoleLog(`${mark} ${suite.title} ${colour('medium', counts)}`)
+  }
+
+  #end(output) {
+    for (const test of this.#slow) Base.consoleLog(colour('slow', `slow: ${test}`))
+    for (const line of formatSkips(this.#skipped)) Base.consoleLog(colour('pending', line))
+    this.epilogue()
+    if (output === undefined) return
+    const results = { passed: this.stats.passes, failures: this.#failures, skipped: this.#skipped }
+    writeFileSync(output, JSON.stringify(results))
+  }
+}
+
+/** Formats an error with its causes. A failed comparison ends with a diff. */
+function describeError(error) {
+  const { stack, message, cause, actual, expected, showDiff } = error
+  const text = value => (typeof value === 'string' ? value : mocha.utils.stringify(value))
+  return [
+    stack?.includes(message) ? stack : `${message}\n${stack ?? ''}`,
+    ...(showDiff && expected !== undefined ? [Base.generateDiff(text(actual), text(expected))] : []),
+    ...(cause === undefined ? [] : [`Caused by: ${inspect(cause)}`])
+  ].join('\n')
+}
+
+/** Describes a skipped test. `missing` is set on the suite by `@cephwire/tools/needs`. */
+function describeSkip(test) {
+  const title = test.fullTitle()
+  const missing = parentsOf(test).flatMap(suite => suite.missing ?? [])
+  return missing.length > 0 ? { title, missing } : { title, reason: 'skipped without a reason, or without a body' }
+}
+
+/** Returns the suites and files that contain no test, as skips. */
+function describeEmpty(root, files) {
+  const suitesOf = suite => [suite, ...suite.suites.flatMap(suitesOf)]
+  const suites = suitesOf(root).filter(suite => !suite.root && suite.total() === 0)
+  const tested = new Set(testsOf(root).map(({ file }) => file))
+  const untested = files.filter(file => !tested.has(file) && !suites.some(suite => suite.file === file))
+  const titles = [...suites.map(suite => suite.fullTitle()), ...untested.map(file => relative('', file))]
+  return titles.map(title => ({ title, reason: 'has no test' }))
+}
+
+function parentsOf({ parent }) {
+  return parent ? [parent, ...parentsOf(parent)] : []
+}
+
+function testsOf(suite) {
+  return [...suite.tests, ...suite.suites.flatMap(testsOf)]
+}

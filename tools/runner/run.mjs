@@ -1,0 +1,150 @@
+/** Runs jobs in parallel and prints their summary. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { availableParallelism, cpus, tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
+import { parseArgs } from 'node:util'
+import { node, root } from '../workspace.mjs'
+import { bySlowness } from './jobs.mjs'
+import { summarize } from './summary.mjs'
+
+/**
+ * @typedef {object} Job One mocha process.
+ * @property {string} row Row of the summary.
+ * @property {string} name
+ * @property {string} directory Working directory, relative to the repository.
+ * @property {string[]} files
+ * @property {string[]} [flags] Additional flags for mocha.
+ * @property {Record<string, string>} [env] Additional environment variables.
+ * @property {boolean} [mayBeEmpty] Whether the job passes without a test.
+ */
+
+const CORES = availableParallelism()
+/** Maximum number of processes. Most of those with a cluster wait for it most of the time. */
+const MAX_PROCESSES = Math.min(5 * CORES, 20)
+/** Share of idle CPU time above which another process starts. */
+const MIN_IDLE_SHARE = 0.1
+const POLL_INTERVAL_MS = 300
+/** Interval between lines of progress if the output is not a terminal. It grows with the time that has passed. */
+const MIN_PROGRESS_INTERVAL_MS = 30_000
+
+/** Starts mocha without its launcher, which is a process of its own that only passes on these flags of `.mocharc.cjs`. */
+const MOCHA = [
+  '--conditions=@cephwire/source',
+  '--import=@cephwire/tools/typescript',
+  join(root, 'node_modules/mocha/lib/cli/cli.js')
+]
+
+/** Parses the arguments of a command, with the options of `runJobs()`. Exits with the usage if they are wrong. */
+export function parseCommandLine(usage, own = {}) {
+  const options = { ...own, verbose: { type: 'boolean' }, strict: { type: 'boolean' } }
+  try {
+    return parseArgs({ options, allowPositionals: true })
+  } catch (error) {
+    console.error(`${error.message.split('. ')[0]}. Usage: ${usage}
+  --verbose       print every suite, and errors in full
+  --strict        count a skipped test as failed`)
+    return process.exit(2)
+  }
+}
+
+/**
+ * Runs the jobs, prints the summary and sets the exit code. `verbose` prints mocha's output for each job, and `strict`
+ * makes a skipped test a failure.
+ */
+export async function runJobs(jobs, { verbose = false, strict = false } = {}) {
+  // Every Node process would read these certificates at start-up, and no test uses TLS beyond loopback.
+  delete process.env.NODE_EXTRA_CA_CERTS
+  const shards = Math.min(CORES, 4)
+  await Promise.all(Array.from({ length: shards }, (_, i) => node(['tools/typescript/strip-all.mjs', i, shards])))
+
+  const directory = mkdtempSync(join(tmpdir(), 'cephwire-results-'))
+  process.once('exit', () => rmSync(directory, { recursive: true, force: true }))
+  const progress = new Progress(jobs.length)
+  const results = new Map()
+  const running = new Map()
+  const queue = jobs.toSorted(bySlowness)
+  const start = async job => {
+    const result = await runJob(job, join(directory, `${jobs.indexOf(job)}.json`))
+    running.delete(job)
+    results.set(job, result)
+    if (verbose) progress.print(`# ${job.name}: ${Math.round(result.seconds)} s\n${result.output}`)
+    else for (const { title } of result.failures) progress.print(`✖ ${job.row}: ${title}`)
+  }
+  for (let idle = 0; queue.length > 0 || running.size > 0; idle = await measureIdleShare()) {
+    const wanted = Math.max(CORES, running.size + (idle > MIN_IDLE_SHARE ? 1 : 0))
+    for (const job of queue.splice(0, Math.min(wanted, MAX_PROCESSES) - running.size)) running.set(job, start(job))
+    progress.update([...results.values()], [...running.keys()])
+  }
+
+  const inOrder = jobs.map(job => results.get(job))
+  const { lines, failed } = summarize(inOrder, { strict })
+  progress.print(['', ...lines].join('\n'))
+  process.exitCode = failed > 0 ? 1 : 0
+}
+
+/**
+ * Runs one mocha process, which writes its results to `file`. A process that fails outside a test is one failure.
+ *
+ * @param {Job} job
+ * @param {string} file
+ * @returns {Promise<import('./summary.mjs').Result & { output: string }>}
+ */
+export async function runJob({ row, name, directory, files, flags = [], env, mayBeEmpty }, file) {
+  const started = performance.now()
+  const args = [...MOCHA, '--reporter-option', `output=${file}`, ...flags, ...files]
+  const child = spawn(process.execPath, args, {
+    cwd: join(root, directory),
+    env: { ...process.env, ...env },
+    stdio: ['ignore', 'pipe', 'pipe']
+  })
+  let output = ''
+  for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', text => (output += text))
+  const [code, signal] = await once(child, 'close')
+  const { passed = 0, failures = [], skipped = [] } = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : {}
+  if (failures.length === 0 && (code !== 0 || (passed + skipped.length === 0 && !mayBeEmpty))) {
+    const title = code === 0 ? `${name} ran no test` : `${name} ended with ${signal ?? `exit code ${code}`}`
+    failures.push({ title, error: output.trimEnd().split('\n').slice(-40).join('\n') })
+  }
+  return { row, passed, failures, skipped, output, seconds: (performance.now() - started) / 1000 }
+}
+
+/** Waits for one polling interval, and returns the share of it for which the machine's CPUs were idle. */
+async function measureIdleShare() {
+  const idleMs = () => cpus().reduce((total, { times }) => total + times.idle, 0) / cpus().length
+  const before = idleMs()
+  await setTimeout(POLL_INTERVAL_MS)
+  return (idleMs() - before) / POLL_INTERVAL_MS
+}
+
+/** Progress of a run: one line that a terminal updates in place, otherwise a new line now and then. */
+class Progress {
+  #total
+  #started = performance.now()
+  #dueMs = 0
+
+  constructor(total) {
+    this.#total = total
+  }
+
+  update(results, running) {
+    const elapsedMs = performance.now() - this.#started
+    const time = new Date(elapsedMs).toISOString().slice(11, 19)
+    const passed = results.reduce((total, result) => total + result.passed, 0)
+    const names = running.map(({ name }) => name).join(', ')
+    const line = `${time}  ${results.length} of ${this.#total} jobs done, ${passed} tests passed; running ${names}`
+    const width = (process.stdout.columns || 120) - 1
+    const fitted = line.length > width ? `${line.slice(0, width - 1)}…` : line
+    if (process.stdout.isTTY) process.stdout.write(`\r\x1b[K${fitted}`)
+    else if (elapsedMs >= this.#dueMs && running.length > 0) {
+      console.log(fitted)
+      this.#dueMs = elapsedMs + Math.max(MIN_PROGRESS_INTERVAL_MS, elapsedMs / 8)
+    }
+  }
+
+  print(text) {
+    console.log(process.stdout.isTTY ? `\r\x1b[K${text}` : text)
+  }
+}

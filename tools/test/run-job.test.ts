@@ -1,0 +1,77 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, relative } from 'node:path'
+import { expect } from 'chai'
+import { runJob } from '../runner/run.mjs'
+import { root } from '../workspace.mjs'
+import type { Result } from '../runner/summary.mjs'
+
+describe('a job of the test runner', function () {
+  this.slow(10_000)
+  let directory: string
+
+  beforeEach(() => {
+    directory = mkdtempSync(join(tmpdir(), 'cephwire-reporter-'))
+  })
+  afterEach(() => rmSync(directory, { recursive: true, force: true }))
+
+  async function run(texts: Readonly<Record<string, string>>): Promise<Result> {
+    const files = Object.entries(texts).map(([name, text]) => {
+      writeFileSync(join(directory, name), text)
+      return join(directory, name)
+    })
+    return await runJob({ row: 'tools', name: 'a job', directory: 'tools', files }, join(directory, 'results.json'))
+  }
+
+  for (const [what, text, message] of [
+    ['throws', "const reason: string = 'no such thing'\nthrow new Error(reason)\n", 'Error: no such thing'],
+    ['imports a file that is not there', "import './gone.js'\n", "Cannot find module '.*gone"],
+    ['imports a name that is not there', "import { gone } from 'node:fs'\ngone()\n", "export named 'gone'"],
+    ['is no TypeScript', 'const one: number = )\n', "Unexpected token '\\)'"]
+  ] as const) {
+    it(`a job fails with the error and the name of a file that ${what}`, async () => {
+      const { failures } = await run({ 'broken.test.ts': text })
+      expect(failures.map(({ title }) => title)).to.deep.equal(['a job ended with exit code 1'])
+      expect(failures[0]!.error).to.match(new RegExp(message)).and.include(join(directory, 'broken.test.ts'))
+    })
+  }
+
+  it('a job records the title, the file and the message of each failing test', async () => {
+    const { failures } = await run({
+      'a.test.ts': "describe('a sum', () => { it('is right', () => { throw new Error('it is 5') }) })"
+    })
+    expect(failures).to.have.length(1)
+    expect(failures[0]).to.include({ title: 'a sum is right', file: join(directory, 'a.test.ts') })
+    expect(failures[0]!.error).to.match(/^Error: it is 5\n/)
+  })
+
+  it('a job whose process fails after its last test has one failure', async () => {
+    const text = "describe('a', () => { it('b', () => { process.once('exit', () => { process.exitCode = 3 }) }) })"
+    const { passed, failures } = await run({ 'a.test.ts': text })
+    expect([passed, failures.map(({ title }) => title)]).to.deep.equal([1, ['a job ended with exit code 3']])
+  })
+
+  it('a job counts tests without a body, empty suites and empty files as skipped', async () => {
+    const { failures, skipped } = await run({
+      'a.test.ts': `describe('a suite', () => {
+        it('passes', () => {})
+        it('is an idea')
+        it('gives up', function () { this.skip() })
+        describe('of ideas', () => {})
+      })
+      describe.skip('a suite of another day', function () {
+        this.missing = [{ what: 'time', remedy: 'sleep 1' }]
+        it('waits', () => {})
+      })`,
+      'b.test.ts': 'export {}\n'
+    })
+    expect(failures).to.deep.equal([])
+    expect(skipped).to.deep.equal([
+      { title: 'a suite of ideas', reason: 'has no test' },
+      { title: relative(join(root, 'tools'), join(directory, 'b.test.ts')), reason: 'has no test' },
+      { title: 'a suite is an idea', reason: 'skipped without a reason, or without a body' },
+      { title: 'a suite gives up', reason: 'skipped without a reason, or without a body' },
+      { title: 'a suite of another day waits', missing: [{ what: 'time', remedy: 'sleep 1' }] }
+    ])
+  })
+})
