@@ -1,14 +1,16 @@
 import { createConnection } from 'node:net'
 
+const TIMEOUT_MS = 60_000
+
 /**
  * Sends a command to a daemon's admin socket, like `ceph --admin-daemon` but without starting Python. The request is
  * NUL-terminated JSON; the reply is a big-endian u32 length followed by text.
  */
-export function askAdminSocket(path: string, command: Record<string, unknown>, timeout = 5_000): Promise<string> {
+export function askAdminSocket(path: string, command: Record<string, unknown>): Promise<string> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = []
     const socket = createConnection({ path })
-    socket.setTimeout(timeout, () => socket.destroy(new Error(`${path} did not reply within ${timeout} ms`)))
+    socket.setTimeout(TIMEOUT_MS, () => socket.destroy(new Error(`${path} did not reply within ${TIMEOUT_MS} ms`)))
     socket.on('data', (chunk: Buffer) => chunks.push(chunk))
     socket.once('error', reject)
     socket.once('connect', () => socket.write(`${JSON.stringify(command)}\0`))

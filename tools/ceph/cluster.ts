@@ -65,6 +65,8 @@ export interface Cluster {
    * throws if it fails.
    */
   ask: (line: string) => Promise<Record<string, unknown>>
+  /** Sends a command, such as `perf dump`, to the admin socket of a daemon. Returns its JSON output, if any. */
+  admin: (daemon: string, prefix: string, args?: Record<string, unknown>) => Promise<unknown>
   /** Runs this release's `rados` against the cluster; `-` for a file is the input or the output. */
   rados: (args: readonly string[], options?: RunOptions) => Promise<Finished>
   /** Runs this release's `rbd` against the cluster. */
@@ -172,6 +174,10 @@ class RealCluster implements Cluster {
   async ask(line: string): Promise<Record<string, unknown>> {
     this.#shell ??= new Shell(this.#home)
     return await this.#shell.ask(line)
+  }
+
+  async admin(daemon: string, prefix: string, args: Record<string, unknown> = {}): Promise<unknown> {
+    return await this.#home.admin(daemon, prefix, args)
   }
 
   async addMds(): Promise<string> {

@@ -73,6 +73,8 @@ export function daemonConf(init: ConfInit): string {
     ['mgr_tick_period', '1'],
     // All daemons share one clock. Apparent skew is scheduling delay on a busy machine.
     ['mon_clock_drift_allowed', '10'],
+    // By default these subsystems format verbose entries for a crash dump, whatever the level of the log file.
+    ...['osd', 'bluestore', 'bluefs', 'mds', 'mon', 'paxos', 'auth'].map((name): [string, string] => [`debug_${name}`, '1/1']),
     // One host with OSDs that keep their objects in memory.
     ['osd_objectstore', 'memstore'],
     ['memstore_device_bytes', '268435456'],
@@ -85,8 +87,11 @@ export function daemonConf(init: ConfInit): string {
   return global + QUIET_CLIENTS
 }
 
-/** Ceph's tools log only to their log file. On stderr, the log thread would interleave with the messages that tests compare. */
-const QUIET_CLIENTS = '[client]\nlog_to_stderr = false\nerr_to_stderr = false\n'
+/**
+ * Ceph's tools log only to their log file. On stderr, the log thread would interleave with the messages that tests compare.
+ * They have no admin socket, whose path two of them would compete for.
+ */
+const QUIET_CLIENTS = '[client]\nlog_to_stderr = false\nerr_to_stderr = false\nadmin_socket =\n'
 
 function common(init: ConfInit): [string, string][] {
   return [

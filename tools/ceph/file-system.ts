@@ -1,5 +1,3 @@
-import { join } from 'node:path'
-import { askAdminSocket } from './admin-socket.js'
 import type { Home } from './home.js'
 import type { Daemon } from './process.js'
 import { until } from './until.js'
@@ -36,7 +34,6 @@ const PGS_PER_POOL = 4
 const POLL_INTERVAL_MS = 50
 /** Time in milliseconds for all ranks to become active. After a failover an MDS waits 45 s for absent clients. */
 const ACTIVE_TIMEOUT_MS = 120_000
-const ADMIN_TIMEOUT_MS = 60_000
 
 /** A CephFS file system of a real cluster, whose MDS daemons a test can kill and replace. */
 export class FileSystem {
@@ -110,10 +107,7 @@ export class FileSystem {
 
   /** Sends a command, such as `session ls`, to the admin socket of a rank. Returns its JSON output, if any. */
   async admin(rank: number, prefix: string, args: Record<string, unknown> = {}): Promise<unknown> {
-    const path = join(this.#home.host, 'run', `${await this.daemonOf(rank)}.asok`)
-    const output = await askAdminSocket(path, { ...args, prefix, format: 'json' }, ADMIN_TIMEOUT_MS)
-    if (output.startsWith('ERROR')) throw new Error(`${prefix} failed on rank ${rank} of ${this.name}: ${output}`)
-    return output.trim() === '' ? undefined : JSON.parse(output)
+    return await this.#home.admin(await this.daemonOf(rank), prefix, args)
   }
 
   async #addErasureCodedPool(pool: string): Promise<void> {

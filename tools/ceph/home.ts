@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { askAdminSocket } from './admin-socket.js'
 import { rememberDirectory } from './process.js'
 import type { Release } from './releases.js'
 import { inside, releaseRoot } from './releases.js'
@@ -44,6 +45,13 @@ export class Home {
   manager(...args: readonly string[]): string[] {
     const cache = this.release === 'pacific' ? HOST_BYTECODE_CACHE : '/var/cache/python-bytecode'
     return ['env', 'PYTHONDONTWRITEBYTECODE=', `PYTHONPYCACHEPREFIX=${cache}`, ...this.command('ceph-mgr', ...args)]
+  }
+
+  /** Sends a command to the admin socket of a daemon, such as `mon.a`. Returns its JSON output, if any. */
+  async admin(daemon: string, prefix: string, args: Record<string, unknown>): Promise<unknown> {
+    const output = await askAdminSocket(join(this.host, 'run', `${daemon}.asok`), { ...args, prefix, format: 'json' })
+    if (output.startsWith('ERROR')) throw new Error(`${prefix} failed on ${daemon}: ${output}`)
+    return output.trim() === '' ? undefined : JSON.parse(output)
   }
 
   /** Returns the last lines of a daemon's log, for error messages. */

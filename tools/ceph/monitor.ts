@@ -1,5 +1,4 @@
 import { join } from 'node:path'
-import { askAdminSocket } from './admin-socket.js'
 import type { Home } from './home.js'
 import { Daemon } from './process.js'
 import { until } from './until.js'
@@ -77,8 +76,7 @@ export class Monitor {
 
   /** Sends a command to the monitor's admin socket. */
   async admin(prefix: string, args: Record<string, unknown> = {}): Promise<unknown> {
-    const path = join(this.#home.host, 'run', `mon.${this.name}.asok`)
-    return JSON.parse(await askAdminSocket(path, { ...args, prefix, format: 'json' }))
+    return await this.#home.admin(`mon.${this.name}`, prefix, args)
   }
 
   /** Returns the monitor's `mon_status`. */

@@ -25,3 +25,8 @@ export function sized(sample: number, full: number): number {
 export function seeds(count: number): number[] {
   return Array.from({ length: count }, (_, i) => SEED + i)
 }
+
+/** Returns all items at full size, otherwise every `stride`th. The seed selects the first. */
+export function sampled<T>(items: readonly T[], stride: number): readonly T[] {
+  return IS_FULL_SIZE ? items : items.filter((_, i) => i % stride === SEED % Math.min(stride, items.length))
+}

@@ -39,7 +39,7 @@ for (const release of releasesUnderTest()) {
     }
 
     it('shell completion offers the names of pools, daemons, options and CRUSH rules of a real cluster', async () => {
-      await cluster.ceph(['osd', 'pool', 'create', 'photos', '1'])
+      await cluster.ask('osd pool create photos 1')
       const names = (...words: string[]): Promise<string> => ours('--completion', ...words).then(({ stdout }) => stdout)
       expect(await names('osd', 'pool', 'get', 'pho')).to.equal('photos\n')
       expect(await names('tell', '')).to.match(/^mgr\nmon\.a\n/)

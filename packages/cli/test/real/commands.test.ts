@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { run } from '@cephwire/cli'
+import { sampled } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { temporaryDirectory } from '../support/files.js'
@@ -67,7 +68,7 @@ for (const release of releasesUnderTest()) {
         ['osd', 'setmaxosd', 'x'],
         ['nonsense', '-f', 'json']
       ]
-      for (const args of same) {
+      for (const args of auth === 'cephx' ? same : sampled(same, 4)) {
         it(`"cephwire ${args.join(' ')}" produces the same stdout and exit code as ceph`, async () => {
           const [theirs, own] = await Promise.all([cluster.ceph(args), ours(args)])
           expect(own.stdout.toString()).to.equal(theirs.stdout.toString())

@@ -302,7 +302,7 @@ for (const release of releasesUnderTest()) {
 
     it('`cephwire doctor` reports a dead manager and a stopped OSD, and lists the commands that would hang', async () => {
       await cluster.daemons.get('mgr.x')!.end('SIGKILL')
-      await cluster.ceph(['osd', 'stop', '0'])
+      await cluster.ask('osd stop 0')
       let found = await runDoctor()
       // Wait until the monitors detect both failures.
       const expected = ['manager: no-manager', 'osds: osds-down']
@@ -345,7 +345,7 @@ for (const release of releasesUnderTest()) {
         const cluster = await startCluster({ release, monitors: 1, settings: { mon_auth_allow_insecure_key: 'true' } })
         try {
           const allow = async (ciphers: string): Promise<void> => {
-            await cluster.ceph(['mon', 'set', 'auth_allowed_ciphers', ciphers])
+            await cluster.ask(`mon set auth_allowed_ciphers ${ciphers}`)
             // A new monmap triggers an election.
             await cluster.waitForQuorum()
           }

@@ -103,7 +103,7 @@ for (const release of releasesUnderTest()) {
       }).listen(0, '127.0.0.1')
       await once(server, 'listening')
       const posted = once(server, 'posted')
-      await cluster.ceph(['osd', 'set', 'noout'])
+      await cluster.ask('osd set noout')
       const WEBHOOK = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
       const { child, ended } = started(find('docs/recipes.md', 'WEBHOOK'), { WEBHOOK })
       const [body] = (await posted) as [string]

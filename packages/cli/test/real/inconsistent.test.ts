@@ -38,7 +38,7 @@ for (const release of releasesUnderTest()) {
         const settings = { osd_pool_default_size: '2', osd_pool_default_min_size: '1' }
         cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 2, settings })
         for (const pool of ['damaged', 'healthy']) {
-          await cluster.ceph(['osd', 'pool', 'create', pool, '3', '3', '--autoscale-mode', 'off'])
+          await cluster.ask(`osd pool create ${pool} 3 3 --autoscale-mode off`)
         }
         const client = await connect({ conf: cluster.conf })
         const pool = await client.openPool('damaged')

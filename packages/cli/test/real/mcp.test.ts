@@ -22,7 +22,7 @@ for (const release of releasesUnderTest()) {
     })
 
     it('every allowlisted MCP command that needs no arguments succeeds without revealing a secret', async () => {
-      await cluster.ceph(['config', 'set', 'global', 'rgw_keystone_admin_password', 'hunter2'])
+      await cluster.ask('config set global rgw_keystone_admin_password hunter2')
       const auth = JSON.parse((await cluster.ceph(['auth', 'ls', '-f', 'json'])).stdout.toString()) as {
         auth_dump: { key: string }[]
       }
@@ -45,7 +45,7 @@ for (const release of releasesUnderTest()) {
 
     it('the MCP tools `cluster_changes` and `cluster_state` stay current after the manager is killed', async () => {
       await cluster.daemons.get('mgr.x')!.end('SIGKILL')
-      await cluster.ceph(['osd', 'set', 'noout'])
+      await cluster.ask('osd set noout')
       const { text } = await assistant.call('cluster_changes', { wait: 10, contains: 'noout' })
       expect(text).to.match(/osdmap e\d+: .*noout/)
       const state = await assistant.call('cluster_state')

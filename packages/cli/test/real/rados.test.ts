@@ -259,7 +259,7 @@ for (const release of releasesUnderTest()) {
           settings: { mon_max_pg_per_osd: '1000' }
         })
         for (const pool of Object.values(pools).flatMap(pool => [pool, `${pool}2`])) {
-          await cluster.ceph(['osd', 'pool', 'create', pool, '8', '8'])
+          await cluster.ask(`osd pool create ${pool} 8 8`)
         }
       })
       after(() => cluster.stop())
@@ -418,7 +418,7 @@ for (const release of releasesUnderTest()) {
       it('rados import into an erasure-coded pool aligns its writes to the stripe width', async () => {
         const profile = ['k=2', 'm=1', 'stripe_unit=12K', 'crush-failure-domain=osd']
         await cluster.ceph(['osd', 'erasure-code-profile', 'set', 'wide', ...profile])
-        await cluster.ceph(['osd', 'pool', 'create', 'codes', '4', '4', 'erasure', 'wide'])
+        await cluster.ask('osd pool create codes 4 4 erasure wide')
         const { code, stderr } = await own(['-p', 'codes', 'import', '-'], await exported(pools.own))
         expect([code, stderr]).to.deep.equal([
           0,

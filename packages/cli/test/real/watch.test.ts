@@ -42,8 +42,8 @@ for (const release of releasesUnderTest()) {
 
     it('`cephwire watch osdmap` reports osdmap flags as they are set and unset', async () => {
       const set = async (): Promise<void> => {
-        await cluster.ceph(['osd', 'set', 'noout'])
-        await cluster.ceph(['osd', 'unset', 'noout'])
+        await cluster.ask('osd set noout')
+        await cluster.ask('osd unset noout')
       }
       const io = await watched(['osdmap'], set, text => text.includes('flag noout unset'))
       const lines = io.stdout.text().replace(STAMP, '').trimEnd().split('\n')
@@ -75,8 +75,8 @@ for (const release of releasesUnderTest()) {
 
     it('`cephwire watch kv:PREFIX` reports config-keys as they are set and removed', async () => {
       const set = async (): Promise<void> => {
-        await cluster.ceph(['config-key', 'set', 'watched/key', 'value'])
-        await cluster.ceph(['config-key', 'rm', 'watched/key'])
+        await cluster.ask('config-key set watched/key value')
+        await cluster.ask('config-key rm watched/key')
       }
       const io = await watched(['kv:watched/'], set, text => text.includes('watched/key removed'))
       const lines = io.stdout.text().replace(STAMP, '').trimEnd().split('\n')
@@ -89,7 +89,7 @@ for (const release of releasesUnderTest()) {
 
     it('`cephwire watch health` reports health checks as they fail and clear', async () => {
       const set = async (): Promise<void> => {
-        await cluster.ceph(['osd', 'set', 'noout'])
+        await cluster.ask('osd set noout')
       }
       let unset: Promise<unknown> | undefined
       const io = await watched(['health'], set, text => {

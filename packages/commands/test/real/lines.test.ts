@@ -7,7 +7,7 @@ import { gunzipSync } from 'node:zlib'
 import { InvalidCommandError } from '@cephwire/commands'
 import { CommandFlag, resolveCommand, parseDescriptions } from '@cephwire/commands/words'
 import { describeWithCeph, releasesUnderTest } from '@cephwire/tools/ceph'
-import { SEED } from '@cephwire/tools/sweep'
+import { SEED, sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { callByName, callByPosition, seeded } from '../support/calls.js'
 import { startCephArgparse } from '../support/ceph-argparse.js'
@@ -15,7 +15,7 @@ import type { ArgDesc, CommandDescription } from '@cephwire/commands/words'
 import type { CephArgparse } from '../support/ceph-argparse.js'
 import type { Pick } from '../support/calls.js'
 
-const LINES = 300
+const LINES = sized(80, 300)
 
 interface Sent {
   readonly json?: string | null

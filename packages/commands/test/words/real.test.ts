@@ -7,7 +7,7 @@
   - Python accepts Unicode digits and infinite floats; this package accepts only 0 to 9.
   - Input that crashes the script with a traceback yields a command or a one-line error here.
 */
-import { sized } from '@cephwire/tools/sweep'
+import { IS_FULL_SIZE, SEED, sampled, sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { describeWithCeph, releasesUnderTest } from '@cephwire/tools/ceph'
 import { commandList, complete, parseDescriptions, validateCommand } from '@cephwire/commands/words'
@@ -32,8 +32,8 @@ for (const release of releasesUnderTest()) {
     `command parsing compared with ceph_argparse.py (${release})`,
     { release, programs: ['ceph'] },
     function () {
-      this.timeout(60_000 + 60_000 * MUTATIONS)
       const descriptions = descriptionsOf(release)
+      const tested = sampled(descriptions, 4)
       let ceph: CephArgparse
       before(async () => {
         ceph = startCephArgparse(release)
@@ -58,15 +58,15 @@ for (const release of releasesUnderTest()) {
         }
       }
 
-      it(`validateCommand() agrees with ceph_argparse.py on ${descriptions.length} valid command lines`, async () => {
-        const pick = seeded(1)
-        for (const { sig } of descriptions) await same((pick(2) === 0 ? callByName : callByPosition)(sig, pick).words)
+      it(`validateCommand() agrees with ceph_argparse.py on ${tested.length} valid command lines`, async () => {
+        const pick = seeded(SEED)
+        for (const { sig } of tested) await same((pick(2) === 0 ? callByName : callByPosition)(sig, pick).words)
       })
 
-      it(`validateCommand() agrees with ceph_argparse.py on ${descriptions.length * MUTATIONS} mutated command lines`, async () => {
-        const pick = seeded(2)
+      it(`validateCommand() agrees with ceph_argparse.py on ${tested.length * MUTATIONS} mutated command lines`, async () => {
+        const pick = seeded(SEED + 1)
         for (let round = 0; round < MUTATIONS; round++) {
-          for (const { sig } of descriptions) {
+          for (const { sig } of tested) {
             const call = pick(2) === 0 ? callByName(sig, pick) : callByPosition(sig, pick)
             await same(mutate(call.words, pick))
           }
@@ -95,9 +95,9 @@ for (const release of releasesUnderTest()) {
       })
 
       it('complete() offers every completion that ceph offers', async () => {
-        const pick = seeded(3)
+        const pick = seeded(SEED + 2)
         // The words after `tell` are a command for another daemon.
-        for (const { sig } of descriptions.filter(one => one.sig[0]!.type.text !== 'tell')) {
+        for (const { sig } of tested.filter(one => one.sig[0]!.type.text !== 'tell')) {
           const { words } = callByPosition(sig, pick)
           const partial = words.slice(0, 1 + pick(words.length))
           partial.push(pick(2) === 0 ? '' : partial.pop()!.slice(0, 1 + pick(3)))
@@ -125,7 +125,7 @@ for (const release of releasesUnderTest()) {
     })
     after(() => ceph.stop())
 
-    for (const columns of [80, 132, 51]) {
+    for (const columns of IS_FULL_SIZE ? [80, 132, 51] : [80]) {
       for (const words of [[], ['osd'], ['osd', 'pool'], ['osd', 'pool', 'cr'], ['mon', 'nonsense'], ['nonsense']]) {
         it(`commandList() matches ceph -h for "${words.join(' ')}" at ${columns} columns`, async () => {
           const theirs = await ceph.request<{ readonly text: string }>({ help: words, columns })

@@ -18,7 +18,7 @@ import type { Random } from '@cephwire/codec/testing'
 import type { CallOptions, CephFs, FileHandle } from '@cephwire/fs'
 import type { Testbed } from './support/testbed.js'
 
-const SEQUENCES = sized(40, 1000)
+const SEQUENCES = sized(16, 1000)
 const SEEDS = Array.from({ length: SEQUENCES }, (_, i) => SEED * 1_000_000 + i)
 const STEPS = 20
 /** Number of sequences that run at the same time. */

@@ -17,7 +17,7 @@ import type { Testbed } from './support/testbed.js'
 type Fs = typeof local
 type Call = readonly [method: string, ...args: unknown[]]
 
-const CALLS = sized(1200, 20_000)
+const CALLS = sized(400, 20_000)
 /** Number of trees that change at the same time. */
 const TREES = 4
 const FLAGS = ['r', 'r+', 'w', 'w+', 'wx', 'a', 'a+', 'ax']

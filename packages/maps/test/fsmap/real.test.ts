@@ -15,14 +15,14 @@ import type { Cluster } from '@cephwire/tools/ceph'
 const PEER = '5b3f1a2c-0000-4000-8000-00000000000a'
 
 async function makeFileSystems(cluster: Cluster): Promise<void> {
-  await ceph(cluster, 'fs', 'flag', 'set', 'enable_multiple', 'true', '--yes-i-really-mean-it')
+  await cluster.ask('fs flag set enable_multiple true --yes-i-really-mean-it')
   for (const name of ['one', 'two']) {
-    for (const pool of [`${name}-meta`, `${name}-data`]) await ceph(cluster, 'osd', 'pool', 'create', pool, '1')
-    await ceph(cluster, 'fs', 'new', name, `${name}-meta`, `${name}-data`)
+    for (const pool of [`${name}-meta`, `${name}-data`]) await cluster.ask(`osd pool create ${pool} 1`)
+    await cluster.ask(`fs new ${name} ${name}-meta ${name}-data`)
   }
-  await ceph(cluster, 'fs', 'required_client_features', 'two', 'add', 'mimic')
-  await ceph(cluster, 'fs', 'mirror', 'enable', 'two')
-  await ceph(cluster, 'fs', 'mirror', 'peer_add', 'two', PEER, 'client.mirror_remote@remote', 'backup')
+  await cluster.ask('fs required_client_features two add mimic')
+  await cluster.ask('fs mirror enable two')
+  await cluster.ask(`fs mirror peer_add two ${PEER} client.mirror_remote@remote backup`)
 }
 
 /** Starts an MDS daemon, which takes a rank or becomes a standby. */

@@ -41,10 +41,10 @@ for (const release of releasesUnderTest()) {
       const settings = { mgr_stats_period: '1' }
       const cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 1, settings })
       try {
-        for (const pool of ['a', 'b']) await ceph(cluster, 'osd', 'pool', 'create', pool, '4')
-        await ceph(cluster, 'osd', 'set', 'noout')
-        await ceph(cluster, 'health', 'mute', 'OSDMAP_FLAGS', '1h', '--sticky')
-        await ceph(cluster, 'health', 'mute', 'OSD_DOWN', '--sticky')
+        for (const pool of ['a', 'b']) await cluster.ask(`osd pool create ${pool} 4`)
+        await cluster.ask('osd set noout')
+        await cluster.ask('health mute OSDMAP_FLAGS 1h --sticky')
+        await cluster.ask('health mute OSD_DOWN --sticky')
         await waitUntil(async () => {
           const { pool_stats, num_pg, num_pg_active } = await cephJson<Report>(cluster, 'report')
           return pool_stats.length >= 2 && num_pg > 0 && num_pg_active === num_pg

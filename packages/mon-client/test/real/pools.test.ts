@@ -31,7 +31,7 @@ for (const release of releasesUnderTest()) {
     let cluster: Cluster
     before(async () => {
       cluster = await startCluster({ release, monitors: 3, settings: { osd_pool_default_pg_num: '1' } })
-      await cluster.ceph(['osd', 'pool', 'create', 'data', '1'])
+      await cluster.ask('osd pool create data 1')
     })
     after(() => cluster.stop())
 
@@ -52,8 +52,7 @@ for (const release of releasesUnderTest()) {
     async function waitForStableQuorum(): Promise<void> {
       const seconds = 5
       for (let age = 0; age < seconds; await sleep(500)) {
-        const { stdout } = await cluster.ceph(['quorum_status', '--format', 'json'])
-        age = (JSON.parse(stdout.toString()) as { readonly quorum_age: number }).quorum_age
+        age = Number((await cluster.ask('quorum_status'))['quorum_age'])
       }
     }
 

@@ -49,8 +49,8 @@ for (const release of releasesUnderTest()) {
       // Require msgr1 message signatures, so that a client without the session key is rejected.
       const settings = { cephx_service_require_signatures: 'true' }
       cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 2, settings })
-      for (const pool of ['meta', 'data']) await ceph(cluster, 'osd', 'pool', 'create', pool, '1')
-      await ceph(cluster, 'fs', 'new', 'one', 'meta', 'data')
+      for (const pool of ['meta', 'data']) await cluster.ask(`osd pool create ${pool} 1`)
+      await cluster.ask('fs new one meta data')
       for (const name of ['a', 'b']) daemons.push(await startMds(cluster, name))
       const dump = async (): Promise<Dump> => JSON.parse(await ceph(cluster, 'fs', 'dump', '-f', 'json')) as Dump
       await waitUntil(async () => /"name":"b"/.test(JSON.stringify(await dump())))
@@ -237,13 +237,13 @@ for (const release of releasesUnderTest()) {
     })
 
     it('tell() rejects with ENXIO while an OSD is down, as `ceph tell` does, and succeeds once the OSD is up', async () => {
-      await ceph(cluster, 'osd', 'set', 'noup')
-      await ceph(cluster, 'osd', 'down', '1')
+      await cluster.ask('osd set noup')
+      await cluster.ask('osd down 1')
       await withClient({}, async client => {
         const error = await rejection(client.tell('osd.1', 'version'), TargetError)
         expect(error).to.include({ code: 'ENXIO', retryable: true })
         expect((await cluster.ceph(['tell', 'osd.1', 'version'])).code).to.equal(-error.errno)
-        await ceph(cluster, 'osd', 'unset', 'noup')
+        await cluster.ask('osd unset noup')
         await waitUntil(async () => (await ceph(cluster, 'osd', 'stat')).includes('2 up'))
         expect((await client.tell('osd.1', 'version')).code).to.equal(0)
       })

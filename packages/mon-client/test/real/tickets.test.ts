@@ -87,7 +87,7 @@ for (const release of releases) {
         for (let round = 0; round < 5; round++) {
           const before = client.monmap.authEpoch!
           renewals.length = 0
-          await ceph(cluster, 'auth', 'wipe-rotating-service-keys')
+          await cluster.ask('auth wipe-rotating-service-keys')
           await waitUntil(() => Promise.resolve(renewals.length > 0))
           expect(renewals).to.deep.equal([{ error: undefined }])
           expect(client.monmap.authEpoch).to.be.greaterThan(before)

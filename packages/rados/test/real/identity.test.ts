@@ -9,7 +9,7 @@ import type { Dial } from '@cephwire/messenger'
 import type { Rados, RadosOptions } from '@cephwire/rados'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
+const programs = ['ceph-mon', 'ceph-osd'] as const
 
 /** Python program that prints a librados client's global_id for each input line, after a round trip to a monitor. */
 const libradosIds = `
@@ -40,8 +40,8 @@ for (const release of releasesUnderTest()) {
     }
 
     before(async () => {
-      cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 1, auth: 'none' })
-      await cluster.ceph(['osd', 'pool', 'create', 'data', '1'])
+      cluster = await startCluster({ release, monitors: 1, osds: 1, auth: 'none' })
+      await cluster.ask('osd pool create data 1')
     })
     afterEach(() => Promise.all(clients.splice(0).map(client => client.close())))
     after(() => cluster.stop())

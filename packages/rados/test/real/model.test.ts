@@ -35,24 +35,20 @@ for (const release of releasesUnderTest()) {
     let cluster: Cluster
     let rados: Rados
     let pool: Pool
-    const ceph = async (line: string): Promise<void> => {
-      const { code, stderr } = await cluster.ceph(line.split(' '))
-      if (code !== 0) throw new Error(`ceph ${line}: ${stderr}`)
-    }
 
     before(async () => {
       cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 3, settings })
     })
     beforeEach(async () => {
-      await ceph('osd pool create data 8 8')
-      await ceph('osd pool set data size 2')
-      await ceph('osd pool set data min_size 1')
+      await cluster.ask('osd pool create data 8 8')
+      await cluster.ask('osd pool set data size 2')
+      await cluster.ask('osd pool set data min_size 1')
       rados = await connect({ conf: cluster.conf, msMode: 'secure', timeout: 0 })
       pool = (await rados.openPool('data')).with({ readPolicy: 'balanced' })
     })
     afterEach(async () => {
       await rados.close()
-      await ceph('osd pool delete data data --yes-i-really-really-mean-it')
+      await cluster.ask('osd pool delete data data --yes-i-really-really-mean-it')
     })
     after(() => cluster.stop())
 
@@ -61,12 +57,12 @@ for (const release of releasesUnderTest()) {
       const end = performance.now() + SECONDS * 1000
       for (let round = 0; performance.now() < end; round++) {
         const osd = round % 3
-        await ceph(`osd down ${osd}`)
+        await cluster.ask(`osd down ${osd}`)
         await sleep(500)
-        await ceph(`osd out ${osd}`)
+        await cluster.ask(`osd out ${osd}`)
         await sleep(500)
-        await ceph(`osd in ${osd}`)
-        if (round < 3) await ceph(`osd pool set data pg_num ${16 << round}`)
+        await cluster.ask(`osd in ${osd}`)
+        if (round < 3) await cluster.ask(`osd pool set data pg_num ${16 << round}`)
         const frozen = cluster.daemons.get(`osd.${(round + 1) % 3}`)!
         frozen.signal('SIGSTOP')
         await sleep(700)

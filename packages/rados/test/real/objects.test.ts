@@ -40,17 +40,13 @@ for (const release of releasesUnderTest()) {
       return stdout
     }
     const said = async (...args: string[]): Promise<string> => (await theirs(args)).toString()
-    const ceph = async (line: string): Promise<void> => {
-      const { code, stderr } = await cluster.ceph(line.split(' '))
-      if (code !== 0) throw new Error(`ceph ${line}: ${stderr}`)
-    }
 
     before(async () => {
       const settings = { mon_max_pg_per_osd: '1000', mon_osd_min_down_reporters: '3' }
       cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 3, settings })
-      await ceph('osd pool create data 8 8')
-      await ceph('osd pool set data size 2')
-      await ceph('osd pool set data min_size 1')
+      await cluster.ask('osd pool create data 8 8')
+      await cluster.ask('osd pool set data size 2')
+      await cluster.ask('osd pool set data min_size 1')
       rados = await connect({ conf: cluster.conf, timeout: 60_000 })
       pool = await rados.openPool('data')
       await pool.writeFull('theirs', bytes(''))
@@ -237,8 +233,8 @@ for (const release of releasesUnderTest()) {
     })
 
     it('a write stream aligns its writes in an erasure-coded pool, and list() works while the PGs merge', async () => {
-      await ceph('osd erasure-code-profile set odd k=2 m=1 stripe_unit=12K crush-failure-domain=osd')
-      await ceph('osd pool create coded 8 8 erasure odd')
+      await cluster.ask('osd erasure-code-profile set odd k=2 m=1 stripe_unit=12K crush-failure-domain=osd')
+      await cluster.ask('osd pool create coded 8 8 erasure odd')
       const coded = await rados!.openPool('coded')
       expect(coded.alignment).to.equal(24 * 1024)
       const content = Buffer.from(Array.from({ length: 9_000_000 }, (_, i) => i % 251))
@@ -246,7 +242,7 @@ for (const release of releasesUnderTest()) {
       expect(Buffer.compare(await coded.read('large'), content)).to.equal(0)
       const { stdout } = await cluster.rados(['-p', 'coded', 'get', 'large', '-'], { timeout: 30_000 })
       expect(Buffer.compare(stdout, content)).to.equal(0)
-      await ceph('osd pool set coded pg_num 4')
+      await cluster.ask('osd pool set coded pg_num 4')
       for (let i = 0; i < 20; i++) expect(await collect(coded.list())).to.have.lengthOf(1)
     })
 
@@ -263,14 +259,14 @@ for (const release of releasesUnderTest()) {
     })
 
     it('reads and writes go through a writeback cache tier, as with the `rados` command', async () => {
-      await ceph('osd pool create behind 4')
-      await ceph('osd pool create front 4')
+      await cluster.ask('osd pool create behind 4')
+      await cluster.ask('osd pool create front 4')
       const behind = await rados!.openPool('behind')
       await behind.writeFull('old', bytes('old'))
-      await ceph('osd tier add behind front')
-      await ceph('osd tier cache-mode front writeback --yes-i-really-mean-it')
-      await ceph('osd pool set front hit_set_type bloom')
-      await ceph('osd tier set-overlay behind front')
+      await cluster.ask('osd tier add behind front')
+      await cluster.ask('osd tier cache-mode front writeback --yes-i-really-mean-it')
+      await cluster.ask('osd pool set front hit_set_type bloom')
+      await cluster.ask('osd tier set-overlay behind front')
       // Waits for the newest map.
       await rados!.openPool('behind')
       await behind.writeFull('new', bytes('new'))
@@ -283,11 +279,11 @@ for (const release of releasesUnderTest()) {
     })
 
     it('RadosTimeoutError reports `paused` after `ceph osd pause`, and `slow` for a stopped OSD process', async () => {
-      await ceph('osd pause')
+      await cluster.ask('osd pause')
       // Waits for the newest map.
       await rados!.openPool('behind')
       const paused = await failure(pool.append('meta', bytes('x'), { timeout: 300 }))
-      await ceph('osd unpause')
+      await cluster.ask('osd unpause')
       expect(paused).to.be.instanceOf(RadosTimeoutError).and.to.include({ reason: 'paused', mayHaveExecuted: false })
       await pool.append('meta', bytes('x'))
       for (const osd of [0, 1, 2]) cluster.daemons.get(`osd.${osd}`)!.signal('SIGSTOP')
@@ -298,9 +294,9 @@ for (const release of releasesUnderTest()) {
     })
 
     it('RadosTimeoutError reports `no-primary` for a pool whose CRUSH rule selects no OSD', async () => {
-      await ceph('osd crush add-bucket nowhere root')
-      await ceph('osd crush rule create-simple nowhere nowhere osd')
-      await ceph('osd pool create homeless 1 1 replicated nowhere')
+      await cluster.ask('osd crush add-bucket nowhere root')
+      await cluster.ask('osd crush rule create-simple nowhere nowhere osd')
+      await cluster.ask('osd pool create homeless 1 1 replicated nowhere')
       const homeless = await rados!.openPool('homeless')
       const error = await failure(homeless.writeFull('a', bytes('x'), { timeout: 500 }))
       expect(error).to.be.instanceOf(RadosTimeoutError)
@@ -308,10 +304,10 @@ for (const release of releasesUnderTest()) {
     })
 
     it('writes time out with `pool-full` at the pool quota, and reads fail once the pool is deleted', async () => {
-      await ceph('osd pool create small 1')
+      await cluster.ask('osd pool create small 1')
       const small = await rados!.openPool('small')
       await small.writeFull('a', bytes('x'))
-      await ceph('osd pool set-quota small max_objects 1')
+      await cluster.ask('osd pool set-quota small max_objects 1')
       let full: RadosError | undefined
       // The manager counts objects every few seconds.
       for (let i = 0; i < 120 && full === undefined; i++) {
@@ -323,8 +319,8 @@ for (const release of releasesUnderTest()) {
       expect(later).to.include({ reason: 'pool-full', mayHaveExecuted: false })
       // Removals succeed in a full pool.
       await small.remove('a')
-      await ceph('config set mon mon_allow_pool_delete true')
-      await ceph('osd pool delete small small --yes-i-really-really-mean-it')
+      await cluster.ask('config set mon mon_allow_pool_delete true')
+      await cluster.ask('osd pool delete small small --yes-i-really-really-mean-it')
       expect((await failure(small.read('b'))).message).to.include('No such pool')
     })
 

@@ -4,7 +4,7 @@ import { runProgram } from '@cephwire/tools/examples'
 import { expect } from 'chai'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
+const programs = ['ceph-mon', 'ceph-osd'] as const
 
 /**
  * Program that performs each kind of write and prints the result. The data depends only on its argument, so a second
@@ -72,9 +72,9 @@ for (const release of releasesUnderTest()) {
     this.timeout(120_000)
     let cluster: Cluster
     before(async () => {
-      cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 1 })
+      cluster = await startCluster({ release, monitors: 1, osds: 1 })
       // Duplicate detection is per PG, so all ops must go to one PG.
-      await cluster.ceph(['osd', 'pool', 'create', 'data', '1', '1'])
+      await cluster.ask('osd pool create data 1 1')
     })
     after(() => cluster.stop())
 

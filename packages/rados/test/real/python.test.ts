@@ -6,7 +6,7 @@ import { resultOf, Python } from '../support/python.js'
 import type { Pool, Rados, ReadOp, WriteOp } from '@cephwire/rados'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
+const programs = ['ceph-mon', 'ceph-osd'] as const
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 
 /** The same call in Python and in TypeScript. `o` is the object name; each side uses its own object. */
@@ -172,8 +172,8 @@ for (const release of releasesUnderTest()) {
     this.timeout(120_000)
     let cluster: Cluster
     before(async () => {
-      cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 1 })
-      await cluster.ceph(['osd', 'pool', 'create', 'data', '8'])
+      cluster = await startCluster({ release, monitors: 1, osds: 1 })
+      await cluster.ask('osd pool create data 8')
     })
     after(() => cluster.stop())
 

@@ -4,7 +4,7 @@ import { expect } from 'chai'
 import type { Pool, Rados, RadosOptions } from '@cephwire/rados'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
+const programs = ['ceph-mon', 'ceph-osd'] as const
 const OBJECTS = 40
 
 for (const release of releasesUnderTest()) {
@@ -18,20 +18,15 @@ for (const release of releasesUnderTest()) {
       clients.push(rados)
       return rados
     }
-    const ceph = async (line: string): Promise<string> => {
-      const { code, stdout, stderr } = await cluster.ceph(line.split(' '))
-      if (code !== 0) throw new Error(`ceph ${line}: ${stderr}`)
-      return stdout.toString()
-    }
 
     before(async () => {
-      cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 2 })
-      await ceph('osd crush set osd.0 1 root=default datacenter=east host=e')
-      await ceph('osd crush set osd.1 1 root=default datacenter=west host=w')
-      await ceph('osd crush rule create-replicated sites default datacenter')
-      await ceph('osd pool create data 16 16 replicated sites')
-      await ceph('osd pool set data size 2')
-      await ceph('osd pool set data min_size 1')
+      cluster = await startCluster({ release, monitors: 1, osds: 2 })
+      await cluster.ask('osd crush set osd.0 1 root=default datacenter=east host=e')
+      await cluster.ask('osd crush set osd.1 1 root=default datacenter=west host=w')
+      await cluster.ask('osd crush rule create-replicated sites default datacenter')
+      await cluster.ask('osd pool create data 16 16 replicated sites')
+      await cluster.ask('osd pool set data size 2')
+      await cluster.ask('osd pool set data min_size 1')
       const rados = await connected()
       const pool = await rados.openPool('data')
       for (let i = 0; i < OBJECTS; i++) await pool.writeFull(`o${i}`, `${i}`)
@@ -52,10 +47,8 @@ for (const release of releasesUnderTest()) {
       const counted = (): Promise<number[]> =>
         Promise.all(
           [0, 1].map(async osd => {
-            const { osd: counters } = JSON.parse(await ceph(`tell osd.${osd} perf dump osd`)) as {
-              osd: { op_r: number }
-            }
-            return counters.op_r
+            const counters = (await cluster.admin(`osd.${osd}`, 'perf dump')) as { osd: { op_r: number } }
+ return counters.osd.op_r
           })
         )
       const before = await counted()
@@ -103,17 +96,17 @@ for (const release of releasesUnderTest()) {
     })
 
     it('a read does not overtake a write that waits for the recovery of its degraded object', async () => {
-      await ceph('osd pool create degraded 1 1 replicated sites')
+      await cluster.ask('osd pool create degraded 1 1 replicated sites')
       const rados = await connected()
       const pool = await rados.openPool('degraded')
       const oids = Array.from({ length: 10 }, (_, i) => `o${i}`)
       for (const oid of oids) await pool.writeFull(oid, 'old')
       // With norecover, the second replica is recovered only when a write needs it.
-      await ceph('osd set norecover')
-      await ceph('osd pool set degraded size 2')
+      await cluster.ask('osd set norecover')
+      await cluster.ask('osd pool set degraded size 2')
       await rados.openPool('degraded')
       const reads = oids.map(async oid => (await Promise.all([pool.writeFull(oid, 'new'), pool.read(oid)]))[1])
-      await ceph('osd unset norecover')
+      await cluster.ask('osd unset norecover')
       expect((await Promise.all(reads)).map(bytes => Buffer.from(bytes).toString())).to.eql(oids.map(() => 'new'))
     })
 

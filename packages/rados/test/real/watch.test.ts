@@ -4,7 +4,7 @@ import { expect } from 'chai'
 import type { Pool, Rados, Watch, WatchEvent } from '@cephwire/rados'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
+const programs = ['ceph-mon', 'ceph-osd'] as const
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes)
 
@@ -34,15 +34,11 @@ for (const release of releasesUnderTest()) {
       if (code !== 0) throw new Error(`rados ${args.join(' ')}: ${stderr}`)
       return stdout.toString()
     }
-    const ceph = async (line: string): Promise<void> => {
-      const { code, stderr } = await cluster.ceph(line.split(' '))
-      if (code !== 0) throw new Error(`ceph ${line}: ${stderr}`)
-    }
 
     before(async () => {
       const settings = { mon_max_pg_per_osd: '1000' }
-      cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 3, settings })
-      for (const name of ['data', 'own']) await ceph(`osd pool create ${name} 8 8`)
+      cluster = await startCluster({ release, monitors: 1, osds: 3, settings })
+      for (const name of ['data', 'own']) await cluster.ask(`osd pool create ${name} 8 8`)
       rados = await connect({ conf: cluster.conf, timeout: 60_000 })
       pool = await rados.openPool('data')
       await pool.writeFull('bell', bytes(''))
@@ -92,12 +88,12 @@ for (const release of releasesUnderTest()) {
         for await (const event of watch) received.push(event.kind === 'notify' ? text(event.payload) : 'gap')
       })()
       for (const osd of [0, 1, 2]) {
-        await ceph(`osd down ${osd}`)
+        await cluster.ask(`osd down ${osd}`)
         const { replies } = await pool.notify('bell', bytes(`osd.${osd}`))
         expect(replies).to.have.lengthOf(1)
       }
       // Changing the size starts a new interval on the same OSDs, which drop their watch connections.
-      for (const size of ['size', 'min_size']) await ceph(`osd pool set data ${size} 2`)
+      for (const size of ['size', 'min_size']) await cluster.ask(`osd pool set data ${size} 2`)
       expect((await pool.notify('bell', bytes('size'), { timeout: 20_000 })).replies).to.have.lengthOf(1)
       await watch.close()
       await listening
@@ -113,11 +109,11 @@ for (const release of releasesUnderTest()) {
       const watch = opened(pool.watch('short'))
       await watch.ready()
       // Less than the time between two pings.
-      await ceph('config set osd osd_client_watch_timeout 2')
+      await cluster.ask('config set osd osd_client_watch_timeout 2')
       const forgotten = opened(pool.watch('bell'))
       await forgotten.ready()
       expect(await nextOf(forgotten)).to.deep.equal({ kind: 'gap' })
-      await ceph('config rm osd osd_client_watch_timeout')
+      await cluster.ask('config rm osd osd_client_watch_timeout')
       await pool.remove('short')
       const events: string[] = []
       const end = await (async () => {

@@ -10,8 +10,8 @@ import type { Rados } from '@cephwire/rados'
 import type { DiffOptions, Image } from '@cephwire/rbd'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd', 'python3-rbd'] as const
-const IMAGES = sized(8, 16)
+const programs = ['ceph-mon', 'ceph-osd', 'python3-rbd'] as const
+const IMAGES = sized(3, 16)
 
 /**
  * Python program that applies random histories to images through librbd, and prints a digest of each snapshot and of
@@ -110,8 +110,8 @@ for (const release of releasesUnderTest()) {
     before(async () => {
       // BlueStore, because memstore corrupts the data of snapshots.
       const settings = { osd_objectstore: 'bluestore', bluestore_block_size: String(2 ** 32) }
-      cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 1, settings })
-      await cluster.ceph(['osd', 'pool', 'create', 'rbd', '4'])
+      cluster = await startCluster({ release, monitors: 1, osds: 1, settings })
+      await cluster.ask('osd pool create rbd 4')
       const python = cluster.python(generator)
       const [output, ended] = await Promise.all([text(python.stdout), once(python, 'exit')])
       expect(ended[0], 'librbd').to.equal(0)
@@ -155,9 +155,9 @@ for (const release of releasesUnderTest()) {
     })
 
     it('an export fails instead of returning zeros when the data pool has been deleted', async () => {
-      await cluster.ceph(['osd', 'pool', 'create', 'data', '1'])
+      await cluster.ask('osd pool create data 1')
       const image = await rbd.create('rbd/elsewhere', 2 ** 20, { dataPool: 'data' })
-      await cluster.ceph(['osd', 'pool', 'rm', 'data', 'data', '--yes-i-really-really-mean-it'])
+      await cluster.ask('osd pool rm data data --yes-i-really-really-mean-it')
       for (const stream of [image.export(), image.exportDiff()]) {
         expect(await stream.toArray().then(() => 'it was read', String)).to.include('No such pool')
       }

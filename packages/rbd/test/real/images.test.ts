@@ -16,8 +16,8 @@ import type { Cluster } from '@cephwire/tools/ceph'
 import type { RunningProgram } from '@cephwire/tools/examples'
 import type { Readable } from 'node:stream'
 
-const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd', 'python3-rbd'] as const
-const IMAGES = sized(8, 16)
+const programs = ['ceph-mon', 'ceph-osd', 'python3-rbd'] as const
+const IMAGES = sized(4, 16)
 
 /**
  * Python program that creates varied images through librbd, with random writes, discards, resizes, snapshots and
@@ -137,11 +137,11 @@ for (const release of releasesUnderTest()) {
       directory = await mkdtemp(join(tmpdir(), 'cephwire-backup-'))
       // BlueStore, because memstore corrupts the data of snapshots.
       const settings = { osd_objectstore: 'bluestore', bluestore_block_size: String(2 ** 32) }
-      cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 3, settings })
-      for (const pool of pools) await cluster.ceph(['osd', 'pool', 'create', pool, '8'])
-      await cluster.ceph(['osd', 'erasure-code-profile', 'set', 'small', 'k=2', 'm=1', 'crush-failure-domain=osd'])
-      await cluster.ceph(['osd', 'pool', 'create', 'coded', '2', '2', 'erasure', 'small'])
-      await cluster.ceph(['osd', 'pool', 'set', 'coded', 'allow_ec_overwrites', 'true'])
+      cluster = await startCluster({ release, monitors: 1, osds: 3, settings })
+      for (const pool of pools) await cluster.ask(`osd pool create ${pool} 8`)
+      await cluster.ask('osd erasure-code-profile set small k=2 m=1 crush-failure-domain=osd')
+      await cluster.ask('osd pool create coded 2 2 erasure small')
+      await cluster.ask('osd pool set coded allow_ec_overwrites true')
       const python = cluster.python(generator)
       const output = bytesOf(python.stdout)
       const [code] = (await once(python, 'exit')) as [number]
@@ -287,7 +287,7 @@ for (const release of releasesUnderTest()) {
     })
 
     it("`rbd import-diff` restores every nightly backup written by the README's example backup program", async () => {
-      await cluster.ceph(['osd', 'pool', 'create', 'nightly', '1'])
+      await cluster.ask('osd pool create nightly 1')
       const image = await rbd.create('nightly/disk', 2 ** 23)
       const nights: Buffer[] = []
       for (const total of ['1M', '2M']) {

@@ -21,7 +21,7 @@ import type { Rados } from '@cephwire/rados'
 import type { NbdServer } from '@cephwire/rbd/nbd'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd', 'python3-rbd'] as const
+const programs = ['ceph-mon', 'ceph-osd', 'python3-rbd'] as const
 const MiB = 2 ** 20
 
 /** Python program that creates a parent and its striped clones through librbd. */
@@ -102,8 +102,8 @@ for (const release of releasesUnderTest()) {
       directory = await mkdtemp(join(tmpdir(), 'cephwire-nbd-'))
       // BlueStore, because memstore corrupts the data of snapshots.
       const settings = { osd_objectstore: 'bluestore', bluestore_block_size: String(2 ** 32) }
-      cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 1, settings })
-      await cluster.ceph(['osd', 'pool', 'create', 'rbd', '4'])
+      cluster = await startCluster({ release, monitors: 1, osds: 1, settings })
+      await cluster.ask('osd pool create rbd 4')
       expect((await once(cluster.python(generator), 'exit'))[0], 'librbd').to.equal(0)
       ;[monday, tuesday] = await Promise.all([exportOf('disk@monday'), exportOf('disk@tuesday')])
       await writeFile(join(directory, 'tuesday.raw'), tuesday)

@@ -15,7 +15,7 @@ import type { Rados } from '@cephwire/rados'
 import type { CreateOptions } from '@cephwire/rbd'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd', 'python3-rbd'] as const
+const programs = ['ceph-mon', 'ceph-osd', 'python3-rbd'] as const
 
 /**
  * Returns a Python program that opens an image with librbd, writes to it, prints `ready`, and then evaluates each line
@@ -69,9 +69,9 @@ for (const release of releasesUnderTest()) {
         bluestore_block_size: String(2 ** 32),
         osd_client_watch_timeout: '12'
       }
-      cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 1, settings })
-      for (const pool of ['rbd', 'other']) await cluster.ceph(['osd', 'pool', 'create', pool, '8'])
-      await cluster.ceph(['osd', 'set-require-min-compat-client', 'mimic'])
+      cluster = await startCluster({ release, monitors: 1, osds: 1, settings })
+      for (const pool of ['rbd', 'other']) await cluster.ask(`osd pool create ${pool} 8`)
+      await cluster.ask('osd set-require-min-compat-client mimic')
       rados = await connect({ conf: cluster.conf })
       rbd = new Rbd(rados)
     })
@@ -349,7 +349,7 @@ for (const release of releasesUnderTest()) {
 
     it('create() rejects a data pool that has pool snapshots or is erasure-coded without overwrite support', async () => {
       // This pool cannot go active with one OSD.
-      await cluster.ceph(['osd', 'pool', 'create', 'coded', '1', '1', 'erasure'])
+      await cluster.ask('osd pool create coded 1 1 erasure')
       try {
         const create = (dataPool: string): Promise<unknown> => rbd.create('rbd/refused', 1, { dataPool })
         expect((await rejectionOf(create('coded'))).message).to.include('allow_ec_overwrites')
@@ -357,7 +357,7 @@ for (const release of releasesUnderTest()) {
         expect((await rejectionOf(create('snapped'))).message).to.include('pool snapshots')
       } finally {
         // rbd looks for clones in all pools, and would wait for this one.
-        await cluster.ceph(['osd', 'pool', 'rm', 'coded', 'coded', '--yes-i-really-really-mean-it'])
+        await cluster.ask('osd pool rm coded coded --yes-i-really-really-mean-it')
       }
     })
 

@@ -11,7 +11,7 @@ import { collect } from '../support/transfer.js'
 import type { Rados } from '@cephwire/rados'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd', 'python3-rbd'] as const
+const programs = ['ceph-mon', 'ceph-osd', 'python3-rbd'] as const
 const OBJECT = 2 ** 16
 
 const prelude = `
@@ -89,10 +89,10 @@ for (const release of releasesUnderTest()) {
     before(async () => {
       // BlueStore, because memstore corrupts the data of snapshots.
       const settings = { osd_objectstore: 'bluestore', bluestore_block_size: String(2 ** 32) }
-      cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 1, settings })
+      cluster = await startCluster({ release, monitors: 1, osds: 1, settings })
       // The only directory that `rbd` shares with this process if it runs in a chroot.
       directory = cluster.dir
-      await cluster.ceph(['osd', 'pool', 'create', 'rbd', '4'])
+      await cluster.ask('osd pool create rbd 4')
       await librbd(generator)
       rados = await connect({ conf: cluster.conf })
       rbd = new Rbd(rados)

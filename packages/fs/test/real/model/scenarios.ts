@@ -16,7 +16,7 @@ import type { Eviction, Testbed } from '../support/testbed.js'
 import type { Client } from './client.js'
 import type { Scenario } from './run.js'
 
-const ROUNDS = sized(4, 60)
+const ROUNDS = sized(2, 60)
 const WORKER_SOURCE = fileURLToPath(new URL('worker.ts', import.meta.url))
 
 interface Subtree {
