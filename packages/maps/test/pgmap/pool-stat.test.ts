@@ -1,12 +1,6 @@
 import { CEPH_FEATURES_ALL, CephFeature, CodecError, decode, encode } from '@cephwire/codec'
 import { checkRoundTrip, fromHex, parseJson, toHex } from '@cephwire/codec/testing'
-import {
-  objectStatCollectionCodec,
-  objectStatSumCodec,
-  poolStatCodec,
-  poolStatToJson,
-  storeStatfsCodec
-} from '@cephwire/maps'
+import { objectStatCollectionCodec, objectStatSumCodec, poolStatCodec, poolStatToJson } from '@cephwire/maps'
 import { expect } from 'chai'
 import { LARGE_INPUT_BYTES, expectBoundedDecode, itHandlesCorruption } from '../support/hostile.js'
 import { readText, readVector, releases } from '../support/vectors.js'
