@@ -12,22 +12,22 @@ interface Manifest {
 }
 
 /**
- * Bundles a package into its dist directory: one file per entry point, plus chunks for shared and dynamically imported
+ * Bundles a package into `dist`: one file per entry point, plus chunks for shared and dynamically imported
  * code. Dependencies stay imports; third-party devDependencies are inlined, with their licences. tsc emits the types.
  */
-export async function bundleLibrary(directory: string): Promise<void> {
+export async function bundleLibrary(directory: string, dist = join(directory, 'dist')): Promise<void> {
   const manifest = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8')) as Manifest
   const { exports, dependencies, peerDependencies } = manifest
   const entryPoints = Object.values(exports)
     .filter(entry => typeof entry !== 'string')
     .map(entry => ({ in: entry['@cephwire/source'], out: relative('dist', entry.default).replace(/\.js$/, '') }))
-  removeStaleOutputs(directory)
+  removeStaleOutputs(directory, dist)
   try {
     const { metafile } = await build({
       ...common,
       absWorkingDir: directory,
       entryPoints,
-      outdir: 'dist',
+      outdir: dist,
       bundle: true,
       splitting: true,
       plugins: [builtIn],
@@ -41,9 +41,9 @@ export async function bundleLibrary(directory: string): Promise<void> {
       sourcesContent: false,
       logLevel: 'warning'
     })
-    for (const file of codeIn(join(directory, 'dist'))) writeFileSync(file, named(readFileSync(file, 'utf8')))
+    for (const file of codeIn(dist)) writeFileSync(file, named(readFileSync(file, 'utf8')))
     const licenses = licensesOf(directory, Object.keys(metafile.inputs))
-    if (licenses !== '') writeFileSync(join(directory, 'dist/LICENSES.txt'), licenses)
+    if (licenses !== '') writeFileSync(join(dist, 'LICENSES.txt'), licenses)
   } finally {
     await stop()
   }
@@ -68,8 +68,7 @@ export function named(code: string): string {
  * Removes the outputs of earlier builds, which would otherwise be published. nx restores cached files without removing others,
  * and chunk names change with their content, so the `bundle` target is never cached.
  */
-function removeStaleOutputs(directory: string): void {
-  const dist = join(directory, 'dist')
+function removeStaleOutputs(directory: string, dist: string): void {
   for (const file of codeIn(dist, /\.js(\.map)?$|^LICENSES\.txt$/)) rmSync(file)
   // tsc keeps the declarations of a source file that was deleted.
   const declaration = /\.d\.ts(\.map)?$/

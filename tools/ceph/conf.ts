@@ -74,7 +74,10 @@ export function daemonConf(init: ConfInit): string {
     // All daemons share one clock. Apparent skew is scheduling delay on a busy machine.
     ['mon_clock_drift_allowed', '10'],
     // By default these subsystems format verbose entries for a crash dump, whatever the level of the log file.
-    ...['osd', 'bluestore', 'bluefs', 'mds', 'mon', 'paxos', 'auth'].map((name): [string, string] => [`debug_${name}`, '1/1']),
+    ...['osd', 'bluestore', 'bluefs', 'mds', 'mon', 'paxos', 'auth'].map((name): [string, string] => [
+      `debug_${name}`,
+      '1/1'
+    ]),
     // One host with OSDs that keep their objects in memory.
     ['osd_objectstore', 'memstore'],
     ['memstore_device_bytes', '268435456'],

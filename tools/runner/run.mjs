@@ -1,9 +1,9 @@
 /** Runs jobs in parallel and prints their summary. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { availableParallelism, cpus, tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { availableParallelism, cpus } from 'node:os'
+import { basename, join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { node, root } from '../workspace.mjs'
@@ -30,12 +30,10 @@ const POLL_INTERVAL_MS = 300
 /** Interval between lines of progress if the output is not a terminal. It grows with the time that has passed. */
 const MIN_PROGRESS_INTERVAL_MS = 30_000
 
-/** Starts mocha without its launcher, which is a process of its own that only passes on these flags of `.mocharc.cjs`. */
-const MOCHA = [
-  '--conditions=@cephwire/source',
-  '--import=@cephwire/tools/typescript',
-  join(root, 'node_modules/mocha/lib/cli/cli.js')
-]
+const CACHE = join(root, 'node_modules/.cache')
+const FROM_SOURCE = ['--conditions=@cephwire/source', '--import=@cephwire/tools/typescript']
+/** Starts mocha without its launcher, which is a process of its own that only passes on the flags of `.mocharc.cjs`. */
+const MOCHA = [...FROM_SOURCE, join(root, 'node_modules/mocha/lib/cli/cli.js')]
 
 /** Parses the arguments of a command, with the options of `runJobs()`. Exits with the usage if they are wrong. */
 export function parseCommandLine(usage, own = {}) {
@@ -57,17 +55,18 @@ export function parseCommandLine(usage, own = {}) {
 export async function runJobs(jobs, { verbose = false, strict = false } = {}) {
   // Every Node process would read these certificates at start-up, and no test uses TLS beyond loopback.
   delete process.env.NODE_EXTRA_CA_CERTS
-  const shards = Math.min(CORES, 4)
-  await Promise.all(Array.from({ length: shards }, (_, i) => node(['tools/typescript/strip-all.mjs', i, shards])))
-
-  const directory = mkdtempSync(join(tmpdir(), 'cephwire-results-'))
+  // Bundles resolve their dependencies from here.
+  mkdirSync(CACHE, { recursive: true })
+  const directory = mkdtempSync(join(CACHE, 'test-run-'))
   process.once('exit', () => rmSync(directory, { recursive: true, force: true }))
+  const imports = await prepare(directory)
+
   const progress = new Progress(jobs.length)
   const results = new Map()
   const running = new Map()
   const queue = jobs.toSorted(bySlowness)
   const start = async job => {
-    const result = await runJob(job, join(directory, `${jobs.indexOf(job)}.json`))
+    const result = await runJob(withBundles(job, imports), join(directory, `${jobs.indexOf(job)}.json`))
     running.delete(job)
     results.set(job, result)
     if (verbose) progress.print(`# ${job.name}: ${Math.round(result.seconds)} s\n${result.output}`)
@@ -83,6 +82,23 @@ export async function runJobs(jobs, { verbose = false, strict = false } = {}) {
   const { lines, failed } = summarize(inOrder, { strict })
   progress.print(['', ...lines].join('\n'))
   process.exitCode = failed > 0 ? 1 : 0
+}
+
+/** Strips the types of all sources and bundles the libraries. Returns the URL of each bundled entry point. */
+async function prepare(directory) {
+  const shards = Math.min(CORES, 4)
+  await Promise.all(Array.from({ length: shards }, (_, i) => node(['tools/typescript/strip-all.mjs', i, shards])))
+  const code = await node([...FROM_SOURCE, 'tools/runner/bundle-libraries.mts', directory])
+  if (code === 0) return JSON.parse(readFileSync(join(directory, 'imports.json'), 'utf8'))
+  console.log('failed: the libraries could not be bundled\n0 passed, 1 failed')
+  return process.exit(1)
+}
+
+/** Lets a job and its child processes import the other packages from bundles. The tools change sources, so they do not. */
+function withBundles(job, imports) {
+  if (job.directory === 'tools') return job
+  const others = Object.entries(imports).filter(([specifier]) => specifier.split('/')[1] !== basename(job.directory))
+  return { ...job, env: { ...job.env, CEPHWIRE_BUNDLES: JSON.stringify(Object.fromEntries(others)) } }
 }
 
 /**

@@ -3,8 +3,12 @@ import { strip } from './strip.mjs'
 
 const SOURCE = /\.m?ts$/
 
+/** URLs of bundled entry points, by specifier. The test runner sets them for all packages but the one under test. */
+const bundles = new Map(Object.entries(JSON.parse(process.env.CEPHWIRE_BUNDLES || '{}')))
+
 /** Resolves the `.js` specifiers in TypeScript sources to the `.ts` files. */
 export function resolve(specifier, context, next) {
+  if (bundles.has(specifier)) return { url: bundles.get(specifier), format: 'module', shortCircuit: true }
   if (/^\.{1,2}\/.*\.m?js$/.test(specifier) && SOURCE.test(context.parentURL ?? '')) {
     const source = specifier.replace(/js$/, 'ts')
     if (existsSync(new URL(source, context.parentURL))) return next(source, context)

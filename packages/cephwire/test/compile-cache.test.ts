@@ -1,8 +1,9 @@
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { bundleProgram, writeProgram } from '@cephwire/tools/bundle'
+import { writeProgram } from '@cephwire/tools/bundle'
 import { expect } from 'chai'
+import { bundled } from './support/bundled.js'
 import { runToExit } from './support/installed.js'
 
 // These tests cover Node's compile cache or the program's own, depending on the version of Node that runs them.
@@ -15,7 +16,7 @@ describe('the compile cache of cephwire', () => {
     for (const name of ['bin', 'package.json']) {
       fs.cpSync(join(import.meta.dirname, '..', name), join(root, name), { recursive: true })
     }
-    const program = await bundleProgram()
+    const program = await bundled()
     writeProgram(program, join(root, 'bundle'))
     cache = join(root, 'bundle', program.files.get('version')!, 'cache')
     fs.mkdirSync(join(root, 'tmp'))

@@ -1,5 +1,5 @@
-import { bundleProgram } from '@cephwire/tools/bundle'
 import { expect } from 'chai'
+import { bundled } from './support/bundled.js'
 import type { Program } from '@cephwire/tools/bundle'
 
 const src = 'packages/cli/src'
@@ -23,7 +23,7 @@ describe('the start-up of cephwire', () => {
   let program: Program
 
   before(async () => {
-    program = await bundleProgram()
+    program = await bundled()
   })
 
   const weight = (modules: ReadonlyMap<string, number>): number => [...modules.values()].reduce((sum, n) => sum + n, 0)

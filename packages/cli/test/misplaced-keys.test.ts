@@ -6,6 +6,7 @@ import { run } from '@cephwire/cli'
 import { connect, custom, monClientOptionKinds, resolveConfig } from '@cephwire/mon-client'
 import { connect as connectRados } from '@cephwire/rados'
 import { createTestCluster } from '@cephwire/test-monitor'
+import { IS_FULL_SIZE, sampled } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { flagNames, spellings, takesValue } from '../src/argparse/flags.js'
 import { commandTable } from '../src/command-table.js'
@@ -56,6 +57,8 @@ for (const keyType of ['aes', 'aes256k'] as const) {
     let keys: readonly string[]
     /** Test inputs: a bare key, a keyring that contains a key, and an entity name that contains a key. */
     let texts: readonly string[]
+    /** The inputs for the sweeps of command lines. The sample has a bare key of one type and a keyring of the other. */
+    const swept = (): readonly string[] => (IS_FULL_SIZE ? texts : [texts[keyType === 'aes' ? 0 : 1]!])
     let published = ''
     const record = (message: unknown): void => void (published += inspect(message, { depth: 4, showHidden: true }))
 
@@ -132,7 +135,9 @@ for (const keyType of ['aes', 'aes256k'] as const) {
     })
 
     it('a cephx key given as the value of any Ceph option does not leak, whether set in `config`, CEPH_ARGS or ceph.conf', async () => {
-      const names = [...(await loadOptions()).keys()]
+      const all = [...(await loadOptions()).keys()]
+      const sample = new Set(sampled(all, 12))
+      const names = all.filter(name => /key|secret|^mon_host/.test(name) || sample.has(name))
       const resolved = (options: object, env = {}): Promise<string> =>
         resolveConfig({ conf, ...options }, env).then(printed, (error: unknown) => inspect(error, { showHidden: true }))
       for (const [i, name] of names.entries()) {
@@ -182,7 +187,7 @@ for (const keyType of ['aes', 'aes256k'] as const) {
     const programs = [['status'], ['doctor'], ['doctor', '-f', 'json'], ['rados', 'lspools'], ['rbd', 'ls']]
 
     it('a cephx key mistakenly set in any environment variable is not leaked', async () => {
-      for (const text of texts) {
+      for (const text of swept()) {
         for (const variable of variables) {
           await tryConnect(connect, { env: { [variable]: text } })
           await tryConnect(connect, { env: { [variable]: text }, keyring: '$home/$host/$pid' })
@@ -195,7 +200,7 @@ for (const keyType of ['aes', 'aes256k'] as const) {
     it('a cephx key mistakenly passed to any cephwire flag, on the command line or in CEPH_ARGS, is not leaked', async () => {
       const flags = [...flagNames.flatMap(name => spellings[name].slice(-1)), ...Object.keys(aliases), '--key']
       const valueFlags = flagNames.filter(takesValue).map(name => spellings[name].at(-1)!)
-      for (const text of texts) {
+      for (const text of swept()) {
         for (const flag of new Set(flags)) {
           await tryLine([`${flag}=${text}`, 'status'])
           if (!valueFlags.includes(flag as (typeof valueFlags)[number]) && !(flag in aliases) && flag !== '--key')
@@ -222,14 +227,14 @@ for (const keyType of ['aes', 'aes256k'] as const) {
           ...Object.keys(aliases),
           '--key'
         ]
-        for (const text of texts) {
+        for (const text of swept()) {
           for (const flag of flags) await tryLine([name, ...lines[name as keyof typeof lines], `${flag}=${text}`])
         }
       }
     })
 
     it('the MCP server does not leak a cephx key that appears in a flag, a tool argument or a truncated output line', async () => {
-      for (const text of texts) {
+      for (const text of swept()) {
         for (const flag of ['--keyring', '--keyfile', '--conf', '--name', '--mon-host', '--key']) {
           const assistant = await Assistant.start(['-c', conf, `${flag}=${text}`])
           await assistant.call('doctor')

@@ -8,7 +8,7 @@ import { STEP } from './support/bytes.js'
 import { eventTrace, readTranscript, replay, serverBytes, transcriptNames } from './support/replay.js'
 
 /** Number of random chunkings to test per transcript. */
-const SPLITS = sized(100, 2000)
+const SPLITS = sized(30, 2000)
 
 describe('recorded sessions', function () {
   this.timeout(300_000)

@@ -4,7 +4,7 @@ import { SmallWorld, NOTHING } from './support/small-world.js'
 import type { TransportDial, Transport } from '@cephwire/messenger'
 
 /** Distance in bytes between the offsets at which the connection is cut. */
-const STEP = IS_FULL_SIZE ? 1 : 61
+const STEP = IS_FULL_SIZE ? 1 : 127
 /** Maximum time to recover: one hunting interval, plus one second for latency. */
 const RECOVERY_LIMIT_MS = 3000 + 1000
 

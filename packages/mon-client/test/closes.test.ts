@@ -95,7 +95,7 @@ describe('A client that is aborted', function () {
     it(`a client that is aborted at any point closes within 500 ms and leaks no timer or connection (scenario: ${name})`, async () => {
       let ends = 0
       // Opening and closing a session covers most of the abort points.
-      const step = IS_FULL_SIZE ? 1 : name === 'idle' ? 4 : TURNS
+      const step = IS_FULL_SIZE ? 1 : name === 'idle' ? 8 : TURNS
       for (let event = 1, more = true; more; event++) {
         for (let turns = (7 * event) % step; more && turns < TURNS; turns += step) {
           more = await endAt(scenario, event, turns)

@@ -1,11 +1,13 @@
 import { connect } from '@cephwire/rados'
 import { createRandom } from '@cephwire/codec/testing'
 import { createTestMonitor } from '@cephwire/test-monitor'
-import { SEED } from '@cephwire/tools/sweep'
+import { SEED, sized } from '@cephwire/tools/sweep'
 import { runModel } from './support/model.js'
 
+const OPS = sized(1000, 3000)
+
 describe('Model test with test OSDs', () => {
-  it(`3000 random ops match an in-memory model while test OSDs restart and drop replies (seed ${SEED})`, async () => {
+  it(`${OPS} random ops match an in-memory model while test OSDs restart and drop replies (seed ${SEED})`, async () => {
     const cluster = await createTestMonitor({ osds: 3 })
     cluster.state.osdmap.addPool('data', { pgNum: 8 })
     const rados = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
@@ -15,7 +17,7 @@ describe('Model test with test OSDs', () => {
       if (done % 300 === 100) void cluster.osd(random.below(3)).stop()
       if (done % 300 === 200) for (const osd of cluster.osds) void osd.start()
       if (done % 300 === 250) cluster.osd(0).faults = { dropReplyEvery: 20 }
-      return done < 3000
+      return done < OPS
     }
     try {
       await runModel({ pool, random, shouldContinue })

@@ -2,7 +2,8 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { cpSync, existsSync, mkdirSync, readdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs'
 import { basename, delimiter, dirname, join } from 'node:path'
-import { bundleProgram, writeProgram } from '@cephwire/tools/bundle'
+import { writeProgram } from '@cephwire/tools/bundle'
+import { bundled } from './bundled.js'
 
 const own = join(import.meta.dirname, '../..')
 
@@ -51,7 +52,7 @@ export async function install(directory: string, env: NodeJS.ProcessEnv): Promis
   const [fresh, folder] = [join(directory, 'fresh'), join(directory, 'empty')]
   const left = new Set(['node_modules', 'bundle', 'test', 'out-tsc'])
   cpSync(own, fresh, { recursive: true, filter: path => dirname(path) !== own || !left.has(basename(path)) })
-  writeProgram(await bundleProgram(), join(fresh, 'bundle'))
+  writeProgram(await bundled(), join(fresh, 'bundle'))
   await runOrThrow(['npm', 'pack', '--ignore-scripts', '--pack-destination', directory, fresh], directory, env)
   mkdirSync(folder)
   writeFileSync(join(folder, 'package.json'), '{ "private": true }\n')

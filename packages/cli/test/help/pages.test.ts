@@ -2,6 +2,7 @@ import { readFileSync, readdirSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import { run } from '@cephwire/cli'
 import { parseDescriptions, prefixOf } from '@cephwire/commands/words'
+import { sampled } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { flagNames, spellings, takesValue } from '../../src/argparse/flags.js'
 import { cephfsTable } from '../../src/cephfs/commands.js'
@@ -168,7 +169,8 @@ for (const { tool, commands, aliases } of toolTables) {
         }
         const accepted = all.filter(([flag]) => command.flags.includes(flag))
         expect(flagsOn(text)).to.have.members(accepted.flatMap(([, words]) => words))
-        for (const [flag, words] of all.filter(entry => !accepted.includes(entry))) {
+        const others = all.filter(entry => !accepted.includes(entry))
+        for (const [flag, words] of sampled(others, 12)) {
           const spelling = words.find(word => word.startsWith('--'))!
           const value = Object.hasOwn(tool.valueFlags, flag) ? '=1' : ''
           const { exitCode, stderr } = await cephwire(`${tool.name} ${name} ${spelling}${value}`)

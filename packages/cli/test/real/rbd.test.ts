@@ -161,8 +161,7 @@ for (const release of releasesUnderTest()) {
       // BlueStore, because memstore does not keep snapshots intact.
       const settings = { osd_objectstore: 'bluestore', bluestore_block_size: String(2 ** 32) }
       cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 1, settings })
-      for (const pool of ['rbd', 'other', 'odd', 'ours', 'them'])
-        await cluster.ask(`osd pool create ${pool} 8`)
+      for (const pool of ['rbd', 'other', 'odd', 'ours', 'them']) await cluster.ask(`osd pool create ${pool} 8`)
       for (const line of made) {
         const { code, stderr } = await cluster.rbd(line.split(' '), { env: { RBD_FORCE_ALLOW_V1: '1' } })
         expect(code, `${line}: ${stderr}`).to.equal(0)

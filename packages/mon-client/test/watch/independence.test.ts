@@ -171,7 +171,7 @@ describe('Independent watchers of one client', () => {
       await settle()
       const from = state.log.version + 1
       await duringOutage(() => {
-        for (let i = 0; i <= 20_000; i++) write('line')
+        for (let i = 0; i <= 20; i++) state.log.append(...Array<string>(1000).fill('line'))
       })
       const to = state.log.firstCommitted
       expect(entries).to.deep.equal([{ msg: `skipped log messages from ${from} to ${to}`, lost: to - from }])

@@ -48,7 +48,7 @@ for (const release of releasesUnderTest()) {
         Promise.all(
           [0, 1].map(async osd => {
             const counters = (await cluster.admin(`osd.${osd}`, 'perf dump')) as { osd: { op_r: number } }
- return counters.osd.op_r
+            return counters.osd.op_r
           })
         )
       const before = await counted()

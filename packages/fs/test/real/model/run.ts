@@ -92,7 +92,9 @@ export class Run<Ours extends Client> implements Clients {
       await this.#create()
       const { period = 1 } = this.#scenario
       for (let round = 0; round < this.#options.rounds; round++) {
-        await this.#round(this.#scenario.fault !== undefined && round % period === Math.min(period >> 1, this.#options.rounds - 1))
+        await this.#round(
+          this.#scenario.fault !== undefined && round % period === Math.min(period >> 1, this.#options.rounds - 1)
+        )
         await this.#snapshot(round)
       }
       await this.#verifyAll()

@@ -1,0 +1,7 @@
+import { bundleProgram } from '@cephwire/tools/bundle'
+import type { Program } from '@cephwire/tools/bundle'
+
+let program: Promise<Program> | undefined
+
+/** Returns the bundle of the program, which is built once for all tests. */
+export const bundled = (): Promise<Program> => (program ??= bundleProgram())

@@ -1,0 +1,30 @@
+/**
+ * Bundles every library for a test run, and writes `DIRECTORY/imports.json`, which maps each entry point to its bundle.
+ * A process starts eight times faster from bundles than from sources.
+ */
+import { writeFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { bundleLibrary } from '../bundle/bundle-library.js'
+import { root, workspacePackages } from '../workspace.mjs'
+
+interface Manifest {
+  readonly name: string
+  readonly directory: string
+  readonly exports: Readonly<Record<string, string | { readonly default: string }>>
+  readonly nx?: { readonly targets?: { readonly bundle?: unknown } }
+}
+
+const output = process.argv[2]!
+const libraries = (workspacePackages() as Manifest[]).filter(({ nx }) => nx?.targets?.bundle !== undefined)
+const imports: Record<string, string> = {}
+
+for (const { name, directory, exports } of libraries) {
+  const copy = join(output, basename(directory))
+  await bundleLibrary(join(root, directory), join(copy, 'dist'))
+  for (const [subpath, entry] of Object.entries(exports)) {
+    if (typeof entry !== 'string') imports[name + subpath.slice(1)] = pathToFileURL(join(copy, entry.default)).href
+  }
+}
+writeFileSync(join(output, 'package.json'), '{ "type": "module" }')
+writeFileSync(join(output, 'imports.json'), JSON.stringify(imports))
