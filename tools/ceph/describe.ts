@@ -1,6 +1,7 @@
 import type { Suite } from 'mocha'
 import type { Need } from '../needs/index.js'
 import { describeWith } from '../needs/index.js'
+import { sized } from '../sweep/index.js'
 import type { Program, Release } from './releases.js'
 import { missingCeph } from './releases.js'
 
@@ -31,7 +32,7 @@ export function describeWithCeph(
   const all = new Set([...(programs.some(program => DAEMONS.includes(program)) ? CLUSTER : []), ...programs])
   const ofCeph = [...all].map(name => ({ name, missing: () => missingCeph(release, name) }))
   describeWith(title, [...ofCeph, ...needs], function () {
-    this.timeout(600_000)
+    this.timeout(sized(600_000, 3_600_000))
     this.slow(20_000)
     define.call(this)
   })

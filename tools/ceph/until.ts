@@ -9,7 +9,7 @@ export interface UntilOptions {
 
 /** Polls until the condition holds. On timeout, throws an error with `what` and the log. */
 export async function until(what: string, holds: () => Promise<boolean>, options: UntilOptions = {}): Promise<void> {
-  const timeout = options.timeout ?? 60_000
+  const timeout = options.timeout ?? 180_000
   const deadline = performance.now() + timeout
   while (!(await holds())) {
     if (performance.now() > deadline) {

@@ -1,3 +1,4 @@
+import { availableParallelism, loadavg } from 'node:os'
 import { performance } from 'node:perf_hooks'
 
 /**
@@ -43,7 +44,10 @@ export function slowness(): number {
 }
 
 /**
- * Scales a time limit that includes work of Ceph's daemons: five times as long in CI, where other suites share the
- * CPUs.
+ * Scales a time limit that includes work of Ceph's daemons, whose preemption {@link ownTime} cannot exclude: five times
+ * as long while other processes compete for the CPUs, as they do in `npm test`.
  */
-export const patience = (millis: number): number => millis * (process.env['CI'] === undefined ? 1 : 5)
+export function patience(millis: number): number {
+  const isBusy = process.env['CI'] !== undefined || loadavg()[0]! > availableParallelism() / 2
+  return isBusy ? 5 * millis : millis
+}

@@ -4,7 +4,7 @@ import { basename, join } from 'node:path'
 import { root } from '../workspace.mjs'
 
 /** The jobs that take longest, by name. They start first, so that the run does not end with one of them alone. */
-const SLOWEST = ['fs/real/fs', 'cli', 'mon-client']
+const SLOWEST = ['fs/real/fs', 'cli', 'rbd', 'mon-client']
 
 /** Orders jobs: the slowest, then those with a cluster, which wait while the others compute. */
 export function bySlowness(a, b) {

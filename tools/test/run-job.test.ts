@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { expect } from 'chai'
 import { runJob } from '../runner/run.mjs'
+import { strip } from '../typescript/strip.mjs'
 import { root } from '../workspace.mjs'
 import type { Result } from '../runner/summary.mjs'
 
@@ -18,6 +19,8 @@ describe('a job of the test runner', function () {
   async function run(texts: Readonly<Record<string, string>>): Promise<Result> {
     const files = Object.entries(texts).map(([name, text]) => {
       writeFileSync(join(directory, name), text)
+      // Fills the cache, so that the job need not load the TypeScript parser.
+      strip(text)
       return join(directory, name)
     })
     return await runJob({ row: 'tools', name: 'a job', directory: 'tools', files }, join(directory, 'results.json'))
@@ -46,7 +49,7 @@ describe('a job of the test runner', function () {
   })
 
   it('a job whose process fails after its last test has one failure', async () => {
-    const text = "describe('a', () => { it('b', () => { process.once('exit', () => { process.exitCode = 3 }) }) })"
+    const text = "describe('a', () => { it('b', () => { process.once('beforeExit', () => process.exit(3)) }) })"
     const { passed, failures } = await run({ 'a.test.ts': text })
     expect([passed, failures.map(({ title }) => title)]).to.deep.equal([1, ['a job ended with exit code 3']])
   })

@@ -231,7 +231,7 @@ describe('A process whose clients were closed', function () {
     for (const connection of clusters[1]!.monitor('a').connections) connection.faults.set({ stallAfterFrame: 1 })
     await clusters[2]!.destroy()
     child.stdin.write('close\n')
-    const { states, ended, settled } = JSON.parse(String((await lines.next()).value)) as Record<string, unknown>
+    const { states, closed, ended, settled } = JSON.parse(String((await lines.next()).value)) as Record<string, unknown>
     const [code] = (await exited) as [number | null]
     expect(code).to.equal(0)
     expect(ended).to.be.lessThan(1000)

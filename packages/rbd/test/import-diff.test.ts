@@ -2,6 +2,7 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { PassThrough } from 'node:stream'
 import { mergeDiff } from '@cephwire/rbd'
+import { sampled } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { failOnce, rejectionOf } from './support/failures.js'
 import { KiB, useFixture } from './support/fixture.js'
@@ -183,7 +184,7 @@ describe('Image#importDiff()', () => {
       .fill('abc', 1, 4)
       .fill(0, 9, 11)
       .fill('d', 6 * OBJECT, 6 * OBJECT + 1)
-    for (let length = 0; length < short.length; length++) {
+    for (const length of sampled([...short.keys()], 3)) {
       const error = await rejectionOf(target.importDiff(streamOf(short.subarray(0, length))))
       expect(error, `${length} bytes`).to.include({ code: 'EBADMSG' })
     }

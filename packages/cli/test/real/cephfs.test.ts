@@ -25,8 +25,7 @@ interface MdsSession {
 }
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`cephwire cephfs (${release})`, { release, programs }, function () {
-    this.timeout(120_000)
+  describeWithCeph(`cephwire cephfs (${release})`, { release, programs }, () => {
     const local = temporaryDirectory()
     let cluster: Cluster
     let sessions: () => Promise<unknown>

@@ -49,8 +49,7 @@ async function freePort(): Promise<number> {
 const daemons = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`example programs in the documentation (${release})`, { release, programs: daemons }, function () {
-    this.timeout(180_000)
+  describeWithCeph(`example programs in the documentation (${release})`, { release, programs: daemons }, () => {
     let cluster: Cluster
     let address = ''
     const started = (program: string, env = {}): ReturnType<typeof runProgram> =>

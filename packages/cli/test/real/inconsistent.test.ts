@@ -19,8 +19,7 @@ for (const release of releasesUnderTest()) {
   describeWithCeph(
     `cephwire rados list-inconsistent-… and ls --pgid compared with rados (${release})`,
     { release, programs: ['ceph-mgr', 'ceph-osd'] },
-    function () {
-      this.timeout(120_000)
+    () => {
       let cluster: Cluster
       /** Pool ids. */
       let [id, healthyId] = ['', '']

@@ -8,8 +8,7 @@ const unavailable =
   /is not enabled|is disabled|No orchestrator|Refusing to reweight|may break quorum|not authorized on pool|requires format=plain/
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`cephwire mcp (${release})`, { release, programs: ['ceph-mgr', 'ceph-osd'] }, function () {
-    this.timeout(180_000)
+  describeWithCeph(`cephwire mcp (${release})`, { release, programs: ['ceph-mgr', 'ceph-osd'] }, () => {
     let cluster: Cluster
     let assistant: Assistant
     before(async () => {

@@ -18,8 +18,7 @@ const haveMsr = ['tentacle']
 const releases = releasesUnderTest()
 
 for (const release of releases.filter(release => !haveMsr.includes(release))) {
-  describeWithCeph(`a cluster without MSR rule support (${release})`, { release }, function () {
-    this.timeout(120_000)
+  describeWithCeph(`a cluster without MSR rule support (${release})`, { release }, () => {
     let cluster: Cluster
     before(async () => {
       cluster = await startCluster({ release, monitors: 1 })
@@ -40,8 +39,7 @@ for (const release of releases.filter(release => !haveMsr.includes(release))) {
 
 for (const release of releases.filter(release => haveMsr.includes(release))) {
   const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
-  describeWithCeph(`a cluster with a pool on an MSR rule (${release})`, { release, programs }, function () {
-    this.timeout(600_000)
+  describeWithCeph(`a cluster with a pool on an MSR rule (${release})`, { release, programs }, () => {
     let cluster: Cluster
     let mon: MonClient
 

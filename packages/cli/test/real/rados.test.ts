@@ -213,8 +213,7 @@ for (const release of releasesUnderTest()) {
   describeWithCeph(
     `cephwire rados compared with rados (${release})`,
     { release, programs: ['ceph-mgr', 'ceph-osd'] },
-    function () {
-      this.timeout(180_000)
+    () => {
       let cluster: Cluster
 
       const comparable = ({ code, stdout, stderr }: RunResult): RunResult => {

@@ -153,8 +153,7 @@ const changes = [
 
 for (const release of releasesUnderTest()) {
   const programs = ['ceph-mgr', 'ceph-osd'] as const
-  describeWithCeph(`cephwire rbd compared with rbd (${release})`, { release, programs }, function () {
-    this.timeout(180_000)
+  describeWithCeph(`cephwire rbd compared with rbd (${release})`, { release, programs }, () => {
     let cluster: Cluster
 
     before(async () => {

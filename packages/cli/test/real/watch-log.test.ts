@@ -81,7 +81,6 @@ for (const release of releasesUnderTest()) {
     `cephwire -w compared with ceph -w (${release})`,
     { release, programs: ['ceph-mgr', 'ceph-osd'] },
     function () {
-      this.timeout(120_000 + SECONDS * 3000)
       let cluster: Cluster
       let client: MonClient
       let pairs: readonly Pair[] = []

@@ -22,7 +22,6 @@ import type { Cluster } from '@cephwire/tools/ceph'
 
 /** Number of consecutive osdmap changes to test. */
 const changes = sized(15, 60)
-const MS_PER_CHANGE = 500
 
 /** Commands that populate every kind of field in the osdmap. */
 const setupCommands = [
@@ -161,8 +160,7 @@ const settings = {
 for (const release of releasesUnderTest()) {
   const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd', 'osdmaptool', 'ceph-kvstore-tool'] as const
   describeWithCeph(`osdmaps of ${release}`, { release, programs }, () => {
-    it(`osdmaps of a real cluster match "ceph osd dump", and can be rebuilt from incrementals after ${changes} changes`, async function () {
-      this.timeout(300_000 + 10 * changes * MS_PER_CHANGE)
+    it(`osdmaps of a real cluster match "ceph osd dump", and can be rebuilt from incrementals after ${changes} changes`, async () => {
       const cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 3, settings })
       try {
         const rows = [setupCommands, ...placements, ...(release === 'tentacle' ? loads : [])]

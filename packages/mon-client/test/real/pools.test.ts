@@ -26,8 +26,7 @@ await mon.close()
 `
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`pools and their snapshots (${release})`, { release }, function () {
-    this.timeout(300_000)
+  describeWithCeph(`pools and their snapshots (${release})`, { release }, () => {
     let cluster: Cluster
     before(async () => {
       cluster = await startCluster({ release, monitors: 3, settings: { osd_pool_default_pg_num: '1' } })

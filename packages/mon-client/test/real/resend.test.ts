@@ -16,9 +16,7 @@ const MONITOR_FAILS = 50
 const CLIENT_FAILS = 30
 
 for (const release of releasesUnderTest().filter(release => release === 'pacific')) {
-  describeWithCeph(`commands while connections fail at both ends (${release})`, { release }, function () {
-    // Only a safety net: a busy machine is slow, and so is a monitor with a growing log.
-    this.timeout(60_000 + 1000 * COMMANDS)
+  describeWithCeph(`commands while connections fail at both ends (${release})`, { release }, () => {
     let cluster: Cluster
     let client: MonClient
     let injector: Injector

@@ -24,8 +24,7 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
       await cluster.stop()
     })
 
-    it(`the client loses no command, reply or subscription update during ${ROLLS} rolling restarts of the monitors`, async function () {
-      this.timeout(60_000 * (1 + ROLLS))
+    it(`the client loses no command, reply or subscription update during ${ROLLS} rolling restarts of the monitors`, async () => {
       client = await connect({ conf: cluster.conf })
       const { globalId } = client
       const states: MonClientStatus[] = []

@@ -220,7 +220,6 @@ for (const release of releasesUnderTest()) {
     })
 
     it(`every watcher yields the same updates as on a fresh client despite connection resets (seed ${SEED})`, async function () {
-      this.timeout(SECONDS * 1000 + 240_000)
       const { conf } = cluster
       const network = new Network()
       const cuttable = { conf, dial: network.dial, hunting: { interval: 300 } }

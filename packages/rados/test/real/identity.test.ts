@@ -21,8 +21,7 @@ with rados.Rados(conffile=sys.argv[1]) as cluster:
 `
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`the identity of a client without cephx (${release})`, { release, programs }, function () {
-    this.timeout(120_000)
+  describeWithCeph(`the identity of a client without cephx (${release})`, { release, programs }, () => {
     let cluster: Cluster
     const clients: Rados[] = []
     const open = async (options: RadosOptions = {}): Promise<Rados> => {

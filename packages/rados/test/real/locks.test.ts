@@ -15,8 +15,7 @@ const failure = (call: Promise<unknown>): Promise<unknown> =>
   )
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`locks on objects (${release})`, { release, programs }, function () {
-    this.timeout(120_000)
+  describeWithCeph(`locks on objects (${release})`, { release, programs }, () => {
     let cluster: Cluster
     let clients: readonly Rados[] = []
     let one: Pool

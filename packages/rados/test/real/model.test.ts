@@ -30,8 +30,7 @@ const settings = {
 
 for (const release of releasesUnderTest()) {
   const trouble = 'OSDs are marked down and out, frozen and killed, and PGs split'
-  describeWithCeph(`objects while ${trouble} (${release})`, { release, programs }, function () {
-    this.timeout((SECONDS + 240) * 1000)
+  describeWithCeph(`objects while ${trouble} (${release})`, { release, programs }, () => {
     let cluster: Cluster
     let rados: Rados
     let pool: Pool

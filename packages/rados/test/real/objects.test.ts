@@ -27,8 +27,7 @@ async function failure(promise: Promise<unknown>): Promise<RadosError> {
 }
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`objects (${release})`, { release, programs }, function () {
-    this.timeout(240_000)
+  describeWithCeph(`objects (${release})`, { release, programs }, () => {
     let cluster: Cluster
     let rados: Rados | undefined
     let pool: Pool

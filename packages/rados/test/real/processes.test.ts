@@ -68,8 +68,7 @@ await rados.close()
 `
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`consecutive client processes (${release})`, { release, programs }, function () {
-    this.timeout(120_000)
+  describeWithCeph(`consecutive client processes (${release})`, { release, programs }, () => {
     let cluster: Cluster
     before(async () => {
       cluster = await startCluster({ release, monitors: 1, osds: 1 })

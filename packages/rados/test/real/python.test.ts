@@ -168,8 +168,7 @@ async function namesLike(pool: Pool, o: string): Promise<readonly string[]> {
 }
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`objects compared with python3-rados (${release})`, { release, programs }, function () {
-    this.timeout(120_000)
+  describeWithCeph(`objects compared with python3-rados (${release})`, { release, programs }, () => {
     let cluster: Cluster
     before(async () => {
       cluster = await startCluster({ release, monitors: 1, osds: 1 })

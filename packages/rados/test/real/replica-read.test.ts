@@ -8,8 +8,7 @@ const programs = ['ceph-mon', 'ceph-osd'] as const
 const OBJECTS = 40
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`a cluster of two sites (${release})`, { release, programs }, function () {
-    this.timeout(180_000)
+  describeWithCeph(`a cluster of two sites (${release})`, { release, programs }, () => {
     let cluster: Cluster
     const clients: Rados[] = []
 

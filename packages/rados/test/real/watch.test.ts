@@ -15,8 +15,7 @@ async function nextOf(watch: Watch): Promise<WatchEvent> {
 }
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`watch/notify and snapshots (${release})`, { release, programs }, function () {
-    this.timeout(120_000)
+  describeWithCeph(`watch/notify and snapshots (${release})`, { release, programs }, () => {
     let cluster: Cluster
     let rados: Rados | undefined
     let pool: Pool

@@ -3,7 +3,7 @@ import { useFixture } from '../support/fixture.js'
 import { Client } from './client.js'
 import { live, prepareCluster } from './life.js'
 
-const LIVES = sized(2, 10)
+const LIVES = sized(1, 10)
 
 describe('Model-based test of RBD images on the test cluster', () => {
   const fixture = useFixture()

@@ -100,8 +100,7 @@ async function restore(earlier: Uint8Array, image: Image, options: DiffOptions):
 }
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`images with a history (${release})`, { release, programs }, function () {
-    this.timeout(300_000 + IMAGES * 10_000)
+  describeWithCeph(`images with a history (${release})`, { release, programs }, () => {
     let cluster: Cluster
     let rados: Rados | undefined
     let rbd: Rbd

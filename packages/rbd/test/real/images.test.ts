@@ -124,8 +124,7 @@ async function bytesOf(stream: Readable): Promise<Buffer> {
 }
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`images of librbd (${release})`, { release, programs }, function () {
-    this.timeout(300_000)
+  describeWithCeph(`images of librbd (${release})`, { release, programs }, () => {
     let cluster: Cluster
     let rados: Rados | undefined
     let rbd: Rbd

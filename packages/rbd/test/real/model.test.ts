@@ -89,7 +89,7 @@ for (const release of releasesUnderTest()) {
           const spawn = (): Promise<Victim> => spawnWorker(cluster!)
           const world = { rados: rados!, peer: librbd!, peerFlags: librbdFlags, spawn, trimTimeout: 60_000 }
           await live(world, { seed, steps: 24, killRate: 0.2 })
-        }).timeout(600_000)
+        })
       }
     }
   )

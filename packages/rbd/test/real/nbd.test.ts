@@ -61,8 +61,7 @@ interface Mapped {
 const digest = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex')
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`NBD server with real clients (${release})`, { release, programs }, function () {
-    this.timeout(120_000)
+  describeWithCeph(`NBD server with real clients (${release})`, { release, programs }, () => {
     let cluster: Cluster
     let rados: Rados | undefined
     let rbd: Rbd

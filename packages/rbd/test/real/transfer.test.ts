@@ -68,8 +68,7 @@ print(json.dumps([list(history(name)) for name in ${JSON.stringify(names)}]))
 type History = readonly (readonly [snapshot: string | null, isProtected: boolean, digest: string])[]
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`imports, copies and diffs, verified with librbd (${release})`, { release, programs }, function () {
-    this.timeout(300_000)
+  describeWithCeph(`imports, copies and diffs, verified with librbd (${release})`, { release, programs }, () => {
     let cluster: Cluster
     let rados: Rados | undefined
     let rbd: Rbd

@@ -26,7 +26,6 @@ interface Subtree {
 
 export function describeModel(testbed: Testbed): void {
   describe(`the model of files, with libcephfs as a second client (seed ${SEED}, ${ROUNDS} rounds)`, function () {
-    this.timeout(120_000 + ROUNDS * 20_000)
     let root: string
     let seed: number
     beforeEach(function () {
