@@ -249,7 +249,7 @@ class RealCluster implements Cluster {
 
   async waitForQuorum(
     names: readonly string[] = this.monitors.map(monitor => monitor.name),
-    timeout = 60_000
+    timeout?: number
   ): Promise<void> {
     const members = this.monitors.filter(monitor => names.includes(monitor.name))
     const quorate = async (): Promise<boolean> => {

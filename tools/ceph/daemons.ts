@@ -12,9 +12,6 @@ interface Owner {
   readonly daemons: Map<string, Daemon>
 }
 
-/** Polling interval in milliseconds while a daemon starts. */
-const POLL_INTERVAL_MS = 50
-
 /** The daemons to start. `mds` has the ids of the MDS daemons. */
 interface Wanted {
   readonly mgr: boolean
@@ -42,7 +39,7 @@ async function startManager(owner: Owner, home: Home, shell: Shell): Promise<voi
   const keyring = await makeKey(home, shell, 'mgr.x', "mon 'allow profile mgr' osd 'allow *' mds 'allow *'")
   start(owner, home, 'mgr.x', home.manager('-i', 'x', '--keyring', keyring))
   const active = async (): Promise<boolean> => (await shell.ask('mgr stat'))['available'] === true
-  await until('mgr.x is active', active, { interval: POLL_INTERVAL_MS, log: () => home.logTail('mgr.x') })
+  await until('mgr.x is active', active, { log: () => home.logTail('mgr.x') })
 }
 
 /** Starts `mds.ID`, which becomes a standby shortly afterwards. */
@@ -65,7 +62,7 @@ async function startOsds(owner: Owner, home: Home, shell: Shell, count: number):
   for (const result of await Promise.allSettled(starts)) if (result.status === 'rejected') throw result.reason
   const up = async (): Promise<boolean> => (await shell.ask('osd stat'))['num_up_osds'] === count
   const log = (): string => ids.map(id => home.logTail(`osd.${id}`)).join('\n')
-  await until(`${count} OSDs are up`, up, { interval: POLL_INTERVAL_MS, log })
+  await until(`${count} OSDs are up`, up, { log })
 }
 
 function start(owner: Owner, home: Home, name: string, command: readonly string[]): void {

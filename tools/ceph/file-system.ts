@@ -30,10 +30,6 @@ interface MdsInfo {
 }
 
 const PGS_PER_POOL = 4
-/** Polling interval in milliseconds while an MDS changes its state. */
-const POLL_INTERVAL_MS = 50
-/** Time in milliseconds for all ranks to become active. After a failover an MDS waits 45 s for absent clients. */
-const ACTIVE_TIMEOUT_MS = 120_000
 
 /** A CephFS file system of a real cluster, whose MDS daemons a test can kill and replace. */
 export class FileSystem {
@@ -80,8 +76,6 @@ export class FileSystem {
     const daemons = [...this.#owner.daemons.keys()].filter(name => name.startsWith('mds.'))
     const log = (): string => [seen, ...daemons.map(name => this.#home.logTail(name))].join('\n')
     await until(`all ranks of ${this.name} are active`, isActive, {
-      interval: POLL_INTERVAL_MS,
-      timeout: ACTIVE_TIMEOUT_MS,
       log
     })
   }

@@ -93,7 +93,7 @@ export class Monitor {
     try {
       const { state, quorum } = await this.status()
       if ((state !== 'leader' && state !== 'peon') || quorum.length !== count) return false
-      const { cluster } = (await this.admin('perf dump')) as { cluster?: { osd_epoch: number } }
+      const { cluster } = (await this.admin('perf dump', { logger: 'cluster' })) as { cluster?: { osd_epoch: number } }
       return (cluster?.osd_epoch ?? 0) > 0
     } catch {
       return false

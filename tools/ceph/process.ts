@@ -59,8 +59,7 @@ export async function run(command: readonly string[], options: RunOptions = {}):
   child.stdout.on('data', (chunk: Buffer) => stdout.push(chunk))
   if (options.closeStdout === true) child.stdout.destroy()
   child.stderr.on('data', (chunk: Buffer) => stderr.push(chunk))
-  // A program that does not read its input ends before all of it is written.
-  /** A program may exit without reading all of its stdin. */
+  // A program may exit without reading all of its stdin.
   child.stdin.on('error', () => undefined)
   child.stdin.end(options.input)
   const timer = setTimeout(() => child.kill('SIGKILL'), options.timeout ?? 60_000)

@@ -2,7 +2,7 @@ import { setTimeout } from 'node:timers/promises'
 
 /** Options of {@link until}: timeout and polling interval in milliseconds, and a log to append to the error. */
 export interface UntilOptions {
-  readonly timeout?: number
+  readonly timeout?: number | undefined
   readonly interval?: number
   readonly log?: () => string
 }
@@ -15,6 +15,6 @@ export async function until(what: string, holds: () => Promise<boolean>, options
     if (performance.now() > deadline) {
       throw new Error(`Timed out after ${timeout} ms waiting for: ${what}\n${options.log?.() ?? ''}`)
     }
-    await setTimeout(options.interval ?? 25)
+    await setTimeout(options.interval ?? 50)
   }
 }

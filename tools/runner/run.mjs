@@ -7,7 +7,7 @@ import { basename, join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { node, root } from '../workspace.mjs'
-import { bySlowness } from './jobs.mjs'
+import { bySlowness, isReal } from './jobs.mjs'
 import { summarize } from './summary.mjs'
 
 /**
@@ -72,9 +72,14 @@ export async function runJobs(jobs, { verbose = false, strict = false } = {}) {
     if (verbose) progress.print(`# ${job.name}: ${Math.round(result.seconds)} s\n${result.output}`)
     else for (const { title } of result.failures) progress.print(`✖ ${job.row}: ${title}`)
   }
+  // Each core gets one job, or two with a cluster. Further jobs start one at a time while the CPUs have time to spare.
   for (let idle = 0; queue.length > 0 || running.size > 0; idle = await measureIdleShare()) {
-    const wanted = Math.max(CORES, running.size + (idle > MIN_IDLE_SHARE ? 1 : 0))
-    for (const job of queue.splice(0, Math.min(wanted, MAX_PROCESSES) - running.size)) running.set(job, start(job))
+    const load = () => [...running.keys()].reduce((total, job) => total + (isReal(job.name) ? 0.5 : 1), 0)
+    for (let spare = idle > MIN_IDLE_SHARE; queue.length > 0 && running.size < MAX_PROCESSES; spare = false) {
+      if (load() >= CORES && !spare) break
+      const job = queue.shift()
+      running.set(job, start(job))
+    }
     progress.update([...results.values()], [...running.keys()])
   }
 

@@ -77,6 +77,8 @@ export class TestClient {
       authenticator,
       peerType: EntityType.Mon,
       preferredModes: [mode === 'secure' ? ConMode.Secure : ConMode.Crc],
+      // A hundred concurrent handshakes on a loaded machine can exceed the default.
+      handshakeTimeout: 120_000,
       ...init.connect
     })
     const client = new TestClient(connection, cluster.fsid, init.onMessage)

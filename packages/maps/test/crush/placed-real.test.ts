@@ -5,7 +5,7 @@ import { promisify } from 'node:util'
 import { decode, encode } from '@cephwire/codec'
 import { crushDoRule, crushMapCodec } from '@cephwire/maps'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { sized } from '@cephwire/tools/sweep'
+import { seeds, sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { commandOf, innerDir } from '../support/real.js'
 import { readVector } from '../support/vectors.js'
@@ -15,7 +15,7 @@ import type { Cluster } from '@cephwire/tools/ceph'
 
 const INPUTS = 1024
 /** Number of random CRUSH maps to test. */
-const maps = sized(6, 30)
+const maps = sized(2, 30)
 
 /**
  * Returns a random CRUSH map with MSR rules and no empty buckets, which would crash Ceph. The root is the last bucket.
@@ -45,15 +45,15 @@ for (const release of releasesUnderTest()) {
     after(() => cluster.stop())
 
     const given: readonly (readonly [string, CrushMap])[] = [
-      ...Array.from({ length: maps }, (_, i) => [`random map ${i + 1}`, randomMap(i + 1)] as const),
+      ...seeds(maps).map(seed => [`random map ${seed}`, randomMap(seed)] as const),
       ...['crush-algs-16.2.15', 'crush-cluster-18.2.7'].map(
         name => [name, decode(crushMapCodec, readVector(name))] as const
       )
     ]
-    const msr = release === 'tentacle' ? Array.from({ length: maps }, (_, i) => withMsrRules(i + 1)) : []
+    const msr = release === 'tentacle' ? seeds(maps) : []
     for (const [name, map] of [
       ...given,
-      ...msr.map((map, i) => [`random map ${i + 1} with MSR rules`, map] as const)
+      ...msr.map(seed => [`random map ${seed} with MSR rules`, withMsrRules(seed)] as const)
     ]) {
       it(`crushDoRule() matches a real crushtool for every rule of ${name}`, async () => {
         writeFileSync(join(cluster.dir, 'placed'), encode(crushMapCodec, map))

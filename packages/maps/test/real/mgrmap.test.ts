@@ -6,6 +6,7 @@ import { encode, Reader, stringifyJson } from '@cephwire/codec'
 import { checkRoundTrip, toHex } from '@cephwire/codec/testing'
 import { mgrMapCodec, mgrMapToJson, serviceMapCodec, serviceMapToJson } from '@cephwire/maps'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { IS_FULL_SIZE } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { ceph, cephJson, commandOf, innerDir, lastReports, stored, waitUntil } from '../support/real.js'
 import type { ChildProcess } from 'node:child_process'
@@ -55,8 +56,8 @@ for (const release of releasesUnderTest()) {
   const programs = ['ceph-mon', 'ceph-mgr', 'ceph-kvstore-tool'] as const
   describeWithCeph(`mgrmaps and servicemaps of a cluster (${release})`, { release, programs }, () => {
     it("mgrmaps and servicemaps from a real monitor's store round-trip and match Ceph's output", async () => {
-      // Disable no modules.
-      const settings = { mgr_stats_period: '1', mgr_disabled_modules: '' }
+      // The sample has the always-on modules; loading all takes each manager ten seconds.
+      const settings = { mgr_stats_period: '1', ...(IS_FULL_SIZE && { mgr_disabled_modules: '' }) }
       const cluster = await startCluster({ release, monitors: 1, mgr: true, settings })
       const others: ChildProcess[] = []
       try {
@@ -64,7 +65,7 @@ for (const release of releasesUnderTest()) {
         const dump = async (...epoch: string[]): Promise<MgrMapJson> =>
           cephJson<MgrMapJson>(cluster, 'mgr', 'dump', ...epoch)
         const services = async (): Promise<ServiceMapJson> => cephJson<ServiceMapJson>(cluster, 'service', 'dump')
-        await waitUntil(async () => (await dump()).standbys.length === 1)
+        await waitUntil(async () => (await cluster.ask('mgr stat'))['num_standby'] === 1)
         const { epoch } = await dump()
         const dumps = new Map<number, MgrMapJson>()
         for (let e = epoch; e > epoch - 3; e--) dumps.set(e, await dump(String(e)))
@@ -72,7 +73,7 @@ for (const release of releasesUnderTest()) {
         const registered = ({ services }: ServiceMapJson): boolean =>
           Object.keys(services['rgw']?.daemons ?? {}).length === 3 &&
           Object.keys(services['iscsi']?.daemons ?? {}).length === 2
-        await waitUntil(async () => registered(await services()))
+        await waitUntil(async () => registered((await cluster.ask('service dump')) as unknown as ServiceMapJson))
         const printed = await services()
         await cluster.monitors[0]!.kill('SIGKILL')
 

@@ -26,13 +26,13 @@ for (const release of releasesUnderTest()) {
     afterEach(() => client.close())
 
     const dump = async (): Promise<Daemon | undefined> => {
-      const { services } = JSON.parse(await ceph(cluster, 'service', 'dump', '-f', 'json')) as {
+      const { services } = (await cluster.ask('service dump')) as {
         readonly services: Readonly<Record<string, { readonly daemons: Readonly<Record<string, Daemon>> }>>
       }
       return services['my-gateway']?.daemons['a']
     }
     const status = async (): Promise<unknown> => {
-      const all = JSON.parse(await ceph(cluster, 'service', 'status', '-f', 'json')) as {
+      const all = (await cluster.ask('service status')) as {
         readonly 'my-gateway'?: { readonly a: { readonly status: unknown } }
       }
       return all['my-gateway']?.a.status

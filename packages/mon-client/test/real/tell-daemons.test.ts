@@ -52,7 +52,7 @@ for (const release of releasesUnderTest()) {
       for (const pool of ['meta', 'data']) await cluster.ask(`osd pool create ${pool} 1`)
       await cluster.ask('fs new one meta data')
       for (const name of ['a', 'b']) daemons.push(await startMds(cluster, name))
-      const dump = async (): Promise<Dump> => JSON.parse(await ceph(cluster, 'fs', 'dump', '-f', 'json')) as Dump
+      const dump = async (): Promise<Dump> => (await cluster.ask('fs dump')) as unknown as Dump
       await waitUntil(async () => /"name":"b"/.test(JSON.stringify(await dump())))
       await waitUntil(async () => /up:active/.test(JSON.stringify(await dump())))
       gid = Object.values((await dump()).filesystems[0]!.mdsmap.info)[0]!.gid
@@ -61,7 +61,7 @@ for (const release of releasesUnderTest()) {
         poolname: string
       }[]
       pgid = `${pools.find(({ poolname }) => poolname === 'data')!.poolnum}.0`
-      await waitUntil(async () => (await ceph(cluster, 'pg', 'ls-by-pool', 'data')).includes('active'))
+      await waitUntil(async () => JSON.stringify(await cluster.ask('pg ls-by-pool data')).includes('"state":"active'))
       for (const [target, words] of cases) {
         cephOutputs.set(target, JSON.parse(await cephWithRetry(cluster, 'tell', target, ...words, '-f', 'json')))
       }
@@ -244,7 +244,7 @@ for (const release of releasesUnderTest()) {
         expect(error).to.include({ code: 'ENXIO', retryable: true })
         expect((await cluster.ceph(['tell', 'osd.1', 'version'])).code).to.equal(-error.errno)
         await cluster.ask('osd unset noup')
-        await waitUntil(async () => (await ceph(cluster, 'osd', 'stat')).includes('2 up'))
+        await waitUntil(async () => (await cluster.ask('osd stat'))['num_up_osds'] === 2)
         expect((await client.tell('osd.1', 'version')).code).to.equal(0)
       })
     })

@@ -6,7 +6,7 @@ import { describeStriper } from './striper.js'
 import type { Pool, Rados } from '@cephwire/rados'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-const programs = ['ceph-mon', 'ceph-osd'] as const
+const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
 
 const failure = (call: Promise<unknown>): Promise<unknown> =>
   call.then(
@@ -27,7 +27,7 @@ for (const release of releasesUnderTest()) {
     }
 
     before(async () => {
-      cluster = await startCluster({ release, monitors: 1, osds: 1 })
+      cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 1 })
       await cluster.ask('osd pool create data 8')
       clients = await Promise.all([1, 2].map(() => connect({ conf: cluster.conf })))
       ;[one, two] = (await Promise.all(clients.map(client => client.openPool('data')))) as [Pool, Pool]

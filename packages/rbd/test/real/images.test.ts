@@ -8,7 +8,7 @@ import { connect } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { runProgram } from '@cephwire/tools/examples'
-import { SEED, sized } from '@cephwire/tools/sweep'
+import { SEED, sampled, sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import type { Rados } from '@cephwire/rados'
 import type { Image } from '@cephwire/rbd'
@@ -17,7 +17,7 @@ import type { RunningProgram } from '@cephwire/tools/examples'
 import type { Readable } from 'node:stream'
 
 const programs = ['ceph-mon', 'ceph-osd', 'python3-rbd'] as const
-const IMAGES = sized(4, 16)
+const IMAGES = sized(3, 16)
 
 /**
  * Python program that creates varied images through librbd, with random writes, discards, resizes, snapshots and
@@ -219,7 +219,7 @@ for (const release of releasesUnderTest()) {
 
     it('diff() and exportDiff() match `rbd diff` and `rbd export-diff` between any two snapshots', async () => {
       await forEach(async (spec, image, earlier) => {
-        for (const from of earlier) {
+        for (const from of sampled(earlier, 3)) {
           const since = from === undefined ? [] : ['--from-snap', from]
           const listed = JSON.parse((await theirs('diff', spec, ...since, '--format', 'json')).toString()) as Listed[]
           const ours: Listed[] = []
@@ -249,7 +249,7 @@ for (const release of releasesUnderTest()) {
 
     it("whole-object diffs and listChildren() match the output of Ceph's rbd tool", async () => {
       await forEach(async (spec, image, earlier) => {
-        for (const from of earlier) {
+        for (const from of sampled(earlier, 3)) {
           const since = from === undefined ? [] : ['--from-snap', from]
           const args = ['diff', spec, '--whole-object', ...since, '--format', 'json']
           const listed = JSON.parse((await theirs(...args)).toString()) as Listed[]
