@@ -4,7 +4,19 @@ import { basename, join } from 'node:path'
 import { root } from '../workspace.mjs'
 
 /** The jobs that take longest, by name. They start first, so that the run does not end with one of them alone. */
-const SLOWEST = ['fs/real/fs', 'cli', 'rbd', 'mon-client']
+const SLOWEST = [
+  'fs/real/fs',
+  'cli/real/compare/compare',
+  'mon-client/real/resend',
+  'mon-client',
+  'cli/real/rbd',
+  'cli/real/rados',
+  'mon-client/real/rolling-restart',
+  'rbd/real/images',
+  'rbd/real/operations',
+  'cli',
+  'rbd'
+]
 
 /** Orders jobs: the slowest, then those with a cluster, which wait while the others compute. */
 export function bySlowness(a, b) {

@@ -78,7 +78,7 @@ export class TestClient {
       peerType: EntityType.Mon,
       preferredModes: [mode === 'secure' ? ConMode.Secure : ConMode.Crc],
       // A hundred concurrent handshakes on a loaded machine can exceed the default.
-      handshakeTimeout: 120_000,
+      limits: { handshakeTimeout: 120_000 },
       ...init.connect
     })
     const client = new TestClient(connection, cluster.fsid, init.onMessage)

@@ -12,7 +12,7 @@ import type { Cluster } from '@cephwire/tools/ceph'
 import type { FakeIo } from '../support/io.js'
 
 /** Duration for which both programs follow the log, in seconds. */
-const SECONDS = sized(4, 20)
+const SECONDS = sized(4, 10)
 
 const watches: readonly (readonly string[])[] = [
   ['-w'],

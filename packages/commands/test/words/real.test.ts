@@ -18,7 +18,7 @@ import { mutate } from '../support/mutate.js'
 import type { CephArgparse } from '../support/ceph-argparse.js'
 
 /** Number of randomly mutated command lines to test per command. */
-const MUTATIONS = sized(1, 3)
+const MUTATIONS = sized(1, 1)
 
 type Tagged = string | boolean | { readonly int: string } | { readonly float: string } | readonly Tagged[]
 

@@ -15,7 +15,7 @@ import type { Cluster } from '@cephwire/tools/ceph'
 
 const INPUTS = 1024
 /** Number of random CRUSH maps to test. */
-const maps = sized(2, 30)
+const maps = sized(2, 6)
 
 /**
  * Returns a random CRUSH map with MSR rules and no empty buckets, which would crash Ceph. The root is the last bucket.

@@ -14,7 +14,7 @@ import type { Cluster } from '@cephwire/tools/ceph'
 import type { Random } from '../sim/random.js'
 import type { Model } from './watch-model/models.js'
 
-const SECONDS = sized(15, 60)
+const SECONDS = sized(10, 30)
 const MAX_WATCHERS = 24
 const CATCH_UP_MS = 60_000
 

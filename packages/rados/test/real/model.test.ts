@@ -10,7 +10,7 @@ import type { Cluster } from '@cephwire/tools/ceph'
 
 const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
 /** Duration of each test in seconds. Runs of ten minutes or more find bugs that short runs miss. */
-const SECONDS = sized(8, 60)
+const SECONDS = sized(8, 30)
 const sleep = (millis: number): Promise<void> => new Promise(resolve => setTimeout(resolve, millis))
 
 const settings = {

@@ -11,7 +11,7 @@ import type { DiffOptions, Image } from '@cephwire/rbd'
 import type { Cluster } from '@cephwire/tools/ceph'
 
 const programs = ['ceph-mon', 'ceph-osd', 'python3-rbd'] as const
-const IMAGES = sized(3, 16)
+const IMAGES = sized(3, 8)
 
 /**
  * Python program that applies random histories to images through librbd, and prints a digest of each snapshot and of

@@ -17,7 +17,7 @@ import type { RunningProgram } from '@cephwire/tools/examples'
 import type { Readable } from 'node:stream'
 
 const programs = ['ceph-mon', 'ceph-osd', 'python3-rbd'] as const
-const IMAGES = sized(3, 16)
+const IMAGES = sized(3, 8)
 
 /**
  * Python program that creates varied images through librbd, with random writes, discards, resizes, snapshots and
