@@ -55,3 +55,31 @@ export function faultsOfResult(result: unknown, wire: readonly string[]): { faul
   if (!wire.includes('*')) walk(result, '', 'result')
   return found
 }
+
+/** Reads all that a value contains, and returns its objects with their paths. */
+export function objectsIn(value: unknown, path = 'value', found = new Map<object, string>()): Map<object, string> {
+  if (!isObject(value) || found.has(value) || value instanceof EventEmitter) return found
+  found.set(value, path)
+  if (ArrayBuffer.isView(value)) return found
+  const isCollection = value instanceof Map || value instanceof Set
+  const entries = isCollection ? [...(value as Map<unknown, unknown>).entries()] : Object.entries(value)
+  for (const [key, item] of entries) objectsIn(item, `${path}.${isObject(key) ? '?' : String(key)}`, found)
+  return found
+}
+
+/** Returns the paths of the objects that two values share and that can be changed. */
+export function sharedMutable(a: unknown, b: unknown): string[] {
+  const inB = objectsIn(b)
+  return [...objectsIn(a)].filter(([object]) => inB.has(object) && isMutable(object)).map(([, path]) => path)
+}
+
+function isMutable(object: object): boolean {
+  if (ArrayBuffer.isView(object)) return object.byteLength > 0
+  if (!(object instanceof Map || object instanceof Set)) return !Object.isFrozen(object)
+  try {
+    object.delete(Symbol())
+    return true
+  } catch {
+    return false
+  }
+}

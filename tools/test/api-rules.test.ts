@@ -1,5 +1,6 @@
 import { expect } from 'chai'
-import { faultsOfResult, publicMembers } from '../api-rules/inspect.js'
+import { ArgumentSpy } from '../api-rules/arguments.js'
+import { faultsOfResult, publicMembers, sharedMutable } from '../api-rules/inspect.js'
 
 describe('the tests of the API conventions', () => {
   it('the API inspection finds inherited methods and getters, but no private members', () => {
@@ -27,5 +28,20 @@ describe('the tests of the API conventions', () => {
       buffers: 1
     })
     expect(faultsOfResult(result, ['values', 'stat']).faults).to.deep.equal([])
+  })
+
+  it('the argument spy reports a read after the call has returned, at any depth, and no read during the call', async () => {
+    const spy = new ArgumentSpy()
+    await spy.watch(async (options: { early: number; nested: { late: number }; at: Date }) => {
+      const { early, nested, at } = options
+      await Promise.resolve()
+      return early + nested.late + at.getTime()
+    })({ early: 1, nested: { late: 2 }, at: new Date(0) })
+    expect([...spy.lateReads]).to.deep.equal(['arguments[0].nested.late', 'arguments[0].at'])
+  })
+
+  it('the API inspection finds a mutable object that two values share, but no frozen one', () => {
+    const shared = { map: Object.freeze(new Map()), list: [], frozen: Object.freeze([]) }
+    expect(sharedMutable({ ...shared, own: [] }, { ...shared, own: [] })).to.deep.equal(['value.map', 'value.list'])
   })
 })
