@@ -112,7 +112,14 @@ export function printable<T extends object>(toJson: (value: T) => unknown): <V e
       return forStringify(toJson(this), key)
     }
   }
-  return value => Object.defineProperty(value, 'toJSON', toJSON)
+  return value => Object.defineProperty(Object.isExtensible(value) ? value : shallowCopy(value), 'toJSON', toJSON)
+}
+
+/** Copies a frozen value, such as the empty map that decoded values share. */
+function shallowCopy<T extends object>(value: T): T {
+  if (value instanceof Map) return new Map(value) as T
+  if (value instanceof Set) return new Set(value) as T
+  return (Array.isArray(value) ? value.slice() : { ...value }) as T
 }
 
 /** Wraps a codec so that decoded values have a `toJSON()` method. See {@link printable}. */

@@ -3,6 +3,7 @@ import {
   before,
   bool,
   convert,
+  immutable,
   like,
   list,
   map,
@@ -170,7 +171,7 @@ const clients: WireType<readonly MgrClient[], readonly (EntityAddrvecJson & { re
   json: clients =>
     clients.map(({ name, addrs }) => ({ ...(name === undefined ? {} : { name }), ...entityAddrvecCodec.json(addrs) })),
   min: 8,
-  zero: []
+  zero: immutable([])
 }
 
 /**

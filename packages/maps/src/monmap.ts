@@ -19,9 +19,10 @@ import {
 import {
   bool,
   defined,
+  derivedFrom,
+  immutable,
   like,
   list,
-  derivedFrom,
   map,
   onlySince,
   printed,
@@ -298,7 +299,8 @@ export type MonMapInit = Pick<MonMap, 'fsid'> &
 const printableMonMap = printable<MonMap>(monMapToJson)
 
 /** Creates a monmap from monitors in rank order. Omitted fields default to empty or 0. */
-export function createMonMap({ mons, ...given }: MonMapInit): MonMap {
+export function createMonMap(init: MonMapInit): MonMap {
+  const { mons, ...given } = immutable({ ...init })
   return printableMonMap({
     ...monMap.zero,
     strategy: ElectionStrategy.Classic,

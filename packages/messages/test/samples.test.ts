@@ -1,6 +1,7 @@
 import { CodecError } from '@cephwire/codec'
 import { everyTruncation, fromHex, toHex } from '@cephwire/codec/testing'
 import { decodeFront, encodeMessage, messageCodecs } from '@cephwire/messages'
+import { sharedMutable } from '@cephwire/tools/api-rules'
 import { expect } from 'chai'
 import { samples } from './samples/index.js'
 
@@ -24,6 +25,11 @@ describe('samples', () => {
     const front = fromHex(hex)
 
     describe(codec.name, () => {
+      it(`two decoded ${codec.name} messages share nothing that can be changed`, () => {
+        const decodeCopy = (): unknown => decodeFront(codec, { ...encodeMessage(codec, value), front: front.slice() })
+        expect(sharedMutable(decodeCopy(), decodeCopy())).to.deep.equal([])
+      })
+
       it(`${codec.name} encodes to the hand-written test vector`, () => {
         const message = encodeMessage(codec, value)
         expect(toHex(message.front)).to.equal(toHex(front))

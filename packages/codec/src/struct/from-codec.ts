@@ -1,3 +1,4 @@
+import { immutable } from './defaults.js'
 import { checkReader, checkWriter } from '../check-cursor.js'
 import { toJson } from '../to-json.js'
 import type { Codec } from '../codec.js'
@@ -30,6 +31,6 @@ export function fromCodec<T, J = Json>(codec: Codec<T>, options: FromCodecOption
     encode: (w, value, features) => codec.encode(checkWriter(w), value, features),
     json: value => json(value),
     min,
-    zero
+    zero: immutable(zero)
   }
 }

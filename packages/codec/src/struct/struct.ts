@@ -16,6 +16,7 @@ import type { LegacyHeader } from './versioned.js'
 import type { WireType } from './wire-types.js'
 import type { Writer } from '../writer.js'
 
+export { immutable } from './defaults.js'
 export * from './from-codec.js'
 export * from './table.js'
 export * from './union.js'
@@ -100,7 +101,7 @@ class Versioned<F extends Fields> {
       const since = fields[key]!.rule?.since ?? 0
       if (since > head.v) throw new RangeError(`The field "${key}" exists since version ${since}, but v is ${head.v}`)
     }
-    this.#head = head
+    this.#head = { ...head }
     this.#legacy = { compatV: head.compatV ?? 0, lenV: head.lenV ?? 0, wide: head.wide ?? false }
   }
 

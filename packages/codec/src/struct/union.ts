@@ -1,6 +1,7 @@
 /*
   Enums, and unions that an enum discriminates: a std::variant or boost::variant that is encoded after its type.
 */
+import { immutable } from './defaults.js'
 import { checkReader, checkWriter } from '../check-cursor.js'
 import { checkObject } from '../check.js'
 import { CodecError, encodingError } from '../errors.js'
@@ -140,7 +141,7 @@ export function union<Tag extends string | number, V extends Variants<Tag>>(
     },
     json: ({ type, value }) => ({ type, value: variantOf(type).json(value) }),
     min: tag.min,
-    zero: Object.freeze({ type: tag.zero, value: variantOf(tag.zero).zero })
+    zero: immutable({ type: tag.zero, value: variantOf(tag.zero).zero })
   }
   return untyped as unknown as WireType<UnionValue<Tag, V>, UnionJson<Tag, V>>
 }

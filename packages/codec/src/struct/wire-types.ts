@@ -4,6 +4,7 @@
   Each wire type provides a decoder, an encoder, a JSON conversion, a minimum encoded size, and a default value for struct
   versions that lack the field.
 */
+import { immutable, sharedDefault } from './defaults.js'
 import { toBase64 } from '../bytes.js'
 import { checkReader, checkWriter } from '../check-cursor.js'
 import { checkObject } from '../check.js'
@@ -30,6 +31,7 @@ export interface WireType<T, J = unknown> extends Codec<T> {
   readonly min: number
   /**
    * Default value of the type. A field gets this value when an older struct version, which lacks the field, is decoded.
+   * Decoded values share it, so it cannot be changed.
    */
   readonly zero: T
   /** Comparator that orders values as std::map and std::set do. Only types that can be map keys have a comparator. */
@@ -185,10 +187,16 @@ export const rest: WireType<Bytes, string> = {
 
 export type { CountLimit }
 
+// All empty collections are these three, so that a struct of many empty fields costs little memory.
+const EMPTY_LIST = immutable([])
+const EMPTY_SET = immutable(new Set<never>())
+const EMPTY_MAP = immutable(new Map<never, never>())
+
 /** Declares a std::vector, std::list or std::deque. */
 export function list<T, J>(item: WireType<T, J>, limit?: CountLimit): WireType<readonly T[], readonly J[]> {
   checkWireType('The element of a list', item)
-  const empty: readonly T[] = Object.freeze([])
+  limit &&= { ...limit }
+  const empty: readonly T[] = EMPTY_LIST
   return {
     decode: r => (checkReader(r).skipIfEmpty() ? empty : r.list(item.decode, item.min, limit)),
     encode: (w, items, features) => void checkWriter(w).list(items, (w, value) => item.encode(w, value, features)),
@@ -204,11 +212,12 @@ export function set<T extends string | number | bigint, J>(
   limit?: CountLimit
 ): WireType<ReadonlySet<T>, readonly J[]> {
   checkWireType('The element of a set', item)
+  limit &&= { ...limit }
   const sorted = (items: ReadonlySet<T>): readonly T[] => {
     checkObject('set', items, 'has')
     return [...items].sort(item.compare)
   }
-  const empty: ReadonlySet<T> = new Set()
+  const empty: ReadonlySet<T> = EMPTY_SET
   return {
     decode: r => (checkReader(r).skipIfEmpty() ? empty : r.set(item.decode, item.min, limit)),
     encode: (w, items, features) =>
@@ -226,6 +235,7 @@ export function map<K extends string | number | bigint, V, J>(
   limit?: CountLimit
 ): WireType<ReadonlyMap<K, V>, Readonly<Record<string, J>>> {
   checkWireType('The key of a map', key)
+  limit &&= { ...limit }
   checkWireType('The value of a map', value)
   const min = key.min + value.min
   const order = key.compare!
@@ -233,7 +243,7 @@ export function map<K extends string | number | bigint, V, J>(
     checkObject('map', entries, 'get')
     return new Map([...entries].sort(([a], [b]) => order(a, b)))
   }
-  const empty: ReadonlyMap<K, V> = new Map()
+  const empty: ReadonlyMap<K, V> = EMPTY_MAP
   return {
     decode: r => (checkReader(r).skipIfEmpty() ? empty : r.map(key.decode, value.decode, min, limit)),
     encode(w, entries, features) {
@@ -305,7 +315,8 @@ export function nested<T, J>(type: WireType<T, J>): WireType<T, J> {
  * of `type`.
  */
 export function trailing<T, J>(type: WireType<T, J>): WireType<T, J> {
-  return { ...type, decode: r => (checkReader(r).remaining === 0 ? type.zero : type.decode(r)), min: 0 }
+  const zero = sharedDefault(type.zero)
+  return { ...type, decode: r => (checkReader(r).remaining === 0 ? zero() : type.decode(r)), min: 0 }
 }
 
 /**
@@ -354,7 +365,7 @@ export function like<T, J, K = J>(type: WireType<T, J>, { json, zero, check }: T
     ...type,
     decode: check === undefined ? type.decode : decode,
     json: json ?? (type.json as unknown as (value: T) => K),
-    zero: zero ?? type.zero
+    zero: immutable(zero ?? type.zero)
   }
 }
 
@@ -368,7 +379,7 @@ export function convert<A, B, J>(type: WireType<A, J>, read: (value: A) => B, wr
     encode: (w, value, features) => type.encode(checkWriter(w), write(value), features),
     json: value => type.json(write(value)),
     min: type.min,
-    zero: read(type.zero)
+    zero: immutable(read(type.zero))
   }
 }
 

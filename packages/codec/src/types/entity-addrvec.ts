@@ -57,7 +57,7 @@ export const entityAddrvecCodec: WireType<EntityAddrvec, EntityAddrvecJson> = {
   },
   json: entityAddrvecToJson,
   min: 5,
-  zero: []
+  zero: Object.freeze([])
 }
 
 /** An addrvec as Ceph dumps it in JSON. */

@@ -16,6 +16,7 @@
       straw2             … u32 item_weights
 */
 import { CodecError, LimitError, TruncatedError } from '@cephwire/codec'
+import { immutable } from '@cephwire/codec/struct'
 import type { Decode, Reader, Writer } from '@cephwire/codec'
 
 /** Throws a TruncatedError if `count` elements of `itemBytes` each exceed the remaining input. */
@@ -27,7 +28,7 @@ export function checkFits(r: Reader, count: number, itemBytes: number): void {
   )
 }
 
-const NO_WORDS: readonly number[] = []
+const NO_WORDS: readonly number[] = immutable([])
 
 /** Reads `count` 32-bit integers. */
 export function readWords(r: Reader, count: number, read: Decode<number>): readonly number[] {

@@ -77,7 +77,7 @@ export interface CrushTunables {
 }
 
 /** Default tunables for an old CRUSH map that contains no tunables, as set by Ceph's `set_tunables_legacy()`. */
-export const LEGACY_TUNABLES: CrushTunables = {
+export const LEGACY_TUNABLES: CrushTunables = Object.freeze({
   chooseLocalTries: 2,
   chooseLocalFallbackTries: 5,
   chooseTotalTries: 19,
@@ -86,7 +86,7 @@ export const LEGACY_TUNABLES: CrushTunables = {
   strawCalcVersion: 0,
   allowedBucketAlgs: 0b10110,
   chooseleafStable: 0
-}
+})
 
 /** Default value of both MSR tunables in Squid. */
 export const DEFAULT_MSR_TUNABLE = 100

@@ -1,4 +1,4 @@
-import { like, map, printed, record, string, u64 } from '@cephwire/codec/struct'
+import { immutable, like, map, printed, record, string, u64 } from '@cephwire/codec/struct'
 import type { Json, Value } from '@cephwire/codec/struct'
 
 /** Codec for one feature set of a CompatSet: the on-disk features in use, as bits 1 to 63. */
@@ -48,10 +48,10 @@ const INLINE = 7n
 const inline = { 7: 'mds uses inline data' }
 
 /** Default CompatSet for MDSMaps that predate the field: `get_compat_set_base()` in src/mds/MDSMap.cc. */
-export const BASE_COMPAT: CompatSet = { ...compatSetCodec.zero, incompat: featureSet({ 1: 'base v0.20' }) }
+export const BASE_COMPAT: CompatSet = immutable({ ...compatSetCodec.zero, incompat: featureSet({ 1: 'base v0.20' }) })
 
 /** Default CompatSet for MDS daemons that do not report one: `get_compat_set_v16_2_4()`. */
-export const PACIFIC_COMPAT: CompatSet = {
+export const PACIFIC_COMPAT: CompatSet = immutable({
   ...compatSetCodec.zero,
   incompat: featureSet({
     1: 'base v0.20',
@@ -65,7 +65,7 @@ export const PACIFIC_COMPAT: CompatSet = {
     9: 'file layout v2',
     10: 'snaprealm v2'
   })
-}
+})
 
 /** Returns whether a CompatSet contains no features. */
 export function isEmptyCompat({ compat, roCompat, incompat }: CompatSet): boolean {

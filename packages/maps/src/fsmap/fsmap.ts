@@ -1,6 +1,7 @@
 import { compareUtf8, formatUtime, sortedByNumber, utimeCodec } from '@cephwire/codec'
 import {
   bool,
+  immutable,
   like,
   list,
   map,
@@ -119,7 +120,7 @@ function byId<T, J>(
     encode: (w, byId, features) => items.encode(w, sorted(byId), features),
     json: byId => items.json(sorted(byId)),
     min: items.min,
-    zero: new Map()
+    zero: immutable(new Map())
   }
 }
 

@@ -16,6 +16,7 @@ import {
   convert,
   defined,
   hashSet,
+  immutable,
   like,
   list,
   map,
@@ -335,7 +336,7 @@ export const mdsMapCodec: WireType<MDSMap, MDSMapJson> = printed({
     }),
   json: dump,
   min: 2 + baseTable.min,
-  zero: { ...baseTable.zero(), ...extendedTable.zero() }
+  zero: immutable({ ...baseTable.zero(), ...extendedTable.zero() })
 })
 
 /** Converts an MDSMap to JSON as `ceph fs dump -f json` prints it, with the same keys and order. */

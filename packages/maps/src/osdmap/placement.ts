@@ -2,6 +2,7 @@
   Mapping of PGs to OSDs                     src/osd/OSDMap.cc, src/osd/osd_types.cc
 */
 import { decode, formatPgId } from '@cephwire/codec'
+import { immutable } from '@cephwire/codec/struct'
 import { CRUSH_ITEM_NONE } from '../crush/choose.js'
 import { crushMapCodec } from '../crush/codec.js'
 import { crushDoRule } from '../crush/do-rule.js'
@@ -164,7 +165,7 @@ export interface PgToOsdsOptions {
   readonly budget?: CrushBudget
 }
 
-const UNMAPPED: PgOsds = Object.freeze({ raw: [], up: [], upPrimary: -1, acting: [], actingPrimary: -1 })
+const UNMAPPED: PgOsds = immutable({ raw: [], up: [], upPrimary: -1, acting: [], actingPrimary: -1 })
 
 /**
  * Removes OSDs from a PG's OSD list. In a replicated pool, the remaining OSDs shift left. In an erasure-coded pool,

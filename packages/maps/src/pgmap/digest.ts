@@ -2,6 +2,7 @@ import { dumpInt, dumpUnsigned, utimeCodec } from '@cephwire/codec'
 import {
   defined,
   hashMap,
+  immutable,
   like,
   list,
   map,
@@ -37,7 +38,7 @@ const pgId: WireType<PgId, string> = {
   encode: pgIdCodec.encode,
   json: formatPgId,
   min: 17,
-  zero: { pool: 0n, seed: 0 }
+  zero: immutable({ pool: 0n, seed: 0 })
 }
 
 /** Wire type of a count that is encoded as signed but printed by Ceph as unsigned. */

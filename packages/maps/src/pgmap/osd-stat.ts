@@ -2,9 +2,10 @@ import { CephFeature, dumpUnsigned, haveFeature } from '@cephwire/codec'
 import {
   before,
   convert,
+  derivedFrom,
+  immutable,
   like,
   list,
-  derivedFrom,
   map,
   pick,
   printed,
@@ -34,7 +35,7 @@ const pingTriple: WireType<PingTriple, PingTripleJson> = {
   encode: (w, [one, five, fifteen]) => void w.u32(one).u32(five).u32(fifteen),
   json: ([one, five, fifteen]) => ({ '1min': one / 1000, '5min': five / 1000, '15min': fifteen / 1000 }),
   min: 12,
-  zero: [0, 0, 0]
+  zero: immutable([0, 0, 0])
 }
 
 const pingTimes = record({

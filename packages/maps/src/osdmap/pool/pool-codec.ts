@@ -2,7 +2,7 @@
   Codec and JSON of pg_pool_t                src/osd/osd_types.cc
 */
 import { CephFeature, dumped, haveFeature, printable } from '@cephwire/codec'
-import { readTail } from '@cephwire/codec/struct'
+import { immutable, readTail } from '@cephwire/codec/struct'
 import { PoolFlag, poolFlagNames } from '../flags.js'
 import { pgPoolTable } from './pool.js'
 import type { Features, JsonInteger, Reader } from '@cephwire/codec'
@@ -116,7 +116,7 @@ export function createPgPool(given: Partial<Omit<PgPool, 'encoding'>> = {}): PgP
   const pgNum = given.pgNum ?? 0
   const pgpNum = given.pgpNum ?? pgNum
   const targets = { pgpNum, pgNumPending: pgNum, pgNumTarget: pgNum, pgpNumTarget: pgpNum }
-  return printablePool({ ...pgPoolCodec.zero, ...targets, ...given })
+  return printablePool({ ...pgPoolCodec.zero, ...targets, ...immutable({ ...given }) })
 }
 
 /** Properties of a pool's JSON that are computed, or named differently from the wire field. */

@@ -6,6 +6,7 @@ import {
   before,
   convert,
   f64,
+  immutable,
   like,
   list,
   map,
@@ -225,7 +226,7 @@ export const shardSet: WireType<ReadonlySet<number>, string> = {
   },
   json: shards => `{${[...shards].sort((a, b) => a - b).join(',')}}`,
   min: 2,
-  zero: new Set()
+  zero: immutable(new Set())
 }
 
 /**

@@ -1,0 +1,50 @@
+/*
+  Default values. Many decoded values share one default, so a change to it would alter all of them, and later ones too.
+*/
+
+function refuseChange(): never {
+  throw new TypeError('This value is a shared default, and cannot be changed: change a copy of it')
+}
+
+const READ_ONLY = { value: refuseChange }
+
+const isPlain = (value: object): boolean => Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype
+
+/**
+ * Returns a deep copy of a value that cannot be changed: objects and arrays are frozen, and the methods that change a Map or
+ * a Set throw a TypeError. Bytes, instances of other classes and decoded maps are returned as they are.
+ */
+export function immutable<T>(value: T): T {
+  if (typeof value !== 'object' || value === null || isImmutable.has(value)) return value
+  let copy: object
+  if (value instanceof Map) {
+    copy = new Map(Array.from(value, ([key, item]) => [key, immutable(item)]))
+    Object.defineProperties(copy, { set: READ_ONLY, delete: READ_ONLY, clear: READ_ONLY })
+  } else if (value instanceof Set) {
+    copy = Object.defineProperties(new Set(value), { add: READ_ONLY, delete: READ_ONLY, clear: READ_ONLY })
+  } else if (isPlain(value) && !('toJSON' in value)) copy = mapFields(value, immutable)
+  else return value
+  isImmutable.add(copy)
+  return Object.freeze(copy) as T
+}
+
+const isImmutable = new WeakSet<object>()
+
+function mapFields(value: object, convert: (field: unknown) => unknown): object {
+  if (Array.isArray(value)) return value.map(convert)
+  return Object.fromEntries(Object.entries(value).map(([key, field]) => [key, convert(field)]))
+}
+
+/** Returns a function that yields a default for each decoded value. Bytes cannot be frozen, so each value gets its own. */
+export function sharedDefault<T>(given: T): () => T {
+  const value = withOwnBytes(immutable(given))
+  return withOwnBytes(value) === value ? () => value : () => withOwnBytes(value)
+}
+
+/** Returns a value with copies of the bytes in it, or the value itself if it has no bytes. */
+function withOwnBytes<T>(value: T): T {
+  if (typeof value !== 'object' || value === null) return value
+  if (value instanceof Uint8Array) return value.length === 0 ? value : (Uint8Array.prototype.slice.call(value) as T)
+  if (!isPlain(value) || Object.values(value).every(field => withOwnBytes(field) === field)) return value
+  return mapFields(value, withOwnBytes) as T
+}
