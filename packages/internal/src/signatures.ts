@@ -1,7 +1,9 @@
 /*
   Runtime validation of the shape of a call, for JavaScript callers. A surplus argument, or a positional argument in place of
-  the options object, causes a TypeError that shows the right call.
+  the options object, causes a TypeError that shows the right call. A method gets copies of its arguments, so it may read
+  them at any time.
 */
+import { copyData, copyOptions } from './copy.js'
 import { wrongOptionsObject } from './options.js'
 
 /**
@@ -76,17 +78,32 @@ export function checkArguments(args: ArrayLike<unknown>, name: string, signature
   if (error !== undefined) throw error
 }
 
-/** Returns the methods of `target`, each wrapped in a check of its arguments. `receiver` replaces their `this`. */
+/** Replaces each argument with a copy. */
+function copyArguments({ hasOptions, maxArguments }: Shape, args: unknown[]): void {
+  for (let i = 0; i < args.length; i++) {
+    if (typeof args[i] === 'object')
+      args[i] = hasOptions && i === maxArguments - 1 ? copyOptions(args[i]) : copyData(args[i])
+  }
+}
+
+/** Returns the methods of `target`, each wrapped in a check and a copy of its arguments. `receiver` replaces their `this`. */
 function checkedMethods<T>(target: T, label: string, signatures: Signatures<T>, receiver?: T): [string, Method][] {
   return (['async', 'sync'] as const).flatMap(kind =>
     Object.entries<Signature>(signatures[kind]).map(([name, signature]): [string, Method] => {
       const shape = shapeOf(`${label}.${name}`, signature)
       const method = target[name as keyof T] as Method
       const checked: Method = function (...args) {
-        const error = wrongCall(shape, args)
-        if (error === undefined) return method.apply(receiver ?? this, args)
-        if (kind === 'async') return Promise.reject(error)
-        throw error
+        try {
+          const error = wrongCall(shape, args)
+          if (error !== undefined) throw error
+          copyArguments(shape, args)
+        } catch (error) {
+          // A getter of the caller may throw too.
+          const reason = error as Error
+          if (kind === 'async') return Promise.reject(reason)
+          throw reason
+        }
+        return method.apply(receiver ?? this, args)
       }
       return [name, Object.defineProperty(checked, 'name', { value: name })]
     })

@@ -1,0 +1,88 @@
+/*
+  Copies of arguments. A public method copies its arguments before it returns to the caller, who may then change them.
+*/
+
+/** Nesting depth below which a copy shares the caller's objects. It ends the copy of a circular structure. */
+const MAX_DEPTH = 8
+
+type Fields = Record<string, unknown>
+
+/**
+ * Returns a deep copy of arrays, Maps, Sets, Dates, URLs and objects without methods. Bytes are not copied. Neither is an
+ * object with a method, such as a signal, a clock, a stream or a decoded map.
+ */
+export function copyData<T>(value: T, depth = MAX_DEPTH): T {
+  if (typeof value !== 'object' || value === null || depth === 0 || ArrayBuffer.isView(value)) return value
+  if (Array.isArray(value)) return value.map(item => copyData<unknown>(item, depth - 1)) as T
+  const prototype = Object.getPrototypeOf(value) as object | null
+  // An instance without public fields may have private ones, as the result of custom() has.
+  if (isRoot(prototype) || (addsNoMembers(prototype) && Object.keys(value).length > 0)) {
+    return hasMethods(value) ? value : (copyFields(value, depth - 1) as T)
+  }
+  if (prototype === Date.prototype) return new Date(value as unknown as Date) as T
+  if (prototype === Map.prototype) return new Map(copyData([...(value as unknown as Map<never, never>)], depth)) as T
+  if (prototype === Set.prototype) return new Set(value as unknown as Set<never>) as T
+  return prototype === URL.prototype ? (new URL(value as unknown as URL) as T) : value
+}
+
+/**
+ * Returns a copy of an options object of any class, with each option copied by {@link copyData}. Any other value is returned
+ * unchanged, for the validation to refuse.
+ */
+export function copyOptions<T>(options: T): T {
+  if (typeof options !== 'object' || options === null) return options
+  if (Object.getPrototypeOf(options) === Object.prototype) return copyFields(options, MAX_DEPTH) as T
+  if (Object.prototype.toString.call(options) !== '[object Object]') return options
+  // An option may be inherited, or be a getter or a method of a class.
+  const copy = Object.create(null) as Fields
+  for (let level: object | null = options; !isRoot(level); level = Object.getPrototypeOf(level) as object | null) {
+    for (const [name, { enumerable = false }] of Object.entries(Object.getOwnPropertyDescriptors(level))) {
+      if (name in copy || name === 'constructor') continue
+      Object.defineProperty(copy, name, { value: copyData((options as Fields)[name]), enumerable, writable: true })
+    }
+  }
+  return copy as T
+}
+
+/** Returns `defaults` with the given members replaced. An undefined member counts as omitted. */
+export function withDefaults<T extends object>(
+  defaults: T,
+  given: { readonly [Name in keyof T]?: T[Name] | undefined } = {}
+): T {
+  const merged = { ...defaults }
+  for (const name in given) if (given[name] !== undefined) merged[name] = given[name]
+  return merged
+}
+
+function copyFields(object: object, depth: number): Fields {
+  const copy: Fields = { ...object }
+  for (const name in copy) {
+    const value = copy[name]
+    if (typeof value === 'object') copy[name] = copyData(value, depth)
+  }
+  return copy
+}
+
+/** Returns whether a prototype chain ends here: at null, or at the `Object.prototype` of any realm. */
+const isRoot = (level: object | null): boolean =>
+  level === Object.prototype || level === null || Object.hasOwn(level, 'isPrototypeOf')
+
+const memberless = new WeakMap<object, boolean>()
+
+/** Returns whether instances of a prototype consist of their own fields only, as those of a class without methods do. */
+function addsNoMembers(prototype: object | null): boolean {
+  if (prototype === null) return true
+  let result = memberless.get(prototype)
+  if (result === undefined) {
+    const isEmpty = Reflect.ownKeys(prototype).every(name => name === 'constructor')
+    result = isRoot(prototype) || (isEmpty && addsNoMembers(Object.getPrototypeOf(prototype) as object | null))
+    memberless.set(prototype, result)
+  }
+  return result
+}
+
+function hasMethods(object: object): boolean {
+  if ('toJSON' in object || Symbol.iterator in object || Symbol.asyncIterator in object) return true
+  for (const name in object) if (typeof (object as Fields)[name] === 'function') return true
+  return false
+}
