@@ -57,8 +57,8 @@ export function createAuthServer(init: AuthServerInit): AuthServer {
   const keyServer = init.keyServer ?? new KeyServer({ clock, random })
   let nextGlobalId = FIRST_GLOBAL_ID
   const sessionInit: AuthSessionInit = {
-    methods: init.methods ?? [AuthMethod.Cephx],
-    modes: init.modes ?? [SECURE, CRC],
+    methods: init.methods?.slice() ?? [AuthMethod.Cephx],
+    modes: init.modes?.slice() ?? [SECURE, CRC],
     allocateGlobalId: init.allocateGlobalId ?? (() => nextGlobalId++),
     requiredFeatures: init.requiredFeatures ?? CephFeature.CEPHX_V2,
     keys: init.keys,

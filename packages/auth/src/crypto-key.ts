@@ -35,7 +35,7 @@ export class CryptoKey {
       )
     }
     this.type = type as CryptoKeyType
-    this.created = created
+    this.created = { ...created }
     this.#cipher = cipher
     this.#secret = cipher === undefined ? undefined : createSecretKey(secret)
   }

@@ -37,6 +37,7 @@ export interface AuthNoneInit {
 
 /** Creates a CEPH_AUTH_NONE authenticator for a monitor connection. */
 export function authNone({ entity, globalId = 0n }: AuthNoneInit): MonAuthenticator {
+  entity = { ...entity }
   return {
     ...common,
     entity,
@@ -55,6 +56,7 @@ export interface AuthNoneServiceInit {
 
 /** Creates a CEPH_AUTH_NONE authenticator for a connection to a manager, OSD or MDS. */
 export function authNoneService({ entity, globalId, service }: AuthNoneServiceInit): ClientAuthenticator {
+  entity = { ...entity }
   return {
     ...common,
     start: () => encode(authRequestCodec, { mode: AuthMode.Authorizer, entity, globalId }),

@@ -59,5 +59,8 @@ export type CommandInput = string | CommandFields | CustomCommand
 
 /** Wraps a command that the types do not cover, such as one from another release, so that it is sent unvalidated. */
 export function custom(fields: CommandFields): CustomCommand {
-  return new CustomCommand(fields)
+  // Anything but an object is kept for the validation to refuse. An argument is a scalar or an array of scalars.
+  if (Object.prototype.toString.call(fields) !== '[object Object]') return new CustomCommand(fields)
+  const copies = Object.entries(fields).map(([name, value]) => [name, Array.isArray(value) ? value.slice() : value])
+  return new CustomCommand(Object.fromEntries(copies) as CommandFields)
 }

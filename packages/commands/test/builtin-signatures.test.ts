@@ -50,7 +50,7 @@ describe('matchBuiltinSignature()', () => {
     for (const command of [noPrefix, ' ', '{', '{}', '{"prefix": ""}', 3, null, undefined]) {
       expect(matchBuiltinSignature(command as never)).to.include({ kind: 'malformed', command })
     }
-    expect(matchBuiltinSignature(custom(noPrefix as never))).to.include({ kind: 'malformed', command: noPrefix })
+    expect(matchBuiltinSignature(custom(noPrefix as never))).to.deep.include({ kind: 'malformed', command: noPrefix })
   })
 
   it('matchBuiltinSignature() wraps a whole number in CephFloat for a float argument', () => {

@@ -4,7 +4,7 @@
 import { Readable } from 'node:stream'
 import { isDate, isUint8Array } from 'node:util/types'
 import { decodeByteString, encodeByteString, Errno, toBytes } from '@cephwire/codec'
-import { checkOptions, toBuffer } from '@cephwire/internal'
+import { checkOptions, copyData, copyOptions, toBuffer } from '@cephwire/internal'
 import { constants, PERMISSION_BITS } from './constants.js'
 import { CephFsError } from './errors.js'
 import type { BytesLike, Utime } from '@cephwire/codec'
@@ -65,7 +65,7 @@ export function parseOptions<T extends object>(
   // Node reports an unknown encoding as an invalid value, but checkOptions() would report an invalid type.
   if (typeof encoding === 'string' && 'encoding' in kinds) checkNameEncoding(encoding)
   checkOptions(options, kinds, method)
-  return options as Partial<T>
+  return copyOptions(options) as Partial<T>
 }
 
 /** Converts a path, a name or a link target to a canonical string: equal bytes give equal strings. */
@@ -220,7 +220,7 @@ export function parseFileData(
   // An error while the file is being opened would be uncaught. The iteration reports it later.
   if (data instanceof Readable) data.on('error', () => undefined)
   const isObject = typeof data === 'object' && data !== null && !isBytes(data)
-  if (isObject && (Symbol.asyncIterator in data || Symbol.iterator in data)) return data as Iterable<unknown>
+  if (isObject && (Symbol.asyncIterator in data || Symbol.iterator in data)) return copyData(data as Iterable<unknown>)
   return parseData(data, encoding)
 }
 

@@ -1,8 +1,8 @@
 /*
   The public client: the methods of node:fs/promises, the streams of node:fs, and what only CephFS has
 */
-import { Errno } from '@cephwire/codec'
-import { checkOptions, fromBytes } from '@cephwire/internal'
+import { copyBytes, Errno } from '@cephwire/codec'
+import { checkOptions, copyOptions, fromBytes } from '@cephwire/internal'
 import { Cap, MdsOp, STAT_RSTAT } from '@cephwire/messages/mds'
 import * as args from './arguments.js'
 import * as attributes from './attributes.js'
@@ -183,7 +183,7 @@ export class CephFs extends FsPromises implements AsyncDisposable {
   /** Sets an xattr whose name begins with `user.`, `trusted.`, `security.` or `ceph.`. Implements `ceph_setxattr()`. */
   async setXattr(path: PathLike, name: string, value: BytesLike, options?: Options.SetXattrOptions): Promise<void> {
     const checked = args.parseOptions(options, kinds.setXattrKinds, 'fs.setXattr')
-    const [key, bytes] = [args.parsePath(name, 'name'), args.parseData(value, 'utf8', 'value')]
+    const [key, bytes] = [args.parsePath(name, 'name'), copyBytes(args.parseData(value, 'utf8', 'value'))]
     return this.#run('setXattr', path, checked, 0, (call, target) =>
       attributes.changeXattr(this.#client, call, target, key, bytes, checked.flag)
     )
@@ -253,6 +253,7 @@ export class CephFs extends FsPromises implements AsyncDisposable {
    */
   async setLayout(path: PathLike, layout: Changes<FileLayout>, options?: CallOptions): Promise<void> {
     checkChanges(layout, layoutKinds, 'layout', 'fs.setLayout')
+    layout = copyOptions(layout)
     const checked = args.parseOptions(options, args.callKinds, 'fs.setLayout')
     return this.#run('setLayout', path, checked, 0, (call, target) =>
       attributes.setLayout(this.#client, call, target, layout as Partial<FileLayout>)

@@ -1,5 +1,5 @@
 import { Errno } from '@cephwire/codec'
-import { checkOptions, createSystemClock, onAbort, optionError } from '@cephwire/internal'
+import { checkOptions, copyOptions, createSystemClock, onAbort, optionError } from '@cephwire/internal'
 import { MonCommandError, monClientOptionKinds } from '@cephwire/mon-client'
 import { connect as connectToRados } from '@cephwire/rados'
 import { parsePath } from './arguments.js'
@@ -142,6 +142,7 @@ export async function findSubvolume(
  */
 export async function connect(options: CephFsOptions = {}): Promise<CephFs> {
   checkOptions(options, optionKinds, 'connect')
+  options = copyOptions(options)
   const { fs, root = '/', subvolume, uid, gid, groups, umask = 0o022, signal, ...forRados } = options
   const identity = identityOf({ uid, gid, groups })
   const rootNames = namesOf(parsePath(root, 'root'))
@@ -168,7 +169,7 @@ export async function connect(options: CephFsOptions = {}): Promise<CephFs> {
       if (served.has(fscid))
         throw new CephFsError(Errno.EBUSY, call, { reason: 'the MonClient already serves this file system' })
       inUse.set(mon, served.add(fscid))
-      const maps = mon.watch.mdsmap({ fscid })
+      const maps = mon.watch.mdsmap({ fscid, background: true })
       cleanups.push(
         () => served.delete(fscid),
         () => maps[Symbol.asyncDispose]()

@@ -1,6 +1,6 @@
 import { EventEmitter } from 'node:events'
 import { createInterface } from 'node:readline'
-import { Errno } from '@cephwire/codec'
+import { copyBytes, Errno } from '@cephwire/codec'
 import { fromBytes } from '@cephwire/internal'
 import * as args from './arguments.js'
 import { changeXattr, getXattr, listXattrs, xattrMask } from './attributes.js'
@@ -275,7 +275,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   /** Sets an xattr, as `CephFs#setXattr()` does. Implements `ceph_fsetxattr()`. */
   async setXattr(name: string, value: BytesLike, options?: HandleSetXattrOptions): Promise<void> {
     const checked = args.parseOptions(options, kinds.handleSetXattrKinds, 'handle.setXattr')
-    const [key, bytes] = [args.parsePath(name, 'name'), args.parseData(value, 'utf8', 'value')]
+    const [key, bytes] = [args.parsePath(name, 'name'), copyBytes(args.parseData(value, 'utf8', 'value'))]
     return this.#state.run('setXattr', 'setXattr', checked, call =>
       changeXattr(this.#client, call, this.#io, key, bytes, checked.flag)
     )

@@ -1,5 +1,6 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
-import { itFollowsTheApiRules } from '@cephwire/tools/api-rules'
+import { createTestMonitor } from '@cephwire/test-monitor'
+import { itFollowsTheApiRules, itReadsArgumentsAtTheCall } from '@cephwire/tools/api-rules'
 import { expect } from 'chai'
 import { connect } from '../src/index.js'
 import { errorOf, useScenes } from './support/scripted.js'
@@ -12,7 +13,7 @@ const nodeMethods: Readonly<Record<string, MemberEntry<CephFs>>> = {
     bytes: true,
     refused: ['ENOENT', fs => fs.readFile('/missing')]
   },
-  writeFile: { call: (fs, o) => fs.writeFile('/file', 'x', o) },
+  writeFile: { call: (fs, o) => fs.writeFile('/file', ['x', 'y'], o) },
   appendFile: { call: (fs, o) => fs.appendFile('/file', 'x', o) },
   open: { call: (fs, o) => fs.open('/file', 'r', undefined, o), refused: ['EISDIR', fs => fs.open('/dir', 'r+')] },
   opendir: { call: (fs, o) => fs.opendir('/', o), refused: ['ENOTDIR', fs => fs.opendir('/file')] },
@@ -36,7 +37,7 @@ const nodeMethods: Readonly<Record<string, MemberEntry<CephFs>>> = {
   chown: { call: (fs, o) => fs.chown('/file', 1, 1, o) },
   lchmod: { call: (fs, o) => fs.lchmod('/link', 0o600, o) },
   lchown: { call: (fs, o) => fs.lchown('/link', 1, 1, o) },
-  utimes: { call: (fs, o) => fs.utimes('/file', 1, 1, o) },
+  utimes: { call: (fs, o) => fs.utimes('/file', new Date(0), 1, o) },
   lutimes: { call: (fs, o) => fs.lutimes('/link', 1, 1, o) },
   copyFile: { call: (fs, o) => fs.copyFile('/file', '/other', 0, o) },
   cp: {
@@ -89,7 +90,7 @@ describe('the API conventions in @cephwire/fs', () => {
         refused: ['EINVAL', fs => fs.setLayout('/', { pool: '2' })]
       },
       listSnapshots: { call: (fs, o) => fs.listSnapshots('/', o) },
-      createSnapshot: { call: (fs, o) => fs.createSnapshot('/', 'a', o) },
+      createSnapshot: { call: (fs, o) => fs.createSnapshot('/', 'a', { metadata: { a: 'b' }, ...o }) },
       removeSnapshot: { call: (fs, o) => fs.removeSnapshot('/', 'a', o) },
       close: { call: (fs, o) => fs.close(o) },
       destroy: { call: fs => fs.destroy(), options: 'none' }
@@ -101,11 +102,11 @@ describe('the API conventions in @cephwire/fs', () => {
     subject: async () => (await subject()).open('/file', 'r+'),
     members: {
       read: { call: (handle, o) => handle.read(o), bytes: true },
-      readv: { call: (handle, o) => handle.readv([Buffer.alloc(1)], 0, o), bytes: true },
+      readv: { call: (handle, o) => handle.readv([Buffer.alloc(1)], 0, o), bytes: true, returnsArgument: true },
       readFile: { call: (handle, o) => handle.readFile(o), bytes: true },
       readSparse: { call: (handle, o) => handle.readSparse(o), bytes: true },
       write: { call: (handle, o) => handle.write(Buffer.alloc(1), o) },
-      writev: { call: (handle, o) => handle.writev([Buffer.alloc(1)], 0, o) },
+      writev: { call: (handle, o) => handle.writev([Buffer.alloc(1)], 0, o), returnsArgument: true },
       writeFile: { call: (handle, o) => handle.writeFile('x', o) },
       appendFile: { call: (handle, o) => handle.appendFile('x', o) },
       stat: { call: (handle, o) => handle.stat(o) },
@@ -144,6 +145,18 @@ describe('the API conventions in @cephwire/fs', () => {
       path: 'property',
       read: { call: dir => dir.read(), options: 'none' },
       close: { call: dir => dir.close(), options: 'none' }
+    }
+  })
+
+  itReadsArgumentsAtTheCall(['fs'], {
+    async connect(watch) {
+      const cluster = await createTestMonitor()
+      try {
+        const options = { monHost: cluster.monHost, key: cluster.adminKey, groups: [1], keepalive: { interval: 9000 } }
+        expect(await errorOf(watch(connect)(options))).to.include({ code: 'ENOENT' })
+      } finally {
+        await cluster.destroy()
+      }
     }
   })
 

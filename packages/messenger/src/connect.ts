@@ -1,4 +1,4 @@
-import { optionError, wrongOption } from '@cephwire/internal'
+import { copyOptions, optionError, wrongOption } from '@cephwire/internal'
 import { openTransport } from './dial/open-transport.js'
 import { dialTcp } from './dial/tcp.js'
 import { ByteStream } from './frames/byte-stream.js'
@@ -46,6 +46,7 @@ const isAddr = (value: unknown): boolean => typeof value === 'object' && value !
 export function connect(init: ConnectInit): Promise<Connection> {
   const wrong = wrongOption(init, connectKinds)
   if (wrong !== undefined) return Promise.reject(optionError('connect', wrong))
+  init = copyOptions(init)
   const { addr, dialAddr = addr, dial = dialTcp, onPhase, session } = init
   if (!isAddr(addr) || !isAddr(dialAddr)) {
     const option = isAddr(addr) ? 'dialAddr' : 'addr'

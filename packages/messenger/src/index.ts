@@ -14,7 +14,7 @@ export { ConMode, MessagePriority, Tag, conModeName, tagName } from './constants
 export type { AuthBadMethod, AuthDoneResult, AuthSecrets, ClientAuthenticator } from './authenticator.js'
 export { createSystemClock, systemClock } from '@cephwire/internal'
 export type { Clock, SystemClockOptions } from '@cephwire/internal'
-export type { Keepalive2Options } from './keepalive.js'
+export type { Keepalive2Options, Keepalive2Timing } from './keepalive.js'
 export { defaultMessengerLimits } from './limits.js'
 export type { MessengerLimits } from './limits.js'
 export type { CloseDiagnostics, ConnectDiagnostics, FrameDiagnostics } from './diagnostics.js'

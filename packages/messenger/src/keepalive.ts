@@ -3,7 +3,7 @@
   startKeepalive2 sends the frames periodically and detects an unresponsive peer.
 */
 import { utimeFromMillis } from '@cephwire/codec'
-import { abortable, setTimer } from '@cephwire/internal'
+import { abortable, setTimer, withDefaults } from '@cephwire/internal'
 import { ConnectionFaultError } from './errors.js'
 import type { Utime } from '@cephwire/codec'
 import type { Clock } from '@cephwire/internal'
@@ -71,11 +71,16 @@ const keyOf = ({ sec, nsec }: Utime): string => `${sec}.${nsec}`
 
 /** Timing of periodic KEEPALIVE2 frames. */
 export interface Keepalive2Options {
-  /** Milliseconds between KEEPALIVE2 frames. */
-  readonly interval: number
-  /** Milliseconds without activity from the peer after which the connection faults. */
-  readonly timeout: number
+  /** Milliseconds between KEEPALIVE2 frames. Default: 10,000. */
+  readonly interval?: number | undefined
+  /** Milliseconds without activity from the peer after which the connection faults. Default: 30,000. */
+  readonly timeout?: number | undefined
 }
+
+/** The timing of KEEPALIVE2 frames, or a function that returns the current timing before each frame. */
+export type Keepalive2Timing = Keepalive2Options | (() => Keepalive2Options)
+
+const DEFAULT_TIMING = { interval: 10_000, timeout: 30_000 }
 
 /** The part of a connection that the keepalive timer uses. */
 interface Keepalive2Owner {
@@ -96,7 +101,9 @@ const SUSPEND_GRACE_MS = 2000
  * @param options read before each KEEPALIVE2, so changes take effect
  * @returns a function that stops the timer
  */
-export function startKeepalive2(owner: Keepalive2Owner, clock: Clock, options: Keepalive2Options): () => void {
+export function startKeepalive2(owner: Keepalive2Owner, clock: Clock, options: Keepalive2Timing): () => void {
+  const timing = (): typeof DEFAULT_TIMING =>
+    withDefaults(DEFAULT_TIMING, typeof options === 'function' ? options() : options)
   let stopped = false
   let cancel = (): void => undefined
   const after = (millis: number, next: () => void): void => {
@@ -112,7 +119,7 @@ export function startKeepalive2(owner: Keepalive2Owner, clock: Clock, options: K
     })
   }
   const ping = (): void => {
-    const { interval, timeout } = options
+    const { interval, timeout } = timing()
     // A timeout shorter than the interval must be checked before the next KEEPALIVE2 is due.
     const checkDelayMs = Math.max(1, Math.min(interval, timeout))
     const sentAt = clock.now()
@@ -127,7 +134,7 @@ export function startKeepalive2(owner: Keepalive2Owner, clock: Clock, options: K
       else ping()
     })
   }
-  wait(Math.max(1, options.interval), ping)
+  wait(Math.max(1, timing().interval), ping)
   return () => {
     stopped = true
     cancel()

@@ -1,3 +1,5 @@
+import { withDefaults } from '@cephwire/internal'
+
 /** Size limits in bytes and timeouts in milliseconds for a connection (docs/limits.md). */
 export interface MessengerLimits {
   /** Maximum size of the banner payload. Default: 1 KiB. */
@@ -46,8 +48,5 @@ export const defaultMessengerLimits: MessengerLimits = Object.freeze({
 
 /** Returns the default limits with overrides applied. Undefined overrides are ignored. */
 export function resolveLimits(overrides: Partial<MessengerLimits> = {}): MessengerLimits {
-  const limits: Record<string, number> = { ...defaultMessengerLimits }
-  for (const [name, limit] of Object.entries(overrides))
-    if ((limit as number | undefined) !== undefined) limits[name] = limit
-  return limits as unknown as MessengerLimits
+  return withDefaults(defaultMessengerLimits, overrides)
 }

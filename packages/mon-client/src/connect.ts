@@ -1,5 +1,5 @@
 import { createSystemClock, createTcpDial } from '@cephwire/messenger'
-import { checkArguments, onAbort, ProcessHold } from '@cephwire/internal'
+import { checkArguments, copyOptions, onAbort, ProcessHold } from '@cephwire/internal'
 import { withTimeout } from './abort.js'
 import { MonClient } from './client.js'
 import { loadCredentials, readCredentials, RenewedCredentials } from './config/credentials.js'
@@ -22,6 +22,7 @@ import type { MonClientOptions } from './options.js'
 export async function connect(options: MonClientOptions = {}): Promise<MonClient> {
   // eslint-disable-next-line prefer-rest-params -- a rest parameter would appear in the public signature
   checkArguments(arguments, 'connect', '{ monHost, key }')
+  options = copyOptions(options)
   const config = await resolveConfig(options)
   const { signal } = options
   signal?.throwIfAborted()

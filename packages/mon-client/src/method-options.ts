@@ -15,6 +15,7 @@ import type { StatfsOptions } from './requests/stats.js'
 
 export { requestOptions, waitOptions }
 export const signalOption = { signal: 'signal' } as const
+export const watchStateOptions = { ...signalOption, background: 'boolean' } as const
 export const commandOptions = { ...requestOptions, input: 'any' } as const satisfies OptionKinds<CommandOptions>
 export const tellOptions = { ...commandOptions, waitForAnswer: 'boolean' } as const satisfies OptionKinds<TellOptions>
 export const statfsOptions = { ...requestOptions, pool: 'any' } as const satisfies OptionKinds<StatfsOptions>

@@ -1,4 +1,4 @@
-import { optionError, wrongOption } from '@cephwire/internal'
+import { optionError, withDefaults, wrongOption } from '@cephwire/internal'
 import { CephError, parseUuid, redactKeys } from '@cephwire/codec'
 import { defaultMessengerLimits } from '@cephwire/messenger'
 import { settingError } from './errors.js'
@@ -127,8 +127,9 @@ export interface MonClientOptions {
   /** Signal that aborts `connect()`, or destroys the client once it is connected. */
   readonly signal?: AbortSignal
   /**
-   * Whether the session and its watchers keep the process alive, like `socket.ref()`. If false, only pending requests
-   * keep the process alive. Has no effect on a custom `dial` or `clock`. Default: true.
+   * Whether the session and its watchers keep the process alive, like `socket.ref()`. If false, the process stays alive
+   * only while the caller waits for something: a call, the next update of a watcher, or a connection that it has opened. Has no
+   * effect on a custom `dial` or `clock`. Default: true.
    */
   readonly ref?: boolean
   /** Size limits for incoming messages. Default: the messenger's limits, except that replies may be up to 256 MiB. */
@@ -218,7 +219,7 @@ export function verifyOptions(options: MonClientOptions): void {
   verifyNumber('hunting.parallel', hunting.parallel, 0, Number.isInteger)
   verifyNumber('hunting.backoff', hunting.backoff, 1)
   verifyNumber('hunting.maxMultiple', hunting.maxMultiple, 1)
-  const { minMultiple, maxMultiple } = { ...defaultMonClientOptions.hunting, ...hunting }
+  const { minMultiple, maxMultiple } = withDefaults<Required<HuntingOptions>>(defaultMonClientOptions.hunting, hunting)
   if (minMultiple > maxMultiple)
     failOption('hunting.minMultiple', 'it is greater than hunting.maxMultiple', 'ERR_OUT_OF_RANGE')
   if ((hunting.jitter ?? 0) > 1) failOption('hunting.jitter', 'expected a number of at most 1', 'ERR_OUT_OF_RANGE')

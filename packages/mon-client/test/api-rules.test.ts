@@ -1,15 +1,28 @@
 import { authNone } from '@cephwire/auth'
+import { systemClock } from '@cephwire/messenger'
 import * as api from '@cephwire/mon-client'
 import { CommandFlag, createTestCluster } from '@cephwire/test-monitor'
 import { itFollowsTheApiRules } from '@cephwire/tools/api-rules'
 import { expect } from 'chai'
 import { rejection } from './support/canary.js'
 import { FakeConnection } from './support/fake-connection.js'
+import type { Clock } from '@cephwire/messenger'
 import type { MonClient, MonClientOptions, PoolOps, ResolvedConfig, Watch } from '@cephwire/mon-client'
 import type { TestCluster } from '@cephwire/test-monitor'
-import type { MethodEntry } from '@cephwire/tools/api-rules'
+import type { MethodEntry, NestedOption } from '@cephwire/tools/api-rules'
 
 const INTERNAL = { exempt: 'internal, and not in the declarations' }
+
+/** A system clock that records its timers, which show the keepalive timing and the time limits of a connection. */
+function recordingClock(): Clock & { readonly timers: [millis: number, callback: () => void][] } {
+  const timers: [number, () => void][] = []
+  const setTimer: Clock['setTimer'] = (millis, callback) => {
+    const cancel = systemClock.setTimer!(millis, callback)
+    timers.push([millis, () => (cancel(), callback())])
+    return cancel
+  }
+  return { ...systemClock, setTimer, timers }
+}
 
 describe('the API conventions in @cephwire/mon-client', () => {
   let cluster: TestCluster
@@ -20,10 +33,12 @@ describe('the API conventions in @cephwire/mon-client', () => {
   const unique = (): string => `name-${++names}`
 
   before(async () => {
-    cluster = await createTestCluster({ monitors: 1, managers: 1 })
+    cluster = await createTestCluster({ monitors: 1, managers: 1, osds: 1 })
     cluster.commands.register({ signature: 'coffee brew', flags: CommandFlag.Mgr, handler: () => ({ output: 'done' }) })
     connection = { monHost: cluster.monHost, key: cluster.adminKey, config: { no_config_file: 'true' } }
     config = await api.resolveConfig(connection)
+    // Only this object has the key, so the tests must not replace it.
+    Object.freeze(config.keySource)
     client = await api.connect(connection)
     await client.command('config set mon mon_allow_pool_delete true')
     await client.command({ prefix: 'config-key set', key: 'app/colour', val: 'blue' })
@@ -37,20 +52,69 @@ describe('the API conventions in @cephwire/mon-client', () => {
     await cluster.close()
   })
 
+  const settingsOf = (group: 'hunting' | 'keepalive', given: Record<string, unknown>): NestedOption<unknown> => ({
+    given,
+    defaults: api.defaultMonClientOptions[group],
+    effective: async (_, options) => (await api.resolveConfig({ ...connection, ...options }))[group]
+  })
+
+  /** Opens and closes a connection to a daemon, and returns the durations that it has used. */
+  async function timingOf(target: string, clientOptions: object, options: object): Promise<object> {
+    const clock = recordingClock()
+    const own = await api.connect({ ...connection, ...clientOptions, clock })
+    try {
+      const opened = await own.connectTo(target, { timeout: 0, ...options })
+      const [[handshakeTimeout], [interval, sendKeepalive]] = clock.timers.slice(-2) as [[number], [number, () => void]]
+      sendKeepalive()
+      const [timeout] = clock.timers.at(-1)!
+      const closed = opened.close()
+      const [closeTimeout] = clock.timers.at(-1)!
+      await closed
+      return { handshakeTimeout, closeTimeout, interval, timeout }
+    } finally {
+      await own.destroy()
+    }
+  }
+  const limits = { handshakeTimeout: 70_001, closeTimeout: 70_002 }
+  // The timeout shows as a timer only if it is shorter than the interval.
+  const keepalive = { interval: 90_001, timeout: 80_002 }
+  const connectOptions = {
+    hunting: settingsOf('hunting', { interval: 1, parallel: 1, minMultiple: 2, maxMultiple: 3, jitter: 1 }),
+    keepalive: settingsOf('keepalive', keepalive)
+  }
+
+  /** Returns the timing of a connection, which has to be the same for a monitor and for an OSD. */
+  async function connectionTiming(_: unknown, options: object): Promise<object> {
+    const timing = await timingOf('mon.a', { limits, keepalive }, options)
+    expect(await timingOf('osd.0', { limits, keepalive }, options)).to.deep.equal(timing)
+    return timing
+  }
+
   const plain = (call: MethodEntry<typeof api>['call']): MethodEntry<typeof api> => ({ call, options: 'none' })
   itFollowsTheApiRules({
     name: 'mon-client',
     subject: () => api,
     members: {
       connect: {
-        call: ({ connect }, options) => connect({ ...connection, ...options }),
+        call: ({ connect }, options) => connect({ ...connection, limits, keepalive, env: {}, ...options }),
+        nested: {
+          ...connectOptions,
+          limits: {
+            given: limits,
+            defaults: { handshakeTimeout: 10_000, closeTimeout: 200 },
+            effective: (_, options) => timingOf('mon.a', options, {})
+          }
+        },
         refused: ['EACCES', ({ connect }) => connect({ ...connection, name: 'client.unknown' })]
       },
-      resolveConfig: { call: ({ resolveConfig }, options) => resolveConfig({ ...connection, ...options }) },
+      resolveConfig: {
+        call: ({ resolveConfig }, options) => resolveConfig({ ...connection, ...options }, {}),
+        nested: { ...connectOptions, limits: { passedTo: 'connect()' } }
+      },
       resolveMonitors: { call: ({ resolveMonitors }, options) => resolveMonitors(config, options) },
       resolveMonHost: { call: ({ resolveMonHost }, options) => resolveMonHost(api.parseMonHost('10.0.0.1'), options) },
       parseCephArgs: {
-        call: ({ parseCephArgs }, options) => parseCephArgs(['--id', 'a'], options),
+        call: ({ parseCephArgs }, options) => parseCephArgs(['--debug_ms', '1', '--id', 'a'], options),
         options: 'checked'
       },
       authenticateLegacy: { exempt: 'it needs a scripted monitor, and its options are tested below' },
@@ -58,7 +122,7 @@ describe('the API conventions in @cephwire/mon-client', () => {
       parseCephConf: plain(({ parseCephConf }) => parseCephConf('[global]\n', 'ceph.conf')),
       parseMonHost: plain(({ parseMonHost }) => parseMonHost('10.0.0.1')),
       splitCephArgs: plain(({ splitCephArgs }) => splitCephArgs('--id a')),
-      custom: plain(({ custom }) => custom({ prefix: 'fsid' })),
+      custom: plain(({ custom }) => client.command(custom({ prefix: 'log', logtext: ['text'] }))),
       errnoName: plain(({ errnoName }) => errnoName(2)),
       errnoNumber: plain(({ errnoNumber }) => errnoNumber('ENOENT')),
       errnoText: plain(({ errnoText }) => errnoText(2)),
@@ -116,17 +180,17 @@ describe('the API conventions in @cephwire/mon-client', () => {
       session: 'property',
       watchState: { call: (mon, options) => mon.watchState(options) },
       command: {
-        call: (mon, options) => mon.command('fsid', options),
+        call: (mon, options) => mon.command({ prefix: 'osd pool get', pool: 'data', var: 'size' }, options),
         bytes: true,
         refused: ['ENOENT', mon => mon.command({ prefix: 'config-key get', key: 'missing' })]
       },
       mgrCommand: {
-        call: (mon, options) => mon.mgrCommand('coffee brew', options),
+        call: (mon, options) => mon.mgrCommand({ prefix: 'coffee brew' }, options),
         bytes: true,
         refused: ['EINVAL', mon => mon.mgrCommand('no such command')]
       },
       tell: {
-        call: (mon, options) => mon.tell('mon.a', 'version', options),
+        call: (mon, options) => mon.tell('mon.a', { prefix: 'version' }, options),
         bytes: true,
         refused: ['ENOENT', mon => mon.tell('osd.99', 'version')]
       },
@@ -142,8 +206,19 @@ describe('the API conventions in @cephwire/mon-client', () => {
       blocklistAdd: { call: (mon, options) => mon.blocklistAdd('10.0.0.1:0/1234', options) },
       waitForMap: { call: (mon, options) => mon.waitForMap('monmap', 1, options) },
       ping: { call: (mon, options) => mon.ping('a', options), refused: ['ENOENT', mon => mon.ping('z')] },
-      connectTo: { call: async (mon, options) => (await mon.connectTo('mon.a', options)).close() },
+      connectTo: {
+        call: async (mon, options) => (await mon.connectTo('osd.0', { limits, keepalive, ...options })).close(),
+        nested: {
+          limits: {
+            given: { handshakeTimeout: 60_001, closeTimeout: 60_002 },
+            defaults: limits,
+            effective: connectionTiming
+          },
+          keepalive: { given: { interval: 100_001, timeout: 60_002 }, defaults: keepalive, effective: connectionTiming }
+        }
+      },
       connectToMds: {
+        nested: { limits: { passedTo: 'connectTo()' }, keepalive: { passedTo: 'connectTo()' } },
         // The test cluster has no MDS, so a call with valid options ends at the missing address.
         call: (mon, options) =>
           mon.connectToMds({ name: 'a', addrs: [] }, options).catch((error: unknown) => {
@@ -151,7 +226,8 @@ describe('the API conventions in @cephwire/mon-client', () => {
           })
       },
       registerService: {
-        call: (mon, options) => mon.registerService({ service: 'gateway', daemon: 'a', ...options }),
+        call: (mon, options) =>
+          mon.registerService({ service: 'gateway', daemon: 'a', metadata: { zone: 'a' }, ...options }),
         options: 'checked'
       },
       getConfig: { call: (mon, options) => mon.getConfig(options) },
@@ -288,6 +364,20 @@ describe('the API conventions in @cephwire/mon-client', () => {
       const key = unique()
       await client.command({ prefix: 'config-key set', key }, { input })
       expect((await client.command({ prefix: 'config-key get', key })).output.toString()).to.equal('ab')
+    }
+  })
+
+  it('command() sends the input as it was at the call', async () => {
+    const [key, input] = [unique(), Buffer.from('old')]
+    const fresh = await api.connect(connection)
+    try {
+      // A command line waits for the command descriptions.
+      const sent = fresh.command(`config-key set ${key}`, { input })
+      input.write('new')
+      await sent
+      expect(cluster.state.configKey.get(key)?.toString()).to.equal('old')
+    } finally {
+      await fresh.destroy()
     }
   })
 

@@ -48,8 +48,8 @@ describe('the API conventions in @cephwire/observe', () => {
     subject: () => json,
     members: {
       checksOf: { call: ({ checksOf }) => checksOf({ checks: {} }), options: 'none' },
-      fields: { call: ({ fields }) => fields({}), options: 'none' },
-      list: { call: ({ list }) => list([]), options: 'none' },
+      fields: { call: ({ fields }) => fields({}), options: 'none', returnsArgument: true },
+      list: { call: ({ list }) => list([]), options: 'none', returnsArgument: true },
       number: { call: ({ number }) => number(1), options: 'none' },
       text: { call: ({ text }) => text(''), options: 'none' }
     }

@@ -42,8 +42,10 @@ export function countObjects(layout: Layout, size: number): number {
 }
 
 /** Maps a range of an image to ranges of objects, in order: `Striper::file_to_extents()` */
-export function* toObjects(layout: Layout, { offset, length }: Extent): Generator<ObjectExtent, void, undefined> {
-  const { objectSize, stripeUnit, stripeCount } = layout
+export function* toObjects(
+  { objectSize, stripeUnit, stripeCount }: Layout,
+  { offset, length }: Extent
+): Generator<ObjectExtent, void, undefined> {
   const stripes = objectSize / stripeUnit
   for (let at = offset; at < offset + length;) {
     const block = Math.floor(at / stripeUnit)

@@ -6,7 +6,7 @@
 
   The MonClient is closed only if this client owns it, and last: in-flight calls need it for osdmaps and connections.
 */
-import { abortable, checkOptions, onAbort, setTimer, systemClock } from '@cephwire/internal'
+import { abortable, checkOptions, onAbort, ProcessHold, setTimer, systemClock } from '@cephwire/internal'
 import { Calls } from './calls.js'
 import { closedError } from './errors.js'
 import { opKinds } from './pool-options.js'
@@ -66,6 +66,8 @@ export function joinRequest(
 /** Tracks the in-flight calls, locks and watches of a Rados client, and implements its `close()` and `destroy()`. */
 export class Lifecycle implements OpOwner {
   readonly calls = new Calls()
+  /** Keeps the process alive while a caller waits for something other than an op: the MonClient may have `ref: false`. */
+  readonly processHold: ProcessHold = new ProcessHold({ enabled: true })
   isDestroyed = false
   readonly #objecter: Objecter
   readonly #ownMon: MonClient | undefined
@@ -101,7 +103,7 @@ export class Lifecycle implements OpOwner {
     const cancels = [onAbort(signal, destroy), ...(timeout > 0 ? [setTimer(systemClock, timeout, destroy)] : [])]
     const isFirst = this.#closed === undefined
     try {
-      await (this.#closed ??= this.#close())
+      await (this.#closed ??= this.processHold.during(() => this.#close()))
     } catch (error) {
       if (isFirst) throw error
     } finally {
@@ -122,7 +124,9 @@ export class Lifecycle implements OpOwner {
   }
 
   destroy(): Promise<void> {
-    return (this.#destroyed ??= Promise.all([this.#detach(), this.#ownMon?.destroy()]).then(() => undefined))
+    return (this.#destroyed ??= this.processHold.during(async () => {
+      await Promise.all([this.#detach(), this.#ownMon?.destroy()])
+    }))
   }
 
   #detach(): Promise<void> {

@@ -1,6 +1,7 @@
 import { Errno, parsePgId } from '@cephwire/codec'
 import { osdMapObjectToPg } from '@cephwire/maps'
 import { compareHObjects, FIRST_HOBJECT, reverseBits } from '@cephwire/messages/osd-ops'
+import { withDefaults } from '@cephwire/internal'
 import { PoolDeletedError, RadosError } from './errors.js'
 import { opKinds } from './pool-options.js'
 import * as steps from './steps.js'
@@ -23,8 +24,11 @@ export interface ListOptions extends OpOptions {
   readonly allNamespaces?: boolean | undefined
   /** Entry of an earlier listing after which to resume. The object need not exist any more. */
   readonly after?: ListedObject | undefined
-  /** Lists one of `count` disjoint slices of the pool; `index` starts at 0. Implements `rados_object_list_slice()`. */
-  readonly slice?: { readonly index: number; readonly count: number } | undefined
+  /**
+   * Lists one of `count` disjoint slices of the pool; `index` starts at 0. Default: index 0, count 1. Implements
+   * `rados_object_list_slice()`.
+   */
+  readonly slice?: { readonly index?: number | undefined; readonly count?: number | undefined } | undefined
   /** Lists only one PG, such as `2.1f`. Cannot be combined with `slice`. */
   readonly pg?: string | undefined
 }
@@ -47,7 +51,7 @@ export function listPool(pool: bigint, options: ListOptions): (io: IoContext) =>
     throw new TypeError('The option after must be an entry of a listing: { oid, namespace, locator }')
   }
   if (pg === undefined) {
-    const range = rangeOfSlice(slice ?? { index: 0, count: 1 })
+    const range = rangeOfSlice(withDefaults({ index: 0, count: 1 }, slice))
     return io => listObjects(io, () => range, options)
   }
   if (slice !== undefined) throw new TypeError('The options pg and slice cannot be combined')
@@ -90,7 +94,7 @@ async function* listObjects(
 /** Half-open range of bit-reversed hashes. */
 type HashRange = readonly [from: number, end: number]
 
-function rangeOfSlice({ index, count }: NonNullable<ListOptions['slice']>): HashRange {
+function rangeOfSlice({ index, count }: Record<'index' | 'count', number>): HashRange {
   if (!(index < count)) throw new RangeError(`There is no slice ${index} of ${count}: expected 0 to ${count - 1}`)
   return [Math.floor((HASH_COUNT * index) / count), Math.floor((HASH_COUNT * (index + 1)) / count)]
 }

@@ -1,4 +1,4 @@
-import { toBytes } from '@cephwire/codec'
+import { copyBytes, toBytes } from '@cephwire/codec'
 import { notifyResult } from '@cephwire/messages/osd-ops'
 import { abortable, onAbort, setTimer, systemClock, toBuffer } from '@cephwire/internal'
 import { RadosTimeoutError, withMayHaveExecuted } from './errors.js'
@@ -42,7 +42,7 @@ export function notifyObject(
   payload: BytesLike,
   options?: NotifyOptions
 ): Promise<NotifyResult> {
-  const bytes = toBytes(payload, 'The payload')
+  const bytes = copyBytes(toBytes(payload, 'The payload'))
   const limits = { ...options, timeout: options?.timeout ?? io.client.timeout }
   return io.trace('notify', oid, bytes.length, () => io.keepOpen(io => notify(lingerHost(io, oid), bytes, limits)))
 }

@@ -215,7 +215,7 @@ export class ObjectLock implements AsyncDisposable {
     this.#cancelTimers()
     this.#timers = [
       at(since + duration / 3, () => void this.#renew()),
-      // A separate timer, because op timeouts are extended while the event loop is blocked.
+      // A separate timer, because op timeouts are extended after the event loop was blocked.
       at(since + duration, () => this.#lose(this.#lostError('it was not renewed in time')))
     ]
   }

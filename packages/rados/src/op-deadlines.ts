@@ -10,10 +10,8 @@ const BLOCKED_LAG_MS = 50
 /** An op with a deadline on the system clock; Infinity for no timeout. */
 export interface Timed {
   deadline: number
-  /**
-   * Remaining grace time in milliseconds, granted after a blocked event loop so that a pending reply can still be read.
-   */
-  grace: number
+  /** Milliseconds by which the deadline has been extended: the longest time that the event loop was blocked. */
+  extension: number
 }
 
 /** Live collection of the in-flight ops. */
@@ -33,7 +31,9 @@ export class OpDeadlines<T extends Timed> {
   /** Time at which the next deadline check is due. */
   #nextCheckAt = Infinity
   #timer: NodeJS.Timeout | undefined
-  /** Time of the deadline check that is currently running; -Infinity between checks. */
+  /** Time of the last deadline check. The event loop has read the replies that had arrived by then. */
+  #lastCheckAt = -Infinity
+  /** Latest deadline that the running check is timing out; -Infinity between checks. */
   #checkTime = -Infinity
 
   /**
@@ -52,8 +52,8 @@ export class OpDeadlines<T extends Timed> {
 
   /** Arms the timer for a new op. */
   opStarted({ deadline }: T): void {
-    if (deadline < this.#nextCheckAt) this.#schedule(deadline)
-    // An in-flight op keeps the process alive.
+    if (this.#timer === undefined || deadline < this.#nextCheckAt) this.#schedule(deadline)
+    // An in-flight op keeps the process alive, even without a timeout.
     else if (this.#pending.size === 1) timerHandle(this.#timer)?.ref()
   }
 
@@ -77,28 +77,32 @@ export class OpDeadlines<T extends Timed> {
   readonly #check = (): void => {
     const now = systemClock.now()
     const lag = now - this.#nextCheckAt
-    if (lag > BLOCKED_LAG_MS) for (const pending of this.#pending.values()) extendDeadline(pending, lag, now)
+    const wasBlocked = lag > BLOCKED_LAG_MS
+    // After a blocked event loop, replies may be unread. What has become due since the last check waits for the next.
+    const due = wasBlocked ? this.#lastCheckAt : now
+    this.#lastCheckAt = now
     this.#nextCheckAt = Infinity
     this.#timer = undefined
-    this.#checkTime = now
-    for (const pending of [...this.#pending.values()]) if (pending.deadline <= now) this.#onTimeout(pending)
+    this.#checkTime = due
+    for (const pending of [...this.#pending.values()]) {
+      if (pending.deadline <= due) this.#onTimeout(pending)
+      else if (wasBlocked) extendDeadline(pending, lag)
+    }
     this.#checkTime = -Infinity
     let next = Infinity
     for (const { deadline } of this.#pending.values()) next = Math.min(next, deadline)
-    if (next < Infinity) this.#schedule(Math.max(next, now + MIN_CHECK_INTERVAL_MS))
+    if (this.#pending.size > 0) this.#schedule(Math.max(next, now + MIN_CHECK_INTERVAL_MS))
   }
 }
 
 /**
- * Extends a deadline by the time that the event loop was blocked. An op that would still expire gets grace time for its
- * reply.
+ * Extends a deadline by the time that the event loop was blocked, because the op may not even have been sent. Only the
+ * longest block counts: their sum would postpone the timeout for as long as the process is busy.
  */
-function extendDeadline(pending: Timed, lag: number, now: number): void {
-  pending.deadline += lag
-  if (pending.deadline > now) return
-  const more = Math.min(lag, pending.grace)
-  pending.deadline += more
-  pending.grace -= more
+function extendDeadline(pending: Timed, lag: number): void {
+  if (lag <= pending.extension) return
+  pending.deadline += lag - pending.extension
+  pending.extension = lag
 }
 
 /** Returns the timer if it supports ref() and unref(). In workerd, setTimeout() returns a number. */

@@ -98,7 +98,7 @@ export class Op implements SessionOp, Timed {
   /** Removes the op from the throttle's queue. */
   dequeue: (() => void) | undefined
   deadline: number
-  grace: number
+  extension = 0
   /** Payload size in bytes, charged to the throttle. */
   readonly bytes: number
   /** Functions to call when the op completes, such as the removal of abort listeners. */
@@ -110,7 +110,6 @@ export class Op implements SessionOp, Timed {
     const { timeout, since = systemClock.now() } = request
     this.request = request
     this.deadline = timeout > 0 ? since + timeout : Infinity
-    this.grace = timeout
     this.bytes = bytes
     this.resolve = resolve
     this.reject = reject

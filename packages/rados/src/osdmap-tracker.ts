@@ -61,7 +61,7 @@ export class OSDMapTracker {
     const { signal } = this.#closing
     while (!signal.aborted && this.#mon.state !== 'closed') {
       try {
-        for await (const { map } of this.#mon.watch.osdmap({ signal })) {
+        for await (const { map } of this.#mon.watch.osdmap({ signal, background: true })) {
           // A skipped epoch may have started a PG interval, in which OSDs drop pending ops.
           const skipped = this.#newest !== undefined && map.epoch > this.#newest.epoch + 1
           this.#newest = map

@@ -168,11 +168,14 @@ export class RadosClient {
   async keepOpen<T>(ref: ObjectRef, work: (client: RadosClient) => Promise<T>): Promise<T> {
     this.#throwIfClosing(ref)
     const { handle, annotate, end } = this.begin(Infinity)
+    const { processHold } = this.lifecycle
+    processHold.acquire()
     try {
       return await work(handle)
     } catch (error) {
       throw annotate(error)
     } finally {
+      processHold.release()
       end()
     }
   }

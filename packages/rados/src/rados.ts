@@ -1,4 +1,4 @@
-import { checkArguments, checkOptions, enforceSignatures, optionError } from '@cephwire/internal'
+import { checkArguments, checkOptions, copyOptions, enforceSignatures, optionError } from '@cephwire/internal'
 import { connect as connectToMonitors, MonClient, monClientOptionKinds } from '@cephwire/mon-client'
 import { PoolDeletedError } from './errors.js'
 import { checkName, checkPoolRef, findPool, lookUpPool } from './io-context.js'
@@ -91,6 +91,7 @@ export async function connect(options: RadosOptions = {}): Promise<Rados> {
   checkArguments(arguments, 'connect', '{ monHost, key }')
   if (options instanceof MonClient) throw invalidOption('mon', 'a MonClient is an option: write connect({ mon })')
   checkOptions(options, optionKinds, 'connect')
+  options = copyOptions(options)
   const {
     mon,
     timeout = DEFAULT_TIMEOUT_MS,

@@ -7,8 +7,9 @@ import { itFollowsTheApiRules } from '@cephwire/tools/api-rules'
 import { expect } from 'chai'
 import type { Notification, ObjectLock, Pool, Rados, ReadOp, Striper, Watch, WriteOp } from '@cephwire/rados'
 import type { TestCluster } from '@cephwire/test-monitor'
-import type { MemberEntry, MethodEntry } from '@cephwire/tools/api-rules'
+import type { MemberEntry, MethodEntry, NestedOption } from '@cephwire/tools/api-rules'
 
+const TO_MON_CLIENT = { passedTo: 'connect() of mon-client' }
 const HEAD = { v: 1, compat: 1 } as const
 const NO_LOCKERS = encode(versioned(HEAD, { lockers: list(u8), type: u8, tag: string }), {
   lockers: [],
@@ -65,10 +66,14 @@ describe('the API conventions in @cephwire/rados', () => {
     name: '@cephwire/rados',
     subject: () => api,
     members: {
-      connect: { call: (_, options) => connect(options) },
+      connect: {
+        call: ({ connect }, options) =>
+          connect({ monHost: cluster.monHost, key: cluster.adminKey, keepalive: { interval: 9000 }, ...options }),
+        nested: { hunting: TO_MON_CLIENT, keepalive: TO_MON_CLIENT, limits: TO_MON_CLIENT }
+      },
       ignoreErrno: { exempt: 'does no I/O of its own' },
-      isErrno: plain(() => api.isErrno(undefined, 'ENOENT')),
-      stringifyJson: plain(() => api.stringifyJson(1n))
+      isErrno: plain(api => api.isErrno(undefined, 'ENOENT')),
+      stringifyJson: plain(api => api.stringifyJson(1n))
     }
   })
 
@@ -77,12 +82,15 @@ describe('the API conventions in @cephwire/rados', () => {
     name: '@cephwire/rados/layout',
     subject: () => layout,
     members: {
-      countObjects: plain(() => layout.countObjects(stripes, 9)),
-      objectSizeAt: plain(() => layout.objectSizeAt(stripes, 1, 9)),
-      objectTruncation: { ...plain(() => layout.objectTruncation(stripes, 1, { seq: 2, size: 9n })), wire: ['size'] },
-      periodOf: plain(() => layout.periodOf(stripes)),
-      toImage: plain(() => [...layout.toImage(stripes, 1, { offset: 0, length: 8 })]),
-      toObjects: plain(() => [...layout.toObjects(stripes, { offset: 0, length: 9 })])
+      countObjects: plain(layout => layout.countObjects(stripes, 9)),
+      objectSizeAt: plain(layout => layout.objectSizeAt(stripes, 1, 9)),
+      objectTruncation: {
+        ...plain<typeof layout>(layout => layout.objectTruncation(stripes, 1, { seq: 2, size: 9n })),
+        wire: ['size']
+      },
+      periodOf: plain(layout => layout.periodOf(stripes)),
+      toImage: plain(layout => [...layout.toImage(stripes, 1, { offset: 0, length: 8 })]),
+      toObjects: plain(layout => [...layout.toObjects(stripes, { offset: 0, length: 9 })])
     }
   })
 
@@ -146,6 +154,27 @@ describe('the API conventions in @cephwire/rados', () => {
     call: (_, options) => api.ignoreErrno<unknown>('ENOTSUP', pool[method](`${pool.id}.0`, options))
   })
 
+  const snapContext = { seq: 1n, snaps: [1n] }
+  const truncation = { seq: 2, size: 4n }
+
+  /** Returns the entry of the option `slice`. The listing shows which slice is in effect. */
+  const sliceOf = (list: (options: object) => AsyncIterable<{ oid: string }>): NestedOption<unknown> => {
+    const oidsOf = async (options: object): Promise<string> => {
+      let oids = ''
+      for await (const { oid } of list(options)) oids += `${oid} `
+      return oids
+    }
+    return {
+      given: { count: 2 },
+      defaults: { index: 0 },
+      async effective(_, options) {
+        const { count = 1 } = (options as { slice: { count?: number } }).slice
+        expect(await oidsOf(options)).to.equal(await oidsOf({ slice: { index: 0, count } }))
+        return { index: 0, count }
+      }
+    }
+  }
+
   itFollowsTheApiRules<Pool>({
     name: 'Pool',
     checksArguments: true,
@@ -158,14 +187,15 @@ describe('the API conventions in @cephwire/rados', () => {
       isDeleted: 'property',
       fsid: 'property',
       with: {
-        call: (_, options) => pool.with(options),
+        call: (_, options) => pool.with({ snapContext, truncation, ...options }).stat('a'),
+        nested: { snapContext: { whole: snapContext }, truncation: { whole: truncation } },
         options: 'checked',
         refused: ['ENOENT', () => pool.with({ snapshot: 'none' })]
       },
       keepOpen: { exempt: 'it runs a function of the caller, and takes no options' },
       read: reading((oid, options) => pool.read(oid, options)),
       stat: onObject(created, (oid, options) => pool.stat(oid, options)),
-      write: writing((target, oid, options) => target.write(oid, 'x', options)),
+      write: writing((target, oid, options) => target.write(oid, 'x', { mtime: new Date(0), ...options })),
       writeFull: writing((target, oid, options) => target.writeFull(oid, 'x', options)),
       append: writing((target, oid, options) => target.append(oid, 'x', options)),
       truncate: writing((target, oid, options) => target.truncate(oid, 1, options)),
@@ -188,7 +218,10 @@ describe('the API conventions in @cephwire/rados', () => {
       writeOp: plain(() => pool.writeOp('a')),
       createReadStream: reading((oid, options) => pool.createReadStream(oid, options)),
       createWriteStream: writing((target, oid, options) => target.createWriteStream(oid, options)),
-      list: { call: (_, options) => pool.list(options) },
+      list: {
+        call: (_, options) => pool.list({ slice: { index: 0, count: 1 }, ...options }),
+        nested: { slice: sliceOf(options => pool.list(options)) }
+      },
       watch: onObject(
         () => 'a',
         (oid, options) => pool.watch(oid, options),
@@ -229,7 +262,14 @@ describe('the API conventions in @cephwire/rados', () => {
   })
 
   type AnyOp = ReadOp<readonly unknown[]> | WriteOp<readonly unknown[]>
-  const step = <Op>(call: MethodEntry<Op>['call']): MethodEntry<Op> => ({ call, options: 'checked' })
+  const ignoreRefusal = (error: unknown): void => {
+    if (!(error instanceof api.RadosError)) throw error
+  }
+  const step = <Op>(call: MethodEntry<Op>['call']): MethodEntry<Op> => ({
+    // A step that has retained its options reads them when the reply arrives.
+    call: (op, options) => (call(op, options) as AnyOp).run().catch(ignoreRefusal),
+    options: 'checked'
+  })
   const commonSteps: Record<string, MemberEntry<AnyOp>> = {
     assertExists: plain(op => op.assertExists()),
     assertVersion: plain(op => op.assertVersion(1n)),
@@ -332,7 +372,7 @@ describe('the API conventions in @cephwire/rados', () => {
       getXattrs: readingStriped((name, options) => striper.getXattrs(name, options)),
       setXattr: { call: (_, options) => striper.setXattr(unique(), 'x', 'x', options) },
       removeXattr: onObject(striped, (name, options) => striper.removeXattr(name, 'x', options)),
-      list: { call: (_, options) => striper.list(options) }
+      list: { call: (_, options) => striper.list(options), nested: { slice: { passedTo: 'Pool.list()' } } }
     }
   })
 
@@ -354,6 +394,18 @@ describe('the API conventions in @cephwire/rados', () => {
     for (const error of await Promise.all(calls.map(call => call.catch(String)))) {
       expect(error).to.match(/^ConfigError: .*osd\.0 has v2:.*, which mode legacy cannot use: select a msgr2 mode/)
     }
+  })
+
+  it('bytes other than the data of a write are read at the call', async () => {
+    const bytes = Buffer.from('data')
+    const oid = await created()
+    const op = pool.writeOp(oid).compareExtent(bytes).setOmapHeader(bytes).setXattr('x', bytes)
+    bytes.write('late')
+    await op.run()
+    expect((await pool.readOp(oid).getOmapHeader('utf8').getXattr('x', 'utf8').run()).results).to.deep.equal([
+      'data',
+      'data'
+    ])
   })
 
   it('new Striper() throws a TypeError for an unknown layout option', () => {

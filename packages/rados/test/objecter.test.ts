@@ -6,6 +6,7 @@ import { connect as connectToMonitors } from '@cephwire/mon-client'
 import { connect, RadosClosedError, RadosError, RadosOutcomeUnknownError } from '@cephwire/rados'
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { expect } from 'chai'
+import { contextOf } from '../src/pool.js'
 import { collect } from './support/collect.js'
 import type { AddressInfo, Socket } from 'node:net'
 import type { Rados, RadosOptions } from '@cephwire/rados'
@@ -198,9 +199,9 @@ describe('Objecter', () => {
   it('an op that cannot be encoded fails alone, both before and after the OSD connection is open', async () => {
     const rados = await connect(access())
     const pool = await rados.openPool('data')
-    // with() validates the snapshot context, so it is corrupted afterwards.
-    const snaps: bigint[] = []
-    const corrupt = pool.with({ snapContext: { seq: 1n, snaps } })
+    // with() validates the snapshot context, so its copy is corrupted afterwards.
+    const corrupt = pool.with({ snapContext: { seq: 1n, snaps: [] } })
+    const snaps = contextOf(corrupt).view.snapContext!.snaps as bigint[]
     snaps.push('x' as never)
     const nonsense = (): Promise<unknown> => errorOf(corrupt.writeOp('a').create().run({ timeout: 3000 }))
     for (let i = 0; i < 2; i++) {

@@ -25,7 +25,7 @@ function create(): {
     end(name)
   })
   const begin = (name: string, millis: number): void => {
-    const waiting = { name, deadline: systemClock.now() + millis, grace: millis }
+    const waiting = { name, deadline: systemClock.now() + millis, extension: 0 }
     pending.set(name, waiting)
     deadlines.opStarted(waiting)
   }
@@ -44,10 +44,11 @@ describe('OpDeadlines', () => {
     begin('without a limit', Infinity)
     end('answered')
     while (timedOut.length < 2) await sleep(5)
+    end('without a limit')
     expect(timedOut).to.deep.equal(['short', 'long'])
   })
 
-  it('OpDeadlines grants a limited grace period to ops that expired while the event loop was blocked', async () => {
+  it('OpDeadlines extends the deadlines that passed while the event loop was blocked', async () => {
     const { timedOut, begin, end } = create()
     begin('answered', 100)
     begin('not answered', 100)
@@ -57,6 +58,31 @@ describe('OpDeadlines', () => {
     end('answered')
     while (timedOut.length < 1) await sleep(5)
     expect(timedOut).to.deep.equal(['not answered'])
+  })
+
+  it('OpDeadlines times an op out a few turns after its deadline if every turn of the event loop is slow', async () => {
+    // The clock skips a second in each turn, as it does for a process that is busy.
+    const now = Object.getOwnPropertyDescriptor(systemClock, 'now')!
+    const { timedOut, begin, end } = create()
+    let turns = 0
+    systemClock.now = () => turns * 1000
+    try {
+      begin('op', 2500)
+      for (turns = 1; timedOut.length === 0 && turns < 20; turns++) await sleep(200)
+    } finally {
+      Object.defineProperty(systemClock, 'now', now)
+      end('op')
+    }
+    expect(turns).to.be.at.most(7)
+  })
+
+  it('OpDeadlines keeps the process alive for an op without a timeout', () => {
+    const before = timers()
+    const { begin, end } = create()
+    begin('without a limit', Infinity)
+    expect(timers()).to.equal(before + 1)
+    end('without a limit')
+    expect(timers()).to.equal(before)
   })
 
   it('OpDeadlines uses a single timer, which keeps the process alive only while ops are in flight', () => {

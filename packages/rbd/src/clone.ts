@@ -1,6 +1,7 @@
 /*
   Creation of clones                         src/librbd/image/CloneRequest.cc, AttachChildRequest.cc
 */
+import { withDefaults } from '@cephwire/internal'
 import * as lifecycle from './cls-lifecycle.js'
 import * as cls from './cls-rbd.js'
 import { checkCreateOptions, createImage, createKinds } from './create.js'
@@ -65,7 +66,8 @@ export async function cloneImage(image: ImageCtx, child: ParsedImage, given: Clo
   const found = header.snapshots.find(({ id, kind }) => id === snapshot && kind !== cls.SnapshotKind.Trash)
   if (found === undefined) throw imageError('ENOENT', pool, oid, 'No such snapshot')
   const { stripeUnit: unit, stripeCount: count } = header.layout
-  const { objectSize = header.layout.objectSize, stripe = { unit, count }, features = [...header.features] } = given
+  const { objectSize = header.layout.objectSize, features = [...header.features] } = given
+  const stripe = withDefaults({ unit, count }, given.stripe)
   if (!header.features.has('layering') || !features.includes('layering')) {
     throw imageError('ENOSYS', pool, oid, 'A clone and its parent need the feature layering')
   }

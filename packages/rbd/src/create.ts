@@ -1,7 +1,7 @@
 /*
   Creation of images and clones              src/librbd/image/CreateRequest.cc, CloneRequest.cc
 */
-import { checkOptions } from '@cephwire/internal'
+import { checkOptions, withDefaults } from '@cephwire/internal'
 import { isErrno } from '@cephwire/rados'
 import { countObjects } from '@cephwire/rados/layout'
 import { DirectoryState } from './cls-lifecycle.js'
@@ -33,10 +33,10 @@ export interface CreateOptions extends OpOptions {
    */
   readonly objectSize?: number | undefined
   /**
-   * Stripe unit in bytes, which must divide the object size, and stripe count. Default: `rbd_default_stripe_unit` and
+   * Stripe unit in bytes, which must divide the object size, and stripe count. Default of each: `rbd_default_stripe_unit` and
    * `rbd_default_stripe_count`, normally the object size and 1.
    */
-  readonly stripe?: { readonly unit: number; readonly count: number } | undefined
+  readonly stripe?: { readonly unit?: number | undefined; readonly count?: number | undefined } | undefined
   /**
    * Pool for the data objects, which use the image's namespace. Default: `rbd_default_data_pool`, normally the image's
    * pool.
@@ -187,12 +187,14 @@ function layoutOf(pool: Pool, given: CreateOptions, settings: Settings, method: 
   if (!isValidOrder(Math.log2(objectSize))) {
     throw imageError('EDOM', pool, DIRECTORY_OID, 'rbd_default_order must be from 12 to 25')
   }
-  const { unit, count } = given.stripe ?? {
+  const configured = {
     unit: settings.number('rbd_default_stripe_unit'),
     count: settings.number('rbd_default_stripe_count')
   }
-  if (given.stripe === undefined && unit === 0 && count === 0)
-    return { objectSize, stripeUnit: objectSize, stripeCount: 1 }
+  // As in librbd, the two settings are valid only together. Either may complete the option.
+  const allowsUnset = given.stripe !== undefined || (configured.unit === 0 && configured.count === 0)
+  const defaults = allowsUnset ? { unit: configured.unit || objectSize, count: configured.count || 1 } : configured
+  const { unit, count } = withDefaults(defaults, given.stripe)
   if (unit >= MIN_STRIPE_UNIT_BYTES && objectSize % unit === 0 && count >= 1) {
     return { objectSize, stripeUnit: unit, stripeCount: count }
   }

@@ -4,7 +4,7 @@
   A failed or aborted import removes the new image. If the process is killed, or the removal does not finish
   soon after an abort, an incomplete image is left behind.
 */
-import { onAbort, setTimer, systemClock } from '@cephwire/internal'
+import { onAbort, setTimer, systemClock, withDefaults } from '@cephwire/internal'
 import { bulkKinds, checkBulkOptions } from './bulk.js'
 import * as cls from './cls-rbd.js'
 import { checkCreateOptions, createImage, createKinds } from './create.js'
@@ -98,7 +98,7 @@ export function inheritLayout(
   const { objectSize = order === undefined ? undefined : 2 ** order } = options
   let { stripe, features } = options
   if (stripeUnit !== undefined && stripeCount !== undefined) {
-    stripe ??= { unit: Math.min(stripeUnit, objectSize ?? Infinity), count: stripeCount }
+    stripe = withDefaults({ unit: Math.min(stripeUnit, objectSize ?? Infinity), count: stripeCount }, stripe)
   }
   if (features === undefined && featureBits !== undefined) {
     if (featureBits >= 2 ** FEATURES.length) {

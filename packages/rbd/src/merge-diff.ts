@@ -1,7 +1,7 @@
 /*
   Merging two consecutive diffs              src/tools/rbd/action/MergeDiff.cc
 */
-import { checkArguments, checkOptions } from '@cephwire/internal'
+import { checkArguments, checkOptions, copyData } from '@cephwire/internal'
 import { Banner, checkEnd, encodeName, encodeNumber, encodeRecord, readDiff } from './diff-format.js'
 import { endOf } from './extents.js'
 import { checkSource, isPath, streamError, withInput } from './input.js'
@@ -41,6 +41,7 @@ export async function mergeDiff(
 ): Promise<void> {
   // eslint-disable-next-line prefer-rest-params -- a rest parameter would appear in the public signature
   checkArguments(arguments, 'mergeDiff', 'first, second, destination, { signal }')
+  ;[first, second] = copyData([first, second])
   for (const source of [first, second]) checkSource(source, 'mergeDiff')
   const target = parseDestination(destination, 'mergeDiff')
   checkOptions(options, mergeDiffKinds, 'mergeDiff')

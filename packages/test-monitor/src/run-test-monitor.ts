@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { mkdir, readFile, rm, rmdir } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
-import { checkOptions, optionError } from '@cephwire/internal'
+import { checkOptions, copyOptions, optionError } from '@cephwire/internal'
 import { checkDirectory, CONF_FILES, lockDirectory } from './conf.js'
 import { createTestMonitor } from './test-cluster.js'
 import { clusterOptionKinds } from './options.js'
@@ -51,6 +51,7 @@ export async function runTestMonitor(init: RunTestMonitorOptions): Promise<never
     if ((init as Partial<RunTestMonitorOptions> | undefined)?.[option] !== undefined) continue
     throw optionError('runTestMonitor', { option, message: 'is required', code: 'ERR_INVALID_ARG_TYPE' })
   }
+  init = copyOptions(init)
   const directory = resolve(init.dir)
   await checkDirectory(directory)
   init.signal.throwIfAborted()

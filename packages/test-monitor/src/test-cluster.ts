@@ -27,7 +27,15 @@ import {
 } from './options.js'
 import { formatConf, writeConfFiles } from './conf.js'
 import { join } from 'node:path'
-import { checkArguments, checkOptions, onAbort, optionError, setTimer } from '@cephwire/internal'
+import {
+  checkArguments,
+  checkOptions,
+  copyOptions,
+  onAbort,
+  optionError,
+  setTimer,
+  withDefaults
+} from '@cephwire/internal'
 import { InFlight } from './connection/in-flight.js'
 import { parseSignature } from './command/signature.js'
 import { addSampleData } from './sample-data.js'
@@ -107,7 +115,7 @@ export class TestCluster implements AsyncDisposable {
         clock: wallClock,
         random
       }),
-      limits: { ...defaultTestMonitorLimits, ...options.limits },
+      limits: withDefaults(defaultTestMonitorLimits, options.limits),
       monLease: options.monLease ?? 5000,
       digestPeriod: options.digestPeriod ?? 5000,
       monitors: () => this.#monitors
@@ -355,6 +363,7 @@ export async function createTestCluster(options: TestClusterOptions = {}): Promi
   // eslint-disable-next-line prefer-rest-params -- a rest parameter would appear in the public signature
   checkArguments(arguments, 'createTestCluster', '{ monitors, osds }')
   checkClusterOptions(options, 'createTestCluster')
+  options = copyOptions(options)
   const monitors = planMonitors(options).map(plan => new TestMonitor(plan))
   let cluster: TestCluster | undefined
   try {

@@ -8,7 +8,7 @@ import { itFollowsTheApiRules } from '@cephwire/tools/api-rules'
 import { expect } from 'chai'
 import { rejection, TestClient } from './test-client.js'
 import type { ClusterState, TestCluster } from '@cephwire/test-monitor'
-import type { MemberEntry, MethodEntry } from '@cephwire/tools/api-rules'
+import type { MemberEntry, MethodEntry, NestedOption } from '@cephwire/tools/api-rules'
 
 const properties = (names: string): Record<string, 'property'> =>
   Object.fromEntries(names.split(' ').map(name => [name, 'property']))
@@ -48,21 +48,38 @@ describe('the API conventions in @cephwire/test-monitor', () => {
     })
   }
 
-  itFollowsTheApiRules({
+  const limits: NestedOption<unknown> = {
+    given: { maxSockets: 9, handlerTimeout: 9 },
+    defaults: { ...api.defaultTestMonitorLimits },
+    async effective(_, options) {
+      const own = await api.createTestCluster({ monitors: 1, ...options })
+      try {
+        return own.monitor('a').cluster.limits
+      } finally {
+        await own.destroy()
+      }
+    }
+  }
+
+  itFollowsTheApiRules<typeof api>({
     name: 'test-monitor',
     subject: () => api,
     members: {
       createTestCluster: {
         checksArguments: true,
-        ...checked((_, options) => api.createTestCluster(options)),
+        ...checked<typeof api>((api, options) =>
+          api.createTestCluster({ msModes: ['crc'], limits: { maxSockets: 9 }, ...options })
+        ),
+        nested: { limits },
         wire: ['state']
       },
       createTestMonitor: {
         checksArguments: true,
-        ...checked((_, options) => api.createTestMonitor(options)),
+        ...checked<typeof api>((api, options) => api.createTestMonitor(options)),
+        nested: { limits: { passedTo: 'createTestCluster()' } },
         wire: ['state']
       },
-      formatJson: checked((_, options) => api.formatJson({}, options)),
+      formatJson: checked((api, options) => api.formatJson({}, options)),
       runTestMonitor: { exempt: 'settles only when its signal is aborted; covered by a test below' }
     }
   })
@@ -190,7 +207,11 @@ describe('the API conventions in @cephwire/test-monitor', () => {
   itFollowsTheApiRules<api.FaultSet>({
     name: 'faults',
     subject: () => cluster.monitor('a').faults,
-    members: { current: 'property', set: checked((it, options) => it.set(options)), clear: plain(it => it.clear()) }
+    members: {
+      current: 'property',
+      set: checked((it, options) => it.set({ silentCommands: ['status'], ...options })),
+      clear: plain(it => it.clear())
+    }
   })
 
   itFollowsTheApiRules<api.CommandTable>({
@@ -335,7 +356,7 @@ describe('the API conventions in @cephwire/test-monitor', () => {
 
   ofState('health', {
     ...properties('checks status'),
-    set: checked((it, options) => it.set('CODE', { summary: 'text', ...options })),
+    set: checked((it, options) => it.set('CODE', { summary: 'text', detail: ['line'], ...options })),
     clear: plain(it => it.clear('CODE'))
   })
 
@@ -343,6 +364,6 @@ describe('the API conventions in @cephwire/test-monitor', () => {
     ...properties('version firstCommitted entries'),
     since: plain(it => it.since(0)),
     contains: plain(it => (it.append('text'), it.contains(it.entries[0]!.entry))),
-    append: checked((it, options) => it.append({ msg: 'text', ...options }))
+    append: checked((it, options) => it.append({ msg: 'text', addrs: [], ...options }))
   })
 })

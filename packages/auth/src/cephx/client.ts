@@ -109,7 +109,7 @@ class CephxClient implements CephxAuthenticator {
     if (typeof (init.entity as unknown) === 'string') {
       throw new TypeError("The entity option must be an AuthEntity, such as parseAuthEntity('client.admin')")
     }
-    this.entity = init.entity
+    this.entity = { ...init.entity }
     this.tickets = init.tickets ?? new TicketStore()
     this.#key = init.key
     this.#services = [...new Set<ServiceId>([ServiceId.Auth, ...wantKeys])]

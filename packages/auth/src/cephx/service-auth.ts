@@ -91,7 +91,8 @@ export interface AuthorizerSession extends ServerAuthenticator {
  * Creates the daemon side of cephx for one connection. It challenges the client and verifies the client's authorizer.
  */
 export function createAuthorizerServer(init: AuthorizerServerInit): AuthorizerSession {
-  const { service, secrets, modes = [SECURE, CRC], random = systemRandom } = init
+  const { service, secrets, random = systemRandom } = init
+  const modes = init.modes?.slice() ?? [SECURE, CRC]
   let conMode: ConMode | undefined
   let challenge: bigint | undefined
   let ticket: AuthTicket | undefined

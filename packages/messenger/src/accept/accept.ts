@@ -1,4 +1,5 @@
 import { CEPH_FEATURES_ALL, CephFeature } from '@cephwire/codec'
+import { copyOptions } from '@cephwire/internal'
 import { FrameStream } from '../frames/frame-stream.js'
 import { establish } from '../handshake/establish.js'
 import { acceptV2 } from './server.js'
@@ -17,6 +18,7 @@ import type { AcceptHandshakeInit, AcceptInit } from './init.js'
  * @throws MessengerError, the authenticator's error, or the signal's reason. The transport is destroyed in each case
  */
 export async function accept(transport: Transport, init: AcceptInit): Promise<Connection> {
+  init = copyOptions(init)
   const msgr2 = init.protocol === 'msgr2'
   const remote: EntityAddr = { ...transport.remote, type: msgr2 ? 'msgr2' : 'legacy' }
   const complete: AcceptHandshakeInit = {

@@ -5,7 +5,7 @@ import { nextGlobalSeq } from '../lossless/session-state.js'
 import type { EntityAddr, Features } from '@cephwire/codec'
 import type { Clock } from '@cephwire/internal'
 import type { ClientAuthenticator } from '../authenticator.js'
-import type { Keepalive2Options } from '../keepalive.js'
+import type { Keepalive2Timing } from '../keepalive.js'
 import type { MessengerLimits } from '../limits.js'
 import type { SessionState } from '../lossless/session-state.js'
 import type { Dial } from '../transport.js'
@@ -23,7 +23,7 @@ export interface SessionInit {
   readonly globalSeq?: bigint
   readonly clock?: Clock
   /** Enables periodic KEEPALIVE2 frames, and faults the connection if the peer stops responding. Default: off. */
-  readonly keepalive2?: Keepalive2Options
+  readonly keepalive2?: Keepalive2Timing
   readonly limits?: Partial<MessengerLimits>
   /** Signal that aborts the handshake. It has no effect on an established connection. */
   readonly signal?: AbortSignal
@@ -93,7 +93,7 @@ export function withDefaults(init: ConnectInit): HandshakeInit {
   const { acceptLossless = init.session !== undefined } = init
   return Object.assign({}, init, {
     acceptLossless,
-    self: { type: EntityType.Client, ...init.self },
+    self: { ...init.self, type: init.self?.type ?? EntityType.Client },
     features: init.features ?? CEPH_FEATURES_ALL & ~SERVER_UMBRELLA,
     requiredFeatures: init.requiredFeatures ?? CephFeature.MSG_ADDR2,
     preferredModes: init.preferredModes ?? [ConMode.Secure, ConMode.Crc],

@@ -5,7 +5,7 @@
       └─────────────────────┴── close(), destroy(), a reset, an error that is not retryable ──▶ closed
 */
 import { CephError, formatEntityAddrvec } from '@cephwire/codec'
-import { abortable, checkOptions, onAbort, systemClock } from '@cephwire/internal'
+import { abortable, checkOptions, copyOptions, onAbort, systemClock } from '@cephwire/internal'
 import { ConnectionClosedError, MAX_LISTED_ENTRIES, SessionFullError, SessionResetError } from '../errors.js'
 import { encodeMessageV2 } from '../frames/message.js'
 import { bytesOf } from '../receive-queue.js'
@@ -76,7 +76,7 @@ export async function openLosslessSession(init: LosslessSessionInit): Promise<Lo
   checkOptions(init, initKinds, 'openLosslessSession')
   if ((init.connect as unknown) === undefined) throw new TypeError('openLosslessSession requires the connect option')
   init.signal?.throwIfAborted()
-  const session = new LosslessSession(init)
+  const session = new LosslessSession(copyOptions(init))
   await session.open(init.signal)
   return session
 }
@@ -161,11 +161,12 @@ export class LosslessSession implements AsyncIterable<Message> {
    */
   async acknowledged(options: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
     checkOptions(options, { signal: 'signal' }, 'session.acknowledged')
-    options.signal?.throwIfAborted()
+    const { signal } = options
+    signal?.throwIfAborted()
     const seq = this.#state.outSeq
     while (this.#isClosed || this.#state.ackedSeq < seq) {
       if (this.#isClosed) throw this.#closedError()
-      await abortable<undefined>(options.signal, resolve => {
+      await abortable<undefined>(signal, resolve => {
         const wake = (): void => resolve(undefined)
         this.#waiters.add(wake)
         return () => void this.#waiters.delete(wake)

@@ -69,6 +69,7 @@ const valuelessFlags: Readonly<Record<string, readonly [option: string, value: s
 export async function parseCephArgs(args: readonly string[], options: CephArgsOptions = {}): Promise<ParsedCephArgs> {
   checkOptions(options, { source: 'string' }, 'parseCephArgs')
   const { source = 'command line' } = options
+  args = [...args]
   const overrides: ConfigOverride[] = []
   const rest: string[] = []
   for (let i = 0; i < args.length; i++) {

@@ -1,5 +1,6 @@
 import { homedir, hostname } from 'node:os'
 import { CephError, NIL_UUID, parseUuid } from '@cephwire/codec'
+import { copyData, copyOptions } from '@cephwire/internal'
 import { settingError } from '../errors.js'
 import { defaultMonClientOptions, failOption, parseConfigEntity, verifyOptions } from '../options.js'
 import { readCephArgsVariable } from './ceph-args.js'
@@ -61,8 +62,9 @@ export interface ResolvedConfig extends MonClientSettings {
  */
 export async function resolveConfig(options: MonClientOptions = {}, env?: Environment): Promise<ResolvedConfig> {
   verifyOptions(options)
+  options = copyOptions(options)
   options.signal?.throwIfAborted()
-  env ??= options.env ?? process.env
+  env = copyData(env) ?? options.env ?? process.env
   const overrides = await collectOverrides(options, env)
   const entity = resolveEntity(overrides)
   const { conf, tried, cluster } = readConf(overrides, entity, env)

@@ -1,5 +1,6 @@
 import { promises as fs } from 'node:fs'
 import { CephError, parseEntityAddr } from '@cephwire/codec'
+import { copyData, copyOptions } from '@cephwire/internal'
 import { raceSignal } from '../abort.js'
 import { checkCall } from '../call-options.js'
 import { ConfigError, DnsError, invalidArgument } from '../errors.js'
@@ -32,20 +33,20 @@ export async function resolveMonitors(
   options: DnsSrvOptions = {}
 ): Promise<ResolvedMonitors> {
   checkCall(options, dnsSrvOptions, 'resolveMonitors')
-  const source = config.monitorSource
+  const [source, origin] = [copyData(config.monitorSource), config.sources['monitors']]
   switch (source.kind) {
     case 'mon_host': {
       const { lookup, signal } = options
-      return resolveMonHost(parseSetting(source.text, config.sources['monitors']), { lookup, signal })
+      return resolveMonHost(parseSetting(source.text, origin), { lookup, signal })
     }
     case 'mon_addr':
       return { monitors: source.monitors, errors: [] }
     case 'dns_srv':
       try {
-        return await resolveDnsSrv(source.srvName, options)
+        return await resolveDnsSrv(source.srvName, copyOptions(options))
       } catch (error) {
         // Report a DnsError only if DNS SRV was configured explicitly. As a fallback, it means missing configuration.
-        if (!(error instanceof DnsError) || config.sources['monitors'] !== 'default') throw error
+        if (!(error instanceof DnsError) || origin !== 'default') throw error
         throw new ConfigError(`${source.advice} (${error.message})`, { option: 'mon_host', cause: error })
       }
   }

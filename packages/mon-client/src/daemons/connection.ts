@@ -2,7 +2,7 @@ import { AuthMethodRejectedError, authNoneService, cephxService, ServiceId, Tick
 import { entityTypeName, formatEntityAddrvec } from '@cephwire/codec'
 import { connect } from '@cephwire/messenger'
 import { ConfigError, printable } from '../errors.js'
-import { withFreshNonce, commonInit, conModesFor } from '../session/mon-connection.js'
+import { commonInit, conModesFor, withFreshNonce, withOverrides } from '../session/mon-connection.js'
 import { addrFor } from '../session/targets.js'
 import { DaemonMaps } from './maps.js'
 import type { Ticket, TicketStore } from '@cephwire/auth'
@@ -104,16 +104,19 @@ export type DaemonSessionInit = CommonSessionInit & Pick<MonSessionInit, 'creden
 
 /** Options of `MonClient.connectTo()`. */
 export interface ConnectToOptions extends WaitOptions {
-  /** Messenger limits for this connection. Default: the client's limits. */
+  /** Messenger limits for this connection. Default of each limit: the client's. */
   readonly limits?: Partial<MessengerLimits>
-  /** Keepalive interval and timeout for this connection. Default: the same as for monitor sessions. */
+  /** Keepalive interval and timeout for this connection. Default of each: the same as for monitor sessions. */
   readonly keepalive?: Keepalive2Options
   /**
    * The osdmap in which to look up the OSD, for callers that already track it. Default: fetched from the monitors,
    * which requires a quorum.
    */
   readonly osdmap?: OSDMap | undefined
-  /** Whether `MonClient.close()` aborts the connection attempt instead of waiting for it. Default: false. */
+  /**
+   * Whether `MonClient.close()` aborts the connection attempt instead of waiting for it, and, for a client with `ref: false`,
+   * whether the process may exit while the connection is open. Default: false.
+   */
   readonly background?: boolean | undefined
 }
 
@@ -162,8 +165,9 @@ export async function connectToDaemon(
   { msMode, option }: DaemonMode,
   { globalId, tickets }: DaemonCredentials,
   signal: AbortSignal,
-  { limits, keepalive, session }: DaemonConnectOptions = {}
+  options: DaemonConnectOptions = {}
 ): Promise<Connection> {
+  const { session } = options
   const { service } = daemon
   const addr = addrFor(daemon.addrs, msMode)
   if (addr === undefined) {
@@ -172,10 +176,8 @@ export async function connectToDaemon(
     throw new ConfigError(`${daemon.name} has ${found}, which mode ${msMode} cannot use${advice}`, { option })
   }
   const { entity } = init.credentials
-  const common = commonInit(init, signal)
   return connect({
-    ...common,
-    limits: { ...common.limits, ...limits },
+    ...commonInit(withOverrides(init, options), signal),
     addr,
     peerType: service,
     authenticator:
@@ -183,7 +185,6 @@ export async function connectToDaemon(
         ? authNoneService({ entity, globalId, service })
         : cephxService({ tickets, service, clock: init.clock }),
     preferredModes: conModesFor(msMode, tickets === undefined ? 'none' : 'cephx', option),
-    ...(keepalive === undefined ? {} : { keepalive2: keepalive }),
     ...(session === undefined ? {} : { session }),
     // An MDS session is lossless: the MDS keeps it across reconnects.
     acceptLossless: service === ServiceId.Mds

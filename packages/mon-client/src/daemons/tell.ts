@@ -2,7 +2,7 @@ import { toBytes } from '@cephwire/codec'
 import { OsdState } from '@cephwire/maps'
 import { command as tellMessage, encodeMessage } from '@cephwire/messages'
 import { prepareCommand } from '../requests/command.js'
-import { withFreshNonce, openDedicatedConnection } from '../session/mon-connection.js'
+import { openDedicatedConnection, withFreshNonce, withOverrides } from '../session/mon-connection.js'
 import { nextOf } from '../watch/watcher.js'
 import { daemonsOf } from './connection.js'
 import { allMds, mdsIn, osdIn, primaryIn, withActiveMgr } from './locate.js'
@@ -153,8 +153,7 @@ export async function connectTo(context: TellContext, to: string, options: Conne
     if (target.type === 'mon') {
       const name = target.id === '' ? context.keeper.monitor : target.id
       if (name === undefined) throw new MonSessionError('There is no monitor session')
-      const { limits = context.sessionInit.limits, keepalive } = options
-      const session = { ...context.sessionInit, limits, keepalive: { ...context.sessionInit.keepalive, ...keepalive } }
+      const session = withOverrides(context.sessionInit, options)
       return (await openDedicatedConnection(context.monmaps.find(name), session, signal)).connection
     }
     // The configuration database may require secure mode. When the osdmap is fetched from the monitors, the database

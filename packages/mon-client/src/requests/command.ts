@@ -1,6 +1,6 @@
-import { redactKeys, toBytes } from '@cephwire/codec'
+import { copyBytes, redactKeys, toBytes } from '@cephwire/codec'
 import { CephFloat, commandPrefix, isReadOnly } from '@cephwire/commands'
-import { toBuffer } from '@cephwire/internal'
+import { copyOptions, toBuffer } from '@cephwire/internal'
 import { decodeFront, encodeMessage, monCommand, monCommandAck } from '@cephwire/messages'
 import { CommandOutputError, invalidArgument, MonCommandError, outOfRange } from '../errors.js'
 import type { BytesLike } from '@cephwire/codec'
@@ -86,6 +86,14 @@ export function prepareCommand(cmd: MonCommand, input: BytesLike | undefined): P
   // A string may be a whole command line with secret values, and the prefix appears in errors and diagnostics.
   const safePrefix = redactKeys(isLine ? commandPrefix(prefix) : prefix)
   return isLine && safePrefix !== prefix ? { json, prefix: safePrefix, line: prefix } : { json, prefix: safePrefix }
+}
+
+/** Returns the options with a copy of their input, because a command may be sent, or sent again, long after the call. */
+export function withOwnInput<T extends CommandOptions>(options: T): T {
+  if (options.input === undefined || typeof options.input === 'string') return options
+  const input = toBytes(options.input, "A command's input")
+  // prepareCommand() refuses a larger input.
+  return input.length > MAX_INPUT_BYTES ? options : Object.assign(copyOptions(options), { input: copyBytes(input) })
 }
 
 /** Returns whether a command is plain text, as opposed to an object or JSON text. */

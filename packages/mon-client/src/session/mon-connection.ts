@@ -1,12 +1,21 @@
 import { authNone, AuthMethodRejectedError, cephx, TicketStore } from '@cephwire/auth'
 import { EntityType, Errno } from '@cephwire/codec'
 import { ConMode, connect } from '@cephwire/messenger'
+import { withDefaults } from '@cephwire/internal'
 import { destroyOnAbort } from '../abort.js'
 import { ConfigError, MonSessionError } from '../errors.js'
 import { authenticateLegacy } from './legacy-auth.js'
 import type { CryptoKey, MonAuthenticator } from '@cephwire/auth'
 import type { Features } from '@cephwire/codec'
-import type { Clock, ConnectInit, Connection, Dial, Message, MessengerLimits } from '@cephwire/messenger'
+import type {
+  Clock,
+  ConnectInit,
+  Connection,
+  Dial,
+  Keepalive2Options,
+  Message,
+  MessengerLimits
+} from '@cephwire/messenger'
 import type { Credentials } from '../config/credentials.js'
 import type { AuthMethod } from '../config/resolve-config.js'
 import type { KeepaliveOptions, MsMode } from '../options.js'
@@ -174,6 +183,18 @@ export async function connectToMonitor(
   return { connection, authenticator }
 }
 
+/** Returns the client's settings with the limits and the keepalive timing that a caller has chosen for one connection. */
+export function withOverrides<T extends Pick<MonSessionInit, 'limits' | 'keepalive'>>(
+  init: T,
+  { limits, keepalive }: Pick<ConnectInit, 'limits'> & { readonly keepalive?: Keepalive2Options }
+): T {
+  return {
+    ...init,
+    limits: withDefaults(init.limits ?? {}, limits),
+    keepalive: keepalive === undefined ? init.keepalive : withDefaults(init.keepalive, keepalive)
+  }
+}
+
 /** Maximum data size of a reply. `pg dump` on a large cluster exceeds the messenger's default (docs/limits.md). */
 const MAX_REPLY_BYTES = 256 * 1024 * 1024
 
@@ -189,10 +210,11 @@ export function commonInit(
   signal: AbortSignal
 ): Omit<ConnectInit, 'addr' | 'peerType' | 'authenticator' | 'preferredModes'> {
   return {
-    keepalive2: keepalive,
+    // The configuration database can change the timing of an open connection.
+    keepalive2: () => keepalive,
     clock,
     signal,
-    limits: { maxDataBytes: MAX_REPLY_BYTES, ...limits },
+    limits: withDefaults<Partial<MessengerLimits>>({ maxDataBytes: MAX_REPLY_BYTES }, limits),
     ...(nonce === undefined ? {} : { self: selfOf(nonce, learnedHost?.()) }),
     ...(dial === undefined ? {} : { dial }),
     ...(features === undefined ? {} : { features })

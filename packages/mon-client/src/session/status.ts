@@ -1,7 +1,7 @@
 import { onAbort } from '@cephwire/internal'
 import { publishState } from '../diagnostics.js'
 import { Queue } from '../queue.js'
-import type { Transitions } from '@cephwire/internal'
+import type { ProcessHold, Transitions } from '@cephwire/internal'
 import type { MonClientStatus } from '../diagnostics.js'
 
 /** Connection state of a MonClient: hunting for a monitor, connected to a monitor, or closed. */
@@ -41,9 +41,9 @@ export class StatusStream {
    *
    * @throws the signal's reason if it is aborted
    */
-  async *read(signal?: AbortSignal): AsyncGenerator<MonClientStatus, void, undefined> {
+  async *read(signal?: AbortSignal, hold?: ProcessHold): AsyncGenerator<MonClientStatus, void, undefined> {
     signal?.throwIfAborted()
-    const reader = new Queue<MonClientStatus>(MAX_QUEUED_CHANGES)
+    const reader = new Queue<MonClientStatus>(MAX_QUEUED_CHANGES, { hold })
     const unsubscribe = onAbort(signal, () => reader.abort(signal!.reason))
     this.#readers.add(reader)
     deliver(reader, this.#last)

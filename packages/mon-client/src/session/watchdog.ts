@@ -134,7 +134,7 @@ export class Watchdog {
     const due = clock.now() + millis
     this.#cancel = setTimer(clock, millis, () => {
       // The timer fired late: a suspended or busy process has not yet read the data that arrived meanwhile.
-      if (clock.now() - due > ACK_TIMEOUT_MS / 2) this.#after(ACK_TIMEOUT_MS, then)
+      if (clock.now() - due > ACK_TIMEOUT_MS / 2) this.#cancel = setTimer(clock, ACK_TIMEOUT_MS, then)
       else then()
     })
   }
@@ -163,6 +163,7 @@ export async function untilHung(
     await clock.sleep(HANG_TIMEOUT_MS, { signal })
     // The timer fired late: a suspended or busy process has not yet read the data that arrived meanwhile.
     const isLate = clock.now() - probedAt > HANG_TIMEOUT_MS + ACK_TIMEOUT_MS / 2
-    if (lastMessage() < probedAt && !isLate) return
+    if (isLate) await clock.sleep(ACK_TIMEOUT_MS, { signal })
+    if (lastMessage() < probedAt) return
   }
 }

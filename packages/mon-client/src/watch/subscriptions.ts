@@ -10,6 +10,7 @@ import { DedicatedSubscription } from './dedicated.js'
 import { SubscriptionRenewal } from './renewal.js'
 import { SharedSubscription } from './shared.js'
 import { subscribeMessage, Watcher } from './watcher.js'
+import type { ReaderOptions } from '../queue.js'
 import type { MonSubscribeItem } from '@cephwire/messages'
 import type { Clock, Message } from '@cephwire/messenger'
 import type { SessionKeeper } from '../session/keeper.js'
@@ -92,12 +93,13 @@ export class Subscriptions {
     name: string,
     feed: Feed<U>,
     buffer: WatchBuffer<U, T>,
-    { start, onetime, once, signal }: WatchOptions & { readonly once?: boolean } = {}
+    { start, onetime, once, hold, signal }: WatchOptions & ReaderOptions = {}
   ): Watcher<U, T> {
     const watcher: Watcher<U, T> = new Watcher({
       start,
       onetime,
       once,
+      hold,
       signal,
       name,
       buffer,

@@ -119,6 +119,18 @@ describe('Requests', () => {
     expect(await late).to.be.instanceOf(MonTimeoutError)
   })
 
+  it('a request times out one turn after its deadline if every turn of the event loop is slow', async () => {
+    let now = 0
+    let fire = (): void => undefined
+    const setTimer = (_: number, callback: () => void): (() => void) => ((fire = callback), () => undefined)
+    const owner = { explain: () => undefined, probe: () => undefined }
+    requests = new Requests({ send: () => true }, owner, { clock: { ...clock, now: () => now, setTimer }, limit: 4 })
+    const late = settled(run({ timeout: 300 }))
+    for (now of [360, 480]) fire()
+    expect(requests.size).to.equal(0)
+    expect(await late).to.be.instanceOf(MonTimeoutError)
+  })
+
   it('Requests resends only the pending requests on a new session, in tid order', async () => {
     const [, two] = [settled(run()), run(), settled(run())]
     requests.handleReply(2n, reply(2n))

@@ -111,6 +111,15 @@ describe('Watchdog', () => {
     expect(events).to.deep.equal(['probe at 750'])
   })
 
+  it('Watchdog starts a failover although every timer fires late because the process is busy', async () => {
+    watchdog.sent(connection)
+    for (let turn = 0; turn < 5; turn++) {
+      stopped += 1000
+      await clock.advance(750)
+    }
+    expect(events.join()).to.match(/^probe at \d+,fail/)
+  })
+
   it('Watchdog extends its deadline by the transmission time of a large message, but not of a small message', async () => {
     watchdog.sent(connection, 160_000)
     for (let i = 0; i < 50; i++) {

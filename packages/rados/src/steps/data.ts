@@ -1,7 +1,7 @@
 /*
   Steps on the data of an object, and on the object as a whole
 */
-import { CodecError, encode, toBytes, utimeToMillis } from '@cephwire/codec'
+import { CodecError, copyBytes, encode, toBytes, utimeToMillis } from '@cephwire/codec'
 import { list, u32 } from '@cephwire/codec/struct'
 import { toBuffer } from '@cephwire/internal'
 import {
@@ -83,7 +83,8 @@ export function writeSame(data: BytesLike, offset: number, length: number): Step
  * Creates a CMPEXT guard, which fails the op unless the object has this data at `offset`. Bytes past the end compare as
  * zeros.
  */
-export const compareExtent = (data: BytesLike, offset: number): Step<undefined> => put(OsdOpCode.CmpExt, data, offset)
+export const compareExtent = (data: BytesLike, offset: number): Step<undefined> =>
+  put(OsdOpCode.CmpExt, copyBytes(toBytes(data)), offset)
 
 /** A byte range of an object. */
 export interface Extent {

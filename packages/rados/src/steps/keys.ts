@@ -1,7 +1,7 @@
 /*
   Steps on xattrs and on the omap
 */
-import { encode, encodeByteString, toBytes } from '@cephwire/codec'
+import { copyBytes, encode, encodeByteString, toBytes } from '@cephwire/codec'
 import { u64 } from '@cephwire/codec/struct'
 import {
   CmpXattrMode,
@@ -172,7 +172,7 @@ export const getOmapHeader = <E extends Encoding>(options: WithEncoding<E>): Ste
   stepWithOutput(OsdOpCode.OmapGetHeader, EMPTY, EMPTY, decoderOf(options))
 
 export const setOmapHeader = (header: BytesLike): Step<undefined> =>
-  stepWithoutOutput(OsdOpCode.OmapSetHeader, EMPTY, toBytes(header, 'The header'))
+  stepWithoutOutput(OsdOpCode.OmapSetHeader, EMPTY, copyBytes(toBytes(header, 'The header')))
 
 const NOT_ENTRIES = 'The entries must be a Map or a list of [key, value] pairs, such as Object.entries() returns'
 

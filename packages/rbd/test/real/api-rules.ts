@@ -9,10 +9,12 @@ import { buffer } from 'node:stream/consumers'
 import { pathToFileURL } from 'node:url'
 import { inspect } from 'node:util'
 import * as api from '@cephwire/rbd'
-import { itFollowsTheApiRules } from '@cephwire/tools/api-rules'
+import { serveNbd } from '@cephwire/rbd/nbd'
+import { itFollowsTheApiRules, itReadsArgumentsAtTheCall } from '@cephwire/tools/api-rules'
 import { expect } from 'chai'
 import type { Rados } from '@cephwire/rados'
 import type { Image, Rbd, RbdOpTrace } from '@cephwire/rbd'
+import type { NestedOption } from '@cephwire/tools/api-rules'
 import type { Cluster } from '@cephwire/tools/ceph'
 
 const SIZE = 2 ** 20
@@ -36,6 +38,8 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
     let image: Image
     /** A writable handle to another image, which has the snapshot `s`. */
     let writable: Image
+    /** A snapshot of an empty image with the striping STRIPE. */
+    let striped: Image
     let count = 0
     const unique = (): string => `new${count++}`
     const createPlain = (): Promise<Image> => rbd.create(`other/api/${unique()}`, SIZE, { features: ['deep-flatten'] })
@@ -58,8 +62,25 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
       await rbd.create('other/api/written', SIZE)
       writable = await rbd.open('other/api/written', { writable: true })
       await writable.createSnapshot('s')
+      striped = await rbd.create('other/api/striped', SIZE, { features: ['layering'], stripe: STRIPE })
+      await striped.createSnapshot('s')
+      striped = striped.at('s')
     })
     after(() => (writable as Image | undefined)?.close())
+
+    /** Returns the entry of the option `stripe`, for a call that creates the named image. */
+    const stripeOf = (
+      defaults: Record<'unit' | 'count', number>,
+      create: (name: string, options: object) => Promise<Image>
+    ): Record<'stripe', NestedOption<unknown>> => ({
+      stripe: {
+        given: { unit: 8192, count: 2 },
+        defaults,
+        effective: async (_, options) => (await create(`other/api/${unique()}`, options)).stripe
+      }
+    })
+    const UNSTRIPED = { unit: 2 ** 22, count: 1 }
+    const STRIPE = { unit: 4096, count: 3 }
 
     itFollowsTheApiRules({
       name: 'the module',
@@ -71,6 +92,10 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
             mergeDiff(emptyDiff('t\x01\0\0\0s'), emptyDiff('f\x01\0\0\0s'), discard, options)
         }
       }
+    })
+
+    itReadsArgumentsAtTheCall(['rbd-nbd'], {
+      serveNbd: async watch => (await watch(serveNbd)(image, { port: 0 })).close()
     })
 
     itFollowsTheApiRules<Rbd>({
@@ -111,10 +136,13 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
         },
         import: {
           call: (rbd, options) => rbd.import(`other/api/${unique()}`, Readable.from([Buffer.from('raw')]), options),
+          nested: stripeOf(UNSTRIPED, (name, options) => rbd.import(name, Readable.from([]), options)),
           refused: ['EEXIST', rbd => rbd.import(image.spec, emptyDiff())]
         },
         create: {
-          call: (rbd, options) => rbd.create(`other/api/${unique()}`, SIZE, options),
+          call: (rbd, options) =>
+            rbd.create(`other/api/${unique()}`, SIZE, { features: ['layering'], stripe: STRIPE, ...options }),
+          nested: stripeOf(UNSTRIPED, (name, options) => rbd.create(name, 0, options)),
           refused: ['EEXIST', rbd => rbd.create(image.spec, SIZE)]
         }
       }
@@ -239,6 +267,7 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
         },
         clone: {
           call: (image, options) => image.at('monday').clone(`other/api/${unique()}`, options),
+          nested: stripeOf(STRIPE, (name, options) => striped.clone(name, { format: 2, ...options })),
           refused: ['EEXIST', image => image.at('monday').clone(image.spec)]
         },
         read: { call: (image, options) => image.read(options), bytes: true },
@@ -264,10 +293,12 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
         },
         copy: {
           call: (image, options) => image.copy(`other/api/${unique()}`, options),
+          nested: stripeOf(STRIPE, (name, options) => striped.copy(name, options)),
           refused: ['EEXIST', image => image.copy(image.spec)]
         },
         deepCopy: {
           call: (image, options) => image.at('007').deepCopy(`other/api/${unique()}`, { flatten: true, ...options }),
+          nested: stripeOf(STRIPE, (name, options) => striped.deepCopy(name, options)),
           refused: ['EEXIST', image => image.deepCopy(image.spec)]
         },
         exportDiffTo: { call: (image, options) => image.exportDiffTo(discard, options) }

@@ -1,4 +1,4 @@
-import { checkOptions } from '@cephwire/internal'
+import { checkOptions, copyOptions } from '@cephwire/internal'
 import type { Features, Uuid } from '@cephwire/codec'
 import type { OptionKinds } from '@cephwire/internal'
 
@@ -83,7 +83,7 @@ export class FaultSet {
   /** Adds faults. Setting a fault to undefined removes it. */
   set(faults: Faults): void {
     checkOptions(faults, faultKinds, 'faults.set')
-    this.#faults = { ...this.#faults, ...faults }
+    this.#faults = { ...this.#faults, ...copyOptions(faults) }
   }
 
   clear(): void {

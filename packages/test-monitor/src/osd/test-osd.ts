@@ -3,7 +3,7 @@ import { Errno, formatEntityAddr } from '@cephwire/codec'
 import { osdMapPgToOsds, PoolFlag } from '@cephwire/maps'
 import { command, commandReply, decodeFront, encodeMessage, osdMap, osdOp } from '@cephwire/messages'
 import { OSD_OP_MODE_WR, OsdFlag, OsdOpCode } from '@cephwire/messages/osd-ops'
-import { checkOptions } from '@cephwire/internal'
+import { checkOptions, copyOptions } from '@cephwire/internal'
 import { DaemonPort } from '../connection/daemon-port.js'
 import { osdMapsMessage } from '../services/osd/map-message.js'
 import { executeOp } from './execute-op.js'
@@ -69,7 +69,7 @@ export class TestOsd implements AsyncDisposable {
 
   set faults(faults: OsdFaults) {
     checkOptions(faults, faultKinds, 'osd.faults')
-    this.#faults = faults
+    this.#faults = copyOptions(faults)
   }
 
   get running(): boolean {

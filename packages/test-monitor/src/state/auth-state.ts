@@ -65,7 +65,7 @@ export class AuthState {
   set(entity: AuthEntity | string, change: AuthChange = {}): AuthEntry {
     checkOptions(change, changeKinds, 'auth.set')
     const { key, caps } = change
-    const who = typeof entity === 'string' ? parseAuthEntity(entity) : entity
+    const who = typeof entity === 'string' ? parseAuthEntity(entity) : { ...entity }
     const name = formatAuthEntity(who)
     const old = this.#entries.get(name)
     const entry: AuthEntry = {

@@ -2,7 +2,7 @@ import { CryptoKeyType } from '@cephwire/auth'
 import { fsMapCodec, mgrMapCodec, serviceMapCodec } from '@cephwire/maps'
 import { systemClock } from '@cephwire/messenger'
 import { randomBytes } from 'node:crypto'
-import { checkOptions } from '@cephwire/internal'
+import { checkOptions, copyData, copyOptions } from '@cephwire/internal'
 import { AuthState } from './auth-state.js'
 import { ChangeFeed, Timekeeper } from './change-feed.js'
 import { ConfigKeyState, ConfigState } from './config-state.js'
@@ -109,7 +109,7 @@ export class ClusterState {
     this.fsid = init.fsid ?? randomUuid(random)
     this.time = new Timekeeper(clock, startTime)
     const now = this.time.now()
-    const mons = (init.mons ?? []).map(({ name, addrs }) => newMonInfo(name, addrs))
+    const mons = (init.mons ?? []).map(({ name, addrs }) => newMonInfo(name, copyData(addrs)))
     this.monmap = new MonMapState(initialMonMap(this.fsid, now, mons, keyType), this.time, notify)
     this.quorum = new QuorumState(this.monmap, this.time, notify)
     this.auth = new AuthState(keyType, random, this.time, notify)
@@ -149,7 +149,7 @@ export class ClusterState {
 
   set usage(usage: ClusterUsage | undefined) {
     checkOptions(usage, usageKinds, 'state.usage')
-    this.#fixedUsage = usage
+    this.#fixedUsage = copyOptions(usage)
   }
 
   /** @internal PG and usage statistics, as the active manager reports them. */

@@ -1,6 +1,6 @@
 import { formatEntityAddrvec } from '@cephwire/codec'
 import { OsdState, PoolFlag, poolFlagNames, PoolType } from '@cephwire/maps'
-import { checkOptions } from '@cephwire/internal'
+import { checkOptions, copyOptions, withDefaults } from '@cephwire/internal'
 import { words } from '../format.js'
 import type { OSDMap } from '@cephwire/maps'
 import type { Notify } from './change-feed.js'
@@ -59,7 +59,8 @@ export class HealthState {
 
   set(code: string, check: Partial<HealthCheck> & Pick<HealthCheck, 'summary'>): void {
     checkOptions(check, checkKinds, 'health.set')
-    this.#checks.set(code, { severity: 'HEALTH_WARN', detail: [], muted: false, ...check })
+    const defaults: HealthCheck = { severity: 'HEALTH_WARN', summary: '', detail: [], muted: false }
+    this.#checks.set(code, withDefaults(defaults, copyOptions(check)))
     this.#notify('health')
   }
 

@@ -1,6 +1,6 @@
 import { ClogType } from '@cephwire/messages'
 import { EntityType } from '@cephwire/codec'
-import { checkOptions } from '@cephwire/internal'
+import { checkOptions, copyOptions, withDefaults } from '@cephwire/internal'
 import type { LogEntry } from '@cephwire/messages'
 import type { Notify, Timekeeper } from './change-feed.js'
 import type { OptionKinds } from '@cephwire/internal'
@@ -90,7 +90,7 @@ export class LogState {
 
   #complete(given: NewLogEntry | string): LogEntry {
     this.#seq++
-    return {
+    const defaults: LogEntry = {
       name: { type: EntityType.Mon, id: 'a' },
       rank: { type: EntityType.Mon, num: 0n },
       addrs: [],
@@ -98,7 +98,8 @@ export class LogState {
       seq: this.#seq,
       prio: ClogType.Info,
       channel: 'cluster',
-      ...(typeof given === 'string' ? { msg: given } : given)
+      msg: ''
     }
+    return withDefaults(defaults, typeof given === 'string' ? { msg: given } : copyOptions(given))
   }
 }

@@ -1,5 +1,5 @@
 import { CEPH_FEATURES_ALL, CodecError, decode, encode, toBytes } from '@cephwire/codec'
-import { checkOptions, toBuffer } from '@cephwire/internal'
+import { checkOptions, copyOptions, toBuffer } from '@cephwire/internal'
 import type { BytesLike, Codec, Features } from '@cephwire/codec'
 import type { Notify, Topic } from './change-feed.js'
 
@@ -71,7 +71,7 @@ export class MapState<T extends { readonly epoch: number } = { readonly epoch: n
   /** Commits a new epoch with the given fields replaced, and returns the epoch. */
   update(changed: Partial<T>): number {
     checkFields(changed, this.#fields, `${this.#topic}.update`)
-    return this.#next({ ...this.#map, ...changed, epoch: this.epoch + 1 }, undefined)
+    return this.#next({ ...this.#map, ...copyOptions(changed), epoch: this.epoch + 1 }, undefined)
   }
 
   /** Commits a new epoch without changes, and returns the epoch. */

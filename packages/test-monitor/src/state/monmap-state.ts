@@ -1,5 +1,5 @@
 import { createMonMap, monsByRank } from '@cephwire/maps'
-import { checkOptions } from '@cephwire/internal'
+import { checkOptions, copyData, copyOptions } from '@cephwire/internal'
 import { checkFields } from './map-state.js'
 import type { EntityAddrvec } from '@cephwire/codec'
 import type { MonInfo, MonMap } from '@cephwire/maps'
@@ -72,8 +72,8 @@ export class MonMapState {
     this.#map = createMonMap({
       ...map,
       removedRanks: new Set<number>(),
-      ...rest,
-      mons: mons ?? monsByRank(map),
+      ...copyOptions(rest),
+      mons: copyData(mons) ?? monsByRank(map),
       epoch: map.epoch + 1,
       lastChanged: this.#time.now()
     })
