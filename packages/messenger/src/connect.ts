@@ -1,6 +1,9 @@
+import { formatEntityAddr } from '@cephwire/codec'
 import { copyOptions, optionError, wrongOption } from '@cephwire/internal'
+import { ConMode } from './constants.js'
 import { openTransport } from './dial/open-transport.js'
 import { dialTcp } from './dial/tcp.js'
+import { ConModeError } from './errors.js'
 import { ByteStream } from './frames/byte-stream.js'
 import { FrameStream } from './frames/frame-stream.js'
 import { handshakeV2 } from './handshake/client.js'
@@ -36,12 +39,31 @@ const connectKinds = {
 
 const isAddr = (value: unknown): boolean => typeof value === 'object' && value !== null && 'host' in value
 
+/** Returns the error for an address or for connection modes with which no handshake may start, if any. */
+function unusableTarget({ addr, dialAddr = addr, dial, preferredModes }: ConnectInit): Error | undefined {
+  if (addr.type !== 'msgr2' && addr.type !== 'legacy') {
+    const text = `The addr option must select a protocol: prefix ${formatEntityAddr(addr)} with v2: for msgr2, or v1: for msgr1`
+    return new TypeError(text)
+  }
+  if (dial === undefined && dialAddr.port === 0) return new TypeError(`${formatEntityAddr(dialAddr)} has no port`)
+  if (preferredModes === undefined) return undefined
+  if (!isModeList(preferredModes)) {
+    return new TypeError('The preferredModes option must be an array of ConMode.Secure and ConMode.Crc')
+  }
+  if (addr.type === 'msgr2' || preferredModes.includes(ConMode.Crc)) return undefined
+  const context = { peer: formatEntityAddr(addr), phase: 'CONNECTING' }
+  return new ConModeError('msgr1 has no secure mode: connect to a v2: address, or allow crc mode', context)
+}
+
+const isModeList = (value: unknown): boolean =>
+  Array.isArray(value) && value.every(mode => mode === ConMode.Secure || mode === ConMode.Crc)
+
 /**
  * Connects to a Ceph daemon and performs the msgr2 or msgr1 handshake, depending on the type of `init.addr`.
  *
  * @returns a connection that is ready for messages
- * @throws MessengerError if the dial or the handshake fails; TypeError for an unknown option, or if `dial`
- *   returns no stream; the authenticator's error; the signal's reason
+ * @throws MessengerError if the dial or the handshake fails; TypeError for an unknown option, for an address
+ *   that is neither `v2:` nor `v1:`, or if `dial` returns no stream; the authenticator's error; the signal's reason
  */
 export function connect(init: ConnectInit): Promise<Connection> {
   const wrong = wrongOption(init, connectKinds)
@@ -57,6 +79,8 @@ export function connect(init: ConnectInit): Promise<Connection> {
     const text = 'The session option must come from openLosslessSession(), and excludes acceptLossless: false'
     return Promise.reject(new TypeError(text))
   }
+  const unusable = unusableTarget(init)
+  if (unusable !== undefined) return Promise.reject(unusable)
   return establish(init, {
     addr,
     phase: 'CONNECTING',

@@ -20,8 +20,9 @@ export class SendBuffer {
   /** Buffers queued for the next write. */
   #pieces: Uint8Array[] = []
   #isWriting = false
-  /** Callbacks of the `flushed()` calls that wait for the next write. */
-  #pending: (() => void)[] = []
+  /** Callbacks of the pending `written()` calls, oldest first. */
+  readonly #pending: (() => void)[] = []
+  #isEnded = false
   /** Number of bytes not yet passed to the transport. */
   length = 0
 
@@ -39,21 +40,26 @@ export class SendBuffer {
     }
   }
 
-  /** Resolves when all bytes queued so far have been written to the transport, or the transport has failed. */
-  flushed(): Promise<void> {
-    if (this.#pieces.length === 0 && !this.#isWriting) return Promise.resolve()
+  /** Whether all queued bytes have been written to the transport. */
+  get isIdle(): boolean {
+    return this.#pieces.length === 0 && !this.#isWriting
+  }
+
+  /** Resolves when all bytes queued so far have been written to the transport, or when the buffer ends. */
+  written(): Promise<void> {
+    if (this.isIdle || this.#isEnded) return Promise.resolve()
     return new Promise(resolve => this.#pending.push(resolve))
   }
 
   readonly #write = async (): Promise<void> => {
     this.#isWriting = true
     while (this.#pieces.length > 0) {
-      const [pieces, waiting] = [this.#pieces, this.#pending]
+      const [pieces, waiting] = [this.#pieces, this.#pending.length]
       this.#pieces = []
-      this.#pending = []
       try {
         for (const piece of coalesce(pieces)) {
           for (let at = 0; at < piece.length; at += MAX_WRITE_BYTES) {
+            if (this.#isEnded) return
             const part = piece.subarray(at, at + MAX_WRITE_BYTES)
             this.length -= part.length
             await this.#init.write(part)
@@ -63,18 +69,23 @@ export class SendBuffer {
       } catch (error) {
         this.#init.onError(error as Error)
       }
-      for (const resolve of waiting) resolve()
+      if (waiting > 0) for (const resolve of this.#pending.splice(0, waiting)) resolve()
     }
     this.#isWriting = false
     for (const resolve of this.#pending.splice(0)) resolve()
   }
 
   /**
-   * Makes a final best-effort write of the bytes queued in this tick, which the caller considers sent, and empties the
-   * queue.
+   * Empties the queue, and resolves the pending `written()` calls.
+   *
+   * @param options.writesLast whether to make a best-effort write of the bytes queued in this tick
    */
-  end(): void {
+  end({ writesLast }: { readonly writesLast: boolean }): void {
     const pieces = this.#pieces.splice(0)
-    if (pieces.length > 0 && !this.#isWriting) this.#init.write(Buffer.concat(pieces)).catch(() => undefined)
+    if (writesLast && pieces.length > 0 && !this.#isWriting) {
+      this.#init.write(Buffer.concat(pieces)).catch(() => undefined)
+    }
+    this.#isEnded = true
+    for (const resolve of this.#pending.splice(0)) resolve()
   }
 }

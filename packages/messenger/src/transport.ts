@@ -15,15 +15,21 @@ export interface Transport {
   readonly chunks: AsyncIterable<Uint8Array>
   /**
    * Writes bytes. Resolves when the transport can accept more (backpressure), the caller may reuse `bytes`, and
-   * `destroy()` would no longer discard them. For a Node stream, that is when the `write()` callback runs.
+   * `destroy()` without a cause would no longer discard them. For a Node stream, that is when the `write()` callback runs.
    */
   write(bytes: Uint8Array): Promise<void>
   /**
-   * Half-closes the transport and discards further input. Resolves when the peer has ended its side too. Without this method
-   * a peer may lose the last bytes, because TCP resets a connection that is closed with unread data.
+   * Half-closes the transport and discards further input. Resolves when the peer has ended its side too, and rejects if the
+   * transport fails first. Without this method a peer may lose the last bytes, because TCP resets a connection that is
+   * closed with unread data.
    */
   end?(): Promise<void>
-  /** Closes the transport immediately. `chunks` then throws `cause`, or ends if there is none. */
+  /**
+   * Closes the transport immediately. `chunks` then throws `cause`, or ends if there is none.
+   *
+   * With a cause the connection is abandoned, and the transport discards as many undelivered bytes as it can. A TCP socket is
+   * reset, because the kernel would otherwise retransmit them for minutes.
+   */
   destroy(cause?: Error): void
 }
 

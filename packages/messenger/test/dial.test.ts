@@ -114,7 +114,7 @@ for (const [kind, wrap] of Object.entries(kinds)) {
       expect(server.bufferedBytes).to.equal(0)
     })
 
-    it('stops writing while the stream is full, and destroy() releases flushed()', async () => {
+    it('stops writing while the stream is full, and destroy() rejects flushed()', async () => {
       const { client, far } = await session()
       far.pause()
       for (let i = 0; i < 40; i++) client.send({ type: 2, front: pattern(1), data: new Uint8Array(200_000) })
@@ -122,7 +122,7 @@ for (const [kind, wrap] of Object.entries(kinds)) {
       expect(client.bufferedBytes).to.be.above(5_000_000)
       const flushed = client.flushed()
       client.destroy()
-      await flushed
+      expect(await failure(flushed)).to.equal(await client.closed)
     })
 
     it('half-closes on close(), delivers the last message, and waits for the peer to end', async () => {

@@ -10,6 +10,8 @@ import type { Connection } from '../connection.js'
 import type { Transport } from '../transport.js'
 import type { AcceptHandshakeInit, AcceptInit } from './init.js'
 
+const PROTOCOLS: readonly unknown[] = ['msgr2', 'msgr1']
+
 /**
  * Performs the server side of the handshake on an accepted transport, and takes ownership of the transport.
  *
@@ -30,6 +32,7 @@ export async function accept(transport: Transport, init: AcceptInit): Promise<Co
     globalSeq: init.globalSeq ?? 1n
   }
   try {
+    if (!PROTOCOLS.includes(init.protocol)) throw new TypeError("The protocol option must be 'msgr2' or 'msgr1'")
     return await establish(init, {
       addr: remote,
       phase: 'ACCEPTING',

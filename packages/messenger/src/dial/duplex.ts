@@ -5,7 +5,7 @@ import type { SocketReads } from '../frames/receive-buffer.js'
 import type { Transport } from '../transport.js'
 
 /** A Duplex that may be a TCP or TLS socket. */
-type MaybeSocket = Duplex & { readonly setNoDelay?: () => unknown }
+type MaybeSocket = Duplex & { readonly setNoDelay?: () => unknown; readonly resetAndDestroy?: () => unknown }
 
 /**
  * Returns whether a stream is a TCP or TLS socket. A socket has released a buffer when it invokes the write callback,
@@ -87,7 +87,20 @@ export class DuplexAdapter {
 
   destroy(cause?: Error): void {
     this.#close(cause)
-    this.#stream.destroy(cause)
+    if (cause !== undefined && !this.#hasPeerEnded) this.#reset()
+    this.#stream.destroy()
+  }
+
+  /** Resets a TCP socket, so that the kernel discards the bytes that the peer has not acknowledged. */
+  #reset(): void {
+    const stream = this.#stream
+    // libuv refuses a reset while shutdown(2) is pending, and Node then never closes the descriptor.
+    if (stream.destroyed || (stream.writableEnded && !stream.writableFinished)) return
+    try {
+      stream.resetAndDestroy?.()
+    } catch {
+      // TLS and Unix sockets have the method, but no reset.
+    }
   }
 
   #next(destination: Uint8Array | undefined): Promise<IteratorResult<Uint8Array, undefined>> {
@@ -108,21 +121,23 @@ export class DuplexAdapter {
     })
   }
 
-  #end(): Promise<void> {
+  async #end(): Promise<void> {
     const { received } = this.#state
     received.clear()
     received.end()
-    if (this.#state.isClosed) return Promise.resolve()
-    return new Promise(resolve => {
-      const previous = this.#onEnded
-      this.#onEnded = () => {
-        previous?.()
-        resolve()
-      }
-      this.#stream.end()
-      this.#stream.resume()
-      this.#checkEnded()
-    })
+    if (!this.#state.isClosed) {
+      await new Promise<void>(resolve => {
+        const previous = this.#onEnded
+        this.#onEnded = () => {
+          previous?.()
+          resolve()
+        }
+        this.#stream.end()
+        this.#stream.resume()
+        this.#checkEnded()
+      })
+    }
+    this.#state.throwIfFailed()
   }
 
   /** Resolves `end()` once both sides of the stream have ended. Not every Duplex emits 'close' at that point. */

@@ -16,6 +16,11 @@ export class StreamState {
     return this.#isClosed
   }
 
+  /** Throws the error that has closed the stream, if any. */
+  throwIfFailed(): void {
+    if (this.#cause !== undefined) throw this.#cause
+  }
+
   /** Starts a write and returns a promise that also rejects if the stream closes first. */
   write(start: (done: (error?: Error | null) => void) => void): Promise<void> {
     if (this.#isClosed) return Promise.reject(this.#cause ?? closedError())

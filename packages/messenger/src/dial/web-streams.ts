@@ -72,6 +72,7 @@ export function webStreamTransport(pair: WebStreamPair, remote: EntityAddr): Tra
       // Not awaited: the peer may read the rest only after its own output has been drained.
       writer.close().catch(destroy)
       while (!hasPeerEnded && !state.isClosed) await read()
+      state.throwIfFailed()
     },
     destroy
   }

@@ -45,7 +45,10 @@ export interface Self {
 
 /** Options of `connect`. */
 export interface ConnectInit extends SessionInit {
-  /** The peer's address as listed in the cluster map. Type `legacy` selects msgr1, and type `msgr2` selects msgr2. */
+  /**
+   * The peer's address as listed in the cluster map. Type `legacy` selects msgr1, type `msgr2` selects msgr2,
+   * and any other type is refused.
+   */
   readonly addr: EntityAddr
   /** Address to dial instead of `addr`, such as a forwarded port. The handshake still uses `addr`. */
   readonly dialAddr?: EntityAddr
@@ -57,7 +60,10 @@ export interface ConnectInit extends SessionInit {
   readonly authenticator?: ClientAuthenticator
   /** Expected entity type of the peer. Default: any type on msgr2, a monitor on msgr1. */
   readonly peerType?: EntityType
-  /** Allowed msgr2 connection modes in order of preference, like `ms_client_mode`. Default: secure, then crc. */
+  /**
+   * Allowed connection modes in order of preference, like `ms_client_mode`. msgr1 requires crc mode. Default: secure, then
+   * crc.
+   */
   readonly preferredModes?: readonly ConMode[]
   /** Feature bits that the peer must support. Default: MSG_ADDR2. */
   readonly requiredFeatures?: Features

@@ -103,7 +103,10 @@ export class LosslessSession implements AsyncIterable<Message> {
   #isClosed = false
   #lastError: Error | undefined
 
-  /** Resolves when the session has closed: with the error that caused it, or with undefined after `close()`. */
+  /**
+   * Resolves when the session has closed, with the error that caused it. Resolves with an error too if `close()` or
+   * `destroy()` has cut off unacknowledged messages, and otherwise with undefined.
+   */
   readonly closed: Promise<Error | undefined>
   #resolveClosed!: (error: Error | undefined) => void
 
@@ -191,20 +194,27 @@ export class LosslessSession implements AsyncIterable<Message> {
   async close(): Promise<void> {
     this.#isClosing = true
     this.#controller.abort(this.#closedError())
-    await this.#connection?.close()
-    this.destroy()
+    const connection = this.#connection!
+    await connection.close()
+    this.#end(undefined, { isDelivered: (await connection.closed) === undefined })
   }
 
   /** Ends the session immediately and drops the unacknowledged messages. Idempotent. */
   destroy(cause?: Error): void {
+    this.#end(cause, { isDelivered: false })
+  }
+
+  #end(cause: Error | undefined, { isDelivered }: { readonly isDelivered: boolean }): void {
     if (this.#isClosed) return
+    const lost = isDelivered ? 0 : this.#state.unacknowledged.length
+    const text = `The session was closed with ${lost} unacknowledged messages`
+    this.#lastError = cause ?? (lost > 0 ? new ConnectionClosedError(text, this.#context) : undefined)
     this.#isClosed = true
-    this.#lastError = cause
     this.#controller.abort(this.#closedError())
     this.#connection?.destroy(cause)
     this.#state.end(cause)
     this.#wake()
-    this.#resolveClosed(cause)
+    this.#resolveClosed(this.#lastError)
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -219,7 +229,7 @@ export class LosslessSession implements AsyncIterable<Message> {
     } finally {
       unsubscribe()
     }
-    this.#run().catch((error: unknown) => this.destroy(this.#isClosing ? undefined : (error as Error)))
+    this.#run().catch((error: unknown) => this.#isClosing || this.destroy(error as Error))
   }
 
   /** Replaces each connection that faults. Rejects with the error that ends the session. */
@@ -227,7 +237,8 @@ export class LosslessSession implements AsyncIterable<Message> {
     for (;;) {
       const [openedAt, progress] = [this.#clock.now(), this.#progress]
       const error = await this.#connection!.closed
-      if (error === undefined || this.#isClosed || this.#isClosing) return this.destroy()
+      if (this.#isClosing) return
+      if (error === undefined || this.#isClosed) return this.destroy()
       if (!isRetryable(error)) throw error
       if (this.#state.resumable === undefined) {
         const text = 'The connection failed, and only a lossless session on msgr2 can be resumed'
@@ -281,9 +292,10 @@ export class LosslessSession implements AsyncIterable<Message> {
     if (this.#state.resumable !== undefined) return
     // A lossy peer sends no acknowledgements.
     const seq = this.#state.outSeq
-    void connection.flushed().then(() => {
-      if (isReady(connection)) this.#state.acknowledge(seq)
-    })
+    connection.flushed().then(
+      () => this.#state.acknowledge(seq),
+      () => undefined
+    )
   }
 
   #checkCapacity(message: RetainedMessage): void {

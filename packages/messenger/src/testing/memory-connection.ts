@@ -35,6 +35,8 @@ export interface MemoryLink {
 interface MemoryConnectionInit extends MemoryLink, Omit<MemoryPipeInit, 'isBlocked' | 'arrived'> {
   readonly blocksToServer: () => boolean
   readonly blocksToClient: () => boolean
+  /** Returns whether packets are being lost, so that the bytes in flight to an end are still in the sender's kernel. */
+  readonly losesPackets: (to: 'client' | 'server') => boolean
   readonly arrived: (to: 'client' | 'server', bytes: number) => void
   /** Called when both ends are destroyed. */
   readonly closed: () => void
@@ -65,23 +67,24 @@ export class MemoryConnection implements MemoryLink {
     this.#toServer = pipe('server', init.blocksToServer)
     this.#toClient = pipe('client', init.blocksToClient)
     let open = 2
-    const end = (remote: EntityAddr, incoming: MemoryPipe, outgoing: MemoryPipe): Transport => {
+    const end = (to: 'client' | 'server', incoming: MemoryPipe, outgoing: MemoryPipe): Transport => {
       let destroyed = false
       return {
-        remote,
+        remote: init[to],
         chunks: incoming.chunks,
         write: bytes => outgoing.write(bytes),
         destroy(cause) {
           if (destroyed) return
           destroyed = true
           incoming.stop(cause)
+          if (cause !== undefined && init.losesPackets(to)) outgoing.discardInFlight()
           outgoing.finish()
           if (--open === 0) init.closed()
         }
       }
     }
-    this.clientEnd = end(init.server, this.#toClient, this.#toServer)
-    this.serverEnd = end(init.client, this.#toServer, this.#toClient)
+    this.clientEnd = end('server', this.#toClient, this.#toServer)
+    this.serverEnd = end('client', this.#toServer, this.#toClient)
   }
 
   /** Fails both ends with ECONNRESET and discards the bytes in flight. */
@@ -124,7 +127,7 @@ class MemoryPipe {
   readonly chunks: Queue<Uint8Array> = new Queue<Uint8Array>(bytes => this.#read(bytes.length))
   readonly #init: MemoryPipeInit
   /** Fragments in flight, with their arrival times. An entry without bytes represents EOF. */
-  readonly #inFlight: { readonly at: number; readonly bytes: Uint8Array | undefined }[] = []
+  readonly #inFlight: { readonly at: number; bytes: Uint8Array | undefined }[] = []
   readonly #cancel = new AbortController()
   #lastArrival = 0
   #isDelivering = false
@@ -151,6 +154,14 @@ class MemoryPipe {
     if (this.#closed !== undefined) return
     this.refuseWrites(new Error('The connection is closed'))
     if (!this.chunks.ended) this.#send(undefined)
+  }
+
+  /** Discards the bytes in flight, as a reset discards those that the sender would have to retransmit. */
+  discardInFlight(): void {
+    for (const fragment of this.#inFlight) {
+      this.#unread -= fragment.bytes?.length ?? 0
+      fragment.bytes = undefined
+    }
   }
 
   refuseWrites(error: Error): void {

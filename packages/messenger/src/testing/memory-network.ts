@@ -7,9 +7,11 @@ import type { MemoryLink } from './memory-connection.js'
 /**
  * A network fault to inject:
  *
- * - `partition`: no bytes are delivered and dials hang. Bytes that were sent are delivered when the fault ends
+ * - `partition`: no bytes are delivered and dials hang. Bytes that were sent are delivered when the fault ends, unless
+ *   the sender has reset its end by `destroy(cause)`
  * - `to-server`, `to-client`: a partition in one direction
- * - `stall`: the server process is suspended, as by SIGSTOP. Dials succeed, but the server neither reads nor writes
+ * - `stall`: the server process is suspended, as by SIGSTOP. Dials succeed, but the server neither reads nor writes.
+ *   It then reads the bytes of abandoned connections too, as it would if a proxy had buffered them
  * - `refuse`: dials fail with ECONNREFUSED
  */
 export type NetworkFault = 'partition' | 'to-server' | 'to-client' | 'stall' | 'refuse'
@@ -132,14 +134,17 @@ export function createMemoryNetwork(init: MemoryNetworkInit): MemoryNetwork {
   }
 
   const connect = (link: MemoryLink, delay: () => number, { backlog }: Listening): MemoryConnection => {
+    const losesPackets = (to: 'client' | 'server'): boolean =>
+      faults.has('partition', link) || faults.has(to === 'client' ? 'to-client' : 'to-server', link)
     const connection: MemoryConnection = new MemoryConnection({
       ...link,
       clock,
       cut,
       delay,
       window,
-      blocksToServer: () => faults.has('stall', link) || faults.has('partition', link) || faults.has('to-server', link),
-      blocksToClient: () => faults.has('stall', link) || faults.has('partition', link) || faults.has('to-client', link),
+      blocksToServer: () => faults.has('stall', link) || losesPackets('server'),
+      blocksToClient: () => faults.has('stall', link) || losesPackets('client'),
+      losesPackets,
       arrived: (to, bytes) => observe?.({ kind: 'arrived', ...link, to, bytes }),
       closed: () => {
         connections.delete(connection)

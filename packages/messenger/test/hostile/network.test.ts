@@ -103,7 +103,7 @@ describe('hostile networks', () => {
     }
   })
 
-  it('buffers messages for a peer that does not read, and close() resolves within closeTimeout', async () => {
+  it('buffers messages for a peer that does not read, and close() resolves within closeTimeout and reports the loss', async () => {
     const clock = createFakeClock()
     const { connection, stalled } = await stallableSession(clock)
     stalled.stall()
@@ -118,7 +118,9 @@ describe('hostile networks', () => {
     await clock.advance(1)
     await closing
     expect(connection.state).to.equal('closed')
-    expect(await connection.closed).to.equal(undefined)
+    expect(await connection.closed)
+      .to.be.instanceOf(ConnectionFaultError)
+      .and.to.match(/within 200 ms .*may be lost/)
     expect(stalled.pending).to.equal(0)
     expect(clock.sleepers).to.equal(0)
   })
@@ -131,8 +133,8 @@ describe('hostile networks', () => {
     await nextTurn()
     await nextTurn()
     expect(connection.bufferedBytes + stalled.handedOver).to.be.lessThan(100 * 44)
+    expect(connection.state).to.equal('ready')
     connection.destroy()
-    expect(await connection.closed).to.equal(undefined)
   })
 
   for (const [interval, timeout] of [

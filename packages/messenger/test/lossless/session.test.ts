@@ -341,6 +341,19 @@ describe('the end of a lossless session', () => {
     expect(await session.closed).to.equal(undefined)
   })
 
+  for (const end of ['close', 'destroy'] as const) {
+    it(`closed reports the unacknowledged messages that ${end}() cuts off during a reconnect`, async () => {
+      const peer = new LosslessPeer()
+      const { session, server } = await peer.open()
+      await peer.cut(server)
+      session.send(numbered(1))
+      await session[end]()
+      expect(await session.closed)
+        .to.be.instanceOf(ConnectionClosedError)
+        .and.to.match(/with 1 unacknowledged/)
+    })
+  }
+
   it('close() during a reconnect abandons the handshake', async () => {
     const peer = new LosslessPeer()
     const { session, server: first } = await peer.open()

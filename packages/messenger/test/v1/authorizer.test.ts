@@ -160,17 +160,14 @@ describe('an authorizer on msgr1', () => {
     await failure(accepting)
   })
 
-  it('msgr1 messages are not signed if the server lacks MSG_AUTH', async () => {
+  it('a client that signs refuses a msgr1 server whose features would turn the signatures off', async () => {
     const features = CEPH_FEATURES_ALL & ~CephFeature.MSG_AUTH
     const { connecting, accepting } = connectPair(
       { authenticator: client(1) },
       { features, authenticator: server(2, ['done']) }
     )
-    const [near, far] = await Promise.all([connecting, accepting])
-    near.send({ type: 97, front: ascii('plain') })
-    expect((await nextMessage(far)).front).to.deep.equal(ascii('plain'))
-    await near.close()
-    await far.close()
+    const [error] = await Promise.all([failure(connecting), accepting.catch(() => undefined)])
+    expect(error).to.include({ code: 'ERR_CEPH_MSGR_FEATURES', missing: CephFeature.MSG_AUTH })
   })
 
   it('the connection faults on a msgr1 message signed with the wrong key', async () => {

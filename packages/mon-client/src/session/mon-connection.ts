@@ -231,7 +231,7 @@ function createAuthenticator(method: AuthMethod, init: MonSessionInit, tickets: 
 }
 
 const conModes: Readonly<Record<MsMode, readonly ConMode[]>> = {
-  legacy: [],
+  legacy: [ConMode.Crc],
   crc: [ConMode.Crc],
   secure: [ConMode.Secure],
   'prefer-crc': [ConMode.Crc, ConMode.Secure],
@@ -239,7 +239,7 @@ const conModes: Readonly<Record<MsMode, readonly ConMode[]>> = {
 }
 
 /**
- * Returns the msgr2 connection modes to offer, in order of preference.
+ * Returns the connection modes to offer, in order of preference.
  *
  * @throws ConfigError if secure mode is required but the authentication method is `none`
  */
@@ -252,6 +252,11 @@ function withoutSecure(msMode: MsMode, option: string): readonly ConMode[] {
   throw new ConfigError('Secure mode needs cephx: authentication method none has no key to encrypt with, allow crc', {
     option
   })
+}
+
+/** Resolves when the peer's messenger has read all messages sent so far, or when the connection has closed. */
+export async function untilReceived(connection: Pick<Connection, 'keepalive2'> | undefined): Promise<void> {
+  await connection?.keepalive2().catch(() => undefined)
 }
 
 /**

@@ -103,7 +103,8 @@ export function faultyTransport(transport: Transport, output: FaultyOutput, hook
       writing = false
       if (finishing) transport.destroy()
     },
-    destroy: cause => transport.destroy(cause),
+    // A monitor closes its connections without a reset.
+    destroy: () => transport.destroy(),
     established: () => (handshaking = false),
     finish: () => (finishing = true),
     finishPending() {

@@ -1,0 +1,124 @@
+import { once } from 'node:events'
+import { createServer } from 'node:net'
+import { expect } from 'chai'
+import { EntityType, parseEntityAddr } from '@cephwire/codec'
+import { ConMode, ConnectionClosedError, ConnectionFaultError, connect, socketTransport } from '@cephwire/messenger'
+import { accept, remoteAddr } from '@cephwire/messenger/accept'
+import { createFakeClock } from '@cephwire/messenger/testing'
+import { failure, nextMessage } from './support/attack.js'
+import { noneAuthenticator } from './support/authenticators.js'
+import type { AddressInfo, Server, Socket } from 'node:net'
+import type { Connection } from '@cephwire/messenger'
+import type { FakeClock } from '@cephwire/messenger/testing'
+
+const nothing = new Uint8Array(0)
+const done = { kind: 'done', globalId: 1n, conMode: ConMode.Crc, payload: nothing, secrets: {} } as const
+/** More than the socket buffers of both ends can hold. */
+const large = { type: 1, front: nothing, data: new Uint8Array(32 * 1024 * 1024) }
+const small = { type: 2, front: nothing }
+
+describe('the end of a TCP connection', () => {
+  let server: Server
+  let clock: FakeClock
+  let client: Connection
+  let peer: Connection
+  /** The peer's socket. */
+  let socket: Socket
+
+  beforeEach(async () => {
+    clock = createFakeClock()
+    server = createServer({ allowHalfOpen: true }).listen(0, '127.0.0.1')
+    await once(server, 'listening')
+    const addr = parseEntityAddr(`v2:127.0.0.1:${(server.address() as AddressInfo).port}`)
+    const connecting = connect({ addr, authenticator: noneAuthenticator(), clock })
+    ;[socket] = (await once(server, 'connection')) as [Socket]
+    peer = await accept(socketTransport(socket, remoteAddr(socket, 'msgr2')), {
+      protocol: 'msgr2',
+      addrs: [addr],
+      name: { type: EntityType.Mgr, num: 0n },
+      authenticator: { begin: () => done, more: () => done }
+    })
+    client = await connecting
+  })
+
+  afterEach(async () => {
+    client.destroy()
+    peer.destroy()
+    await once(server.close(), 'close')
+  })
+
+  const expectReset = async (): Promise<void> =>
+    void expect(await peer.closed).to.have.nested.property('cause.code', 'ECONNRESET')
+
+  it('destroy() resets the connection', async () => {
+    client.destroy()
+    await expectReset()
+    expect(await client.closed).to.equal(undefined)
+  })
+
+  it('destroy() with a cause resets the connection, and does not write the messages of the same tick', async () => {
+    const { bytesRead } = socket
+    client.send(small)
+    client.destroy(new Error('Abandoned'))
+    await expectReset()
+    expect(socket.bytesRead).to.equal(bytesRead)
+  })
+
+  it('close() delivers the last message without a reset, and reports no error', async () => {
+    client.send(small)
+    await client.close()
+    expect((await nextMessage(peer)).type).to.equal(small.type)
+    expect(await peer.closed).to.match(/The peer closed the connection/)
+    expect([await client.closed, await client.flushed()]).to.deep.equal([undefined, undefined])
+  })
+
+  it('closed reports a possible loss if the peer has not read the last message within closeTimeout', async () => {
+    socket.pause()
+    client.send(small)
+    const closing = client.close()
+    await client.flushed()
+    await clock.advance(200)
+    await closing
+    expect(await client.closed)
+      .to.be.instanceOf(ConnectionFaultError)
+      .and.to.match(/closeTimeout/)
+  })
+
+  it('closed reports the fault if the peer resets the connection during close()', async () => {
+    socket.pause()
+    client.send(small)
+    const closing = client.close()
+    await client.flushed()
+    await new Promise(setImmediate)
+    socket.resetAndDestroy()
+    await closing
+    expect(await client.closed).to.be.instanceOf(ConnectionFaultError)
+  })
+
+  it('closed reports the messages that destroy() has cut off', async () => {
+    client.send(large)
+    client.destroy()
+    expect(await client.closed)
+      .to.be.instanceOf(ConnectionClosedError)
+      .and.to.match(/unsent bytes/)
+  })
+
+  it('flushed() rejects with the fault if the peer dies first, and so does a later call', async () => {
+    socket.pause()
+    client.send(large)
+    const flushed = failure(client.flushed())
+    socket.destroy()
+    const error = await client.closed
+    expect(error).to.be.instanceOf(ConnectionFaultError)
+    expect([await flushed, await failure(client.flushed())]).to.have.ordered.members([error, error])
+  })
+
+  it('destroy() closes the socket while the shutdown of close() is pending', async () => {
+    void client.close()
+    // close() calls shutdown(2) in a microtask and a tick, and libuv completes the call in the next turn.
+    for (let i = 0; i < 10; i++) await new Promise(resolve => process.nextTick(resolve))
+    client.destroy()
+    // Writes to a socket whose descriptor has leaked would never fail.
+    while (!socket.destroyed) await new Promise(resolve => socket.write('x', () => setImmediate(resolve)))
+  })
+})
