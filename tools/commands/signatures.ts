@@ -64,7 +64,7 @@ export function commandsOf(answers: ReadonlyMap<string, string>): readonly Comma
       const command = found.get(prefix) ?? { signatures: [], flags, module, readOnly: true }
       command.signatures.push({ release, args: sig.filter(word => typeof word !== 'string') })
       command.flags = flags
-      command.readOnly &&= perm === 'r'
+      command.readOnly &&= perm === 'r' || perm === 'rx'
       found.set(prefix, command)
     }
   }

@@ -8,16 +8,16 @@ add_bootstrap_peer_hintv addrv:s!
 auth add entity:s! caps:s* key_type:x
 auth caps entity:s! caps:s!*
 auth del entity:s!
-auth export entity:s
-auth get entity:s!
-auth get-key entity:s!
+?auth export entity:s
+?auth get entity:s!
+?auth get-key entity:s!
 auth get-or-create entity:s! caps:s* key_type:x
 auth get-or-create-key entity:s! caps:s* key_type:x
 auth import
-auth list
-auth ls
-auth print-key entity:s!
-auth print_key entity:s!
+?auth list
+?auth ls
+?auth print-key entity:s!
+?auth print_key entity:s!
 auth rm entity:s!
 compact
 config assimilate-conf
