@@ -52,6 +52,19 @@ const bugs: readonly Mutant[] = [
     'if (false)'
   ),
   bug(
+    'a silent monitor is left early while a change is in flight',
+    'mon-client/src/session/keeper.ts',
+    'return !this.#owner.requests.hasChangeInFlight',
+    'return true'
+  ),
+  bug('a change that has timed out counts as recalled', REQUESTS, 'this.#abandonedChanges > 0 ||', ''),
+  bug(
+    'an abandoned connection is closed without a reset',
+    'messenger/src/connection.ts',
+    'this.#isClosedGracefully ? undefined : (cause ?? DESTROYED)',
+    'undefined'
+  ),
+  bug(
     'subscriptions are not renewed on a new session',
     'mon-client/src/watch/shared.ts',
     '    this.#active = undefined\n    this.#probeStart = undefined',

@@ -58,7 +58,8 @@ export class Daemons implements TellOwner {
    */
   async connect(daemon: Daemon, credentials: DaemonCredentials, signal: AbortSignal): Promise<Connection> {
     const mode = daemonMode(this.#context.config, daemon.service)
-    return connectToDaemon(daemon, withFreshNonce(this.#context.sessionInit), mode, credentials, signal)
+    const { sessionInit } = this.#context
+    return connectToDaemon(daemon, withFreshNonce(sessionInit), mode, credentials, signal, forCommands(sessionInit))
   }
 
   /**
@@ -89,6 +90,14 @@ export class Daemons implements TellOwner {
     }
   }
 }
+
+/**
+ * Returns the options of a connection that carries commands. As in Ceph, silence does not end it; the maps say when the daemon
+ * is gone. Daemons do not detect duplicate commands, so one that a proxy still holds could undo those of a newer connection.
+ */
+export const forCommands = ({ keepalive }: Pick<MonSessionInit, 'keepalive'>): ConnectToOptions => ({
+  keepalive: { interval: keepalive.interval, timeout: Infinity }
+})
 
 const instances = new WeakMap<DaemonContext, Daemons>()
 

@@ -4,8 +4,8 @@ import { onAbort, setTimer } from '@cephwire/internal'
 import { destroyOnAbort } from '../abort.js'
 import { MonClientClosedError, MonSessionError } from '../errors.js'
 import { commandReplyOf, commandRequest, prepareCommand } from '../requests/command.js'
-import { withFreshNonce } from '../session/mon-connection.js'
-import { daemonsOf } from './connection.js'
+import { untilReceived, withFreshNonce } from '../session/mon-connection.js'
+import { daemonsOf, forCommands } from './connection.js'
 import { untilReplaced, withActiveMgr } from './locate.js'
 import { isRetryable, NO_MGR, TellProgress } from './tell-daemon.js'
 import type { Connection, OutgoingMessage } from '@cephwire/messenger'
@@ -42,7 +42,7 @@ class MgrSession {
   constructor(context: MgrContext) {
     this.#context = context
     this.#requests = context.requests.fork(
-      { send: message => this.#send(message) },
+      { send: message => this.#send(message), received: () => untilReceived(this.#connection) },
       { probe: () => context.explainer.probe(), explain: facts => this.#explain(facts) }
     )
     onAbort(context.requests.closing, () => {
@@ -76,10 +76,17 @@ class MgrSession {
       if (error === this.#mgrMapDenied?.error) return await throughMonitors()
       throw error
     } finally {
-      this.#cancelIdle()
-      const isIdle = this.#running !== undefined && this.#requests.size === 0
-      if (isIdle) this.#cancelIdle = setTimer(this.#context.clock, IDLE_TIMEOUT_MS, () => this.#end())
+      this.#endIfIdle()
     }
+  }
+
+  /** Starts the idle timeout. A command that has timed out keeps the connection, so that later commands cannot overtake it. */
+  #endIfIdle(): void {
+    this.#cancelIdle()
+    if (this.#running === undefined || this.#requests.size > 0) return
+    this.#cancelIdle = setTimer(this.#context.clock, IDLE_TIMEOUT_MS, () =>
+      this.#requests.hasChangeInFlight ? this.#endIfIdle() : this.#end()
+    )
   }
 
   #requestOf(cmd: MonCommand, options: CommandOptions): Request<CommandReply> {
@@ -151,8 +158,8 @@ class MgrSession {
     this.#progress.stage = 'connecting'
     const replaced = (signal: AbortSignal): Promise<void> => mgr.replaced(signal)
     await untilReplaced(daemon, replaced, signal, async signal => {
-      const { sessionInit } = this.#context
-      const connection = await daemonsOf(this.#context).connectAsClient(daemon, {}, signal, withFreshNonce(sessionInit))
+      const init = withFreshNonce(this.#context.sessionInit)
+      const connection = await daemonsOf(this.#context).connectAsClient(daemon, forCommands(init), signal, init)
       this.#progress.stage = 'sent'
       const lost = await destroyOnAbort(signal, connection, () => this.#runSession(connection)).catch(
         (error: unknown) => error

@@ -1,5 +1,5 @@
 import { AuthMethodRejectedError, ServiceId } from '@cephwire/auth'
-import { CephError, Errno, isError } from '@cephwire/codec'
+import { CephError, Errno, formatEntityAddrvec, isError } from '@cephwire/codec'
 import { commandReply, decodeFront, mgrCommandReply } from '@cephwire/messages'
 import { FrameIntegrityError, PeerMismatchError } from '@cephwire/messenger'
 import { destroyOnAbort } from '../abort.js'
@@ -25,7 +25,7 @@ export interface DaemonCommand {
   readonly locate: (signal: AbortSignal) => Promise<Daemon>
   /** Encodes the command message, without a tid. */
   readonly encode: () => OutgoingMessage
-  /** Resolves when the located daemon is replaced, as in a manager failover. */
+  /** Resolves when the located daemon is replaced, as in a manager failover. Default: polls `locate`. */
   readonly replaced?: ((signal: AbortSignal) => Promise<void>) | undefined
   /** Whether to resend the command if the connection drops before the reply. Default: true. */
   readonly resend?: boolean | undefined
@@ -48,6 +48,8 @@ export interface TellOwner {
 const TID = 1n
 /** Interval between attempts to deliver a command (mgr_connect_retry_interval). */
 const RETRY_INTERVAL_MS = 1000
+/** Interval between lookups of a daemon that has not replied yet. */
+const RELOCATE_INTERVAL_MS = 10_000
 
 /**
  * Sends a command to a daemon over a dedicated connection. Retries transient failures until the signal is aborted or
@@ -114,9 +116,20 @@ async function attempt(
   progress.stage = 'locating'
   const daemon = await command.locate(signal)
   progress.daemon = daemon.name
-  return untilReplaced(daemon, command.replaced, signal, signal =>
+  const replaced = command.replaced ?? (signal => untilMoved(daemon, command, owner.clock, signal))
+  return untilReplaced(daemon, replaced, signal, signal =>
     sendCommand(daemon, command, owner, progress, rejected, signal)
   )
+}
+
+/** Resolves when the maps no longer list the command's target at the daemon's addresses. */
+async function untilMoved(daemon: Daemon, { locate }: DaemonCommand, clock: Clock, signal: AbortSignal): Promise<void> {
+  try {
+    do await clock.sleep(RELOCATE_INTERVAL_MS, { signal })
+    while (formatEntityAddrvec((await locate(signal)).addrs) === formatEntityAddrvec(daemon.addrs))
+  } catch (error) {
+    if (!(error instanceof TargetError)) throw error
+  }
 }
 
 async function sendCommand(

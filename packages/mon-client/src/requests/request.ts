@@ -85,6 +85,10 @@ export interface PendingRequest extends Suspect {
 export const mayHaveExecuted = ({ attempts, request }: PendingRequest): boolean =>
   attempts > 0 && request.readOnly !== true
 
+/** Returns whether a request that changes the cluster has been sent on the current session. */
+export const isChangeInFlight = ({ sentAt, request }: PendingRequest): boolean =>
+  sentAt !== undefined && request.readOnly !== true
+
 /** Conditions under which monitors drop a request without a reply. They explain a timeout. */
 export interface TimeoutHints {
   /** Caps that the request requires, such as `mon r`. */

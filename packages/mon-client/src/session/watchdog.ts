@@ -24,7 +24,7 @@ const MIN_BYTES_PER_MS = 16
 /** Time without any message after which the monitor is probed with a request. */
 const IDLE_PROBE_DELAY_MS = 20_000
 /** Time allowed for the reply to a probe request before the monitor is considered hung. */
-const HANG_TIMEOUT_MS = 15_000
+export const HANG_TIMEOUT_MS = 15_000
 
 /** The members of the session's connection that the watchdog uses. */
 type WatchedConnection = Pick<Connection, 'lastActivity' | 'keepalive2'>

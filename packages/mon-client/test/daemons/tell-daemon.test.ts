@@ -83,6 +83,27 @@ const failed = new MonSessionError('reset')
 const forbidden = new AuthMethodRejectedError({ method: 2, result: -13, service: 'osd' })
 
 describe('tellDaemon()', () => {
+  it('tellDaemon() waits for a silent daemon until the maps list other addresses, and then resends the command', async () => {
+    const script = new Script(() => undefined, replies(reply(0)))
+    const told = script.tell()
+    await script.clock.advance(95_000)
+    script.daemon = { ...script.daemon, addrs: [{ type: 'msgr2', nonce: 2, host: '10.0.0.1', port: 6800 }] }
+    await script.clock.advance(5000)
+    await told
+    expect(script.opened).to.deep.equal([0, 100_000])
+    expect(script.connections[0]!.state).to.equal('closed')
+  })
+
+  it('tellDaemon() rejects with TargetError when a silent daemon is marked down', async () => {
+    const script = new Script(() => undefined)
+    const down = new TargetError('ENXIO', 'osd.0', 'osd.0 is down')
+    const locate = (): Promise<Daemon> =>
+      script.clock.now() > 0 ? Promise.reject(down) : Promise.resolve(script.daemon)
+    const told = rejection(script.tell({ locate }), TargetError)
+    await script.clock.advance(10_000)
+    expect(await told).to.equal(down)
+  })
+
   it('tellDaemon() sends the command on a dedicated connection and closes it after the reply', async () => {
     const other = received({ type: 41, front: new Uint8Array(0) })
     const script = new Script(replies(other, reply(3, 'fine', 'output')))

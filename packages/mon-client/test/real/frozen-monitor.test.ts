@@ -29,15 +29,12 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
     }
 
     for (const role of ['peon', 'leader'] as const) {
-      it(`the client fails over within three seconds when the ${role} is frozen, without resending a resend: false command`, async () => {
+      it(`the client fails over within three seconds when the ${role} is frozen, without resending a resend: false read`, async () => {
         const stopped = await monitorIn(role)
         client = await connect({ conf: cluster.conf, monHost: stopped.addrvec })
         stopped.pause()
         const elapsed = ownTime()
-        const once = rejection(
-          client.command({ prefix: 'config-key set', key: role, val: 'x' }, { resend: false }),
-          MonOutcomeUnknownError
-        )
+        const once = rejection(client.command({ prefix: 'mon dump' }, { resend: false }), MonOutcomeUnknownError)
         // Leases are short in this cluster, so without a leader no monitor may reply until the election ends.
         const result = client.command('osd dump').then(({ code }) => [code, elapsed()] as const)
         while ((client.session?.monitor ?? stopped.name) === stopped.name) await sleep(20)

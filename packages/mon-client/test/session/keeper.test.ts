@@ -51,6 +51,7 @@ describe('SessionKeeper', () => {
       dispatch: message => onMessage(message),
       requests: {
         answered: false,
+        hasChangeInFlight: false,
         get size() {
           return waiting
         }
@@ -408,7 +409,7 @@ const oneMonitor: KnownMonitors = {
 
 const noopOwner: SessionOwner = {
   dispatch: () => undefined,
-  requests: { answered: false, size: 0 },
+  requests: { answered: false, hasChangeInFlight: false, size: 0 },
   opened: () => undefined,
   lost: () => undefined,
   failed: () => undefined

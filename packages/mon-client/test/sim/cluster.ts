@@ -24,6 +24,8 @@ export interface SimClusterInit {
 const EINVAL = -22
 /** The network faults that block all data from a monitor. */
 const SILENCING: readonly NetworkFault[] = ['partition', 'to-client', 'stall']
+/** The faults that hold a request after it has left the client's host. */
+const HOLDING: readonly string[] = ['stall', 'trouble', 'leave']
 
 /** A test cluster with operations to inject faults and to undo them. */
 export class SimCluster {
@@ -34,6 +36,8 @@ export class SimCluster {
   /** The active faults: each one's undo function, with the controller that cancels its timer. */
   readonly #ongoing = new Map<() => Promise<void> | void, AbortController>()
   #disturbed = 0
+  /** The faults that have been injected, with their scheduled times. */
+  readonly #history: { readonly fault: Fault; readonly since: number; readonly until: number }[] = []
 
   private constructor(cluster: TestCluster, init: SimClusterInit) {
     this.cluster = cluster
@@ -91,9 +95,23 @@ export class SimCluster {
     return this.#ongoing.size > 0 ? Infinity : this.#disturbed
   }
 
+  /**
+   * Returns whether the faults since a request was issued could make librados, too, leave a session whose bytes arrive later.
+   * Packet loss alone cannot, because a reset discards the bytes, and neither can a stall within the keepalive timeout.
+   */
+  excusesLateBytes(issuedAt: number): boolean {
+    const { keepalive, latency } = this.#init.setup
+    const recent = this.#history.filter(({ until }) => until >= issuedAt - keepalive.timeout)
+    const faults = recent.map(({ fault }) => (fault.kind === 'network' ? fault.fault : fault.kind))
+    if (!faults.some(fault => HOLDING.includes(fault))) return false
+    const silence = recent.reduce((sum, { since, until }) => sum + until - since + 2 * latency[1], 0)
+    return recent.some(({ fault }) => fault.kind !== 'network') || silence >= keepalive.timeout - keepalive.interval
+  }
+
   inject(fault: Fault): void {
     const { network, clock, process } = this.#init
     this.#disturbed = clock.now()
+    this.#history.push({ fault, since: clock.now(), until: clock.now() + ('millis' in fault ? fault.millis : 0) })
     switch (fault.kind) {
       case 'kill':
         this.#with(fault.monitor, monitor => {

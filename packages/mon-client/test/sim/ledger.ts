@@ -27,12 +27,20 @@ export interface Expectations {
   readonly resend?: boolean
   /** Whether the monitors always fail the command, with its token as the status text. */
   readonly refused?: boolean
+  /**
+   * For a change: returns whether the faults excuse its execution after a newer change.
+   * @param newerAt time at which the newer change was confirmed
+   */
+  readonly mayArriveLate?: ((issuedAt: number, newerAt: number) => boolean) | undefined
 }
 
 interface Entry extends Expectations {
   readonly issuedAt: number
   readonly times: { executed: number; settled: number }
   outcome: Outcome | undefined
+  settledAt: number
+  /** Number of requests that had been issued when this one settled. */
+  issuedBeforeSettled: number
   /** Whether the request's error had `mayHaveExecuted: false`. */
   neverSent: boolean
 }
@@ -84,6 +92,8 @@ export class Ledger {
       issuedAt: this.#process.clock.now(),
       times: { executed: 0, settled: 0 },
       outcome: undefined,
+      settledAt: Infinity,
+      issuedBeforeSettled: Infinity,
       neverSent: false
     }
     this.#entries.push(entry)
@@ -109,6 +119,16 @@ export class Ledger {
     }
     entry.times.executed++
     if (entry.resend === false && entry.times.executed > 1) this.#wrong(entry, 'executed twice, with resend: false')
+    this.#checkNothingUndone(entry)
+  }
+
+  /** Checks that a change is not executed after a confirmed change that its client issued when the first had settled. */
+  #checkNothingUndone(entry: Entry): void {
+    const newer = this.#entries
+      .slice(entry.issuedBeforeSettled)
+      .find(({ client, outcome, mayArriveLate }) => client === entry.client && outcome === 'ok' && mayArriveLate)
+    if (newer === undefined || entry.mayArriveLate?.(entry.issuedAt, newer.settledAt) !== false) return
+    this.#wrong(entry, `executed after ${newer.token} was confirmed, which undoes that change`)
   }
 
   /** Resolves when no request is pending. */
@@ -140,6 +160,8 @@ export class Ledger {
     const reading = stopped > 0 ? 1 : 0
     times.settled++
     entry.outcome = outcome
+    entry.settledAt = this.#process.clock.now()
+    entry.issuedBeforeSettled = this.#entries.length
     const replied = outcome === 'ok' || outcome === 'commandError'
     if (token !== undefined && replied && times.executed === 0) this.#wrong(entry, `${outcome}, but never executed`)
     if (timeout !== undefined && ran > timeout + slack + reading + EPSILON) {

@@ -141,7 +141,8 @@ export class RequestIssuer {
         resend,
         refused: prefix === 'sim refuse',
         ...expected,
-        mayTimeOut: this.#mayTimeOut(client, work)
+        mayTimeOut: this.#mayTimeOut(client, work),
+        mayArriveLate: prefix === 'sim write' ? this.#mayArriveLate : undefined
       },
       () => client.command(custom({ prefix, token, work, output }), options),
       reply => {
@@ -176,6 +177,12 @@ export class RequestIssuer {
       call: { ...(timeout === undefined ? {} : { timeout }), ...(signal === undefined ? {} : { signal }) },
       expected: { timeout: timeout ?? this.#init.setup.commandTimeout, signal, client }
     }
+  }
+
+  /** Bytes that are on the wire at a reset still arrive, within the network's latency. */
+  readonly #mayArriveLate = (issuedAt: number, newerAt: number): boolean => {
+    const { clock, sim, setup } = this.#init
+    return clock.now() - newerAt < setup.latency[1] || sim.excusesLateBytes(issuedAt)
   }
 
   /** Returns a function that checks whether a fault, or the command's own work, justifies a timeout of a request. */

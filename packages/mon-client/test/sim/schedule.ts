@@ -100,7 +100,17 @@ export type Change =
   /** Sets the client's wall clock `ahead` milliseconds ahead of the true time, or behind it if negative. */
   | { readonly kind: 'timeOfDay'; readonly ahead: number }
 
-export type SimEvent = (ClientCall | Fault | Change) & { readonly at: number }
+/**
+ * A sequence of changes, each issued when the previous one has settled, during which the path to the session's monitor holds
+ * the client's bytes for `millis`. After a `stall` they arrive even if the client has reset the connection, as from a proxy.
+ */
+export interface LateBytes extends CallOptions {
+  readonly kind: 'lateBytes'
+  readonly fault: NetworkFault
+  readonly millis: number
+}
+
+export type SimEvent = (ClientCall | Fault | Change | LateBytes) & { readonly at: number }
 
 /** The setup and the events of one simulation run, all derived from a seed. */
 export interface Schedule {
@@ -121,13 +131,16 @@ export function createSchedule(random: Random): Schedule {
   const length = random.integer(15_000, 60_000)
   const monitors = NAMES.slice(0, setup.monitors)
   const calls = Array.from({ length: random.integer(6, 24) }, () => clientCall(random, monitors))
-  const faults = Array.from({ length: random.integer(2, 14) }, () => fault(random, monitors))
+  // Most other faults excuse a late change, so some schedules have none.
+  const isCalm = random.chance(0.2)
+  const faults = Array.from({ length: isCalm ? 0 : random.integer(2, 14) }, () => fault(random, monitors))
   const changes = Array.from({ length: random.integer(0, 12) }, () => change(random))
+  const late = Array.from({ length: isCalm ? 1 : random.integer(0, 2) }, () => lateBytes(random))
   // Clustered events find more bugs than evenly spread ones.
   const moments = Array.from({ length: random.integer(3, 12) }, () => random.integer(0, length))
   const when = (): number =>
     random.chance(0.6) ? random.oneOf(moments) + random.integer(0, 200) : random.integer(0, length)
-  const events = [...calls, ...faults, ...changes].map(event => ({ ...event, at: Math.min(when(), length) }))
+  const events = [...calls, ...faults, ...changes, ...late].map(event => ({ ...event, at: Math.min(when(), length) }))
   return { setup, events: events.sort((a, b) => a.at - b.at), length }
 }
 
@@ -270,6 +283,15 @@ function fault(random: Random, monitors: readonly string[]): Fault {
     [1, () => ({ kind: 'expireTickets' })],
     [2, () => ({ kind: 'stop', millis })]
   ])()
+}
+
+function lateBytes(random: Random): LateBytes {
+  return {
+    kind: 'lateBytes',
+    fault: random.oneOf(['stall', 'stall', 'partition', 'to-server']),
+    millis: random.oneOf([1000, 4000, 8000, 15_000, 45_000]),
+    ...random.oneOf<CallOptions>([{}, {}, { timeout: 500 }, { cancelAfter: 300 }])
+  }
 }
 
 function change(random: Random): Change {

@@ -11,7 +11,7 @@ import type { MemoryNetwork, VirtualClock } from '@cephwire/messenger/testing'
 import type { RequestEndDiagnostics, RequestSentDiagnostics } from '../../src/diagnostics.js'
 import type { MonClient } from '../../src/index.js'
 import type { Random } from './random.js'
-import type { Schedule, SimEvent } from './schedule.js'
+import type { LateBytes, Schedule, SimEvent } from './schedule.js'
 
 /** Options of a World. */
 export interface WorldInit {
@@ -194,6 +194,11 @@ export class World {
           if (this.#client !== undefined) this.#issuer.issue(this.#client, event)
         })
         break
+      case 'lateBytes':
+        this.#process.run(() => {
+          if (this.#client !== undefined) void this.#changeAcross(this.#client, event)
+        })
+        break
       case 'bump':
       case 'kv':
       case 'config':
@@ -206,6 +211,22 @@ export class World {
       default:
         this.#sim.inject(event)
     }
+  }
+
+  /** Issues three changes in sequence. The path to the session's monitor holds the second. */
+  async #changeAcross(client: MonClient, { kind: _kind, fault, millis, ...options }: LateBytes): Promise<void> {
+    const change = { prefix: 'sim write', ...PLAIN } as const
+    const isOver = (): boolean => client !== this.#client || this.clock.now() >= this.#init.schedule.length
+    await this.#issuer.command(client, change)
+    const monitor = client.session?.monitor
+    if (isOver() || monitor === undefined) return
+    this.#sim.inject({ kind: 'network', fault, monitor, millis })
+    await this.#issuer.command(client, { ...change, ...options })
+    if (isOver()) return
+    // A read lets the client notice the silence even if the change has timed out.
+    this.#issuer.issue(client, { kind: 'statfs' })
+    await this.#process.clock.sleep(options.timeout === undefined && options.cancelAfter === undefined ? 0 : 2500)
+    if (!isOver()) await this.#issuer.command(client, change)
   }
 
   /** Connects a new client, retrying until it succeeds. */
