@@ -46,6 +46,13 @@ describe('Changes on a path that stalls', () => {
     expect([await valueAfter(30_000), client.session!.monitor]).to.deep.equal(['second', first])
   })
 
+  it('the client keeps its session for a stall of 29 s that begins just before a keepalive is due', async () => {
+    await world.clock.advance(9500)
+    block('stall', 29_000)
+    await run(set('first').then(() => set('second')))
+    expect([await valueAfter(30_000), client.session!.monitor]).to.deep.equal(['second', first])
+  })
+
   it('a change that is sent during the hunt for another monitor cancels the failover', async () => {
     block('stall', 10_000)
     const read = client.command({ prefix: 'fsid' })
@@ -71,7 +78,7 @@ describe('Changes on a path that stalls', () => {
   })
 
   it('a change moves to another monitor at the keepalive timeout, and its old copy is not retransmitted', async () => {
-    block('partition', 50_000)
+    block('partition', 58_000)
     await run(set('first').then(() => set('second')))
     expect(client.session!.monitor).not.to.equal(first)
     expect(await valueAfter(60_000)).to.equal('second')

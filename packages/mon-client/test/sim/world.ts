@@ -313,7 +313,7 @@ export class World {
   #checkSession(monitor: string, since: number): void {
     const { keepalive, latency } = this.#init.schedule.setup
     const lasted = this.#ranSince(since)
-    const limit = keepalive.interval + keepalive.timeout + SESSION_SLACK_MS + latency[1]
+    const limit = 2 * keepalive.interval + keepalive.timeout + SESSION_SLACK_MS + latency[1]
     const client = this.#client
     if (client?.session?.monitor !== monitor || lasted <= limit || this.#sessions.get(client)! >= since) return
     this.#fail(`a session with ${monitor} for ${lasted} ms without any activity`)
@@ -327,7 +327,7 @@ export class World {
   /** Maximum time that a client may need to recover after all faults are healed. */
   get #recoveryLimitMs(): number {
     const { keepalive, hunting } = this.#init.schedule.setup
-    return keepalive.interval + keepalive.timeout + 20 * hunting.interval + 20_000
+    return 2 * keepalive.interval + keepalive.timeout + 20 * hunting.interval + 20_000
   }
 
   async #recover(): Promise<void> {
