@@ -214,7 +214,7 @@ export class World {
   }
 
   /** Issues three changes in sequence. The path to the session's monitor holds the second. */
-  async #changeAcross(client: MonClient, { kind: _kind, fault, millis, ...options }: LateBytes): Promise<void> {
+  async #changeAcross(client: MonClient, { fault, millis, ...options }: Omit<LateBytes, 'kind'>): Promise<void> {
     const change = { prefix: 'sim write', ...PLAIN } as const
     const isOver = (): boolean => client !== this.#client || this.clock.now() >= this.#init.schedule.length
     await this.#issuer.command(client, change)
