@@ -1,5 +1,6 @@
 import { availableParallelism, loadavg } from 'node:os'
 import { performance } from 'node:perf_hooks'
+import { install } from '@sinonjs/fake-timers'
 
 /**
  * Starts a timer that counts this process's CPU time and idle time, but not the time for which it is preempted. Time
@@ -14,6 +15,22 @@ export function ownTime(): () => number {
     const { idle } = performance.eventLoopUtilization(loop)
     // CPU time includes the concurrent garbage collector threads.
     return idle + Math.min((user + system) / 1000, performance.now() - start - idle)
+  }
+}
+
+/**
+ * Lets setTimeout() and the system clock advance by at most one millisecond in each turn of the event loop, so that no
+ * timeout expires because the process was preempted. For clients without a clock option whose servers are in this
+ * process.
+ *
+ * @returns A function that restores real time. Timers that are still pending then never fire.
+ */
+export function stepTime(): () => void {
+  const clock = install({ toFake: ['setTimeout', 'clearTimeout', 'hrtime'], shouldClearNativeTimers: true })
+  const steps = setInterval(() => clock.tick(1), 1)
+  return () => {
+    clearInterval(steps)
+    clock.uninstall()
   }
 }
 

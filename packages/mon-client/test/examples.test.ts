@@ -22,7 +22,10 @@ describe('with a cluster', () => {
     // Shorten the time for which the examples watch.
     AbortSignal.timeout = () => {
       const short = new AbortController()
-      setTimeout(() => short.abort(), 500)
+      // In many steps, so that the time for which the process is preempted does not count.
+      let steps = 100
+      const step = (): void => (steps-- > 0 ? void setTimeout(step, 5) : short.abort())
+      step()
       return short.signal
     }
   })

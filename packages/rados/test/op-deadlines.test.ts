@@ -38,13 +38,22 @@ const timers = (): number => process.getActiveResourcesInfo().filter(kind => kin
 describe('OpDeadlines', () => {
   it('OpDeadlines times out only expired ops, earliest deadline first', async () => {
     const { timedOut, begin, end } = create()
-    begin('long', 60)
-    begin('short', 20)
-    begin('answered', 30)
-    begin('without a limit', Infinity)
-    end('answered')
-    while (timedOut.length < 2) await sleep(5)
-    end('without a limit')
+    const now = Object.getOwnPropertyDescriptor(systemClock, 'now')!
+    // The clock reaches the second deadline only after the first op has timed out.
+    let time = 0
+    systemClock.now = () => time
+    try {
+      begin('long', 60)
+      begin('short', 20)
+      begin('answered', 30)
+      begin('without a limit', Infinity)
+      end('answered')
+      for (time = 20; timedOut.length < 1;) await sleep(5)
+      for (time = 60; timedOut.length < 2;) await sleep(5)
+    } finally {
+      Object.defineProperty(systemClock, 'now', now)
+      end('without a limit')
+    }
     expect(timedOut).to.deep.equal(['short', 'long'])
   })
 

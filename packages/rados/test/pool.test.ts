@@ -158,6 +158,8 @@ describe('Pool with test OSDs', () => {
     osdmap.setFlags(['pausewr'])
     expect(await late()).to.include({ reason: 'paused', mayHaveExecuted: false })
     osdmap.setFlags(['pausewr'], false)
+    // Opens the connection to the primary, so that the write is sent before it can time out.
+    await failure(pool.stat('late'))
     for (const osd of cluster.osds) osd.faults = { silent: true }
     expect(await late()).to.include({ reason: 'slow', mayHaveExecuted: true })
     for (const osd of cluster.osds) osd.faults = {}

@@ -171,6 +171,8 @@ describe('Pool#watch() and notify()', () => {
       osd.faults = { refuseConnections: true }
       for (const connection of osd.connections) connection.destroy()
     }
+    // Lets the client notice the closed connections before the timeouts start.
+    await rados.openPool('data')
     const watch = pool.watch('bell', { timeout: 400 })
     const errors = await Promise.all([
       watch.ready().catch((error: unknown) => error),

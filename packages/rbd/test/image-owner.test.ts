@@ -3,6 +3,7 @@ import { encode } from '@cephwire/codec'
 import { s32, versioned } from '@cephwire/codec/struct'
 import { LockLostError, RadosTimeoutError } from '@cephwire/rados'
 import { until } from '@cephwire/tools/ceph'
+import { stepTime } from '@cephwire/tools/own-time'
 import { expect } from 'chai'
 import { handleOf } from '../src/image-base.js'
 import { rejectionOf } from './support/failures.js'
@@ -13,6 +14,11 @@ import type { Client } from './support/fixture.js'
 const textOf = (image: Image, length = 5): Promise<string> => image.read({ length, encoding: 'utf8' })
 
 describe('the watch, the exclusive lock and the lease of an image', () => {
+  let restoreTime: (() => void) | undefined
+  afterEach(() => {
+    restoreTime?.()
+    restoreTime = undefined
+  })
   const f = useFixture()
   const realNow = Date.now
   afterEach(() => void (Date.now = realNow))
@@ -155,6 +161,7 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
   })
 
   it('a write after a timed-out createSnapshot() leaves the snapshot unchanged, even if the notification was lost', async () => {
+    restoreTime = stepTime()
     const { image, other } = await create()
     await image.write('first')
     const [osd] = f.cluster.osds
@@ -182,6 +189,7 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
 
   for (const release of ['another client requests it', 'the handle is closed'] as const) {
     it(`an exclusive lock whose grant was never acknowledged is released when ${release}`, async () => {
+      restoreTime = stepTime()
       const { header, other } = await create()
       const client = await f.connect({ timeout: 200 })
       const image = await client.rbd.open('rbd/disk', { writable: true })
@@ -261,6 +269,7 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
   })
 
   it('resize() rejects with EBUSY if the exclusive lock is not released within the timeout', async () => {
+    restoreTime = stepTime()
     const { image, header, other } = await create()
     await ownLock(other, header, op => (op === 2 ? 0 : -95))
     expect(await rejectionOf(image.resize(128 * KiB, { timeout: 1000 }))).to.include({ code: 'EBUSY' })

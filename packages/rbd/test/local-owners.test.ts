@@ -1,10 +1,14 @@
 import { Errno } from '@cephwire/codec'
 import { isErrno } from '@cephwire/rados'
+import { stepTime } from '@cephwire/tools/own-time'
 import { expect } from 'chai'
 import { rejectionOf } from './support/failures.js'
 import { KiB, useFixture } from './support/fixture.js'
 
 describe('Fencing between the handles of one client', () => {
+  let restoreTime: () => void
+  before(() => void (restoreTime = stepTime()))
+  after(() => restoreTime())
   const f = useFixture({ osds: 3 })
 
   /** Returns the primary of a pool with one PG. */

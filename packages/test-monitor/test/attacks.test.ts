@@ -163,6 +163,9 @@ describe('A monitor under attack', () => {
     const { socket, received, ended } = await raw()
     // Banner, HELLO, AUTH_REQUEST, AUTH_REQUEST_MORE.
     for (const bytes of sent.slice(0, 4)) socket.write(bytes)
+    const isAnswered = (): boolean => received().length > 0 && frameTags(received()).length >= 3
+    while (!socket.destroyed && !isAnswered()) await nextTurn()
+    // Nothing may follow.
     await Promise.race([ended, new Promise(resolve => setTimeout(resolve, 300))])
     const tags = frameTags(received())
     expect(tags).to.deep.equal([1, 4, 3])
@@ -255,7 +258,7 @@ describe('A monitor under attack', () => {
       const clients = await Promise.all(Array.from({ length: 50 }, () => TestClient.connect(cluster)))
       await Promise.all(clients.map(client => client.close()))
     }
-    await new Promise(resolve => setTimeout(resolve, 50))
+    while (cluster.monitor('a').connections.length > 1) await nextTurn()
     expect(cluster.monitor('a').connections).to.have.length(1)
   })
 

@@ -97,7 +97,8 @@ describe('Fault injection in a monitor', () => {
         for (const stallAtBytes of [0, undefined]) {
           set({ stallAtBytes })
           sendCommand(client).then(reply => late.push(reply), String)
-          await new Promise(resolve => setTimeout(resolve, 50))
+          // Several timers, because a single one can expire before the event loop has read the command.
+          for (let i = 0; i < 10; i++) await new Promise(resolve => setTimeout(resolve, 5))
         }
         expect({ late, state: client.connection.state }).to.deep.equal({ late: [], state: 'ready' })
       })
@@ -231,7 +232,8 @@ describe('Fault injection in a monitor', () => {
     slow.monitor('a').faults.set({ delay: 30_000 })
     let hasReply = false
     const reply = client.command({ prefix: 'fsid' }).then(() => (hasReply = true))
-    await new Promise(resolve => setTimeout(resolve, 30))
+    // The monitor reads frames in order, so it has the command by the time it answers.
+    await client.connection.keepalive2()
     await clock.advance(29_999)
     expect(hasReply).to.equal(false)
     await clock.advance(1)

@@ -124,10 +124,11 @@ describe('cephwire rados bench', () => {
 
   it('`rados bench` prints its summary and removes its objects when interrupted by ^C', async () => {
     const stop = new AbortController()
-    setTimeout(() => stop.abort(), 1500)
-    expect(await rados('bench 0 write -b 100', stop.signal)).to.match(
-      /Min latency.*\n.*\nRemoved \d+ objects\n.*\n= 0$/
-    )
+    const output = rados('bench 0 write -b 100', stop.signal)
+    // With more objects than the 16 writes in flight, some writes have finished.
+    while ((await rados('ls')).split('\n').length < 20);
+    stop.abort()
+    expect(await output).to.match(/Min latency.*\n.*\nRemoved \d+ objects\n.*\n= 0$/)
     expect(await rados('ls')).to.equal('= 0')
   })
 })

@@ -228,9 +228,15 @@ describe('hostile networks', () => {
     })
 
     it('connect() times out when the peer accepts the socket but sends nothing', async () => {
-      const { port, close } = await listening(() => undefined)
-      const error = await failure(connect({ ...init(port), limits: { handshakeTimeout: 30 } }))
-      expect(error).to.be.instanceOf(ConnectionFaultError).and.to.include({ phase: 'BANNER_CONNECTING' })
+      const received: Buffer[] = []
+      const { port, close } = await listening(socket => void socket.on('data', (chunk: Buffer) => received.push(chunk)))
+      const clock = createFakeClock()
+      const error = failure(connect({ ...init(port), limits: { handshakeTimeout: 30 }, clock }))
+      while (received.length === 0) await nextTurn()
+      await clock.advance(30)
+      expect(await error)
+        .to.be.instanceOf(ConnectionFaultError)
+        .and.to.include({ phase: 'BANNER_CONNECTING' })
       await close()
     })
 

@@ -1,10 +1,12 @@
 import { AuthMethodRejectedError, ServiceId } from '@cephwire/auth'
 import { command, encodeMessage } from '@cephwire/messages'
 import { SessionResetError } from '@cephwire/messenger'
+import { createFakeClock } from '@cephwire/messenger/testing'
 import { MonClientClosedError, MonTimeoutError, TargetError, connect } from '@cephwire/mon-client'
 import { createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { rejection } from '../support/canary.js'
+import { until } from './support/events.js'
 import { fakeDaemons } from './support/fake-daemon.js'
 import type { MdsTarget, MonClient } from '@cephwire/mon-client'
 import type { TestCluster } from '@cephwire/test-monitor'
@@ -51,9 +53,15 @@ describe('MonClient#connectToMds()', () => {
 
   it('connectToMds() reports each failed attempt, and its timeout says that the MDS cannot be reached', async () => {
     await daemon.stop()
+    const clock = createFakeClock()
+    await client.destroy()
+    client = await connect({ monHost: cluster.monHost, config: { auth_client_required: 'none' }, clock })
     const faults: Error[] = []
     const options = { timeout: 500, onFault: (error: Error) => faults.push(error) }
-    const error = await rejection(client.connectToMds(mds, options), MonTimeoutError)
+    const timedOut = rejection(client.connectToMds(mds, options), MonTimeoutError)
+    await until(() => faults.length > 0)
+    await clock.advance(500)
+    const error = await timedOut
     expect(error.reason).to.equal('unreachable')
     expect(error.message).to.include('mds.a cannot be reached').and.to.include('ECONNREFUSED')
     expect(faults.length).to.be.within(1, 3)

@@ -6,6 +6,7 @@ import { CommandFlag, createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { MonClientFullError, MonCommandError, MonOutcomeUnknownError, MonTimeoutError } from '../../src/errors.js'
 import { rejection } from '../support/canary.js'
+import { nextMgrMap } from './support/events.js'
 import type { MonClient, MonClientOptions } from '@cephwire/mon-client'
 import type { CommandContext, TestCluster } from '@cephwire/test-monitor'
 
@@ -134,9 +135,14 @@ describe('Manager commands', () => {
 
   it('a manager command times out with reason "no-mgr" while no manager is active, and succeeds once a manager starts', async () => {
     register('osd df')
-    const client = await open(all)
+    const clock = createFakeClock()
+    const client = await open(all, { clock })
     await cluster.managers[0]!.stop()
-    const error = await rejection(client.command('osd df', { timeout: 500 }), MonTimeoutError)
+    const mapped = nextMgrMap()
+    const timedOut = rejection(client.command('osd df', { timeout: 500 }), MonTimeoutError)
+    await mapped
+    await clock.advance(500)
+    const error = await timedOut
     expect(error).to.include({ reason: 'no-mgr', mayHaveExecuted: false })
     expect(error.message).to.include('start ceph-mgr')
     const waiting = client.command('osd df')

@@ -7,6 +7,7 @@ import { createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { rejection } from '../support/canary.js'
 import { setActiveMgr } from './support/active-mgr.js'
+import { nextMgrMap } from './support/events.js'
 import { fakeDaemons } from './support/fake-daemon.js'
 import type { Message } from '@cephwire/messenger'
 import type { MonClient } from '@cephwire/mon-client'
@@ -73,14 +74,22 @@ describe('MonClient#registerService()', () => {
   })
 
   it('registerService() waits for an active manager and registers the service again after a manager failover', async () => {
+    const clock = createFakeClock()
+    await client.close()
+    client = await connect({ monHost: cluster.monHost, config: { auth_client_required: 'none' }, clock })
+    const mapped = nextMgrMap()
     const service = await client.registerService({ service: 'gw', daemon: 'a', status: { x: '1' } })
-    const error = await rejection(service.waitUntilReady({ timeout: 100 }), MonTimeoutError)
-    expect(error).to.include({ reason: 'no-mgr', operation: 'registration of gw.a' })
+    const error = rejection(service.waitUntilReady({ timeout: 100 }), MonTimeoutError)
+    await mapped
+    await clock.advance(100)
+    expect(await error).to.include({ reason: 'no-mgr', operation: 'registration of gw.a' })
     const [first, second] = [await startMgr(), await startMgr()]
     setActiveMgr(cluster, first.addr, 7n)
     await service.waitUntilReady()
+    // Registration attempts are at least one second apart.
+    await clock.advance(1000)
     setActiveMgr(cluster, second.addr, 8n)
-    while (sent(second, mgrReport.type).length === 0) await tick()
+    while (sent(second, mgrReport.type).length === 0) await clock.advance(0)
     while (first.connections[0]!.state !== 'closed') await tick()
     expect(statuses(second)[0]).to.deep.equal({ x: '1' })
   })
@@ -118,12 +127,18 @@ describe('MonClient#registerService()', () => {
     for (const confirmsClose of [true, false]) {
       const mgr = await startMgr({ confirmsClose })
       setActiveMgr(cluster, mgr.addr, confirmsClose ? 7n : 8n)
-      const other = await connect({ monHost: cluster.monHost, config: { auth_client_required: 'none' } })
+      const clock = createFakeClock()
+      const other = await connect({ monHost: cluster.monHost, config: { auth_client_required: 'none' }, clock })
       const service = await other.registerService({ service: 'gw', daemon: 'a' })
       await service.waitUntilReady()
-      const started = performance.now()
-      await other.close()
-      expect(performance.now() - started).to.be.within(confirmsClose ? 0 : 950, confirmsClose ? 900 : 3000)
+      const closedAt = other.close().then(() => clock.now())
+      if (!confirmsClose) {
+        while (sent(mgr, mgrClose.type).length === 0) await tick()
+        await clock.advance(999)
+        expect(mgr.connections[0]!.state).to.equal('ready')
+        await clock.advance(1)
+      }
+      expect(await closedAt).to.equal(confirmsClose ? 0 : 1000)
       expect(sent(mgr, mgrClose.type)).to.have.lengthOf(1)
       await rejection(service.waitUntilReady(), MonClientClosedError)
       await rejection(other.registerService({ service: 'gw', daemon: 'a' }), MonClientClosedError)

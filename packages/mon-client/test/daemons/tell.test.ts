@@ -12,8 +12,10 @@ import { expect } from 'chai'
 import { MonCommandError, MonOutcomeUnknownError, MonTimeoutError, TargetError } from '../../src/errors.js'
 import { rejection } from '../support/canary.js'
 import { setActiveMgr } from './support/active-mgr.js'
+import { nextMgrMap, until } from './support/events.js'
 import { fakeDaemons } from './support/fake-daemon.js'
 import type { Dial } from '@cephwire/messenger'
+import type { FakeClock } from '@cephwire/messenger/testing'
 import type { MonClient } from '@cephwire/mon-client'
 import type { TestCluster } from '@cephwire/test-monitor'
 import type { EntityAddr } from '@cephwire/codec'
@@ -52,6 +54,14 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
   const setMgr = (addr: EntityAddr | undefined, gid: bigint, features?: bigint): void =>
     setActiveMgr(cluster, addr, gid, features)
 
+  /** Replaces the client with one on a fake clock, so that a timeout expires only at the stage under test. */
+  const useFakeClock = async (dial: Dial = dialTcp): Promise<FakeClock> => {
+    const clock = createFakeClock()
+    await client.destroy()
+    client = await connect({ monHost: cluster.monHost, config: { auth_client_required: 'none' }, clock, dial })
+    return clock
+  }
+
   it('tell() sends MCommand to an OSD and refetches the osdmap after it changes', async () => {
     const osd = await start({ type: ServiceId.Osd })
     setOsds(osd.addr)
@@ -86,19 +96,15 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
   it('tell() with waitForAnswer does not time out once the OSD has received the command, but times out if the OSD is unreachable', async () => {
     const osd = await start({ type: ServiceId.Osd, respond: () => 'silence' })
     setOsds(osd.addr)
-    // Time advances only once the command has reached the stage under test, so machine load cannot affect the result.
-    const clock = createFakeClock()
     let osdDials = 0
-    const dial: Dial = (addr, options) => {
+    const clock = await useFakeClock((addr, options) => {
       if (addr.port === osd.addr.port) osdDials++
       return dialTcp(addr, options)
-    }
-    await client.destroy()
-    client = await connect({ monHost: cluster.monHost, config: { auth_client_required: 'none' }, clock, dial })
+    })
     const controller = new AbortController()
     const pending = client.tell('osd.0', 'compact', { timeout: 50, waitForAnswer: true, signal: controller.signal })
     const outcome = pending.catch(() => 'rejected')
-    while (osd.messages.length === 0) await new Promise(resolve => setImmediate(resolve))
+    await until(() => osd.messages.length > 0)
     await clock.advance(300)
     expect(await Promise.race([outcome, new Promise(resolve => setImmediate(resolve))])).to.equal(undefined)
     controller.abort(new Error('enough'))
@@ -106,7 +112,7 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
     expect(osd.messages).to.have.length(1)
     await osd.stop()
     const gone = rejection(client.tell('osd.0', 'compact', { timeout: 50, waitForAnswer: true }), MonTimeoutError)
-    while (osdDials < 2) await new Promise(resolve => setImmediate(resolve))
+    await until(() => osdDials >= 2)
     await clock.advance(50)
     expect(await gone).to.include({ reason: 'unreachable' })
   })
@@ -114,12 +120,24 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
   it('tell() times out with reason "slow" for an unresponsive OSD, and with reason "unreachable" for a stopped OSD', async () => {
     const osd = await start({ type: ServiceId.Osd, respond: () => 'silence' })
     setOsds(osd.addr)
-    const silent = await rejection(client.tell('osd.0', 'version', { timeout: 300 }), MonTimeoutError)
-    expect(silent).to.include({ reason: 'slow', mayHaveExecuted: true, operation: 'tell osd.0 version' })
+    let refusals = 0
+    const clock = await useFakeClock((addr, options) =>
+      dialTcp(addr, options).catch((error: unknown) => {
+        refusals++
+        throw error
+      })
+    )
+    const silent = rejection(client.tell('osd.0', 'version', { timeout: 300 }), MonTimeoutError)
+    await until(() => osd.messages.length > 0)
+    await clock.advance(300)
+    expect(await silent).to.include({ reason: 'slow', mayHaveExecuted: true, operation: 'tell osd.0 version' })
     const gone = await start({ type: ServiceId.Osd })
     await gone.stop()
     setOsds(gone.addr)
-    const unreachable = await rejection(client.tell('osd.0', 'version', { timeout: 300 }), MonTimeoutError)
+    const refused = rejection(client.tell('osd.0', 'version', { timeout: 300 }), MonTimeoutError)
+    await until(() => refusals > 0)
+    await clock.advance(300)
+    const unreachable = await refused
     expect(unreachable).to.include({ reason: 'unreachable', mayHaveExecuted: false })
     expect(unreachable.hint).to.include('ECONNREFUSED')
   })
@@ -139,8 +157,12 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
   })
 
   it('manager commands time out with reason "no-mgr" until a manager becomes active', async () => {
-    const error = await rejection(client.mgrCommand({ prefix: 'pg stat' }, { timeout: 200 }), MonTimeoutError)
-    expect(error).to.include({ reason: 'no-mgr', mayHaveExecuted: false, operation: 'mgr command pg stat' })
+    const clock = await useFakeClock()
+    const mapped = nextMgrMap()
+    const error = rejection(client.mgrCommand({ prefix: 'pg stat' }, { timeout: 200 }), MonTimeoutError)
+    await mapped
+    await clock.advance(200)
+    expect(await error).to.include({ reason: 'no-mgr', mayHaveExecuted: false, operation: 'mgr command pg stat' })
     const mgr = await start({ type: ServiceId.Mgr })
     const answer = client.tell('mgr', 'version')
     setMgr(mgr.addr, 7n)
@@ -170,7 +192,7 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
     setMgr(first.addr, 7n)
     const again = client.mgrCommand('pg stat')
     const once = rejection(client.mgrCommand('pg stat', { resend: false }), MonOutcomeUnknownError)
-    while (first.messages.length < 2) await new Promise(resolve => setImmediate(resolve))
+    await until(() => first.messages.length >= 2)
     setMgr(second.addr, 8n)
     expect(await again).to.include({ status: 'second' })
     await once
@@ -196,10 +218,18 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
   })
 
   it('tell() to a monitor sets mayHaveExecuted on a timeout only for a mutating command', async () => {
+    let written = ''
+    const clock = await useFakeClock(async (addr, options) => {
+      const transport = await dialTcp(addr, options)
+      return { ...transport, write: bytes => ((written += Buffer.from(bytes).toString()), transport.write(bytes)) }
+    })
     cluster.monitor('a').faults.set({ silentTypes: [command.type] })
-    const errors = ['compact', 'version'].map(async prefix => {
+    const prefixes = ['compact', 'version']
+    const errors = prefixes.map(async prefix => {
       return (await rejection(client.tell('mon.a', prefix, { timeout: 300 }), MonTimeoutError)).mayHaveExecuted
     })
+    await until(() => prefixes.every(prefix => written.includes(`"${prefix}"`)))
+    await clock.advance(300)
     expect(await Promise.all(errors)).to.deep.equal([true, false])
   })
 
