@@ -28,6 +28,8 @@ const connectKinds = {
   acceptLossless: 'any',
   session: 'any',
   verifyCrc: 'any',
+  verifyHeaderCrc: 'any',
+  verifySignatures: 'any',
   globalSeq: 'any',
   dial: 'any',
   clock: 'any',

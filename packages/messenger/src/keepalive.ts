@@ -73,7 +73,7 @@ const keyOf = ({ sec, nsec }: Utime): string => `${sec}.${nsec}`
 export interface Keepalive2Options {
   /** Milliseconds between KEEPALIVE2 frames. Default: 10,000. */
   readonly interval?: number | undefined
-  /** Milliseconds without activity from the peer after which the connection faults. Default: 30,000. */
+  /** Milliseconds without activity from the peer after which the connection faults; 0 for no limit. Default: 30,000. */
   readonly timeout?: number | undefined
 }
 
@@ -119,7 +119,8 @@ export function startKeepalive2(owner: Keepalive2Owner, clock: Clock, options: K
     })
   }
   const ping = (): void => {
-    const { interval, timeout } = timing()
+    const { interval, timeout: limit } = timing()
+    const timeout = limit === 0 ? Infinity : limit
     // A timeout shorter than the interval must be checked before the next KEEPALIVE2 is due.
     const checkDelayMs = Math.max(1, Math.min(interval, timeout))
     const sentAt = clock.now()

@@ -37,6 +37,14 @@ function runWith(clock: Clock, options: Keepalive2Options, { peerAcks }: { reado
 }
 
 describe('startKeepalive2()', () => {
+  it('with the timeout 0, KEEPALIVE2 is sent at the interval and a silent peer is no fault', async () => {
+    const clock = createFakeClock()
+    const { sent, faults, stop } = run(clock, 10, 0)
+    await clock.advance(40)
+    stop()
+    expect([sent, faults]).to.deep.equal([[10, 20, 30, 40], []])
+  })
+
   it('sends KEEPALIVE2 at the interval and faults the connection at the timeout', async () => {
     const clock = createFakeClock()
     const { sent, faults } = run(clock, 10, 30)

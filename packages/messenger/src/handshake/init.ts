@@ -61,6 +61,13 @@ export interface ConnectInit extends SessionInit {
   /** Expected entity type of the peer. Default: any type on msgr2, a monitor on msgr1. */
   readonly peerType?: EntityType
   /**
+   * Whether to verify the CRCs of the header, front and middle of msgr1 messages. Set to false for a peer with
+   * `ms_crc_header = false`. Default: true.
+   */
+  readonly verifyHeaderCrc?: boolean
+  /** Whether to verify the signatures of msgr1 messages. Set to false for a peer with `cephx_sign_messages = false`. Default: true. */
+  readonly verifySignatures?: boolean
+  /**
    * Allowed connection modes in order of preference, like `ms_client_mode`. msgr1 requires crc mode. Default: secure, then
    * crc.
    */
