@@ -12,7 +12,7 @@ const lazy = [
   /\/proxy\.ts$|^node_modules\/socks\//,
   /^packages\/test-monitor\//,
   /^packages\/maps\/src\/(crush|feature-map|fsmap|health|mgrmap|osdmap|servicemap)(\/|\.ts$)/,
-  /^packages\/mon-client\/src\/(daemons\/(?!target)|watch\/decoded-maps|config\/generated\/)/,
+  /^packages\/mon-client\/src\/(daemons\/(?!target)|watch\/decoded-maps|config\/(generated\/|option-table))/,
   /^packages\/commands\/src\/(described|line|words\/)/,
   /^packages\/cli\/src\/(argparse\/(?!flags)|terminal\/(?!escape|progress)|(completion|daemonperf|decode|doctor|mcp|pcap|top|watch)\/)/,
   /^packages\/cli\/src\/(command-table|help\/(?!typos))/,

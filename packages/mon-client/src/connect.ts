@@ -1,10 +1,11 @@
-import { createSystemClock, createTcpDial } from '@cephwire/messenger'
+import { ConMode, createSystemClock, createTcpDial } from '@cephwire/messenger'
 import { checkArguments, copyOptions, onAbort, ProcessHold } from '@cephwire/internal'
 import { withTimeout } from './abort.js'
 import { MonClient } from './client.js'
 import { loadCredentials, readCredentials, RenewedCredentials } from './config/credentials.js'
 import { resolveConfig } from './config/resolve-config.js'
-import { MonHuntError, MonTimeoutError } from './errors.js'
+import { MON } from './config/values.js'
+import { ConfigError, MonHuntError, MonTimeoutError } from './errors.js'
 import { isAuthRejection } from './session/hunt.js'
 import type { Clock } from '@cephwire/messenger'
 import type { MonHuntAttempt } from './errors.js'
@@ -55,13 +56,32 @@ async function openWithTimeout(
     return {}
   }
   try {
-    await withTimeout('connect', { timeout, signal }, clock, signal => client.open(signal), snapshotAttempts)
+    const open = async (signal: AbortSignal): Promise<void> => {
+      await client.open(signal)
+      if (client.session?.conMode === ConMode.Crc) await checkUnencrypted(client, signal)
+    }
+    await withTimeout('connect', { timeout, signal }, clock, open, snapshotAttempts)
   } catch (error) {
     const all = client.attempts
     await client.destroy()
     if (!(error instanceof MonTimeoutError) || all.length === 0) throw error
     throw huntTimeoutError(beforeDeadline, all, error, client.hasLeftMsgr1 ? MSGR2_ADVICE : '')
   }
+}
+
+/**
+ * Waits for the configuration database if it may forbid the unencrypted session, so that no request is sent before.
+ * @throws ConfigError if the database requires secure mode
+ */
+async function checkUnencrypted(client: MonClient, signal: AbortSignal): Promise<void> {
+  const { config } = client
+  if (!config.monConfig || !client.usesCephx || !['default', MON].includes(config.sources['msMode']!)) return
+  await client.watch.config({ signal, onetime: true }).next()
+  if (config.msMode !== 'secure') return
+  const advice = 'enable secure mode on the monitors, or choose another mode with the option msMode'
+  throw new ConfigError(`The configuration database requires secure mode, but the session is unencrypted: ${advice}`, {
+    option: 'ms_mon_client_mode'
+  })
 }
 
 const MSGR2_ADVICE =

@@ -63,13 +63,14 @@ export interface KeepaliveOptions {
   /** Interval between keepalives in milliseconds (mon_client_ping_interval). Default: 10,000. */
   readonly interval?: number
   /**
-   * Milliseconds without a keepalive ack after which the session is dropped (mon_client_ping_timeout). Default: 30,000.
+   * Milliseconds without a keepalive ack after which the session is dropped; 0 for no limit (mon_client_ping_timeout).
+   * Default: 30,000.
    */
   readonly timeout?: number
 }
 
 /**
- * Environment variables. The client reads CEPH_ARGS, CEPH_CONF and CEPH_KEYRING. It also reads HOME, NODE_NAME and PID
+ * Environment variables. The client reads CEPH_ARGS, CEPH_CONF, CEPH_KEYRING and NODE_NAME. It also reads HOME and PID
  * to expand metavariables.
  */
 export type Environment = Readonly<Record<string, string | undefined>>
@@ -225,7 +226,7 @@ export function verifyOptions(options: MonClientOptions): void {
   if ((hunting.jitter ?? 0) > 1) failOption('hunting.jitter', 'expected a number of at most 1', 'ERR_OUT_OF_RANGE')
   verifyNumber('targetRank', options.targetRank, 0, Number.isInteger)
   verifyNumber('keepalive.interval', keepalive.interval, 1)
-  verifyNumber('keepalive.timeout', keepalive.timeout, 1)
+  verifyNumber('keepalive.timeout', keepalive.timeout, 0)
   if (Object.values<unknown>(options.env ?? {}).some(value => value !== undefined && typeof value !== 'string')) {
     failOption('env', 'expected strings as values')
   }

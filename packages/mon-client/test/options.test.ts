@@ -34,7 +34,7 @@ describe('verifyOptions()', () => {
     [{ hunting: { parallel: 1.5 } }, 'hunting.parallel'],
     [{ hunting: { backoff: 0.5 } }, 'hunting.backoff'],
     [{ hunting: { minMultiple: 11 } }, 'hunting.minMultiple'],
-    [{ keepalive: { timeout: 0 } }, 'keepalive.timeout'],
+    [{ keepalive: { interval: 0 } }, 'keepalive.interval'],
     [{ hunting: { jitter: -0.1 } }, 'hunting.jitter'],
     [{ hunting: { jitter: 1.1 } }, 'hunting.jitter'],
     [{ hunting: { jitter: Number.NaN } }, 'hunting.jitter'],

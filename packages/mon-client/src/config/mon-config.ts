@@ -1,5 +1,5 @@
-import { RBD_PREFIX } from './resolve-config.js'
-import { MON, resolveSettings } from './settings.js'
+import { resolveSettings } from './settings.js'
+import { MON } from './values.js'
 import type { Update, WatchBuffer } from '../watch/watcher.js'
 import type { ResolvedConfig } from './resolve-config.js'
 import type { MonClientSettings } from './settings.js'
@@ -7,9 +7,15 @@ import type { MonClientSettings } from './settings.js'
 type Options = ReadonlyMap<string, string>
 type Settings = Record<string, unknown>
 
-/** Settings that can change at runtime, according to the option flags in Ceph's src/common/options/global.yaml.in. */
-const runtimeSettings = ['commandTimeout', 'clientMsMode'] as const satisfies readonly (keyof MonClientSettings)[]
-const runtimeGroups = ['hunting', 'keepalive'] as const satisfies readonly (keyof MonClientSettings)[]
+/** Settings that the configuration database can change. The others are needed before it arrives. */
+const runtimeSettings = [
+  'commandTimeout',
+  'clientMsMode',
+  'targetRank',
+  'replicaReadPolicy',
+  'crushLocation'
+] as const satisfies readonly (keyof MonClientSettings)[]
+const runtimeGroups = ['hunting', 'keepalive', 'integrity'] as const satisfies readonly (keyof MonClientSettings)[]
 
 /**
  * Live configuration of a running client. Values from the monitors' configuration database override the defaults; the
@@ -33,8 +39,14 @@ export class MonConfig implements WatchBuffer<Options, never> {
   constructor(local: ResolvedConfig) {
     this.#local = local
     this.isLoaded = !local.monConfig
-    const { hunting, keepalive, sources } = local
-    this.config = { ...local, hunting: { ...hunting }, keepalive: { ...keepalive }, sources: { ...sources } }
+    const { hunting, keepalive, integrity, sources } = local
+    this.config = {
+      ...local,
+      hunting: { ...hunting },
+      keepalive: { ...keepalive },
+      integrity: { ...integrity },
+      sources: { ...sources }
+    }
   }
 
   /**
@@ -47,6 +59,8 @@ export class MonConfig implements WatchBuffer<Options, never> {
       { parsed: (option, _, parse) => parseOption(options, option, parse) }
     )
     this.#merge('', runtimeSettings, [this.config, this.#local, settings], sources)
+    // The first session precedes the database, so the database can only require encryption, not give it up.
+    this.#merge('', ['msMode'], [this.config, this.#local, settings], settings.msMode === 'secure' ? sources : {})
     // ms_mode does not weaken `ms_client_mode = secure`, wherever that is set.
     if (settings.clientMsMode === 'secure' && this.#local.clientMsModeOption === 'ms_mode') {
       Object.assign(this.config, { clientMsMode: 'secure', clientMsModeOption: 'ms_client_mode' })
@@ -56,8 +70,7 @@ export class MonConfig implements WatchBuffer<Options, never> {
       const names = Object.keys(this.#local[group])
       this.#merge(`${group}.`, names, [this.config[group], this.#local[group], settings[group]], sources)
     }
-    const rbdOptions = Object.fromEntries([...options].filter(([name]) => name.startsWith(RBD_PREFIX)))
-    Object.assign(this.config, { rbdOptions: { ...rbdOptions, ...this.#local.rbdOptions } })
+    Object.assign(this.config, { options: this.#local.options.withDatabase(options) })
     return true
   }
 
@@ -89,6 +102,7 @@ function parseOption<T>(
   option: string,
   parse: (text: string) => T | undefined
 ): { value: T; source: string; precedence: number } | undefined {
-  const value = parse(options.get(option) ?? '')
+  const text = options.get(option) ?? ''
+  const value = text === '' ? undefined : parse(text)
   return value === undefined ? undefined : { value, source: MON, precedence: 0 }
 }

@@ -1,4 +1,5 @@
 import { nearName } from '@cephwire/internal'
+import type { OptionTable } from './option-table.js'
 
 /** Command-line syntax of an option: a `boolean` option needs no value, a `valued` option does. */
 export type OptionType = 'boolean' | 'valued'
@@ -46,6 +47,12 @@ export function loadOptions(): Promise<ReadonlyMap<string, OptionType>> {
     }
     return options
   }))
+}
+
+/** Returns the table that says which Ceph options are followed, which are refused, and which have no effect. */
+export async function loadOptionTable(): Promise<OptionTable> {
+  const [{ createOptionTable }, options] = await Promise.all([import('./option-table.js'), loadOptions()])
+  return createOptionTable([...options.keys()])
 }
 
 /** Returns the type of an option, or undefined if there is no option of this name. */

@@ -5,12 +5,14 @@ import { settingError } from '../errors.js'
 import { defaultMonClientOptions, failOption, parseConfigEntity, verifyOptions } from '../options.js'
 import { readCephArgsVariable } from './ceph-args.js'
 import { normalizeOptionName } from './ceph-conf.js'
+import { CephOptions } from './ceph-options.js'
 import { inlineKey } from './key-source.js'
 import { keepSecure } from './ms-mode.js'
 import { optionType, unknownOptionText } from './option-names.js'
 import { clusterNameOf, DEFAULT_CONF_PATHS, findCephConf, splitPaths } from './files.js'
 import { DEFAULT_DNS_SRV_NAME, monitorsOfSections } from './resolve-monitors.js'
 import { resolveSettings } from './settings.js'
+import { parseBoolean } from './value-types.js'
 import { ConfigValues, CONF_PRECEDENCE, rejectMisplacedKey, splitList } from './values.js'
 import type { ConfigEntity, Environment, MonClientOptions } from '../options.js'
 import type { ConfigOverride } from './ceph-args.js'
@@ -23,13 +25,15 @@ import type { Variables } from './values.js'
 
 export type AuthMethod = 'cephx' | 'none'
 
-/** Prefix of the names of librbd's options. */
-export const RBD_PREFIX = 'rbd_'
-
 /** Effective client configuration, merged from the options, the environment, ceph.conf and the defaults. */
 export interface ResolvedConfig extends MonClientSettings {
   readonly entity: ConfigEntity
   readonly cluster: string
+  /**
+   * Host name that the monitors match against the masks of their configuration database: NODE_NAME or the name of this
+   * host, up to the first dot.
+   */
+  readonly host: string
   /** Path of the ceph.conf that was read, if any. */
   readonly confFile: string | undefined
   readonly keySource: KeySource
@@ -41,10 +45,10 @@ export interface ResolvedConfig extends MonClientSettings {
   /** Whether options from the monitors' configuration database are applied. False with `no_mon_config`. */
   readonly monConfig: boolean
   /**
-   * The `rbd_*` options that are set, by name, for `@cephwire/rbd`. In `MonClient#config` they include those of the
-   * monitors' configuration database, which have the lowest precedence.
+   * All Ceph options that are set. In `MonClient#config` they include those of the monitors' configuration database,
+   * which have the lowest precedence, and each change of that database replaces this object.
    */
-  readonly rbdOptions: Readonly<Record<string, string>>
+  readonly options: CephOptions
   /** Source of each value, by setting: `{ monitors: '/etc/ceph/ceph.conf:3 [global]', key: 'CEPH_ARGS' }`. */
   readonly sources: Readonly<Record<string, string>>
   /** Configuration warnings to show to the user. They never contain a secret. */
@@ -82,13 +86,14 @@ export async function resolveConfig(options: MonClientOptions = {}, env?: Enviro
   return {
     entity: entity.value,
     cluster: cluster.value,
+    host: shortHostname(env),
     confFile: conf?.file,
     keySource: key.value,
     monitorSource: monitors.value,
     fsid: fsid?.value === NIL_UUID ? undefined : fsid?.value,
     authMethods: auth.value,
     monConfig: !isTrue(values.get('no_mon_config')?.value),
-    rbdOptions: values.withPrefix(RBD_PREFIX),
+    options: new CephOptions(values),
     sources: Object.assign(settings.sources, {
       entity: entity.source,
       cluster: cluster.source,
@@ -102,8 +107,10 @@ export async function resolveConfig(options: MonClientOptions = {}, env?: Enviro
   }
 }
 
-/** Parses a boolean option as Ceph does: `true` (case-insensitive) or a non-zero integer is true. */
-const isTrue = (value = ''): boolean => /^(true|[+-]?0*[1-9]\d*)$/i.test(value)
+const isTrue = (value = ''): boolean => parseBoolean(value) === true
+
+/** Implements `ceph_get_short_hostname()`. In a container, NODE_NAME is the name of the real host. */
+const shortHostname = (env: Environment): string => (env['NODE_NAME'] ?? hostname()).split('.', 1)[0]!
 
 interface Sourced<T> {
   readonly value: T
@@ -188,7 +195,7 @@ function metaVariables({ type, id, name }: ConfigEntity, cluster: string, env: E
     id: () => id,
     num: () => id,
     name: () => name,
-    host: () => (env['NODE_NAME'] ?? hostname()).split('.', 1)[0]!,
+    host: () => shortHostname(env),
     pid: () => env['PID'] ?? String(process.pid),
     home: () => env['HOME'] ?? homedir()
   }

@@ -1,6 +1,7 @@
 import { hostname } from 'node:os'
 import { defaultMonClientOptions } from '../options.js'
 import { selectModes } from './ms-mode.js'
+import { parseBoolean, parseDecimal, parseDuration } from './value-types.js'
 import type { HuntingOptions, KeepaliveOptions, MonClientOptions, MsMode } from '../options.js'
 import type { ModeOption } from './ms-mode.js'
 import type { ConfigValues } from './values.js'
@@ -19,6 +20,15 @@ export interface MonClientSettings {
   readonly commandTimeout: number
   readonly hunting: Readonly<Required<HuntingOptions>>
   readonly keepalive: Readonly<Required<KeepaliveOptions>>
+  /** Checks of incoming messages. A cluster that does not send a checksum or a signature needs its check turned off. */
+  readonly integrity: {
+    /** Whether the CRCs of msgr2 frames and of msgr1 data are verified (`ms_crc_data`). */
+    readonly verifyCrc: boolean
+    /** Whether the other CRCs of msgr1 messages are verified (`ms_crc_header`). */
+    readonly verifyHeaderCrc: boolean
+    /** Whether the signatures of msgr1 messages are verified (`cephx_sign_messages`). */
+    readonly verifySignatures: boolean
+  }
   /** Rank of the only monitor to connect to (`mon_client_target_rank`). Undefined allows any monitor. */
   readonly targetRank: number | undefined
   /**
@@ -28,9 +38,6 @@ export interface MonClientSettings {
   /** CRUSH location of this client (`crush_location`), as pairs of bucket type and name. */
   readonly crushLocation: readonly (readonly [type: string, name: string])[]
 }
-
-/** Source name for values from the monitors' configuration database, as printed by `ceph config show`. */
-export const MON = 'mon'
 
 interface ResolvedSettings {
   readonly settings: MonClientSettings
@@ -56,7 +63,7 @@ export function resolveSettings(options: MonClientOptions, values: Pick<ConfigVa
   }
   const modes = selectModes(values)
   const time = (name: 'connectTimeout' | 'commandTimeout', option: string): number =>
-    pick(name, [options[name], defaults[name]], values.parsed(option, 'a time such as 30 or 5m', parseTimespan))
+    pick(name, [options[name], defaults[name]], values.parsed(option, 'a time such as 30 or 5m', parseDuration))
   const number = (
     name: string,
     choice: readonly [number | undefined, number],
@@ -76,8 +83,10 @@ export function resolveSettings(options: MonClientOptions, values: Pick<ConfigVa
     min: number,
     factor?: number
   ): number => number(`hunting.${name}`, [hunting[name], defaults.hunting[name]], `hunt_${option}`, min, factor)
-  const ping = (name: 'interval' | 'timeout'): number =>
-    number(`keepalive.${name}`, [keepalive[name], defaults.keepalive[name]], `ping_${name}`, 0.001, 1000)
+  const ping = (name: 'interval' | 'timeout', min: number): number =>
+    number(`keepalive.${name}`, [keepalive[name], defaults.keepalive[name]], `ping_${name}`, min, 1000)
+  const check = (name: keyof MonClientSettings['integrity'], option: string): boolean =>
+    pick(`integrity.${name}`, [undefined, true], values.parsed(option, 'true or false', parseBoolean))
   const settings: MonClientSettings = {
     msMode: pick<MsMode>('msMode', [undefined, defaults.msMode], modes.monitors),
     clientMsMode: pick<MsMode>('clientMsMode', [undefined, 'prefer-crc'], modes.osds),
@@ -93,7 +102,12 @@ export function resolveSettings(options: MonClientOptions, values: Pick<ConfigVa
       jitter: hunting.jitter ?? defaults.hunting.jitter,
       wholeInterval: hunting.wholeInterval ?? defaults.hunting.wholeInterval
     },
-    keepalive: { interval: ping('interval'), timeout: ping('timeout') },
+    keepalive: { interval: ping('interval', 0.001), timeout: ping('timeout', 0) },
+    integrity: {
+      verifyCrc: check('verifyCrc', 'ms_crc_data'),
+      verifyHeaderCrc: check('verifyHeaderCrc', 'ms_crc_header'),
+      verifySignatures: check('verifySignatures', 'cephx_sign_messages')
+    },
     targetRank: rankOf(number('targetRank', [options.targetRank, -1], 'target_rank', -1)),
     replicaReadPolicy: pick(
       'replicaReadPolicy',
@@ -127,40 +141,3 @@ const hostLocation = (): MonClientSettings['crushLocation'] => [
 
 /** Converts `mon_client_target_rank` to a rank. -1, meaning any monitor, becomes undefined. */
 const rankOf = (rank: number): number | undefined => (rank < 0 ? undefined : rank)
-
-/*
-  Values of options of the type "secs"       src/common/ceph_time.cc, parse_timespan()
-    *( digits [ unit ] )                     without a unit: seconds, at the end
-*/
-
-const SECONDS_PER_UNIT: ReadonlyMap<string, number> = new Map(
-  (
-    [
-      [1, 's sec second seconds'],
-      [60, 'm min minute minutes'],
-      [3600, 'h hr hour hours'],
-      [86400, 'd day days'],
-      [7 * 86400, 'w wk week weeks'],
-      [30 * 86400, 'mo month months'],
-      [365 * 86400, 'y yr year years']
-    ] as const
-  ).flatMap(([seconds, units]) => units.split(' ').map(unit => [unit, seconds] as const))
-)
-
-/** Parses a time span such as `300`, `5m` or `1 hour 30 min` into milliseconds. Returns undefined if it is invalid. */
-export function parseTimespan(text: string): number | undefined {
-  const rest = text.trim()
-  if (!/^(\d{1,15}\s*[A-Za-z]+\s*)*(\d{1,15})?$/.test(rest) || rest === '') return undefined
-  let seconds = 0
-  for (const [, digits, unit] of rest.matchAll(/(\d+)\s*([A-Za-z]*)/g)) {
-    const factor = unit === '' ? 1 : SECONDS_PER_UNIT.get(unit!)
-    if (factor === undefined) return undefined
-    seconds += Number(digits) * factor
-  }
-  return seconds * 1000
-}
-
-/** Parses the value of a Ceph option of type "float". Returns undefined if the text is not a number. */
-export function parseDecimal(text: string): number | undefined {
-  return /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i.test(text.trim()) ? Number(text) : undefined
-}

@@ -14,7 +14,10 @@ interface SourcedValue {
   readonly precedence: number
 }
 
-/** Precedence of values from ceph.conf. Defaults have precedence 0. */
+/** Source name for values from the monitors' configuration database, as printed by `ceph config show`. */
+export const MON = 'mon'
+
+/** Precedence of values from ceph.conf. Defaults and the configuration database have precedence 0. */
 export const CONF_PRECEDENCE = 1
 
 /**
@@ -62,16 +65,21 @@ interface ConfigValuesInit {
   /** Entity name that selects the ceph.conf sections, such as `client.admin`. */
   readonly entity: string
   readonly variables: Variables
+  /** Options from the monitors' configuration database. */
+  readonly database?: ReadonlyMap<string, string>
 }
 
-/** Layered view of the Ceph options: overrides first, then ceph.conf, then the defaults. */
+/** Layered view of the Ceph options: overrides first, then ceph.conf, the configuration database and the defaults. */
 export class ConfigValues {
+  readonly #init: ConfigValuesInit
   readonly #overrides: ReadonlyMap<string, SourcedValue>
   readonly #conf: CephConf | undefined
   readonly #sections: readonly string[]
   readonly #meta: MetaVariables
 
-  constructor({ overrides, conf, entity, variables }: ConfigValuesInit) {
+  constructor(init: ConfigValuesInit) {
+    const { overrides, conf, entity, variables } = init
+    this.#init = init
     this.#overrides = new Map(
       overrides.map(
         ({ option, value, source }) => [option, { value, source, precedence: precedenceOf(source) }] as const
@@ -79,13 +87,25 @@ export class ConfigValues {
     )
     this.#conf = conf
     this.#sections = sectionsOf(entity)
-    this.#meta = { variables, option: name => this.#raw(name)?.value }
+    // The option `host` replaces the host name in `$host`.
+    const get = (name: string): string | undefined => (name === 'host' && this.#raw(name)?.value) || variables.get(name)
+    this.#meta = { variables: { get }, option: name => this.#raw(name)?.value }
+  }
+
+  withDatabase(database: ReadonlyMap<string, string>): ConfigValues {
+    return new ConfigValues({ ...this.#init, database })
   }
 
   /** Returns an option with its metavariables expanded, or undefined if the option is unset or empty. */
   get(option: string): SourcedValue | undefined {
+    const found = this.expanded(option)
+    return found?.value === '' ? undefined : found
+  }
+
+  /** Returns an option with its metavariables expanded, even if it is empty. */
+  expanded(option: string): SourcedValue | undefined {
     const raw = this.#raw(option)
-    if (raw === undefined || raw.value === '') return undefined
+    if (raw === undefined) return undefined
     const value = this.expand(raw.value)
     rejectMisplacedKey(option, value, raw.source)
     return { ...raw, value }
@@ -107,7 +127,7 @@ export class ConfigValues {
   /**
    * Returns an option converted by `parse`, or undefined if the option is unset or empty.
    *
-   * @throws ConfigError if `parse` returns undefined
+   * @throws ConfigError if `parse` returns undefined. As in Ceph, such a value counts as unset in the configuration database.
    */
   parsed<T>(
     option: string,
@@ -117,16 +137,22 @@ export class ConfigValues {
     const found = this.get(option)
     if (found === undefined) return undefined
     const value = parse(found.value)
-    if (value === undefined)
-      throw settingError(found.source, option, `Expected ${expected} as ${option} (${found.source})`)
-    return { ...found, value }
+    if (value !== undefined) return { ...found, value }
+    if (found.source === MON) return undefined
+    throw settingError(found.source, option, `Expected ${expected} as ${option} (${found.source})`)
   }
 
-  /** Returns the expanded values of all options whose names begin with `prefix`, including empty values. */
-  withPrefix(prefix: string): Record<string, string> {
+  sourceOf(option: string): string | undefined {
+    return this.#raw(option)?.source
+  }
+
+  /** Returns the sorted names of all options that are set, including those with an empty value. */
+  names(): string[] {
     const inFile = this.#sections.flatMap(section => [...(this.#conf?.options(section) ?? [])])
-    const names = [...inFile, ...this.#overrides.keys()].filter(name => name.startsWith(prefix))
-    return Object.fromEntries(names.map(name => [name, this.get(name)?.value ?? '']))
+    const given = [...this.#overrides.keys()].map(name =>
+      name.startsWith(DEFAULT_PREFIX) ? name.slice(DEFAULT_PREFIX.length) : name
+    )
+    return [...new Set([...inFile, ...given, ...(this.#init.database?.keys() ?? [])])].sort()
   }
 
   expand(text: string): string {
@@ -145,6 +171,8 @@ export class ConfigValues {
         precedence: CONF_PRECEDENCE
       }
     }
+    const stored = this.#init.database?.get(name)
+    if (stored !== undefined) return { value: stored, source: MON, precedence: 0 }
     const value = this.#overrides.get(DEFAULT_PREFIX + name)?.value ?? defaults.get(name)
     return value === undefined ? undefined : { value, source: 'default', precedence: 0 }
   }

@@ -194,6 +194,8 @@ export async function connectToDaemon(
         ? authNoneService({ entity, globalId, service })
         : cephxService({ tickets, service, clock: init.clock }),
     preferredModes: conModesFor(msMode, tickets === undefined ? 'none' : 'cephx', option),
+    // `mon_client_ping_timeout = 0` is for monitors. A dead connection to another daemon must still be noticed.
+    ...(init.keepalive.timeout === 0 && { keepalive2: options.keepalive ?? {} }),
     ...(session === undefined ? {} : { session }),
     // An MDS session is lossless: the MDS keeps it across reconnects.
     acceptLossless: service === ServiceId.Mds

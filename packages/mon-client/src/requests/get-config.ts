@@ -1,4 +1,3 @@
-import { hostname } from 'node:os'
 import { parseAuthEntity } from '@cephwire/auth'
 import { config, decodeFront, encodeMessage, getConfig as getConfigMessage } from '@cephwire/messages'
 import { destroyOnAbort, withTimeout } from '../abort.js'
@@ -10,14 +9,14 @@ import type { ClientContext } from '../context.js'
 import type { MonTarget } from '../session/targets.js'
 import type { BareRequest, WaitOptions } from './request.js'
 
-type GetConfigContext = Pick<ClientContext, 'requests' | 'keeper' | 'monmaps' | 'sessionInit'>
+type GetConfigContext = Pick<ClientContext, 'config' | 'requests' | 'keeper' | 'monmaps' | 'sessionInit'>
 
 /** Options of `getConfig()`: the entity whose configuration is requested. */
 export interface GetConfigOptions extends WaitOptions {
   /** Entity name, such as `osd.3` or `client.admin`. Default: the client's own name. */
   readonly entity?: string | undefined
   /**
-   * Host name that `host:` masks are matched against. Default: the local host name if `entity` is omitted, otherwise
+   * Host name that `host:` masks are matched against. Default: `config.host` if `entity` is omitted, otherwise
    * none.
    */
   readonly host?: string | undefined
@@ -36,11 +35,11 @@ const ATTEMPT_TIMEOUT_MS = 3000
  * session the reply could not be distinguished from an update of the `config` subscription.
  */
 export async function getConfig(
-  { requests, keeper, monmaps, sessionInit }: GetConfigContext,
+  { config: local, requests, keeper, monmaps, sessionInit }: GetConfigContext,
   { entity, host, deviceClass, ...options }: GetConfigOptions
 ): Promise<ReadonlyMap<string, string>> {
   const name = entity === undefined ? sessionInit.credentials.entity : parseAuthEntity(entity)
-  const request = getConfigRequest(name, host ?? (entity === undefined ? hostname() : ''), deviceClass)
+  const request = getConfigRequest(name, host ?? (entity === undefined ? local.host : ''), deviceClass)
   const fetchFrom = async (target: MonTarget, signal: AbortSignal): Promise<ReadonlyMap<string, string>> => {
     const { connection, messages } = await openDedicatedConnection(target, sessionInit, signal)
     const reply = await destroyOnAbort(signal, connection, async () => {

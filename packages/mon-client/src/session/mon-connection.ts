@@ -18,6 +18,7 @@ import type {
 } from '@cephwire/messenger'
 import type { Credentials } from '../config/credentials.js'
 import type { AuthMethod } from '../config/resolve-config.js'
+import type { MonClientSettings } from '../config/settings.js'
 import type { KeepaliveOptions, MsMode } from '../options.js'
 import type { MonTarget } from './targets.js'
 
@@ -26,6 +27,8 @@ export interface MonSessionInit {
   readonly credentials: Credentials
   readonly msMode: MsMode
   readonly keepalive: Readonly<Required<KeepaliveOptions>>
+  /** Checks of incoming messages. Default: all. */
+  readonly integrity?: MonClientSettings['integrity']
   readonly clock: Clock
   readonly dial: Dial | undefined
   /**
@@ -201,12 +204,12 @@ const MAX_REPLY_BYTES = 256 * 1024 * 1024
 /** The settings that connections to monitors and to other daemons share. */
 export type CommonSessionInit = Pick<
   MonSessionInit,
-  'keepalive' | 'clock' | 'nonce' | 'learnedHost' | 'dial' | 'features' | 'limits'
+  'keepalive' | 'integrity' | 'clock' | 'nonce' | 'learnedHost' | 'dial' | 'features' | 'limits'
 >
 
 /** Returns the messenger options shared by all of a client's connections, to monitors and to other daemons. */
 export function commonInit(
-  { keepalive, clock, nonce, learnedHost, dial, features, limits }: CommonSessionInit,
+  { keepalive, integrity, clock, nonce, learnedHost, dial, features, limits }: CommonSessionInit,
   signal: AbortSignal
 ): Omit<ConnectInit, 'addr' | 'peerType' | 'authenticator' | 'preferredModes'> {
   return {
@@ -215,6 +218,7 @@ export function commonInit(
     clock,
     signal,
     limits: withDefaults<Partial<MessengerLimits>>({ maxDataBytes: MAX_REPLY_BYTES }, limits),
+    ...integrity,
     ...(nonce === undefined ? {} : { self: selfOf(nonce, learnedHost?.()) }),
     ...(dial === undefined ? {} : { dial }),
     ...(features === undefined ? {} : { features })

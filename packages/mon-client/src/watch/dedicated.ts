@@ -39,6 +39,8 @@ const RECONNECT = new MonSessionError('The watcher moves to a new session')
 
 /** The client functions needed by a subscription that runs on its own monitor session. */
 export interface DedicatedSessions {
+  /** Host name that the client reports to the monitors. */
+  readonly host: string
   /**
    * Returns the current version of the monitor service behind a subscription. Uses the main session, and waits until
    * there is one.
@@ -136,7 +138,8 @@ export class DedicatedSubscription {
     const { name } = this.#watcher
     const subscribe = (names: readonly string[]): void => {
       const startOf = (each: string): bigint => (each === name ? this.#watcher.wanted : 0n)
-      connection.send(subscribeMessage(new Map(names.map(each => [each, { start: startOf(each), flags: 0 }]))))
+      const what = new Map(names.map(each => [each, { start: startOf(each), flags: 0 }]))
+      connection.send(subscribeMessage(what, this.#sessions.host))
     }
     return destroyOnAbort(signal, connection, async () => {
       // `mdsmap` stands for the default file system, and monitors do not report that another has become the default.
@@ -202,6 +205,7 @@ export class DedicatedSubscription {
 }
 
 interface Client {
+  readonly config: { readonly host: string }
   readonly keeper: Pick<SessionKeeper, 'session'>
   readonly requests: Pick<Requests, 'run'>
   readonly monmaps: Pick<MonMapKeeper, 'monmap'>
@@ -210,6 +214,7 @@ interface Client {
 
 export function createDedicatedSessions(client: Client, openSession: OpenSession = openMonSession): DedicatedSessions {
   return {
+    host: client.config.host,
     currentVersion(name, signal) {
       const { caps, command } = capsOf(name)
       // Each reply of a monitor service carries the service's last committed version: Monitor::reply_command.

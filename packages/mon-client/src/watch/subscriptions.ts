@@ -23,6 +23,8 @@ export interface SubscriptionsInit {
   readonly clock: Clock
   /** Minimum interval between two renewals of the subscriptions. */
   readonly minRenewalMs: number
+  /** Host name that selects the options of the `config` subscription. */
+  readonly host: string
   readonly dedicatedSessions: DedicatedSessions
   /** Called when a watcher is added to `awaitingReply`. */
   readonly onAwaitingReply?: () => void
@@ -188,7 +190,7 @@ export class Subscriptions {
       if (request !== undefined) what.set(name, request)
     }
     if (what.size === 0) return
-    this.#session.send(subscribeMessage(what))
+    this.#session.send(subscribeMessage(what, this.#init.host))
     this.#renewal.sent()
   }
 

@@ -25,14 +25,40 @@ const database = {
 }
 
 describe('MonConfig', () => {
-  it('rbdOptions has the rbd_* options of the client and of the latest database, and those of the client win', async () => {
-    const config = { 'rbd-default-order': '20', rbd_default_data_pool: '' }
-    const pushed = { rbd_default_order: '16', rbd_default_data_pool: 'ec', rbd_cache: 'false', osd_max_backfills: '3' }
-    expect((await configOf({ config }, { rbd_default_pool: 'old' }, pushed)).rbdOptions).to.deep.equal({
-      rbd_default_order: '20',
-      rbd_default_data_pool: '',
-      rbd_cache: 'false'
+  it('`options` has the options of the client and of the latest database, and those of the client win', async () => {
+    const config = { 'rbd-default-order': '20' }
+    const { options } = await configOf(
+      { config },
+      { client_fs: 'old' },
+      { rbd_default_order: '16', rbd_cache: 'false' }
+    )
+    const values = ['rbd_default_order', 'rbd_cache', 'client_fs'].map(name => options.get(name))
+    expect(values).to.deep.equal(['20', 'false', undefined])
+  })
+
+  for (const [option, value, expected] of [
+    ['mon_client_ping_timeout', '0', { 'keepalive.timeout': 0 }],
+    ['mon_client_hunt_interval_backoff', '3', { 'hunting.backoff': 3 }],
+    ['mon_client_hunt_interval_min_multiple', '2', { 'hunting.minMultiple': 2 }],
+    ['mon_client_hunt_interval_max_multiple', '4', { 'hunting.maxMultiple': 4 }],
+    ['mon_client_target_rank', '1', { targetRank: 1 }],
+    ['ms_mon_client_mode', 'secure', { msMode: 'secure' }],
+    ['ms_crc_data', 'false', { 'integrity.verifyCrc': false }],
+    ['ms_crc_header', 'false', { 'integrity.verifyHeaderCrc': false }],
+    ['cephx_sign_messages', 'false', { 'integrity.verifySignatures': false }],
+    ['rados_replica_read_policy', 'localize', { replicaReadPolicy: 'localize' }],
+    ['crush_location', 'rack=r1', { crushLocation: [['rack', 'r1']] }]
+  ] as const) {
+    it(`${option} = ${value} is followed as a local option and in the database, until it is removed there`, async () => {
+      expect(await configOf({ config: { [option]: value } })).to.deep.nested.include(expected)
+      expect(await configOf({}, { [option]: value })).to.deep.nested.include(expected)
+      expect(await configOf({}, { [option]: value }, {})).to.deep.equal(await configOf({}))
     })
+  }
+
+  it('auth_supported selects the authentication methods, and wins over auth_client_required', async () => {
+    const config = { auth_supported: 'none', auth_client_required: 'cephx' }
+    expect((await configOf({ config })).authMethods).to.deep.equal(['none'])
   })
 
   it('overrides defaults with options from the configuration database', async () => {
@@ -77,6 +103,32 @@ describe('MonConfig', () => {
 })
 
 describe('MonClient#config', () => {
+  const opened: { destroy(): Promise<void> }[] = []
+  afterEach(() => Promise.all(opened.splice(0).map(each => each.destroy())))
+
+  it('the host masks of the database match NODE_NAME up to its first dot', async () => {
+    const cluster = await createTestCluster({ monitors: 1 })
+    opened.push(cluster)
+    cluster.state.config.set('client/host:web1', 'ms_client_mode', 'secure')
+    const env = { NODE_NAME: 'web1.example.com' }
+    const client = await connect({ monHost: cluster.monHost, key: cluster.adminKey, env })
+    opened.push(client)
+    expect((await client.getConfig()).get('ms_client_mode')).to.equal('secure')
+    await client.getVersion('osdmap')
+    expect(client.config.clientMsMode).to.equal('secure')
+  })
+
+  it('connect() fails if the database requires secure mode of a monitor that offers only crc, unless msMode is given', async () => {
+    const cluster = await createTestCluster({ monitors: 1, msModes: ['crc'] })
+    opened.push(cluster)
+    const access = { monHost: cluster.monHost, key: cluster.adminKey }
+    await (await connect(access)).close()
+    cluster.state.config.set('global', 'ms_mon_client_mode', 'secure')
+    const error = await connect(access).catch((error: unknown) => error)
+    expect(error).to.include({ name: 'ConfigError', option: 'ms_mon_client_mode' })
+    await (await connect({ ...access, msMode: 'crc' })).close()
+  })
+
   it('client.config reflects options set with `ceph config set`, unless no_mon_config is set', async () => {
     const cluster = await createTestCluster({ monitors: 1 })
     const { monHost, adminKey: key } = cluster

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { parseDecimal, parseTimespan } from '../../src/config/settings.js'
+import { parseDecimal, parseTimespan } from '../../src/config/value-types.js'
 import { describeWithTool } from '../real-tools.js'
 
 const spans: Readonly<Record<string, number | undefined>> = {
