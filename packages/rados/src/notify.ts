@@ -7,6 +7,7 @@ import { opKinds } from './pool-options.js'
 import * as steps from './steps.js'
 import { lingerHost, RECONNECT_DELAY_MS, WatchOpcode } from './watch.js'
 import type { BytesLike } from '@cephwire/codec'
+import { settingsOf } from './settings.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { IoContext } from './io-context.js'
 import type { OpOptions } from './pool-options.js'
@@ -15,7 +16,7 @@ import type { LingerHost } from './watch.js'
 
 /** Options of `Pool#notify()`. */
 export interface NotifyOptions extends OpOptions {
-  /** Milliseconds that the OSD waits for the watchers' replies, rounded up to seconds. Default: 10 000, as in librados. */
+  /** Milliseconds that the OSD waits for the watchers' replies, rounded up to seconds. Default: client_notify_timeout, or else 10 000. */
   readonly replyTimeout?: number | undefined
 }
 
@@ -33,8 +34,6 @@ export interface NotifyResult {
   readonly timedOut: readonly Watcher[]
 }
 
-const DEFAULT_REPLY_TIMEOUT_MS = 10_000
-
 /** Implements `Pool#notify()`: sends the notification as one traced call, which `Rados#close()` waits for. */
 export function notifyObject(
   io: IoContext,
@@ -43,7 +42,8 @@ export function notifyObject(
   options?: NotifyOptions
 ): Promise<NotifyResult> {
   const bytes = copyBytes(toBytes(payload, 'The payload'))
-  const limits = { ...options, timeout: options?.timeout ?? io.client.timeout }
+  const { replyTimeout = settingsOf(io.client.mon).replyTimeout, timeout = io.client.timeout } = options ?? {}
+  const limits = { ...options, replyTimeout, timeout }
   return io.trace('notify', oid, bytes.length, () => io.keepOpen(io => notify(lingerHost(io, oid), bytes, limits)))
 }
 
@@ -54,7 +54,7 @@ export function notifyObject(
 export async function notify(
   host: LingerHost,
   payload: BytesLike,
-  { replyTimeout = DEFAULT_REPLY_TIMEOUT_MS, signal, timeout = 0 }: NotifyOptions
+  { replyTimeout, signal, timeout = 0 }: NotifyOptions & { readonly replyTimeout: number }
 ): Promise<NotifyResult> {
   const { ref } = host
   const since = systemClock.now()

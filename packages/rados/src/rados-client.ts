@@ -2,6 +2,7 @@ import { systemClock, withDeadline } from '@cephwire/internal'
 import { READER_IDLE_TIMEOUT_MS } from './calls.js'
 import { RadosClosedError, RadosError, RadosTimeoutError, withMayHaveExecuted } from './errors.js'
 import { roundRobin, nearestTo } from './replica-read.js'
+import { settingsOf } from './settings.js'
 import type { OSDMap } from '@cephwire/maps'
 import type { MonClient } from '@cephwire/mon-client'
 import type { Call } from './calls.js'
@@ -50,7 +51,7 @@ export function readPolicy(mon: MonClient, defaultPolicy: ReadPolicy | undefined
   return (read = defaultPolicy ?? readPolicies[mon.config.replicaReadPolicy]) => selectors[read]
 }
 
-type Shared = Pick<RadosClient, 'mon' | 'objecter' | 'lifecycle' | 'timeout' | 'selectorFor' | 'rados'>
+type Shared = Pick<RadosClient, 'mon' | 'objecter' | 'lifecycle' | 'givenTimeout' | 'selectorFor' | 'rados'>
 
 /** Sends a pool op to the monitors, and resolves to the epoch of an osdmap that contains the change. */
 export type ChangePools = (pools: MonClient['pools'], options: OpOptions) => Promise<{ readonly epoch: number }>
@@ -74,23 +75,33 @@ export class RadosClient {
   readonly mon: MonClient
   readonly objecter: Objecter
   readonly lifecycle: Lifecycle
-  /** Default op timeout in milliseconds. */
-  readonly timeout: number
+  /** The option `timeout` of `connect()`. */
+  readonly givenTimeout: number | undefined
   readonly selectorFor: SelectorByPolicy
   /** Returns the public Rados object, which traces report as their client. */
   readonly rados: () => object
   readonly #call: Call | undefined
   readonly #isBackground: boolean
 
-  constructor({ mon, objecter, lifecycle, timeout, selectorFor, rados }: Shared, call?: Call | 'background') {
+  constructor({ mon, objecter, lifecycle, givenTimeout, selectorFor, rados }: Shared, call?: Call | 'background') {
     this.mon = mon
     this.objecter = objecter
     this.lifecycle = lifecycle
-    this.timeout = timeout
+    this.givenTimeout = givenTimeout
     this.selectorFor = selectorFor
     this.rados = rados
     this.#isBackground = call === 'background'
     this.#call = call === 'background' ? undefined : call
+  }
+
+  /** Default timeout of an op in milliseconds. */
+  get timeout(): number {
+    return this.givenTimeout ?? settingsOf(this.mon).timeout
+  }
+
+  /** Default timeout in milliseconds of a call that waits for the monitors. */
+  get #monTimeout(): number {
+    return this.givenTimeout ?? settingsOf(this.mon).monTimeout
   }
 
   /**
@@ -203,7 +214,7 @@ export class RadosClient {
    *
    * @param pool pool name for error messages
    */
-  latestMap(pool: string, { signal, timeout = this.timeout }: OpOptions = {}): Promise<OSDMap> {
+  latestMap(pool: string, { signal, timeout = this.#monTimeout }: OpOptions = {}): Promise<OSDMap> {
     const since = systemClock.now()
     return this.#runOnMonitors({ pool, oid: '' }, { signal }, async signal => {
       const { newest } = await this.mon.getVersion('osdmap', { signal, timeout })
@@ -216,7 +227,11 @@ export class RadosClient {
    *
    * @param pool pool name for error messages
    */
-  async waitForEpoch(epoch: number, pool: string, { signal, timeout = this.timeout }: OpOptions = {}): Promise<OSDMap> {
+  async waitForEpoch(
+    epoch: number,
+    pool: string,
+    { signal, timeout = this.#monTimeout }: OpOptions = {}
+  ): Promise<OSDMap> {
     const ref = { pool, oid: '' }
     this.#throwIfClosing(ref)
     signal?.throwIfAborted()
@@ -233,7 +248,7 @@ export class RadosClient {
    */
   changePools(pool: string, options: OpOptions | undefined, change: ChangePools): Promise<OSDMap> {
     const since = systemClock.now()
-    const timeout = options?.timeout ?? this.timeout
+    const timeout = options?.timeout ?? this.#monTimeout
     return this.#runOnMonitors({ pool, oid: '' }, { signal: options?.signal, writes: true }, async signal => {
       const { epoch } = await change(this.mon.pools, { signal, timeout })
       return this.#mapOf(epoch, pool, { since, signal, timeout }).catch((error: unknown) => {

@@ -7,6 +7,7 @@ import { Objecter } from './objecter.js'
 import { contextOf, Pool } from './pool.js'
 import { opKinds, readPolicies } from './pool-options.js'
 import { RadosClient, readPolicy } from './rados-client.js'
+import { settingsOf } from './settings.js'
 import { radosSignatures } from './signatures.js'
 import { toUint64 } from './steps/step.js'
 import type { OptionKinds } from '@cephwire/internal'
@@ -24,12 +25,12 @@ export interface RadosOptions extends MonClientOptions, Partial<ThrottleLimits> 
    * mon-client. All clients on one MonClient share the throttle limits of the first. Default: a new MonClient.
    */
   readonly mon?: MonClient | undefined
-  /** Default timeout of a call in milliseconds; 0 for no limit. Default: 30 000. */
+  /** Default timeout of a call in milliseconds; 0 for no limit. Default: rados_osd_op_timeout, or else 30 000. */
   readonly timeout?: number | undefined
-  /** Replica read policy. Default: rados_replica_read_policy of ceph.conf, or else `primary`. */
+  /** Replica read policy. Default: rados_replica_read_policy, or else `primary`. */
   readonly readPolicy?: ReadPolicy | undefined
   /**
-   * CRUSH location of this client, for the read policy `nearest`: `datacenter=east rack=r1`. Default: crush_location of ceph.conf,
+   * CRUSH location of this client, for the read policy `nearest`: `datacenter=east rack=r1`. Default: crush_location,
    * or else the host name.
    */
   readonly crushLocation?: string | undefined
@@ -69,10 +70,6 @@ export const optionKinds = {
 const openPoolKinds = { ...opKinds, cached: 'boolean' } as const satisfies OptionKinds<OpenPoolOptions>
 const createPoolKinds = { ...opKinds, crushRule: 'size' } as const satisfies OptionKinds<CreatePoolOptions>
 
-const DEFAULT_TIMEOUT_MS = 30_000
-const MAX_INFLIGHT_OPS = 1024
-const MAX_INFLIGHT_BYTES = 100 * 1024 * 1024
-
 /**
  * The shared objecter of each MonClient. An OSD that gets two connections from one address closes the older connection.
  */
@@ -92,22 +89,21 @@ export async function connect(options: RadosOptions = {}): Promise<Rados> {
   if (options instanceof MonClient) throw invalidOption('mon', 'a MonClient is an option: write connect({ mon })')
   checkOptions(options, optionKinds, 'connect')
   options = copyOptions(options)
-  const {
-    mon,
-    timeout = DEFAULT_TIMEOUT_MS,
-    maxInflightOps,
-    maxInflightBytes,
-    readPolicy: policy,
-    ...forMonitors
-  } = options
+  const { mon, timeout, maxInflightOps, maxInflightBytes, readPolicy: policy, ...forMonitors } = options
   const [ignored] = Object.entries<unknown>(forMonitors).find(([, value]) => value !== undefined) ?? []
   if (mon !== undefined && ignored !== undefined) throw invalidOption(ignored, 'has no effect together with mon')
   const session = mon ?? (await connectToMonitors(withLocation(forMonitors)))
+  try {
+    settingsOf(session)
+  } catch (error) {
+    if (mon === undefined) await session.destroy()
+    throw error
+  }
   const objecter = objecterOf(session, { maxInflightOps, maxInflightBytes })
   const lifecycle = new Lifecycle(objecter, mon === undefined ? session : undefined)
   const selectorFor = readPolicy(session, policy)
   const rados: Rados = new Rados(
-    new RadosClient({ mon: session, objecter, lifecycle, timeout, selectorFor, rados: () => rados })
+    new RadosClient({ mon: session, objecter, lifecycle, givenTimeout: timeout, selectorFor, rados: () => rados })
   )
   return rados
 }
@@ -126,8 +122,15 @@ function objecterOf(mon: MonClient, limits: Record<keyof ThrottleLimits, number 
     }
     return known
   }
-  const { maxInflightOps = MAX_INFLIGHT_OPS, maxInflightBytes = MAX_INFLIGHT_BYTES } = limits
-  const objecter = new Objecter(mon, { maxInflightOps, maxInflightBytes })
+  // The configuration database arrives after connect(), and may change later.
+  const objecter = new Objecter(mon, {
+    get maxInflightOps() {
+      return limits.maxInflightOps ?? settingsOf(mon).maxInflightOps
+    },
+    get maxInflightBytes() {
+      return limits.maxInflightBytes ?? settingsOf(mon).maxInflightBytes
+    }
+  })
   objecters.set(mon, objecter)
   return objecter
 }

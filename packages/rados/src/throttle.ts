@@ -1,8 +1,8 @@
 /** Limits of the client's op throttle. */
 export interface ThrottleLimits {
-  /** Maximum number of in-flight ops, as Ceph's objecter_inflight_ops; 0 for no limit. Default: 1024. */
+  /** Maximum number of in-flight ops; 0 for no limit. Default: objecter_inflight_ops, or else 1024. */
   readonly maxInflightOps: number
-  /** Maximum total payload of in-flight ops in bytes, as objecter_inflight_op_bytes; 0 for no limit. Default: 100 MiB. */
+  /** Maximum total payload of in-flight ops in bytes; 0 for no limit. Default: objecter_inflight_op_bytes, or else 100 MiB. */
   readonly maxInflightBytes: number
 }
 

@@ -25,7 +25,7 @@ describe('notify()', () => {
         return Promise.resolve({ bytesReceived: 0, version: 1n, outputs: [] })
       }
     }
-    const result = await notify(host, 'hello', { timeout: 0 })
+    const result = await notify(host, 'hello', { timeout: 0, replyTimeout: 1000 })
     expect(result).to.deep.equal({ replies: [], timedOut: [] })
     expect(runs).to.equal(2)
   })

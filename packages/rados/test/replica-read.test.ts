@@ -41,6 +41,16 @@ describe('Replica reads', () => {
     expect(results.filter(result => result === 'old')).to.have.lengthOf(4)
   })
 
+  it('rados_replica_read_policy in the configuration database selects the read policy', async () => {
+    cluster.state.config.set('client', 'rados_replica_read_policy', 'balance')
+    await rados.close()
+    rados = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
+    const data = await rados.openPool('data')
+    cluster.osd(primary).faults = { errno: Errno.EIO }
+    const reads = await Promise.allSettled([1, 2, 3].map(() => data.read('a')))
+    expect(reads.filter(({ status }) => status === 'fulfilled')).to.have.lengthOf(2)
+  })
+
   it('a replica read falls back to the primary when the replica returns EAGAIN or is unreachable', async () => {
     for (const osd of replicas()) cluster.osd(osd).faults = { errno: EAGAIN }
     expect(await Promise.all([read(), read(), read()])).to.deep.equal(['old', 'old', 'old'])

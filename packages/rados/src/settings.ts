@@ -1,0 +1,50 @@
+/*
+  The Ceph options that librados reads       src/librados/RadosClient.cc, src/osdc/Objecter.cc
+*/
+import type { CephOptions, MonClient } from '@cephwire/mon-client'
+import type { ThrottleLimits } from './throttle.js'
+
+/** Defaults for the options of `connect()` and of calls. Durations are in milliseconds, and 0 is no limit. */
+export interface RadosSettings extends ThrottleLimits {
+  /** Timeout of an op: `rados_osd_op_timeout`. */
+  readonly timeout: number
+  /** Timeout of a call that waits for the monitors: `rados_mon_op_timeout`. */
+  readonly monTimeout: number
+  /** Time that an OSD waits for the replies to a notification: `client_notify_timeout`. */
+  readonly replyTimeout: number
+}
+
+const DEFAULT_TIMEOUT_MS = 30_000
+const DEFAULT_REPLY_TIMEOUT_SECONDS = 10
+/** Default of osd_default_notify_timeout, which an OSD applies to a notification with the timeout 0. */
+const OSD_REPLY_TIMEOUT_SECONDS = 30
+const MAX_INFLIGHT_OPS = 1024
+const MAX_INFLIGHT_BYTES = 100 * 1024 * 1024
+
+/** Settings by options, since every op reads them. Each change of the configuration database replaces the options. */
+const cache = new WeakMap<CephOptions, RadosSettings>()
+
+/**
+ * Returns the current settings of a client.
+ * @throws ConfigError or TypeError for an invalid value. Only the first call can throw.
+ */
+export function settingsOf({ config }: Pick<MonClient, 'config'>): RadosSettings {
+  const { options } = config
+  let settings = cache.get(options)
+  if (settings === undefined) cache.set(options, (settings = readSettings(config)))
+  return settings
+}
+
+function readSettings({ options, commandTimeout, sources }: MonClient['config']): RadosSettings {
+  const timeout = options.duration('rados_osd_op_timeout') ?? DEFAULT_TIMEOUT_MS
+  // A caller who lets ops wait for a stalled cluster wants the same of the osdmap. A short op timeout is for OSDs only.
+  const defaultMonTimeout = timeout === 0 ? 0 : Math.max(timeout, DEFAULT_TIMEOUT_MS)
+  const replySeconds = options.integer('client_notify_timeout', 0, 0xffff_ffff) ?? DEFAULT_REPLY_TIMEOUT_SECONDS
+  return {
+    timeout,
+    monTimeout: sources['commandTimeout'] === 'default' ? defaultMonTimeout : commandTimeout,
+    replyTimeout: (replySeconds || OSD_REPLY_TIMEOUT_SECONDS) * 1000,
+    maxInflightOps: options.integer('objecter_inflight_ops') ?? MAX_INFLIGHT_OPS,
+    maxInflightBytes: options.size('objecter_inflight_op_bytes') ?? MAX_INFLIGHT_BYTES
+  }
+}

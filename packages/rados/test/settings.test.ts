@@ -1,0 +1,72 @@
+import { connect, RadosTimeoutError } from '@cephwire/rados'
+import { expect } from 'chai'
+import { settingsOf } from '../src/settings.js'
+import { useFixture } from './support/fixture.js'
+import type { Rados } from '@cephwire/rados'
+
+describe("Ceph's options for librados", () => {
+  const f = useFixture()
+  const errorOf = (promise: Promise<unknown>): Promise<unknown> => promise.catch((error: unknown) => error)
+
+  /** Sets an option in the configuration database, and waits until the client has it. */
+  async function set({ mon }: Rados, name: string, value: string): Promise<void> {
+    f.cluster.state.config.set('client', name, value)
+    for await (const options of mon.watch.config()) if (options.get(name) === value) break
+  }
+
+  it('rados_osd_op_timeout limits the ops of a running client, unless the option timeout is given', async () => {
+    const [{ rados, pool }, given] = [await f.open(), await f.open({ timeout: 60_000 })]
+    for (const client of [rados, given.rados]) await set(client, 'rados_osd_op_timeout', '0.02')
+    f.cluster.osd(0).faults = { delay: 100 }
+    const error = await errorOf(pool.writeFull('a', 'b'))
+    expect(error).to.be.instanceOf(RadosTimeoutError).and.have.property('message').that.includes('20 ms')
+    await given.pool.writeFull('c', 'd')
+  })
+
+  it('rados_osd_op_timeout = 0 is no limit, and a short one does not limit the waits for the monitors', async () => {
+    const { rados } = await f.open({ config: { rados_osd_op_timeout: '0' } })
+    expect(settingsOf(rados.mon)).to.include({ timeout: 0, monTimeout: 0 })
+    const short = await f.open({ config: { rados_osd_op_timeout: '20' } })
+    expect(settingsOf(short.rados.mon)).to.include({ timeout: 20_000, monTimeout: 30_000 })
+  })
+
+  it('rados_mon_op_timeout limits listPools() and createPool()', async () => {
+    const { rados } = await f.open()
+    await set(rados, 'rados_mon_op_timeout', '0.02')
+    await f.cluster.monitor('a').stop()
+    for (const call of [() => rados.listPools(), () => rados.createPool('new')]) {
+      expect(await errorOf(call())).to.include({ name: 'MonTimeoutError', timeout: 20 })
+    }
+  })
+
+  for (const [name, value] of [
+    ['objecter_inflight_ops', '1'],
+    ['objecter_inflight_op_bytes', '1K']
+  ] as const) {
+    it(`${name} = ${value} in the configuration database keeps a second write of 1 KiB from being sent`, async () => {
+      f.cluster.state.config.set('client', name, value)
+      const { rados, pool } = await f.open()
+      f.cluster.osd(0).faults = { silent: true }
+      const writes = ['a', 'b'].map(oid => errorOf(pool.writeFull(oid, Buffer.alloc(1024))))
+      await rados.listPools()
+      await rados.destroy()
+      const sent = (await Promise.all(writes)).map(error => (error as { mayHaveExecuted: boolean }).mayHaveExecuted)
+      expect(sent).to.deep.equal([true, false])
+    })
+  }
+
+  it('client_notify_timeout is the time that notify() gives the watchers', async () => {
+    const { pool } = await f.open({ config: { client_notify_timeout: '1' }, timeout: 9000 })
+    await pool.writeFull('a', '')
+    const watch = pool.watch('a')
+    await watch.ready()
+    expect((await pool.notify('a', 'unanswered')).timedOut).to.have.lengthOf(1)
+    await watch.close()
+  })
+
+  it('connect() rejects an invalid value and names its source', async () => {
+    const { monHost, adminKey: key } = f.cluster
+    const error = await errorOf(connect({ monHost, key, env: { CEPH_ARGS: '--rados-osd-op-timeout soon' } }))
+    expect(String(error)).to.match(/^ConfigError: .* rados_osd_op_timeout \(CEPH_ARGS\)/)
+  })
+})
