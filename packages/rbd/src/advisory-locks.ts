@@ -67,7 +67,7 @@ export async function breakLock(
   const blocklist =
     given ??
     (await readSettings({ rados, pool, id: image.header.id }, options)).isEnabled('rbd_blocklist_on_break_lock')
-  if (blocklist) await locking.breakLock(rados, pool, oid, locker, options)
+  if (blocklist) await locking.breakLock({ rados, pool, id: image.header.id }, locker, options)
   else await pool.breakLock(oid, locking.LOCK_NAME, locker, options)
   await notifyHeaderUpdate(image, options)
 }

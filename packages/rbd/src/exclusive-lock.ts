@@ -11,6 +11,7 @@ import { ignoreErrno, isErrno, LockLostError } from '@cephwire/rados'
 import { imageError } from './errors.js'
 import { headerOid } from './header.js'
 import { objectMapOid } from './object-map.js'
+import { readSettings } from './settings.js'
 import { NOTIFY_TIMEOUT_MS, NotifyOp, requestMessage, resultOf } from './watch-notify.js'
 import type { Locker, ObjectLock, OpOptions, Pool, Rados, WriteOp } from '@cephwire/rados'
 
@@ -112,7 +113,7 @@ export async function tryLock(
     const isOwn = owner.client === rados.mon.globalId && owner.cookie === request.cookie
     if (!isOwn && !(await isDead(image, owner, options))) return { owner }
     if (owner.client === rados.mon.globalId) await fenceOwn(owner)
-    await breakLock(rados, pool, oid, owner, options)
+    await breakLock(image, owner, options)
   }
 }
 
@@ -125,11 +126,12 @@ async function isDead({ pool, id }: LockedImage, owner: Locker, options: OpOptio
   return lockers.some(({ client, cookie }) => client === owner.client && cookie === owner.cookie)
 }
 
+/** Maximum lifetime of a blocklist entry that the monitors accept. */
+const MAX_EXPIRE_SECONDS = 0x7fff_ffff
+
 /** Blocklists the holder of a lock on an image header, then breaks the lock. Succeeds if the lock is already gone. */
 export async function breakLock(
-  rados: Rados,
-  pool: Pool,
-  oid: string,
+  { rados, pool, id }: LockedImage,
   locker: Locker,
   { signal, timeout }: OpOptions
 ): Promise<void> {
@@ -137,10 +139,12 @@ export async function breakLock(
   // The handles of one client fence each other without the blocklist: see local-owners.ts.
   const isOurs = locker.client === rados.mon.globalId || addr === rados.mon.addr
   if (!isOurs) {
-    await rados.mon.blocklistAdd(addr, { signal, timeout })
+    const settings = await readSettings({ rados, pool, id }, { signal, timeout })
+    const expire = Math.min(settings.number('rbd_blocklist_expire_seconds'), MAX_EXPIRE_SECONDS)
+    await rados.mon.blocklistAdd(addr, { signal, timeout, ...(expire > 0 && { expire }) })
     await fetchLatestOsdmap(rados, { signal, timeout })
   }
-  await ignoreErrno('ENOENT', pool.breakLock(oid, LOCK_NAME, locker, { signal, timeout }))
+  await ignoreErrno('ENOENT', pool.breakLock(headerOid(id), LOCK_NAME, locker, { signal, timeout }))
 }
 
 /** Releases the exclusive lock if this client holds it under the given watch cookie. Needs no `ObjectLock`. */

@@ -5,8 +5,9 @@ import { ignoreErrno, isErrno } from '@cephwire/rados'
 import * as cls from './cls-rbd.js'
 import { ignoreMissingPool, imageError, withSubject } from './errors.js'
 import { headerOid, readHeader } from './header.js'
+import { Settings } from './settings.js'
 import { formatSpec } from './spec.js'
-import type { OpOptions, Pool, Rados, SnapshotRef } from '@cephwire/rados'
+import type { OpOptions, Pool, Rados, ReadPolicy, SnapshotRef } from '@cephwire/rados'
 import type { Header, ImageAt, SnapshotState, SnapshotView } from './header.js'
 
 /** Location of an image's header. */
@@ -48,13 +49,20 @@ export interface ImageCtx {
   readonly cache: { parent?: ImageCtx }
 }
 
+/** Read policy for each value of rbd_read_from_replica_policy. Any other value keeps that of the client. */
+const READ_POLICIES = new Map<string, ReadPolicy>([
+  ['balance', 'balanced'],
+  ['localize', 'nearest']
+])
+
 /** Reads the header of an image, and returns the state of its HEAD. */
 export async function openImageCtx(rados: Rados, location: ImageLocation, options?: OpOptions): Promise<ImageCtx> {
   const { namespace, id, name } = location
   const pool = (await rados.openPool(location.pool, options)).with({ namespace })
   const header = await readHeader(pool, id, options)
   const found = header.dataPool < 0n ? pool : await ignoreMissingPool(rados.openPool(header.dataPool, options))
-  const data = found?.with({ namespace }) ?? deletedDataPool(pool, header)
+  const readPolicy = READ_POLICIES.get(new Settings(rados).raw('rbd_read_from_replica_policy').value)
+  const data = found?.with({ namespace, ...(readPolicy && { readPolicy }) }) ?? deletedDataPool(pool, header)
   const spec = formatSpec(pool.name, namespace, name)
   return { rados, pool, data, hasDataPool: found !== undefined, name, spec, header, view: header.head, cache: {} }
 }

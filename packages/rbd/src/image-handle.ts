@@ -19,6 +19,7 @@ import {
 import { ImageOwner } from './image-owner.js'
 import { assertHead } from './maintenance.js'
 import { streamOf } from './output.js'
+import { Settings } from './settings.js'
 import { verifyExists } from './verify-exists.js'
 import { track, waitFor } from './wait.js'
 import type { Readable } from 'node:stream'
@@ -68,8 +69,17 @@ export async function startWatching(image: ImageCtx, options: OpenOptions): Prom
     assertHead(image)
     checkWritable(image.pool, image.header)
     checkReadable(image)
+    checkLockPolicy(image)
   }
   return { owner: await ImageOwner.open(image, { signal, timeout }, { followsHeader: true }), isWritable: writable }
+}
+
+/** Throws ENOTSUP if the configuration forbids acquiring and releasing the exclusive lock automatically. */
+function checkLockPolicy({ rados, pool, header }: ImageCtx): void {
+  const option = 'rbd_auto_exclusive_lock_until_manual_request'
+  if (!header.features.has('exclusive-lock') || new Settings(rados, pool.name).isEnabled(option)) return
+  const why = `${option} = false is not supported: the exclusive lock is always acquired and released automatically`
+  throw imageError('ENOTSUP', pool, headerOid(header.id), why)
 }
 
 /** Internal state of an `Image`. Traces its method calls, and drains or aborts them when the image is closed. */

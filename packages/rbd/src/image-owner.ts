@@ -24,6 +24,7 @@ import { Lease, writesAlike } from './lease.js'
 import { drainEndedOwners, fenceLocalOwner, registerOwner } from './local-owners.js'
 import { createWriteContext, ObjectWriter } from './object-writer.js'
 import { OwnedLocks } from './owned-locks.js'
+import { Settings } from './settings.js'
 import { track, waitFor } from './wait.js'
 import { NOT_SUPPORTED, NOTIFY_TIMEOUT_MS, NotifyOp, ownerMessage } from './watch-notify.js'
 import type { Locker, OpOptions, Pool, Rados, Watch } from '@cephwire/rados'
@@ -49,8 +50,6 @@ const HANDOVER_MS = 1000
  * released cleanly, and the next lock owner need not blocklist this client.
  */
 const DESTROY_TIMEOUT_MS = 1000
-/** Minimum interval in milliseconds between updates of the image's modification time: rbd_mtime_update_interval. */
-const MTIME_INTERVAL_MS = 60_000
 /** Maximum size of `ImageOwner#modifiedObjects`. */
 const MAX_MODIFIED_OBJECTS = 2 ** 20
 
@@ -101,6 +100,8 @@ export class ImageOwner implements LocalOwner {
    * so the next client that needs the lock has to break it.
    */
   #hasUnknownOutcome = false
+  /** Minimum interval between updates of the modification time; 0 for no updates. */
+  readonly #mtimeIntervalMs: number
   #mtimeUpdatedAt = -Infinity
 
   /**
@@ -113,9 +114,10 @@ export class ImageOwner implements LocalOwner {
     settings: { readonly followsHeader: boolean }
   ): Promise<ImageOwner> {
     options.signal?.throwIfAborted()
+    const mtimeIntervalMs = new Settings(image.rados, image.pool.name).number('rbd_mtime_update_interval') * 1000
     // The signal must not close the watch, because other clients blocklist a lock owner that is not a watcher.
     const watch = image.pool.watch(headerOid(image.header.id), { timeout: options.timeout })
-    const owner = new ImageOwner(image, watch, settings.followsHeader)
+    const owner = new ImageOwner(image, watch, settings.followsHeader, mtimeIntervalMs)
     try {
       await waitFor(watch.ready(), { signal: options.signal }, owner.lease.ref)
       await owner.lease.ensure(options)
@@ -126,7 +128,8 @@ export class ImageOwner implements LocalOwner {
     }
   }
 
-  private constructor(image: ImageCtx, watch: Watch, followsHeader: boolean) {
+  private constructor(image: ImageCtx, watch: Watch, followsHeader: boolean, mtimeIntervalMs: number) {
+    this.#mtimeIntervalMs = mtimeIntervalMs
     this.#id = image.header.id
     this.#control = image.pool.with({ background: true })
     this.#followsHeader = followsHeader
@@ -240,10 +243,10 @@ export class ImageOwner implements LocalOwner {
   }
 
   /**
-   * Updates the modification time of the image, at most once per MTIME_INTERVAL_MS. As in librbd, a failure is ignored.
+   * Updates the modification time of the image, at most once per rbd_mtime_update_interval. As in librbd, a failure is ignored.
    */
   async #updateMtime(rados: Rados): Promise<void> {
-    if (performance.now() - this.#mtimeUpdatedAt < MTIME_INTERVAL_MS) return
+    if (this.#mtimeIntervalMs === 0 || performance.now() - this.#mtimeUpdatedAt < this.#mtimeIntervalMs) return
     this.#mtimeUpdatedAt = performance.now()
     const op = this.locks.headerOp(rados.bind(this.lease.image.pool))
     await cls

@@ -27,11 +27,6 @@ export const defaultQuiesceMode = async (
 ): Promise<QuiesceMode> => (await readSettings(scope, options)).get('rbd_default_snapshot_quiesce_mode') as QuiesceMode
 
 /**
- * Maximum number of attempts to notify an image's watchers to quiesce: the default of
- * `rbd_quiesce_notification_attempts`.
- */
-const MAX_ATTEMPTS = 10
-/**
  * Time in milliseconds after which a quiesced watcher resumes I/O on its own, counted from the last quiesce
  * notification.
  */
@@ -74,6 +69,7 @@ class QuiesceRequest {
   readonly #pool: Pool
   readonly #oid: string
   readonly #timeout: number | undefined
+  readonly #image: LockedImage
   readonly #id: { readonly client: bigint; readonly watch: bigint; readonly request: bigint }
   /** Earliest `performance.now()` time at which a watcher may time out and unquiesce. */
   #expiresAt = 0
@@ -82,6 +78,7 @@ class QuiesceRequest {
     this.#pool = pool
     this.#oid = headerOid(id)
     this.#timeout = timeout
+    this.#image = { rados, pool, id }
     this.#id = { client: rados.mon.globalId, watch: 0n, request: randomBytes(8).readBigUInt64LE() }
   }
 
@@ -93,8 +90,9 @@ class QuiesceRequest {
       this.#expiresAt = replies.length === 0 ? Infinity : sentAt + EXPIRY_MS
       const [late] = timedOut
       if (late === undefined) return this.#failureIn(replies)
-      if (attempt < MAX_ATTEMPTS) continue
-      const why = `client.${late.client} has not quiesced the image within ${MAX_ATTEMPTS * NOTIFY_TIMEOUT_MS} ms`
+      const settings = await readSettings(this.#image, { signal, timeout: this.#timeout })
+      if (attempt < settings.number('rbd_quiesce_notification_attempts')) continue
+      const why = `client.${late.client} has not quiesced the image within ${attempt * NOTIFY_TIMEOUT_MS} ms`
       return imageError('ETIMEDOUT', this.#pool, this.#oid, why)
     }
   }

@@ -28,21 +28,20 @@ const invalidValue = (pool: string, name: string, value: string): RadosError =>
 
 /** Effective librbd config options for a client, a pool or an image. */
 export class Settings {
-  readonly #settings: ReadonlyMap<string, Setting>
+  readonly #options: Rados['mon']['config']['options']
+  readonly #overrides: ReadonlyMap<string, Setting>
   readonly #pool: string
 
   constructor(rados: Rados, pool = '', overrides: readonly (readonly [string, Setting])[] = []) {
-    const client = Object.entries(rados.mon.config.rbdOptions)
-    this.#settings = new Map([
-      ...client.map(([name, value]) => [name, { value, source: 'config' }] as const),
-      ...overrides
-    ])
+    this.#options = rados.mon.config.options
+    this.#overrides = new Map(overrides)
     this.#pool = pool
   }
 
   /** Returns the raw value and source of a config option, without validation. */
   raw(name: OptionName): Setting {
-    return this.#settings.get(name) ?? { value: OPTIONS[name].default, source: 'config' }
+    const value = this.#options.get(name) ?? OPTIONS[name].default
+    return this.#overrides.get(name) ?? { value, source: 'config' }
   }
 
   /**

@@ -1,8 +1,10 @@
 import { appendFile, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { Errno } from '@cephwire/codec'
 import { itFollowsTheApiRules } from '@cephwire/tools/api-rules'
 import { expect } from 'chai'
+import { defaultQuiesceMode, whileQuiesced } from '../src/quiesce.js'
 import { rejectionOf } from './support/failures.js'
 import { KiB, useFixture } from './support/fixture.js'
 import type { Config, CreateOptions, Image } from '@cephwire/rbd'
@@ -34,6 +36,69 @@ describe('the rbd_* options of Ceph', () => {
     } finally {
       await rm(directory, { recursive: true })
     }
+  })
+
+  it('rbd_blocklist_expire_seconds of a pool is the lifetime of the blocklist entry for a broken lock', async () => {
+    const image = await f.rbd.create('rbd/locked', KiB)
+    await (await (await f.connect()).rbd.open('rbd/locked')).lock('backup')
+    await f.rbd.config.set(pool, 'rbd_blocklist_expire_seconds', 1_000_000)
+    await image.breakLock((await image.listLockers()).lockers[0]!)
+    const [until] = f.cluster.state.osdmap.blocklist.values()
+    expect(until!.sec - Date.now() / 1000).to.be.closeTo(1_000_000, 1000)
+  })
+
+  it('rbd_blocklist_on_break_lock = false keeps breakLock() from blocklisting the holder', async () => {
+    const image = await createWith({ rbd_blocklist_on_break_lock: 'false' })
+    await (await f.rbd.open(`rbd/${image.name}`)).lock('backup')
+    await image.breakLock((await image.listLockers()).lockers[0]!)
+    expect([(await image.listLockers()).lockers.length, f.cluster.state.osdmap.blocklist.size]).to.deep.equal([0, 0])
+  })
+
+  it('rbd_mtime_update_interval = 0 keeps writes from updating the modification time', async () => {
+    let updates = 0
+    f.cluster.objectClasses.set('rbd.set_modify_timestamp', () => {
+      updates++
+      return {}
+    })
+    await f.rbd.create('rbd/timed', KiB)
+    for (const [interval, expected] of [
+      ['0', 0],
+      ['60', 1]
+    ] as const) {
+      const { rbd } = await f.connect({ config: { rbd_mtime_update_interval: interval } })
+      const image = await rbd.open('rbd/timed', { writable: true })
+      await image.write(Buffer.from('a'), { offset: 0 })
+      await image.close()
+      expect(updates).to.equal(expected)
+    }
+  })
+
+  it('rbd_auto_exclusive_lock_until_manual_request = false is refused only for writing an image with exclusive-lock', async () => {
+    const { rbd } = await f.connect({ config: { rbd_auto_exclusive_lock_until_manual_request: 'false' } })
+    await rbd.create('rbd/exclusive', KiB)
+    await rbd.create('rbd/shared', KiB, { shared: true })
+    expect(await rejectionOf(rbd.open('rbd/exclusive', { writable: true }))).to.include({ code: 'ENOTSUP' })
+    await (await rbd.open('rbd/shared', { writable: true })).close()
+  })
+
+  it('rbd_validate_pool = false keeps create() from probing the pool', async () => {
+    await createWith({ rbd_validate_pool: 'false' })
+    expect(await f.listObjects()).not.to.include('rbd_info')
+    await createWith({})
+    expect(await f.listObjects()).to.include('rbd_info')
+  })
+
+  it('rbd_default_snapshot_quiesce_mode and rbd_quiesce_notification_attempts decide about a silent watcher', async () => {
+    let notifications = 0
+    const notify = (): Promise<unknown> => Promise.resolve({ replies: [], timedOut: [{ client: ++notifications }] })
+    const { id } = await f.rbd.create('rbd/busy', KiB)
+    await f.rbd.config.set(pool, 'rbd_quiesce_notification_attempts', 2)
+    const image = { rados: f.rados, pool: Object.assign(f.pool.with({}), { notify }), id }
+    const snapshot = async (): Promise<unknown> =>
+      whileQuiesced(image, await defaultQuiesceMode(image, {}), {}, () => Promise.resolve('taken'))
+    expect(String(await rejectionOf(snapshot()))).to.include('client.2 has not quiesced')
+    await f.rbd.config.set(pool, 'rbd_default_snapshot_quiesce_mode', 'skip')
+    expect(await snapshot()).to.equal('taken')
   })
 
   it('create() applies the configured defaults for features, striping and the data pool', async () => {
@@ -135,6 +200,36 @@ describe('the rbd_* options of Ceph', () => {
         refused: ['ENOENT', config => config.remove(pool, 'rbd_cache')]
       },
       resolve: { call: (config, options) => config.resolve('rbd_default_pool', options) }
+    }
+  })
+})
+
+describe('replica reads of an image', () => {
+  const f = useFixture({ osds: 2 })
+
+  it('rbd_read_from_replica_policy = balance sends reads of image data to the replica as well', async () => {
+    f.cluster.state.osdmap.addPool('pairs', { size: 2, pgNum: 1 })
+    await f.rbd.create('pairs/disk', KiB)
+    const writer = await f.rbd.open('pairs/disk', { writable: true })
+    await writer.write(Buffer.alloc(KiB, 1), { offset: 0 })
+    await writer.close()
+    const [pairs, [first, second]] = [await f.rados.openPool('pairs'), f.cluster.osds]
+    first!.faults = { errno: Errno.EIO }
+    const isPrimary = await pairs.stat('rbd_directory').then(
+      () => false,
+      () => true
+    )
+    if (isPrimary) [first!.faults, second!.faults] = [{}, { errno: Errno.EIO }]
+    for (const [policy, failures] of [
+      ['default', 0],
+      ['balance', 1]
+    ] as const) {
+      const image = await (await f.connect({ config: { rbd_read_from_replica_policy: policy } })).rbd.open('pairs/disk')
+      const reads = await Promise.allSettled([0, 1].map(() => image.read({ offset: 0, length: KiB })))
+      expect(
+        reads.filter(({ status }) => status === 'rejected'),
+        policy
+      ).to.have.lengthOf(failures)
     }
   })
 })
