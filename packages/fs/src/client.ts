@@ -28,6 +28,7 @@ import { MdsClient } from './mds-client.js'
 import { Quotas } from './quota.js'
 import { Ranks } from './ranks.js'
 import { Resolver } from './resolver.js'
+import { defaultSettings } from './settings.js'
 import { SizeCheck } from './size-check.js'
 import { traceOp } from './tracing.js'
 import type { Clock } from '@cephwire/internal'
@@ -38,6 +39,7 @@ import type { CallOptions } from './call.js'
 import type { CallRef, ErrorFactory } from './errors.js'
 import type { Access } from './held-cap.js'
 import type { Identity } from './request.js'
+import type { ClientSettings } from './settings.js'
 import type { ConnectToMds, Session, SessionEnd } from './session.js'
 
 export interface ClientInit {
@@ -49,6 +51,7 @@ export interface ClientInit {
   readonly timeout: number
   readonly identity: Identity
   readonly umask: number
+  readonly settings?: ClientSettings
   /** Names of the directory that becomes `/`. */
   readonly root: readonly string[]
   /** ID of the cephx entity, such as `admin`. */
@@ -93,6 +96,7 @@ export class Client {
   readonly rados: Rados
   readonly identity: Identity
   readonly umask: number
+  readonly settings: ClientSettings
   readonly calls: Calls
   readonly ranks: Ranks
   readonly mds: MdsClient
@@ -112,10 +116,23 @@ export class Client {
   #closed: Promise<void> | undefined
   #destroyed: Promise<void> | undefined
 
-  constructor({ rados, connect, map, clock, timeout, identity, umask, root, entityId, onClosed }: ClientInit) {
+  constructor({
+    rados,
+    connect,
+    map,
+    clock,
+    timeout,
+    identity,
+    umask,
+    settings,
+    root,
+    entityId,
+    onClosed
+  }: ClientInit) {
     this.rados = rados
     this.identity = identity
     this.umask = umask
+    this.settings = settings ?? defaultSettings
     this.#onClosed = onClosed
     this.calls = new Calls(clock, timeout)
     this.#background = new Calls(clock, 0)
@@ -129,12 +146,12 @@ export class Client {
       getRealms: (ino, rank) => request(MdsOp.Getattr, ino, encode(getattrArgs, { mask: 0 }), rank),
       diagnose: rank => this.ranks.diagnose(this.ranks.existing(rank))
     })
-    const metadata = { root: `/${root.join('/')}`, hostname: hostname(), entity_id: entityId, pid: `${process.pid}` }
+    const metadata = { hostname: hostname(), entity_id: entityId, pid: `${process.pid}`, ceph_version: 'cephwire' }
     this.ranks = new Ranks(
       {
         clock,
         connect,
-        metadata: new Map(Object.entries({ ...metadata, ceph_version: 'cephwire' })),
+        metadata: new Map(Object.entries({ ...metadata, ...this.settings.metadata, root: `/${root.join('/')}` })),
         epochBarrier: () => this.caps.epochBarrier,
         drainIo: session => this.caps.drainIo(session),
         reclaimCaps: session => this.caps.reclaim(session),
@@ -157,7 +174,7 @@ export class Client {
     const takeCaps = this.caps.takeReply.bind(this.caps)
     this.mds = new MdsClient({ clock, identity, ranks: this.ranks, takeCaps })
     this.resolver = new Resolver(this.mds, root)
-    this.quotas = new Quotas(this.mds, clock)
+    this.quotas = new Quotas(this.mds, clock, this.settings.usesQuotas)
     this.sizeCheck = new SizeCheck(this.mds, identity)
   }
 

@@ -9,7 +9,9 @@ import { Client } from './client.js'
 import { isDirectory } from './constants.js'
 import { CephFsError, closedError, hasCode, ignoreCodes } from './errors.js'
 import { namesOf } from './resolver.js'
+import { MAX_ID, readSettings } from './settings.js'
 import type { OptionKinds } from '@cephwire/internal'
+import type { FSMapUser } from '@cephwire/maps'
 import type { MonClient, WatchIterator } from '@cephwire/mon-client'
 import type { Rados, RadosOptions } from '@cephwire/rados'
 import type { Identity } from './request.js'
@@ -17,22 +19,22 @@ import type { Identity } from './request.js'
 /** Options of `connect()`, which extend the options of rados and mon-client. */
 export interface CephFsOptions extends RadosOptions {
   /**
-   * Name of the file system. A MonClient can serve one client of each file system. Default: the cluster's default file
-   * system, or the only one that the key may see.
+   * Name of the file system. A MonClient can serve one client of each file system. Default: client_fs, or else the
+   * cluster's default file system, or the only one that the key may see.
    */
   readonly fs?: string | undefined
   /**
    * Directory that the client sees as `/`; with `subvolume`, a directory of that subvolume. A key that is limited to a
-   * path needs that path here. Default: `/`.
+   * path needs that path here. Default: client_mountpoint unless `subvolume` is given, or else `/`.
    */
   readonly root?: string | undefined
   /** Subvolume that the client sees as `/`: `NAME` or `GROUP/NAME`. Its path is looked up through the manager. Default: none. */
   readonly subvolume?: string | undefined
-  /** Owner of new files. Default: the uid of the process, or 0 on Windows. */
+  /** Owner of new files. Default: client_mount_uid, or else the uid of the process, or 0 on Windows. */
   readonly uid?: number | undefined
-  /** Group of new files. Default: the gid of the process, or 0 on Windows. */
+  /** Group of new files. Default: client_mount_gid, or else the gid of the process, or 0 on Windows. */
   readonly gid?: number | undefined
-  /** Supplementary groups, which the MDS checks for a key with `uid=`. Default: none if `uid` is given, else those of the process. */
+  /** Supplementary groups, which the MDS checks for a key with `uid=`. Default: none if a uid is set, else those of the process. */
   readonly groups?: readonly number[] | undefined
   /** Permission bits that new files and directories do not get. Default: 0o022. */
   readonly umask?: number | undefined
@@ -58,7 +60,6 @@ const optionKinds = {
 } as const satisfies OptionKinds<CephFsOptions>
 
 const DEFAULT_TIMEOUT_MS = 30_000
-const MAX_ID = 0xffff_fffe
 
 /** IDs of the file systems that each MonClient serves. An MDS has one session for each global id. */
 const inUse = new WeakMap<MonClient, Set<number>>()
@@ -66,7 +67,7 @@ const inUse = new WeakMap<MonClient, Set<number>>()
 const invalid = (option: string, message: string): Error =>
   optionError('connect', { option, message, code: 'ERR_INVALID_ARG_VALUE' })
 
-function identityOf({ uid, gid, groups }: CephFsOptions): Identity {
+function checkIdentity({ uid, gid, groups }: CephFsOptions): void {
   const isId = (id: unknown): boolean => Number.isInteger(id) && (id as number) >= 0 && (id as number) <= MAX_ID
   for (const [option, id = 0] of Object.entries({ uid, gid })) {
     if (!isId(id))
@@ -74,13 +75,13 @@ function identityOf({ uid, gid, groups }: CephFsOptions): Identity {
   }
   if (groups !== undefined && !(Array.isArray(groups) && groups.every(isId)))
     throw invalid('groups', 'expected an array of gids')
+}
+
+function identityOf({ uid, gid, groups }: CephFsOptions): Identity {
   return {
     uid: uid ?? process.geteuid?.() ?? 0,
     gid: gid ?? process.getegid?.() ?? 0,
-    groups:
-      (groups as readonly number[] | undefined)?.slice() ??
-      (uid === undefined ? process.getgroups?.() : undefined) ??
-      []
+    groups: groups ?? (uid === undefined ? process.getgroups?.() : undefined) ?? []
   }
 }
 
@@ -92,23 +93,26 @@ async function nextOf<T>(call: Call, updates: WatchIterator<T>, name: string): P
   return next.value
 }
 
-async function findFileSystem(call: Call, mon: MonClient, name: string | undefined): Promise<number> {
+async function listFileSystems(call: Call, mon: MonClient): Promise<FSMapUser> {
   const updates = mon.watch.fsmapUser()
   try {
-    const { filesystems, legacyClientFscid } = (await nextOf(call, updates, 'list of file systems')).map
-    const all = [...filesystems.values()]
-    const byDefault = filesystems.get(legacyClientFscid) ?? (all.length === 1 ? all[0] : undefined)
-    const found = name === undefined ? byDefault : all.find(each => each.name === name)
-    if (found !== undefined) return found.cid
-    if (all.length === 0) throw call.error('ENOENT', 'the cluster has no file system that this key may see')
-    const known = `set the option fs to one of ${all.map(each => each.name).join(', ')}`
-    throw call.error(
-      'ENOENT',
-      `there is no ${name === undefined ? 'default file system' : `file system ${name}`}: ${known}`
-    )
+    return (await nextOf(call, updates, 'list of file systems')).map
   } finally {
     await updates[Symbol.asyncDispose]()
   }
+}
+
+function findFileSystem(call: Call, { filesystems, legacyClientFscid }: FSMapUser, name: string | undefined): number {
+  const all = [...filesystems.values()]
+  const byDefault = filesystems.get(legacyClientFscid) ?? (all.length === 1 ? all[0] : undefined)
+  const found = name === undefined ? byDefault : all.find(each => each.name === name)
+  if (found !== undefined) return found.cid
+  if (all.length === 0) throw call.error('ENOENT', 'the cluster has no file system that this key may see')
+  const known = `set the option fs to one of ${all.map(each => each.name).join(', ')}`
+  throw call.error(
+    'ENOENT',
+    `there is no ${name === undefined ? 'default file system' : `file system ${name}`}: ${known}`
+  )
 }
 
 /** Returns the path of a subvolume, from the manager's command `fs subvolume getpath`. */
@@ -137,15 +141,17 @@ export async function findSubvolume(
  *
  * @throws CephFsError with ENOENT for an unknown file system, subvolume or root; with EACCES if the key does not allow
  *   the root; with EBUSY if the MonClient already serves this file system
+ * @throws ConfigError for a Ceph option that this client cannot follow, such as another client_snapdir
  * @throws CephFsTimeoutError if no MDS is active; TypeError or RangeError for an invalid option; the errors of
  *   mon-client's `connect()`
  */
 export async function connect(options: CephFsOptions = {}): Promise<CephFs> {
   checkOptions(options, optionKinds, 'connect')
   options = copyOptions(options)
-  const { fs, root = '/', subvolume, uid, gid, groups, umask = 0o022, signal, ...forRados } = options
-  const identity = identityOf({ uid, gid, groups })
-  const rootNames = namesOf(parsePath(root, 'root'))
+  const { fs, root, subvolume, uid, gid, groups, umask = 0o022, signal, ...forRados } = options
+  checkIdentity({ uid, gid, groups })
+  const givenGroups = groups?.slice()
+  const rootNames = namesOf(parsePath(root ?? '/', 'root'))
   // An unset variable must not select the whole file system.
   if (root === '') throw invalid('root', 'expected a path, not an empty string')
   if (fs === '') throw invalid('fs', 'expected a name, not an empty string')
@@ -154,17 +160,21 @@ export async function connect(options: CephFsOptions = {}): Promise<CephFs> {
     throw invalid('subvolume', 'expected NAME or GROUP/NAME')
   if (umask > 0o777)
     throw optionError('connect', { option: 'umask', message: 'expected at most 0o777', code: 'ERR_OUT_OF_RANGE' })
-  const { timeout = DEFAULT_TIMEOUT_MS, clock = createSystemClock({ ref: false }) } = options
+  const { timeout, clock = createSystemClock({ ref: false }) } = options
 
   const rados = await connectUntilAborted(forRados, signal)
   const { mon } = rados
-  const calls = new Calls(clock, timeout)
+  const timeoutOf = (): number => timeout ?? mon.config.options.duration('rados_osd_op_timeout') ?? DEFAULT_TIMEOUT_MS
+  const calls = new Calls(clock, timeoutOf())
   const cleanups: (() => unknown)[] = []
   const onClosed = (): void => cleanups.splice(0).forEach(cleanup => void cleanup())
   let client: Client | undefined
   try {
-    return await calls.run(new Call(calls, { syscall: 'mount', path: root }, { signal }), async call => {
-      const fscid = await findFileSystem(call, mon, fs)
+    return await calls.run(new Call(calls, { syscall: 'mount', path: root ?? '/' }, { signal }), async call => {
+      // A monitor sends the configuration database before any map.
+      const fsmap = await listFileSystems(call, mon)
+      const settings = readSettings(mon.config.options)
+      const fscid = findFileSystem(call, fsmap, fs ?? settings.fs)
       const served = inUse.get(mon) ?? new Set()
       if (served.has(fscid))
         throw new CephFsError(Errno.EBUSY, call, { reason: 'the MonClient already serves this file system' })
@@ -181,10 +191,11 @@ export async function connect(options: CephFsOptions = {}): Promise<CephFs> {
         connect: (daemon, options) => mon.connectToMds(daemon, { ...options, timeout: 0, background: true }),
         map,
         clock,
-        timeout,
-        identity,
+        timeout: timeoutOf(),
+        identity: identityOf({ uid: uid ?? settings.uid, gid: gid ?? settings.gid, groups: givenGroups }),
+        settings,
         umask,
-        root: [...above, ...rootNames],
+        root: (root ?? subvolume) === undefined ? settings.root : [...above, ...rootNames],
         entityId: mon.config.entity.id,
         onClosed
       })

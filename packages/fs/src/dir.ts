@@ -7,7 +7,7 @@ import { isDirectory } from './constants.js'
 import { CephFsError, withNodeCode } from './errors.js'
 import { Listing } from './listing.js'
 import { childOf, joinPath } from './resolver.js'
-import { Dirent } from './stats.js'
+import { Dirent, withDirSize } from './stats.js'
 import type { Call } from './call.js'
 import type { Client } from './client.js'
 import type { OpendirOptions, ReaddirOptions } from './options.js'
@@ -52,7 +52,12 @@ class Walker {
       if (this.#options.recursive === true && isDirectory(inode)) {
         this.#enter(childOf(target, name, inode), joinPath(path, name), `${prefix}${name}/`)
       }
-      return { dirent: new Dirent(encodeName(name, this.#options.encoding), path, inode), relativePath: prefix + name }
+      const dirent = new Dirent(
+        encodeName(name, this.#options.encoding),
+        path,
+        withDirSize(inode, this.#client.settings)
+      )
+      return { dirent, relativePath: prefix + name }
     }
     return undefined
   }

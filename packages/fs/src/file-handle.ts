@@ -7,7 +7,7 @@ import { changeXattr, getXattr, listXattrs, xattrMask } from './attributes.js'
 import { CephFsError } from './errors.js'
 import { HandleState } from './handle-state.js'
 import * as kinds from './options.js'
-import { statsOf } from './stats.js'
+import { statsOf, withDirSize } from './stats.js'
 import { endOf, ReadStream, sparseData, webStream, writeAll, WriteStream } from './streams.js'
 import type { Interface } from 'node:readline'
 import type { ReadableStream } from 'node:stream/web'
@@ -216,7 +216,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
     const checked = args.parseOptions(options, kinds.statKinds, 'handle.stat')
     return this.#state.run('stat', 'fstat', checked, async call => {
       await this.#state.flushWriters(call)
-      return statsOf(await this.#io.stat(call), checked.bigint)
+      return statsOf(withDirSize(await this.#io.stat(call), this.#client.settings), checked.bigint)
     })
   }
 

@@ -14,7 +14,7 @@ import { openFile } from './open.js'
 import * as kinds from './options.js'
 import { STAT_MASK } from './resolver.js'
 import { statfs } from './statfs.js'
-import { statsOf } from './stats.js'
+import { statsOf, withDirSize } from './stats.js'
 import { writeAll } from './streams.js'
 import { Copy, copyFile, rm } from './trees.js'
 import type { FileBuffer, FileData, Kinds, Mode, NameEncoding, OpenFlags, PathLike, TimeLike } from './arguments.js'
@@ -190,7 +190,7 @@ export class FsPromises {
         follow: operation === 'stat',
         mask: STAT_MASK
       })
-      return statsOf(inode, checked.bigint)
+      return statsOf(withDirSize(inode, this.#client.settings), checked.bigint)
     })
   }
 

@@ -55,9 +55,11 @@ function nextAccount(max: bigint, usage: bigint, previous: Account | undefined):
 export class Quotas {
   readonly #mds: MdsClient
   readonly #clock: Clock
+  readonly #isEnabled: boolean
   readonly #realms = new Map<bigint, RealmQuota>()
 
-  constructor(mds: MdsClient, clock: Clock) {
+  constructor(mds: MdsClient, clock: Clock, isEnabled: boolean) {
+    this.#isEnabled = isEnabled
     this.#mds = mds
     this.#clock = clock
   }
@@ -107,6 +109,7 @@ export class Quotas {
 
   /** Returns the quotas of the realms, fetched after the time `since`. */
   async #getAll(call: Call, realms: readonly SnapRealmInfo[], since: number): Promise<RealmQuota[]> {
+    if (!this.#isEnabled) return []
     const inos = realms.map(({ ino }) => ino).filter(ino => ino !== GLOBAL_REALM)
     const outdated = inos.filter(ino => (this.#realms.get(ino)?.fetchedAt ?? -Infinity) <= since)
     if (outdated.length > 0) await Promise.all(outdated.map(ino => this.#fetch(call, ino)))

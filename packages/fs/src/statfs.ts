@@ -22,8 +22,9 @@ const BLOCK_BYTES = 4096
 
 /** Returns the capacity of the nearest quota above a path, or else that of the data pool or the cluster. */
 export async function statfs(client: Client, call: Call, path: string): Promise<StatsFs> {
-  const { resolver, quotas, ranks, rados } = client
-  const { realms } = await resolver.resolve(call, path)
+  const { resolver, quotas, ranks, rados, settings } = client
+  const target = await resolver.resolve(call, path)
+  const realms = settings.statfsUsesQuotas ? target.realms : []
   const { dataPools } = ranks.map
   const pool = dataPools.length === 1 ? dataPools[0] : undefined
   const [root, ofBytes, ofFiles, { kb, kbAvail }] = await Promise.all([

@@ -2,6 +2,7 @@ import { NO_SNAP } from '@cephwire/messages/osd-ops'
 import { constants, isDirectory } from './constants.js'
 import type { Utime } from '@cephwire/codec'
 import type { InodeStat } from '@cephwire/messages/mds'
+import type { ClientSettings } from './settings.js'
 
 const { S_IFMT, S_IFREG, S_IFDIR, S_IFLNK, S_IFBLK, S_IFCHR, S_IFIFO, S_IFSOCK } = constants
 /** Unit of `blocks`. */
@@ -127,6 +128,10 @@ export class BigIntStats extends StatsBase<bigint> {
     this.birthtimeNs = toNanos(inode.btime)
   }
 }
+
+/** Returns an inode with the directory size that the settings select. */
+export const withDirSize = (inode: InodeStat, { isDirSizeRecursive }: ClientSettings): InodeStat =>
+  isDirSizeRecursive ? inode : { ...inode, rbytes: inode.nfiles + inode.nsubdirs }
 
 export const statsOf = (inode: InodeStat, bigint = false): Stats | BigIntStats =>
   bigint ? new BigIntStats(inode) : new Stats(inode)

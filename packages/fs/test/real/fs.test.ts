@@ -8,6 +8,7 @@ import { describeNeighbour } from './neighbour.js'
 import { describeNodeFs } from './node-fs.js'
 import { describeReadme } from './readme.js'
 import { describeRefusals } from './refusals.js'
+import { describeSettings } from './settings.js'
 import { Testbed } from './support/testbed.js'
 
 for (const release of releasesUnderTest()) {
@@ -25,6 +26,7 @@ for (const release of releasesUnderTest()) {
       describeFeatures(testbed)
       describeEdges(testbed)
       describeLibcephfs(testbed)
+      describeSettings(testbed)
       describeReadme(testbed)
       describeRefusals(testbed)
       describeNeighbour(testbed)
