@@ -4,7 +4,7 @@ import { argumentCountError, findCommand, refusedFlag } from '../argparse/tool-c
 import { withClient } from '../client.js'
 import { ExitCode, UsageError } from '../errors.js'
 import { alternatives } from '../help/page.js'
-import { parseSize, timeoutOf } from '../rados/context.js'
+import { parseSize } from '../rados/context.js'
 import { withSpinner } from '../terminal/progress.js'
 import { printToolHelp } from '../tool.js'
 import { cephfsTool } from './arguments.js'
@@ -35,8 +35,7 @@ export async function runCephfs({ flags, line }: CephfsLine, io: Io): Promise<nu
   const { name, command, operands: args } = findCommand(cephfsTable, line.args)
   checkFlags(name, command, flags)
   checkArguments(name, command, args, flags)
-  checkOverrides(line)
-  const options = { ...selectionOf(flags), timeout: timeoutOf(line) }
+  const options = selectionOf(flags)
   io.abortOnHangUp?.()
   const failures = new Failures(io)
   const op = { signal: io.signal }
@@ -135,23 +134,6 @@ function checkFlags(name: string, command: Command, flags: CephfsFlags): void {
     throw new UsageError(`cephfs: ${cephfsTool.valueFlags[flag][0]} takes a number from 0 to ${maxima[flag]}`)
   }
   parseSize('--max-bytes', flags.maxBytes, 0)
-}
-
-/** Options with which Ceph's own clients select the files, each with the flag that does so here. */
-const flagsByOption: Readonly<Record<string, string>> = {
-  client_fs: '--fs',
-  client_mds_namespace: '--fs',
-  client_mountpoint: '--root'
-}
-
-/**
- * Refuses the options of libcephfs that select the files. Ignoring one would make a command work on other files.
- * @throws UsageError
- */
-function checkOverrides({ overrides }: CephfsLine['line']): void {
-  const option = overrides.find(({ option }) => Object.hasOwn(flagsByOption, option))?.option
-  if (option !== undefined)
-    throw new UsageError(`cephfs: use ${flagsByOption[option]!} instead of the option ${option}`)
 }
 
 /**

@@ -23,6 +23,7 @@ export type CheckName =
   | 'manager'
   | 'osds'
   | 'health'
+  | 'settings'
 
 export type CheckResult = 'ok' | 'warning' | 'failed' | 'skipped'
 

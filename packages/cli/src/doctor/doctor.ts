@@ -21,6 +21,7 @@ import { probe, viewOf } from './probe.js'
 import { checkProxy } from './proxy.js'
 import { checkAddresses } from './reachability.js'
 import { formatChecks, verdict } from './report.js'
+import { checkSettings } from './settings.js'
 import type { Credentials, MonClientOptions, ResolvedConfig } from '@cephwire/mon-client'
 import type { CommandLine } from '../client.js'
 import type { Io } from '../io.js'
@@ -104,11 +105,12 @@ async function runChecks(line: CommandLine, { env, signal }: Pick<Io, 'env' | 's
   ])
   const { credentials } = keys
   const entity = parseAuthEntity(config.entity.name)
+  const { msMode, integrity } = config
   const probeAll = (targets: readonly Target[], timeout: number): Promise<readonly Probe[]> =>
     Promise.all(
       targets
         .slice(0, MAX_ADDRESSES)
-        .map(target => probe(target, { credentials, entity, msMode: config.msMode, proxy, timeout, signal }))
+        .map(target => probe(target, { credentials, entity, msMode, integrity, proxy, timeout, signal }))
     )
   const targets = targetsOf(monHost.monitors, config.msMode)
   const named = await probeAll(targets, remainingMs(PROBES_DEADLINE))
@@ -128,7 +130,12 @@ async function runChecks(line: CommandLine, { env, signal }: Pick<Io, 'env' | 's
   const { checks: cluster, session } = await checkCluster(options, config, connection, remainingMs(1), signal)
   // Probes show what each address offers, but a real client may switch addresses, e.g. from msgr1 to msgr2.
   const mode = session && checkEncryption(session, { usesCephx: view.authenticated[0]?.method === 'cephx' })
-  return [...connection.map(check => (check.check === 'connection-mode' ? (mode ?? check) : check)), ...cluster]
+  const settings = await checkSettings((session?.config ?? config).options)
+  return [
+    ...connection.map(check => (check.check === 'connection-mode' ? (mode ?? check) : check)),
+    ...cluster,
+    ...settings
+  ]
 }
 
 async function withTimeout<T>(

@@ -5,7 +5,7 @@ import type { Check } from './check.js'
 
 /** Protocol and mode of the monitor session that a client established, with its effective configuration. */
 export interface EstablishedSession extends Pick<SessionInfo, 'protocol' | 'conMode'> {
-  readonly config: Pick<ResolvedConfig, 'msMode' | 'clientMsMode' | 'sources'>
+  readonly config: Pick<ResolvedConfig, 'msMode' | 'clientMsMode' | 'sources' | 'options'>
 }
 
 /** Checks whether the session with the monitor is encrypted. */

@@ -6,7 +6,7 @@ import { ConMode, connect } from '@cephwire/messenger'
 import { authenticateLegacy } from '@cephwire/mon-client'
 import { isInQuorum, summarizeMonMap, parseMonStatus } from './mon-status.js'
 import type { Message } from '@cephwire/messenger'
-import type { AuthMethod, Credentials, MsMode } from '@cephwire/mon-client'
+import type { AuthMethod, Credentials, MsMode, ResolvedConfig } from '@cephwire/mon-client'
 import type { Proxy } from '../proxy.js'
 import type { Target } from './mon-host.js'
 import type { MonMapSummary, MonitorInfo, MonStatus } from './mon-status.js'
@@ -47,6 +47,7 @@ interface ProbeInit {
   readonly credentials: Credentials | undefined
   readonly entity: Credentials['entity']
   readonly msMode: MsMode
+  readonly integrity: ResolvedConfig['integrity']
   /** SOCKS5 proxy to connect through, or undefined for a direct connection. */
   readonly proxy: Proxy | undefined
   /** Timeout in milliseconds for one connection attempt. Each auth method is tried in a separate attempt. */
@@ -106,7 +107,7 @@ const conModes: Readonly<Record<MsMode, readonly ConMode[]>> = {
 
 /** Connects, pings the monitor, authenticates and requests the monmap, recording the progress in `state`. */
 async function runProbe(state: ProbeState, init: ProbeInit, signal: AbortSignal): Promise<void> {
-  const { credentials, entity, msMode, proxy } = init
+  const { credentials, entity, msMode, integrity, proxy } = init
   const key = state.method === 'none' ? undefined : credentials?.key
   const authenticator = key === undefined ? authNone({ entity }) : cephx({ entity, key })
   const onPhase = (phase: string): void => void (state.phase = phase)
@@ -115,6 +116,7 @@ async function runProbe(state: ProbeState, init: ProbeInit, signal: AbortSignal)
     authenticator,
     peerType: EntityType.Mon,
     preferredModes: state.method === 'none' ? [ConMode.Crc] : conModes[msMode],
+    ...integrity,
     onPhase,
     signal,
     ...(proxy && { dial: proxy.dial })

@@ -167,6 +167,17 @@ function problemOf(probe: Probe, name = 'ID'): Problem {
       ]
     }
   }
+  if (errorCode(error) === 'ERR_CEPH_MSGR_INTEGRITY') {
+    return {
+      problem: 'bad-checksum',
+      summary,
+      explanation: 'The monitor sends no checksums, or the network corrupts its data.',
+      advice: [
+        "If the monitor's ceph.conf turns checksums off, do the same in that of this client:",
+        `  ${target.addr.type === 'legacy' ? 'ms_crc_header' : 'ms_crc_data'} = false`
+      ]
+    }
+  }
   if (/expected a mon/.test(summary)) {
     return {
       problem: 'wrong-daemon-type',

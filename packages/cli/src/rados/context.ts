@@ -3,7 +3,6 @@ import { writeData, writeUnlessClosed } from '../io.js'
 import { forTerminal } from '../terminal/escape.js'
 import { ToolError } from '../tool-error.js'
 import type { Pool, Rados, Striper } from '@cephwire/rados'
-import type { CommandLine } from '../client.js'
 import type { Io, Output } from '../io.js'
 import type { RadosFlags } from './arguments.js'
 
@@ -56,20 +55,6 @@ const printable = (stdout: Output, output: string | Uint8Array): string | Uint8A
 /** Encodes output as bytes, preserving object names that are not valid UTF-8. */
 const bytesOf = (output: string | Uint8Array): Uint8Array =>
   typeof output === 'string' ? encodeByteString(output) : output
-
-/** Default op timeout in milliseconds. */
-const OP_TIMEOUT_MS = 30_000
-
-/**
- * Returns the op timeout in milliseconds: `--rados-osd-op-timeout` if given, otherwise 30 seconds.
- * @throws ToolError if the value is negative or not a number
- */
-export function timeoutOf({ overrides }: CommandLine): number {
-  const seconds = overrides.findLast(({ option }) => option === 'rados_osd_op_timeout')?.value
-  const timeout = seconds === undefined ? OP_TIMEOUT_MS : Number(seconds) * 1000
-  if (timeout >= 0) return timeout
-  throw new ToolError('--rados-osd-op-timeout takes seconds')
-}
 
 const units = ['', 'K', 'M', 'G', 'T', 'P', 'E']
 

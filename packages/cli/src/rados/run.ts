@@ -8,7 +8,7 @@ import { radosTool } from './arguments.js'
 import { contentOf } from './attributes.js'
 import { radosTable } from './commands.js'
 import { ToolError, withErrorPrefix } from '../tool-error.js'
-import { closeRados, parseSize, timeoutOf } from './context.js'
+import { closeRados, parseSize } from './context.js'
 import { openPool, poolOfPg } from './pools.js'
 import type { Pool, PoolSnapshot, Rados } from '@cephwire/rados'
 import type { Io } from '../io.js'
@@ -29,7 +29,6 @@ export async function runRados({ flags, line }: RadosLine, io: Io): Promise<numb
   checkUtf8([...operands, flags.namespace, flags.objectLocator, flags.targetNamespace, flags.targetLocator])
   const args = await withArgsFromFiles(operands, command.args, flags)
   checkArguments(name, command, args, flags)
-  const timeout = timeoutOf(line)
 
   // These commands need the client after ^C: `bench` removes its objects, and `lock`, `watch` and `--striper` release a
   // lock or a watch.
@@ -38,7 +37,7 @@ export async function runRados({ flags, line }: RadosLine, io: Io): Promise<numb
     line,
     io,
     async mon => {
-      const rados = await connectRados({ mon, timeout })
+      const rados = await connectRados({ mon })
       try {
         await execute(command, { rados, args, flags, io, op: { signal: io.signal } })
         return ExitCode.Ok

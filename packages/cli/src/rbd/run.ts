@@ -1,12 +1,13 @@
+import { resolveConfig } from '@cephwire/mon-client'
 import { connect } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
 import { findCommand, refusedFlag } from '../argparse/tool-commands.js'
 import { notImplemented, unavailableCommand } from '../argparse/tool-line.js'
-import { withClient } from '../client.js'
+import { connectionOptions, withClient } from '../client.js'
 import { ExitCode, UsageError } from '../errors.js'
 import { printStderr } from '../io.js'
 import { ToolError } from '../tool-error.js'
-import { closeRados, timeoutOf } from '../rados/context.js'
+import { closeRados } from '../rados/context.js'
 import { printToolHelp } from '../tool.js'
 import { rbdTool } from './arguments.js'
 import { rbdTable } from './commands.js'
@@ -35,10 +36,13 @@ export async function runRbd({ flags, line }: RbdLine, io: Io): Promise<number> 
   if (unavailable !== undefined) throw new UsageError(unavailable)
   const { name, command, operands } = findCommand(rbdTable, args)
   checkFlags(name, command, flags)
-  const validatesNames = !line.overrides.some(
-    ({ option, value }) => option === 'rbd_validate_names' && ['false', '0'].includes(value)
-  )
-  const given = readOperands(command.operands, operands, { flags, validatesNames })
+  let given: ReturnType<typeof readOperands>
+  try {
+    given = readOperands(command.operands, operands, { flags, validatesNames: true })
+  } catch (error) {
+    if (await validatesNames(line, io)) throw error
+    given = readOperands(command.operands, operands, { flags, validatesNames: false })
+  }
   if (flags.prettyFormat === true && flags.format !== 'json') {
     throw invalidArgumentError('--pretty-format only works when --format is json or xml')
   }
@@ -47,16 +51,12 @@ export async function runRbd({ flags, line }: RbdLine, io: Io): Promise<number> 
     await command.runLocally({ ...given, flags, io, op })
     return ExitCode.Ok
   }
-  const timeout = timeoutOf(line)
   const execute = async (mon: MonClient): Promise<number> => {
-    const rados = await connect({ mon, timeout })
+    const rados = await connect({ mon })
     try {
       const rbd = new Rbd(rados)
       const defaultPool = (): Promise<string> =>
-        withRbdErrorPrefix(
-          'rbd: error reading rbd_default_pool',
-          rbd.config.resolve('rbd_default_pool', { ...op, timeout })
-        )
+        withRbdErrorPrefix('rbd: error reading rbd_default_pool', rbd.config.resolve('rbd_default_pool', op))
       const withPool = async (spec: Target): Promise<Target> => ({
         ...spec,
         pool: spec.pool || (await defaultPool())
@@ -79,6 +79,12 @@ export async function runRbd({ flags, line }: RbdLine, io: Io): Promise<number> 
   for (const warning of deprecationWarnings(name, flags)) await printStderr(io, warning)
   return exitCode
 }
+
+/** Returns the local value of rbd_validate_names. An unusable configuration must not hide the error in the operands. */
+const validatesNames = (line: RbdLine['line'], { env }: Io): Promise<boolean> =>
+  resolveConfig(connectionOptions(line, env))
+    .then(({ options }) => options.boolean('rbd_validate_names') ?? true)
+    .catch(() => true)
 
 /** Returns the warnings that `rbd` prints after a command with deprecated flags. */
 function deprecationWarnings(commandName: string, flags: RbdFlags): readonly string[] {

@@ -14,7 +14,6 @@ describe('the command line of cephwire cephfs', () => {
     [['setfattr', '-x', '/a', 'user.a', 'value'], 'setfattr does not accept the extra argument "value"'],
     [['rm', '-r', '/a', '--root', ''], '--root needs a value'],
     [['rm', '-r', '/a', '--root', '/b', '--root', '/c'], '--root is given twice'],
-    [['rm', '/a', '--client_mountpoint=/b'], 'use --root instead of the option client_mountpoint'],
     [['rm', '-rf', '/a'], 'unknown flag -rf'],
     [['rm', '-f', '/a'], 'to ignore missing files, use --force'],
     [['ls', '-f', 'xml'], '--format takes plain, json or json-pretty'],
