@@ -19,8 +19,8 @@ export class SubscribedSession {
 
   constructor(clock: Clock) {
     const never = (): Promise<never> => new Promise(() => undefined)
-    const dedicatedSessions = { currentVersion: never, open: never }
-    this.subscriptions = new Subscriptions(this, { clock, minRenewalMs: 10_000, dedicatedSessions })
+    const dedicatedSessions = { host: 'web1', currentVersion: never, open: never }
+    this.subscriptions = new Subscriptions(this, { clock, host: 'web1', minRenewalMs: 10_000, dedicatedSessions })
   }
 
   send(message: OutgoingMessage): boolean {
