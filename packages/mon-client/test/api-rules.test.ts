@@ -119,6 +119,7 @@ describe('the API conventions in @cephwire/mon-client', () => {
       },
       authenticateLegacy: { exempt: 'it needs a scripted monitor, and its options are tested below' },
       loadCredentials: { ...plain(({ loadCredentials }) => loadCredentials(config)), wire: ['key'] },
+      loadOptionTable: plain(({ loadOptionTable }) => loadOptionTable()),
       parseCephConf: plain(({ parseCephConf }) => parseCephConf('[global]\n', 'ceph.conf')),
       parseMonHost: plain(({ parseMonHost }) => parseMonHost('10.0.0.1')),
       splitCephArgs: plain(({ splitCephArgs }) => splitCephArgs('--id a')),
@@ -238,6 +239,7 @@ describe('the API conventions in @cephwire/mon-client', () => {
       open: INTERNAL,
       closed: INTERNAL,
       hasLeftMsgr1: INTERNAL,
+      usesCephx: INTERNAL,
       attempts: INTERNAL
     }
   })
