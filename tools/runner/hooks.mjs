@@ -40,7 +40,8 @@ process.on('warning', warning => {
 process.on('exit', () => {
   if (unreported.length === 0) return
   console.error(`after the last test: ${unreported.join('\n')}`)
-  process.exitCode = process.exitCode || 1
+  // Mocha's own listener would set the exit code back to the number of failed tests.
+  process.exit(1)
 })
 
 /** Counts the active timers, except mocha's timeout for the calling hook. */

@@ -49,9 +49,10 @@ describe('a job of the test runner', function () {
   })
 
   it('a job whose process fails after its last test has one failure', async () => {
-    const text = "describe('a', () => { it('b', () => { process.once('beforeExit', () => process.exit(3)) }) })"
+    const text =
+      "describe('a', () => { it('b', () => { process.once('beforeExit', () => Promise.reject(new Error('late'))) }) })"
     const { passed, failures } = await run({ 'a.test.ts': text })
-    expect([passed, failures.map(({ title }) => title)]).to.deep.equal([1, ['a job ended with exit code 3']])
+    expect([passed, failures.map(({ title }) => title)]).to.deep.equal([1, ['a job ended with exit code 1']])
   })
 
   it('a job counts tests without a body, empty suites and empty files as skipped', async () => {

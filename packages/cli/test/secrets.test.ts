@@ -80,7 +80,7 @@ describe('secrets used by a cephwire process', function () {
 
   it('the cephx key loaded from the keyring does not remain on the heap as a string', async () => {
     const heap = file('heap', new Uint8Array(0))
-    const { secrets } = await run(['fsid'], cluster.adminKey, heap)
+    await run(['fsid'], cluster.adminKey, heap)
     const snapshot = readFileSync(heap)
     rmSync(heap)
     expect(snapshot.includes('client.admin')).to.equal(true)

@@ -57,8 +57,8 @@ function unusableTarget({ addr, dialAddr = addr, dial, preferredModes }: Connect
   return new ConModeError('msgr1 has no secure mode: connect to a v2: address, or allow crc mode', context)
 }
 
-const isModeList = (value: unknown): boolean =>
-  Array.isArray(value) && value.every(mode => mode === ConMode.Secure || mode === ConMode.Crc)
+/** A number that is no mode passes: the peer then replies with the modes that it allows. */
+const isModeList = (value: unknown): boolean => Array.isArray(value) && value.every(Number.isInteger)
 
 /**
  * Connects to a Ceph daemon and performs the msgr2 or msgr1 handshake, depending on the type of `init.addr`.

@@ -201,7 +201,7 @@ const program = (options: readonly object[]): string => `
     await Promise.all(settled)
     const ending = ownTime()
     process.once('exit', () => {
-      console.log(JSON.stringify({ states, ended: ending(), settled: settled.length }))
+      console.log(JSON.stringify({ states, closed, ended: ending(), settled: settled.length }))
     })
   })
 `

@@ -81,13 +81,8 @@ describe('In a full pool', () => {
     await pool.writeFull('a', 'x')
     const osd = fixture.cluster.osd(0)
     let received = 0
-    osd.faults = {
-      get silent() {
-        return received++ === 0
-      }
-    }
-    // Checking the faults has read the getter.
-    received = 0
+    // Only the first op is dropped.
+    Object.defineProperty(osd, 'faults', { get: () => ({ silent: received++ === 0 }) })
     const dropped = rejectionOf(pool.append('a', 'stale'))
     await pool.remove('a')
     for (const connection of osd.connections) connection.destroy()

@@ -54,7 +54,7 @@ describe('the API conventions in @cephwire/test-monitor', () => {
     async effective(_, options) {
       const own = await api.createTestCluster({ monitors: 1, ...options })
       try {
-        return own.monitor('a').cluster.limits
+        return (own.monitor('a') as unknown as { cluster: { limits: unknown } }).cluster.limits
       } finally {
         await own.destroy()
       }

@@ -77,7 +77,7 @@ export async function attemptHandshake(
   const connecting = connect({
     addr: monAddr,
     authenticator,
-    preferredModes: [init.mode ?? SECURE],
+    preferredModes: [init.mode ?? (init.accept?.protocol === 'msgr1' ? CRC : SECURE)],
     clock,
     dial: () => Promise.resolve(near),
     ...init.connect

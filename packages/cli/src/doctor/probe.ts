@@ -115,7 +115,8 @@ async function runProbe(state: ProbeState, init: ProbeInit, signal: AbortSignal)
     addr: state.target.addr,
     authenticator,
     peerType: EntityType.Mon,
-    preferredModes: state.method === 'none' ? [ConMode.Crc] : conModes[msMode],
+    // msgr1 has only crc mode. It is probed in any mode, since it reports the state of the monitor.
+    preferredModes: state.method === 'none' || state.target.addr.type === 'legacy' ? [ConMode.Crc] : conModes[msMode],
     ...integrity,
     onPhase,
     signal,

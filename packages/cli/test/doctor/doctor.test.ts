@@ -18,7 +18,8 @@ async function listening<S extends Server>(
   server: S
 ): Promise<{ readonly port: number; readonly close: () => Promise<void> }> {
   const sockets = new Set<Socket>()
-  server.on('connection', (socket: Socket) => void sockets.add(socket))
+  // The client resets a connection that it abandons.
+  server.on('connection', (socket: Socket) => void sockets.add(socket.on('error', () => undefined)))
   await once(server.listen({ host: '127.0.0.1', port: 0 }), 'listening')
   const close = async (): Promise<void> => {
     for (const socket of sockets) socket.destroy()

@@ -10,7 +10,7 @@ import {
 } from '@cephwire/maps'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
-import { ceph, cephJson, lastReports, stored, waitUntil } from '../support/real.js'
+import { cephJson, lastReports, stored, waitUntil } from '../support/real.js'
 import type { HealthCheckJson, HealthMuteJson, PGMapDigestJson } from '@cephwire/maps'
 
 type Report = PGMapDigestJson & { readonly mgrstat_last_committed?: number }

@@ -1,5 +1,5 @@
 import { homedir, hostname } from 'node:os'
-import { CephError, NIL_UUID, parseUuid } from '@cephwire/codec'
+import { CephError, NIL_UUID, parseUuid, redactKeys } from '@cephwire/codec'
 import { copyData, copyOptions } from '@cephwire/internal'
 import { settingError } from '../errors.js'
 import { defaultMonClientOptions, failOption, parseConfigEntity, verifyOptions } from '../options.js'
@@ -110,7 +110,7 @@ export async function resolveConfig(options: MonClientOptions = {}, env?: Enviro
 const isTrue = (value = ''): boolean => parseBoolean(value) === true
 
 /** Implements `ceph_get_short_hostname()`. In a container, NODE_NAME is the name of the real host. */
-const shortHostname = (env: Environment): string => (env['NODE_NAME'] ?? hostname()).split('.', 1)[0]!
+const shortHostname = (env: Environment): string => redactKeys(env['NODE_NAME'] ?? hostname()).split('.', 1)[0]!
 
 interface Sourced<T> {
   readonly value: T

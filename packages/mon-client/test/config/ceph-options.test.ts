@@ -3,10 +3,13 @@ import { ConfigError, resolveConfig } from '@cephwire/mon-client'
 import { expect } from 'chai'
 import type { CephOptions } from '@cephwire/mon-client'
 
-const optionsOf = async (args: string, database: Record<string, string> = {}): Promise<CephOptions> =>
-  (await resolveConfig({ monHost: 'a' }, { CEPH_ARGS: `--no-config-file ${args}` })).options.withDatabase(
-    new Map(Object.entries(database))
-  )
+/** The client adds the monitors' database through this internal method. */
+type WithDatabase = CephOptions & { withDatabase(database: ReadonlyMap<string, string>): CephOptions }
+
+async function optionsOf(args: string, database: Record<string, string> = {}): Promise<CephOptions> {
+  const { options } = await resolveConfig({ monHost: 'a' }, { CEPH_ARGS: `--no-config-file ${args}` })
+  return (options as WithDatabase).withDatabase(new Map(Object.entries(database)))
+}
 
 describe('CephOptions', () => {
   it('a local option wins over the database even if it is empty, and the database wins over --default-NAME', async () => {

@@ -14,7 +14,7 @@ import { rejection } from '../support/canary.js'
 import { setActiveMgr } from './support/active-mgr.js'
 import { nextMgrMap, until } from './support/events.js'
 import { fakeDaemons } from './support/fake-daemon.js'
-import type { Dial } from '@cephwire/messenger'
+import type { TransportDial } from '@cephwire/messenger'
 import type { FakeClock } from '@cephwire/messenger/testing'
 import type { MonClient } from '@cephwire/mon-client'
 import type { TestCluster } from '@cephwire/test-monitor'
@@ -55,7 +55,7 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
     setActiveMgr(cluster, addr, gid, features)
 
   /** Replaces the client with one on a fake clock, so that a timeout expires only at the stage under test. */
-  const useFakeClock = async (dial: Dial = dialTcp): Promise<FakeClock> => {
+  const useFakeClock = async (dial: TransportDial = dialTcp): Promise<FakeClock> => {
     const clock = createFakeClock()
     await client.destroy()
     client = await connect({ monHost: cluster.monHost, config: { auth_client_required: 'none' }, clock, dial })

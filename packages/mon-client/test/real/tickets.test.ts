@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'chai'
 import { connect } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { ceph, waitUntil } from './support/mds.js'
+import { waitUntil } from './support/mds.js'
 import type { MonClient, MonClientStatus } from '@cephwire/mon-client'
 import type { Cluster } from '@cephwire/tools/ceph'
 

@@ -4,7 +4,6 @@
 import { ignoreErrno } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
 import { until } from '@cephwire/tools/ceph'
-import { SEED } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { partsOf, viewsOf } from './client.js'
 import { DATA_POOL, DIRECTORIES, Generator } from './generator.js'

@@ -59,6 +59,9 @@ for i in range(${IMAGES}):
         source = pools[parent['pool']].dup() if hasattr(io, 'dup') else pools[parent['pool']]
         source.set_namespace(parent['namespace'])
         where = io.dup()
+        if parent['striped'] and not stripe:
+            # The clone would inherit a stripe unit that may exceed its object size.
+            stripe = {'stripe_unit': 1 << order, 'stripe_count': 1}
         api.clone(source, parent['name'], random.choice(parent['snapshots']), where, name, features, order, **stripe)
     else:
         if stripe:
@@ -70,7 +73,7 @@ for i in range(${IMAGES}):
         for _ in range(3):
             change(image)
         snapshots = [each['name'] for each in image.list_snaps()]
-    made.append({'pool': pools.index(io), 'namespace': io.get_namespace(), 'name': name, 'snapshots': snapshots})
+    made.append({'pool': pools.index(io), 'namespace': io.get_namespace(), 'name': name, 'snapshots': snapshots, 'striped': bool(stripe)})
 
 # Larger than one read batch: an extent that starts with zeros, an all-zero extent, and many small stripes.
 io = cluster.open_ioctx('rbd')
