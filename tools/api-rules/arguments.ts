@@ -24,7 +24,9 @@ export class ArgumentSpy {
     const { calls, lateReads } = this
     return function (this: unknown, ...args: unknown[]): unknown {
       let hasReturned = false
-      const onRead = (path: string): void => void (hasReturned && lateReads.add(path))
+      const onRead = (path: string): void => {
+        if (hasReturned) lateReads.add(path)
+      }
       const repeat = (args: readonly unknown[]): unknown => Reflect.apply(method, this, args)
       calls.push({ args, repeat })
       try {

@@ -222,7 +222,7 @@ function itFollowsTheMethodRules<Subject extends object>(
   if ((entry.checksArguments ?? checksArguments) && !PROTOCOL_METHODS.includes(member)) {
     it(`${title} refuses a positional or surplus argument with a TypeError that shows the right call`, async () => {
       const object = await subject()
-      const method = Reflect.get(object as object, member) as (...args: unknown[]) => unknown
+      const method = Reflect.get(object, member) as (...args: unknown[]) => unknown
       const usage = new RegExp(`Write \\S*${member}\\(`)
       for (const [args, problem] of [
         [Array<number>(8).fill(7), options === 'none' ? 'too many arguments' : 'expected an object, not 7'],

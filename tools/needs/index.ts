@@ -3,10 +3,13 @@
   and the command that provides it.
 */
 import { spawnSync } from 'node:child_process'
-import { debianPackages, findCorpus, hasProgram } from './optional.mjs'
+import { debianPackages, findCorpus as findCorpusDirectory, hasProgram } from './optional.mjs'
 import type { AsyncFunc, Func, Suite } from 'mocha'
 
-export { findCorpus } from './optional.mjs'
+export { corpusFingerprint } from './corpus-fingerprint.js'
+
+/** Returns the directory of ceph-object-corpus. Lint does not see the types of JavaScript from other packages. */
+export const findCorpus: () => string | undefined = findCorpusDirectory
 
 /** Something that this machine lacks, and the command that provides it. */
 export interface Missing {

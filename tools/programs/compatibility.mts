@@ -9,8 +9,8 @@ import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { run } from '@cephwire/cli'
 import { messageCodecs } from '@cephwire/messages'
+import { corpusFingerprint } from '@cephwire/tools/needs'
 import { format, resolveConfig } from 'prettier'
-import { corpusFingerprint } from '../needs/corpus-fingerprint.js'
 import type { Io } from '@cephwire/cli'
 
 interface CorpusObject {

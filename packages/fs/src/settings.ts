@@ -50,8 +50,6 @@ export function readSettings(options: CephOptions): Settings {
       'client_snapdir',
       `snapshots are always in ${SNAP_DIR_NAME}, so set it to that for this client`
     )
-  if (text('client_acl_type') === 'posix_acl' && options.boolean('client_permissions') !== false)
-    throw options.refusal('client_acl_type', 'ACLs are not checked; to accept that, set client_permissions to false')
   if (options.boolean('client_use_faked_inos') === true)
     throw options.refusal(
       'client_use_faked_inos',

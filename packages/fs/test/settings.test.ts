@@ -38,7 +38,6 @@ describe("Ceph's options for libcephfs", () => {
 
   for (const [option, value] of [
     ['client_snapdir', '.snapshots'],
-    ['client_acl_type', 'posix_acl'],
     ['client_use_faked_inos', 'true'],
     ['client_mountpoint', '/a/../b'],
     ['client_mount_uid', 'root']
@@ -50,7 +49,7 @@ describe("Ceph's options for libcephfs", () => {
     })
   }
 
-  it('client_acl_type = posix_acl is accepted if client_permissions is false', async () => {
-    expect(await settingsOf({ client_acl_type: 'posix_acl', client_permissions: 'false' })).not.to.be.instanceOf(Error)
+  it('client_acl_type = posix_acl is accepted, as ceph-fuse and Samba set it', async () => {
+    expect(await settingsOf({ client_acl_type: 'posix_acl' })).not.to.be.instanceOf(Error)
   })
 })

@@ -22,7 +22,7 @@ export function copyData<T>(value: T, depth = MAX_DEPTH): T {
   if (prototype === Date.prototype) return new Date(value as unknown as Date) as T
   if (prototype === Map.prototype) return new Map(copyData([...(value as unknown as Map<never, never>)], depth)) as T
   if (prototype === Set.prototype) return new Set(value as unknown as Set<never>) as T
-  return prototype === URL.prototype ? (new URL(value as unknown as URL) as T) : value
+  return prototype === URL.prototype ? (new URL((value as unknown as URL).href) as T) : value
 }
 
 /**

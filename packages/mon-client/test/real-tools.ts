@@ -3,10 +3,9 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describeWithCeph } from '@cephwire/tools/ceph'
-import type { Program } from '@cephwire/tools/ceph'
 
 /** Declares a suite that runs one of Ceph's tools. */
-export function describeWithTool(tool: Program, title: string, body: (run: Run) => void): void {
+export function describeWithTool(tool: 'ceph-conf' | 'monmaptool', title: string, body: (run: Run) => void): void {
   describeWithCeph(title, { programs: [tool] }, () => body((args, env) => run(tool, args, env)))
 }
 

@@ -38,7 +38,7 @@ export function settingsOf({ config }: Pick<MonClient, 'config'>): RadosSettings
 function readSettings({ options, commandTimeout, sources }: MonClient['config']): RadosSettings {
   const timeout = options.duration('rados_osd_op_timeout') ?? DEFAULT_TIMEOUT_MS
   // A caller who lets ops wait for a stalled cluster wants the same of the osdmap. A short op timeout is for OSDs only.
-  const defaultMonTimeout = timeout === 0 ? 0 : Math.max(timeout, DEFAULT_TIMEOUT_MS)
+  const defaultMonTimeout = timeout === 0 ? 0 : Math.max(timeout, commandTimeout)
   const replySeconds = options.integer('client_notify_timeout', 0, 0xffff_ffff) ?? DEFAULT_REPLY_TIMEOUT_SECONDS
   return {
     timeout,

@@ -27,7 +27,7 @@ describe("Ceph's options for librados", () => {
     const { rados } = await f.open({ config: { rados_osd_op_timeout: '0' } })
     expect(settingsOf(rados.mon)).to.include({ timeout: 0, monTimeout: 0 })
     const short = await f.open({ config: { rados_osd_op_timeout: '20' } })
-    expect(settingsOf(short.rados.mon)).to.include({ timeout: 20_000, monTimeout: 30_000 })
+    expect(settingsOf(short.rados.mon)).to.include({ timeout: 20_000, monTimeout: 60_000 })
   })
 
   it('rados_mon_op_timeout limits listPools() and createPool()', async () => {

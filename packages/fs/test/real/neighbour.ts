@@ -127,6 +127,13 @@ export function describeNeighbour(testbed: Testbed): void {
       const { fs, dir } = await testbed.begin({ fs: 'second' })
       await cluster.ask('fs fail second')
       testbed.defer(() => cluster.ask('fs set second joinable true').then(() => second.waitUntilActive()))
+      // The MDS serves until the new mdsmap arrives.
+      const fails = (): Promise<boolean> =>
+        fs.stat(dir, { timeout }).then(
+          () => false,
+          () => true
+        )
+      await until('the MDS has stopped', fails)
       await expectTimeout(fs.stat(dir, { timeout }), 'no-mds', /second/)
       await expectTimeout(testbed.connect({ fs: 'second', timeout }), 'no-mds', /second/)
       const waiting = fs.mkdir(`${dir}/later`)

@@ -112,7 +112,6 @@ const refused: Readonly<Record<string, Rows>> = {
   ],
   fs: [
     ['client_snapdir', 'Any name but `.snap`.'],
-    ['client_acl_type', '`posix_acl`, unless client_permissions is false. ACLs are not checked.'],
     ['client_use_faked_inos', 'True. Inode numbers are those of the MDS.']
   ]
 }
@@ -195,7 +194,7 @@ const none: Readonly<Record<string, Rows>> = {
     ['rbd_default_map_options', 'Images are not mapped through the kernel.']
   ],
   fs: [
-    ['client_permissions', 'Modes are never checked, as if it were false. The caps of the key decide.'],
+    ['client_permissions client_acl_type', 'Modes and ACLs are never checked. The caps of the key decide.'],
     [
       `client_cache_* client_oc* client_readahead_* client_caps_release_delay client_force_lazyio client_max_inline_size`,
       'There is no cache, and no inline data.'

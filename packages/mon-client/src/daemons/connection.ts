@@ -91,12 +91,15 @@ export class Daemons implements TellOwner {
   }
 }
 
+/** Minimum time without a keepalive ack that ends a connection which carries commands. */
+const COMMAND_SILENCE_LIMIT_MS = 120_000
+
 /**
- * Returns the options of a connection that carries commands. As in Ceph, silence does not end it; the maps say when the daemon
- * is gone. Daemons do not detect duplicate commands, so one that a proxy still holds could undo those of a newer connection.
+ * Returns the options of a connection that carries commands. Daemons do not detect duplicate commands, so one that a proxy still
+ * holds could undo those of a newer connection. Silence therefore ends it late, when the path is dead rather than stalled.
  */
 export const forCommands = ({ keepalive }: Pick<MonSessionInit, 'keepalive'>): ConnectToOptions => ({
-  keepalive: { interval: keepalive.interval, timeout: Infinity }
+  keepalive: { interval: keepalive.interval, timeout: Math.max(COMMAND_SILENCE_LIMIT_MS, 4 * keepalive.timeout) }
 })
 
 const instances = new WeakMap<DaemonContext, Daemons>()

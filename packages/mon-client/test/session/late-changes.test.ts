@@ -135,6 +135,14 @@ describe('Changes on a path that stalls', () => {
       expect(values).to.deep.equal(['zero', 'first', 'second'])
     })
 
+    it('manager commands move to a new connection when theirs has been silent for two minutes', async () => {
+      stall(200_000)
+      await run(rejection(setInMgr('first'), MonTimeoutError))
+      await run(setInMgr('second', { timeout: 100_000 }))
+      expect(values).to.deep.equal(['zero', 'second'])
+      await world.clock.advance(200_000)
+    })
+
     it('a manager command that has timed out keeps the idle connection until the manager has read it', async () => {
       stall(25_000)
       await run(rejection(setInMgr('first', { timeout: 1000 }), MonTimeoutError))
