@@ -47,19 +47,21 @@ export async function forEachConcurrent<T>(
  * Runs a task for each item, at most `concurrency` at a time, and yields the results in the order of the items. A slow consumer
  * applies backpressure: no task starts while results are unread.
  *
+ * @param concurrency the limit, or a function that returns the current limit, which must not decrease
  * @throws the error of a task, in place of its result; errors of the iterable
  */
 export async function* mapConcurrent<T, R>(
   items: Items<T>,
   task: (item: T) => Promise<R>,
-  concurrency = DEFAULT_CONCURRENCY
+  concurrency: number | (() => number) = DEFAULT_CONCURRENCY
 ): AsyncGenerator<R, void, undefined> {
   const inFlight: Promise<R>[] = []
   for await (const item of items) {
     const result = task(item)
     // If an earlier task fails first, this result is never read.
     result.catch(() => undefined)
-    if (inFlight.push(result) >= concurrency) yield await inFlight.shift()!
+    if (inFlight.push(result) >= (typeof concurrency === 'number' ? concurrency : concurrency()))
+      yield await inFlight.shift()!
   }
   while (inFlight.length > 0) yield await inFlight.shift()!
 }

@@ -1,10 +1,12 @@
 import { Readable, Writable } from 'node:stream'
-import { checkOptions, onAbort } from '@cephwire/internal'
+import { Errno } from '@cephwire/codec'
+import { checkOptions, onAbort, ReadAhead } from '@cephwire/internal'
 import { READER_IDLE_TIMEOUT_MS } from './calls.js'
+import { RadosError } from './errors.js'
 import { checkName, wholeOutcome } from './io-context.js'
 import { checkEncodingOptions, getKinds, opKinds } from './pool-options.js'
 import * as steps from './steps.js'
-import type { OptionKinds } from '@cephwire/internal'
+import type { OptionKinds, ReadAheadInit } from '@cephwire/internal'
 import type { IoContext } from './io-context.js'
 import type { OpOptions, ReadOpOptions } from './pool-options.js'
 
@@ -12,11 +14,11 @@ import type { OpOptions, ReadOpOptions } from './pool-options.js'
 export interface WriteStreamOptions extends OpOptions {
   /** Offset of the first byte. Default: 0. */
   readonly start?: number | undefined
-  /** Size of one request in bytes. Default: 4 MiB. */
+  /** Size of one request in bytes. Default: 4 MiB; a read stream begins with 256 KiB, and grows while its reader keeps up. */
   readonly chunkBytes?: number | undefined
   /**
-   * Number of bytes that the stream buffers before it applies backpressure. Does not change the request size. Default:
-   * `chunkBytes` for a write stream, Node's default for a read stream.
+   * Number of bytes that the stream buffers before it applies backpressure, and the size of the chunks of a read stream.
+   * Default: `chunkBytes` if that is given; otherwise 4 MiB for a write stream, and chunks of 128 KiB for a read stream.
    */
   readonly highWaterMark?: number | undefined
 }
@@ -83,6 +85,15 @@ export function rangeOf({ start = 0, end = Infinity, chunkBytes = DEFAULT_CHUNK_
 export const bufferLimit = (highWaterMark: number | undefined): { readonly highWaterMark?: number } =>
   highWaterMark === undefined ? {} : { highWaterMark }
 
+/** Returns the sizes of the chunks and of the requests of a read stream. */
+export const sizesOf = ({
+  highWaterMark,
+  chunkBytes
+}: RangeStreamOptions): Pick<ReadAheadInit, 'chunkBytes' | 'readBytes'> => ({
+  chunkBytes: highWaterMark ?? chunkBytes,
+  readBytes: chunkBytes
+})
+
 /** Creates a Readable that reads an object in chunks, with read-ahead. */
 export function createReadStream(
   source: IoContext,
@@ -91,28 +102,27 @@ export function createReadStream(
 ): Readable {
   const options = checkEncodingOptions(given, readStreamKinds, 'pool.createReadStream')
   checkName(oid, 'object')
-  const { start, stop, chunkBytes } = rangeOf(options)
+  const { start, stop, chunkBytes: atomicBytes } = rangeOf(options)
   const { handle: io, end } = source.begin(READER_IDLE_TIMEOUT_MS)
   const reading = controllerFor(options.signal)
   const op = { ...options, signal: reading.signal }
-  async function* chunks(): AsyncGenerator<Buffer, void, undefined> {
-    const requested: Promise<Buffer>[] = []
-    let offset = start
-    // An object that fits into the first chunk costs one request.
-    for (let ahead = 1; ; ahead = MAX_INFLIGHT_REQUESTS) {
-      for (; requested.length < ahead && offset < stop; offset += chunkBytes) {
-        const chunk = io.get('read', oid, steps.read({ offset, length: Math.min(chunkBytes, stop - offset) }), op)
-        // A chunk beyond the end, or after an error, is never awaited.
-        chunk.catch(() => undefined)
-        requested.push(chunk)
-      }
-      const chunk = await requested.shift()!
-      const isLast = chunk.length < chunkBytes || (requested.length === 0 && offset >= stop)
-      // close() need not wait for the reader to take the last chunk.
-      if (isLast) end()
-      if (chunk.length > 0) yield chunk
-      if (isLast) return
+  let firstVersion: bigint | undefined
+  const read = async (into: Buffer, offset: number): Promise<number> => {
+    const { version, outputs } = await io.run('read', oid, [steps.read({ offset, into })], wholeOutcome, op)
+    // A write stream replaces a small object atomically, so several reads must not mix two versions of it.
+    if (offset < start + atomicBytes && version !== (firstVersion ??= version)) {
+      throw new RadosError(Errno.ESTALE, { pool: io.name, oid }, 'The object changed while it was read: try again')
     }
+    return (outputs[0] as Buffer).length
+  }
+  async function* chunks(): AsyncGenerator<Buffer, void, undefined> {
+    const reader = new ReadAhead({ read, start, end: stop, ...sizesOf(options) })
+    for await (const chunk of reader) {
+      // close() need not wait for the reader to take the last chunk.
+      if (reader.isDone) end()
+      yield chunk
+    }
+    end()
   }
   const { encoding, highWaterMark } = options
   const stream = Readable.from(chunks(), {

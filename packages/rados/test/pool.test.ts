@@ -355,6 +355,15 @@ describe('streams with test OSDs', () => {
     expect(Buffer.concat(read).equals(content)).to.equal(true)
   })
 
+  it('a read stream has chunks of highWaterMark bytes, and fails rather than mix two versions of a small object', async () => {
+    await pool.writeFull('replaced', Buffer.alloc(1_000_000, 1))
+    const chunks = pool.createReadStream('replaced', { highWaterMark: 1000 })[Symbol.asyncIterator]()
+    expect((await chunks.next()).value).to.have.length(1000)
+    await pool.writeFull('replaced', Buffer.alloc(1_000_000, 2))
+    const rest = Readable.from(chunks).toArray()
+    expect(await rest.catch((error: unknown) => error)).to.include({ code: 'ESTALE' })
+  })
+
   it('a write stream copies its chunks, so the caller may reuse a buffer after the write callback', async () => {
     const stream = pool.createWriteStream('reused', { chunkBytes: 10 })
     const buffer = Buffer.alloc(25)

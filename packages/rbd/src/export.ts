@@ -62,7 +62,7 @@ export const exportImage = (image: ImageAt, { format = 1, ...options }: ExportOp
   format === 1 ? exportContent(image, options, { offset: 0, length: image.view.size }) : exportFormat2(image, options)
 
 /** Yields the raw bytes of an image range, for an export. */
-export async function* exportContent(
+async function* exportContent(
   image: ImageAt,
   { progress, concurrency, ...options }: Omit<ExportOptions, 'format'>,
   range: Extent
@@ -72,6 +72,23 @@ export async function* exportContent(
     progress?.(range.length === 0 ? 1 : (endOf(parts.at(-1)!) - range.offset) / range.length)
   }
   if (range.length > 0) await verifyNotShrunk(image, endOf(range), options)
+}
+
+/** Yields the raw bytes of an image range, for a stream. */
+export async function* streamContent(
+  image: ImageAt,
+  { progress, concurrency, ...options }: Omit<ExportOptions, 'format'>,
+  range: Extent,
+  chunkBytes: number | undefined
+): AsyncGenerator<Buffer, void, undefined> {
+  const reader = new ImageReader(image, options)
+  let done = 0
+  for await (const chunk of reader.stream({ start: range.offset, end: endOf(range), chunkBytes, concurrency })) {
+    yield chunk
+    progress?.((done += chunk.length) / range.length)
+  }
+  if (range.length > 0) await verifyNotShrunk(image, endOf(range), options)
+  else progress?.(1)
 }
 
 /** Exports the changes since a snapshot, or since the creation of the image, in the format of `rbd export-diff`. */

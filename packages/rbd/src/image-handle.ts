@@ -32,7 +32,6 @@ import type { Header, ImageAt } from './header.js'
 import type { ImageCtx } from './image-ctx.js'
 import type { StreamOptions } from './image-types.js'
 import type { OpenImage, OwnedImage } from './maintenance.js'
-import type { Exported } from './output.js'
 
 /** Options of `Rbd#open()`. */
 export interface OpenOptions extends OpOptions {
@@ -247,11 +246,11 @@ export class ImageHandle {
   stream<Options extends StreamOptions>(
     operation: string,
     { highWaterMark, ...op }: Options,
-    batches: (state: ImageCtx, options: Omit<Options, 'highWaterMark'>) => Exported,
+    chunks: (state: ImageCtx, options: Omit<Options, 'highWaterMark'>) => AsyncIterable<Buffer>,
     range?: Extent
   ): Readable {
-    const exported = this.iterate(operation, op, state => batches(state, op), range)
-    return streamOf(exported, { signal: op.signal, highWaterMark })
+    const iterator = this.iterate(operation, op, state => chunks(state, op), range)
+    return streamOf(iterator, { signal: op.signal, highWaterMark })
   }
 
   async close(options: OpOptions): Promise<void> {

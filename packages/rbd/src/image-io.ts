@@ -4,7 +4,7 @@
 import { toBytes } from '@cephwire/codec'
 import { checkOptions, fromBytes, toBuffer } from '@cephwire/internal'
 import { bulkKinds, checkBulkOptions } from './bulk.js'
-import { exportContent } from './export.js'
+import { streamContent } from './export.js'
 import { flatten } from './flatten.js'
 import { headerOid, opKinds } from './header.js'
 import { handleOf, ImageBase } from './image-base.js'
@@ -56,7 +56,7 @@ export abstract class ImageIo extends ImageBase {
     const stream = handleOf(this).stream(
       'createReadStream',
       streamOptions,
-      (state, op) => exportContent(imageAt(state), op, rangeIn(state.view.size)),
+      (state, op) => streamContent(imageAt(state), op, rangeIn(state.view.size), checked.highWaterMark),
       rangeIn(this.size)
     )
     return encoding ? stream.setEncoding(encoding) : stream

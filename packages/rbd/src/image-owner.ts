@@ -1,7 +1,7 @@
 /*
   The owner of an open image: its watch, its exclusive lock and its lease        src/librbd/ExclusiveLock.cc, ImageWatcher.cc
 
-  Writes hold the gate in shared mode, which keeps the lock from being released. Maintenance operations, lock release and
+  Writes hold an RwLock in shared mode, which keeps the lock from being released. Maintenance operations, lock release and
   close() hold it exclusively, and first wait for every data op that was sent: the lock is never released, and no snapshot is
   taken, while the outcome of a write is unknown. Timeouts and signals therefore apply to the caller's wait, not to data ops.
 
@@ -9,13 +9,12 @@
   EOPNOTSUPP, which makes librbd acquire the lock and do the work itself. Any other error would fail a quiesce.
 */
 import { encode, Errno } from '@cephwire/codec'
-import { settleAll } from '@cephwire/internal'
+import { RwLock, settleAll } from '@cephwire/internal'
 import { isErrno, PoolFullError, RadosError } from '@cephwire/rados'
 import * as cls from './cls-rbd.js'
 import { setModifyTimestamp } from './cls-io.js'
 import { imageError } from './errors.js'
 import * as locking from './exclusive-lock.js'
-import { Gate } from './gate.js'
 import { HeadMap } from './head-map.js'
 import { checkWritable, headerOid } from './header.js'
 import { HeaderWatch } from './header-watch.js'
@@ -77,7 +76,7 @@ export class ImageOwner implements LocalOwner {
   /** Pool of the image header, for background ops that are not part of any API call. */
   readonly #control: Pool
   readonly #followsHeader: boolean
-  readonly #gate = new Gate()
+  readonly #rwLock = new RwLock()
   /** Controller that `close()` aborts, to cancel a lock acquisition that no caller is waiting for. */
   readonly #closing = new AbortController()
   /**
@@ -180,7 +179,7 @@ export class ImageOwner implements LocalOwner {
         }
       }
     }
-    return track(this.#requests, this.#gate.shared(request))
+    return track(this.#requests, this.#rwLock.shared(request))
   }
 
   /** Waits for all write requests submitted so far, and throws the first error among them. */
@@ -265,7 +264,7 @@ export class ImageOwner implements LocalOwner {
     let isAbandoned = false
     let enter: () => void
     const entered = new Promise<void>(resolve => (enter = resolve))
-    const done = this.#gate.exclusive(async () => {
+    const done = this.#rwLock.exclusive(async () => {
       await Promise.allSettled(this.#inFlight)
       enter()
       if (isAbandoned) return undefined
@@ -312,7 +311,7 @@ export class ImageOwner implements LocalOwner {
 
   /**
    * Acquires the image's exclusive lock if the `exclusive-lock` feature is enabled. On return, the cached image header
-   * has been verified recently enough to write. The caller must hold the in-process readers-writer lock (`Gate`).
+   * has been verified recently enough to write. The caller must hold the in-process readers-writer lock (`RwLock`).
    *
    * @returns false if `onBusy` cancelled the attempt
    * @throws RadosError with EBUSY if the owner does not release the lock in time; with EROFS if it refuses to; with

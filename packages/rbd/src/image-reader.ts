@@ -9,13 +9,14 @@
 */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { toObjects } from '@cephwire/rados/layout'
-import { mapConcurrent, optionError, settleAll } from '@cephwire/internal'
+import { mapConcurrent, optionError, ReadAhead, settleAll } from '@cephwire/internal'
 import { ignoreErrno } from '@cephwire/rados'
 import { DEFAULT_CONCURRENCY } from './bulk.js'
 import * as cls from './cls-rbd.js'
 import { objectName } from './header.js'
 import { existingObjects } from './object-map.js'
 import { verifyExists } from './verify-exists.js'
+import type { ReadAheadInit } from '@cephwire/internal'
 import type { DataExtent, Encoding, OpOptions } from '@cephwire/rados'
 import type { Extent } from '@cephwire/rados/layout'
 import type { ImageAt } from './header.js'
@@ -100,6 +101,23 @@ export class ImageReader {
 
   /** Reads a range of the image into a buffer, and zeroes the parts of the buffer that are holes. */
   async read(offset: number, into: Uint8Array): Promise<void> {
+    await this.#readWithHoles(offset, into)
+    await this.#verifyExists()
+  }
+
+  /** Yields a range of the image in buffers that the consumer may keep, and reads ahead while the consumer keeps up. */
+  async *stream(range: Omit<ReadAheadInit, 'read'>): AsyncGenerator<Buffer, void, undefined> {
+    this.#mayExist = await existingObjects(this.#image, this.#options)
+    const read = async (into: Buffer, offset: number): Promise<number> => {
+      // A hole needs no I/O, and would otherwise block the event loop.
+      await Promise.all([this.#readWithHoles(offset, into), nextTurn()])
+      return into.length
+    }
+    yield* new ReadAhead({ ...range, read, concurrency: range.concurrency ?? DEFAULT_CONCURRENCY })
+    await this.#verifyExists()
+  }
+
+  async #readWithHoles(offset: number, into: Uint8Array): Promise<void> {
     const range = { imageOffset: offset, into, stored: [] }
     await this.#fill([range])
     let at = 0
@@ -107,7 +125,6 @@ export class ImageReader {
       if (typeof piece === 'number') into.fill(0, at, (at += piece))
       else at += piece.length
     }
-    await this.#verifyExists()
   }
 
   /**
@@ -136,7 +153,9 @@ export class ImageReader {
       return [buffer, batch.map((part, i) => ({ pieces: piecesOf(ranges[i]!), ...part }))]
     }
     let batches = 0
-    for await (const [buffer, parts] of mapConcurrent(batchesOf(extents), read, concurrency)) {
+    // The read-ahead grows only while the consumer takes batches.
+    const window = (): number => Math.min(concurrency, 1 + 3 * batches)
+    for await (const [buffer, parts] of mapConcurrent(batchesOf(extents), read, window)) {
       yield parts
       if (++batches % BATCHES_PER_TURN === 0) await nextTurn()
       this.#options.signal?.throwIfAborted()

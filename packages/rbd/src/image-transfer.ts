@@ -4,14 +4,14 @@
 import { checkOptions } from '@cephwire/internal'
 import { checkBulkOptions } from './bulk.js'
 import { checkDiffOptions, diffKinds, diffSince, listExtentsKinds } from './diff-iterate.js'
-import { checkExportOptions, exportDiff, exportDiffKinds, exportImage, exportKinds } from './export.js'
+import { checkExportOptions, exportDiff, exportDiffKinds, exportImage, exportKinds, streamContent } from './export.js'
 import { ImageAdmin } from './image-admin.js'
 import { handleOf } from './image-base.js'
 import { findSnapshot, imageAt } from './image-ctx.js'
 import { streamKinds } from './image-types.js'
 import { importDiff, importDiffKinds } from './import-diff.js'
 import { checkSource, withInput } from './input.js'
-import { destinationKinds, parseDestination, writeTo } from './output.js'
+import { copiesOf, destinationKinds, parseDestination, writeTo } from './output.js'
 import { checkSparseSize } from './sparse-writer.js'
 import type { Readable } from 'node:stream'
 import type { Extent } from '@cephwire/rados/layout'
@@ -54,7 +54,12 @@ export abstract class ImageTransfer extends ImageAdmin {
   /** Returns a stream of the image in the format of `rbd export`. */
   export(options: ExportOptions & StreamOptions = {}): Readable {
     checkExportOptions(options, { ...exportKinds, ...streamKinds }, 'image.export')
-    return handleOf(this).stream('export', options, (state, op) => exportOf(this, state, op))
+    const { highWaterMark } = options
+    return handleOf(this).stream('export', options, (state, { format = 1, ...op }) =>
+      format === 1
+        ? streamContent(imageAt(state), op, { offset: 0, length: state.view.size }, highWaterMark)
+        : copiesOf(exportOf(this, state, { ...op, format }), highWaterMark)
+    )
   }
 
   /**
@@ -77,7 +82,9 @@ export abstract class ImageTransfer extends ImageAdmin {
   /** Returns a stream of the changes since a snapshot, in the format of `rbd export-diff` and `rbd import-diff`. */
   exportDiff(options: ExportDiffOptions & StreamOptions = {}): Readable {
     checkDiffOptions(options, { ...exportDiffKinds, ...streamKinds }, 'image.exportDiff')
-    return handleOf(this).stream('exportDiff', options, diffOf)
+    return handleOf(this).stream('exportDiff', options, (state, op) =>
+      copiesOf(diffOf(state, op), options.highWaterMark)
+    )
   }
 
   /**

@@ -52,8 +52,8 @@ export interface ReadOptions<E extends Encoding = undefined> extends OpOptions, 
 /** Options of the methods that return a stream. */
 export interface StreamOptions extends OpOptions {
   /**
-   * Number of bytes that the stream buffers before applying backpressure. Does not affect read-ahead. Defaults to
-   * Node's default for streams.
+   * Number of bytes that the stream buffers before applying backpressure, and the maximum size of the chunks of a readable
+   * stream. Default: Node's default, and chunks of up to 256 KiB.
    */
   readonly highWaterMark?: number | undefined
 }

@@ -63,18 +63,18 @@ async function* chunksOf(exported: Exported): AsyncGenerator<Uint8Array, void, u
  * Yields the content of an image export as newly allocated Buffers, which the consumer may keep. The Buffers are small,
  * so that the garbage collector frees them quickly.
  */
-async function* copiesOf(exported: Exported): AsyncGenerator<Buffer, void, undefined> {
-  const size = 4 * HOLE_BLOCK_BYTES
+export async function* copiesOf(exported: Exported, maxBytes?: number): AsyncGenerator<Buffer, void, undefined> {
+  const size = Math.max(1, maxBytes ?? 4 * HOLE_BLOCK_BYTES)
   for await (const chunk of chunksOf(exported)) {
     for (let at = 0; at < chunk.length; at += size) yield Buffer.from(chunk.subarray(at, at + size))
   }
 }
 
-/** Returns a Readable of an image export. Its chunks are copies, which the consumer may keep. */
-export function streamOf(exported: Exported, { signal, highWaterMark }: StreamOptions): Readable {
+/** Returns a Readable of the chunks of an export. */
+export function streamOf(chunks: AsyncIterable<Buffer>, { signal, highWaterMark }: StreamOptions): Readable {
   // An explicit undefined would override the default of Readable.from().
   const limit = highWaterMark === undefined ? {} : { highWaterMark }
-  const stream = Readable.from(copiesOf(exported), { objectMode: false, ...limit })
+  const stream = Readable.from(chunks, { objectMode: false, ...limit })
   // A paused stream has no op in flight that would notice the abort.
   const unsubscribe = onAbort(signal, () => stream.destroy(signal!.reason as Error))
   return stream.once('close', unsubscribe)

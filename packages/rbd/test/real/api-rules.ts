@@ -376,11 +376,20 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
       expect((await image.createReadStream('hex').toArray()).join('')).to.equal(await image.read('hex'))
     })
 
-    it('the highWaterMark option of image read and export streams does not change the bytes that they emit', async () => {
+    it('the highWaterMark option of image read and export streams limits their chunks, and does not change their bytes', async () => {
       for (const method of ['createReadStream', 'export', 'exportDiff'] as const) {
         const stream = image[method]({ highWaterMark: 100 })
         expect(stream.readableHighWaterMark, method).to.equal(100)
-        expect((await buffer(stream)).equals(await buffer(image[method]())), method).to.equal(true)
+        const chunks: Buffer[] = []
+        await once(
+          stream.on('data', (chunk: Buffer) => chunks.push(chunk)),
+          'end'
+        )
+        expect(
+          chunks.filter(({ length }) => length > 100),
+          method
+        ).to.have.length(0)
+        expect(Buffer.concat(chunks).equals(await buffer(image[method]())), method).to.equal(true)
       }
     })
 

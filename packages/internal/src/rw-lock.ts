@@ -1,23 +1,15 @@
-/**
- * An in-process FIFO readers-writer lock for one image. Writes to the image take it in shared mode. Maintenance
- * operations, such as a resize or the release of the RBD exclusive lock, take it in exclusive mode.
- */
-export class Gate {
-  /** Number of tasks that hold this readers-writer lock in shared mode; -1 while it is held in exclusive mode. */
+/** A FIFO readers-writer lock for the tasks of one process. */
+export class RwLock {
+  /** Number of tasks that hold the lock in shared mode; -1 while it is held in exclusive mode. */
   #holders = 0
   readonly #waiting: { readonly isExclusive: boolean; readonly enter: () => void }[] = []
 
-  /**
-   * Runs `work` while holding this readers-writer lock in shared mode. Waits for all exclusive work that was queued
-   * earlier.
-   */
+  /** Runs `work` in shared mode, after all exclusive work that was queued earlier. */
   shared<T>(work: () => Promise<T>): Promise<T> {
     return this.#run(work, { isExclusive: false })
   }
 
-  /**
-   * Runs `work` while holding this readers-writer lock in exclusive mode. Waits for all work that was queued earlier.
-   */
+  /** Runs `work` in exclusive mode, after all work that was queued earlier. */
   exclusive<T>(work: () => Promise<T>): Promise<T> {
     return this.#run(work, { isExclusive: true })
   }
