@@ -8,6 +8,7 @@ import {
   blob,
   bool,
   byteString,
+  convert,
   like,
   list,
   map,
@@ -16,6 +17,7 @@ import {
   s32,
   s64,
   since,
+  string,
   u32,
   u64,
   u8,
@@ -78,9 +80,32 @@ const xattrs: WireType<ReadonlyMap<string, Bytes> | undefined, Readonly<Record<s
   zero: undefined
 }
 
+/** `charmap_md_t`: the way in which clients map the names in a directory. `normalization` is a form such as `nfd`, or empty. */
+const charmap = versioned({ v: 1, compat: 1 }, { casesensitive: bool, normalization: string, encoding: string })
+export type Charmap = Value<typeof charmap>
+
+const CHARMAP_KIND = 1n
+const unknownMetadata = versioned({ v: 255, compat: 1 }, {})
+
+/** `optmetadata_singleton`. Kinds other than the charmap are skipped. */
+const optmetadataItem: WireType<Charmap | undefined> = {
+  decode: r => (r.u64() === CHARMAP_KIND ? charmap.decode(r) : void unknownMetadata.decode(r)),
+  encode: (w, value, features) => charmap.encode(w.u64(CHARMAP_KIND), value!, features),
+  json: value => value && charmap.json(value),
+  min: 14,
+  zero: undefined
+}
+
+/** `optmetadata_multiton`, as its charmap. */
+const optmetadata = convert(
+  versioned({ v: 1, compat: 1 }, { items: list(optmetadataItem, { max: 256, noun: 'kinds of metadata' }) }),
+  ({ items }) => items.find(item => item !== undefined),
+  value => ({ items: value === undefined ? [] : [value] })
+)
+
 /** Codec for `InodeStat`: an inode in a reply. Sizes are in bytes. */
 export const inodeStatCodec = versioned(
-  { v: 7, compat: 1 },
+  { v: 8, compat: 1 },
   {
     ino: u64,
     /** Snapshot that the inode belongs to; CEPH_NOSNAP for the head. */
@@ -136,7 +161,10 @@ export const inodeStatCodec = versioned(
     /** Whether the inode is encrypted with fscrypt. */
     fscrypt: since(6, bool),
     fscryptAuth: since(7, blob),
-    fscryptFile: since(7, blob)
+    /** Real size of an encrypted file, as a u64. `size` is rounded up to whole blocks. */
+    fscryptFile: since(7, blob),
+    /** Charmap of a directory that ignores case or Unicode normalization. */
+    charmap: since(8, optmetadata)
   }
 )
 export type InodeStat = Value<typeof inodeStatCodec>
