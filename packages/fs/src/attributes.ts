@@ -104,7 +104,7 @@ export async function changeXattr(
     // The request may be sent again after the caller has reused the buffer.
     data: value && Uint8Array.from(value)
   })
-  if (name.startsWith('ceph.quota')) client.quotas.clear()
+  if (name.startsWith('ceph.quota')) client.quotas.invalidate()
 }
 
 /** Returns the value of an xattr of an inode that was requested with `xattrMask(name)`. */

@@ -111,6 +111,7 @@ export class CapReporter {
     const file = this.#file
     const tid = nextTid()
     file.dirty.startFlush(tid)
+    file.account(file.dirty.end)
     file.changeAttr++
     // Sync costs a write of the journal for each message. The files that are closed in one turn share one instead.
     const sharesJournal = isLast && this.#cancelFlushTimer !== undefined

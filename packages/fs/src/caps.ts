@@ -1,6 +1,6 @@
 /*
   The caps of the client. Each inode of each reply carries a cap, asked for or not. An open file keeps one; all others are
-  released in the same turn of the event loop. A grant of a released cap is ignored, and a revoke gets another release.
+  released in the same turn of the event loop, as are all dentry leases. A grant of a released cap is ignored, and a revoke gets another release.
 */
 import { CapOp } from '@cephwire/messages/mds'
 import { NO_SNAP } from '@cephwire/messages/osd-ops'
@@ -22,12 +22,15 @@ export class Caps {
   readonly #refs = new Map<Session, Map<OpenFile, number>>()
   #onRefsReleased: (() => void)[] = []
 
-  constructor(host: Pick<OpenFileHost, 'clock' | 'caller' | 'reopen' | 'getRealms' | 'diagnose'>) {
+  constructor(host: Pick<OpenFileHost, 'clock' | 'caller' | 'reopen' | 'getRealms' | 'diagnose' | 'onClosed'>) {
     this.#fileHost = {
       ...host,
       epochBarrier: () => this.epochBarrier,
       countRef: (session, file, delta) => this.#countRef(session, file, delta),
-      onClosed: file => void this.#files.delete(file.state.ino)
+      onClosed: file => {
+        this.#files.delete(file.state.ino)
+        host.onClosed(file)
+      }
     }
   }
 
@@ -54,7 +57,8 @@ export class Caps {
       }
       return file?.state.withUnflushed(inode) ?? inode
     }
-    const { dir, inode, page, realms } = reply
+    const { dir, inode, page, realms, leases } = reply
+    for (const lease of leases) session.releaseLease(lease)
     // The MDS issues the caps of a listing before the cap of its directory.
     const entries = page?.entries.map(entry => ({ name: entry.name, inode: take(entry.inode) })) ?? []
     return {

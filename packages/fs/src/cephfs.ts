@@ -126,7 +126,7 @@ export class CephFs extends FsPromises implements AsyncDisposable {
     }
   }
 
-  /** Returns a stream of a file's data, from `start` to `end` inclusive. It reads four objects at a time. */
+  /** Returns a stream of a file's data, from `start` to `end` inclusive. It reads ahead while its reader keeps up. */
   createReadStream(path: PathLike, options?: Options.ReadStreamOptions | BufferEncoding): ReadStream {
     const checked = args.parseOptions<Options.ReadStreamOptions>(options, kinds.readStreamKinds, 'fs.createReadStream')
     return new ReadStream(this.#source('createReadStream', 'read', path, checked), checked)
@@ -371,7 +371,10 @@ export class CephFs extends FsPromises implements AsyncDisposable {
           openFile(client, call, path, flags, mode)
         ),
       run: work => client.run({ operation, syscall, path, continues }, options, work),
-      release: io => io.abandon()
+      release: io => {
+        io.abandon()
+        return client.ranks.sent()
+      }
     }
   }
 }

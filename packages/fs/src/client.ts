@@ -73,6 +73,13 @@ const DESTROY_TIMEOUT_MS = 2000
 /** Maximum time that `close()` waits for the sessions to close, once everything is flushed. */
 const CLOSE_TIMEOUT_MS = 10_000
 
+/** Descriptions of the errors of a data pool that are not faults, by code. */
+const POOL_PROBLEMS: Readonly<Record<string, string>> = {
+  EPERM: 'the OSD caps of the key do not allow this access to the data pool: see ceph fs authorize',
+  ENOSPC: 'the data pool is full',
+  EDQUOT: 'the data pool has reached its quota'
+}
+
 /** One function for each client with sessions, which closes them. They share one listener of `beforeExit`. */
 const exitHooks = new Set<() => void>()
 
@@ -144,7 +151,8 @@ export class Client {
       reopen: (ino, access) =>
         request(MdsOp.Open, ino, encode(openArgs, { ...openArgs.zero, flags: accessFlags(access) })),
       getRealms: (ino, rank) => request(MdsOp.Getattr, ino, encode(getattrArgs, { mask: 0 }), rank),
-      diagnose: rank => this.ranks.diagnose(this.ranks.existing(rank))
+      diagnose: rank => this.ranks.diagnose(this.ranks.existing(rank)),
+      onClosed: ({ state }) => this.quotas.credit(state.realms, 'bytes', state.accountedSize - state.size)
     })
     const metadata = { hostname: hostname(), entity_id: entityId, pid: `${process.pid}`, ceph_version: 'cephwire' }
     this.ranks = new Ranks(
@@ -173,17 +181,24 @@ export class Client {
     )
     const takeCaps = this.caps.takeReply.bind(this.caps)
     this.mds = new MdsClient({ clock, identity, ranks: this.ranks, takeCaps })
-    this.resolver = new Resolver(this.mds, root)
+    this.resolver = new Resolver(this.mds, root, () => this.ranks.supportCharmaps)
     this.quotas = new Quotas(this.mds, clock, this.settings.usesQuotas)
     this.sizeCheck = new SizeCheck(this.mds, identity)
   }
 
-  /** Runs and traces a public call. */
+  /** Runs and traces a public call. Its caps are released before it settles, since the caller may then block the event loop. */
   run<T>(init: CallInit, options: CallOptions | undefined, work: (call: Call) => Promise<T>): Promise<T> {
     const { operation, path, dest } = init
+    const run = async (call: Call): Promise<T> => {
+      try {
+        return await work(call)
+      } finally {
+        await this.ranks.sent()
+      }
+    }
     return traceOp(
       () => ({ client: this.owner, operation, path, dest }),
-      () => this.calls.run(new Call(this.calls, init, options), work, init)
+      () => this.calls.run(new Call(this.calls, init, options), run, init)
     )
   }
 
@@ -239,7 +254,8 @@ export class Client {
     if (!(cause instanceof RadosError)) return () => cause as Error
     // A missing pool must not look like a missing file.
     const errno = cause.code === 'ENOENT' || cause.code.startsWith('ERR_') ? Errno.EIO : cause.errno
-    return call => new CephFsError(errno, call, { reason: `the data pool has failed (${cause.message})`, cause })
+    const reason = `${POOL_PROBLEMS[cause.code] ?? 'the data pool has failed'} (${cause.message})`
+    return call => new CephFsError(errno, call, { reason, cause })
   }
 
   #dispatch(session: Session, message: DecodedMdsMessage, tid: bigint): void {

@@ -54,3 +54,7 @@ interface HasMode {
 export const isFile = ({ mode }: HasMode): boolean => (mode & constants.S_IFMT) === constants.S_IFREG
 export const isDirectory = ({ mode }: HasMode): boolean => (mode & constants.S_IFMT) === constants.S_IFDIR
 export const isSymlink = ({ mode }: HasMode): boolean => (mode & constants.S_IFMT) === constants.S_IFLNK
+
+/** Returns whether an inode is encrypted with fscrypt. */
+export const isEncrypted = (inode: { readonly fscrypt: boolean; readonly fscryptAuth: Uint8Array }): boolean =>
+  inode.fscrypt || inode.fscryptAuth.length > 0

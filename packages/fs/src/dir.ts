@@ -4,10 +4,11 @@
 import { Errno } from '@cephwire/codec'
 import { encodeName, refuseCallback } from './arguments.js'
 import { isDirectory } from './constants.js'
+import { checkListable } from './entries.js'
 import { CephFsError, withNodeCode } from './errors.js'
 import { Listing } from './listing.js'
-import { childOf, joinPath } from './resolver.js'
-import { Dirent, withDirSize } from './stats.js'
+import { childOf, hasLeft, isInSnapshot, joinPath } from './resolver.js'
+import { Dirent, withVisibleSize } from './stats.js'
 import type { Call } from './call.js'
 import type { Client } from './client.js'
 import type { OpendirOptions, ReaddirOptions } from './options.js'
@@ -55,17 +56,24 @@ class Walker {
       const dirent = new Dirent(
         encodeName(name, this.#options.encoding),
         path,
-        withDirSize(inode, this.#client.settings)
+        withVisibleSize(inode, this.#client.settings)
       )
       return { dirent, relativePath: prefix + name }
     }
     return undefined
   }
 
-  /** Reads the next page. */
+  /** Reads the next page. A directory that has left the tree meanwhile is skipped. */
   async fetch(call: Call): Promise<void> {
     const level = this.#levels.at(-1)!
-    level.page = (await level.listing.nextPage(call.step(call.syscall, level.path))).toReversed()
+    const step = call.step(call.syscall, level.path)
+    checkListable(step, level.target)
+    try {
+      level.page = (await level.listing.nextPage(step)).toReversed()
+    } catch (error) {
+      if (level.prefix === '' || isInSnapshot(level.target) || !hasLeft(error)) throw error
+      this.#levels.pop()
+    }
   }
 
   #enter(target: Target, path: string, prefix: string): void {

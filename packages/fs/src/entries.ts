@@ -4,11 +4,9 @@
 import { randomInt } from 'node:crypto'
 import { encode, encodeByteString } from '@cephwire/codec'
 import { MdsOp, mkdirArgs, snapPayloadCodec } from '@cephwire/messages/mds'
-import { checkWritable } from './attributes.js'
-import { isDirectory } from './constants.js'
+import { isDirectory, isEncrypted } from './constants.js'
 import { hasCode, ignoreCodes } from './errors.js'
 import { entryAt, isEntryName, isInSnapshot, isSnapDir, isTooLong, SNAP_DIR_NAME } from './resolver.js'
-import type { InodeStat } from '@cephwire/messages/mds'
 import type { Call } from './call.js'
 import type { Client } from './client.js'
 import type { CephFsError } from './errors.js'
@@ -20,9 +18,19 @@ const TEMP_LETTERS = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ012345
 /** Number of names that `mkdtemp()` tries. */
 const MAX_TEMP_ATTEMPTS = 100
 
-export const isEncrypted = ({ fscrypt, fscryptAuth }: InodeStat): boolean => fscrypt || fscryptAuth.length > 0
-
 const encryptedDirectory = (call: Call): CephFsError => call.error('ENOTSUP', 'encrypted directories are not supported')
+
+/** Returns the error for any change of the entries of a directory, if this client cannot make it. */
+function refusalToChange(call: Call, dir: Target): CephFsError | undefined {
+  if (isInSnapshot(dir)) return call.error('EROFS')
+  if (dir.inode.charmap === undefined) return undefined
+  return call.error('EPERM', 'this client does not change a directory that ignores case or Unicode normalization')
+}
+
+/** Throws if the names in a directory are cipher text. */
+export function checkListable(call: Call, dir: Target): void {
+  if (isEncrypted(dir.inode)) throw encryptedDirectory(call)
+}
 
 /** Returns the entry of a parent, or undefined if it does not exist. */
 async function lookUpEntry(client: Client, call: Call, { dir, name }: Parent): Promise<Resolved | undefined> {
@@ -30,14 +38,15 @@ async function lookUpEntry(client: Client, call: Call, { dir, name }: Parent): P
   return ignoreCodes(client.resolver.lookUp(call, [...dir.names, name]), 'ENOENT')
 }
 
-/** Charges a new entry to the quotas of its directory, or returns the error that forbids creating the entry. */
+/** Returns the error that forbids creating an entry, if there is one. */
 export async function refusalToCreate(
   client: Client,
   call: Call,
   dir: Resolved,
   kind: 'file' | 'directory' | 'link'
 ): Promise<CephFsError | undefined> {
-  if (isInSnapshot(dir)) return call.error('EROFS')
+  const refusal = refusalToChange(call, dir)
+  if (refusal !== undefined) return refusal
   if (isEncrypted(dir.inode)) return encryptedDirectory(call)
   if (kind !== 'link' && (dir.inode.xattrs?.get('system.posix_acl_default')?.length ?? 0) > 0) {
     return call.error('ENOTSUP', 'the directory has a default ACL, which this client cannot apply to new entries')
@@ -45,7 +54,7 @@ export async function refusalToCreate(
   if (kind === 'file' && client.ranks.map.inlineDataEnabled) {
     return call.error('ENOTSUP', 'files with inline data are not supported, and the file system has inline_data set')
   }
-  return (await client.quotas.charge(call, dir.realms, 'files', 1)) ? undefined : call.error('EDQUOT')
+  return (await client.quotas.charge(call, dir.realms, 'files', 1)) === undefined ? call.error('EDQUOT') : undefined
 }
 
 /** Throws unless a new directory or link may be created. EEXIST takes precedence over other errors. */
@@ -58,25 +67,15 @@ async function checkCreation(client: Client, call: Call, parent: Parent, kind: '
   throw (await lookUpEntry(client, call, parent)) === undefined ? refusal : call.error('EEXIST')
 }
 
-/** Awaits a request that creates an entry. An entry that existed must not count against the quotas. */
-async function create(client: Client, dir: Resolved, request: Promise<unknown>): Promise<void> {
-  try {
-    await request
-  } catch (error) {
-    if (hasCode(error, 'EEXIST')) client.quotas.refundFile(dir.realms)
-    throw error
-  }
-}
-
-/** Creates a directory, or in `.snap` a snapshot. */
-export async function mkdir(client: Client, call: Call, path: string, mode: number): Promise<void> {
+/** Creates a directory. Only a path that the user has named may be that of a new snapshot in `.snap`. */
+export async function mkdir(client: Client, call: Call, path: string, mode: number, isNamed = false): Promise<void> {
   const parent = await client.resolver.resolveParent(call, path)
-  if (isSnapDir(parent.dir) && isEntryName(parent.name))
+  if (isNamed && isSnapDir(parent.dir) && isEntryName(parent.name))
     return changeSnapshot(client, call, parent.dir, parent.name, MdsOp.Mksnap)
   await checkCreation(client, call, parent, 'directory')
   // As on Linux, a new directory gets neither setuid nor setgid from its mode.
   const args = encode(mkdirArgs, { mode: mode & 0o1777 & ~client.umask })
-  await create(client, parent.dir, client.mds.request(call, { op: MdsOp.Mkdir, path: parent.at, args }))
+  await client.mds.request(call, { op: MdsOp.Mkdir, path: parent.at, args })
 }
 
 /** Creates a directory and its missing ancestors. Returns the path of the first directory that it has created. */
@@ -90,7 +89,7 @@ export async function mkdirRecursive(
   let first: string | undefined
   for (let hasParent = false; ; hasParent = true) {
     try {
-      await mkdir(client, call, path, mode)
+      await mkdir(client, call, path, mode, !isAncestor)
       return first ?? path
     } catch (error) {
       if (hasCode(error, 'EEXIST')) break
@@ -138,7 +137,16 @@ export async function changeSnapshot(
   }
 }
 
-/** Removes an entry that is known to exist in the directory. */
+/** Runs a change that removes or replaces an entry, and credits that entry to the quotas above it. */
+async function freeing(client: Client, call: Call, parent: Parent, change: () => Promise<unknown>): Promise<void> {
+  const { realms } = parent.dir
+  const hasQuota = (await client.quotas.nearest(call, realms)) !== undefined
+  const entry = hasQuota ? await lookUpEntry(client, call, parent) : undefined
+  await change()
+  if (entry !== undefined) client.quotas.creditEntry(realms, entry.inode)
+}
+
+/** Removes an entry of a directory. */
 export async function removeEntry(
   client: Client,
   call: Call,
@@ -147,25 +155,26 @@ export async function removeEntry(
   op: typeof MdsOp.Unlink | typeof MdsOp.Rmdir
 ): Promise<void> {
   if (isTooLong(name)) throw call.error('ENAMETOOLONG')
-  checkWritable(call, dir)
+  const refusal = refusalToChange(call, dir)
+  if (refusal !== undefined) throw refusal
   await client.mds.request(call, { op, path: entryAt(dir, name) })
-  client.quotas.forgetPending()
 }
 
 /** Removes an empty directory, or in `.snap` a snapshot. */
 export async function rmdir(client: Client, call: Call, path: string): Promise<void> {
-  const { dir, name } = await client.resolver.resolveParent(call, path)
+  const parent = await client.resolver.resolveParent(call, path)
+  const { dir, name } = parent
   if (!isEntryName(name)) throw call.error(name === '.' ? 'EINVAL' : name === '..' ? 'ENOTEMPTY' : 'EBUSY')
   if (isSnapDir(dir)) return changeSnapshot(client, call, dir, name, MdsOp.Rmsnap)
   if (name === SNAP_DIR_NAME) throw call.error('EROFS')
-  await removeEntry(client, call, dir, name, MdsOp.Rmdir)
+  await freeing(client, call, parent, () => removeEntry(client, call, dir, name, MdsOp.Rmdir))
 }
 
 export async function unlink(client: Client, call: Call, path: string): Promise<void> {
   const parent = await client.resolver.resolveParent(call, path)
   const { dir, name, hasSlash } = parent
   if (!isEntryName(name) || name === SNAP_DIR_NAME) throw call.error('EISDIR')
-  if (!hasSlash) return removeEntry(client, call, dir, name, MdsOp.Unlink)
+  if (!hasSlash) return freeing(client, call, parent, () => removeEntry(client, call, dir, name, MdsOp.Unlink))
   const entry = await lookUpEntry(client, call, parent)
   throw call.error(entry === undefined ? 'ENOENT' : isDirectory(entry.inode) ? 'EISDIR' : 'ENOTDIR')
 }
@@ -175,8 +184,7 @@ export async function symlink(client: Client, call: Call, target: string, path: 
   if (encodeByteString(target).length > MAX_TARGET_BYTES) throw call.error('ENAMETOOLONG')
   const parent = await client.resolver.resolveParent(call, path)
   await checkCreation(client, call, parent, 'link')
-  const request = client.mds.request(call, { op: MdsOp.Symlink, path: parent.at, path2: { ino: 0n, path: target } })
-  await create(client, parent.dir, request)
+  await client.mds.request(call, { op: MdsOp.Symlink, path: parent.at, path2: { ino: 0n, path: target } })
 }
 
 export async function link(client: Client, call: Call, existingPath: string, path: string): Promise<void> {
@@ -187,7 +195,7 @@ export async function link(client: Client, call: Call, existingPath: string, pat
     const exists = (await lookUpEntry(client, call, parent)) !== undefined
     throw call.error(exists ? 'EEXIST' : isInSnapshot(existing) ? 'EXDEV' : 'EPERM')
   }
-  await create(client, parent.dir, client.mds.request(call, { op: MdsOp.Link, path: parent.at, path2: existing.at }))
+  await client.mds.request(call, { op: MdsOp.Link, path: parent.at, path2: existing.at })
 }
 
 /** Returns whether the entry is the directory of `other` or an ancestor of that directory. */
@@ -213,7 +221,9 @@ export async function rename(client: Client, call: Call, oldPath: string, newPat
   }
   if (from.dir.inode.snapid !== to.dir.inode.snapid)
     throw call.error('EXDEV', 'nothing moves into or out of a snapshot')
-  for (const { dir, name } of [from, to]) if (isInSnapshot(dir) || name === SNAP_DIR_NAME) throw call.error('EROFS')
+  const refusal = refusalToChange(call, from.dir) ?? refusalToChange(call, to.dir)
+  if (refusal !== undefined) throw refusal
+  if (from.name === SNAP_DIR_NAME || to.name === SNAP_DIR_NAME) throw call.error('EROFS')
   if (isEncrypted(from.dir.inode) || isEncrypted(to.dir.inode)) throw encryptedDirectory(call)
   if (from.dir.inode.ino !== to.dir.inode.ino) {
     const [source, destination] = await Promise.all([from, to].map(({ dir }) => quotas.nearest(call, dir.realms)))
@@ -228,12 +238,8 @@ export async function rename(client: Client, call: Call, oldPath: string, newPat
     if (isAbove(to, from)) throw call.error('ENOTEMPTY')
     if ((from.hasSlash || to.hasSlash) && !isDirectory(source.inode)) throw call.error('ENOTDIR')
   }
-  // Only a rename that replaces an entry frees anything.
-  const hasQuota = (await quotas.nearest(call, to.dir.realms)) !== undefined
-  const frees = hasQuota && (await lookUpEntry(client, call, to)) !== undefined
   try {
-    await client.mds.request(call, { op: MdsOp.Rename, path: to.at, path2: from.at })
-    if (frees) quotas.forgetPending()
+    await freeing(client, call, to, () => client.mds.request(call, { op: MdsOp.Rename, path: to.at, path2: from.at }))
   } catch (error) {
     const source = hasCode(error, 'ENOTEMPTY') ? await lookUpEntry(client, call, from) : undefined
     throw source === undefined || isDirectory(source.inode) ? error : call.error('EISDIR')

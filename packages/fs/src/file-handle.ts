@@ -7,7 +7,7 @@ import { changeXattr, getXattr, listXattrs, xattrMask } from './attributes.js'
 import { CephFsError } from './errors.js'
 import { HandleState } from './handle-state.js'
 import * as kinds from './options.js'
-import { statsOf, withDirSize } from './stats.js'
+import { statsOf, withVisibleSize } from './stats.js'
 import { endOf, ReadStream, sparseData, webStream, writeAll, WriteStream } from './streams.js'
 import type { Interface } from 'node:readline'
 import type { ReadableStream } from 'node:stream/web'
@@ -216,7 +216,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
     const checked = args.parseOptions(options, kinds.statKinds, 'handle.stat')
     return this.#state.run('stat', 'fstat', checked, async call => {
       await this.#state.flushWriters(call)
-      return statsOf(withDirSize(await this.#io.stat(call), this.#client.settings), checked.bigint)
+      return statsOf(withVisibleSize(await this.#io.stat(call), this.#client.settings), checked.bigint)
     })
   }
 
@@ -308,7 +308,11 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
 
   /** Returns the lines of `createReadStream()`, for `for await`. */
   readLines(options?: HandleReadStreamOptions): Interface {
-    return createInterface({ input: this.createReadStream(options), crlfDelay: Infinity })
+    const input = this.createReadStream(options)
+    const lines = createInterface({ input, crlfDelay: Infinity })
+    // readline would wait for ever for a stream that `close()` has destroyed.
+    input.once('close', () => input.readableEnded || lines.close())
+    return lines
   }
 
   /** Returns a web stream of the bytes from the current position on. It does not read ahead. */

@@ -2,7 +2,7 @@
   The data of one opened file. Each chunk of a read or write takes its own cap reference, so that a revoke waits only for the
   chunks in flight.
 */
-import { forEachConcurrent, mapConcurrent, withoutZeroBlocks } from '@cephwire/internal'
+import { forEachConcurrent, mapConcurrent, ReadAhead, withoutZeroBlocks } from '@cephwire/internal'
 import { Cap, STAT_RSTAT } from '@cephwire/messages/mds'
 import { setAttributes } from './attributes.js'
 import { constants, isDirectory, PERMISSION_BITS } from './constants.js'
@@ -36,6 +36,9 @@ export interface Chunk extends Extent {
   readonly isShort: boolean
 }
 
+/** Runs one step of a stream or an iterator as a call. */
+export type RunStep = <T>(work: (call: Call) => Promise<T>) => Promise<T>
+
 /** Splits a range into aligned chunks. */
 function* split(start: number, end: number): Generator<Extent, void, undefined> {
   for (let offset = start; offset < end;) {
@@ -51,14 +54,6 @@ function forEachChunk(start: number, end: number, task: (chunk: Extent) => Promi
   return isSingle
     ? task({ offset: start, length: end - start })
     : forEachConcurrent(split(start, end), task, CHUNKS_IN_FLIGHT)
-}
-
-/** Returns the bytes of a chunk, with zeros for its holes. */
-export function bytesOf({ offset, length, extents }: Chunk): Buffer {
-  if (extents[0]?.data.length === length) return extents[0].data
-  const bytes = Buffer.alloc(length)
-  for (const extent of extents) bytes.set(extent.data, extent.offset - offset)
-  return bytes
 }
 
 /** Yields the parts of a chunk that are neither holes nor blocks of zeros. */
@@ -88,6 +83,8 @@ export class FileIo implements Target {
   readonly #syncs: boolean
   /** Extension by the writes since the last `sync()`. */
   #extension: Extension | undefined
+  /** The quota checks in flight, which run in order. Resolves to the smallest size that they have refused. */
+  #quotaChecks: Promise<number> | undefined
   #isClosed = false
 
   constructor(client: Client, { inode, at, file, access, flags, isCreated }: FileIoInit) {
@@ -145,29 +142,41 @@ export class FileIo implements Target {
     return length === 0 ? buffer : buffer.subarray(0, await this.read(call, buffer, position))
   }
 
-  /**
-   * Yields the chunks from `start` up to `end` (exclusive) or to the end of the file, and reads ahead.
-   * @param run runs each step as a call
-   */
-  async *chunks(
-    run: <T>(work: (call: Call) => Promise<T>) => Promise<T>,
+  /** Yields the data and the holes from `start` up to `end` (exclusive) or to the end of the file, and reads ahead. */
+  chunks(run: RunStep, start: number, end: number): AsyncGenerator<Chunk, void, undefined> {
+    const read = (range: Extent): Promise<Chunk> => run(call => this.#readChunk(call, range))
+    return this.#whileGrowing(run, start, end, async function* (from, to) {
+      for await (const chunk of mapConcurrent(split(from, to), read, CHUNKS_IN_FLIGHT)) {
+        if (chunk.length > 0) yield chunk
+        if (chunk.isShort) return
+      }
+    })
+  }
+
+  /** Yields the bytes of such a range in buffers of `chunkBytes`, and reads ahead while the reader keeps up. */
+  buffers(run: RunStep, start: number, end: number, chunkBytes?: number): AsyncGenerator<Buffer, void, undefined> {
+    const read = (into: Buffer, offset: number): Promise<number> => run(call => this.read(call, into, offset))
+    return this.#whileGrowing(run, start, end, (start, end) => new ReadAhead({ read, start, end, chunkBytes }))
+  }
+
+  /** Reads up to the size of the file, and continues if the file has grown meanwhile. */
+  async *#whileGrowing<T extends { readonly length: number }>(
+    run: RunStep,
     start: number,
-    end: number
-  ): AsyncGenerator<Chunk, void, undefined> {
+    end: number,
+    read: (from: number, to: number) => AsyncIterable<T>
+  ): AsyncGenerator<T, void, undefined> {
     const getSize = (call: Call): Promise<number> => {
       this.#checkReadable(call)
       return this.getSize(call)
     }
-    const read = (range: Extent): Promise<Chunk> => run(call => this.#readChunk(call, range))
-    // The file may grow while it is read.
-    for (let position = start; position < end;) {
-      const limit = Math.min(end, await run(getSize))
+    for (let position = start, limit = start; position === limit && position < end;) {
+      limit = Math.min(end, await run(getSize))
       if (limit <= position) return
-      for await (const chunk of mapConcurrent(split(position, limit), read, CHUNKS_IN_FLIGHT)) {
-        if (chunk.length > 0) yield chunk
-        if (chunk.isShort) return
+      for await (const part of read(position, limit)) {
+        position += part.length
+        yield part
       }
-      position = limit
     }
   }
 
@@ -228,7 +237,11 @@ export class FileIo implements Target {
     if (!this.appends) return this.#writeAt(call, file, data, position)
     // The appends of this client are serialized. Appends of different clients can overwrite each other.
     const previous = file.lastAppend
-    const append = call.waitFor(previous).then(async () => this.#writeAt(call, file, data, await this.getSize(call)))
+    const append = call.waitFor(previous).then(async () => {
+      // An append whose caller has given up may still extend the file.
+      await file.drainWrites(call)
+      return this.#writeAt(call, file, data, await this.getSize(call))
+    })
     file.lastAppend = Promise.allSettled([previous, append]).then(() => undefined)
     return append
   }
@@ -267,20 +280,32 @@ export class FileIo implements Target {
     if (!this.#isClosed) this.#client.extended.set(this, path)
   }
 
-  /** Throws unless `max_file_size` and the quotas allow this size, and charges the growth to the quotas. */
+  /** Throws unless the file may grow to this size. Writes up to that size are then not refused by a quota. */
+  async reserve(call: Call, size: number): Promise<void> {
+    await this.#allowSize(call, this.#file!.state, size)
+    this.#file!.state.account(size)
+  }
+
+  /** Throws unless `max_file_size` and the quotas allow this size. */
   async #allowSize(call: Call, file: FileState, size: number): Promise<void> {
     const { ranks, quotas } = this.#client
     if (!Number.isSafeInteger(size) || size > ranks.map.maxFileSize) throw call.error('EFBIG')
-    const before = Math.max(file.size, file.chargedSize)
-    if (size <= before) return
-    file.chargedSize = size
-    let isAllowed = false
-    try {
-      isAllowed = await quotas.charge(call, file.realms, 'bytes', size - before)
-    } finally {
-      if (!isAllowed) file.chargedSize = Math.min(file.chargedSize, before)
+    if (size <= Math.max(file.size, file.accountedSize)) return
+    const check = async (refusedSize: number): Promise<number> => {
+      // Data after a refused write would leave a hole.
+      if (size >= refusedSize) return refusedSize
+      const { accountedSize, realms } = file
+      const paid = size > accountedSize ? await quotas.charge(call, realms, 'bytes', size - accountedSize) : 0
+      file.account(accountedSize + (paid ?? 0))
+      return paid === undefined ? size : refusedSize
     }
-    if (!isAllowed) throw call.error('EDQUOT')
+    const checked = this.#quotaChecks === undefined ? check(Infinity) : call.waitFor(this.#quotaChecks).then(check)
+    const last = (this.#quotaChecks = checked.catch(() => Infinity))
+    try {
+      if (size >= (await checked)) throw call.error('EDQUOT')
+    } finally {
+      if (this.#quotaChecks === last) this.#quotaChecks = undefined
+    }
   }
 
   /** Removes setuid and setgid before a user other than root changes the data, as Linux does. */
@@ -295,9 +320,8 @@ export class FileIo implements Target {
     const file = this.#file!.state
     if (size > 0) await this.#allowSize(call, file, size)
     await this.#dropPrivileges(call, file)
-    const shrinks = size < file.size
+    await this.#file!.drainWrites(call)
     await this.setAttributes(call, { size })
-    if (shrinks) this.#client.quotas.forgetPending()
   }
 
   async setAttributes(call: Call, attributes: Attributes): Promise<void> {

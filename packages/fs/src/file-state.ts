@@ -27,8 +27,8 @@ export class FileState {
   isSnapContextCurrent = false
   /** Whether the snap context has changed since the file was opened or last written. */
   #hasNewSnapContext = false
-  /** Size up to which the file has been counted against the quotas, writes in flight included. */
-  chargedSize = 0
+  /** Size beyond which the file counts against the quotas: the largest that was reported to the MDS, reserved or paid from credits. */
+  accountedSize: number
   /** Offset up to which the file is to be written. */
   wantedMaxSize = 0
   /** Whether the cap is new, and the size that belongs to it has not been taken yet. */
@@ -41,7 +41,7 @@ export class FileState {
 
   constructor(inode: InodeStat) {
     this.ino = inode.ino
-    this.size = Number(inode.size)
+    this.size = this.accountedSize = Number(inode.size)
     this.mode = inode.mode
     this.uid = inode.uid
     this.data = inode
@@ -90,9 +90,14 @@ export class FileState {
     this.dirty.addWrite(end)
   }
 
+  account(size: number): void {
+    this.accountedSize = Math.max(this.accountedSize, size)
+  }
+
   /** Takes a size from the MDS. A later truncation replaces the size, and so does a new cap if nothing is unflushed. Otherwise the larger size is the newer one. */
   takeSize(from: Pick<InodeStat, 'size' | 'truncateSeq' | 'truncateSize' | 'changeAttr'>): void {
     const { truncateSeq, truncateSize, changeAttr } = from
+    this.account(Number(from.size))
     if (changeAttr > this.changeAttr) this.changeAttr = changeAttr
     // A failover can undo a truncation whose reply was unsafe. A write that carried it would truncate the objects.
     const replaces = this.awaitsSize && this.isSettled
@@ -101,7 +106,7 @@ export class FileState {
     if (!replaces && truncateSeq === this.data.truncateSeq) this.size = Math.max(this.size, Number(from.size))
     else {
       this.size = Number(from.size)
-      this.wantedMaxSize = this.chargedSize = 0
+      this.wantedMaxSize = 0
       // A size that was left unflushed when the cap was lost would undo the truncation.
       this.dirty.discard()
     }

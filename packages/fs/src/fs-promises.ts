@@ -12,9 +12,9 @@ import { CephFsError } from './errors.js'
 import { FileHandle } from './file-handle.js'
 import { openFile } from './open.js'
 import * as kinds from './options.js'
-import { STAT_MASK } from './resolver.js'
+import { STAT_MASK, targetOf } from './resolver.js'
 import { statfs } from './statfs.js'
-import { statsOf, withDirSize } from './stats.js'
+import { statsOf, withVisibleSize } from './stats.js'
 import { writeAll } from './streams.js'
 import { Copy, copyFile, rm } from './trees.js'
 import type { FileBuffer, FileData, Kinds, Mode, NameEncoding, OpenFlags, PathLike, TimeLike } from './arguments.js'
@@ -98,7 +98,10 @@ export class FsPromises {
     })
   }
 
-  /** Creates or replaces a file. As on a local disk, other clients can see the file while it is incomplete. */
+  /**
+   * Creates or replaces a file. As on a local disk, other clients can see the file while it is incomplete. A string or a buffer
+   * that exceeds a quota is refused before the old data is dropped.
+   */
   writeFile(
     path: PathLike | FileHandle,
     data: FileData,
@@ -128,7 +131,7 @@ export class FsPromises {
     if (path instanceof FileHandle) return path.writeFile(data, { ...forHandle(checked), flush: checked.flush })
     const source = args.parseFileData(data, checked.encoding)
     return this.#run(operation, 'open', path, checked, async (call, path) => {
-      const io = await openFile(this.#client, call, path, flags, mode)
+      const io = await openFile(this.#client, call, path, flags, mode, ArrayBuffer.isView(source) ? source.length : 0)
       const writing = call.step('write', path)
       await io.use(writing, () => writeAll(writing, io, source, 0, checked.encoding))
     })
@@ -190,7 +193,7 @@ export class FsPromises {
         follow: operation === 'stat',
         mask: STAT_MASK
       })
-      return statsOf(withDirSize(inode, this.#client.settings), checked.bigint)
+      return statsOf(withVisibleSize(inode, this.#client.settings), checked.bigint)
     })
   }
 
@@ -213,7 +216,7 @@ export class FsPromises {
   }
 
   /**
-   * Creates a directory; in `.snap`, a snapshot. Implements `ceph_mkdir()`.
+   * Creates a directory; in `.snap`, a snapshot. `recursive` creates no snapshot as an ancestor. Implements `ceph_mkdir()`.
    * @returns with `recursive`, the path of the first directory that was created; otherwise undefined
    */
   async mkdir(path: PathLike, options?: Options.MkdirOptions | Mode | null): Promise<string | undefined> {
@@ -222,7 +225,7 @@ export class FsPromises {
     const mode = args.parseMode(checked.mode, 0o777)
     return this.#run('mkdir', 'mkdir', path, checked, async (call, path) => {
       if (checked.recursive === true) return entries.mkdirRecursive(this.#client, call, path, mode)
-      await entries.mkdir(this.#client, call, path, mode)
+      await entries.mkdir(this.#client, call, path, mode, true)
       return undefined
     })
   }
@@ -302,7 +305,7 @@ export class FsPromises {
     return this.#run('readlink', 'readlink', path, checked, async (call, path) => {
       const { inode } = await this.#client.resolver.resolve(call, path, { follow: false })
       if (!isSymlink(inode)) throw call.error('EINVAL')
-      return args.encodeName(inode.symlink, checked.encoding)
+      return args.encodeName(targetOf(call, inode), checked.encoding)
     })
   }
 

@@ -12,6 +12,7 @@ import type { ReadStream, StreamSource } from './streams.js'
 export class HandleState {
   /** Current offset in the file. A call uses it within `sequential()`. */
   position = 0
+  isOpen = true
   readonly #client: Client
   readonly #io: FileIo
   readonly #path: string
@@ -35,10 +36,6 @@ export class HandleState {
     this.#closeHandle = closeHandle
   }
 
-  get isOpen(): boolean {
-    return this.#closed === undefined
-  }
-
   /** Runs a call that `close()` waits for. After `close()`, only a call that continues a write stream is accepted. */
   async run<T>(
     operation: string,
@@ -48,7 +45,7 @@ export class HandleState {
     continues = false
   ): Promise<T> {
     const init = { operation: `handle.${operation}`, syscall, path: this.#path, continues }
-    if (this.#closed !== undefined && !continues) throw new CephFsError(Errno.EBADF, init, { reason: 'file closed' })
+    if (!this.isOpen && !continues) throw new CephFsError(Errno.EBADF, init, { reason: 'file closed' })
     const result = this.#client.run(init, options, work)
     this.#pending.add(result)
     try {
@@ -101,8 +98,7 @@ export class HandleState {
     return {
       path: this.#path,
       // A stream opens a tick later. If close() has destroyed it by then, an error might have no listener.
-      open: () =>
-        wasOpen && this.#closed !== undefined ? Promise.resolve(this.#io) : run(() => Promise.resolve(this.#io)),
+      open: () => (wasOpen && !this.isOpen ? Promise.resolve(this.#io) : run(() => Promise.resolve(this.#io))),
       run,
       cursor: {
         get: call => this.sequentialRead(call, () => Promise.resolve(this.position)),
@@ -117,9 +113,8 @@ export class HandleState {
       },
       release: () => {
         if (writer !== undefined) this.#writers.delete(writer)
-        if (options.autoClose === false || !this.isOpen) return
-        this.#autoClosed = this.#closeHandle()
-        this.#autoClosed.catch(() => undefined)
+        if (options.autoClose === false || !this.isOpen) return undefined
+        return (this.#autoClosed = this.#closeHandle()).catch(() => undefined)
       }
     }
   }
@@ -144,6 +139,7 @@ export class HandleState {
   }
 
   async #close(options: CallOptions): Promise<void> {
+    this.isOpen = false
     const { calls } = this.#client
     const init = { operation: 'handle.close', syscall: 'close', path: this.#path, continues: true }
     const streams = [...this.#streams].filter(stream => !stream.destroyed)

@@ -27,18 +27,21 @@ export class Listing {
     this.#dir = dir
   }
 
-  /** Returns the next page, which may be empty. After an error the same page can be requested again. */
+  /**
+   * Returns the next page, which may be empty. After an error the same page can be requested again.
+   * @throws CephFsError with ENOENT or ENOTDIR if a directory that is addressed by its path has left that path
+   */
   async nextPage(call: Call): Promise<readonly Entry[]> {
     const op = isSnapDir(this.#dir) ? MdsOp.Lssnap : MdsOp.Readdir
     const args = encode(readdirArgs, { ...readdirArgs.zero, offsetHash: this.#hash })
-    const { page } = await this.#mds.request(call, {
+    const { page, inode } = await this.#mds.request(call, {
       op,
       path: this.#dir.at,
       path2: { ino: 0n, path: this.#after },
       args
     })
-    const { frag, isEnd, entries } = page!
-    const last = entries.at(-1)?.name ?? this.#after
+    if (inode !== undefined && inode.ino !== this.#dir.inode.ino) throw call.error('ENOENT')
+    const { frag, isEnd, entries, last = this.#after } = page!
     const nextHash = (frag % HASHES) + 2 ** (24 - (frag >>> 24))
     if (isEnd ? nextHash <= this.#hash : last === this.#after) {
       throw new MdsProtocolError(call, 'a page of the listing makes no progress')

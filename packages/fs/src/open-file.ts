@@ -38,6 +38,8 @@ export interface OpenFileHost extends CapReporterHost {
   onClosed(file: OpenFile): void
 }
 
+type Purpose = 'read' | 'write' | 'flush' | 'drain'
+
 const MAX_REFRESH_DELAY_MS = 1000
 
 function purgedError(cause?: CephFsError): ErrorFactory {
@@ -120,9 +122,14 @@ export class OpenFile {
 
   /** Resolves when no write is in flight and everything is flushed. */
   async settle(call: Call): Promise<void> {
-    const { refs } = this.state
-    if (refs.writes > 0) await this.#until(call, 'flush', () => refs.writes === 0 || undefined)
+    await this.drainWrites(call)
     await this.flush(call)
+  }
+
+  /** Resolves when no write is in flight, including the writes of calls that were aborted or have timed out. */
+  async drainWrites(call: Call): Promise<void> {
+    const { refs } = this.state
+    if (refs.writes > 0) await this.#until(call, 'drain', () => refs.writes === 0 || undefined)
   }
 
   /** @throws CephFsError with ESTALE if the file no longer exists */
@@ -135,7 +142,7 @@ export class OpenFile {
   }
 
   /** Resolves to the first result of `attempt` that is not undefined. */
-  #until<T>(call: Call, purpose: 'read' | 'write' | 'flush', attempt: () => T | undefined): Promise<T> {
+  #until<T>(call: Call, purpose: Purpose, attempt: () => T | undefined): Promise<T> {
     return call.wait<T>(
       waiter => {
         if (this.#gone !== undefined) {
@@ -160,7 +167,8 @@ export class OpenFile {
     )
   }
 
-  #diagnose(purpose: 'read' | 'write' | 'flush'): TimeoutCause {
+  #diagnose(purpose: Purpose): TimeoutCause {
+    if (purpose === 'drain') return { reason: 'osd', hint: 'no OSD has acknowledged an earlier write to the file' }
     const name = this.#cap?.session.name ?? `rank ${this.#rank}`
     if (purpose === 'flush' && this.state.dirty.isFlushing) {
       return { reason: 'slow', hint: `${name} has not acknowledged the size of the file` }

@@ -5,11 +5,11 @@ import { encode } from '@cephwire/codec'
 import { Cap, INLINE_NONE, MdsOp, openArgs } from '@cephwire/messages/mds'
 import { NO_SNAP } from '@cephwire/messages/osd-ops'
 import { accessFlags } from './client.js'
-import { constants, isDirectory, isFile, isSymlink } from './constants.js'
-import { isEncrypted, refusalToCreate } from './entries.js'
-import { hasCode, ignoreCodes } from './errors.js'
+import { constants, isDirectory, isEncrypted, isFile, isSymlink } from './constants.js'
+import { refusalToCreate } from './entries.js'
+import { hasCode } from './errors.js'
 import { FileIo } from './file-io.js'
-import { isEntryName, isInSnapshot, isTooLong, MAX_LINKS, SNAP_DIR_NAME } from './resolver.js'
+import { isEntryName, isInSnapshot, isTooLong, MAX_LINKS, SNAP_DIR_NAME, targetOf } from './resolver.js'
 import type { Filepath, InodeStat } from '@cephwire/messages/mds'
 import type { Call } from './call.js'
 import type { Client } from './client.js'
@@ -37,8 +37,12 @@ class Opening {
   async existing(path: string): Promise<FileIo> {
     const { resolver } = this.#client
     const direct = resolver.direct(path)
-    const opened = direct && (await ignoreCodes(this.#request(MdsOp.Open, direct), 'ENOTDIR'))
-    if (opened !== undefined && !isSymlink(opened.inode)) return opened
+    try {
+      const opened = direct && (await this.#request(MdsOp.Open, direct))
+      if (opened !== undefined && !isSymlink(opened.inode)) return opened
+    } catch (error) {
+      if (!hasCode(error, 'ENOTDIR') && !resolver.mayBeMapped(error, direct!)) throw error
+    }
     const target = await resolver.resolve(this.#call, path, { follow: (this.#flags & O_NOFOLLOW) === 0 })
     if (!isFile(target.inode)) return this.#result(target.inode, target.at, undefined, false)
     if (isInSnapshot(target) && this.#access.writes) throw this.#call.error('EROFS')
@@ -57,20 +61,18 @@ class Opening {
       if (isTooLong(name)) throw call.error('ENAMETOOLONG')
       if (isInSnapshot(dir)) throw call.error('EROFS')
       const refusal = await refusalToCreate(client, call, dir, 'file')
-      let opened: FileIo | undefined
+      let opened: FileIo
       try {
         opened = await this.#request(refusal === undefined ? MdsOp.Create : MdsOp.Open, at, mode & ~client.umask)
       } catch (error) {
         throw refusal !== undefined && hasCode(error, 'ENOENT') ? refusal : error
-      } finally {
-        if (refusal === undefined && opened?.isCreated !== true) client.quotas.refundFile(dir.realms)
       }
       if (refusal !== undefined && isExclusive) {
         opened.abandon()
         throw call.error('EEXIST')
       }
       if (!isSymlink(opened.inode) || (this.#flags & O_NOFOLLOW) !== 0) return opened
-      const target = opened.inode.symlink
+      const target = targetOf(call, opened.inode)
       path = target.startsWith('/') ? target : ['', ...dir.names, target].join('/')
     }
     throw call.error('ELOOP')
@@ -122,8 +124,18 @@ class Opening {
   }
 }
 
-/** Opens a file or a directory as `open(2)` does. */
-export async function openFile(client: Client, call: Call, path: string, flags: number, mode = 0o666): Promise<FileIo> {
+/**
+ * Opens a file or a directory as `open(2)` does.
+ * @param newSize size of the data that will replace the file. If that is too large, the file is not truncated
+ */
+export async function openFile(
+  client: Client,
+  call: Call,
+  path: string,
+  flags: number,
+  mode = 0o666,
+  newSize = 0
+): Promise<FileIo> {
   const creates = (flags & O_CREAT) !== 0
   const truncates = (flags & O_TRUNC) !== 0
   if (truncates && (flags & 3) === O_RDONLY) throw call.error('EINVAL', 'O_TRUNC needs write access')
@@ -133,7 +145,9 @@ export async function openFile(client: Client, call: Call, path: string, flags: 
   try {
     opening.check(io.inode)
     const isNew = io.isCreated || (creates && (flags & O_EXCL) !== 0)
-    if (truncates && !isNew) await io.truncate(call, 0)
+    if (!truncates || isNew) return io
+    await io.reserve(call.step('write', call.path), newSize)
+    await io.truncate(call, 0)
     return io
   } catch (error) {
     io.abandon()

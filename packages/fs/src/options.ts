@@ -130,7 +130,10 @@ export interface StreamOptions extends CallOptions {
   readonly encoding?: BufferEncoding | null | undefined
   /** Offset of the first byte. Default: the start of the file, or the position of the handle. */
   readonly start?: number | undefined
-  /** Number of bytes that the stream buffers, besides the chunks in flight. Default: that of `node:stream`. */
+  /**
+   * Number of bytes that the stream buffers, and the size of the chunks of a read stream. Default: that of `node:stream`, and
+   * chunks of 128 KiB.
+   */
   readonly highWaterMark?: number | undefined
   /** Whether the stream emits `close`. Default: true. */
   readonly emitClose?: boolean | undefined

@@ -1,12 +1,12 @@
 /*
   Quotas. The MDS enforces none: each client checks them before it adds bytes or files.
 
-  Every directory with a quota is a snap realm, so the realms of a reply name all candidates. Their recursive statistics
-  lag by up to 30 s, so the client adds what it has written itself until the statistics show it.
+  Every directory with a quota is a snap realm, so the realms of a reply name all candidates. As in libcephfs, a change is checked
+  against their recursive statistics. The statistics lag by up to 30 s, so the client credits what it has freed itself.
 */
 import { encode } from '@cephwire/codec'
 import { getattrArgs, MdsOp, STAT_RSTAT } from '@cephwire/messages/mds'
-import { isDirectory } from './constants.js'
+import { isDirectory, isFile } from './constants.js'
 import { ignoreCodes } from './errors.js'
 import type { Clock } from '@cephwire/internal'
 import type { InodeStat, SnapRealmInfo } from '@cephwire/messages/mds'
@@ -14,23 +14,26 @@ import type { Call } from './call.js'
 import type { MdsClient } from './mds-client.js'
 
 type Resource = 'bytes' | 'files'
+type Realms = readonly SnapRealmInfo[]
 
 /** Limit and usage of one resource. */
 interface Account {
   /** 0 for no limit. */
-  readonly max: number
+  max: number
   /** Usage according to the MDS. */
-  readonly reported: number
-  /** Usage by this client that `reported` does not include yet. */
-  pending: number
+  reported: number
+  /** Amount that this client has freed, and has not used again. */
+  credit: number
+  /** Highest `reported` since there is a credit. A lower one already shows a part of the credit. */
+  peak: number
 }
 
 /** The quota of one realm. */
 export interface RealmQuota extends Record<Resource, Account> {
   readonly ino: bigint
   /** Time at which the request for the statistics was made. */
-  readonly fetchedAt: number
-  chargedAt: number
+  fetchedAt: number
+  creditedAt: number
 }
 
 /** Time for which the quota and the statistics of a realm are used. */
@@ -41,15 +44,8 @@ const MAX_REALMS = 1024
 /** MDS_INO_GLOBAL_SNAPREALM: the realm of files with hard links, which is not a directory. */
 const GLOBAL_REALM = 3n
 
-const hasLimit = ({ bytes, files }: RealmQuota): boolean => bytes.max > 0 || files.max > 0
-
-/** Returns the account that follows `previous`. Usage that the MDS now reports is no longer pending. */
-function nextAccount(max: bigint, usage: bigint, previous: Account | undefined): Account {
-  const reported = Number(usage)
-  const growth = reported - (previous?.reported ?? 0)
-  const pending = previous === undefined || growth < 0 ? 0 : Math.max(0, previous.pending - growth)
-  return { max: Number(max), reported, pending }
-}
+const emptyAccount = (): Account => ({ max: 0, reported: 0, credit: 0, peak: 0 })
+const usageOf = ({ reported, credit, peak }: Account): number => Math.max(0, Math.min(reported, peak - credit))
 
 /** Checks changes against the quotas of the directories above them. */
 export class Quotas {
@@ -65,81 +61,84 @@ export class Quotas {
   }
 
   /**
-   * Counts new bytes or files against the quotas of all realms.
-   * @returns false, and counts nothing, if a quota would be exceeded
+   * Checks bytes or files that the MDS does not know of against the quotas of all realms.
+   * @returns the part of the amount that is paid from credits; undefined if a quota would be exceeded
    */
-  async charge(call: Call, realms: readonly SnapRealmInfo[], resource: Resource, amount: number): Promise<boolean> {
-    const fits = ({ [resource]: { max, reported, pending } }: RealmQuota): boolean =>
-      max === 0 || reported + pending + amount <= max
+  async charge(call: Call, realms: Realms, resource: Resource, amount: number): Promise<number | undefined> {
+    const fetch = async (since: number): Promise<Account[]> =>
+      (await this.#getAll(call, realms, since)).map(quota => quota[resource]).filter(({ max }) => max > 0)
+    const fits = (account: Account): boolean => usageOf(account) + amount <= account.max
     const now = this.#clock.now()
-    let quotas = await this.#getAll(call, realms, now - MAX_AGE_MS)
+    let accounts = await fetch(now - MAX_AGE_MS)
     // The quota may just have been raised.
-    if (!quotas.every(fits)) quotas = await this.#getAll(call, realms, now)
-    if (!quotas.every(fits)) return false
-    for (const quota of quotas) {
-      quota[resource].pending += amount
-      quota.chargedAt = now
-    }
-    return true
+    if (!accounts.every(fits)) accounts = await fetch(now)
+    if (!accounts.every(fits)) return undefined
+    const paid = accounts.length === 0 ? 0 : Math.min(amount, ...accounts.map(({ credit }) => credit))
+    for (const account of accounts) account.credit -= paid
+    return paid
   }
 
-  /** Reverts the charge for a file that turned out to exist. */
-  refundFile(realms: readonly SnapRealmInfo[]): void {
-    for (const { ino } of realms) {
-      const account = this.#realms.get(ino)?.files
-      if (account !== undefined && account.pending > 0) account.pending--
+  /** Credits bytes or files that this client has freed. */
+  credit(realms: Realms, resource: Resource, amount: number): void {
+    if (amount <= 0) return
+    for (const quota of this.#quotasOf(realms)) {
+      quota[resource].credit += amount
+      quota.creditedAt = this.#clock.now()
     }
+  }
+
+  /** Credits an entry that this client has removed. The data of a file with another hard link stays. */
+  creditEntry(realms: Realms, inode: InodeStat): void {
+    this.credit(realms, 'files', 1)
+    if (isFile(inode) && inode.nlink === 1) this.credit(realms, 'bytes', Number(inode.size))
   }
 
   /** Returns the quota of the innermost realm that has one, or undefined. */
-  async nearest(call: Call, realms: readonly SnapRealmInfo[], resource?: Resource): Promise<RealmQuota | undefined> {
+  async nearest(call: Call, realms: Realms, resource?: Resource): Promise<RealmQuota | undefined> {
     const quotas = await this.#getAll(call, realms, this.#clock.now() - MAX_AGE_MS)
-    return quotas.find(quota => resource === undefined || quota[resource].max > 0)
+    return quotas.find(quota => (resource === undefined ? quota.bytes.max + quota.files.max : quota[resource].max) > 0)
   }
 
-  /** Resets the pending usage after this client has freed an unknown amount of space. */
-  forgetPending(): void {
-    for (const { bytes, files } of this.#realms.values()) bytes.pending = files.pending = 0
+  /** Invalidates the cache after a quota has been set. */
+  invalidate(): void {
+    for (const quota of this.#realms.values()) quota.fetchedAt = -Infinity
   }
 
-  /** Clears the cache after a quota has been set. */
-  clear(): void {
-    this.#realms.clear()
+  #quotasOf(realms: Realms): RealmQuota[] {
+    if (!this.#isEnabled) return []
+    if (this.#realms.size >= MAX_REALMS) this.#realms.clear()
+    return realms.flatMap(({ ino }) => {
+      if (ino === GLOBAL_REALM) return []
+      const never = { fetchedAt: -Infinity, creditedAt: -Infinity }
+      if (!this.#realms.has(ino)) this.#realms.set(ino, { ino, bytes: emptyAccount(), files: emptyAccount(), ...never })
+      return this.#realms.get(ino)!
+    })
   }
 
   /** Returns the quotas of the realms, fetched after the time `since`. */
-  async #getAll(call: Call, realms: readonly SnapRealmInfo[], since: number): Promise<RealmQuota[]> {
-    if (!this.#isEnabled) return []
-    const inos = realms.map(({ ino }) => ino).filter(ino => ino !== GLOBAL_REALM)
-    const outdated = inos.filter(ino => (this.#realms.get(ino)?.fetchedAt ?? -Infinity) <= since)
-    if (outdated.length > 0) await Promise.all(outdated.map(ino => this.#fetch(call, ino)))
-    return inos.flatMap(ino => this.#realms.get(ino) ?? []).filter(hasLimit)
+  async #getAll(call: Call, realms: Realms, since: number): Promise<RealmQuota[]> {
+    const quotas = this.#quotasOf(realms)
+    const outdated = quotas.filter(({ fetchedAt }) => fetchedAt <= since)
+    if (outdated.length > 0) await Promise.all(outdated.map(quota => this.#fetch(call, quota)))
+    return quotas
   }
 
-  async #fetch(call: Call, ino: bigint): Promise<void> {
-    const fetchedAt = this.#clock.now()
+  async #fetch(call: Call, quota: RealmQuota): Promise<void> {
+    const [{ ino }, now] = [quota, this.#clock.now()]
     const args = encode(getattrArgs, { mask: STAT_RSTAT })
-    const request = this.#mds.request(call, {
-      op: MdsOp.Getattr,
-      path: { ino, path: '' },
-      args,
-      batchKey: `quota ${ino}`
-    })
+    const spec = { op: MdsOp.Getattr, path: { ino, path: '' }, args, batchKey: `quota ${ino}` }
     // A key that is limited to a path cannot see the realms above that path.
-    const inode = (await ignoreCodes(request, 'EACCES', 'ESTALE', 'ENOENT'))?.inode
-    const dir: InodeStat | undefined = inode !== undefined && isDirectory(inode) ? inode : undefined
-    const known = this.#realms.get(ino)
-    const previous = known !== undefined && fetchedAt - known.chargedAt < PROPAGATION_MS ? known : undefined
-    if (this.#realms.size >= MAX_REALMS) {
-      for (const [key, quota] of this.#realms) if (fetchedAt - quota.fetchedAt > MAX_AGE_MS) this.#realms.delete(key)
+    const inode = (await ignoreCodes(this.#mds.request(call, spec), 'EACCES', 'ESTALE', 'ENOENT'))?.inode
+    const dir = inode !== undefined && isDirectory(inode) ? inode : undefined
+    const update = (account: Account, max = 0n, reported = 0n): void => {
+      if (now - quota.creditedAt >= PROPAGATION_MS) account.credit = 0
+      account.max = Number(max)
+      account.reported = Number(reported)
+      account.peak = Math.max(account.reported, account.credit > 0 ? account.peak : 0)
     }
-    this.#realms.set(ino, {
-      ino,
-      fetchedAt,
-      chargedAt: previous?.chargedAt ?? -Infinity,
-      bytes: nextAccount(dir?.quota.maxBytes ?? 0n, dir?.rbytes ?? 0n, previous?.bytes),
-      // As in libcephfs, directories count as files, including the directory that has the quota.
-      files: nextAccount(dir?.quota.maxFiles ?? 0n, (dir?.rfiles ?? 0n) + (dir?.rsubdirs ?? 0n), previous?.files)
-    })
+    quota.fetchedAt = now
+    update(quota.bytes, dir?.quota.maxBytes, dir?.rbytes)
+    // As in libcephfs, directories count as files, including the directory that has the quota.
+    update(quota.files, dir?.quota.maxFiles, dir && dir.rfiles + dir.rsubdirs)
   }
 }

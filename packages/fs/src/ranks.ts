@@ -5,6 +5,7 @@
   the client connects, and other clients wait for the file meanwhile. When the client is idle, it has no session, because a
   session that is left behind delays the next failover by 45 s.
 */
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { setTimer } from '@cephwire/internal'
 import { MdsState, mdsStateName } from '@cephwire/maps'
 import { Session } from './session.js'
@@ -84,6 +85,17 @@ export class Ranks {
   /** Returns whether a rank is giving its directories to the other ranks. It then accepts no new session. */
   isStopping(rank: number): boolean {
     return this.#daemonOf(rank)?.state === MdsState.STOPPING
+  }
+
+  /** Whether a connected MDS knows directories that ignore case. */
+  get supportCharmaps(): boolean {
+    return [...this.#sessions.values()].some(session => session.supportsCharmaps)
+  }
+
+  /** Resolves when the messages that the sessions have queued in this turn of the event loop have been handed to the sockets. */
+  sent(): Promise<void> | undefined {
+    for (const session of this.#sessions.values()) if (session.isTurnScheduled) return nextTurn()
+    return undefined
   }
 
   /** Requests a journal flush from every rank. */

@@ -1,7 +1,7 @@
 /*
   Decoding and validation of replies. Callers can trust every name, size and layout.
 */
-import { CodecError, decode } from '@cephwire/codec'
+import { CodecError, decode, decodeByteString } from '@cephwire/codec'
 import * as wire from '@cephwire/messages/mds'
 import { isFile } from './constants.js'
 import type { InodeStat, MClientReply, SnapRealmInfo } from '@cephwire/messages/mds'
@@ -20,7 +20,12 @@ export interface Page {
   /** Whether the page is the last one of its fragment. */
   readonly isEnd: boolean
   readonly entries: readonly Entry[]
+  /** Stored name of the last entry, after which the next page begins. */
+  readonly last: string | undefined
 }
+
+/** The lease on the entry `dname` of the directory `ino`. */
+export type Lease = Pick<wire.MClientLease, 'ino' | 'dname' | 'seq'>
 
 /** A decoded reply. */
 export interface Reply {
@@ -31,6 +36,7 @@ export interface Reply {
   /** Snap realms, from that of the inode up to the root. */
   readonly realms: readonly SnapRealmInfo[]
   readonly page: Page | undefined
+  readonly leases: readonly Lease[]
   /** Value of a virtual xattr. */
   readonly value: Uint8Array | undefined
   /** Whether a Create has made a new file. */
@@ -58,15 +64,26 @@ export function checkFile({ size, layout }: Pick<InodeStat, 'size' | 'layout'>):
   }
 }
 
-function decodePage(extra: Uint8Array): Page {
-  const { dirStat, flags, entries } = decode(wire.readdirReplyCodec, extra)
-  // A caller joins these names to local paths.
-  if (entries.some(({ name }) => name === '' || name === '.' || name === '..' || /[/\0]/.test(name))) {
-    throw new CodecError('A directory entry has an invalid name')
-  }
+/** Returns whether a name is safe to join to a local path. */
+const isValidName = (name: string): boolean => !/^\.{0,2}$|[/\0]/.test(name)
+
+/** Returns an entry of a directory that ignores case with the user's spelling. Any client may have set that alternate name. */
+function withAlternateName({ name, lease, inode }: wire.ReaddirEntry): Entry {
+  const alternate = decodeByteString(lease.alternateName)
+  return { name: isValidName(alternate) ? alternate : name, inode }
+}
+
+function toPage({ dirStat, flags, entries }: wire.ReaddirReply, dir: InodeStat | undefined): Page {
+  if (!entries.every(({ name }) => isValidName(name))) throw new CodecError('A directory entry has an invalid name')
   const isEnd = (flags & wire.ReaddirFlag.FragEnd) !== 0
   if (dirStat.frag >>> 24 > 24) throw new CodecError(`Invalid directory fragment 0x${dirStat.frag.toString(16)}`)
-  return { frag: dirStat.frag, isEnd, entries }
+  const named = dir?.charmap?.casesensitive === false ? entries.map(withAlternateName) : entries
+  return { frag: dirStat.frag, isEnd, entries: named, last: entries.at(-1)?.name }
+}
+
+function leasesOf(dir: InodeStat | undefined, entries: readonly Pick<wire.ReaddirEntry, 'name' | 'lease'>[]): Lease[] {
+  const leased = dir === undefined ? [] : entries.filter(({ lease }) => lease.durationMs > 0)
+  return leased.map(({ name, lease }) => ({ ino: dir!.ino, dname: name, seq: lease.seq }))
 }
 
 /**
@@ -80,11 +97,14 @@ export function decodeReply(reply: MClientReply): Reply {
   const isOk = result >= 0
   if (isOk && inode === undefined && WITH_INODE.has(op)) throw new CodecError('The reply has no inode')
   if (inode !== undefined && isFile(inode)) checkFile(inode)
+  const isListing = isOk && (op === MdsOp.Readdir || op === MdsOp.Lssnap)
+  const listing = isListing ? decode(wire.readdirReplyCodec, extra) : undefined
   return {
     inode,
     dir: dentry?.dir,
     realms: decode(wire.snapTraceCodec, reply.snapTrace),
-    page: isOk && (op === MdsOp.Readdir || op === MdsOp.Lssnap) ? decodePage(extra) : undefined,
+    page: listing && toPage(listing, inode),
+    leases: dentry === undefined ? leasesOf(inode, listing?.entries ?? []) : leasesOf(dentry.dir, [dentry]),
     value: isOk && op === MdsOp.Getvxattr ? decode(wire.getvxattrReplyCodec, extra).value : undefined,
     isCreated: op === MdsOp.Create && extra.length > 0
   }

@@ -62,16 +62,6 @@ export interface RankReply extends Reply {
 
 const { MdsOp } = wire
 export const NO_PATH: Filepath = { ino: 0n, path: '' }
-/** Ops that change a directory entry. */
-const ENTRY_OPS: ReadonlySet<number> = new Set([
-  MdsOp.Create,
-  MdsOp.Mkdir,
-  MdsOp.Symlink,
-  MdsOp.Link,
-  MdsOp.Rename,
-  MdsOp.Unlink,
-  MdsOp.Rmdir
-])
 const NO_BYTES = new Uint8Array(0)
 /** The counters of retries and forwards have 8 bits. */
 export const MAX_ATTEMPTS = 255
@@ -120,8 +110,6 @@ export function isReplaced({ spec, attempts, stamp }: Request, { btime }: InodeS
 export function explainRefusal(spec: RequestSpec, errno: number): string | undefined {
   const { op, path } = spec
   if (errno === Errno.EACCES) return explainDenial(spec)
-  if (errno === Errno.EPERM && ENTRY_OPS.has(op))
-    return 'operation not permitted (the directory may be one that ignores case)'
   if (errno === Errno.ENOTEMPTY && op === MdsOp.Rmdir) return 'directory not empty (it has entries, or snapshots)'
   if (errno === Errno.EEXIST && op === MdsOp.Mksnap) return `the snapshot ${path.path.slice(1)} already exists`
   if (errno === Errno.ENOENT && op === MdsOp.Rmsnap) return `there is no snapshot ${path.path.slice(1)}`

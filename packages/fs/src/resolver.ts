@@ -7,8 +7,9 @@
 import { encode, encodeByteString } from '@cephwire/codec'
 import { Cap, getattrArgs, INO_ROOT, MdsOp, STAT_RSTAT } from '@cephwire/messages/mds'
 import { NO_SNAP, SNAP_DIR } from '@cephwire/messages/osd-ops'
-import { isDirectory, isSymlink } from './constants.js'
-import { ignoreCodes } from './errors.js'
+import { isMappable, storedName } from './charmap.js'
+import { isDirectory, isEncrypted, isSymlink } from './constants.js'
+import { hasCode, ignoreCodes } from './errors.js'
 import type { Filepath, InodeStat, SnapRealmInfo } from '@cephwire/messages/mds'
 import type { Call } from './call.js'
 import type { MdsClient } from './mds-client.js'
@@ -16,7 +17,7 @@ import type { MdsClient } from './mds-client.js'
 /** An inode, with the filepath that addresses it in a request. */
 export interface Target {
   readonly inode: InodeStat
-  /** The inode number, or in a snapshot the path from the directory that has `.snap`. */
+  /** The inode number; in a snapshot, the path from the directory that has `.snap`; in a walk, the path from its start. */
   readonly at: Filepath
 }
 
@@ -67,31 +68,47 @@ export const namesOf = (path: string): string[] => path.split('/').filter(name =
 export const joinPath = (dir: string, name: string): string => (dir.endsWith('/') ? dir + name : `${dir}/${name}`)
 
 /** Returns the `.snap` of a directory, for which the MDS has no inode. It has the directory's attributes, but no xattrs. */
-const snapDirOf = (dir: InodeStat): InodeStat => ({ ...dir, snapid: SNAP_DIR, xattrs: new Map() })
+const snapDirOf = (dir: InodeStat): InodeStat => ({ ...dir, snapid: SNAP_DIR, xattrs: new Map(), charmap: undefined })
 const isPlain = (name: string): boolean => name !== '..' && !isTooLong(name)
 const endsAtDirectory = (path: string): boolean => /(^|\/)\.?$/.test(path)
 
 /** Returns the filepath of a name in a directory. */
-export const entryAt = (dir: Target, name: string): Filepath => ({
-  ino: dir.at.ino,
-  path: isInSnapshot(dir) ? `${dir.at.path}/${name}` : name
-})
+export function entryAt(dir: Target, name: string): Filepath {
+  const prefix = dir.at.path !== '' || isSnapDir(dir) ? `${dir.at.path}/` : ''
+  return { ino: dir.at.ino, path: prefix + storedName(dir.inode, name) }
+}
 
-/** Returns an entry of a listing as a target. */
-export const childOf = (dir: Target, name: string, inode: InodeStat): Target => ({
-  inode,
-  at: isInSnapshot(dir) ? entryAt(dir, name) : { ino: inode.ino, path: '' }
-})
+/**
+ * Returns an entry of a listing as a target. The MDS resolves its path at each request and follows no link, so a walk never
+ * reaches what another client has moved out of the tree.
+ */
+export const childOf = (dir: Target, name: string, inode: InodeStat): Target => ({ inode, at: entryAt(dir, name) })
+
+/** Returns whether an error means that an entry of a walk has left its path. */
+export const hasLeft = (error: unknown): boolean => hasCode(error, 'ENOENT', 'ENOTDIR', 'ESTALE')
+
+/** Returns the target of a symbolic link. */
+export function targetOf(call: Call, link: InodeStat): string {
+  if (isEncrypted(link)) throw call.error('ENOTSUP', 'encrypted links are not supported')
+  return link.symlink
+}
 
 /** Resolves paths below the client's root. No path and no link leads above that root. */
 export class Resolver {
   /** Names of the client's root in the file system. */
   readonly root: readonly string[]
   readonly #mds: MdsClient
+  readonly #supportsCharmaps: () => boolean
 
-  constructor(mds: MdsClient, root: readonly string[]) {
+  constructor(mds: MdsClient, root: readonly string[], supportsCharmaps: () => boolean) {
     this.#mds = mds
     this.root = root
+    this.#supportsCharmaps = supportsCharmaps
+  }
+
+  /** Returns whether an error of the MDS may mean that it stores a name of the path in another spelling. */
+  mayBeMapped(error: unknown, { path }: Filepath): boolean {
+    return hasCode(error, 'ENOENT') && isMappable(path) && this.#supportsCharmaps()
   }
 
   /** @throws CephFsError with ENOENT, ENOTDIR, ELOOP, ENAMETOOLONG or EACCES */
@@ -117,7 +134,7 @@ export class Resolver {
       }
       const isLast = todo.length === 0
       if (isSymlink(found.inode) && (follow || mustBeDirectory || !isLast)) {
-        const target = found.inode.symlink
+        const target = targetOf(call, found.inode)
         if (++links > MAX_LINKS) throw call.error('ELOOP')
         if (target === '') throw call.error('ENOENT')
         done = target.startsWith('/') ? [] : found.names.slice(0, -1)
@@ -160,14 +177,28 @@ export class Resolver {
     const snap = names.indexOf(SNAP_DIR_NAME)
     const head = snap < 0 ? names : names.slice(0, snap)
     const below = snap < 0 ? [] : names.slice(snap + 1)
-    const found = await this.#getattr(call, { ino: INO_ROOT, path: head.join('/') }, below.length > 0 ? 0 : mask)
+    const found = await this.#find(call, INO_ROOT, head, below.length > 0 ? 0 : mask)
     const { ino } = found.inode
-    if (snap < 0) return { at: { ino, path: '' }, ...found }
+    if (snap < 0) return { ...found, at: { ino, path: '' } }
     if (!isDirectory(found.inode)) throw call.error('ENOTDIR')
     if (below.length === 0) return { ...found, inode: snapDirOf(found.inode), at: { ino, path: '' } }
     // An empty first name stands for `.snap`.
-    const at = { ino, path: `/${below.join('/')}` }
-    return { at, ...(await this.#getattr(call, at, mask)) }
+    return this.#find(call, ino, ['', ...below], mask)
+  }
+
+  /** Looks up names below an inode: as they are, and then as the charmaps of their directories spell them. */
+  async #find(call: Call, ino: bigint, names: readonly string[], mask: number): Promise<Omit<Resolved, 'names'>> {
+    const given = { ino, path: names.join('/') }
+    try {
+      return { at: given, ...(await this.#getattr(call, given, mask)) }
+    } catch (error) {
+      if (!this.mayBeMapped(error, given) || names.at(-2) === '') throw error
+      // The key may not see the directories above the client's root.
+      const dir = await ignoreCodes(this.#find(call, ino, names.slice(0, -1), 0), 'EACCES')
+      const at = dir && entryAt(dir, names.at(-1)!)
+      if (at === undefined || at.path === given.path) throw error
+      return { at, ...(await this.#getattr(call, at, mask)) }
+    }
   }
 
   /** Returns the current inode of a target. */

@@ -9,6 +9,7 @@ import { CodecError, encode, Errno, isError } from '@cephwire/codec'
 import { setTimer } from '@cephwire/internal'
 import { encodeMessage } from '@cephwire/messages'
 import * as wire from '@cephwire/messages/mds'
+import { NO_SNAP } from '@cephwire/messages/osd-ops'
 import { SessionResetError } from '@cephwire/messenger'
 import { CephFsError, evictedError, MdsProtocolError } from './errors.js'
 import type { Clock } from '@cephwire/internal'
@@ -16,6 +17,7 @@ import type { MdsInfo } from '@cephwire/maps'
 import type { CapItem, DecodedMdsMessage, MClientSession } from '@cephwire/messages/mds'
 import type { LosslessSession, Message, OutgoingMessage } from '@cephwire/messenger'
 import type { ErrorFactory } from './errors.js'
+import type { Lease } from './reply.js'
 
 const { CephfsFeature, SessionOp } = wire
 
@@ -98,11 +100,24 @@ const PUSHES: ReadonlySet<number> = new Set(
   [wire.clientCaps, wire.clientLease, wire.clientSnap, wire.clientQuota].map(({ type }) => type)
 )
 
+const hasFeature = (features: bigint, bit: number): boolean => (features & (1n << BigInt(bit))) !== 0n
+
+/** Returns the features of a hexadecimal mask by the names of `ceph fs feature ls`, or by their numbers. */
+function featureNames(mask: string): string {
+  const names = new Map(Object.entries(CephfsFeature).map(([name, bit]) => [bit as number, name]))
+  const bits = Array.from({ length: 4 * mask.length }, (_, bit) => bit).filter(bit => hasFeature(BigInt(mask), bit))
+  return bits.map(bit => (names.get(bit) ?? `${bit}`).replace(/(?<=[a-z])(?=[A-Z])/g, '_').toLowerCase()).join(', ')
+}
+
 /** Returns the error for a session that the MDS has rejected. */
 function rejection(text: string): ErrorFactory {
   if (/bl[ao]cklisted/.test(text)) return evictedError
   const advice = text.includes('non-allowable root') ? ': pass the path that the key allows as the option root' : ''
-  const reason = `the MDS has rejected the session (${text.slice(0, 200)})${advice}`
+  const mask = /missing required features '(0x[\da-f]{1,64})'/.exec(text)?.[1]
+  const reason =
+    mask === undefined
+      ? `the MDS has rejected the session (${text.slice(0, 200)})${advice}`
+      : `the required_client_features of the file system include ${featureNames(mask)}, which this client lacks`
   return call => new CephFsError(Errno.EACCES, call, { reason })
 }
 
@@ -118,6 +133,9 @@ export class Session {
   wasForgotten = false
   /** Whether the MDS may check a flush against the key, and drop it. An MDS with MdsAuthCapsCheck leaves that to the client. */
   checksFlushes = true
+  supportsCharmaps = false
+  /** Whether messages wait for the end of this turn of the event loop. */
+  isTurnScheduled = false
   readonly #host: SessionHost
   readonly #ending = new AbortController()
   #connection: MdsConnection | undefined
@@ -138,7 +156,6 @@ export class Session {
   readonly #outbox: OutgoingMessage[] = []
   #releases: CapItem[] = []
   #needsJournalFlush = false
-  #isTurnScheduled = false
   #cancelTimer: (() => void) | undefined
 
   /** @param minPushSeq `minPushSeq` of the session that this one recovers; otherwise 0 */
@@ -204,6 +221,11 @@ export class Session {
   release(cap: CapItem): void {
     if (this.#releases.push(cap) >= MAX_RELEASES) this.sendReleases()
     else this.#scheduleTurn()
+  }
+
+  releaseLease(lease: Lease): void {
+    const defaults = { mask: 0, first: NO_SNAP, last: NO_SNAP, durationMs: 0 }
+    this.send(encodeMessage(wire.clientLease, { ...defaults, ...lease, action: wire.LeaseAction.Release }))
   }
 
   sendReleases(): void {
@@ -311,7 +333,8 @@ export class Session {
         if (seq > 0n) this.#pushCount = seq
         if (this.state !== 'opening') return
         this.state = 'open'
-        this.checksFlushes = (supportedFeatures & (1n << BigInt(CephfsFeature.MdsAuthCapsCheck))) === 0n
+        this.checksFlushes = !hasFeature(supportedFeatures, CephfsFeature.MdsAuthCapsCheck)
+        this.supportsCharmaps = hasFeature(supportedFeatures, CephfsFeature.Charmap)
         // The reply may have taken much of the timeout.
         this.#setTimer(this.#openedAt + this.#host.sessionTimeout() / 3 - this.#host.clock.now(), () => this.#renew())
         return this.#extendValidity(this.#openedAt)
@@ -338,8 +361,7 @@ export class Session {
   }
 
   #handleLease(lease: wire.MClientLease): void {
-    if (lease.action !== wire.LeaseAction.Revoke) return
-    this.send(encodeMessage(wire.clientLease, { ...lease, action: wire.LeaseAction.Release }))
+    if (lease.action === wire.LeaseAction.Revoke) this.releaseLease(lease)
   }
 
   #renew(): void {
@@ -367,13 +389,13 @@ export class Session {
   }
 
   #scheduleTurn(): void {
-    if (this.#isTurnScheduled) return
-    this.#isTurnScheduled = true
+    if (this.isTurnScheduled) return
+    this.isTurnScheduled = true
     setImmediate(() => {
       if (this.#needsJournalFlush) this.#sendOp(SessionOp.RequestFlushMdlog, 0n)
       this.#needsJournalFlush = false
       this.sendReleases()
-      this.#isTurnScheduled = false
+      this.isTurnScheduled = false
       this.#transmit()
     })
   }

@@ -129,9 +129,11 @@ export class BigIntStats extends StatsBase<bigint> {
   }
 }
 
-/** Returns an inode with the directory size that the settings select. */
-export const withDirSize = (inode: InodeStat, { isDirSizeRecursive }: ClientSettings): InodeStat =>
-  isDirSizeRecursive ? inode : { ...inode, rbytes: inode.nfiles + inode.nsubdirs }
+/** Returns an inode with the size that a user sees: the real size of an encrypted file, or the one that the settings select. */
+export function withVisibleSize(inode: InodeStat, { isDirSizeRecursive }: ClientSettings): InodeStat {
+  if (inode.fscryptFile.length === 8) return { ...inode, size: Buffer.from(inode.fscryptFile).readBigUInt64LE() }
+  return isDirSizeRecursive ? inode : { ...inode, rbytes: inode.nfiles + inode.nsubdirs }
+}
 
 export const statsOf = (inode: InodeStat, bigint = false): Stats | BigIntStats =>
   bigint ? new BigIntStats(inode) : new Stats(inode)

@@ -7,18 +7,17 @@ import { ReadableStream } from 'node:stream/web'
 import { onAbort } from '@cephwire/internal'
 import { outOfRange, parseData, parseInteger } from './arguments.js'
 import { ChunkWriter, PREMATURE_CLOSE } from './chunk-writer.js'
-import { bytesOf, dataOf } from './file-io.js'
+import { dataOf } from './file-io.js'
 import type { DataExtent } from '@cephwire/rados'
 import type { Call } from './call.js'
-import type { Chunk, FileIo } from './file-io.js'
+import type { FileIo, RunStep } from './file-io.js'
 import type { RangeOptions, StreamOptions } from './options.js'
 
 /** The file of a stream: one that the stream opens itself, or that of a FileHandle. */
 export interface StreamSource {
   readonly path: string
   open(): Promise<FileIo>
-  /** Runs one step of the stream as a call. */
-  readonly run: <T>(work: (call: Call) => Promise<T>) => Promise<T>
+  readonly run: RunStep
   /** The position of a handle, which a stream without `start` shares with the handle's other calls and streams. */
   readonly cursor?: {
     /** Returns the position for a read, after the earlier calls. */
@@ -31,8 +30,8 @@ export interface StreamSource {
   onWriter?(writer: ChunkWriter): void
   /** Writes the data of the handle's other streams that has to precede a write to a range. */
   flushOthers?(offset: number, length: number): Promise<unknown>
-  /** Ends the use of the file, without waiting for the cluster. */
-  release(io: FileIo): void
+  /** Ends the use of the file. Resolves when its cap is released, unless I/O is still in flight. It never rejects. */
+  release(io: FileIo): Promise<void> | undefined
 }
 
 /** Returns the offset after the last byte of a range. */
@@ -43,15 +42,14 @@ export function endOf({ start = 0, end = Infinity }: RangeOptions): number {
 
 /** Yields the chunks of a range. Without `start`, `end` counts from the position of the file, as in Node. */
 async function* chunksOf(
-  source: StreamSource,
+  { cursor, run }: StreamSource,
   io: FileIo,
-  start: number | undefined,
+  { start, highWaterMark }: StreamOptions,
   end: number
-): AsyncGenerator<Chunk, void, undefined> {
-  const { cursor } = source
-  const position = start ?? (cursor === undefined ? 0 : await source.run(call => cursor.get(call)))
-  for await (const chunk of io.chunks(source.run, position, start === undefined ? position + end : end)) {
-    if (start === undefined) cursor?.set(chunk.offset + chunk.length)
+): AsyncGenerator<Buffer, void, undefined> {
+  let position = start ?? (cursor === undefined ? 0 : await run(call => cursor.get(call)))
+  for await (const chunk of io.buffers(run, position, start === undefined ? position + end : end, highWaterMark)) {
+    if (start === undefined) cursor?.set((position += chunk.length))
     yield chunk
   }
 }
@@ -64,9 +62,9 @@ export async function* sparseData(
 ): AsyncGenerator<DataExtent, void, undefined> {
   const io = await source.open()
   try {
-    for await (const chunk of chunksOf(source, io, start, end)) yield* dataOf(chunk)
+    for await (const chunk of io.chunks(source.run, start, end)) yield* dataOf(chunk)
   } finally {
-    source.release(io)
+    await source.release(io)
   }
 }
 
@@ -159,7 +157,7 @@ const baseOptions = ({ highWaterMark, emitClose = true }: StreamOptions): { emit
 
 type Callback = (error?: Error | null) => void
 
-/** A stream of the data of a file, as Node's `fs.ReadStream`. Its chunks have up to 4 MiB. */
+/** A stream of the data of a file, as Node's `fs.ReadStream`. Its chunks have `highWaterMark` bytes; default: 128 KiB. */
 export class ReadStream extends Readable {
   readonly path: string
   /** Number of bytes that the stream has read. */
@@ -167,11 +165,11 @@ export class ReadStream extends Readable {
   /** Whether the file is not open yet. The event `ready` follows. */
   pending = true
   readonly #source: StreamSource
-  readonly #start: number | undefined
+  readonly #options: StreamOptions
   readonly #end: number
   readonly #unsubscribe: () => void
   #io: FileIo | undefined
-  #chunks: AsyncGenerator<Chunk, void, undefined> | undefined
+  #chunks: AsyncGenerator<Buffer, void, undefined> | undefined
 
   /** @internal use createReadStream() */
   constructor(source: StreamSource, options: StreamOptions & RangeOptions) {
@@ -179,7 +177,7 @@ export class ReadStream extends Readable {
     super({ ...baseOptions(options), ...(typeof options.encoding === 'string' && { encoding: options.encoding }) })
     this.path = source.path
     this.#source = source
-    this.#start = options.start
+    this.#options = options
     this.#end = end
     this.#unsubscribe = destroyOnAbort(this, options.signal)
   }
@@ -187,7 +185,7 @@ export class ReadStream extends Readable {
   override _construct(callback: Callback): void {
     this.#source.open().then(io => {
       this.#io = io
-      this.#chunks = chunksOf(this.#source, io, this.#start, this.#end)
+      this.#chunks = chunksOf(this.#source, io, this.#options, this.#end)
       this.pending = false
       callback()
       this.emit('ready')
@@ -204,7 +202,7 @@ export class ReadStream extends Readable {
     this.#chunks!.next().then(
       next => {
         if (next.done !== true) this.bytesRead += next.value.length
-        this.push(next.done === true ? null : bytesOf(next.value))
+        this.push(next.done === true ? null : next.value)
       },
       (error: unknown) => this.destroy(error as Error)
     )
@@ -212,8 +210,11 @@ export class ReadStream extends Readable {
 
   override _destroy(error: Error | null, callback: Callback): void {
     this.#unsubscribe()
-    if (this.#io !== undefined) this.#source.release(this.#io)
-    callback(error)
+    void this.#chunks?.return()
+    const released = this.#io && this.#source.release(this.#io)
+    // A stream that is cut short does not wait for the cluster.
+    if (released === undefined || !this.readableEnded) callback(error)
+    else void released.then(() => callback(error))
   }
 }
 
@@ -298,7 +299,8 @@ export class WriteStream extends Writable {
   override _destroy(error: Error | null, callback: Callback): void {
     this.#unsubscribe()
     const release = (): void => {
-      if (this.#io !== undefined) this.#source.release(this.#io)
+      const released = this.#io && this.#source.release(this.#io)
+      if (released !== undefined && this.writableFinished) return void released.then(() => callback(error))
       // finished() and pipeline() would report success for an ended stream whose chunks were all copied.
       const isCutShort = this.writableEnded && !this.writableFinished && this.listenerCount('error') > 0
       callback(error ?? (isCutShort ? PREMATURE_CLOSE : null))

@@ -3,20 +3,21 @@
 */
 import { randomBytes } from 'node:crypto'
 import { posix } from 'node:path'
-import { forEachConcurrent } from '@cephwire/internal'
+import { forEachConcurrent, RwLock } from '@cephwire/internal'
 import { Cap, MdsOp } from '@cephwire/messages/mds'
 import { checkWritable, setAttributes } from './attributes.js'
 import { Call } from './call.js'
 import { constants, isDirectory, isFile, isSymlink, PERMISSION_BITS } from './constants.js'
-import { mkdir, mkdirRecursive, removeEntry, rename, symlink, unlink } from './entries.js'
+import { checkListable, mkdir, mkdirRecursive, removeEntry, rename, symlink, unlink } from './entries.js'
 import { hasCode, ignoreCodes, withNodeCode } from './errors.js'
 import { CHUNKS_IN_FLIGHT, dataOf } from './file-io.js'
 import { Listing } from './listing.js'
 import { openFile } from './open.js'
-import { childOf, isEntryName, joinPath, STAT_MASK } from './resolver.js'
+import { childOf, hasLeft, isEntryName, joinPath, STAT_MASK, targetOf } from './resolver.js'
 import type { InodeStat } from '@cephwire/messages/mds'
 import type { Client } from './client.js'
 import type { CopyOptions, RmOptions } from './options.js'
+import type { Entry } from './reply.js'
 import type { Resolved, Target } from './resolver.js'
 
 const { O_RDONLY, O_WRONLY, O_CREAT, O_EXCL, COPYFILE_EXCL, COPYFILE_FICLONE_FORCE } = constants
@@ -61,7 +62,7 @@ class Walk {
   }
 }
 
-/** Removes a file, or with `recursive` a tree. Links are not followed. */
+/** Removes a file, or with `recursive` a tree. Links are not followed, nor are entries that leave the tree meanwhile. */
 export async function rm(client: Client, call: Call, path: string, options: RmOptions): Promise<void> {
   const { recursive = false, maxRetries = 0, retryDelay = 100 } = options
   for (let retry = 1; ; retry++) {
@@ -76,14 +77,19 @@ export async function rm(client: Client, call: Call, path: string, options: RmOp
 
 async function removeOnce(client: Client, call: Call, path: string, options: RmOptions): Promise<void> {
   const { recursive = false, force = false, onRemoved } = options
-  const report = async (removal: Promise<void>, path: string, ...ignored: ('ENOENT' | 'ESTALE')[]): Promise<void> => {
-    const removed = removal.then(() => true)
-    if ((await ignoreCodes(removed, ...ignored)) === true) await onRemoved?.(path)
-  }
+  /** Returns false if another client has moved or removed the entry. */
+  const wasThere = (work: Promise<void>): Promise<boolean> =>
+    work.then(
+      () => true,
+      (error: unknown) => (hasLeft(error) ? false : Promise.reject(error as Error))
+    )
   const lookup = client.resolver.resolve(call.step('lstat', path), path, { follow: false })
   const target = await (force ? ignoreCodes(lookup, 'ENOENT') : lookup)
   if (target === undefined) return
-  if (!isDirectory(target.inode)) return report(unlink(client, call.step('unlink', path), path), path, 'ENOENT')
+  if (!isDirectory(target.inode)) {
+    if (await wasThere(unlink(client, call.step('unlink', path), path))) await onRemoved?.(path)
+    return
+  }
   if (!recursive) throw withNodeCode('ERR_FS_EISDIR', call.error('EISDIR', 'the path is a directory'))
   checkWritable(call, target)
   const { dir, name } = await client.resolver.resolveParent(call, path)
@@ -92,19 +98,23 @@ async function removeOnce(client: Client, call: Call, path: string, options: RmO
   if ([...dir.names, name].join('/') !== target.names.join('/')) throw call.step('rmdir', path).error('ENOTDIR')
 
   const walk = new Walk()
-  const remove = async (parent: Target, name: string, entry: Target, path: string): Promise<void> => {
-    const isDir = isDirectory(entry.inode)
-    if (isDir) {
-      const entries = new Listing(client.mds, entry).entries(call.step('scandir', path))
-      await walk.forEach(entries, ({ name, inode }) =>
-        remove(entry, name, childOf(entry, name, inode), joinPath(path, name))
-      )
+  const entriesOf = async function* (dir: Target, path: string): AsyncGenerator<Entry, void, undefined> {
+    try {
+      yield* new Listing(client.mds, dir).entries(call.step('scandir', path))
+    } catch (error) {
+      if (!hasLeft(error)) throw error
     }
-    const step = call.step(isDir ? 'rmdir' : 'unlink', path)
-    // Another client may be removing the same tree.
-    await report(removeEntry(client, step, parent, name, isDir ? MdsOp.Rmdir : MdsOp.Unlink), path, 'ENOENT', 'ESTALE')
   }
-  await remove(dir, name, target, path)
+  const remove = async (parent: Target, { name, inode }: Entry, path: string): Promise<void> => {
+    const isDir = isDirectory(inode)
+    const entry = childOf(parent, name, inode)
+    if (isDir) await walk.forEach(entriesOf(entry, path), child => remove(entry, child, joinPath(path, child.name)))
+    const step = call.step(isDir ? 'rmdir' : 'unlink', path)
+    if (!(await wasThere(removeEntry(client, step, parent, name, isDir ? MdsOp.Rmdir : MdsOp.Unlink)))) return
+    client.quotas.creditEntry(target.realms, inode)
+    await onRemoved?.(path)
+  }
+  await remove(dir, { name, inode: target.inode }, path)
 }
 
 /** Copies the data and the mode of a file. Holes stay holes. */
@@ -113,11 +123,13 @@ export async function copyFile(client: Client, call: Call, from: string, to: str
   const source = await openFile(client, call, from, O_RDONLY)
   await source.use(call, async () => {
     if (isDirectory(source.inode)) throw call.error('EISDIR')
-    const mode = (await source.stat(call)).mode & PERMISSION_BITS
+    const stats = await source.stat(call)
+    const mode = stats.mode & PERMISSION_BITS
     const exclusive = (flags & COPYFILE_EXCL) === 0 ? 0 : O_EXCL
     const target = await openFile(client, call, to, O_WRONLY | O_CREAT | exclusive, mode)
     await target.use(call, async () => {
       if (isSameInode(source.inode, target.inode)) return
+      await target.reserve(call, Number(stats.size))
       if (!target.isCreated) await target.truncate(call, 0)
       let size = 0
       let end = 0
@@ -157,6 +169,8 @@ export class Copy {
   readonly #call: Call
   readonly #options: CopyOptions
   readonly #walk = new Walk()
+  /** Lock that a file takes exclusively if a quota has no space for the temporary files of several. */
+  readonly #space = new RwLock()
 
   constructor(client: Client, call: Call, options: CopyOptions) {
     this.#client = client
@@ -175,7 +189,7 @@ export class Copy {
       await this.#checkOutside(source, to)
     }
     const parent = posix.dirname(to)
-    const created = await mkdirRecursive(this.#client, call.step('mkdir', parent), parent, 0o777)
+    const created = await mkdirRecursive(this.#client, call.step('mkdir', parent), parent, 0o777, true)
     // A `..` after a directory that was missing may lead into the source.
     if (created !== undefined && isDirectory(source.inode)) await this.#checkOutside(source, to)
     await this.#copy(source, from, to, [])
@@ -241,6 +255,7 @@ export class Copy {
   ): Promise<void> {
     const client = this.#client
     const { filter, dereference } = this.#options
+    checkListable(call, source)
     // A listing lacks a chmod that another client has not flushed yet.
     const mode = (await client.resolver.refresh(call, source, Cap.AuthShared)).mode & PERMISSION_BITS
     if (existing === undefined) await mkdir(client, call, to, mode | constants.S_IRWXU)
@@ -258,7 +273,13 @@ export class Copy {
   async #copyFile(call: Call, from: string, to: string, existing: InodeStat | undefined): Promise<void> {
     const client = this.#client
     const { preserveTimestamps, mode = 0 } = this.#options
-    await (existing === undefined ? copyFile : replaceFile)(client, call, from, to, mode)
+    // A failed attempt leaves a new file behind, which COPYFILE_EXCL would refuse.
+    const copy = (flags: number) => () =>
+      (existing === undefined ? copyFile : replaceFile)(client, call, from, to, flags)
+    await this.#space.shared(copy(mode)).catch((error: unknown) => {
+      if (!hasCode(error, 'EDQUOT')) throw error
+      return this.#space.exclusive(copy(mode & ~COPYFILE_EXCL))
+    })
     if (preserveTimestamps !== true) return
     const [source, target] = await Promise.all([this.#stat(from), client.resolver.resolve(call, to)])
     await setAttributes(client, call, target, { atime: source.inode.atime, mtime: source.inode.mtime })
@@ -271,8 +292,9 @@ export class Copy {
     to: string,
     existing: InodeStat | undefined
   ): Promise<void> {
-    const isVerbatim = this.#options.verbatimSymlinks === true || link.symlink.startsWith('/')
-    const target = isVerbatim ? link.symlink : posix.resolve('/', posix.dirname(from), link.symlink)
+    const verbatim = targetOf(call, link)
+    const isVerbatim = this.#options.verbatimSymlinks === true || verbatim.startsWith('/')
+    const target = isVerbatim ? verbatim : posix.resolve('/', posix.dirname(from), verbatim)
     if (existing !== undefined && isSymlink(existing)) await unlink(this.#client, call, to)
     await symlink(this.#client, call, target, to)
   }

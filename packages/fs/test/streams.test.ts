@@ -131,7 +131,7 @@ describe('streams', () => {
       const scene = await start()
       scene.client.quotas.charge = async (_call, _realms, _resource, amount) => {
         await nextTurn()
-        return amount < MiB
+        return amount < MiB ? 0 : undefined
       }
       expect(await errorOf(append(scene, [Buffer.alloc(4 * MiB), Buffer.from('tail')]))).to.include({ code: 'EDQUOT' })
       expect(scene.osds.ops).to.deep.equal([])
@@ -142,6 +142,49 @@ describe('streams', () => {
     const { handle } = await open()
     const closed = once(handle.createReadStream(), 'close')
     await Promise.all([closed, handle.close()])
+  })
+
+  it('close() of a handle with an unfinished read stream emits close once, and waits for the flush', async () => {
+    const scene = await start()
+    const handle = await scene.fs.open('/file', 'r+')
+    let closes = 0
+    handle.on('close', () => closes++)
+    await once(handle.createReadStream({ start: 0 }), 'ready')
+    scene.mds.autoReply.flushes = false
+    await handle.write('more', 4)
+    const closed = track(handle.close())
+    await scene.settle()
+    expect([closed.state, closes]).to.deep.equal(['pending', 1])
+    scene.mds.ackFlush()
+    await scene.settle()
+    expect([closed.state, closes]).to.deep.equal(['resolved', 1])
+  })
+
+  it('close() of a handle ends the iteration of readLines()', async () => {
+    const handle = await (await start()).fs.open('/file')
+    const next = handle.readLines()[Symbol.asyncIterator]().next()
+    await handle.close()
+    expect(await next).to.include({ done: true })
+  })
+
+  it('the chunks of a read stream have highWaterMark bytes', async () => {
+    const chunks = await (await start()).fs.createReadStream('/file', { highWaterMark: 3 }).toArray()
+    expect(chunks.map(String)).to.deep.equal(['dat', 'a'])
+  })
+
+  it('an append goes behind an aborted append that is still in flight', async () => {
+    const scene = await start()
+    const handle = await scene.fs.open('/file', 'a')
+    const controller = new AbortController()
+    scene.osds.holdsWrites = true
+    track(handle.appendFile('long', { signal: controller.signal }))
+    await scene.settle()
+    controller.abort()
+    track(handle.appendFile('next'))
+    await scene.settle()
+    scene.osds.ops[0]!.complete()
+    await scene.settle()
+    expect(scene.osds.ops.map(({ offset }) => offset)).to.deep.equal([0, 4])
   })
 
   it('sync() of a handle succeeds while its write stream is being destroyed', async () => {
@@ -168,7 +211,7 @@ describe('streams', () => {
 
   it('the first close() of a handle that a read stream has closed rejects with the error of its write stream', async () => {
     const { scene, handle } = await open()
-    scene.client.quotas.charge = () => Promise.resolve(false)
+    scene.client.quotas.charge = () => Promise.resolve(undefined)
     const stream = handle.createWriteStream()
     stream.cork()
     stream.write('beyond the quota')
@@ -180,7 +223,7 @@ describe('streams', () => {
 
   it('writeFile() rejects with the error of a write while its source has stalled', async () => {
     const { scene, handle } = await open()
-    scene.client.quotas.charge = () => Promise.resolve(false)
+    scene.client.quotas.charge = () => Promise.resolve(undefined)
     const source = new Readable({ read: () => undefined })
     source.push('beyond the quota')
     const writing = track(handle.writeFile(source))
@@ -264,7 +307,7 @@ describe('streams', () => {
     const { quotas } = scene.client
     // Each append is charged with its length. The refusal spares the script a larger max size.
     quotas.charge = (_call, _realms, resource, amount) =>
-      Promise.resolve(resource === 'files' || lengths.push(amount) === 0)
+      Promise.resolve(resource === 'files' || lengths.push(amount) === 0 ? 0 : undefined)
     stream.write(Buffer.alloc(3 * MiB))
     await errorOf(finished(stream.end(Buffer.alloc(2 * MiB))))
     expect(lengths[0]).to.equal(3 * MiB)
@@ -274,7 +317,7 @@ describe('streams', () => {
     const scene = await start()
     const lengths: number[] = []
     scene.client.quotas.charge = (_call, _realms, resource, amount) =>
-      Promise.resolve(resource === 'files' || lengths.push(amount) === 0)
+      Promise.resolve(resource === 'files' || lengths.push(amount) === 0 ? 0 : undefined)
     await errorOf(scene.fs.appendFile('/file', [Buffer.alloc(3 * MiB), Buffer.alloc(2 * MiB)]))
     expect(lengths[0]).to.equal(3 * MiB)
   })

@@ -224,13 +224,18 @@ export function describeEdges(testbed: Testbed): void {
       expect(await errorOf(testbed.connect({ root: '' }))).to.include({ code: 'ERR_INVALID_ARG_VALUE' })
     })
 
-    it('files that are written and then renamed count against the quota at once', async () => {
+    it('only a mkdir() that names just a snapshot creates one', async () => {
       const { fs, dir } = await testbed.begin()
-      await fs.setQuota(dir, { maxBytes: 4096 })
-      const write = (): Promise<void> => fs.writeFile(`${dir}/partial`, Buffer.alloc(3000, 1))
-      await write()
-      await fs.rename(`${dir}/partial`, `${dir}/first`)
-      expect(await errorOf(write())).to.include({ code: 'EDQUOT' })
+      await fs.mkdir(`${dir}/source`)
+      const calls = [
+        () => fs.mkdir(`${dir}/.snap/evil/x`, { recursive: true }),
+        () => fs.mkdtemp(`${dir}/.snap/evil`),
+        () => fs.cp(`${dir}/source`, `${dir}/.snap/evil`, { recursive: true }),
+        () => fs.cp(`${dir}/source`, `${dir}/.snap/evil/x`, { recursive: true })
+      ]
+      for (const call of calls) expect(await errorOf(call())).to.include({ code: 'EROFS' })
+      await fs.mkdir(`${dir}/.snap/named`)
+      expect(await fs.readdir(`${dir}/.snap`)).to.deep.equal(['named'])
     })
 
     it('lchmod() changes the link, and not its target', async () => {

@@ -114,6 +114,15 @@ export function describeFeatures(testbed: Testbed): void {
       expect(await read(`${dir}/file`)).to.equal('data')
     })
 
+    it('a key without access to the data pool is told so', async () => {
+      const { fs: admin, dir } = await testbed.begin()
+      await admin.writeFile(`${dir}/file`, 'data')
+      const fs = await testbed.connect(await createKey('allow rw', 'allow rw pool=second.data'))
+      for (const call of [() => fs.readFile(`${dir}/file`), () => fs.appendFile(`${dir}/file`, 'x')]) {
+        expect((await errorOf(call())).message).to.match(/^EPERM: the OSD caps of the key do not allow/)
+      }
+    })
+
     it('the key of a subvolume writes to its namespace, reads its snapshots and is limited by its quota', async () => {
       // The directories, attributes and caps of `fs subvolume create --namespace-isolated` and `authorize`.
       const { libcephfs } = testbed
@@ -244,7 +253,7 @@ export function describeFeatures(testbed: Testbed): void {
 
       const handle = await fs.open(`${dir}/a/b/ours`, 'w')
       await handle.write(Buffer.alloc(MiB / 4))
-      expect(await codeOf(handle.write(Buffer.alloc(MiB / 2)))).to.equal('EDQUOT')
+      expect(await codeOf(handle.write(Buffer.alloc(MiB / 2 + 1)))).to.equal('EDQUOT')
       expect(await codeOf(handle.truncate(2 * MiB))).to.equal('EDQUOT')
       await handle.write(Buffer.alloc(MiB / 4), 0, MiB / 4, 0)
       await handle.close()
@@ -260,6 +269,26 @@ export function describeFeatures(testbed: Testbed): void {
       expect(await codeOf(fs.writeFile(`${dir}/d`, ''))).to.equal('EDQUOT')
       expect(await codeOf(fs.mkdir(`${dir}/d`))).to.equal('EDQUOT')
       await fs.writeFile(`${dir}/a`, 'data')
+    })
+
+    it('copyFile() beyond a quota keeps the old file, and cp() needs space for one temporary file', async () => {
+      const { fs, dir } = await testbed.begin()
+      const names = ['a', 'b', 'c', 'd']
+      for (const [tree, byte] of [
+        ['from', 1],
+        ['to', 2]
+      ] as const) {
+        await fs.mkdir(`${dir}/${tree}`)
+        await Promise.all(names.map(name => fs.writeFile(`${dir}/${tree}/${name}`, Buffer.alloc(1000, byte))))
+      }
+      await fs.writeFile(`${dir}/large`, Buffer.alloc(2001, 3))
+      await untilUsage(fs, `${dir}/to`, 'bytes', 4000)
+      await fs.setQuota(`${dir}/to`, { maxBytes: 5000 })
+      expect(await codeOf(fs.copyFile(`${dir}/large`, `${dir}/to/a`))).to.equal('EDQUOT')
+      expect(await fs.readFile(`${dir}/to/a`)).to.deep.equal(Buffer.alloc(1000, 2))
+      await fs.cp(`${dir}/from`, `${dir}/to`, { recursive: true })
+      expect(await fs.readdir(`${dir}/to`)).to.deep.equal(names)
+      expect(await fs.readFile(`${dir}/to/d`)).to.deep.equal(Buffer.alloc(1000, 1))
     })
 
     it('a rename between two quotas is EXDEV, and one inside a quota succeeds', async () => {

@@ -3,6 +3,7 @@ import { describeEdges } from './edges.js'
 import { describeFeatures } from './features.js'
 import { describeHandles } from './handles.js'
 import { describeLibcephfs } from './libcephfs.js'
+import { describeOrdinaryLife } from './model/ordinary.js'
 import { describeModel } from './model/scenarios.js'
 import { describeNeighbour } from './neighbour.js'
 import { describeNodeFs } from './node-fs.js'
@@ -30,6 +31,7 @@ for (const release of releasesUnderTest()) {
       describeReadme(testbed)
       describeRefusals(testbed)
       describeNeighbour(testbed)
+      describeOrdinaryLife(testbed)
       describeModel(testbed)
     }
   )

@@ -2,17 +2,20 @@
   Sessions that end, and timeouts that name their cause. A session that is left behind delays the next failover of every
   client by 45 s.
 */
-import { execFile } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { bundleScript } from '@cephwire/tools/bundle'
 import { until } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
+import { calls } from './support/calls.js'
 import { errorOf } from './support/testbed.js'
-import type { Testbed } from './support/testbed.js'
+import type { MdsSession, Testbed } from './support/testbed.js'
 
 const FORGETFUL_SOURCE = fileURLToPath(new URL('support/forgetful.ts', import.meta.url))
+const BLOCKING_SOURCE = fileURLToPath(new URL('support/blocking.ts', import.meta.url))
 const timeout = 700
 
 async function expectTimeout(call: Promise<unknown>, reason: string, message: RegExp): Promise<void> {
@@ -55,6 +58,32 @@ export function describeNeighbour(testbed: Testbed): void {
       await until('the idle session ends', hasEnded, { interval: 250, timeout: 30_000 })
       expect(await testbed.sessionOf(busy.mon.globalId)).to.include({ state: 'open', num_caps: 1 })
       expect(await idle.readdir(dir)).to.deep.equal(['file'])
+    })
+
+    it('after each kind of call, a process whose event loop is blocked holds no cap and no lease, and delays no other client', async () => {
+      const { libcephfs, cluster } = testbed
+      const script = join(cluster.dir, 'blocking.mjs')
+      await bundleScript(BLOCKING_SOURCE, script)
+      const child = spawn(process.execPath, [script, cluster.conf], { stdio: ['pipe', 'pipe', 'inherit'] })
+      const exited = once(child, 'close')
+      testbed.defer(() => (child.stdin.end(), exited))
+      const holdsNothing = async (): Promise<boolean> => {
+        const sessions = (await testbed.first.admin(0, 'session ls')) as MdsSession[]
+        const ours = sessions.find(session => session.client_metadata['pid'] === String(child.pid))!
+        return ours.num_caps + ours.num_leases === 0
+      }
+      for (const kind of Object.keys(calls)) {
+        const dir = testbed.newPath()
+        for (const path of [dir, `${dir}/sub`]) await libcephfs.call('mkdir', path)
+        for (const path of [`${dir}/file`, `${dir}/sub/file`])
+          await libcephfs.call('writeFile', path, Buffer.from('data'))
+        await libcephfs.call('evaluate', `fs.symlink('file', '${dir}/link')`)
+        child.stdin.write(`${kind}:${dir}\n`)
+        await Promise.race([once(child.stdout, 'data'), exited])
+        await until(`the process holds nothing after ${kind}`, holdsNothing, { timeout: 10_000 })
+        await libcephfs.call('writeFile', `${dir}/file`, Buffer.from('theirs'))
+        await libcephfs.call('rename', `${dir}/file`, `${dir}/renamed`)
+      }
     })
 
     it('a client holds no cap after a listing, and none of a file that it has closed', async () => {

@@ -2,6 +2,7 @@
   What the client refuses, on files that libcephfs has made.
 */
 import { callbackify } from 'node:util'
+import { until } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
 import { errorOf } from './support/testbed.js'
 import type { Testbed } from './support/testbed.js'
@@ -41,7 +42,7 @@ export function describeRefusals(testbed: Testbed): void {
 
     // The libcephfs of Pacific cannot mark a file as encrypted.
     if (testbed.release !== 'pacific') {
-      it('an encrypted file is neither read nor changed, and nothing is created in an encrypted directory', async () => {
+      it('an encrypted file is neither read nor changed, and an encrypted directory is neither listed nor filled', async () => {
         const { libcephfs } = testbed
         const { fs, dir } = await testbed.begin()
         const path = `${dir}/encrypted`
@@ -55,25 +56,69 @@ export function describeRefusals(testbed: Testbed): void {
         await expectRefusal(fs.truncate(path), /encrypted/)
         await expectRefusal(fs.writeFile(`${dir}/new`, 'plain text'), /encrypted/)
         expect(await fs.stat(path)).to.include({ size: 11 })
-        expect(await fs.readdir(dir)).to.deep.equal(['encrypted'])
+        await expectRefusal(fs.readdir(dir), /encrypted/)
+        await expectRefusal(fs.cp(dir, testbed.newPath(), { recursive: true }), /encrypted/)
+        await libcephfs.call('setXattr', path, 'ceph.fscrypt.file', Buffer.from('0700000000000000', 'hex'))
+        await libcephfs.call('mount', 'first')
+        expect(await fs.stat(path)).to.include({ size: 7 })
+        await fs.rm(dir, { recursive: true })
       })
     }
 
     // Directories that ignore case are new in Tentacle.
     if (testbed.release === 'tentacle') {
-      it('a directory that ignores case is listed and read, and changes in it are refused', async () => {
+      it('a directory that ignores case is listed and read by the names of its users, and changes in it are refused', async () => {
         const { libcephfs } = testbed
         const { fs, dir } = await testbed.begin()
+        const names = ['Docs', 'Docs/Café.PDF', 'Makefile', 'Straße.txt']
         await libcephfs.call('setXattr', dir, 'ceph.dir.casesensitive', '0')
-        await libcephfs.call('writeFile', `${dir}/name`, Buffer.from('data'))
+        await libcephfs.call('mkdir', `${dir}/Docs`)
+        for (const name of names.slice(1)) await libcephfs.call('writeFile', `${dir}/${name}`, Buffer.from(name))
+        await fs.createSnapshot(dir, 'Monday')
 
-        expect(await fs.readdir(dir)).to.deep.equal(['name'])
-        expect(await fs.readFile(`${dir}/name`, 'utf8')).to.equal('data')
-        await expectRefusal(fs.writeFile(`${dir}/NAME`, 'x'), /case/, 'EPERM')
+        for (const root of [dir, `${dir}/.snap/Monday`]) {
+          expect(await fs.readdir(root, { recursive: true })).to.deep.equal(names)
+          for (const name of names.slice(1)) {
+            for (const spelling of [name, name.toUpperCase(), name.normalize('NFD')]) {
+              expect(await fs.readFile(`${root}/${spelling}`, 'utf8')).to.equal(name)
+            }
+          }
+          expect(await errorOf(fs.stat(`${root}/Docs/Missing/File`))).to.include({ code: 'ENOENT' })
+        }
+        const below = await testbed.connect({ root: `${dir}/DOCS` })
+        expect(await below.readFile('/CAFÉ.pdf', 'utf8')).to.equal(names[1])
+        await fs.appendFile(`${dir}/MAKEFILE`, '!')
+        expect(String(await libcephfs.call<Buffer>('readFile', `${dir}/Makefile`))).to.equal('Makefile!')
+        await expectRefusal(fs.writeFile(`${dir}/New`, 'x'), /case/, 'EPERM')
         await expectRefusal(fs.mkdir(`${dir}/Directory`), /case/, 'EPERM')
-        expect(await libcephfs.call('readdir', dir)).to.deep.equal(['name'])
+        await expectRefusal(fs.rm(`${dir}/Makefile`, { force: true }), /case/, 'EPERM')
+        await expectRefusal(fs.rm(`${dir}/Docs`, { force: true, recursive: true }), /case/, 'EPERM')
+        await expectRefusal(fs.rename(`${dir}/Makefile`, testbed.newPath()), /case/, 'EPERM')
+        expect(await libcephfs.call('readdir', dir)).to.deep.equal(['Docs', 'Makefile', 'Straße.txt'])
+      })
+
+      it('a directory that normalizes names is listed as by libcephfs, and read in either form', async () => {
+        const { libcephfs } = testbed
+        const { fs, dir } = await testbed.begin()
+        await libcephfs.call('setXattr', dir, 'ceph.dir.normalization', 'nfd')
+        await libcephfs.call('writeFile', `${dir}/Café`, Buffer.from('data'))
+        expect(await fs.readdir(dir)).to.deep.equal(await libcephfs.call('readdir', dir))
+        for (const form of ['NFC', 'NFD'])
+          expect(await fs.readFile(`${dir}/Café`.normalize(form), 'utf8')).to.equal('data')
+        expect(await errorOf(fs.stat(`${dir}/café`))).to.include({ code: 'ENOENT' })
       })
     }
+
+    it('a file system that requires a feature which the client lacks is refused with the name of that feature', async () => {
+      const { cluster, second } = testbed
+      await cluster.ask('fs required_client_features second add reclaim_client')
+      testbed.defer(() => cluster.ask('fs required_client_features second rm reclaim_client'))
+      const isRefused = async (): Promise<boolean> => {
+        const error = await testbed.connect({ fs: second.name }).then(fs => fs.close(), String)
+        return error?.includes('required_client_features of the file system include reclaim_client, which') === true
+      }
+      await until('the MDS refuses the client', isRefused, { interval: 100, timeout: 20_000 })
+    })
 
     it('nothing is created below a default ACL, and the files that exist there are written', async () => {
       const { fs, dir } = await testbed.begin()

@@ -102,7 +102,10 @@ export function describeModel(testbed: Testbed): void {
         }
         await second.setRanks(2)
         await Promise.all([exportTo((count + 1) % 2, `${root}/a`), exportTo((count >> 1) % 2, `${root}/b`)])
-        importedCaps += (await testbed.sessionOf(await idOf(ours), second, 1))?.num_caps ?? 0
+        // The steps go on during the fault, so one of our files is soon open there.
+        const hasCaps = async (): Promise<boolean> =>
+          (importedCaps += (await testbed.sessionOf(await idOf(ours), second, 1))?.num_caps ?? 0) > 0
+        if (count === 0) await until('we have a cap of rank 1', hasCaps)
       }
       await run({ connect: () => connect(second.name), period: 2, fault, hasTwoRanks: true }, second)
       expect(importedCaps, 'our caps at rank 1').to.be.greaterThan(0)

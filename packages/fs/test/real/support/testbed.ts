@@ -16,6 +16,7 @@ export interface MdsSession {
   readonly id: number
   readonly state: string
   readonly num_caps: number
+  readonly num_leases: number
   readonly client_metadata: Readonly<Record<string, unknown>>
 }
 
