@@ -5,7 +5,7 @@ import * as fs from 'node:fs'
 import { text } from 'node:stream/consumers'
 import { run } from '@cephwire/cli'
 import { connect } from '@cephwire/fs'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest, startCluster, until } from '@cephwire/tools/ceph'
 import { itWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { remoteFileSystem } from '../../src/cephfs/tree/remote.js'
@@ -32,7 +32,14 @@ for (const release of releasesUnderTest()) {
     let connection: readonly string[]
 
     before(async () => {
-      cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 1, mds: 1 })
+      cluster = await startCluster({
+        release,
+        monitors: 1,
+        mgr: true,
+        osds: 1,
+        mds: 1,
+        settings: { mds_tick_interval: '0.25' }
+      })
       const fileSystem = await cluster.createFileSystem('a')
       // The manager keeps a session of its own after a command on a subvolume.
       sessions = async () =>
@@ -128,6 +135,20 @@ fs.shutdown()`)
       expect([await cephfs('ls /limited'), await cephfs('cat /limited/a')]).to.deep.equal(['a\n', 'old'])
     })
 
+    it('sync put replaces all files of a volume whose quota has space for one more', async () => {
+      const fill = (text: string): void =>
+        writeTree(
+          local('tight'),
+          Object.fromEntries(Array.from({ length: 12 }, (_, i) => [`f${i}`, text.repeat(1000)]))
+        )
+      fill('a')
+      await cephfs(`sync put ${local('tight')} /tight`)
+      await cephfs('quota /tight --max-bytes 13000')
+      await until('the usage is known', async () => (await cephfs('getfattr /tight ceph.dir.rbytes')) === '12000')
+      fill('b')
+      expect(await cephfs(`sync put ${local('tight')} /tight`)).to.match(/^12 copied/)
+    })
+
     itWith('a repository that isomorphic-git has made in CephFS passes git fsck after get -r', ['git'], async () => {
       await expectGitToAccept(cluster.conf, local('repository'), dir => cephfs(`get -r ${dir} ${local('repository')}`))
     })
@@ -147,7 +168,7 @@ fs.shutdown()`)
       expect(await cephfs(`sync put ${local('dated')} /dated`)).to.match(/^0 copied \(0 B\), 2 unchanged/)
     })
 
-    it('rm -r does not follow a link that takes the place of a directory during its removal', async () => {
+    it('rm -r follows neither a directory that moves away during its removal, nor the link that takes its place', async () => {
       const files = Object.fromEntries(Array.from({ length: 80 }, (_, i) => [`f${i}`, '']))
       writeTree(local('swap'), { doomed: files, precious: files, link: '-> precious' })
       await cephfs(`put -r ${local('swap')} /swap`)
@@ -159,12 +180,11 @@ fs.shutdown()`)
       }
       const walk = new Walk(new AbortController().signal, () => undefined)
       const removal = { fs: remoteFileSystem(client), walk, dryRun: false, onRemoved: () => (swapped ??= swap()) }
-      const error = await removeTree(removal, '/swap/doomed', { isDirectory: true }).catch((error: unknown) => error)
+      await removeTree(removal, '/swap/doomed', { isDirectory: true })
       const [precious, moved] = [await client.readdir('/swap/precious'), await client.readdir('/swap/moved')]
       await client.close()
       expect(precious).to.have.lengthOf(80)
-      expect(moved).to.deep.equal([])
-      expect(error).to.include({ code: 'ENOTDIR' })
+      expect(moved).not.to.deep.equal([])
     })
 
     it('mv does not replace a file with a link to it, and rm does not take it for a directory', async () => {

@@ -7,12 +7,12 @@
   two names that are equal in the destination, the second is refused.
 */
 import { Errno } from '@cephwire/codec'
-import { forEachConcurrent } from '@cephwire/internal'
+import { RwLock, forEachConcurrent } from '@cephwire/internal'
 import { ToolError } from '../../tool-error.js'
 import { changedError, childPath, ifExists, joinPath, notDirectoryError, typeOf } from './file-system.js'
 import { READ_BYTES, SMALL_FILE_BYTES } from './local.js'
 import { replaceFile, replaceWith } from './replace.js'
-import { Semaphore, concernsOneFile, removeTree } from './walk.js'
+import { FILE_CONCURRENCY, Semaphore, concernsOneFile, removeTree } from './walk.js'
 import type { Entry, Extent, FileStats, FileSystem, SourceFile } from './file-system.js'
 import type { Target } from './replace.js'
 import type { Walk } from './walk.js'
@@ -81,6 +81,9 @@ export class TreeCopy {
   readonly #options: CopyOptions
   readonly #mediumFiles = new Semaphore(MEDIUM_FILE_CONCURRENCY)
   readonly #largeFiles = new Semaphore(LARGE_FILE_CONCURRENCY)
+  /** Lock that a file takes exclusively if the destination has no space for the temporary files of several. */
+  readonly #space = new RwLock()
+  #freeBytes: Promise<number> | undefined
 
   constructor(options: CopyOptions) {
     this.#options = options
@@ -187,50 +190,55 @@ export class TreeCopy {
   }
 
   async #copyFile(from: string, listed: FileStats, target: Target, existing: FileStats | undefined): Promise<void> {
-    const { source, walk } = this.#options
-    const isSmall = listed.size <= SMALL_FILE_BYTES
-    const slots = isSmall ? undefined : listed.size > READ_BYTES ? this.#largeFiles : this.#mediumFiles
+    const { size } = listed
+    const slots = size <= SMALL_FILE_BYTES ? undefined : size > READ_BYTES ? this.#largeFiles : this.#mediumFiles
+    const copy = (): Promise<void> => this.#copyData(from, listed, target, existing)
     await slots?.acquire()
     try {
-      walk.signal.throwIfAborted()
-      const file = await source.open(from)
-      try {
-        // A small file is read first, which saves the second stat unless the file has changed since it was listed.
-        const content = isSmall ? await tryRead(file, listed.size) : undefined
-        // The size in a listing may be stale while another client writes the file.
-        const before = await file.stat()
-        if (typeOf(before) !== 'file') throw changedError()
-        // open() would have followed a symbolic link that has taken the place of the file.
-        if (before.ino !== listed.ino && before.ino !== (await source.lstat(from)).ino) throw changedError()
-        const isRead = content !== undefined && isSameVersion(before, listed)
-        const finish = async (): Promise<FileStats> => {
-          if (!isRead && !isSameVersion(await file.stat(), before)) throw changedError()
-          return before
-        }
-        const extents = this.#counted(isRead ? content : file.read(before.size), before.size)
-        const mode = before.mode & PERMISSION_BITS
-        await replaceFile(target, { mode, extents, finish, replaces: existing !== undefined }, walk.signal)
-      } finally {
-        await file.close()
-      }
+      // Temporary files that exceed a quota would also fail the writes of the other clients.
+      const free = existing && (await (this.#freeBytes ??= target.fs.freeBytes?.(target.directory)))
+      if (size * (slots?.count ?? FILE_CONCURRENCY) > (free ?? Infinity)) return await this.#space.exclusive(copy)
+      await this.#space.shared(copy).catch((error: unknown) => {
+        if (!['EDQUOT', 'ENOSPC'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error
+        return this.#space.exclusive(copy)
+      })
     } finally {
       slots?.release()
     }
   }
 
-  async *#counted(
-    extents: AsyncIterable<Extent> | Iterable<Extent>,
-    size: number
-  ): AsyncGenerator<Extent, void, undefined> {
-    let position = 0
-    for await (const extent of extents) {
-      const end = extent.offset + extent.data.length
-      if (end > size) throw changedError()
-      yield extent
-      this.totals.bytes += end - position
-      position = end
+  async #copyData(from: string, listed: FileStats, target: Target, existing: FileStats | undefined): Promise<void> {
+    const { source, walk } = this.#options
+    const isSmall = listed.size <= SMALL_FILE_BYTES
+    walk.signal.throwIfAborted()
+    let counted = 0
+    const count = (bytes: number): void => {
+      this.totals.bytes += bytes - counted
+      counted = bytes
     }
-    this.totals.bytes += size - position
+    const file = await source.open(from)
+    try {
+      // A small file is read first, which saves the second stat unless the file has changed since it was listed.
+      const content = isSmall ? await tryRead(file, listed.size) : undefined
+      // The size in a listing may be stale while another client writes the file.
+      const before = await file.stat()
+      if (typeOf(before) !== 'file') throw changedError()
+      // open() would have followed a symbolic link that has taken the place of the file.
+      if (before.ino !== listed.ino && before.ino !== (await source.lstat(from)).ino) throw changedError()
+      const isRead = content !== undefined && isSameVersion(before, listed)
+      const finish = async (): Promise<FileStats> => {
+        if (!isRead && !isSameVersion(await file.stat(), before)) throw changedError()
+        return before
+      }
+      const extents = withProgress(isRead ? content : file.read(before.size), before.size, count)
+      const mode = before.mode & PERMISSION_BITS
+      await replaceFile(target, { mode, extents, finish, replaces: existing !== undefined }, walk.signal)
+    } catch (error) {
+      count(0)
+      throw error
+    } finally {
+      await file.close()
+    }
   }
 
   /**
@@ -259,6 +267,21 @@ export class TreeCopy {
       }
     )
   }
+}
+
+/** Yields the extents of a file of `size` bytes, and reports the offset that has been reached. */
+async function* withProgress(
+  extents: AsyncIterable<Extent> | Iterable<Extent>,
+  size: number,
+  onProgress: (bytes: number) => void
+): AsyncGenerator<Extent, void, undefined> {
+  for await (const extent of extents) {
+    const end = extent.offset + extent.data.length
+    if (end > size) throw changedError()
+    yield extent
+    onProgress(end)
+  }
+  onProgress(size)
 }
 
 /** Returns the extents of a file, or undefined after an error. If the error persists, the next read reports it. */

@@ -61,14 +61,16 @@ export interface FileSystem {
   setMtime(path: string, mtimeMs: number): Promise<void>
   /** Returns the mtime that `setMtime()` stores for a time. Default: that time. */
   storedMtime?(mtimeMs: number): number
+  /** Returns the number of bytes that a quota or the capacity leaves in a directory. Default: no limit. */
+  freeBytes?(directory: string): Promise<number>
   rename(from: string, to: string): Promise<void>
   unlink(path: string): Promise<void>
   rmdir(path: string): Promise<void>
   /**
-   * Removes a tree by inode, so that a symbolic link which takes the place of a directory meanwhile is not followed. It
+   * Removes a tree, and does not follow a symbolic link which takes the place of a directory meanwhile. It
    * stops at the first error. Default: the entries are removed by their paths.
    */
-  removeByInode?(
+  removeRecursive?(
     path: string,
     options: { readonly signal: AbortSignal; readonly onRemoved: (path: string) => Promise<void> | void }
   ): Promise<void>

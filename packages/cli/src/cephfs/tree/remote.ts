@@ -13,7 +13,7 @@ export function remoteFileSystem(fs: CephFs): FileSystem {
   return {
     // Creating and removing directories below this name would create and remove snapshots.
     refuseName: name => (name === SNAPSHOT_DIRECTORY ? 'CephFS reserves it for snapshots' : undefined),
-    // The MDS refuses this client's changes in directories that ignore case.
+    // The client refuses changes in directories that ignore case.
     foldsNames: () => Promise.resolve(false),
     async *list(directory) {
       for await (const entry of await fs.opendir(directory)) {
@@ -42,9 +42,13 @@ export function remoteFileSystem(fs: CephFs): FileSystem {
     },
     setMtime: (path, mtimeMs) => fs.utimes(path, new Date(), storedMtime(mtimeMs) / 1000),
     storedMtime,
+    async freeBytes(directory) {
+      const { bavail, bsize } = await fs.statfs(directory)
+      return bavail * bsize
+    },
     rename: (from, to) => fs.rename(from, to),
     unlink: path => fs.unlink(path),
     rmdir: path => fs.rmdir(path),
-    removeByInode: (path, options) => fs.rm(path, { ...options, recursive: true })
+    removeRecursive: (path, options) => fs.rm(path, { ...options, recursive: true })
   }
 }

@@ -6,7 +6,7 @@ import { childPath, joinPath, typeOf } from './file-system.js'
 import type { FileSystem } from './file-system.js'
 
 /** Number of files that are worked on at a time. Their changes share the journal flushes of the MDS. */
-const FILE_CONCURRENCY = 128
+export const FILE_CONCURRENCY = 128
 /** Number of directories that are walked at a time. */
 const DIRECTORY_CONCURRENCY = 16
 /** Errors that the remaining files would get too. */
@@ -14,11 +14,12 @@ const FATAL_CODES: readonly string[] = ['ENOSPC', 'EDQUOT', 'EROFS']
 
 /** A counting semaphore whose waiters are served in order. */
 export class Semaphore {
+  readonly count: number
   #free: number
   readonly #waiters: (() => void)[] = []
 
   constructor(count: number) {
-    this.#free = count
+    this.count = this.#free = count
   }
 
   tryAcquire(): boolean {
@@ -127,8 +128,8 @@ export interface Removal {
 /** Removes a file, or a directory with everything in it. Symbolic links are not followed. */
 export async function removeTree(removal: Removal, path: string, entry: { isDirectory: boolean }): Promise<void> {
   const { fs, walk, dryRun, onRemoved } = removal
-  if (entry.isDirectory && !dryRun && fs.removeByInode !== undefined) {
-    return fs.removeByInode(path, { signal: walk.signal, onRemoved })
+  if (entry.isDirectory && !dryRun && fs.removeRecursive !== undefined) {
+    return fs.removeRecursive(path, { signal: walk.signal, onRemoved })
   }
   // A listing may be old, and list() would follow a symbolic link that has taken the place of the directory.
   const isDirectory = entry.isDirectory && typeOf(await fs.lstat(path)) === 'directory'
