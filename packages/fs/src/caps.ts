@@ -22,15 +22,12 @@ export class Caps {
   readonly #refs = new Map<Session, Map<OpenFile, number>>()
   #onRefsReleased: (() => void)[] = []
 
-  constructor(host: Pick<OpenFileHost, 'clock' | 'caller' | 'reopen' | 'getRealms' | 'diagnose' | 'onClosed'>) {
+  constructor(host: Pick<OpenFileHost, 'clock' | 'caller' | 'reopen' | 'getRealms' | 'diagnose'>) {
     this.#fileHost = {
       ...host,
       epochBarrier: () => this.epochBarrier,
       countRef: (session, file, delta) => this.#countRef(session, file, delta),
-      onClosed: file => {
-        this.#files.delete(file.state.ino)
-        host.onClosed(file)
-      }
+      onClosed: file => void this.#files.delete(file.state.ino)
     }
   }
 

@@ -151,8 +151,7 @@ export class Client {
       reopen: (ino, access) =>
         request(MdsOp.Open, ino, encode(openArgs, { ...openArgs.zero, flags: accessFlags(access) })),
       getRealms: (ino, rank) => request(MdsOp.Getattr, ino, encode(getattrArgs, { mask: 0 }), rank),
-      diagnose: rank => this.ranks.diagnose(this.ranks.existing(rank)),
-      onClosed: ({ state }) => this.quotas.credit(state.realms, 'bytes', state.accountedSize - state.size)
+      diagnose: rank => this.ranks.diagnose(this.ranks.existing(rank))
     })
     const metadata = { hostname: hostname(), entity_id: entityId, pid: `${process.pid}`, ceph_version: 'cephwire' }
     this.ranks = new Ranks(

@@ -320,7 +320,8 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
     const { autoClose, signal, timeout } = args.parseOptions(options, kinds.webStreamKinds, 'handle.readableWebStream')
     return webStream(
       into => this.read(into, { signal, timeout }),
-      () => (autoClose === true ? this.close() : undefined)
+      () => (autoClose === true ? this.close() : undefined),
+      stream => this.#state.track(stream)
     )
   }
 

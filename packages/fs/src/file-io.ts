@@ -56,6 +56,14 @@ function forEachChunk(start: number, end: number, task: (chunk: Extent) => Promi
     : forEachConcurrent(split(start, end), task, CHUNKS_IN_FLIGHT)
 }
 
+/** Returns the bytes of a chunk, with zeros for its holes. */
+function bytesOf({ offset, length, extents }: Chunk): Buffer {
+  if (extents[0]?.data.length === length) return extents[0].data
+  const bytes = Buffer.alloc(length)
+  for (const extent of extents) bytes.set(extent.data, extent.offset - offset)
+  return bytes
+}
+
 /** Yields the parts of a chunk that are neither holes nor blocks of zeros. */
 export function* dataOf({ extents }: Chunk): Generator<DataExtent, void, undefined> {
   for (const { offset, data } of extents) yield* withoutZeroBlocks(offset, data)
@@ -155,7 +163,8 @@ export class FileIo implements Target {
 
   /** Yields the bytes of such a range in buffers of `chunkBytes`, and reads ahead while the reader keeps up. */
   buffers(run: RunStep, start: number, end: number, chunkBytes?: number): AsyncGenerator<Buffer, void, undefined> {
-    const read = (into: Buffer, offset: number): Promise<number> => run(call => this.read(call, into, offset))
+    const read = (offset: number, length: number): Promise<Buffer> =>
+      run(call => this.#readChunk(call, { offset, length })).then(bytesOf)
     return this.#whileGrowing(run, start, end, (start, end) => new ReadAhead({ read, start, end, chunkBytes }))
   }
 
@@ -280,12 +289,6 @@ export class FileIo implements Target {
     if (!this.#isClosed) this.#client.extended.set(this, path)
   }
 
-  /** Throws unless the file may grow to this size. Writes up to that size are then not refused by a quota. */
-  async reserve(call: Call, size: number): Promise<void> {
-    await this.#allowSize(call, this.#file!.state, size)
-    this.#file!.state.account(size)
-  }
-
   /** Throws unless `max_file_size` and the quotas allow this size. */
   async #allowSize(call: Call, file: FileState, size: number): Promise<void> {
     const { ranks, quotas } = this.#client
@@ -315,13 +318,17 @@ export class FileIo implements Target {
     await setAttributes(this.#client, call, this, { mode: mode & PERMISSION_BITS & ~privileges })
   }
 
-  async truncate(call: Call, size: number): Promise<void> {
+  /** @param nextSize size that is written next. If that is too large, the file is not truncated; otherwise no quota refuses it */
+  async truncate(call: Call, size: number, nextSize: number = size): Promise<void> {
     if (!this.#access.writes) throw call.step('ftruncate').error('EINVAL')
     const file = this.#file!.state
-    if (size > 0) await this.#allowSize(call, file, size)
+    if (nextSize > 0) await this.#allowSize(nextSize > size ? call.step('write', call.path) : call, file, nextSize)
     await this.#dropPrivileges(call, file)
     await this.#file!.drainWrites(call)
+    const freed = file.size - nextSize
     await this.setAttributes(call, { size })
+    file.account(nextSize)
+    this.#client.quotas.credit(file.realms, 'bytes', freed)
   }
 
   async setAttributes(call: Call, attributes: Attributes): Promise<void> {

@@ -62,9 +62,9 @@ export class FileState {
     return this.dirty.isClean && this.refs.writes === 0
   }
 
-  /** Whether the file has no handles, no I/O and nothing to flush. */
+  /** Whether the file has no handles and nothing to write or flush. Reads in flight are then read-ahead, which is discarded. */
   get isUnused(): boolean {
-    return this.handles.all + this.refs.reads + this.refs.writes === 0 && this.dirty.isClean
+    return this.handles.all === 0 && this.isSettled
   }
 
   /** Whether the file needs a cap that allows writes and flushes. */
@@ -97,7 +97,6 @@ export class FileState {
   /** Takes a size from the MDS. A later truncation replaces the size, and so does a new cap if nothing is unflushed. Otherwise the larger size is the newer one. */
   takeSize(from: Pick<InodeStat, 'size' | 'truncateSeq' | 'truncateSize' | 'changeAttr'>): void {
     const { truncateSeq, truncateSize, changeAttr } = from
-    this.account(Number(from.size))
     if (changeAttr > this.changeAttr) this.changeAttr = changeAttr
     // A failover can undo a truncation whose reply was unsafe. A write that carried it would truncate the objects.
     const replaces = this.awaitsSize && this.isSettled
@@ -107,9 +106,11 @@ export class FileState {
     else {
       this.size = Number(from.size)
       this.wantedMaxSize = 0
+      if (truncateSeq !== this.data.truncateSeq) this.accountedSize = 0
       // A size that was left unflushed when the cap was lost would undo the truncation.
       this.dirty.discard()
     }
+    this.account(Number(from.size))
     this.data = { layout: this.data.layout, poolNs: this.data.poolNs, truncateSeq, truncateSize }
   }
 

@@ -6,7 +6,7 @@ import type { Call, CallOptions } from './call.js'
 import type { ChunkWriter } from './chunk-writer.js'
 import type { Client } from './client.js'
 import type { FileIo } from './file-io.js'
-import type { ReadStream, StreamSource } from './streams.js'
+import type { Closable, StreamSource } from './streams.js'
 
 /** The state that the methods of one FileHandle share: its position, its calls in flight and its streams. */
 export class HandleState {
@@ -18,7 +18,7 @@ export class HandleState {
   readonly #path: string
   readonly #closeHandle: () => Promise<void>
   readonly #pending = new Set<Promise<unknown>>()
-  readonly #streams = new Set<ReadStream | WriteStream>()
+  readonly #streams = new Set<Closable>()
   readonly #writers = new Set<ChunkWriter>()
   /** Settles when the last call that uses the position has ended. */
   #lastSequential: Promise<unknown> = Promise.resolve()
@@ -111,16 +111,17 @@ export class HandleState {
           other !== writer && (this.#io.appends || other.overlaps(offset, length))
         return Promise.all([...this.#writers].filter(precedes).map(other => other.flush()))
       },
-      release: () => {
+      release: (_io, hasEnded) => {
         if (writer !== undefined) this.#writers.delete(writer)
         if (options.autoClose === false || !this.isOpen) return undefined
-        return (this.#autoClosed = this.#closeHandle()).catch(() => undefined)
+        const closed = (this.#autoClosed = this.#closeHandle()).catch(() => undefined)
+        return hasEnded === true ? closed : undefined
       }
     }
   }
 
   /** Registers a stream, which `close()` then ends. */
-  track<T extends ReadStream | WriteStream>(stream: T): T {
+  track<T extends Closable>(stream: T): T {
     for (const each of this.#streams) if (each.destroyed) this.#streams.delete(each)
     this.#streams.add(stream)
     return stream

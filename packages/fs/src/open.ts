@@ -145,9 +145,7 @@ export async function openFile(
   try {
     opening.check(io.inode)
     const isNew = io.isCreated || (creates && (flags & O_EXCL) !== 0)
-    if (!truncates || isNew) return io
-    await io.reserve(call.step('write', call.path), newSize)
-    await io.truncate(call, 0)
+    if (truncates && !isNew) await io.truncate(call, 0, newSize)
     return io
   } catch (error) {
     io.abandon()

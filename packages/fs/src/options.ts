@@ -132,7 +132,7 @@ export interface StreamOptions extends CallOptions {
   readonly start?: number | undefined
   /**
    * Number of bytes that the stream buffers, and the size of the chunks of a read stream. Default: that of `node:stream`, and
-   * chunks of 128 KiB.
+   * chunks of 256 KiB that grow to 4 MiB for a fast reader.
    */
   readonly highWaterMark?: number | undefined
   /** Whether the stream emits `close`. Default: true. */

@@ -24,6 +24,8 @@ interface Account {
   reported: number
   /** Amount that this client has freed, and has not used again. */
   credit: number
+  /** Amount that was credited in the current period. The rest of the credit expires with that period. */
+  recentCredit: number
   /** Highest `reported` since there is a credit. A lower one already shows a part of the credit. */
   peak: number
 }
@@ -33,18 +35,19 @@ export interface RealmQuota extends Record<Resource, Account> {
   readonly ino: bigint
   /** Time at which the request for the statistics was made. */
   fetchedAt: number
-  creditedAt: number
+  /** Number of the period of the last use. */
+  period: number
 }
 
 /** Time for which the quota and the statistics of a realm are used. */
 const MAX_AGE_MS = 1000
-/** Time after which the statistics are assumed to include a change. */
-const PROPAGATION_MS = 30_000
+/** Half of the time after which the statistics are assumed to include a change. */
+const PERIOD_MS = 15_000
 const MAX_REALMS = 1024
 /** MDS_INO_GLOBAL_SNAPREALM: the realm of files with hard links, which is not a directory. */
 const GLOBAL_REALM = 3n
 
-const emptyAccount = (): Account => ({ max: 0, reported: 0, credit: 0, peak: 0 })
+const emptyAccount = (): Account => ({ max: 0, reported: 0, credit: 0, recentCredit: 0, peak: 0 })
 const usageOf = ({ reported, credit, peak }: Account): number => Math.max(0, Math.min(reported, peak - credit))
 
 /** Checks changes against the quotas of the directories above them. */
@@ -81,9 +84,9 @@ export class Quotas {
   /** Credits bytes or files that this client has freed. */
   credit(realms: Realms, resource: Resource, amount: number): void {
     if (amount <= 0) return
-    for (const quota of this.#quotasOf(realms)) {
-      quota[resource].credit += amount
-      quota.creditedAt = this.#clock.now()
+    for (const { [resource]: account } of this.#quotasOf(realms)) {
+      account.credit += amount
+      account.recentCredit += amount
     }
   }
 
@@ -107,11 +110,22 @@ export class Quotas {
   #quotasOf(realms: Realms): RealmQuota[] {
     if (!this.#isEnabled) return []
     if (this.#realms.size >= MAX_REALMS) this.#realms.clear()
+    const period = Math.floor(this.#clock.now() / PERIOD_MS)
     return realms.flatMap(({ ino }) => {
       if (ino === GLOBAL_REALM) return []
-      const never = { fetchedAt: -Infinity, creditedAt: -Infinity }
-      if (!this.#realms.has(ino)) this.#realms.set(ino, { ino, bytes: emptyAccount(), files: emptyAccount(), ...never })
-      return this.#realms.get(ino)!
+      const quota = this.#realms.get(ino) ?? {
+        ino,
+        bytes: emptyAccount(),
+        files: emptyAccount(),
+        fetchedAt: -Infinity,
+        period
+      }
+      for (const account of quota.period < period ? [quota.bytes, quota.files] : []) {
+        account.credit = quota.period + 1 < period ? 0 : Math.min(account.credit, account.recentCredit)
+        account.recentCredit = 0
+      }
+      this.#realms.set(ino, Object.assign(quota, { period }))
+      return quota
     })
   }
 
@@ -131,7 +145,6 @@ export class Quotas {
     const inode = (await ignoreCodes(this.#mds.request(call, spec), 'EACCES', 'ESTALE', 'ENOENT'))?.inode
     const dir = inode !== undefined && isDirectory(inode) ? inode : undefined
     const update = (account: Account, max = 0n, reported = 0n): void => {
-      if (now - quota.creditedAt >= PROPAGATION_MS) account.credit = 0
       account.max = Number(max)
       account.reported = Number(reported)
       account.peak = Math.max(account.reported, account.credit > 0 ? account.peak : 0)

@@ -30,8 +30,8 @@ export interface StreamSource {
   onWriter?(writer: ChunkWriter): void
   /** Writes the data of the handle's other streams that has to precede a write to a range. */
   flushOthers?(offset: number, length: number): Promise<unknown>
-  /** Ends the use of the file. Resolves when its cap is released, unless I/O is still in flight. It never rejects. */
-  release(io: FileIo): Promise<void> | undefined
+  /** Ends the use of the file, and never rejects. It waits for the cluster only if the stream `hasEnded` normally. */
+  release(io: FileIo, hasEnded?: boolean): Promise<void> | undefined
 }
 
 /** Returns the offset after the last byte of a range. */
@@ -117,18 +117,38 @@ export async function writeAll(
   }
 }
 
+/** A stream that the `close()` of its handle ends. */
+export interface Closable {
+  readonly destroyed: boolean
+  close(): void
+}
+
 /** Size of the chunks of a web stream whose reader supplies no buffer. */
 const WEB_CHUNK_BYTES = 1024 * 1024
 
 /** Returns a byte stream whose buffers `read` fills. `end` is called when the stream ends, fails or is cancelled. */
 export function webStream(
   read: (into: ArrayBufferView) => Promise<{ bytesRead: number }>,
-  end: () => Promise<void> | undefined
+  end: () => Promise<void> | undefined,
+  track: (stream: Closable) => void
 ): ReadableStream<Uint8Array> {
+  let isOpen = true
+  const finish = (): Promise<void> | undefined => {
+    isOpen = false
+    return end()
+  }
   return new ReadableStream({
     type: 'bytes',
     autoAllocateChunkSize: WEB_CHUNK_BYTES,
-    cancel: end,
+    // A read in flight ends the stream itself, or the next one fails.
+    start: controller =>
+      track({
+        get destroyed() {
+          return !isOpen
+        },
+        close: () => controller.byobRequest ?? controller.close()
+      }),
+    cancel: finish,
     async pull(controller) {
       // Node's types lack the request.
       const request = controller.byobRequest as unknown as { view: ArrayBufferView; respond(bytes: number): void }
@@ -136,7 +156,7 @@ export function webStream(
       try {
         bytesRead = (await read(request.view)).bytesRead
       } finally {
-        if (bytesRead === 0) await end()
+        if (bytesRead === 0) await finish()
       }
       if (bytesRead === 0) controller.close()
       request.respond(bytesRead)
@@ -157,7 +177,7 @@ const baseOptions = ({ highWaterMark, emitClose = true }: StreamOptions): { emit
 
 type Callback = (error?: Error | null) => void
 
-/** A stream of the data of a file, as Node's `fs.ReadStream`. Its chunks have `highWaterMark` bytes; default: 128 KiB. */
+/** A stream of the data of a file, as Node's `fs.ReadStream`. Its chunks have `highWaterMark` bytes, if that is given. */
 export class ReadStream extends Readable {
   readonly path: string
   /** Number of bytes that the stream has read. */
@@ -211,10 +231,8 @@ export class ReadStream extends Readable {
   override _destroy(error: Error | null, callback: Callback): void {
     this.#unsubscribe()
     void this.#chunks?.return()
-    const released = this.#io && this.#source.release(this.#io)
-    // A stream that is cut short does not wait for the cluster.
-    if (released === undefined || !this.readableEnded) callback(error)
-    else void released.then(() => callback(error))
+    const released = this.#io && this.#source.release(this.#io, this.readableEnded)
+    void Promise.resolve(released).then(() => callback(error))
   }
 }
 
@@ -298,14 +316,13 @@ export class WriteStream extends Writable {
 
   override _destroy(error: Error | null, callback: Callback): void {
     this.#unsubscribe()
-    const release = (): void => {
-      const released = this.#io && this.#source.release(this.#io)
-      if (released !== undefined && this.writableFinished) return void released.then(() => callback(error))
+    const release = async (): Promise<void> => {
+      await this.#writer?.cancel()
+      if (this.#io !== undefined) await this.#source.release(this.#io, this.writableFinished)
       // finished() and pipeline() would report success for an ended stream whose chunks were all copied.
       const isCutShort = this.writableEnded && !this.writableFinished && this.listenerCount('error') > 0
       callback(error ?? (isCutShort ? PREMATURE_CLOSE : null))
     }
-    if (this.#writer === undefined) release()
-    else void this.#writer.cancel().then(release)
+    void release()
   }
 }

@@ -129,8 +129,7 @@ export async function copyFile(client: Client, call: Call, from: string, to: str
     const target = await openFile(client, call, to, O_WRONLY | O_CREAT | exclusive, mode)
     await target.use(call, async () => {
       if (isSameInode(source.inode, target.inode)) return
-      await target.reserve(call, Number(stats.size))
-      if (!target.isCreated) await target.truncate(call, 0)
+      if (!target.isCreated) await target.truncate(call, 0, Number(stats.size))
       let size = 0
       let end = 0
       const extents = async function* (): AsyncGenerator<{ offset: number; data: Buffer }> {
@@ -217,12 +216,25 @@ export class Copy {
     return withNodeCode('ERR_FS_CP_EINVAL', this.#call.error('EINVAL', reason))
   }
 
-  /** @param ancestors the source directories above this entry */
-  async #copy(source: Target, from: string, to: string, ancestors: readonly InodeStat[]): Promise<void> {
+  /**
+   * @param ancestors the source directories above this entry
+   * @param parent the directory of the destination, if it has existed before
+   */
+  async #copy(
+    source: Target,
+    from: string,
+    to: string,
+    ancestors: readonly InodeStat[],
+    parent?: Resolved
+  ): Promise<void> {
     const { inode } = source
     const call = this.#call.step('cp', from, to)
-    const existing = (await ignoreCodes(this.#stat(to), 'ENOENT'))?.inode
+    const found = await ignoreCodes(this.#stat(to), 'ENOENT')
+    const existing = found?.inode
     if (existing !== undefined) {
+      const hasMoved = parent !== undefined && found!.names.slice(0, -1).join('/') !== parent.names.join('/')
+      if (hasMoved && this.#options.dereference !== true)
+        throw call.error('ENOENT', 'a link has replaced the directory')
       if (isSameInode(inode, existing)) throw this.#invalid('the source and the destination are the same')
       if (isDirectory(inode) && !isDirectory(existing)) {
         throw withNodeCode('ERR_FS_CP_DIR_TO_NON_DIR', call.error('EISDIR', 'a directory cannot replace a file'))
@@ -234,7 +246,7 @@ export class Copy {
     if (isDirectory(inode)) {
       if (ancestors.some(each => isSameInode(each, inode))) throw call.error('ELOOP')
       if (this.#options.dereference === true) await this.#checkOutside(await this.#stat(from), to)
-      return this.#copyDirectory(call, source, from, to, existing, [...ancestors, inode])
+      return this.#copyDirectory(call, source, from, to, found, [...ancestors, inode])
     }
     if (existing !== undefined && this.#options.force === false) {
       if (this.#options.errorOnExist === true) throw withNodeCode('ERR_FS_CP_EEXIST', call.error('EEXIST'))
@@ -250,7 +262,7 @@ export class Copy {
     source: Target,
     from: string,
     to: string,
-    existing: InodeStat | undefined,
+    existing: Resolved | undefined,
     ancestors: readonly InodeStat[]
   ): Promise<void> {
     const client = this.#client
@@ -264,7 +276,7 @@ export class Copy {
       if (filter !== undefined && !(await filter(childFrom, childTo))) return
       const child =
         dereference === true && isSymlink(inode) ? await this.#stat(childFrom) : childOf(source, name, inode)
-      await this.#copy(child, childFrom, childTo, ancestors)
+      await this.#copy(child, childFrom, childTo, ancestors, existing)
     })
     if (existing !== undefined || ((mode | constants.S_IRWXU) & 0o1777 & ~client.umask) === mode) return
     await setAttributes(client, call, await client.resolver.resolve(call, to), { mode })

@@ -18,6 +18,8 @@ describe('quotas', () => {
       op === MdsOp.Getattr && path.ino === 1n && path.path === ''
         ? { inode: directory({ quota, ...usage }) }
         : undefined
+    const { override } = scene.mds
+    scene.onConnect = mds => (mds.override = override)
     return { scene, handle: await scene.fs.open('/file', 'r+') }
   }
 
@@ -58,6 +60,14 @@ describe('quotas', () => {
     usage.rbytes = 96n
     await scene.settle(2000)
     expect(await errorOf(scene.fs.writeFile('/new', '12345'))).to.include({ code: 'EDQUOT' })
+  })
+
+  it('a credit expires within 30 s, although the client keeps removing files', async () => {
+    const { scene, handle } = await open({ rbytes: 100n })
+    await handle.close()
+    for (let i = 0; i < 10; i++) await scene.settle(10_000).then(() => scene.fs.unlink('/file'))
+    expect(await errorOf(scene.fs.writeFile('/new', 'x'.repeat(13)))).to.include({ code: 'EDQUOT' })
+    await scene.fs.writeFile('/new', 'x'.repeat(8))
   })
 
   it('a write behind a refused one is refused too, although the usage has fallen meanwhile', async () => {

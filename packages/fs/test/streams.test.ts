@@ -167,6 +167,21 @@ describe('streams', () => {
     expect(await next).to.include({ done: true })
   })
 
+  it('close() of a handle ends its web stream', async () => {
+    const { handle } = await open()
+    const reader = handle.readableWebStream().getReader()
+    await handle.close()
+    expect(await reader.read()).to.include({ done: true })
+  })
+
+  it('a read stream that is destroyed has released its cap when it emits close', async () => {
+    const scene = await start()
+    const stream = scene.fs.createReadStream('/file')
+    await once(stream, 'ready')
+    await once(stream.destroy(), 'close')
+    expect(scene.mds.releases).to.have.length(1)
+  })
+
   it('the chunks of a read stream have highWaterMark bytes', async () => {
     const chunks = await (await start()).fs.createReadStream('/file', { highWaterMark: 3 }).toArray()
     expect(chunks.map(String)).to.deep.equal(['dat', 'a'])

@@ -47,7 +47,7 @@ export async function forEachConcurrent<T>(
  * Runs a task for each item, at most `concurrency` at a time, and yields the results in the order of the items. A slow consumer
  * applies backpressure: no task starts while results are unread.
  *
- * @param concurrency the limit, or a function that returns the current limit, which must not decrease
+ * @param concurrency the limit, or a function that returns the current limit
  * @throws the error of a task, in place of its result; errors of the iterable
  */
 export async function* mapConcurrent<T, R>(
@@ -56,12 +56,13 @@ export async function* mapConcurrent<T, R>(
   concurrency: number | (() => number) = DEFAULT_CONCURRENCY
 ): AsyncGenerator<R, void, undefined> {
   const inFlight: Promise<R>[] = []
+  const limit = typeof concurrency === 'number' ? () => concurrency : concurrency
   for await (const item of items) {
     const result = task(item)
     // If an earlier task fails first, this result is never read.
     result.catch(() => undefined)
-    if (inFlight.push(result) >= (typeof concurrency === 'number' ? concurrency : concurrency()))
-      yield await inFlight.shift()!
+    inFlight.push(result)
+    while (inFlight.length >= limit()) yield await inFlight.shift()!
   }
   while (inFlight.length > 0) yield await inFlight.shift()!
 }

@@ -8,17 +8,19 @@
 import { createSystemClock, setTimer } from './clock.js'
 import type { Clock } from './clock.js'
 
-const KiB = 1024
-const MiB = 1024 * KiB
-/** Default size of a chunk. */
-const READ_CHUNK_BYTES = 128 * KiB
-const MIN_READ_BYTES = 256 * KiB
+const MiB = 1024 * 1024
+const MIN_READ_BYTES = MiB / 4
 /** Size of an object in the default layouts. */
 const MAX_READ_BYTES = 4 * MiB
+/**
+ * Number of reads of one size before the size doubles. A download that stalls seems fast until the socket's buffers are full, and
+ * then keeps its last two chunks.
+ */
+const READS_PER_SIZE = 16
 /** Limit on the sum of all windows. Each reader may have one read beyond it. */
 const TOTAL_WINDOW_BYTES = 64 * MiB
 /** Time constant with which the window forgets the bytes that the reader has taken. */
-const DECAY_MS = 100
+const DECAY_MS = 250
 /** Time after which a reader counts as paused. */
 const PAUSE_MS = 1000
 
@@ -27,14 +29,14 @@ let totalDemand = 0
 
 /** Parameters of a {@link ReadAhead}. */
 export interface ReadAheadInit {
-  /** Fills a buffer from an offset on. Resolves to the number of bytes, which is smaller only at the end of the data. */
-  readonly read: (into: Buffer, offset: number) => Promise<number>
+  /** Resolves to the bytes of a range, which are fewer only at the end of the data. */
+  readonly read: (offset: number, length: number) => Promise<Buffer>
   readonly start: number
   /** Offset after the last byte, or Infinity. */
   readonly end: number
-  /** Size of each chunk but the last. Default: 128 KiB. */
+  /** Size of each chunk but the last. Default: each read is a chunk. */
   readonly chunkBytes?: number | undefined
-  /** Size of each read. Default: 256 KiB to 4 MiB, depending on the window. */
+  /** Size of each read. Default: 256 KiB to 4 MiB, depending on the speed of the reader. */
   readonly readBytes?: number | undefined
   /** Maximum window, as a number of reads of the largest size. Default: 4. */
   readonly concurrency?: number | undefined
@@ -43,21 +45,20 @@ export interface ReadAheadInit {
 
 interface Read {
   readonly offset: number
-  readonly buffer: Buffer
-  readonly bytesRead: Promise<number>
+  readonly length: number
+  readonly data: Promise<Buffer>
 }
 
 /** Reads a range in chunks, which the reader may keep. A chunk never pins the larger buffer of a read. */
 export class ReadAhead implements AsyncIterable<Buffer> {
   readonly #init: ReadAheadInit
   readonly #clock: Clock
-  readonly #chunkBytes: number
   /** Consecutive reads, of which the first contains the position. */
   #reads: Read[] = []
-  /** Buffer of the last consumed read, for the next read. */
-  #spare: Buffer | undefined
   #position: number
   #end: number
+  /** Position at the start, or at the last pause. */
+  #resumedAt: number
   /** The window that this reader would get without other readers. */
   #demand = 0
   /** Time at which the reader got its last chunk; undefined while it waits for one. */
@@ -67,8 +68,7 @@ export class ReadAhead implements AsyncIterable<Buffer> {
   constructor(init: ReadAheadInit) {
     this.#init = init
     this.#clock = init.clock ?? createSystemClock({ ref: false })
-    this.#chunkBytes = Math.max(1, init.chunkBytes ?? READ_CHUNK_BYTES)
-    this.#position = init.start
+    this.#position = this.#resumedAt = init.start
     this.#end = init.end
   }
 
@@ -95,42 +95,40 @@ export class ReadAhead implements AsyncIterable<Buffer> {
   }
 
   async #nextChunk(): Promise<Buffer> {
-    const chunkEnd = this.#position + this.#chunkBytes
+    const { chunkBytes } = this.#init
+    const chunkEnd = this.#position + Math.max(1, chunkBytes ?? Infinity)
     const parts: Buffer[] = []
-    while (this.#position < Math.min(chunkEnd, this.#end)) {
+    for (;;) {
       this.#fillWindow()
-      const { offset, buffer, bytesRead } = this.#reads[0]!
-      const length = await bytesRead
-      if (length < buffer.length) this.#end = offset + length
-      const part = buffer.subarray(this.#position - offset, Math.min(length, chunkEnd - offset))
+      const { offset, length, data: reading } = this.#reads[0]!
+      const data = await reading
+      if (data.length < length) this.#end = offset + data.length
+      const part = data.subarray(this.#position - offset, chunkEnd - offset)
       this.#position += part.length
-      const isWhole = part.length === buffer.length
-      parts.push(isWhole ? buffer : Buffer.from(part))
-      if (this.#position < offset + buffer.length) continue
-      this.#reads.shift()
-      this.#spare = isWhole ? undefined : buffer
+      if (this.#position >= offset + length) this.#reads.shift()
+      parts.push(part)
+      if (chunkBytes !== undefined && this.#position < Math.min(chunkEnd, this.#end)) continue
+      return parts.length === 1 && part.length === data.length ? data : Buffer.concat(parts)
     }
-    return parts.length === 1 ? parts[0]! : Buffer.concat(parts)
   }
 
   /** Starts the reads that fit into the window, and at least one. */
   #fillWindow(): void {
-    const { read, readBytes } = this.#init
+    const { read, readBytes, chunkBytes = 0 } = this.#init
     const window = this.#demand * Math.min(1, TOTAL_WINDOW_BYTES / Math.max(1, totalDemand))
+    const earned = Math.min(window / 3, (this.#position - this.#resumedAt) / READS_PER_SIZE)
+    const wanted = Math.max(MIN_READ_BYTES, chunkBytes, earned)
     // Aligned powers of two do not cross the boundary of an object.
-    const wanted = Math.min(MAX_READ_BYTES, Math.max(MIN_READ_BYTES, this.#chunkBytes, window / 4))
-    const size = readBytes ?? 2 ** Math.floor(Math.log2(wanted))
+    const size = 2 ** Math.floor(Math.log2(Math.min(MAX_READ_BYTES, wanted)))
     for (;;) {
       const [first, last] = [this.#reads[0], this.#reads.at(-1)]
-      const offset = last === undefined ? this.#position : last.offset + last.buffer.length
+      const offset = last === undefined ? this.#position : last.offset + last.length
       const length = Math.min(readBytes ?? size - (offset % size), this.#end - offset)
       if (length <= 0 || (first !== undefined && offset + length - first.offset > window)) return
-      const buffer = this.#spare?.length === length ? this.#spare : Buffer.allocUnsafe(length)
-      this.#spare = undefined
-      const bytesRead = read(buffer, offset)
+      const data = read(offset, length)
       // A read beyond the end, after an error or before a pause is never awaited.
-      bytesRead.catch(() => undefined)
-      this.#reads.push({ offset, buffer, bytesRead })
+      data.catch(() => undefined)
+      this.#reads.push({ offset, length, data })
     }
   }
 
@@ -148,10 +146,10 @@ export class ReadAhead implements AsyncIterable<Buffer> {
       const left = this.#yieldedAt + PAUSE_MS - this.#clock.now()
       if (left > 0) return this.#watchForPause(left)
       this.#setDemand(0)
-      this.#spare = undefined
-      // One small read stays: a very slow reader would otherwise repeat it for each chunk.
+      this.#resumedAt = this.#position
+      // A small read that is partly consumed stays: a very slow reader would otherwise repeat it for each chunk.
       const maxBytes = this.#init.readBytes ?? MIN_READ_BYTES
-      this.#reads = this.#reads.slice(0, 1).filter(({ buffer }) => buffer.length <= maxBytes)
+      this.#reads = this.#reads.filter(({ offset, length }) => offset < this.#position && length <= maxBytes)
     })
   }
 }

@@ -14,10 +14,11 @@ describe('ReadAhead', () => {
   function start(size: number, init: Partial<ReadAheadInit> = {}) {
     const clock = createFakeClock()
     const reads: { offset: number; length: number }[] = []
-    const read = (into: Buffer, offset: number): Promise<number> => {
-      reads.push({ offset, length: into.length })
+    const read = (offset: number, length: number): Promise<Buffer> => {
+      reads.push({ offset, length })
+      const into = Buffer.allocUnsafe(Math.max(0, Math.min(length, size - offset)))
       for (let at = -offset & (KiB - 1); at < into.length; at += KiB) into[at] = (offset + at) / KiB
-      return Promise.resolve(Math.max(0, Math.min(into.length, size - offset)))
+      return Promise.resolve(into)
     }
     const chunks = new ReadAhead({ read, start: 0, end: Infinity, clock, ...init })[Symbol.asyncIterator]()
     open.push(chunks)
@@ -52,26 +53,31 @@ describe('ReadAhead', () => {
   })
 
   it('a reader that keeps up gets four reads of 4 MiB, and chunks that pin none of them', async () => {
-    const { take, reads, ahead } = start(Infinity)
-    const chunks = await take(41 * MiB)
+    const { take, reads, ahead } = start(Infinity, { chunkBytes: 128 * KiB })
+    const chunks = await take(81 * MiB)
     expect(reads.slice(-4).map(({ length }) => length)).to.deep.equal([4 * MiB, 4 * MiB, 4 * MiB, 4 * MiB])
     expect(ahead()).to.equal(15 * MiB)
     expect(chunks.at(-1)!.buffer.byteLength).to.equal(128 * KiB)
   })
 
+  it('without a chunk size, a reader that stalls after the first few MiB has small chunks', async () => {
+    const chunks = await start(Infinity).take(8 * MiB)
+    expect(chunks.at(-1)).to.have.length(256 * KiB)
+  })
+
   it('a slow reader gets no read-ahead, and nothing is read twice', async () => {
-    const { take, reads, clock } = start(Infinity)
+    const { take, reads, clock } = start(Infinity, { chunkBytes: 128 * KiB })
     for (let end = 128 * KiB; end <= 2 * MiB; end += 128 * KiB) await take(end).then(() => clock.advance(1500))
     expect(reads).to.have.length(8)
   })
 
   it('a reader that pauses loses its read-ahead, and continues at its position with a small read', async () => {
     const { take, reads, clock } = start(Infinity)
-    await take(41 * MiB)
+    await take(8 * MiB)
     await clock.advance(1000)
     reads.length = 0
-    await take(41 * MiB + 1)
-    expect(reads).to.deep.equal([{ offset: 41 * MiB, length: 256 * KiB }])
+    await take(8 * MiB + 1)
+    expect(reads).to.deep.equal([{ offset: 8 * MiB, length: 256 * KiB }])
   })
 
   it('the windows of many fast readers share one limit', async () => {

@@ -348,7 +348,7 @@ export class Pool {
 
   /**
    * Returns a stream of an object's data, from `start` to `end` inclusive, as `fs.createReadStream()` does. The first 4 MiB, or
-   * `chunkBytes`, are of one version of the object: the stream fails with ESTALE if a change comes between them.
+   * `chunkBytes`, are of one version of the object: the stream fails with ESTALE if those that it has read are overwritten.
    */
   createReadStream(oid: string, options?: ReadStreamOptions | BufferEncoding): Readable {
     return createReadStream(this.#io, oid, options)

@@ -1,5 +1,5 @@
 import { Readable, Writable } from 'node:stream'
-import { Errno } from '@cephwire/codec'
+import { crc32c, Errno } from '@cephwire/codec'
 import { checkOptions, onAbort, ReadAhead } from '@cephwire/internal'
 import { READER_IDLE_TIMEOUT_MS } from './calls.js'
 import { RadosError } from './errors.js'
@@ -18,7 +18,7 @@ export interface WriteStreamOptions extends OpOptions {
   readonly chunkBytes?: number | undefined
   /**
    * Number of bytes that the stream buffers before it applies backpressure, and the size of the chunks of a read stream.
-   * Default: `chunkBytes` if that is given; otherwise 4 MiB for a write stream, and chunks of 128 KiB for a read stream.
+   * Default: `chunkBytes` for a write stream; for a read stream Node's default, and one chunk for each request.
    */
   readonly highWaterMark?: number | undefined
 }
@@ -85,14 +85,44 @@ export function rangeOf({ start = 0, end = Infinity, chunkBytes = DEFAULT_CHUNK_
 export const bufferLimit = (highWaterMark: number | undefined): { readonly highWaterMark?: number } =>
   highWaterMark === undefined ? {} : { highWaterMark }
 
-/** Returns the sizes of the chunks and of the requests of a read stream. */
-export const sizesOf = ({
-  highWaterMark,
-  chunkBytes
-}: RangeStreamOptions): Pick<ReadAheadInit, 'chunkBytes' | 'readBytes'> => ({
-  chunkBytes: highWaterMark ?? chunkBytes,
-  readBytes: chunkBytes
-})
+/**
+ * Returns a function that reads ranges of an object. A write stream replaces a small object atomically, so the `atomicBytes` from
+ * `start` on never mix two contents. A change that keeps the bytes already read, such as an append or an xattr, is no error.
+ */
+function consistentReader(
+  io: IoContext,
+  oid: string,
+  op: ReadOpOptions,
+  start: number,
+  atomicBytes: number
+): ReadAheadInit['read'] {
+  const earlier: { readonly from: number; readonly to: number; readonly crc: number }[] = []
+  let knownVersion: bigint | undefined
+  const read = async (offset: number, length: number): Promise<readonly [Buffer, bigint]> => {
+    const { outputs, version } = await io.run('read', oid, [steps.read({ offset, length })], wholeOutcome, op)
+    return [outputs[0] as Buffer, version]
+  }
+  return async (offset, length) => {
+    const [first, version] = await read(offset, length)
+    const from = offset - start
+    if (from >= atomicBytes) return first
+    let data = first
+    if (version !== (knownVersion ??= version)) {
+      const [all, current] = await read(start, atomicBytes + length)
+      if (earlier.some(({ from, to, crc }) => crc32c(0, all.subarray(from, to)) !== crc)) {
+        throw new RadosError(
+          Errno.ESTALE,
+          { pool: io.name, oid },
+          'The object was replaced while it was read: try again'
+        )
+      }
+      knownVersion = current
+      data = Buffer.from(all.subarray(from, from + length))
+    }
+    earlier.push({ from, to: from + data.length, crc: crc32c(0, data) })
+    return data
+  }
+}
 
 /** Creates a Readable that reads an object in chunks, with read-ahead. */
 export function createReadStream(
@@ -102,21 +132,19 @@ export function createReadStream(
 ): Readable {
   const options = checkEncodingOptions(given, readStreamKinds, 'pool.createReadStream')
   checkName(oid, 'object')
-  const { start, stop, chunkBytes: atomicBytes } = rangeOf(options)
+  const { start, stop } = rangeOf(options)
   const { handle: io, end } = source.begin(READER_IDLE_TIMEOUT_MS)
   const reading = controllerFor(options.signal)
   const op = { ...options, signal: reading.signal }
-  let firstVersion: bigint | undefined
-  const read = async (into: Buffer, offset: number): Promise<number> => {
-    const { version, outputs } = await io.run('read', oid, [steps.read({ offset, into })], wholeOutcome, op)
-    // A write stream replaces a small object atomically, so several reads must not mix two versions of it.
-    if (offset < start + atomicBytes && version !== (firstVersion ??= version)) {
-      throw new RadosError(Errno.ESTALE, { pool: io.name, oid }, 'The object changed while it was read: try again')
-    }
-    return (outputs[0] as Buffer).length
-  }
+  const read = consistentReader(io, oid, op, start, options.chunkBytes === undefined ? DEFAULT_CHUNK_BYTES : 0)
   async function* chunks(): AsyncGenerator<Buffer, void, undefined> {
-    const reader = new ReadAhead({ read, start, end: stop, ...sizesOf(options) })
+    const reader = new ReadAhead({
+      read,
+      start,
+      end: stop,
+      chunkBytes: options.highWaterMark,
+      readBytes: options.chunkBytes
+    })
     for await (const chunk of reader) {
       // close() need not wait for the reader to take the last chunk.
       if (reader.isDone) end()

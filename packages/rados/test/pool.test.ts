@@ -364,6 +364,15 @@ describe('streams with test OSDs', () => {
     expect(await rest.catch((error: unknown) => error)).to.include({ code: 'ESTALE' })
   })
 
+  it('a read stream continues after an append to its object', async () => {
+    await pool.writeFull('log', Buffer.alloc(1_000_000, 1))
+    const chunks = pool.createReadStream('log')[Symbol.asyncIterator]()
+    const first = (await chunks.next()).value as Buffer
+    await pool.append('log', 'more')
+    const rest = (await Readable.from(chunks).toArray()) as Buffer[]
+    expect(Buffer.concat([first, ...rest]).equals(await pool.read('log'))).to.equal(true)
+  })
+
   it('a write stream copies its chunks, so the caller may reuse a buffer after the write callback', async () => {
     const stream = pool.createWriteStream('reused', { chunkBytes: 10 })
     const buffer = Buffer.alloc(25)

@@ -9,7 +9,7 @@
 */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { toObjects } from '@cephwire/rados/layout'
-import { mapConcurrent, optionError, ReadAhead, settleAll } from '@cephwire/internal'
+import { mapConcurrent, optionError, ReadAhead, settleAll, systemClock } from '@cephwire/internal'
 import { ignoreErrno } from '@cephwire/rados'
 import { DEFAULT_CONCURRENCY } from './bulk.js'
 import * as cls from './cls-rbd.js'
@@ -59,6 +59,8 @@ const MAX_BATCH = { bytes: 4 * 1024 * 1024, parts: 128 } as const
  * I/O, and would otherwise block the loop.
  */
 const BATCHES_PER_TURN = 64
+/** Time for one batch above which the read-ahead of a consumer shrinks. */
+const SLOW_CONSUMER_MS = 250
 /** Maximum number of sparse reads in one OSD op. */
 const MAX_READS_PER_OP = 128
 
@@ -108,10 +110,11 @@ export class ImageReader {
   /** Yields a range of the image in buffers that the consumer may keep, and reads ahead while the consumer keeps up. */
   async *stream(range: Omit<ReadAheadInit, 'read'>): AsyncGenerator<Buffer, void, undefined> {
     this.#mayExist = await existingObjects(this.#image, this.#options)
-    const read = async (into: Buffer, offset: number): Promise<number> => {
+    const read = async (offset: number, length: number): Promise<Buffer> => {
+      const into = Buffer.allocUnsafe(length)
       // A hole needs no I/O, and would otherwise block the event loop.
       await Promise.all([this.#readWithHoles(offset, into), nextTurn()])
-      return into.length
+      return into
     }
     yield* new ReadAhead({ ...range, read, concurrency: range.concurrency ?? DEFAULT_CONCURRENCY })
     await this.#verifyExists()
@@ -153,13 +156,15 @@ export class ImageReader {
       return [buffer, batch.map((part, i) => ({ pieces: piecesOf(ranges[i]!), ...part }))]
     }
     let batches = 0
-    // The read-ahead grows only while the consumer takes batches.
-    const window = (): number => Math.min(concurrency, 1 + 3 * batches)
-    for await (const [buffer, parts] of mapConcurrent(batchesOf(extents), read, window)) {
+    let window = 1
+    for await (const [buffer, parts] of mapConcurrent(batchesOf(extents), read, () => window)) {
+      const yieldedAt = systemClock.now()
       yield parts
+      const keepsUp = systemClock.now() - yieldedAt < SLOW_CONSUMER_MS
+      window = Math.min(concurrency, keepsUp ? 2 * window : Math.max(2, window >> 1))
       if (++batches % BATCHES_PER_TURN === 0) await nextTurn()
       this.#options.signal?.throwIfAborted()
-      bufferPool.push(buffer)
+      if (bufferPool.length < window) bufferPool.push(buffer)
     }
     await this.#verifyExists()
   }

@@ -53,7 +53,7 @@ export interface ReadOptions<E extends Encoding = undefined> extends OpOptions, 
 export interface StreamOptions extends OpOptions {
   /**
    * Number of bytes that the stream buffers before applying backpressure, and the maximum size of the chunks of a readable
-   * stream. Default: Node's default, and chunks of up to 256 KiB.
+   * stream. Default: Node's default, and chunks of up to 4 MiB.
    */
   readonly highWaterMark?: number | undefined
 }

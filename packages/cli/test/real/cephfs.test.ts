@@ -8,6 +8,8 @@ import { connect } from '@cephwire/fs'
 import { describeWithCeph, releasesUnderTest, startCluster, until } from '@cephwire/tools/ceph'
 import { itWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
+import { TreeCopy } from '../../src/cephfs/tree/copy.js'
+import { localFileSystem } from '../../src/cephfs/tree/local.js'
 import { remoteFileSystem } from '../../src/cephfs/tree/remote.js'
 import { removeTree, Walk } from '../../src/cephfs/tree/walk.js'
 import { temporaryDirectory } from '../support/files.js'
@@ -15,6 +17,7 @@ import { brokenOutput, fakeIo } from '../support/io.js'
 import { readTree, writeTree } from '../support/trees.js'
 import { expectGitToAccept } from './cephfs-git.js'
 import type { Cluster } from '@cephwire/tools/ceph'
+import type { Entry } from '../../src/cephfs/tree/file-system.js'
 
 const main = new URL('../../src/main.ts', import.meta.url).pathname
 const MIB = 1024 * 1024
@@ -185,6 +188,24 @@ fs.shutdown()`)
       await client.close()
       expect(precious).to.have.lengthOf(80)
       expect(moved).not.to.deep.equal([])
+    })
+
+    it('sync --delete changes nothing in a directory that has moved away and left a link in its place', async () => {
+      writeTree(local('old'), { sub: { extra: 'kept', file: 'old' } })
+      writeTree(local('new'), { sub: { file: 'newer' } })
+      await cephfs(`sync put ${local('old')} /linked`)
+      const client = await connect({ conf: cluster.conf })
+      const remote = remoteFileSystem(client)
+      async function* list(path: string): AsyncGenerator<Entry> {
+        if (path === '/linked/sub') await client.rename(path, '/archive').then(() => client.symlink('/archive', path))
+        yield* remote.list(path)
+      }
+      const failures: unknown[] = []
+      const walk = new Walk(new AbortController().signal, (_what, error) => void failures.push(String(error)))
+      const copy = new TreeCopy({ source: localFileSystem(), destination: { ...remote, list }, walk, delete: true })
+      await copy.copyContent(local('new'), '/linked').finally(() => client.close())
+      expect(await cephfs('cat /archive/extra /archive/file')).to.equal('keptold')
+      expect(failures).to.have.length(2)
     })
 
     it('mv does not replace a file with a link to it, and rm does not take it for a directory', async () => {

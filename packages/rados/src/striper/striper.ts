@@ -9,7 +9,7 @@ import { checkEncodingOptions, encodingKinds, offsetKinds, opKinds, rangeKinds }
 import { striperSignatures } from '../signatures.js'
 import { bufferOf } from '../steps/data.js'
 import { decoderOf, toUint64 } from '../steps/step.js'
-import { bufferLimit, rangeOf, rangeStreamKinds, sizesOf } from '../streams.js'
+import { bufferLimit, rangeOf, rangeStreamKinds } from '../streams.js'
 import { isInternal, layoutAttributes, findLayoutError, nameOf, oidOf, parseHeader, SIZE } from './format.js'
 import { LockedObject } from './locked-object.js'
 import type { BytesLike } from '@cephwire/codec'
@@ -101,16 +101,21 @@ export class Striper {
   createReadStream(name: string, options: RangeStreamOptions | BufferEncoding = {}): Readable {
     const checked = checkEncodingOptions<RangeStreamOptions>(options, rangeStreamKinds, 'striper.createReadStream')
     const { start, stop } = rangeOf(checked)
-    const { signal, encoding, highWaterMark } = checked
+    const { signal, encoding, highWaterMark, chunkBytes } = checked
     const { handle, end } = contextOf(this.#pool).begin(READER_IDLE_TIMEOUT_MS)
     const object = new LockedObject(new Pool(handle), name, checked)
-    const read = async (into: Buffer, offset: number): Promise<number> =>
-      (await object.read(offset, Infinity, into)).length
+    const read = object.read.bind(object)
     async function* chunks(): AsyncGenerator<Uint8Array, void, undefined> {
       let lost: Error | undefined
       try {
         await object.lock('read')
-        yield* new ReadAhead({ read, start, end: Math.min(stop, object.size), ...sizesOf(checked) })
+        yield* new ReadAhead({
+          read,
+          start,
+          end: Math.min(stop, object.size),
+          chunkBytes: highWaterMark,
+          readBytes: chunkBytes
+        })
       } finally {
         lost = await object.unlock()
       }

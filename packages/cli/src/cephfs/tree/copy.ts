@@ -53,6 +53,8 @@ interface Directories {
   readonly to: string
   /** Whether this copy has created the destination, which therefore has no old entries. */
   readonly isNew: boolean
+  /** Path of a destination that has existed before, without symbolic links. */
+  readonly realPath: string | undefined
 }
 
 const refusal = (message: string, exitCode: number): ToolError => new ToolError(message, { exitCode })
@@ -84,14 +86,17 @@ export class TreeCopy {
   /** Lock that a file takes exclusively if the destination has no space for the temporary files of several. */
   readonly #space = new RwLock()
   #freeBytes: Promise<number> | undefined
+  /** Total size of the files that had no old version. */
+  #addedBytes = 0
 
   constructor(options: CopyOptions) {
     this.#options = options
   }
 
   /** Copies files and directories into an existing directory. */
-  copyInto(sources: readonly Required<Source>[], directory: string): Promise<void> {
-    return this.#copyEntries(sources, { from: '', to: directory, isNew: false }, true)
+  async copyInto(sources: readonly Required<Source>[], directory: string): Promise<void> {
+    const realPath = await this.#options.destination.realpath?.(directory)
+    await this.#copyEntries(sources, { from: '', to: directory, isNew: false, realPath }, true)
   }
 
   /**
@@ -104,7 +109,8 @@ export class TreeCopy {
     if (typeOf(stats) !== 'directory') throw notDirectoryError(from)
     const existing = await ifExists(destination.stat(to))
     if (existing !== undefined && typeOf(existing) !== 'directory') throw notDirectoryError(to)
-    await this.#copyDirectory({ from, to, isNew: existing === undefined }, stats)
+    const realPath = existing && (await destination.realpath?.(to))
+    await this.#copyDirectory({ from, to, isNew: existing === undefined, realPath }, stats)
   }
 
   async #copyDirectory(directories: Directories, stats: FileStats): Promise<void> {
@@ -160,7 +166,8 @@ export class TreeCopy {
       existing = undefined
     }
     if (type === 'directory') {
-      await this.#copyDirectory({ from, to, isNew: existing === undefined }, stats)
+      const realPath = existing && parent.realPath && joinPath(parent.realPath, entry.name)
+      await this.#copyDirectory({ from, to, isNew: existing === undefined, realPath }, stats)
       // The paths below the directory would have followed a symbolic link that has taken its place.
       if (entry.path === undefined && typeOf(await source.lstat(from)) !== 'directory') throw changedError()
       return
@@ -170,12 +177,19 @@ export class TreeCopy {
       if (type === 'file') this.totals.unchangedBytes += stats.size
       return
     }
+    if (existing !== undefined) await this.#checkInPlace(parent)
     const target = { fs: destination, directory: parent.to, path: to }
     if (dryRun) this.totals.bytes += type === 'file' ? stats.size : 0
     else if (type === 'file') await this.#copyFile(from, stats, target, existing)
     else await replaceWith(target, async temporary => destination.symlink(await source.readlink(from), temporary))
     this.totals.files++
     await this.#options.onChange?.('copy', to)
+  }
+
+  /** Throws if another client has moved a directory of the destination away, and has left a link in its place. */
+  async #checkInPlace({ to, realPath }: Directories): Promise<void> {
+    if (realPath === undefined || realPath === (await this.#options.destination.realpath?.(to))) return
+    throw refusal(`${to} was moved`, Errno.ESTALE)
   }
 
   async #isUnchanged(entry: Entry, from: string, stats: FileStats, to: string, existing: FileStats): Promise<boolean> {
@@ -196,8 +210,11 @@ export class TreeCopy {
     await slots?.acquire()
     try {
       // Temporary files that exceed a quota would also fail the writes of the other clients.
-      const free = existing && (await (this.#freeBytes ??= target.fs.freeBytes?.(target.directory)))
-      if (size * (slots?.count ?? FILE_CONCURRENCY) > (free ?? Infinity)) return await this.#space.exclusive(copy)
+      const free =
+        existing && (await (this.#freeBytes ??= target.fs.freeBytes?.(target.directory).catch(() => Infinity)))
+      if (existing === undefined) this.#addedBytes += size
+      if (size * (slots?.count ?? FILE_CONCURRENCY) > (free ?? Infinity) - this.#addedBytes)
+        return await this.#space.exclusive(copy)
       await this.#space.shared(copy).catch((error: unknown) => {
         if (!['EDQUOT', 'ENOSPC'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error
         return this.#space.exclusive(copy)
@@ -245,7 +262,8 @@ export class TreeCopy {
    * Deletes the entries of one directory that the source does not have. The evidence is the ENOENT for that very name,
    * from a directory that can be listed and is still in its place. Absence from a listing is never the reason.
    */
-  async #deleteExtraneous({ from, to }: Directories, directory: FileStats): Promise<void> {
+  async #deleteExtraneous(directories: Directories, directory: FileStats): Promise<void> {
+    const { from, to } = directories
     const { source, destination, walk, dryRun = false } = this.#options
     const onRemoved = async (path: string): Promise<void> => {
       this.totals.deleted++
@@ -263,6 +281,7 @@ export class TreeCopy {
         }
         await (listing ??= readToEnd(source.list(from), walk.signal))
         if ((await source.stat(from)).ino !== directory.ino) throw refusal(`${from} was replaced`, Errno.ESTALE)
+        await this.#checkInPlace(directories)
         await removeTree({ fs: destination, walk, dryRun, onRemoved }, path, entry)
       }
     )

@@ -52,6 +52,8 @@ export interface FileSystem {
   list(directory: string): AsyncIterable<Entry>
   stat(path: string): Promise<FileStats>
   lstat(path: string): Promise<FileStats>
+  /** Returns a path without symbolic links, on a file system that other clients may change during a copy. */
+  realpath?(path: string): Promise<string>
   readlink(path: string): Promise<string>
   open(path: string): Promise<SourceFile>
   /** Creates a file. Fails with EEXIST if the name exists, also as a symbolic link. */

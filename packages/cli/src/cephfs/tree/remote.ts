@@ -22,6 +22,7 @@ export function remoteFileSystem(fs: CephFs): FileSystem {
     },
     stat: path => fs.stat(path),
     lstat: path => fs.lstat(path),
+    realpath: path => fs.realpath(path),
     readlink: path => fs.readlink(path),
     async open(path) {
       const file = await fs.open(path, 'r')

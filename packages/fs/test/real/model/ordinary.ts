@@ -109,7 +109,8 @@ export function describeOrdinaryLife(testbed: Testbed): void {
           const leaf = pick(leaves)
           if (random.below(4) === 0) {
             for (const name of ['x', 'y']) await codeOf(libcephfs.call('unlink', `${leaf}/${name}`))
-            return void (await codeOf(libcephfs.call('rmdir', leaf)))
+            await codeOf(libcephfs.call('rmdir', leaf))
+            return
           }
           const [from, to] = [pick([leaf, leaf.slice(0, -2)]), `${outside}/${random.below(2 ** 30)}`]
           if ((await codeOf(libcephfs.call('rename', from, to))) === undefined) moved.set(to, await list(to))
