@@ -13,12 +13,12 @@ const MIN_READ_BYTES = MiB / 4
 /** Size of an object in the default layouts. */
 const MAX_READ_BYTES = 4 * MiB
 /**
- * Number of reads of one size before the size doubles. A download that stalls seems fast until the socket's buffers are full, and
- * then keeps its last two chunks.
+ * Number of reads of one size before the size doubles, if there are many readers. A download that stalls seems fast until the
+ * socket's buffers are full, and then keeps its last two chunks.
  */
-const READS_PER_SIZE = 16
+const MAX_READS_PER_SIZE = 32
 /** Limit on the sum of all windows. Each reader may have one read beyond it. */
-const TOTAL_WINDOW_BYTES = 64 * MiB
+const TOTAL_WINDOW_BYTES = 40 * MiB
 /** Time constant with which the window forgets the bytes that the reader has taken. */
 const DECAY_MS = 250
 /** Time after which a reader counts as paused. */
@@ -26,6 +26,7 @@ const PAUSE_MS = 1000
 
 /** Sum of the demands of all readers. */
 let totalDemand = 0
+let readers = 0
 
 /** Parameters of a {@link ReadAhead}. */
 export interface ReadAheadInit {
@@ -78,6 +79,7 @@ export class ReadAhead implements AsyncIterable<Buffer> {
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Buffer, void, undefined> {
+    readers++
     try {
       while (!this.isDone) {
         const chunk = await this.#nextChunk()
@@ -89,6 +91,7 @@ export class ReadAhead implements AsyncIterable<Buffer> {
         this.#setDemand((this.#demand + chunk.length) * Math.exp((yieldedAt - this.#clock.now()) / DECAY_MS))
       }
     } finally {
+      readers--
       this.#cancelTimer?.()
       this.#setDemand(0)
     }
@@ -116,7 +119,8 @@ export class ReadAhead implements AsyncIterable<Buffer> {
   #fillWindow(): void {
     const { read, readBytes, chunkBytes = 0 } = this.#init
     const window = this.#demand * Math.min(1, TOTAL_WINDOW_BYTES / Math.max(1, totalDemand))
-    const earned = Math.min(window / 3, (this.#position - this.#resumedAt) / READS_PER_SIZE)
+    const readsPerSize = Math.min(MAX_READS_PER_SIZE, readers / 2)
+    const earned = Math.min(window / 2, (this.#position - this.#resumedAt) / readsPerSize)
     const wanted = Math.max(MIN_READ_BYTES, chunkBytes, earned)
     // Aligned powers of two do not cross the boundary of an object.
     const size = 2 ** Math.floor(Math.log2(Math.min(MAX_READ_BYTES, wanted)))

@@ -60,7 +60,8 @@ describe('ReadAhead', () => {
     expect(chunks.at(-1)!.buffer.byteLength).to.equal(128 * KiB)
   })
 
-  it('without a chunk size, a reader that stalls after the first few MiB has small chunks', async () => {
+  it('among many readers, one that stalls after the first few MiB has small chunks', async () => {
+    for (let i = 0; i < 64; i++) await start(Infinity).take(1)
     const chunks = await start(Infinity).take(8 * MiB)
     expect(chunks.at(-1)).to.have.length(256 * KiB)
   })
@@ -84,7 +85,7 @@ describe('ReadAhead', () => {
     const readers = Array.from({ length: 8 }, () => start(Infinity))
     for (const { take } of readers) await take(17 * MiB)
     for (const { take } of readers) await take(33 * MiB)
-    expect(readers.reduce((sum, { ahead }) => sum + ahead(), 0)).to.be.within(32 * MiB, 64 * MiB)
+    expect(readers.reduce((sum, { ahead }) => sum + ahead(), 0)).to.be.within(8 * MiB, 40 * MiB)
   })
 
   it('the error of a read ends the iteration', async () => {
