@@ -93,7 +93,7 @@ export const guarantees = {
   layers: [of('tools', ['reliability/boundaries.test.ts'])],
   'image-model': [of('rbd', ['test/model/model.test.ts', 'test/real/model.test.ts'])],
   'image-mutants': [of('tools', ['reliability/image-mutants.test.ts'])],
-  'file-model': [of('fs', ['test/real/fs.test.ts'], 'equal the model')],
+  'file-model': [of('fs', ['test/real/fs.test.ts'], 'the model of')],
   'file-mutants': [of('tools', ['reliability/fs-mutants.test.ts'])],
   'node-fs-parity': [of('fs', ['test/real/fs.test.ts'], 'random calls have|random sequences on')]
 }
