@@ -29,6 +29,7 @@ for (const release of releases) {
 
 const filesOf = name => (values.short ? (SHORT[name] ?? []) : testFilesOf(`packages/${name}`).filter(isReal))
 const jobs = PACKAGES.flatMap(name => filesOf(name).map(file => fileJob(`packages/${name}`, file)))
+// Some files test one release only.
 const onRelease = release =>
-  jobs.map(job => ({ ...job, row: `${release} ${job.row}`, env: { CEPHWIRE_RELEASES: release } }))
+  jobs.map(job => ({ ...job, row: `${release} ${job.row}`, env: { CEPHWIRE_RELEASES: release }, mayBeEmpty: true }))
 await runJobs(releases.flatMap(onRelease), { ...values, strict: true })

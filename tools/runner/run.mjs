@@ -129,7 +129,8 @@ export async function runJob({ row, name, directory, files, flags = [], env, may
     const title = code === 0 ? `${name} ran no test` : `${name} ended with ${signal ?? `exit code ${code}`}`
     failures.push({ title, error: output.trimEnd().split('\n').slice(-40).join('\n') })
   }
-  return { row, passed, failures, skipped, output, seconds: (performance.now() - started) / 1000 }
+  const skips = mayBeEmpty && passed === 0 ? skipped.filter(({ reason }) => reason !== 'has no test') : skipped
+  return { row, passed, failures, skipped: skips, output, seconds: (performance.now() - started) / 1000 }
 }
 
 /** Waits for one polling interval, and returns the share of it for which the machine's CPUs were idle. */

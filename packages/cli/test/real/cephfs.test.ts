@@ -193,17 +193,17 @@ fs.shutdown()`)
     it('sync --delete changes nothing in a directory that has moved away and left a link in its place', async () => {
       writeTree(local('old'), { sub: { extra: 'kept', file: 'old' } })
       writeTree(local('new'), { sub: { file: 'newer' } })
-      await cephfs(`sync put ${local('old')} /linked`)
+      await cephfs(`sync put ${local('old')} /synced`)
       const client = await connect({ conf: cluster.conf })
       const remote = remoteFileSystem(client)
       async function* list(path: string): AsyncGenerator<Entry> {
-        if (path === '/linked/sub') await client.rename(path, '/archive').then(() => client.symlink('/archive', path))
+        if (path === '/synced/sub') await client.rename(path, '/archive').then(() => client.symlink('/archive', path))
         yield* remote.list(path)
       }
       const failures: unknown[] = []
       const walk = new Walk(new AbortController().signal, (_what, error) => void failures.push(String(error)))
       const copy = new TreeCopy({ source: localFileSystem(), destination: { ...remote, list }, walk, delete: true })
-      await copy.copyContent(local('new'), '/linked').finally(() => client.close())
+      await copy.copyContent(local('new'), '/synced').finally(() => client.close())
       expect(await cephfs('cat /archive/extra /archive/file')).to.equal('keptold')
       expect(failures).to.have.length(2)
     })
