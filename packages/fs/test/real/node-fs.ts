@@ -170,7 +170,9 @@ async function copiesDirectory([method, source]: Call): Promise<boolean> {
 /** Returns whether the call renames a path onto one of its ancestors, with a trailing slash on either. */
 async function movesOntoAncestor([method, ...paths]: Call): Promise<boolean> {
   if (method !== 'rename' || !paths.some(path => (path as string).endsWith('/'))) return false
-  const resolve = async (path: string): Promise<string> => join(await local.realpath(dirname(path)), basename(path))
+  // The slash fails for a parent that is a file, where every kernel gives ENOTDIR.
+  const resolve = async (path: string): Promise<string> =>
+    join(await local.realpath(`${dirname(path)}/`), basename(path))
   const [from, to] = await Promise.all(paths.map(path => resolve(path as string).catch(() => undefined)))
   return to !== undefined && from?.startsWith(`${to}/`) === true
 }
