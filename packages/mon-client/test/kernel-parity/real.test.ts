@@ -13,7 +13,7 @@ import {
 } from '@cephwire/messages'
 import { systemClock } from '@cephwire/messenger'
 import { connect, defaultMonClientOptions, MonTimeoutError } from '@cephwire/mon-client'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest, startCluster, until } from '@cephwire/tools/ceph'
 import { patience } from '@cephwire/tools/own-time'
 import { expect } from 'chai'
 import { loadCredentials } from '../../src/config/credentials.js'
@@ -149,10 +149,11 @@ for (const release of releasesUnderTest()) {
           names.push(...['alpha', 'beta'].filter(name => text.includes(name)))
         }
       })()
+      await until('the first mdsmap has arrived', () => Promise.resolve(names.length >= 1))
       for (const fs_name of ['alpha', 'beta']) {
         await client.command({ prefix: 'fs set', fs_name, var: 'max_file_size', val: '2199023255552' })
       }
-      for (let i = 0; i < 200 && names.length < 2; i++) await sleep(10)
+      await until('the changed mdsmap has arrived', () => Promise.resolve(names.length >= 2))
       await client.close()
       await watching
       expect(names).to.deep.equal(['beta', 'beta'])
