@@ -349,10 +349,11 @@ export class World {
     await Promise.race([this.ledger.idle(), enough])
     deadline.abort(new Error('no more'))
     for (const name of this.ledger.pending()) this.#fail(`${name} does not settle`)
-    // Let aborted attempts and separate connections finish closing.
+    // Let aborted attempts and separate connections finish closing. That of a watcher which ends meanwhile may still be open.
+    const { dedicated } = this.#watchers
     await clock.sleep(1000 + 10 * this.#init.schedule.setup.latency[1])
     const { length } = this.#network.connections
-    const max = 1 + this.#watchers.dedicated
+    const max = 1 + Math.max(dedicated, this.#watchers.dedicated)
     if (length < 1 || length > max) this.#fail(`${length} connections of a client with a session, expected 1 to ${max}`)
   }
 
