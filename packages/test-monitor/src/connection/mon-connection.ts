@@ -199,6 +199,8 @@ export class MonConnection {
   /** Waits for the quorum, then dispatches the queued messages in order. */
   async #retry(session: MonSession): Promise<void> {
     await Promise.race([this.monitor.quorumAwaited, session.connection.closed])
+    // Without a quorum the messages would be queued again at once, in an endless loop.
+    if (session.connection.state === 'closed' && this.monitor.quorumAwaited !== undefined) return
     const waited = this.#waitlist.splice(0)
     for (const message of waited) {
       if (session.ended.aborted || !(await this.#handleMessage(session, message))) {
