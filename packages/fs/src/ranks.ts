@@ -88,7 +88,7 @@ export class Ranks {
   }
 
   /** Whether a connected MDS knows directories that ignore case. */
-  get supportCharmaps(): boolean {
+  get supportsCharmaps(): boolean {
     return [...this.#sessions.values()].some(session => session.supportsCharmaps)
   }
 

@@ -285,12 +285,12 @@ export class Copy {
   async #copyFile(call: Call, from: string, to: string, existing: InodeStat | undefined): Promise<void> {
     const client = this.#client
     const { preserveTimestamps, mode = 0 } = this.#options
-    // A failed attempt leaves a new file behind, which COPYFILE_EXCL would refuse.
-    const copy = (flags: number) => () =>
-      (existing === undefined ? copyFile : replaceFile)(client, call, from, to, flags)
-    await this.#space.shared(copy(mode)).catch((error: unknown) => {
-      if (!hasCode(error, 'EDQUOT')) throw error
-      return this.#space.exclusive(copy(mode & ~COPYFILE_EXCL))
+    const copy = (): Promise<void> => (existing === undefined ? copyFile : replaceFile)(client, call, from, to, mode)
+    await this.#space.shared(copy).catch((error: unknown) => {
+      // A failed attempt may leave a new file behind, which COPYFILE_EXCL cannot tell from that of another client.
+      const mayRetry = existing !== undefined || (mode & COPYFILE_EXCL) === 0
+      if (!mayRetry || !hasCode(error, 'EDQUOT')) throw error
+      return this.#space.exclusive(copy)
     })
     if (preserveTimestamps !== true) return
     const [source, target] = await Promise.all([this.#stat(from), client.resolver.resolve(call, to)])
