@@ -19,19 +19,19 @@ const mutant = (what: string, file: string, [code, instead]: readonly [string, s
 const mutants: readonly FsMutant[] = [
   mutant(
     'reads and writes carry no truncate seq',
-    'objects.ts',
+    'file/objects.ts',
     ['{ namespace: data.poolNs, truncation }', '{ namespace: data.poolNs }'],
     / has \d+ at offset \d+/
   ),
   mutant(
     'an open file keeps its snap context after a snapshot',
-    'caps.ts',
+    'caps/caps.ts',
     ['for (const file of this.files) file.invalidateSnapContext()', ''],
     /\/\.snap\/\S+ has \d+ (at offset|bytes)/
   ),
   mutant(
     'a revoked cap is released before the writes are complete and flushed',
-    'held-cap.ts',
+    'mds/held-cap.ts',
     ['this.held |= caps', 'this.held = caps'],
     / has \d+ (at offset|bytes)/
   )

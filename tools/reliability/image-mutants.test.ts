@@ -36,37 +36,37 @@ const WRONG_MAP = /The object map of \S+ is invalid/
 const mutants: readonly ImageMutant[] = [
   mutant(
     'a write has no snapshot context',
-    'object-writer.ts',
+    'io/object-writer.ts',
     ['image.data.with({ snapContext, beforeSend })', 'image.data.with({ beforeSend })'],
     new RegExp(`${WRONG_BYTE.source}|${WRONG_MAP.source}|torn`)
   ),
   mutant(
     "a clone's first write does not copy up",
-    'object-writer.ts',
+    'io/object-writer.ts',
     ['cls.addUpdates(op, sparseCopyup(inherited))).run', 'op).run'],
     WRONG_BYTE
   ),
   mutant(
     'a shrink keeps the tail of the last objects',
-    'resize.ts',
+    'operations/resize.ts',
     ['kept < layout.objectSize &&', 'kept === 0 &&'],
     WRONG_BYTE
   ),
   mutant(
     'a new snapshot leaves the objects dirty',
-    'operations.ts',
+    'operations/create-snapshot.ts',
     ["if (features.has('fast-diff')) await", 'if (false) await'],
     WRONG_MAP
   ),
   mutant(
     'the removal of a snapshot leaves its object map',
-    'remove.ts',
+    'operations/remove.ts',
     ['pool.remove(objectMapOid(header.id, id), options)', 'Promise.resolve()'],
     /no object is left/
   ),
   mutant(
     'the removal of a snapshot does not release its ID',
-    'remove.ts',
+    'operations/remove.ts',
     ['rados.mon.pools.removeSelfManagedSnapshot(image.data.id, id, options)', 'Promise.resolve()'],
     /no clone is left/
   )

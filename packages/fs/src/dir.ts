@@ -2,18 +2,18 @@
   readdir(), opendir() and Dir
 */
 import { Errno } from '@cephwire/codec'
-import { encodeName, refuseCallback } from './arguments.js'
-import { isDirectory } from './constants.js'
-import { checkListable } from './entries.js'
-import { CephFsError, withNodeCode } from './errors.js'
-import { Listing } from './listing.js'
-import { childOf, hasLeft, isInSnapshot, joinPath } from './resolver.js'
+import { checkListable } from './client/entries.js'
+import { encodeName, refuseCallback } from './core/arguments.js'
+import { isDirectory } from './core/constants.js'
+import { CephFsError, withNodeCode } from './core/errors.js'
+import { Listing } from './mds/listing.js'
+import { childOf, hasLeft, isInSnapshot, joinPath } from './mds/resolver.js'
 import { Dirent, withVisibleSize } from './stats.js'
-import type { Call } from './call.js'
-import type { Client } from './client.js'
-import type { OpendirOptions, ReaddirOptions } from './options.js'
-import type { Entry } from './reply.js'
-import type { Target } from './resolver.js'
+import type { Client } from './client/client.js'
+import type { Call } from './core/call.js'
+import type { OpendirOptions, ReaddirOptions } from './core/options.js'
+import type { Entry } from './mds/reply.js'
+import type { Target } from './mds/resolver.js'
 
 /** A directory whose listing is in progress. */
 interface Level {

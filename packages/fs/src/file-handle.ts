@@ -2,21 +2,20 @@ import { EventEmitter } from 'node:events'
 import { createInterface } from 'node:readline'
 import { copyBytes, Errno } from '@cephwire/codec'
 import { fromBytes } from '@cephwire/internal'
-import * as args from './arguments.js'
-import { changeXattr, getXattr, listXattrs, xattrMask } from './attributes.js'
-import { CephFsError } from './errors.js'
-import { HandleState } from './handle-state.js'
-import * as kinds from './options.js'
+import { changeXattr, getXattr, listXattrs, xattrMask } from './client/attributes.js'
+import * as args from './core/arguments.js'
+import { CephFsError } from './core/errors.js'
+import * as kinds from './core/options.js'
+import { HandleState } from './file/handle-state.js'
+import { endOf, ReadStream, sparseData, webStream, writeAll, WriteStream } from './file/streams.js'
 import { statsOf, withVisibleSize } from './stats.js'
-import { endOf, ReadStream, sparseData, webStream, writeAll, WriteStream } from './streams.js'
 import type { Interface } from 'node:readline'
 import type { ReadableStream } from 'node:stream/web'
 import type { BytesLike } from '@cephwire/codec'
 import type { DataExtent } from '@cephwire/rados'
-import type { FileBuffer, FileData, Mode, Position, TimeLike } from './arguments.js'
-import type { Call, CallOptions } from './call.js'
-import type { Client } from './client.js'
-import type { FileIo } from './file-io.js'
+import type { Client } from './client/client.js'
+import type { FileBuffer, FileData, Mode, Position, TimeLike } from './core/arguments.js'
+import type { Call, CallOptions } from './core/call.js'
 import type {
   EncodingOptions,
   HandleReadStreamOptions,
@@ -27,7 +26,8 @@ import type {
   TransferOptions,
   WebStreamOptions,
   WriteDataOptions
-} from './options.js'
+} from './core/options.js'
+import type { FileIo } from './file/file-io.js'
 import type { BigIntStats, Stats } from './stats.js'
 
 type AsBuffer = (EncodingOptions & { readonly encoding?: null | undefined }) | null

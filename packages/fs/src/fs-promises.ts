@@ -3,26 +3,35 @@
 */
 import { Errno } from '@cephwire/codec'
 import { fromBytes } from '@cephwire/internal'
-import * as args from './arguments.js'
-import { setAttributes } from './attributes.js'
-import { constants, isDirectory, isSymlink } from './constants.js'
+import { setAttributes } from './client/attributes.js'
+import * as entries from './client/entries.js'
+import * as args from './core/arguments.js'
+import { constants, isDirectory, isSymlink } from './core/constants.js'
+import { CephFsError } from './core/errors.js'
+import * as kinds from './core/options.js'
 import { opendir, readdir } from './dir.js'
-import * as entries from './entries.js'
-import { CephFsError } from './errors.js'
 import { FileHandle } from './file-handle.js'
-import { openFile } from './open.js'
-import * as kinds from './options.js'
-import { STAT_MASK, targetOf } from './resolver.js'
+import { openFile } from './file/open.js'
+import { writeAll } from './file/streams.js'
+import { STAT_MASK, targetOf } from './mds/resolver.js'
 import { statfs } from './statfs.js'
 import { statsOf, withVisibleSize } from './stats.js'
-import { writeAll } from './streams.js'
 import { Copy, copyFile, rm } from './trees.js'
-import type { FileBuffer, FileData, Kinds, Mode, NameEncoding, OpenFlags, PathLike, TimeLike } from './arguments.js'
-import type { Attributes } from './attributes.js'
-import type { Call, CallOptions } from './call.js'
-import type { Client } from './client.js'
+import type { Attributes } from './client/attributes.js'
+import type { Client } from './client/client.js'
+import type {
+  FileBuffer,
+  FileData,
+  Kinds,
+  Mode,
+  NameEncoding,
+  OpenFlags,
+  PathLike,
+  TimeLike
+} from './core/arguments.js'
+import type { Call, CallOptions } from './core/call.js'
+import type * as Options from './core/options.js'
 import type { Dir } from './dir.js'
-import type * as Options from './options.js'
 import type { StatsFs } from './statfs.js'
 import type { BigIntStats, Dirent, Stats } from './stats.js'
 

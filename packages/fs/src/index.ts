@@ -9,11 +9,20 @@ export { Dir } from './dir.js'
 export { BigIntStats, Dirent, Stats } from './stats.js'
 export type { FileType, StatsBase } from './stats.js'
 export type { StatsFs } from './statfs.js'
-export { ReadStream, WriteStream } from './streams.js'
-export { constants } from './constants.js'
-export type { FileBuffer, FileData, Mode, NameEncoding, OpenFlags, PathLike, Position, TimeLike } from './arguments.js'
-export type { FileLayout } from './attributes.js'
-export type { CallOptions } from './call.js'
+export { ReadStream, WriteStream } from './file/streams.js'
+export { constants } from './core/constants.js'
+export type {
+  FileBuffer,
+  FileData,
+  Mode,
+  NameEncoding,
+  OpenFlags,
+  PathLike,
+  Position,
+  TimeLike
+} from './core/arguments.js'
+export type { FileLayout } from './client/attributes.js'
+export type { CallOptions } from './core/call.js'
 export type {
   CopyOptions,
   CreateSnapshotOptions,
@@ -40,10 +49,10 @@ export type {
   WriteFileOptions,
   WriteStreamOptions,
   XattrOptions
-} from './options.js'
-export { CephFsClosedError, CephFsError, CephFsTimeoutError, EvictedError, MdsProtocolError } from './errors.js'
-export type { CallRef, CephFsErrorOptions, TimeoutCause, TimeoutReason } from './errors.js'
-export type { CephFsOpTrace } from './tracing.js'
+} from './core/options.js'
+export { CephFsClosedError, CephFsError, CephFsTimeoutError, EvictedError, MdsProtocolError } from './core/errors.js'
+export type { CallRef, CephFsErrorOptions, TimeoutCause, TimeoutReason } from './core/errors.js'
+export type { CephFsOpTrace } from './core/tracing.js'
 export { stringifyJson } from '@cephwire/codec'
 export type { BytesLike } from '@cephwire/codec'
 export type { DataExtent } from '@cephwire/rados'

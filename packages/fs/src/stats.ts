@@ -1,8 +1,8 @@
 import { NO_SNAP } from '@cephwire/messages/osd-ops'
-import { constants, isDirectory } from './constants.js'
+import { constants, isDirectory } from './core/constants.js'
 import type { Utime } from '@cephwire/codec'
 import type { InodeStat } from '@cephwire/messages/mds'
-import type { ClientSettings } from './settings.js'
+import type { ClientSettings } from './client/settings.js'
 
 const { S_IFMT, S_IFREG, S_IFDIR, S_IFLNK, S_IFBLK, S_IFCHR, S_IFIFO, S_IFSOCK } = constants
 /** Unit of `blocks`. */

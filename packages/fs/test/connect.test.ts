@@ -2,7 +2,7 @@ import { Errno } from '@cephwire/codec'
 import { createSystemClock } from '@cephwire/internal'
 import { MonCommandError } from '@cephwire/mon-client'
 import { expect } from 'chai'
-import { Call, Calls } from '../src/call.js'
+import { Call, Calls } from '../src/core/call.js'
 import { connect, findSubvolume } from '../src/connect.js'
 import { errorOf } from './support/scripted.js'
 

@@ -25,7 +25,7 @@ export type {
   WriteOptions,
   WriteResult
 } from './pool-options.js'
-export type { ReadPolicy } from './replica-read.js'
+export type { ReadPolicy } from './objecter/replica-read.js'
 export { Striper } from './striper/striper.js'
 export type { StripedReadOptions, StripedStat } from './striper/striper.js'
 export type { Layout, Truncation } from './layout.js'
@@ -36,7 +36,7 @@ export { ObjectLock } from './object-lock.js'
 export type { LockOptions } from './object-lock.js'
 export type { Locker, LockInfo } from './cls-lock.js'
 export type { NotifyOptions, NotifyReply, NotifyResult } from './notify.js'
-export type { SendGuard, SnapContext } from './op.js'
+export type { SendGuard, SnapContext } from './objecter/op.js'
 export type {
   AllocHint,
   Clone,

@@ -12,8 +12,8 @@ import { closedError } from './errors.js'
 import { opKinds } from './pool-options.js'
 import type { MonClient } from '@cephwire/mon-client'
 import type { ErrorFactory } from './errors.js'
-import type { Objecter } from './objecter.js'
-import type { OpOwner } from './op.js'
+import type { Objecter } from './objecter/objecter.js'
+import type { OpOwner } from './objecter/op.js'
 import type { OpOptions } from './pool-options.js'
 
 /** Options of `Rados#close()`. */

@@ -6,7 +6,7 @@ import * as steps from './steps.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { OptionKinds } from '@cephwire/internal'
 import type { RadosError } from './errors.js'
-import type { Outcome } from './op.js'
+import type { Outcome } from './objecter/op.js'
 import type {
   EncodingName,
   EncodingOptions,

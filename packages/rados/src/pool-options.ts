@@ -1,8 +1,8 @@
 import { checkOptions } from '@cephwire/internal'
 import type { OptionKind, OptionKinds } from '@cephwire/internal'
 import type { Truncation } from './layout.js'
-import type { ReadPolicy } from './replica-read.js'
-import type { SendGuard, SnapContext } from './op.js'
+import type { SendGuard, SnapContext } from './objecter/op.js'
+import type { ReadPolicy } from './objecter/replica-read.js'
 import type { SnapshotRef } from './pool-snapshots.js'
 import type { Encoding } from './steps.js'
 

@@ -3,7 +3,7 @@ import { PoolFlag } from '@cephwire/maps'
 import { PoolDeletedError, RadosError } from './errors.js'
 import type { PgPool } from '@cephwire/maps'
 import type { ObjectRef } from './errors.js'
-import type { SnapContext } from './op.js'
+import type { SnapContext } from './objecter/op.js'
 
 /** A pool snapshot, as listed by `rados lssnap`. */
 export interface PoolSnapshot {

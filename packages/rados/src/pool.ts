@@ -1,10 +1,10 @@
 import { checkOptions, enforceSignatures } from '@cephwire/internal'
 import { NO_SNAP, OsdFlag, SNAP_DIR } from '@cephwire/messages/osd-ops'
+import { breakLockStep, lockInfoStep, lockNamesStep } from './cls-lock.js'
 import { isErrno, PoolDeletedError } from './errors.js'
 import { listInconsistencies } from './inconsistencies.js'
 import { checkName, findPool, FREES_SPACE, IoContext, RETURNS_OUTPUT } from './io-context.js'
 import { listKinds, listPool } from './list.js'
-import { breakLockStep, lockInfoStep, lockNamesStep } from './cls-lock.js'
 import { notifyKinds, notifyObject } from './notify.js'
 import { lockKinds, lockObject } from './object-lock.js'
 import { omapEntries, omapKeys } from './omap.js'
@@ -15,13 +15,14 @@ import { poolSignatures } from './signatures.js'
 import * as steps from './steps.js'
 import { createReadStream, createWriteStream } from './streams.js'
 import { lingerHost, Watch } from './watch.js'
+import type { Readable, Writable } from 'node:stream'
 import type { BytesLike } from '@cephwire/codec'
 import type { OptionKinds } from '@cephwire/internal'
-import type { ListOptions } from './list.js'
 import type { Locker, LockInfo } from './cls-lock.js'
+import type { ListOptions } from './list.js'
 import type { NotifyOptions, NotifyResult } from './notify.js'
 import type { LockOptions, ObjectLock } from './object-lock.js'
-import type { Outcome } from './op.js'
+import type { Outcome } from './objecter/op.js'
 import type {
   EncodingName,
   ExecOptions,
@@ -51,7 +52,6 @@ import type {
   ValueMap
 } from './steps.js'
 import type { ReadStreamOptions, WriteStreamOptions } from './streams.js'
-import type { Readable, Writable } from 'node:stream'
 
 /** A Pool, a pool name (string) or a pool ID (bigint or number). A string is always a name, even `'8'`. */
 export type PoolRef = Pool | string | bigint | number

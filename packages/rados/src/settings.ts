@@ -2,7 +2,7 @@
   The Ceph options that librados reads       src/librados/RadosClient.cc, src/osdc/Objecter.cc
 */
 import type { CephOptions, MonClient } from '@cephwire/mon-client'
-import type { ThrottleLimits } from './throttle.js'
+import type { ThrottleLimits } from './objecter/throttle.js'
 
 /** Defaults for the options of `connect()` and of calls. Durations are in milliseconds, and 0 is no limit. */
 export interface RadosSettings extends ThrottleLimits {

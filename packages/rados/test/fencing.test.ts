@@ -1,7 +1,7 @@
 import { connect as connectToMonitors } from '@cephwire/mon-client'
 import { BlocklistedError, Striper } from '@cephwire/rados'
 import { expect } from 'chai'
-import { OSDMapTracker } from '../src/osdmap-tracker.js'
+import { OSDMapTracker } from '../src/objecter/osdmap-tracker.js'
 import { abortOf, rejectionOf } from './support/errors.js'
 import { useFixture } from './support/fixture.js'
 

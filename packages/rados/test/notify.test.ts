@@ -2,9 +2,9 @@ import { encode } from '@cephwire/codec'
 import { notifyResult } from '@cephwire/messages/osd-ops'
 import { expect } from 'chai'
 import { notify } from '../src/notify.js'
-import { LINGER_RESET } from '../src/op.js'
+import { LINGER_RESET } from '../src/objecter/op.js'
 import { WatchOpcode } from '../src/watch.js'
-import type { WatchNotifyListener } from '../src/objecter.js'
+import type { WatchNotifyListener } from '../src/objecter/objecter.js'
 import type { LingerHost } from '../src/watch.js'
 
 describe('notify()', () => {

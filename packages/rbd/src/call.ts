@@ -4,10 +4,10 @@
 */
 import { AsyncResource } from 'node:async_hooks'
 import { createTracer } from '@cephwire/internal'
-import { withSubject } from './errors.js'
-import { formatSpec } from './spec.js'
+import { withSubject } from './core/errors.js'
+import { formatSpec } from './core/spec.js'
 import type { Rados } from '@cephwire/rados'
-import type { ParsedImage, ParsedPool } from './spec.js'
+import type { ParsedImage, ParsedPool } from './core/spec.js'
 
 /** Context of the events on the tracing channel `ceph:rbd:op`. */
 export interface RbdOpTrace {

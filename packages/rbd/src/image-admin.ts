@@ -3,19 +3,19 @@
 */
 import { toBytes } from '@cephwire/codec'
 import { checkOptions, fromBytes } from '@cephwire/internal'
-import { breakLock, breakLockKinds, imageLockKinds, lock } from './advisory-locks.js'
-import { bulkKinds, checkBulkOptions } from './bulk.js'
-import { LOCK_NAME } from './exclusive-lock.js'
-import { checkFeatureNames, updateFeatures } from './features.js'
-import { headerOid, opKinds, readMetadata } from './header.js'
+import { bulkKinds, checkBulkOptions } from './core/bulk.js'
+import { headerOid, opKinds, readMetadata } from './core/header.js'
+import { checkEncodingOptions, encodingKinds } from './core/image-types.js'
+import { invalidArgument } from './core/spec.js'
 import { handleOf } from './image-base.js'
 import { ImageSnapshots } from './image-snapshots.js'
-import { checkEncodingOptions, encodingKinds } from './image-types.js'
-import { infoOf } from './info.js'
-import { getMetadata, removeMetadata, setMetadata } from './metadata.js'
-import { checkObjectMap, rebuildObjectMap } from './object-map-scan.js'
-import { listAllSnapshots } from './snapshot-namespaces.js'
-import { invalidArgument } from './spec.js'
+import { LOCK_NAME } from './lock/managed-lock.js'
+import { breakLock, breakLockKinds, imageLockKinds, lock } from './operations/advisory-locks.js'
+import { checkFeatureNames, updateFeatures } from './operations/features.js'
+import { infoOf } from './operations/info.js'
+import { getMetadata, removeMetadata, setMetadata } from './operations/metadata.js'
+import { checkObjectMap, rebuildObjectMap } from './operations/object-map-scan.js'
+import { listAllSnapshots } from './operations/snapshot-namespaces.js'
 import type {
   BytesLike,
   Decoded,
@@ -26,12 +26,12 @@ import type {
   LockInfo,
   OpOptions
 } from '@cephwire/rados'
-import type { BreakLockOptions, ImageLockOptions } from './advisory-locks.js'
-import type { BulkOptions } from './bulk.js'
-import type { Feature } from './header.js'
-import type { ListMetadataOptions } from './image-types.js'
-import type { ImageInfo } from './info.js'
-import type { NamespacedSnapshot } from './snapshot-namespaces.js'
+import type { BulkOptions } from './core/bulk.js'
+import type { Feature } from './core/header.js'
+import type { ListMetadataOptions } from './core/image-types.js'
+import type { BreakLockOptions, ImageLockOptions } from './operations/advisory-locks.js'
+import type { ImageInfo } from './operations/info.js'
+import type { NamespacedSnapshot } from './operations/snapshot-namespaces.js'
 
 /** Throws a TypeError unless the value is a non-empty string. */
 function checkText(value: unknown, what: string, method: string): void {

@@ -5,14 +5,14 @@
 */
 import { checkOptions } from '@cephwire/internal'
 import { countObjects } from '@cephwire/rados/layout'
-import * as cls from './cls-rbd.js'
-import { opKinds } from './header.js'
+import * as cls from './cls/rbd.js'
+import { opKinds } from './core/header.js'
 import { ImageHandle } from './image-handle.js'
 import type { OpOptions, Rados } from '@cephwire/rados'
-import type { Feature, SnapshotState } from './header.js'
-import type { ImageCtx } from './image-ctx.js'
+import type { Feature, SnapshotState } from './core/header.js'
+import type { ImageCtx } from './core/image-ctx.js'
+import type { ParentSpec, Snapshot } from './core/image-types.js'
 import type { Watching } from './image-handle.js'
-import type { ParentSpec, Snapshot } from './image-types.js'
 
 /** The properties of an `Image`, as `toJSON()` returns them. */
 export type ImageProperties = Pick<

@@ -4,9 +4,9 @@
 import { Errno } from '@cephwire/codec'
 import { isErrno, RadosError } from '@cephwire/rados'
 import { runCall, runIteration } from './call.js'
-import * as cls from './cls-rbd.js'
-import { imageError } from './errors.js'
-import { checkWritable, headerOid, isHeaderCurrent, opKinds } from './header.js'
+import * as cls from './cls/rbd.js'
+import { imageError } from './core/errors.js'
+import { checkWritable, headerOid, isHeaderCurrent, opKinds } from './core/header.js'
 import {
   atSnapshot,
   bindImageCtx,
@@ -15,23 +15,23 @@ import {
   imageAt,
   refreshImageCtx,
   withCurrentParents
-} from './image-ctx.js'
-import { ImageOwner } from './image-owner.js'
-import { assertHead } from './maintenance.js'
-import { streamOf } from './output.js'
-import { Settings } from './settings.js'
-import { verifyExists } from './verify-exists.js'
-import { track, waitFor } from './wait.js'
+} from './core/image-ctx.js'
+import { Settings } from './core/settings.js'
+import { verifyExists } from './core/verify-exists.js'
+import { track, waitFor } from './core/wait.js'
+import { ImageOwner } from './lock/image-owner.js'
+import { assertHead } from './lock/maintenance.js'
+import { streamOf } from './transfer/output.js'
 import type { Readable } from 'node:stream'
 import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions, Rados } from '@cephwire/rados'
 import type { Extent } from '@cephwire/rados/layout'
 import type { RbdOpTrace } from './call.js'
-import type { DiffOptions } from './diff-iterate.js'
-import type { Header, ImageAt } from './header.js'
-import type { ImageCtx } from './image-ctx.js'
-import type { StreamOptions } from './image-types.js'
-import type { OpenImage, OwnedImage } from './maintenance.js'
+import type { Header, ImageAt } from './core/header.js'
+import type { ImageCtx } from './core/image-ctx.js'
+import type { StreamOptions } from './core/image-types.js'
+import type { DiffOptions } from './diff/diff-iterate.js'
+import type { OpenImage, OwnedImage } from './lock/maintenance.js'
 
 /** Options of `Rbd#open()`. */
 export interface OpenOptions extends OpOptions {

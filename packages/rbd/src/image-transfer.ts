@@ -2,26 +2,33 @@
   Methods of Image: diffs, exports and imports
 */
 import { checkOptions } from '@cephwire/internal'
-import { checkBulkOptions } from './bulk.js'
-import { checkDiffOptions, diffKinds, diffSince, listExtentsKinds } from './diff-iterate.js'
-import { checkExportOptions, exportDiff, exportDiffKinds, exportImage, exportKinds, streamContent } from './export.js'
+import { checkBulkOptions } from './core/bulk.js'
+import { findSnapshot, imageAt } from './core/image-ctx.js'
+import { streamKinds } from './core/image-types.js'
+import { checkDiffOptions, diffKinds, diffSince, listExtentsKinds } from './diff/diff-iterate.js'
 import { ImageAdmin } from './image-admin.js'
 import { handleOf } from './image-base.js'
-import { findSnapshot, imageAt } from './image-ctx.js'
-import { streamKinds } from './image-types.js'
-import { importDiff, importDiffKinds } from './import-diff.js'
-import { checkSource, withInput } from './input.js'
-import { copiesOf, destinationKinds, parseDestination, writeTo } from './output.js'
-import { checkSparseSize } from './sparse-writer.js'
+import {
+  checkExportOptions,
+  exportDiff,
+  exportDiffKinds,
+  exportImage,
+  exportKinds,
+  streamContent
+} from './transfer/export.js'
+import { importDiff, importDiffKinds } from './transfer/import-diff.js'
+import { checkSource, withInput } from './transfer/input.js'
+import { copiesOf, destinationKinds, parseDestination, writeTo } from './transfer/output.js'
+import { checkSparseSize } from './transfer/sparse-writer.js'
 import type { Readable } from 'node:stream'
 import type { Extent } from '@cephwire/rados/layout'
-import type { DiffExtent, DiffOptions, ListExtentsOptions } from './diff-iterate.js'
-import type { ExportDiffOptions, ExportOptions } from './export.js'
-import type { ImageCtx } from './image-ctx.js'
-import type { StreamOptions } from './image-types.js'
-import type { ImportDiffOptions } from './import-diff.js'
-import type { Source } from './input.js'
-import type { Destination, DestinationOptions, Exported } from './output.js'
+import type { ImageCtx } from './core/image-ctx.js'
+import type { StreamOptions } from './core/image-types.js'
+import type { DiffExtent, DiffOptions, ListExtentsOptions } from './diff/diff-iterate.js'
+import type { ExportDiffOptions, ExportOptions } from './transfer/export.js'
+import type { ImportDiffOptions } from './transfer/import-diff.js'
+import type { Source } from './transfer/input.js'
+import type { Destination, DestinationOptions, Exported } from './transfer/output.js'
 
 /** Base class of `Image` with the methods that compute diffs, export images and import diffs. */
 export abstract class ImageTransfer extends ImageAdmin {

@@ -4,16 +4,13 @@
 import { utimeToMillis } from '@cephwire/codec'
 import { checkOptions } from '@cephwire/internal'
 import { ignoreErrno, isErrno } from '@cephwire/rados'
-import { bulkKinds, checkBulkOptions } from './bulk.js'
 import { contextOf, poolContextOf, runCall, runIteration } from './call.js'
-import { TrashSource, TrashState } from './cls-lifecycle.js'
-import { diffSince } from './diff-iterate.js'
-import { listedId, notFoundError, openDirectory } from './directory.js'
-import { imageError, withSubject } from './errors.js'
-import { opKinds } from './header.js'
-import { imageAt, openImageCtx } from './image-ctx.js'
-import { askMonitors } from './pools.js'
-import { moveToTrash, removeTrashed } from './remove.js'
+import { TrashSource, TrashState } from './cls/lifecycle.js'
+import { bulkKinds, checkBulkOptions } from './core/bulk.js'
+import { listedId, notFoundError, openDirectory } from './core/directory.js'
+import { imageError, withSubject } from './core/errors.js'
+import { opKinds } from './core/header.js'
+import { imageAt, openImageCtx } from './core/image-ctx.js'
 import {
   checkName,
   formatSpec,
@@ -22,13 +19,16 @@ import {
   parseImageName,
   parseImageSpec,
   parsePoolRef
-} from './spec.js'
-import * as entries from './trash-entries.js'
+} from './core/spec.js'
+import * as entries from './core/trash-entries.js'
+import { diffSince } from './diff/diff-iterate.js'
+import { askMonitors } from './operations/pools.js'
+import { moveToTrash, removeTrashed } from './operations/remove.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions, Pool, PoolRef, Rados } from '@cephwire/rados'
-import type { BulkOptions } from './bulk.js'
-import type { TrashEntry } from './cls-lifecycle.js'
-import type { NewImageSpec, ParsedImage } from './spec.js'
+import type { TrashEntry } from './cls/lifecycle.js'
+import type { BulkOptions } from './core/bulk.js'
+import type { NewImageSpec, ParsedImage } from './core/spec.js'
 
 /** An image in the trash: `rbd_trash_image_info_t`. */
 export interface TrashedImage {

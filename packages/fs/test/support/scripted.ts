@@ -10,12 +10,12 @@ import * as wire from '@cephwire/messages/mds'
 import { NO_SNAP } from '@cephwire/messages/osd-ops'
 import { expect } from 'chai'
 import { CephFs } from '../../src/cephfs.js'
-import { Client } from '../../src/client.js'
+import { Client } from '../../src/client/client.js'
 import type { MDSMap } from '@cephwire/maps'
 import type { InodeStat, MClientCaps, MClientReply, MClientRequest, SnapRealmInfo } from '@cephwire/messages/mds'
 import type { Message, OutgoingMessage } from '@cephwire/messenger'
 import type { PoolView, Rados } from '@cephwire/rados'
-import type { MdsConnection } from '../../src/session.js'
+import type { MdsConnection } from '../../src/mds/session.js'
 
 const { Cap, CapOp, MdsOp, SessionOp } = wire
 const NO_BYTES = new Uint8Array(0)

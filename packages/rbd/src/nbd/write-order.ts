@@ -1,4 +1,4 @@
-import { endOf } from '../extents.js'
+import { endOf } from '../core/extents.js'
 import type { Extent } from '@cephwire/rados/layout'
 
 /**

@@ -1,0 +1,116 @@
+/*
+  The caps of the client. Each inode of each reply carries a cap, asked for or not. An open file keeps one; all others are
+  released in the same turn of the event loop, as are all dentry leases. A grant of a released cap is ignored, and a revoke gets another release.
+*/
+import { CapOp } from '@cephwire/messages/mds'
+import { NO_SNAP } from '@cephwire/messages/osd-ops'
+import { checkFile } from '../mds/reply.js'
+import { OpenFile } from './open-file.js'
+import type { InodeStat, MClientCaps } from '@cephwire/messages/mds'
+import type { Access } from '../mds/held-cap.js'
+import type { Reply } from '../mds/reply.js'
+import type { ReclaimedCap, Session } from '../mds/session.js'
+import type { OpenFileHost } from './open-file.js'
+
+/** The open files of a client, and the dispatch of caps to them. */
+export class Caps {
+  /** Highest osdmap epoch that an MDS has required. That osdmap blocklists the previous holders of the caps. */
+  epochBarrier = 0
+  readonly #files = new Map<bigint, OpenFile>()
+  readonly #fileHost: OpenFileHost
+  /** Number of cap references by session and file. */
+  readonly #refs = new Map<Session, Map<OpenFile, number>>()
+  #onRefsReleased: (() => void)[] = []
+
+  constructor(host: Pick<OpenFileHost, 'clock' | 'caller' | 'reopen' | 'getRealms' | 'diagnose'>) {
+    this.#fileHost = {
+      ...host,
+      epochBarrier: () => this.epochBarrier,
+      countRef: (session, file, delta) => this.#countRef(session, file, delta),
+      onClosed: file => void this.#files.delete(file.state.ino)
+    }
+  }
+
+  get files(): readonly OpenFile[] {
+    return [...this.#files.values()]
+  }
+
+  /** Counts a new handle of a file, whose cap is then kept. */
+  open(inode: InodeStat, access: Access): OpenFile {
+    const file = this.#files.get(inode.ino) ?? new OpenFile(this.#fileHost, inode)
+    this.#files.set(inode.ino, file)
+    file.countHandle(access, 1)
+    return file
+  }
+
+  /** Keeps or releases the caps of a reply. Returns the reply with the sizes that open files have not flushed yet. */
+  takeReply(session: Session, reply: Reply, isOpen: boolean): Reply {
+    const take = (inode: InodeStat, realms: Reply['realms'] = []): InodeStat => {
+      const { ino, cap } = inode
+      const file = inode.snapid === NO_SNAP ? this.#files.get(ino) : undefined
+      const isKept = file?.takeReply(session, inode, realms, isOpen) ?? false
+      if (!isKept && cap.capId !== 0n) {
+        session.release({ ino, capId: cap.capId, migrateSeq: cap.mseq, issueSeq: cap.seq })
+      }
+      return file?.state.withUnflushed(inode) ?? inode
+    }
+    const { dir, inode, page, realms, leases } = reply
+    for (const lease of leases) session.releaseLease(lease)
+    // The MDS issues the caps of a listing before the cap of its directory.
+    const entries = page?.entries.map(entry => ({ name: entry.name, inode: take(entry.inode) })) ?? []
+    return {
+      ...reply,
+      dir: dir && take(dir),
+      inode: inode && take(inode, realms),
+      page: page && { ...page, entries },
+      flushedSize: inode?.size
+    }
+  }
+
+  /** @throws CodecError for a malformed message */
+  handleCaps(session: Session, message: MClientCaps, tid: bigint): void {
+    const { op, ino, capId, migrateSeq, seq } = message
+    this.epochBarrier = Math.max(this.epochBarrier, message.osdEpochBarrier)
+    // The acknowledgement of the flush that follows it covers a flush for a snapshot.
+    if (op === CapOp.FlushsnapAck) return
+    const file = this.#files.get(ino)
+    if (file !== undefined && op !== CapOp.Export && op !== CapOp.FlushAck) checkFile(message)
+    const isKept = file?.takeCaps(session, message, tid) ?? false
+    // The MDS defers a release while it freezes a directory, and the freeze may then wait for this revoke.
+    if (!isKept && (op === CapOp.Import || op === CapOp.Revoke))
+      session.release({ ino, capId, migrateSeq, issueSeq: seq })
+  }
+
+  /** Makes every open file ask for its snap context before its next write. The client keeps no tree of realms. */
+  invalidateSnapContexts(): void {
+    for (const file of this.files) file.invalidateSnapContext()
+  }
+
+  /** Returns the caps for the reconnect of a session: those of striped files, and of files with I/O in flight. */
+  reclaim(session: Session): Map<bigint, ReclaimedCap> {
+    const caps = new Map<bigint, ReclaimedCap>()
+    for (const file of this.files) {
+      const cap = file.reclaim(session)
+      if (cap !== undefined) caps.set(file.state.ino, cap)
+    }
+    return caps
+  }
+
+  /** Resolves when no I/O relies on an ended session. A reconnect waits only for caps of its rank that it cannot reclaim. */
+  async drainIo(next: Session): Promise<void> {
+    const holdsBack = ([{ state, rank }, files]: [Session, Map<OpenFile, number>]): boolean =>
+      state === 'ended' &&
+      (next.mode !== 'reconnect' || (rank === next.rank && [...files.keys()].some(file => !file.isReclaimedBy(next))))
+    while ([...this.#refs].some(holdsBack)) await new Promise<void>(resolve => this.#onRefsReleased.push(resolve))
+  }
+
+  #countRef(session: Session, file: OpenFile, delta: 1 | -1): void {
+    const files = this.#refs.get(session) ?? new Map<OpenFile, number>()
+    const count = (files.get(file) ?? 0) + delta
+    if (count > 0) return void this.#refs.set(session, files.set(file, count))
+    files.delete(file)
+    if (files.size === 0) this.#refs.delete(session)
+    for (const resolve of this.#onRefsReleased) resolve()
+    this.#onRefsReleased = []
+  }
+}

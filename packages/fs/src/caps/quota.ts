@@ -1,0 +1,157 @@
+/*
+  Quotas. The MDS enforces none: each client checks them before it adds bytes or files.
+
+  Every directory with a quota is a snap realm, so the realms of a reply name all candidates. As in libcephfs, a change is checked
+  against their recursive statistics. The statistics lag by up to 30 s, so the client credits what it has freed itself.
+*/
+import { encode } from '@cephwire/codec'
+import { getattrArgs, MdsOp, STAT_RSTAT } from '@cephwire/messages/mds'
+import { isDirectory, isFile } from '../core/constants.js'
+import { ignoreCodes } from '../core/errors.js'
+import type { Clock } from '@cephwire/internal'
+import type { InodeStat, SnapRealmInfo } from '@cephwire/messages/mds'
+import type { Call } from '../core/call.js'
+import type { MdsClient } from '../mds/mds-client.js'
+
+type Resource = 'bytes' | 'files'
+type Realms = readonly SnapRealmInfo[]
+
+/** Limit and usage of one resource. */
+interface Account {
+  /** 0 for no limit. */
+  max: number
+  /** Usage according to the MDS. */
+  reported: number
+  /** Amount that this client has freed, and has not used again. */
+  credit: number
+  /** Amount that was credited in the current period. The rest of the credit expires with that period. */
+  recentCredit: number
+  /** Highest `reported` since there is a credit. A lower one already shows a part of the credit. */
+  peak: number
+}
+
+/** The quota of one realm. */
+export interface RealmQuota extends Record<Resource, Account> {
+  readonly ino: bigint
+  /** Time at which the request for the statistics was made. */
+  fetchedAt: number
+  /** Number of the period of the last use. */
+  period: number
+}
+
+/** Time for which the quota and the statistics of a realm are used. */
+const MAX_AGE_MS = 1000
+/** Half of the time after which the statistics are assumed to include a change. */
+const PERIOD_MS = 15_000
+const MAX_REALMS = 1024
+/** MDS_INO_GLOBAL_SNAPREALM: the realm of files with hard links, which is not a directory. */
+const GLOBAL_REALM = 3n
+
+const emptyAccount = (): Account => ({ max: 0, reported: 0, credit: 0, recentCredit: 0, peak: 0 })
+const usageOf = ({ reported, credit, peak }: Account): number => Math.max(0, Math.min(reported, peak - credit))
+
+/** Checks changes against the quotas of the directories above them. */
+export class Quotas {
+  readonly #mds: MdsClient
+  readonly #clock: Clock
+  readonly #isEnabled: boolean
+  readonly #realms = new Map<bigint, RealmQuota>()
+
+  constructor(mds: MdsClient, clock: Clock, isEnabled: boolean) {
+    this.#isEnabled = isEnabled
+    this.#mds = mds
+    this.#clock = clock
+  }
+
+  /**
+   * Checks bytes or files that the MDS does not know of against the quotas of all realms.
+   * @returns the part of the amount that is paid from credits; undefined if a quota would be exceeded
+   */
+  async charge(call: Call, realms: Realms, resource: Resource, amount: number): Promise<number | undefined> {
+    const fetch = async (since: number): Promise<Account[]> =>
+      (await this.#getAll(call, realms, since)).map(quota => quota[resource]).filter(({ max }) => max > 0)
+    const fits = (account: Account): boolean => usageOf(account) + amount <= account.max
+    const now = this.#clock.now()
+    let accounts = await fetch(now - MAX_AGE_MS)
+    // The quota may just have been raised.
+    if (!accounts.every(fits)) accounts = await fetch(now)
+    if (!accounts.every(fits)) return undefined
+    const paid = accounts.length === 0 ? 0 : Math.min(amount, ...accounts.map(({ credit }) => credit))
+    for (const account of accounts) account.credit -= paid
+    return paid
+  }
+
+  /** Credits bytes or files that this client has freed. */
+  credit(realms: Realms, resource: Resource, amount: number): void {
+    if (amount <= 0) return
+    for (const { [resource]: account } of this.#quotasOf(realms)) {
+      account.credit += amount
+      account.recentCredit += amount
+    }
+  }
+
+  /** Credits an entry that this client has removed. The data of a file with another hard link stays. */
+  creditEntry(realms: Realms, inode: InodeStat): void {
+    this.credit(realms, 'files', 1)
+    if (isFile(inode) && inode.nlink === 1) this.credit(realms, 'bytes', Number(inode.size))
+  }
+
+  /** Returns the quota of the innermost realm that has one, or undefined. */
+  async nearest(call: Call, realms: Realms, resource?: Resource): Promise<RealmQuota | undefined> {
+    const quotas = await this.#getAll(call, realms, this.#clock.now() - MAX_AGE_MS)
+    return quotas.find(quota => (resource === undefined ? quota.bytes.max + quota.files.max : quota[resource].max) > 0)
+  }
+
+  /** Invalidates the cache after a quota has been set. */
+  invalidate(): void {
+    for (const quota of this.#realms.values()) quota.fetchedAt = -Infinity
+  }
+
+  #quotasOf(realms: Realms): RealmQuota[] {
+    if (!this.#isEnabled) return []
+    if (this.#realms.size >= MAX_REALMS) this.#realms.clear()
+    const period = Math.floor(this.#clock.now() / PERIOD_MS)
+    return realms.flatMap(({ ino }) => {
+      if (ino === GLOBAL_REALM) return []
+      const quota = this.#realms.get(ino) ?? {
+        ino,
+        bytes: emptyAccount(),
+        files: emptyAccount(),
+        fetchedAt: -Infinity,
+        period
+      }
+      for (const account of quota.period < period ? [quota.bytes, quota.files] : []) {
+        account.credit = quota.period + 1 < period ? 0 : Math.min(account.credit, account.recentCredit)
+        account.recentCredit = 0
+      }
+      this.#realms.set(ino, Object.assign(quota, { period }))
+      return quota
+    })
+  }
+
+  /** Returns the quotas of the realms, fetched after the time `since`. */
+  async #getAll(call: Call, realms: Realms, since: number): Promise<RealmQuota[]> {
+    const quotas = this.#quotasOf(realms)
+    const outdated = quotas.filter(({ fetchedAt }) => fetchedAt <= since)
+    if (outdated.length > 0) await Promise.all(outdated.map(quota => this.#fetch(call, quota)))
+    return quotas
+  }
+
+  async #fetch(call: Call, quota: RealmQuota): Promise<void> {
+    const [{ ino }, now] = [quota, this.#clock.now()]
+    const args = encode(getattrArgs, { mask: STAT_RSTAT })
+    const spec = { op: MdsOp.Getattr, path: { ino, path: '' }, args, batchKey: `quota ${ino}` }
+    // A key that is limited to a path cannot see the realms above that path.
+    const inode = (await ignoreCodes(this.#mds.request(call, spec), 'EACCES', 'ESTALE', 'ENOENT'))?.inode
+    const dir = inode !== undefined && isDirectory(inode) ? inode : undefined
+    const update = (account: Account, max = 0n, reported = 0n): void => {
+      account.max = Number(max)
+      account.reported = Number(reported)
+      account.peak = Math.max(account.reported, account.credit > 0 ? account.peak : 0)
+    }
+    quota.fetchedAt = now
+    update(quota.bytes, dir?.quota.maxBytes, dir?.rbytes)
+    // As in libcephfs, directories count as files, including the directory that has the quota.
+    update(quota.files, dir?.quota.maxFiles, dir && dir.rfiles + dir.rsubdirs)
+  }
+}

@@ -1,0 +1,371 @@
+/*
+  The state that all calls of one CephFs share, and its shutdown
+
+    close()     refuse new calls → drain → flush open files → close the sessions → close rados
+    destroy()   fail all calls → for at most 2 s: flush open files, close the sessions → destroy rados
+
+  A session is closed only after the writes in flight have ended. If they do not end in time, it is left open, and the MDS
+  blocklists the client before another client gets the file.
+*/
+import { hostname } from 'node:os'
+import { encode, Errno } from '@cephwire/codec'
+import { onAbort, setTimer } from '@cephwire/internal'
+import { getattrArgs, MdsOp, openArgs } from '@cephwire/messages/mds'
+import { BlocklistedError, RadosClosedError, RadosError, RadosTimeoutError } from '@cephwire/rados'
+import { Caps } from '../caps/caps.js'
+import { Quotas } from '../caps/quota.js'
+import { SizeCheck } from '../caps/size-check.js'
+import { Call, Calls } from '../core/call.js'
+import { constants } from '../core/constants.js'
+import { ControllerPool } from '../core/controller-pool.js'
+import {
+  CephFsClosedError,
+  CephFsError,
+  CephFsTimeoutError,
+  closedError,
+  evictedError,
+  MdsProtocolError
+} from '../core/errors.js'
+import { traceOp } from '../core/tracing.js'
+import { MdsClient } from '../mds/mds-client.js'
+import { Ranks } from '../mds/ranks.js'
+import { Resolver } from '../mds/resolver.js'
+import { defaultSettings } from './settings.js'
+import type { Clock } from '@cephwire/internal'
+import type { MDSMap } from '@cephwire/maps'
+import type { DecodedMdsMessage } from '@cephwire/messages/mds'
+import type { Pool, Rados } from '@cephwire/rados'
+import type { CallOptions } from '../core/call.js'
+import type { CallRef, ErrorFactory } from '../core/errors.js'
+import type { Access } from '../mds/held-cap.js'
+import type { Identity } from '../mds/request.js'
+import type { ConnectToMds, Session, SessionEnd } from '../mds/session.js'
+import type { ClientSettings } from './settings.js'
+
+export interface ClientInit {
+  readonly rados: Rados
+  readonly connect: ConnectToMds
+  readonly map: MDSMap
+  readonly clock: Clock
+  /** Default timeout in milliseconds. */
+  readonly timeout: number
+  readonly identity: Identity
+  readonly umask: number
+  readonly settings?: ClientSettings
+  /** Names of the directory that becomes `/`. */
+  readonly root: readonly string[]
+  /** ID of the cephx entity, such as `admin`. */
+  readonly entityId: string
+  /** Called when the client has no sessions any more, before rados is closed. */
+  readonly onClosed: () => void
+}
+
+/** Description of a public call. */
+export interface CallInit extends CallRef {
+  /** Name of the method, for tracing. */
+  readonly operation: string
+  /** Whether the call continues a stream, and is accepted while the client drains. */
+  readonly continues?: boolean
+}
+
+/** Time that `destroy()` and the end of the process wait for the sessions to close. */
+const DESTROY_TIMEOUT_MS = 2000
+/** Maximum time that `close()` waits for the sessions to close, once everything is flushed. */
+const CLOSE_TIMEOUT_MS = 10_000
+
+/** Descriptions of the errors of a data pool that are not faults, by code. */
+const POOL_PROBLEMS: Readonly<Record<string, string>> = {
+  EPERM: 'the OSD caps of the key do not allow this access to the data pool: see ceph fs authorize',
+  ENOSPC: 'the data pool is full',
+  EDQUOT: 'the data pool has reached its quota'
+}
+
+/** One function for each client with sessions, which closes them. They share one listener of `beforeExit`. */
+const exitHooks = new Set<() => void>()
+
+function runExitHooks(): void {
+  for (const hook of [...exitHooks]) hook()
+}
+
+function setExitHook(hook: () => void, isSet: boolean): void {
+  if (isSet) exitHooks.add(hook)
+  else exitHooks.delete(hook)
+  process.off('beforeExit', runExitHooks)
+  if (exitHooks.size > 0) process.on('beforeExit', runExitHooks)
+}
+
+/** Returns the access mode of `open(2)` for an access. */
+export const accessFlags = ({ reads, writes }: Access): number =>
+  !writes ? constants.O_RDONLY : reads ? constants.O_RDWR : constants.O_WRONLY
+
+/** The components of one client, wired together: `Client` of libcephfs. */
+export class Client {
+  readonly rados: Rados
+  readonly identity: Identity
+  readonly umask: number
+  readonly settings: ClientSettings
+  readonly calls: Calls
+  readonly ranks: Ranks
+  readonly mds: MdsClient
+  readonly caps: Caps
+  readonly resolver: Resolver
+  readonly quotas: Quotas
+  readonly sizeCheck: SizeCheck
+  readonly controllers: ControllerPool = new ControllerPool()
+  /** The public object, for traces. */
+  owner: object = this
+  /** Open files that have grown since their last `sync()`, with their paths. */
+  readonly extended = new Map<{ sync(call: Call): Promise<void> }, string | undefined>()
+  readonly #onClosed: () => void
+  readonly #pools = new Map<number, Pool>()
+  /** Calls that the client makes itself. They continue while `destroy()` flushes. */
+  readonly #background: Calls
+  #closed: Promise<void> | undefined
+  #destroyed: Promise<void> | undefined
+
+  constructor({
+    rados,
+    connect,
+    map,
+    clock,
+    timeout,
+    identity,
+    umask,
+    settings,
+    root,
+    entityId,
+    onClosed
+  }: ClientInit) {
+    this.rados = rados
+    this.identity = identity
+    this.umask = umask
+    this.settings = settings ?? defaultSettings
+    this.#onClosed = onClosed
+    this.calls = new Calls(clock, timeout)
+    this.#background = new Calls(clock, 0)
+    const request = (op: number, ino: bigint, args: Uint8Array, rank?: number): Promise<unknown> =>
+      this.mds.request(new Call(this.#background, { syscall: 'open' }), { op, path: { ino, path: '' }, args, rank })
+    this.caps = new Caps({
+      clock,
+      caller: { callerUid: identity.uid, callerGid: identity.gid },
+      reopen: (ino, access) =>
+        request(MdsOp.Open, ino, encode(openArgs, { ...openArgs.zero, flags: accessFlags(access) })),
+      getRealms: (ino, rank) => request(MdsOp.Getattr, ino, encode(getattrArgs, { mask: 0 }), rank),
+      diagnose: rank => this.ranks.diagnose(this.ranks.existing(rank))
+    })
+    const metadata = { hostname: hostname(), entity_id: entityId, pid: `${process.pid}`, ceph_version: 'cephwire' }
+    this.ranks = new Ranks(
+      {
+        clock,
+        connect,
+        metadata: new Map(Object.entries({ ...metadata, ...this.settings.metadata, root: `/${root.join('/')}` })),
+        epochBarrier: () => this.caps.epochBarrier,
+        drainIo: session => this.caps.drainIo(session),
+        reclaimCaps: session => this.caps.reclaim(session),
+        isBusy: () => !this.calls.isIdle || this.caps.files.length > 0,
+        hasPendingChanges: rank => this.mds.hasPendingChanges(rank),
+        abandonChanges: rank => this.mds.abandonChanges(rank),
+        onUse: isInUse => setExitHook(this.#closeBeforeExit, isInUse),
+        onChange: () => {
+          this.mds.resume()
+          for (const file of this.caps.files) file.resume()
+        },
+        onStale: session => {
+          for (const file of this.caps.files) file.handleStale(session)
+        },
+        onMessage: (session, message, tid) => this.#dispatch(session, message, tid),
+        onEnded: (session, end) => this.#handleSessionEnd(session, end)
+      },
+      map
+    )
+    const takeCaps = this.caps.takeReply.bind(this.caps)
+    this.mds = new MdsClient({ clock, identity, ranks: this.ranks, takeCaps })
+    this.resolver = new Resolver(this.mds, root, () => this.ranks.supportsCharmaps)
+    this.quotas = new Quotas(this.mds, clock, this.settings.usesQuotas)
+    this.sizeCheck = new SizeCheck(this.mds, identity)
+  }
+
+  /** Runs and traces a public call. Its caps are released before it settles, since the caller may then block the event loop. */
+  run<T>(init: CallInit, options: CallOptions | undefined, work: (call: Call) => Promise<T>): Promise<T> {
+    const { operation, path, dest } = init
+    const run = async (call: Call): Promise<T> => {
+      try {
+        return await work(call)
+      } finally {
+        await this.ranks.sent()
+      }
+    }
+    return traceOp(
+      () => ({ client: this.owner, operation, path, dest }),
+      () => this.calls.run(new Call(this.calls, init, options), run, init)
+    )
+  }
+
+  /** Runs a request to the monitors or a read of an OSD, which enforces the timeout itself. */
+  request<T>(call: Call, start: (options: { signal: AbortSignal; timeout: number }) => Promise<T>): Promise<T> {
+    return call.wait<T>(({ resolve, fail }) => {
+      const controller = this.controllers.acquire()
+      start({ signal: controller.signal, timeout: call.timeout }).then(
+        result => {
+          resolve(result)
+          this.controllers.release(controller)
+        },
+        (error: unknown) => fail(this.translate(error, call.timeout))
+      )
+      return () => controller.abort()
+    })
+  }
+
+  /** Returns a data pool, once the client has the osdmap that fences the previous holders of its caps. */
+  async getPool(call: Call, id: number): Promise<Pool> {
+    const barrier = Math.max(this.caps.epochBarrier, this.ranks.map.lastFailureOsdEpoch)
+    if (this.rados.epoch < barrier) await this.#waitForBarrier(call, barrier)
+    const pool =
+      this.#pools.get(id) ??
+      (await this.request(call, options => this.rados.openPool(id, { ...options, cached: true })))
+    this.#pools.set(id, pool)
+    return pool
+  }
+
+  /** @throws MdsProtocolError for a barrier that no osdmap would reach */
+  async #waitForBarrier(call: Call, barrier: number): Promise<void> {
+    const { rados, caps } = this
+    if (rados.epoch === 0) await this.request(call, options => rados.waitForEpoch(1, options))
+    // A listing of the pools fetches the latest osdmap.
+    if (barrier > rados.epoch + 1) await this.request(call, options => rados.listPools(options))
+    // An mdsmap may name the epoch that the monitors are about to commit.
+    if (barrier <= rados.epoch + 1) return this.request(call, options => rados.waitForEpoch(barrier, options))
+    // The latest osdmap has passed every real barrier.
+    caps.epochBarrier = Math.min(caps.epochBarrier, rados.epoch)
+    throw new MdsProtocolError(call, `its epoch barrier is ${barrier}, but the latest osdmap has epoch ${rados.epoch}`)
+  }
+
+  /** Converts an error of rados. A blocklisted client stops permanently. */
+  translate(cause: unknown, timeout: number): ErrorFactory {
+    if (cause instanceof BlocklistedError) {
+      this.stop(evictedError)
+      return evictedError
+    }
+    if (cause instanceof RadosClosedError) return closedError
+    if (cause instanceof RadosTimeoutError) {
+      return call => new CephFsTimeoutError(call, timeout, { reason: 'osd', hint: cause.hint }, cause)
+    }
+    if (!(cause instanceof RadosError)) return () => cause as Error
+    // A missing pool must not look like a missing file.
+    const errno = cause.code === 'ENOENT' || cause.code.startsWith('ERR_') ? Errno.EIO : cause.errno
+    const reason = `${POOL_PROBLEMS[cause.code] ?? 'the data pool has failed'} (${cause.message})`
+    return call => new CephFsError(errno, call, { reason, cause })
+  }
+
+  #dispatch(session: Session, message: DecodedMdsMessage, tid: bigint): void {
+    if (message.name === 'MClientReply') this.mds.handleReply(session, message.value, tid)
+    else if (message.name === 'MClientCaps') this.caps.handleCaps(session, message.value, tid)
+    else if (message.name === 'MClientRequestForward') this.mds.handleForward(session, message.value, tid)
+    else if (message.name === 'MClientSnap') this.caps.invalidateSnapContexts()
+  }
+
+  #handleSessionEnd(session: Session, end: SessionEnd): void {
+    const { error } = end
+    if (error === evictedError) return this.stop(evictedError)
+    this.mds.handleSessionEnd(session, error)
+    for (const file of this.caps.files) file.handleSessionEnd(session, end)
+  }
+
+  /** Follows the mdsmap until the client or its MonClient is closed. */
+  async follow(maps: AsyncIterable<{ readonly map: MDSMap }>): Promise<void> {
+    try {
+      for await (const { map } of maps) this.ranks.update(map)
+      this.stop(closedError)
+    } catch (cause) {
+      this.stop(call => new CephFsClosedError(call, cause))
+    }
+  }
+
+  /** Fails all current and future calls, and drops the sessions without closing them. */
+  stop(error: ErrorFactory): void {
+    this.calls.stop(error)
+    this.#background.stop(error)
+    this.mds.stop()
+    this.extended.clear()
+    for (const file of this.caps.files) file.stop(error)
+    this.ranks.stop()
+  }
+
+  /** Closes the sessions when the process has nothing left to do. The client stays usable. */
+  readonly #closeBeforeExit = (): void => {
+    setExitHook(this.#closeBeforeExit, false)
+    this.#closeSessions(DESTROY_TIMEOUT_MS, DESTROY_TIMEOUT_MS).catch(() => undefined)
+  }
+
+  /**
+   * Flushes the open files and closes the sessions.
+   * @throws CephFsTimeoutError if a file could not be flushed. Sessions that do not close in time are no error
+   * @throws CephFsError with EACCES if `checksSizes` is set and the MDS has dropped a size. The sessions are closed first
+   */
+  async #closeSessions(flushTimeout: number, closeTimeout: number, { checksSizes = false } = {}): Promise<void> {
+    const { hold, clock } = this.calls
+    const call = new Call(this.#background, { syscall: 'close' }, { timeout: flushTimeout })
+    let cancelTimer: (() => void) | undefined
+    hold.acquire()
+    try {
+      await Promise.all(this.caps.files.map(file => file.settle(call)))
+      const checks = checksSizes ? Array.from(this.extended, ([io, path]) => io.sync(call.step('close', path))) : []
+      if (checks.length > 0) await Promise.allSettled(checks)
+      // Another listener of `beforeExit` has made a call.
+      if (this.calls.stopped === undefined && !this.calls.isIdle) return setExitHook(this.#closeBeforeExit, true)
+      const timedOut = new Promise<void>(resolve => (cancelTimer = setTimer(clock, closeTimeout, resolve)))
+      await Promise.race([this.ranks.close(), timedOut])
+      await Promise.all(checks)
+    } finally {
+      cancelTimer?.()
+      hold.release()
+    }
+  }
+
+  /** @throws the signal's reason; CephFsError if an open file could not be flushed, or has lost its size */
+  async close({ signal, timeout = 0 }: CallOptions): Promise<void> {
+    const destroy = (): void => void this.destroy()
+    if (signal?.aborted === true) destroy()
+    const cancels = [onAbort(signal, destroy), ...(timeout > 0 ? [setTimer(this.calls.clock, timeout, destroy)] : [])]
+    const isFirst = this.#closed === undefined
+    try {
+      await (this.#closed ??= this.#close())
+    } catch (error) {
+      if (isFirst && this.#destroyed === undefined) throw error
+    } finally {
+      for (const cancel of cancels) cancel()
+      await this.#destroyed
+    }
+    signal?.throwIfAborted()
+  }
+
+  async #close(): Promise<void> {
+    await this.calls.drain()
+    if (this.#destroyed !== undefined) return
+    this.calls.stop(closedError)
+    const { timeout } = this.calls
+    try {
+      await this.#closeSessions(timeout, Math.min(timeout || Infinity, CLOSE_TIMEOUT_MS), { checksSizes: true })
+    } finally {
+      await this.#shutDown()
+    }
+  }
+
+  destroy(): Promise<void> {
+    return (this.#destroyed ??= this.#destroy())
+  }
+
+  async #destroy(): Promise<void> {
+    this.calls.stop(closedError)
+    const cancelTimer = setTimer(this.calls.clock, DESTROY_TIMEOUT_MS, () => this.stop(closedError))
+    await this.#closeSessions(0, DESTROY_TIMEOUT_MS).catch(() => undefined)
+    cancelTimer()
+    await this.#shutDown()
+  }
+
+  async #shutDown(): Promise<void> {
+    this.stop(closedError)
+    this.#onClosed()
+    await this.calls.hold.during(() => this.rados.destroy())
+  }
+}

@@ -1,0 +1,247 @@
+/*
+  Changes of directory entries. Where the MDS and Linux differ in their errors, these functions give those of Linux.
+*/
+import { randomInt } from 'node:crypto'
+import { encode, encodeByteString } from '@cephwire/codec'
+import { MdsOp, mkdirArgs, snapPayloadCodec } from '@cephwire/messages/mds'
+import { isDirectory, isEncrypted } from '../core/constants.js'
+import { hasCode, ignoreCodes } from '../core/errors.js'
+import { entryAt, isEntryName, isInSnapshot, isSnapDir, isTooLong, SNAP_DIR_NAME } from '../mds/resolver.js'
+import type { Call } from '../core/call.js'
+import type { CephFsError } from '../core/errors.js'
+import type { Parent, Resolved, Target } from '../mds/resolver.js'
+import type { Client } from './client.js'
+
+/** Maximum size of the target of a link, as on Linux. */
+const MAX_TARGET_BYTES = 4095
+const TEMP_LETTERS = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789'
+/** Number of names that `mkdtemp()` tries. */
+const MAX_TEMP_ATTEMPTS = 100
+
+const encryptedDirectory = (call: Call): CephFsError => call.error('ENOTSUP', 'encrypted directories are not supported')
+
+/** Returns the error for any change of the entries of a directory, if this client cannot make it. */
+function refusalToChange(call: Call, dir: Target): CephFsError | undefined {
+  if (isInSnapshot(dir)) return call.error('EROFS')
+  if (dir.inode.charmap === undefined) return undefined
+  return call.error('EPERM', 'this client does not change a directory that ignores case or Unicode normalization')
+}
+
+/** Throws if the names in a directory are cipher text. */
+export function checkListable(call: Call, dir: Target): void {
+  if (isEncrypted(dir.inode)) throw encryptedDirectory(call)
+}
+
+/** Returns the entry of a parent, or undefined if it does not exist. */
+async function lookUpEntry(client: Client, call: Call, { dir, name }: Parent): Promise<Resolved | undefined> {
+  if (isTooLong(name)) throw call.error('ENAMETOOLONG')
+  return ignoreCodes(client.resolver.lookUp(call, [...dir.names, name]), 'ENOENT')
+}
+
+/** Returns the error that forbids creating an entry, if there is one. */
+export async function refusalToCreate(
+  client: Client,
+  call: Call,
+  dir: Resolved,
+  kind: 'file' | 'directory' | 'link'
+): Promise<CephFsError | undefined> {
+  const refusal = refusalToChange(call, dir)
+  if (refusal !== undefined) return refusal
+  if (isEncrypted(dir.inode)) return encryptedDirectory(call)
+  if (kind !== 'link' && (dir.inode.xattrs?.get('system.posix_acl_default')?.length ?? 0) > 0) {
+    return call.error('ENOTSUP', 'the directory has a default ACL, which this client cannot apply to new entries')
+  }
+  if (kind === 'file' && client.ranks.map.inlineDataEnabled) {
+    return call.error('ENOTSUP', 'files with inline data are not supported, and the file system has inline_data set')
+  }
+  return (await client.quotas.charge(call, dir.realms, 'files', 1)) === undefined ? call.error('EDQUOT') : undefined
+}
+
+/** Throws unless a new directory or link may be created. EEXIST takes precedence over other errors. */
+async function checkCreation(client: Client, call: Call, parent: Parent, kind: 'directory' | 'link'): Promise<void> {
+  const { dir, name, hasSlash } = parent
+  if (!isEntryName(name) || name === SNAP_DIR_NAME) throw call.error('EEXIST')
+  if (isTooLong(name)) throw call.error('ENAMETOOLONG')
+  const refusal = hasSlash && kind === 'link' ? call.error('ENOENT') : await refusalToCreate(client, call, dir, kind)
+  if (refusal === undefined) return
+  throw (await lookUpEntry(client, call, parent)) === undefined ? refusal : call.error('EEXIST')
+}
+
+/** Creates a directory. Only a path that the user has named may be that of a new snapshot in `.snap`. */
+export async function mkdir(client: Client, call: Call, path: string, mode: number, isNamed = false): Promise<void> {
+  const parent = await client.resolver.resolveParent(call, path)
+  if (isNamed && isSnapDir(parent.dir) && isEntryName(parent.name))
+    return changeSnapshot(client, call, parent.dir, parent.name, MdsOp.Mksnap)
+  await checkCreation(client, call, parent, 'directory')
+  // As on Linux, a new directory gets neither setuid nor setgid from its mode.
+  const args = encode(mkdirArgs, { mode: mode & 0o1777 & ~client.umask })
+  await client.mds.request(call, { op: MdsOp.Mkdir, path: parent.at, args })
+}
+
+/** Creates a directory and its missing ancestors. Returns the path of the first directory that it has created. */
+export async function mkdirRecursive(
+  client: Client,
+  call: Call,
+  path: string,
+  mode: number,
+  isAncestor = false
+): Promise<string | undefined> {
+  let first: string | undefined
+  for (let hasParent = false; ; hasParent = true) {
+    try {
+      await mkdir(client, call, path, mode, !isAncestor)
+      return first ?? path
+    } catch (error) {
+      if (hasCode(error, 'EEXIST')) break
+      const parent = path.slice(0, Math.max(0, path.lastIndexOf('/')))
+      if (!hasCode(error, 'ENOENT') || hasParent || parent === '') throw error
+      first = await mkdirRecursive(client, call, parent, mode, true)
+    }
+  }
+  const existing = client.resolver.resolve(call, path)
+  const found = await (isAncestor ? ignoreCodes(existing, 'ENOENT') : existing)
+  if (found !== undefined && isDirectory(found.inode)) return first
+  // As in Node, the error names the ancestor that is in the way.
+  throw isAncestor ? call.step('mkdir', path).error('ENOTDIR') : call.error('EEXIST')
+}
+
+/** Creates a directory whose path is `prefix` and six random characters. Returns that path. */
+export async function mkdtemp(client: Client, call: Call, prefix: string): Promise<string> {
+  for (let attempt = 1; ; attempt++) {
+    const path = prefix + Array.from({ length: 6 }, () => TEMP_LETTERS[randomInt(TEMP_LETTERS.length)]).join('')
+    try {
+      await mkdir(client, call, path, 0o700)
+      return path
+    } catch (error) {
+      if (!hasCode(error, 'EEXIST') || attempt === MAX_TEMP_ATTEMPTS) throw error
+    }
+  }
+}
+
+/** Creates or removes a snapshot of a directory, which is given as itself or as its `.snap`. */
+export async function changeSnapshot(
+  client: Client,
+  call: Call,
+  dir: Target,
+  name: string,
+  op: typeof MdsOp.Mksnap | typeof MdsOp.Rmsnap,
+  metadata: ReadonlyMap<string, string> = new Map()
+): Promise<void> {
+  if (isTooLong(name)) throw call.error('ENAMETOOLONG')
+  try {
+    const data = metadata.size === 0 ? undefined : encode(snapPayloadCodec, { metadata })
+    await client.mds.request(call, { op, path: { ino: dir.inode.ino, path: `/${name}` }, data })
+  } finally {
+    // The snap message of another rank can arrive after the reply.
+    client.caps.invalidateSnapContexts()
+  }
+}
+
+/** Runs a change that removes or replaces an entry, and credits that entry to the quotas above it. */
+async function freeing(client: Client, call: Call, parent: Parent, change: () => Promise<unknown>): Promise<void> {
+  const { realms } = parent.dir
+  const hasQuota = (await client.quotas.nearest(call, realms)) !== undefined
+  const entry = hasQuota ? await lookUpEntry(client, call, parent) : undefined
+  await change()
+  if (entry !== undefined) client.quotas.creditEntry(realms, entry.inode)
+}
+
+/** Removes an entry of a directory. */
+export async function removeEntry(
+  client: Client,
+  call: Call,
+  dir: Target,
+  name: string,
+  op: typeof MdsOp.Unlink | typeof MdsOp.Rmdir
+): Promise<void> {
+  if (isTooLong(name)) throw call.error('ENAMETOOLONG')
+  const refusal = refusalToChange(call, dir)
+  if (refusal !== undefined) throw refusal
+  await client.mds.request(call, { op, path: entryAt(dir, name) })
+}
+
+/** Removes an empty directory, or in `.snap` a snapshot. */
+export async function rmdir(client: Client, call: Call, path: string): Promise<void> {
+  const parent = await client.resolver.resolveParent(call, path)
+  const { dir, name } = parent
+  if (!isEntryName(name)) throw call.error(name === '.' ? 'EINVAL' : name === '..' ? 'ENOTEMPTY' : 'EBUSY')
+  if (isSnapDir(dir)) return changeSnapshot(client, call, dir, name, MdsOp.Rmsnap)
+  if (name === SNAP_DIR_NAME) throw call.error('EROFS')
+  await freeing(client, call, parent, () => removeEntry(client, call, dir, name, MdsOp.Rmdir))
+}
+
+export async function unlink(client: Client, call: Call, path: string): Promise<void> {
+  const parent = await client.resolver.resolveParent(call, path)
+  const { dir, name, hasSlash } = parent
+  if (!isEntryName(name) || name === SNAP_DIR_NAME) throw call.error('EISDIR')
+  if (!hasSlash) return freeing(client, call, parent, () => removeEntry(client, call, dir, name, MdsOp.Unlink))
+  const entry = await lookUpEntry(client, call, parent)
+  throw call.error(entry === undefined ? 'ENOENT' : isDirectory(entry.inode) ? 'EISDIR' : 'ENOTDIR')
+}
+
+export async function symlink(client: Client, call: Call, target: string, path: string): Promise<void> {
+  if (target === '') throw call.error('ENOENT')
+  if (encodeByteString(target).length > MAX_TARGET_BYTES) throw call.error('ENAMETOOLONG')
+  const parent = await client.resolver.resolveParent(call, path)
+  await checkCreation(client, call, parent, 'link')
+  await client.mds.request(call, { op: MdsOp.Symlink, path: parent.at, path2: { ino: 0n, path: target } })
+}
+
+export async function link(client: Client, call: Call, existingPath: string, path: string): Promise<void> {
+  const existing = await client.resolver.resolve(call, existingPath, { follow: false })
+  const parent = await client.resolver.resolveParent(call, path)
+  await checkCreation(client, call, parent, 'link')
+  if (isInSnapshot(existing) || isDirectory(existing.inode)) {
+    const exists = (await lookUpEntry(client, call, parent)) !== undefined
+    throw call.error(exists ? 'EEXIST' : isInSnapshot(existing) ? 'EXDEV' : 'EPERM')
+  }
+  await client.mds.request(call, { op: MdsOp.Link, path: parent.at, path2: existing.at })
+}
+
+/** Returns whether the entry is the directory of `other` or an ancestor of that directory. */
+const isAbove = ({ dir, name }: Parent, other: Parent): boolean =>
+  [...dir.names, name].every((each, i) => other.dir.names[i] === each)
+
+/** Renames a snapshot within its `.snap`. The MDS never replaces a snapshot. */
+async function renameSnapshot(client: Client, call: Call, from: Parent, to: Parent): Promise<void> {
+  if (isTooLong(from.name) || isTooLong(to.name)) throw call.error('ENAMETOOLONG')
+  await client.mds.request(call, { op: MdsOp.Renamesnap, path: to.at, path2: from.at })
+}
+
+/** Moves an entry, or renames a snapshot. */
+export async function rename(client: Client, call: Call, oldPath: string, newPath: string): Promise<void> {
+  const { resolver, quotas } = client
+  const resolving = resolver.resolveParent(call, newPath)
+  resolving.catch(() => undefined)
+  const from = await resolver.resolveParent(call, oldPath)
+  const to = await resolving
+  for (const { name } of [from, to]) if (!isEntryName(name)) throw call.error('EBUSY')
+  if (isSnapDir(from.dir) && isSnapDir(to.dir) && from.at.ino === to.at.ino) {
+    return renameSnapshot(client, call, from, to)
+  }
+  if (from.dir.inode.snapid !== to.dir.inode.snapid)
+    throw call.error('EXDEV', 'nothing moves into or out of a snapshot')
+  const refusal = refusalToChange(call, from.dir) ?? refusalToChange(call, to.dir)
+  if (refusal !== undefined) throw refusal
+  if (from.name === SNAP_DIR_NAME || to.name === SNAP_DIR_NAME) throw call.error('EROFS')
+  if (isEncrypted(from.dir.inode) || isEncrypted(to.dir.inode)) throw encryptedDirectory(call)
+  if (from.dir.inode.ino !== to.dir.inode.ino) {
+    const [source, destination] = await Promise.all([from, to].map(({ dir }) => quotas.nearest(call, dir.realms)))
+    if (source?.ino !== destination?.ino) throw call.error('EXDEV', 'the two directories are under different quotas')
+  }
+  const isUnusual = [from, to].some(({ name, hasSlash }) => hasSlash || isTooLong(name))
+  if (isUnusual || isAbove(from, to) || isAbove(to, from)) {
+    const source = await lookUpEntry(client, call, from)
+    if (source === undefined) throw call.error('ENOENT')
+    if (isTooLong(to.name)) throw call.error('ENAMETOOLONG')
+    if (isAbove(from, to)) throw call.error('EINVAL')
+    if (isAbove(to, from)) throw call.error('ENOTEMPTY')
+    if ((from.hasSlash || to.hasSlash) && !isDirectory(source.inode)) throw call.error('ENOTDIR')
+  }
+  try {
+    await freeing(client, call, to, () => client.mds.request(call, { op: MdsOp.Rename, path: to.at, path2: from.at }))
+  } catch (error) {
+    const source = hasCode(error, 'ENOTEMPTY') ? await lookUpEntry(client, call, from) : undefined
+    throw source === undefined || isDirectory(source.inode) ? error : call.error('EISDIR')
+  }
+}

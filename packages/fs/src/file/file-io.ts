@@ -1,0 +1,380 @@
+/*
+  The data of one opened file. Each chunk of a read or write takes its own cap reference, so that a revoke waits only for the
+  chunks in flight.
+*/
+import { forEachConcurrent, mapConcurrent, ReadAhead, withoutZeroBlocks } from '@cephwire/internal'
+import { Cap, STAT_RSTAT } from '@cephwire/messages/mds'
+import { setAttributes } from '../client/attributes.js'
+import { constants, isDirectory, PERMISSION_BITS } from '../core/constants.js'
+import { hasCode } from '../core/errors.js'
+import { STAT_MASK } from '../mds/resolver.js'
+import { CAP_LOST, readObjects, writeObjects } from './objects.js'
+import type { Filepath, InodeStat } from '@cephwire/messages/mds'
+import type { DataExtent, Extent } from '@cephwire/rados'
+import type { FileState } from '../caps/file-state.js'
+import type { OpenFile } from '../caps/open-file.js'
+import type { Extension } from '../caps/size-check.js'
+import type { Attributes } from '../client/attributes.js'
+import type { Client } from '../client/client.js'
+import type { Call } from '../core/call.js'
+import type { Access, CapRef } from '../mds/held-cap.js'
+import type { Target } from '../mds/resolver.js'
+
+/** Size of the chunks of large reads and writes: that of an object in the default layout. */
+export const CHUNK_BYTES = 4 * 1024 * 1024
+/** Number of chunks in flight for one call or stream. */
+export const CHUNKS_IN_FLIGHT = 4
+/** Largest file that `readFile()` reads, as in Node. */
+const MAX_READ_FILE_BYTES = 2 ** 31 - 1
+const S_ISUID = 0o4000
+const S_ISGID = 0o2000
+
+/** A range of a file that has been read. The parts outside of `extents` are holes. */
+export interface Chunk extends Extent {
+  readonly extents: readonly DataExtent[]
+  /** Whether the file ends before the end of the requested range. */
+  readonly isShort: boolean
+}
+
+/** Runs one step of a stream or an iterator as a call. */
+export type RunStep = <T>(work: (call: Call) => Promise<T>) => Promise<T>
+
+/** Splits a range into aligned chunks. */
+function* split(start: number, end: number): Generator<Extent, void, undefined> {
+  for (let offset = start; offset < end;) {
+    const length = Math.min(CHUNK_BYTES - (offset % CHUNK_BYTES), end - offset)
+    yield { offset, length }
+    offset += length
+  }
+}
+
+/** Runs a task for each chunk of a range. Most ranges are a single chunk. */
+function forEachChunk(start: number, end: number, task: (chunk: Extent) => Promise<void>): Promise<unknown> {
+  const isSingle = start < end && (start % CHUNK_BYTES) + end - start <= CHUNK_BYTES
+  return isSingle
+    ? task({ offset: start, length: end - start })
+    : forEachConcurrent(split(start, end), task, CHUNKS_IN_FLIGHT)
+}
+
+/** Returns the bytes of a chunk, with zeros for its holes. */
+function bytesOf({ offset, length, extents }: Chunk): Buffer {
+  if (extents[0]?.data.length === length) return extents[0].data
+  const bytes = Buffer.alloc(length)
+  for (const extent of extents) bytes.set(extent.data, extent.offset - offset)
+  return bytes
+}
+
+/** Yields the parts of a chunk that are neither holes nor blocks of zeros. */
+export function* dataOf({ extents }: Chunk): Generator<DataExtent, void, undefined> {
+  for (const { offset, data } of extents) yield* withoutZeroBlocks(offset, data)
+}
+
+export interface FileIoInit extends Target {
+  /** Undefined for a directory and for a file in a snapshot, which have no cap. */
+  readonly file: OpenFile | undefined
+  readonly access: Access
+  readonly flags: number
+  readonly isCreated: boolean
+}
+
+/** The result of one `open()`: the operations of a FileHandle, without its position and its arguments. */
+export class FileIo implements Target {
+  /** The inode at the time of opening. */
+  readonly inode: InodeStat
+  readonly at: Filepath
+  readonly isCreated: boolean
+  /** Whether every write goes to the end of the file. */
+  readonly appends: boolean
+  readonly #client: Client
+  readonly #file: OpenFile | undefined
+  readonly #access: Access
+  readonly #syncs: boolean
+  /** Extension by the writes since the last `sync()`. */
+  #extension: Extension | undefined
+  /** The quota checks in flight, which run in order. Resolves to the smallest size that they have refused. */
+  #quotaChecks: Promise<number> | undefined
+  #isClosed = false
+
+  constructor(client: Client, { inode, at, file, access, flags, isCreated }: FileIoInit) {
+    this.#client = client
+    this.inode = inode
+    this.at = at
+    this.#file = file
+    this.#access = access
+    this.isCreated = isCreated
+    this.appends = (flags & constants.O_APPEND) !== 0
+    this.#syncs = (flags & constants.O_DSYNC) !== 0
+  }
+
+  /** Returns the size, which includes the completed writes of all clients. */
+  async getSize(call: Call): Promise<number> {
+    const file = this.#file
+    if (file === undefined) return Number(this.inode.size)
+    if (!file.isSizeCurrent) await this.#refresh(call, Cap.FileShared | STAT_RSTAT)
+    return file.state.size
+  }
+
+  stat(call: Call): Promise<InodeStat> {
+    return this.#refresh(call, STAT_MASK)
+  }
+
+  async #refresh(call: Call, mask: number): Promise<InodeStat> {
+    const inode = await this.#client.resolver.refresh(call, this, mask)
+    this.#file?.throwIfGone(call)
+    return inode
+  }
+
+  /** Fills a buffer from `position` on. Returns the number of bytes, which is smaller only at the end of the file. */
+  async read(call: Call, into: Uint8Array, position: number): Promise<number> {
+    this.#checkReadable(call)
+    let end = position + into.length
+    const isInside = end <= (this.#file?.state.size ?? 0)
+    if (!isInside) end = Math.min(end, await this.getSize(call))
+    const readChunk = async (range: Extent): Promise<void> => {
+      const { length, isShort } = await this.#readChunk(call, range, into.subarray(range.offset - position))
+      if (isShort) end = Math.min(end, range.offset + length)
+    }
+    await forEachChunk(position, end, readChunk)
+    return Math.max(0, end - position)
+  }
+
+  /** Reads from `position` to the end of the file. */
+  async readToEnd(call: Call, position: number): Promise<Buffer> {
+    this.#checkReadable(call)
+    const length = Math.max(0, (await this.getSize(call)) - position)
+    if (length > MAX_READ_FILE_BYTES) {
+      const error = new RangeError(`File size (${length}) is greater than 2 GiB: use createReadStream()`)
+      throw Object.assign(error, { code: 'ERR_FS_FILE_TOO_LARGE' })
+    }
+    const buffer = Buffer.allocUnsafe(length)
+    return length === 0 ? buffer : buffer.subarray(0, await this.read(call, buffer, position))
+  }
+
+  /** Yields the data and the holes from `start` up to `end` (exclusive) or to the end of the file, and reads ahead. */
+  chunks(run: RunStep, start: number, end: number): AsyncGenerator<Chunk, void, undefined> {
+    const read = (range: Extent): Promise<Chunk> => run(call => this.#readChunk(call, range))
+    return this.#whileGrowing(run, start, end, async function* (from, to) {
+      for await (const chunk of mapConcurrent(split(from, to), read, CHUNKS_IN_FLIGHT)) {
+        if (chunk.length > 0) yield chunk
+        if (chunk.isShort) return
+      }
+    })
+  }
+
+  /** Yields the bytes of such a range in buffers of `chunkBytes`, and reads ahead while the reader keeps up. */
+  buffers(run: RunStep, start: number, end: number, chunkBytes?: number): AsyncGenerator<Buffer, void, undefined> {
+    const read = (offset: number, length: number): Promise<Buffer> =>
+      run(call => this.#readChunk(call, { offset, length })).then(bytesOf)
+    return this.#whileGrowing(run, start, end, (start, end) => new ReadAhead({ read, start, end, chunkBytes }))
+  }
+
+  /** Reads up to the size of the file, and continues if the file has grown meanwhile. */
+  async *#whileGrowing<T extends { readonly length: number }>(
+    run: RunStep,
+    start: number,
+    end: number,
+    read: (from: number, to: number) => AsyncIterable<T>
+  ): AsyncGenerator<T, void, undefined> {
+    const getSize = (call: Call): Promise<number> => {
+      this.#checkReadable(call)
+      return this.getSize(call)
+    }
+    for (let position = start, limit = start; position === limit && position < end;) {
+      limit = Math.min(end, await run(getSize))
+      if (limit <= position) return
+      for await (const part of read(position, limit)) {
+        position += part.length
+        yield part
+      }
+    }
+  }
+
+  async #readChunk(call: Call, range: Extent, into?: Uint8Array): Promise<Chunk> {
+    const { offset } = range
+    for (let hasFetchedSize = false; ;) {
+      const ref = await this.#acquireRead(call)
+      const length = Math.max(0, Math.min(range.length, ref.size - offset))
+      const isShort = length < range.length
+      if (isShort && !ref.isSizeCurrent && !hasFetchedSize) {
+        ref.release()
+        await this.getSize(call)
+        hasFetchedSize = true
+        continue
+      }
+      let extents: readonly DataExtent[]
+      try {
+        extents = await readObjects(this.#client, call, this.inode, ref, { offset, length }, into)
+      } catch (error) {
+        if (error === CAP_LOST) continue
+        throw error
+      } finally {
+        ref.release()
+      }
+      const hasHoles = extents.reduce((sum, { data }) => sum + data.length, 0) < length
+      if (hasHoles && this.#file === undefined) await this.#checkSnapshotExists(call)
+      return { offset, length, extents, isShort }
+    }
+  }
+
+  #acquireRead(call: Call): Promise<CapRef> | CapRef {
+    if (this.#file !== undefined) return this.#file.acquireRead(call)
+    const { inode } = this
+    const snapContext = { seq: 0n, snaps: [] }
+    const release = (): void => undefined
+    return { session: undefined, data: inode, size: Number(inode.size), isSizeCurrent: true, snapContext, release }
+  }
+
+  /** Throws unless the snapshot still exists. To an OSD, the objects of a removed snapshot look like holes. */
+  async #checkSnapshotExists(call: Call): Promise<void> {
+    try {
+      await this.#client.resolver.refresh(call, this, 0)
+    } catch (error) {
+      throw hasCode(error, 'ENOENT') ? call.error('ESTALE', 'the snapshot has been removed or renamed') : error
+    }
+  }
+
+  #checkReadable(call: Call): void {
+    if (!this.#access.reads) throw badHandle(call.step('read'))
+    if (isDirectory(this.inode)) throw call.step('read').error('EISDIR')
+  }
+
+  /** Writes at `position`, or at the end of a file that was opened for appending. Returns the offset after the data. */
+  async write(call: Call, data: Uint8Array, position: number): Promise<number> {
+    if (!this.#access.writes || this.#isClosed) throw badHandle(call.step('write'))
+    const file = this.#file!
+    if (data.length === 0) return position
+    if (!this.appends) return this.#writeAt(call, file, data, position)
+    // The appends of this client are serialized. Appends of different clients can overwrite each other.
+    const previous = file.lastAppend
+    const append = call.waitFor(previous).then(async () => {
+      // An append whose caller has given up may still extend the file.
+      await file.drainWrites(call)
+      return this.#writeAt(call, file, data, await this.getSize(call))
+    })
+    file.lastAppend = Promise.allSettled([previous, append]).then(() => undefined)
+    return append
+  }
+
+  async #writeAt(call: Call, file: OpenFile, data: Uint8Array, position: number): Promise<number> {
+    const end = position + data.length
+    const { state } = file
+    await this.#allowSize(call, state, end)
+    await this.#dropPrivileges(call, state)
+    // A file that is written in large chunks is likely to grow further.
+    file.reserve(data.length < CHUNK_BYTES ? end : end + CHUNKS_IN_FLIGHT * CHUNK_BYTES)
+    const needs = { sync: this.#syncs }
+    const writeChunk = async ({ offset, length }: Extent): Promise<void> => {
+      const chunk = data.subarray(offset - position, offset - position + length)
+      for (;;) {
+        const ref = await file.acquireWrite(call, offset + length)
+        // A fault would make this client close the session, and the MDS recovers no size at a close.
+        needs.sync ||= !ref.session!.isResumable
+        try {
+          await writeObjects(this.#client, call, this.inode, ref, offset, chunk)
+          return this.#noteExtension(call, ref, offset + length)
+        } catch (error) {
+          if (error !== CAP_LOST) throw error
+        }
+      }
+    }
+    await forEachChunk(position, end, writeChunk)
+    if (needs.sync || (state.isStriped && end >= state.size)) await this.sync(call)
+    return end
+  }
+
+  #noteExtension({ path }: Call, { size, data: { truncateSeq } }: CapRef, end: number): void {
+    const known = this.#extension?.truncateSeq === truncateSeq ? this.#extension.end : 0
+    if (end <= Math.max(size, known)) return
+    this.#extension = { end, truncateSeq }
+    if (!this.#isClosed) this.#client.extended.set(this, path)
+  }
+
+  /** Throws unless `max_file_size` and the quotas allow this size. */
+  async #allowSize(call: Call, file: FileState, size: number): Promise<void> {
+    const { ranks, quotas } = this.#client
+    if (!Number.isSafeInteger(size) || size > ranks.map.maxFileSize) throw call.error('EFBIG')
+    if (size <= Math.max(file.size, file.accountedSize)) return
+    const check = async (refusedSize: number): Promise<number> => {
+      // Data after a refused write would leave a hole.
+      if (size >= refusedSize) return refusedSize
+      const { accountedSize, realms } = file
+      const paid = size > accountedSize ? await quotas.charge(call, realms, 'bytes', size - accountedSize) : 0
+      file.account(accountedSize + (paid ?? 0))
+      return paid === undefined ? size : refusedSize
+    }
+    const checked = this.#quotaChecks === undefined ? check(Infinity) : call.waitFor(this.#quotaChecks).then(check)
+    const last = (this.#quotaChecks = checked.catch(() => Infinity))
+    try {
+      if (size >= (await checked)) throw call.error('EDQUOT')
+    } finally {
+      if (this.#quotaChecks === last) this.#quotaChecks = undefined
+    }
+  }
+
+  /** Removes setuid and setgid before a user other than root changes the data, as Linux does. */
+  async #dropPrivileges(call: Call, { mode }: FileState): Promise<void> {
+    const privileges = mode & (S_ISUID | ((mode & constants.S_IXGRP) === 0 ? 0 : S_ISGID))
+    if (privileges === 0 || this.#client.identity.uid === 0) return
+    await setAttributes(this.#client, call, this, { mode: mode & PERMISSION_BITS & ~privileges })
+  }
+
+  /** @param nextSize size that is written next. If that is too large, the file is not truncated; otherwise no quota refuses it */
+  async truncate(call: Call, size: number, nextSize: number = size): Promise<void> {
+    if (!this.#access.writes) throw call.step('ftruncate').error('EINVAL')
+    const file = this.#file!.state
+    if (nextSize > 0) await this.#allowSize(nextSize > size ? call.step('write', call.path) : call, file, nextSize)
+    await this.#dropPrivileges(call, file)
+    await this.#file!.drainWrites(call)
+    const freed = file.size - nextSize
+    await this.setAttributes(call, { size })
+    file.account(nextSize)
+    this.#client.quotas.credit(file.realms, 'bytes', freed)
+  }
+
+  async setAttributes(call: Call, attributes: Attributes): Promise<void> {
+    await this.sync(call)
+    await setAttributes(this.#client, call, this, attributes)
+    this.#file?.throwIfGone(call)
+  }
+
+  /** Resolves when the size and the mtime are in the journal. */
+  async sync(call: Call): Promise<void> {
+    const extension = this.#extension
+    const file = this.#file
+    if (file === undefined) return
+    await file.flush(call)
+    const { sizeCheck } = this.#client
+    if (extension !== undefined && sizeCheck.isNeeded(file.state)) await sizeCheck.verify(call, file.state, extension)
+    if (this.#extension !== extension) return
+    this.#extension = undefined
+    this.#client.extended.delete(this)
+  }
+
+  /** Closes the file, and waits for the flush of its writes. */
+  async close(call: Call): Promise<void> {
+    const wasWritable = !this.#isClosed && this.#access.writes
+    this.abandon()
+    if (wasWritable) await this.sync(call)
+  }
+
+  /** Closes the file without waiting. Its writes are flushed in the background. Idempotent. */
+  abandon(): void {
+    if (this.#isClosed) return
+    this.#isClosed = true
+    this.#client.extended.delete(this)
+    this.#file?.countHandle(this.#access, -1)
+  }
+
+  /** Runs `work` and closes the file. */
+  async use<T>(call: Call, work: () => Promise<T>): Promise<T> {
+    try {
+      const result = await work()
+      await this.close(call)
+      return result
+    } finally {
+      this.abandon()
+    }
+  }
+}
+
+const badHandle = (call: Call): Error => call.error('EBADF')

@@ -1,0 +1,162 @@
+import { finished } from 'node:stream/promises'
+import { Errno } from '@cephwire/codec'
+import { CephFsError } from '../core/errors.js'
+import { WriteStream } from './streams.js'
+import type { Client } from '../client/client.js'
+import type { Call, CallOptions } from '../core/call.js'
+import type { ChunkWriter } from './chunk-writer.js'
+import type { FileIo } from './file-io.js'
+import type { Closable, StreamSource } from './streams.js'
+
+/** The state that the methods of one FileHandle share: its position, its calls in flight and its streams. */
+export class HandleState {
+  /** Current offset in the file. A call uses it within `sequential()`. */
+  position = 0
+  isOpen = true
+  readonly #client: Client
+  readonly #io: FileIo
+  readonly #path: string
+  readonly #closeHandle: () => Promise<void>
+  readonly #pending = new Set<Promise<unknown>>()
+  readonly #streams = new Set<Closable>()
+  readonly #writers = new Set<ChunkWriter>()
+  /** Settles when the last call that uses the position has ended. */
+  #lastSequential: Promise<unknown> = Promise.resolve()
+  /** Number of calls in `sequential()` that depend on an iterable of the caller. */
+  #iterations = 0
+  #closed: Promise<void> | undefined
+  /** The close that a stream has started, until a call of `close()` has taken over its result. */
+  #autoClosed: Promise<void> | undefined
+
+  /** @param closeHandle called when a stream with `autoClose` has ended */
+  constructor(client: Client, io: FileIo, path: string, closeHandle: () => Promise<void>) {
+    this.#client = client
+    this.#io = io
+    this.#path = path
+    this.#closeHandle = closeHandle
+  }
+
+  /** Runs a call that `close()` waits for. After `close()`, only a call that continues a write stream is accepted. */
+  async run<T>(
+    operation: string,
+    syscall: string,
+    options: CallOptions,
+    work: (call: Call) => Promise<T>,
+    continues = false
+  ): Promise<T> {
+    const init = { operation: `handle.${operation}`, syscall, path: this.#path, continues }
+    if (!this.isOpen && !continues) throw new CephFsError(Errno.EBADF, init, { reason: 'file closed' })
+    const result = this.#client.run(init, options, work)
+    this.#pending.add(result)
+    try {
+      return await result
+    } finally {
+      this.#pending.delete(result)
+    }
+  }
+
+  /** Runs `work` after the earlier calls that use the position, and after the data of the write streams. */
+  sequential<T>(call: Call, work: () => Promise<T>): Promise<T> {
+    const previous = this.#lastSequential
+    const result = call
+      .waitFor(previous)
+      .then(() => this.flushWriters(call))
+      .then(work)
+    this.#lastSequential = Promise.allSettled([previous, result]).then(() => undefined)
+    return result
+  }
+
+  /** Does the same as `sequential()` for work that consumes an iterable. */
+  sequentialIteration(call: Call, work: () => Promise<void>): Promise<void> {
+    this.#iterations++
+    return this.sequential(call, work).finally(() => this.#iterations--)
+  }
+
+  /** Does the same as `sequential()` for a read. It does not wait for an iteration, which may be waiting for this read. */
+  sequentialRead<T>(call: Call, work: () => Promise<T>): Promise<T> {
+    if (this.#iterations === 0) return this.sequential(call, work)
+    throw call.error('EBUSY', 'writeFile() is using the position of the handle: give the read a position or a start')
+  }
+
+  /** Returns the position after the earlier calls that use it, and advances it by `length`. */
+  #takePosition(length: number): Promise<number> {
+    const taken = this.#lastSequential.then(() => (this.position += length) - length)
+    this.#lastSequential = taken
+    return taken
+  }
+
+  /** Returns the source for a stream or an iterator of the handle. */
+  source(operation: string, syscall: string, options: CallOptions & { autoClose?: boolean | undefined }): StreamSource {
+    const wasOpen = this.isOpen
+    // A write stream that exists when the handle or the client is closed may finish.
+    const continues = syscall === 'write' && wasOpen
+    const run: StreamSource['run'] = work => {
+      const read = (call: Call): ReturnType<typeof work> => this.flushWriters(call).then(() => work(call))
+      return this.run(operation, syscall, options, syscall === 'read' ? read : work, continues)
+    }
+    let writer: ChunkWriter | undefined
+    return {
+      path: this.#path,
+      // A stream opens a tick later. If close() has destroyed it by then, an error might have no listener.
+      open: () => (wasOpen && !this.isOpen ? Promise.resolve(this.#io) : run(() => Promise.resolve(this.#io))),
+      run,
+      cursor: {
+        get: call => this.sequentialRead(call, () => Promise.resolve(this.position)),
+        take: length => this.#takePosition(length),
+        set: position => (this.position = position)
+      },
+      onWriter: created => this.#writers.add((writer = created)),
+      flushOthers: (offset, length) => {
+        const precedes = (other: ChunkWriter): boolean =>
+          other !== writer && (this.#io.appends || other.overlaps(offset, length))
+        return Promise.all([...this.#writers].filter(precedes).map(other => other.flush()))
+      },
+      release: (_io, hasEnded) => {
+        if (writer !== undefined) this.#writers.delete(writer)
+        if (options.autoClose === false || !this.isOpen) return undefined
+        const closed = (this.#autoClosed = this.#closeHandle()).catch(() => undefined)
+        return hasEnded === true ? closed : undefined
+      }
+    }
+  }
+
+  /** Registers a stream, which `close()` then ends. */
+  track<T extends Closable>(stream: T): T {
+    for (const each of this.#streams) if (each.destroyed) this.#streams.delete(each)
+    this.#streams.add(stream)
+    return stream
+  }
+
+  /** Writes the data that the write streams have accepted. */
+  async flushWriters(call: Call): Promise<void> {
+    if (this.#writers.size > 0) await call.waitFor(Promise.all(Array.from(this.#writers, writer => writer.flush())))
+  }
+
+  /** Closes the file. Only the first call reports an error, which may be that of a close by a stream. */
+  close(options: CallOptions): Promise<void> {
+    const autoClosed = this.#autoClosed
+    this.#autoClosed = undefined
+    return autoClosed ?? this.#closed?.catch(() => undefined) ?? (this.#closed = this.#close(options))
+  }
+
+  async #close(options: CallOptions): Promise<void> {
+    this.isOpen = false
+    const { calls } = this.#client
+    const init = { operation: 'handle.close', syscall: 'close', path: this.#path, continues: true }
+    const streams = [...this.#streams].filter(stream => !stream.destroyed)
+    const writers = streams.filter(stream => stream instanceof WriteStream).map(stream => finished(stream))
+    for (const stream of streams) stream.close()
+    const pending = Promise.allSettled([...this.#pending, ...writers])
+    try {
+      // A client that is closed has flushed its files, and an evicted client's writes are recovered by the MDS.
+      if (calls.stopped !== undefined) return await Promise.all(writers).then(() => undefined)
+      await this.#client.run(init, options, async call => {
+        await call.waitFor(pending)
+        await this.#io.close(call)
+        await Promise.all(writers)
+      })
+    } finally {
+      void pending.then(() => this.#io.abandon())
+    }
+  }
+}

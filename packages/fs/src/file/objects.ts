@@ -1,0 +1,134 @@
+/*
+  Reads and writes of the objects of a file, under one cap reference
+
+  Each op carries the file's last truncation. The MDS truncates objects later, in the background, and the OSDs put that
+  truncation and the op in order by its seq.
+*/
+import { settleAll } from '@cephwire/internal'
+import { NO_SNAP } from '@cephwire/messages/osd-ops'
+import { ignoreErrno, RadosError } from '@cephwire/rados'
+import { objectTruncation, toObjects } from '@cephwire/rados/layout'
+import type { InodeStat } from '@cephwire/messages/mds'
+import type { DataExtent, Pool, PoolView } from '@cephwire/rados'
+import type { Client } from '../client/client.js'
+import type { Call } from '../core/call.js'
+import type { CapRef } from '../mds/held-cap.js'
+
+/** Error of an op whose session ended before the op was sent, or sent again. The caller repeats it with a new cap. */
+export const CAP_LOST: Error = new Error('The cap was lost')
+/** Interval at which a held op checks whether its session has been renewed. */
+const RENEWAL_POLL_MS = 100
+
+type FileId = Pick<InodeStat, 'ino' | 'snapid'>
+
+const objectName = ({ ino }: FileId, object: number): string =>
+  `${ino.toString(16)}.${object.toString(16).padStart(8, '0')}`
+
+function viewOf({ data }: CapRef, object: number): PoolView {
+  const truncation = objectTruncation(data.layout, object, { seq: data.truncateSeq, size: data.truncateSize })
+  return { namespace: data.poolNs, truncation }
+}
+
+/** Holds an op back while its session is not renewed, since the MDS may have given the cap to another client. */
+function checkSession({ calls }: Client, { session }: CapRef): Promise<void> | undefined {
+  if (session === undefined || session.isLive) return undefined
+  if (session.state !== 'open') throw CAP_LOST
+  return calls.clock.sleep(RENEWAL_POLL_MS)
+}
+
+/**
+ * Reads a range of a file. Returns the data that the objects have, in order; the rest of the range consists of holes.
+ * @param into buffer for the range, whose holes are set to zero
+ */
+export async function readObjects(
+  client: Client,
+  call: Call,
+  file: FileId,
+  ref: CapRef,
+  range: { readonly offset: number; readonly length: number },
+  into?: Uint8Array
+): Promise<DataExtent[]> {
+  const pool = await client.getPool(call, ref.data.layout.poolId)
+  const snapshot = file.snapid === NO_SNAP ? undefined : file.snapid
+  const beforeSend = (): Promise<void> | undefined => checkSession(client, ref)
+  const reads = [...toObjects(ref.data.layout, range)].map(async ({ object, offset, length, logicalOffset }) => {
+    const part = into?.subarray(logicalOffset - range.offset, logicalOffset - range.offset + length)
+    const view = pool.with({ snapshot, beforeSend, ...viewOf(ref, object) })
+    const data = await client.request(call, options =>
+      ignoreErrno('ENOENT', view.read(objectName(file, object), { offset, length, into: part, ...options }))
+    )
+    part?.fill(0, data?.length ?? 0)
+    return data === undefined || data.length === 0 ? [] : [{ offset: logicalOffset, data: data.subarray(0, length) }]
+  })
+  if (reads.length === 1) return reads[0]!
+  // No read may outlive the call, since it writes into the caller's buffer.
+  await settleAll(reads)
+  return (await Promise.all(reads)).flat()
+}
+
+/**
+ * Writes a range of a file, and releases the cap reference when the OSDs have replied. After a timeout or an abort,
+ * the ops that were sent continue and keep the reference: another client must not get the file while they can still land.
+ */
+export async function writeObjects(
+  client: Client,
+  call: Call,
+  file: FileId,
+  ref: CapRef,
+  position: number,
+  data: Uint8Array
+): Promise<void> {
+  let pool: Pool
+  try {
+    pool = await client.getPool(call, ref.data.layout.poolId)
+  } catch (error) {
+    ref.release()
+    throw error
+  }
+  const pending = new Set<string>()
+  /** Controllers of the ops that have not been sent yet. */
+  const unsent = new Set<AbortController>()
+  let end: number | undefined
+  const extents = toObjects(ref.data.layout, { offset: position, length: data.length })
+  const writes = [...extents].map(async ({ object, offset, length, logicalOffset }) => {
+    const name = objectName(file, object)
+    const controller = client.controllers.acquire()
+    const beforeSend = (): Promise<void> | undefined => {
+      const hold = checkSession(client, ref)
+      if (hold === undefined && unsent.delete(controller)) call.countChange(1)
+      return hold
+    }
+    const markWritten = (): void => void (end = Math.max(end ?? 0, logicalOffset + length))
+    const part = data.subarray(logicalOffset - position, logicalOffset - position + length)
+    pending.add(name)
+    unsent.add(controller)
+    try {
+      // Without `try`, a write to a full pool would wait while it holds the cap.
+      const view = pool.with({ snapContext: ref.snapContext, full: 'try', beforeSend, ...viewOf(ref, object) })
+      await view.write(name, part, { offset, timeout: 0, signal: controller.signal })
+      markWritten()
+      client.controllers.release(controller)
+    } catch (error) {
+      // The size must cover a write that may have executed, or its bytes would reappear when the file is extended.
+      if (error instanceof RadosError ? error.mayHaveExecuted : !unsent.has(controller)) markWritten()
+      throw error
+    } finally {
+      pending.delete(name)
+    }
+  })
+  const written = settleAll(writes).finally(() => ref.release(end))
+  const translated = written.catch((error: unknown) => {
+    throw client.translate(error, 0)(call)
+  })
+  try {
+    await call.waitFor(translated, () => {
+      const [name = ''] = pending
+      const hint = `no OSD has acknowledged the write to ${pool.name}/${name} (see ceph health detail)`
+      const isHeld = ref.session?.isLive === false
+      return (isHeld ? client.ranks.diagnose(ref.session.rank) : undefined) ?? { reason: 'osd', hint }
+    })
+  } finally {
+    // An op that waits for an OSD would block other clients of the file, and the close of the session.
+    for (const controller of unsent) controller.abort()
+  }
+}

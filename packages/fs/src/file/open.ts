@@ -1,0 +1,154 @@
+/*
+  Opening and creating files. O_TRUNC is a request of its own, so that a file that has to be refused stays as it is.
+*/
+import { encode } from '@cephwire/codec'
+import { Cap, INLINE_NONE, MdsOp, openArgs } from '@cephwire/messages/mds'
+import { NO_SNAP } from '@cephwire/messages/osd-ops'
+import { accessFlags } from '../client/client.js'
+import { refusalToCreate } from '../client/entries.js'
+import { constants, isDirectory, isEncrypted, isFile, isSymlink } from '../core/constants.js'
+import { hasCode } from '../core/errors.js'
+import { isEntryName, isInSnapshot, isTooLong, MAX_LINKS, SNAP_DIR_NAME, targetOf } from '../mds/resolver.js'
+import { FileIo } from './file-io.js'
+import type { Filepath, InodeStat } from '@cephwire/messages/mds'
+import type { OpenFile } from '../caps/open-file.js'
+import type { Client } from '../client/client.js'
+import type { Call } from '../core/call.js'
+import type { Access } from '../mds/held-cap.js'
+
+const { O_RDONLY, O_WRONLY, O_CREAT, O_EXCL, O_TRUNC, O_DIRECTORY, O_NOFOLLOW } = constants
+
+/** One `open()` in progress. */
+class Opening {
+  readonly #client: Client
+  readonly #call: Call
+  readonly #flags: number
+  readonly #access: Access
+
+  constructor(client: Client, call: Call, flags: number) {
+    this.#client = client
+    this.#call = call
+    this.#flags = flags
+    const mode = flags & 3
+    this.#access = { reads: mode !== O_WRONLY, writes: mode !== O_RDONLY }
+  }
+
+  /** Opens a file that must exist. A path without symbolic links takes one request. */
+  async existing(path: string): Promise<FileIo> {
+    const { resolver } = this.#client
+    const direct = resolver.direct(path)
+    try {
+      const opened = direct && (await this.#request(MdsOp.Open, direct))
+      if (opened !== undefined && !isSymlink(opened.inode)) return opened
+    } catch (error) {
+      if (!hasCode(error, 'ENOTDIR') && !resolver.mayBeMapped(error, direct!)) throw error
+    }
+    const target = await resolver.resolve(this.#call, path, { follow: (this.#flags & O_NOFOLLOW) === 0 })
+    if (!isFile(target.inode)) return this.#result(target.inode, target.at, undefined, false)
+    if (isInSnapshot(target) && this.#access.writes) throw this.#call.error('EROFS')
+    return this.#request(MdsOp.Open, target.at)
+  }
+
+  /** Opens a file, and creates it if it does not exist. */
+  async creating(path: string, mode: number): Promise<FileIo> {
+    const client = this.#client
+    const call = this.#call
+    const isExclusive = (this.#flags & O_EXCL) !== 0
+    for (let links = 0; links <= MAX_LINKS; links++) {
+      const { dir, name, hasSlash, at } = await client.resolver.resolveParent(call, path)
+      if (!isEntryName(name) || name === SNAP_DIR_NAME) throw call.error(isExclusive ? 'EEXIST' : 'EISDIR')
+      if (hasSlash) throw call.error('EISDIR')
+      if (isTooLong(name)) throw call.error('ENAMETOOLONG')
+      if (isInSnapshot(dir)) throw call.error('EROFS')
+      const refusal = await refusalToCreate(client, call, dir, 'file')
+      let opened: FileIo
+      try {
+        opened = await this.#request(refusal === undefined ? MdsOp.Create : MdsOp.Open, at, mode & ~client.umask)
+      } catch (error) {
+        throw refusal !== undefined && hasCode(error, 'ENOENT') ? refusal : error
+      }
+      if (refusal !== undefined && isExclusive) {
+        opened.abandon()
+        throw call.error('EEXIST')
+      }
+      if (!isSymlink(opened.inode) || (this.#flags & O_NOFOLLOW) !== 0) return opened
+      const target = targetOf(call, opened.inode)
+      path = target.startsWith('/') ? target : ['', ...dir.names, target].join('/')
+    }
+    throw call.error('ELOOP')
+  }
+
+  /** Sends an Open or a Create. A regular file keeps the cap from the first reply on: the next message may revoke it. */
+  async #request(op: number, path: Filepath, mode = 0): Promise<FileIo> {
+    const access = this.#access
+    const { caps, mds } = this.#client
+    const claimed: { file?: OpenFile | undefined } = {}
+    const claim = (inode: InodeStat): void => {
+      // After a failover the same request can create another inode.
+      const previous = claimed.file
+      claimed.file = isFile(inode) && inode.snapid === NO_SNAP ? caps.open(inode, access) : undefined
+      previous?.countHandle(access, -1)
+    }
+    const flags = accessFlags(access) | (op === MdsOp.Create ? this.#flags & (O_CREAT | O_EXCL) : 0)
+    // A writer needs the current mode, to drop setuid.
+    const args = encode(openArgs, { ...openArgs.zero, flags, mode, mask: access.writes ? Cap.AuthShared : 0 })
+    // An MDS of Ceph 20 crashes at the retry of a Create that has found an existing file.
+    const isIdempotent = op === MdsOp.Create && (flags & O_EXCL) === 0
+    try {
+      const { inode, isCreated } = await mds.request(this.#call, { op, path, args, claim, isIdempotent })
+      const at = inode!.snapid === NO_SNAP ? { ino: inode!.ino, path: '' } : path
+      return this.#result(inode!, at, claimed.file, isCreated)
+    } catch (error) {
+      claimed.file?.countHandle(access, -1)
+      throw error
+    }
+  }
+
+  #result(inode: InodeStat, at: Filepath, file: OpenFile | undefined, isCreated: boolean): FileIo {
+    return new FileIo(this.#client, { inode, at, file, access: this.#access, flags: this.#flags, isCreated })
+  }
+
+  /** Throws unless the inode can be opened with the flags. */
+  check(inode: InodeStat): void {
+    const call = this.#call
+    if ((this.#flags & O_DIRECTORY) !== 0 && !isDirectory(inode)) throw call.error('ENOTDIR')
+    if (isSymlink(inode)) throw call.error('ELOOP')
+    if (isDirectory(inode)) {
+      if (this.#access.writes || (this.#flags & O_CREAT) !== 0) throw call.error('EISDIR')
+      return
+    }
+    if (!isFile(inode)) throw call.error('ENOTSUP', 'FIFOs, sockets and devices cannot be opened')
+    if (this.#access.writes && inode.snapid !== NO_SNAP) throw call.error('EROFS')
+    if (isEncrypted(inode)) throw call.error('ENOTSUP', 'encrypted files are not supported')
+    if (inode.inlineVersion !== INLINE_NONE) throw call.error('ENOTSUP', 'files with inline data are not supported')
+  }
+}
+
+/**
+ * Opens a file or a directory as `open(2)` does.
+ * @param newSize size of the data that will replace the file. If that is too large, the file is not truncated
+ */
+export async function openFile(
+  client: Client,
+  call: Call,
+  path: string,
+  flags: number,
+  mode = 0o666,
+  newSize = 0
+): Promise<FileIo> {
+  const creates = (flags & O_CREAT) !== 0
+  const truncates = (flags & O_TRUNC) !== 0
+  if (truncates && (flags & 3) === O_RDONLY) throw call.error('EINVAL', 'O_TRUNC needs write access')
+  if (creates && (flags & O_DIRECTORY) !== 0) throw call.error('EINVAL')
+  const opening = new Opening(client, call, flags)
+  const io = await (creates ? opening.creating(path, mode) : opening.existing(path))
+  try {
+    opening.check(io.inode)
+    const isNew = io.isCreated || (creates && (flags & O_EXCL) !== 0)
+    if (truncates && !isNew) await io.truncate(call, 0, newSize)
+    return io
+  } catch (error) {
+    io.abandon()
+    throw error
+  }
+}

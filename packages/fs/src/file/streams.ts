@@ -1,0 +1,328 @@
+/*
+  Streams and iterators over the data of a file. Each of their steps is a call of its own, so a slow consumer does not time
+  out, and an abandoned stream does not delay `close()`.
+*/
+import { finished, Readable, Writable } from 'node:stream'
+import { ReadableStream } from 'node:stream/web'
+import { onAbort } from '@cephwire/internal'
+import { outOfRange, parseData, parseInteger } from '../core/arguments.js'
+import { ChunkWriter, PREMATURE_CLOSE } from './chunk-writer.js'
+import { dataOf } from './file-io.js'
+import type { DataExtent } from '@cephwire/rados'
+import type { Call } from '../core/call.js'
+import type { RangeOptions, StreamOptions } from '../core/options.js'
+import type { FileIo, RunStep } from './file-io.js'
+
+/** The file of a stream: one that the stream opens itself, or that of a FileHandle. */
+export interface StreamSource {
+  readonly path: string
+  open(): Promise<FileIo>
+  readonly run: RunStep
+  /** The position of a handle, which a stream without `start` shares with the handle's other calls and streams. */
+  readonly cursor?: {
+    /** Returns the position for a read, after the earlier calls. */
+    get(call: Call): Promise<number>
+    /** Returns the position after the earlier calls, and advances it by `length`. */
+    take(length: number): Promise<number>
+    set(position: number): void
+  }
+  /** Called with the writer of a write stream, which has data that the file does not have yet. */
+  onWriter?(writer: ChunkWriter): void
+  /** Writes the data of the handle's other streams that has to precede a write to a range. */
+  flushOthers?(offset: number, length: number): Promise<unknown>
+  /** Ends the use of the file, and never rejects. It waits for the cluster only if the stream `hasEnded` normally. */
+  release(io: FileIo, hasEnded?: boolean): Promise<void> | undefined
+}
+
+/** Returns the offset after the last byte of a range. */
+export function endOf({ start = 0, end = Infinity }: RangeOptions): number {
+  if (end !== Infinity && parseInteger(end, 'end') < start) throw outOfRange('start', `at most "end" (${end})`)
+  return end + 1
+}
+
+/** Yields the chunks of a range. Without `start`, `end` counts from the position of the file, as in Node. */
+async function* chunksOf(
+  { cursor, run }: StreamSource,
+  io: FileIo,
+  { start, highWaterMark }: StreamOptions,
+  end: number
+): AsyncGenerator<Buffer, void, undefined> {
+  let position = start ?? (cursor === undefined ? 0 : await run(call => cursor.get(call)))
+  for await (const chunk of io.buffers(run, position, start === undefined ? position + end : end, highWaterMark)) {
+    if (start === undefined) cursor?.set((position += chunk.length))
+    yield chunk
+  }
+}
+
+/** Yields the parts of a file that are not holes. */
+export async function* sparseData(
+  source: StreamSource,
+  start: number,
+  end: number
+): AsyncGenerator<DataExtent, void, undefined> {
+  const io = await source.open()
+  try {
+    for await (const chunk of io.chunks(source.run, start, end)) yield* dataOf(chunk)
+  } finally {
+    await source.release(io)
+  }
+}
+
+type WriteChunk = (data: Uint8Array, position: number) => Promise<unknown>
+
+/** Makes each append depend on the previous one. After an error, the next chunk would take the place of the failed one. */
+function chainAppends(io: FileIo, write: WriteChunk): WriteChunk {
+  let last: Promise<unknown> = Promise.resolve()
+  return io.appends ? (data, position) => (last = last.then(() => write(data, position))) : write
+}
+
+/** Writes the pieces of an iterable from `position` on. Returns the position after them. */
+export async function writeAll(
+  call: Call,
+  io: FileIo,
+  data: Uint8Array | Iterable<unknown> | AsyncIterable<unknown>,
+  position: number,
+  encoding: BufferEncoding | null | undefined
+): Promise<number> {
+  if (ArrayBuffer.isView(data)) return data.length === 0 ? position : io.write(call, data, position)
+  let end = position
+  const write: WriteChunk = async (chunk, at) => {
+    const after = await io.write(call, chunk, at)
+    // After a truncation, an append can end before the position. Other chunks complete in any order.
+    end = io.appends ? after : Math.max(end, after)
+  }
+  let interrupt: ((error: Error) => void) | undefined
+  const writer = new ChunkWriter(position, chainAppends(io, write), error => interrupt?.(error))
+  const pieces = (async function* () {
+    yield* data
+  })()
+  const nextPiece = (): Promise<IteratorResult<unknown>> =>
+    new Promise((resolve, reject) => {
+      writer.throwIfFailed()
+      interrupt = reject
+      pieces.next().then(resolve, reject)
+    })
+  try {
+    // A source that has stalled must not outlast the signal, the client or a failed write.
+    for (let next; (next = await call.waitFor(nextPiece())).done !== true;) {
+      const piece = parseData(next.value, encoding)
+      await (io.appends ? writer.append(piece) : writer.add(piece))
+    }
+    await writer.finish()
+    return end
+  } catch (error) {
+    pieces.return().catch(() => undefined)
+    await writer.cancel()
+    throw error
+  }
+}
+
+/** A stream that the `close()` of its handle ends. */
+export interface Closable {
+  readonly destroyed: boolean
+  close(): void
+}
+
+/** Size of the chunks of a web stream whose reader supplies no buffer. */
+const WEB_CHUNK_BYTES = 1024 * 1024
+
+/** Returns a byte stream whose buffers `read` fills. `end` is called when the stream ends, fails or is cancelled. */
+export function webStream(
+  read: (into: ArrayBufferView) => Promise<{ bytesRead: number }>,
+  end: () => Promise<void> | undefined,
+  track: (stream: Closable) => void
+): ReadableStream<Uint8Array> {
+  let isOpen = true
+  const finish = (): Promise<void> | undefined => {
+    isOpen = false
+    return end()
+  }
+  return new ReadableStream({
+    type: 'bytes',
+    autoAllocateChunkSize: WEB_CHUNK_BYTES,
+    // A read in flight ends the stream itself, or the next one fails.
+    start: controller =>
+      track({
+        get destroyed() {
+          return !isOpen
+        },
+        close: () => controller.byobRequest ?? controller.close()
+      }),
+    cancel: finish,
+    async pull(controller) {
+      // Node's types lack the request.
+      const request = controller.byobRequest as unknown as { view: ArrayBufferView; respond(bytes: number): void }
+      let bytesRead = 0
+      try {
+        bytesRead = (await read(request.view)).bytesRead
+      } finally {
+        if (bytesRead === 0) await finish()
+      }
+      if (bytesRead === 0) controller.close()
+      request.respond(bytesRead)
+    }
+  })
+}
+
+/** Destroys a stream with the signal's reason. The option `signal` of node:stream would wrap that in an AbortError. */
+function destroyOnAbort(stream: Readable | Writable, signal: AbortSignal | undefined): () => void {
+  if (signal?.aborted === true) process.nextTick(() => stream.destroy(signal.reason as Error))
+  return onAbort(signal, () => stream.destroy(signal?.reason as Error))
+}
+
+const baseOptions = ({ highWaterMark, emitClose = true }: StreamOptions): { emitClose: boolean } => ({
+  emitClose,
+  ...(highWaterMark !== undefined && { highWaterMark })
+})
+
+type Callback = (error?: Error | null) => void
+
+/** A stream of the data of a file, as Node's `fs.ReadStream`. Its chunks have `highWaterMark` bytes, if that is given. */
+export class ReadStream extends Readable {
+  readonly path: string
+  /** Number of bytes that the stream has read. */
+  bytesRead = 0
+  /** Whether the file is not open yet. The event `ready` follows. */
+  pending = true
+  readonly #source: StreamSource
+  readonly #options: StreamOptions
+  readonly #end: number
+  readonly #unsubscribe: () => void
+  #io: FileIo | undefined
+  #chunks: AsyncGenerator<Buffer, void, undefined> | undefined
+
+  /** @internal use createReadStream() */
+  constructor(source: StreamSource, options: StreamOptions & RangeOptions) {
+    const end = endOf(options)
+    super({ ...baseOptions(options), ...(typeof options.encoding === 'string' && { encoding: options.encoding }) })
+    this.path = source.path
+    this.#source = source
+    this.#options = options
+    this.#end = end
+    this.#unsubscribe = destroyOnAbort(this, options.signal)
+  }
+
+  override _construct(callback: Callback): void {
+    this.#source.open().then(io => {
+      this.#io = io
+      this.#chunks = chunksOf(this.#source, io, this.#options, this.#end)
+      this.pending = false
+      callback()
+      this.emit('ready')
+    }, callback)
+  }
+
+  /** Destroys the stream. `callback` is called when the stream has closed. */
+  close(callback?: Callback): void {
+    if (callback !== undefined) finished(this, callback)
+    this.destroy()
+  }
+
+  override _read(): void {
+    this.#chunks!.next().then(
+      next => {
+        if (next.done !== true) this.bytesRead += next.value.length
+        this.push(next.done === true ? null : next.value)
+      },
+      (error: unknown) => this.destroy(error as Error)
+    )
+  }
+
+  override _destroy(error: Error | null, callback: Callback): void {
+    this.#unsubscribe()
+    void this.#chunks?.return()
+    const released = this.#io && this.#source.release(this.#io, this.readableEnded)
+    void Promise.resolve(released).then(() => callback(error))
+  }
+}
+
+/**
+ * A stream into a file, as Node's `fs.WriteStream`. It coalesces small chunks, so the callback of `write()` means only that
+ * the chunk was copied. `finish` is emitted when all data, the size and the mtime are durable.
+ */
+export class WriteStream extends Writable {
+  readonly path: string
+  /** Whether the file is not open yet. The event `ready` follows. */
+  pending = true
+  readonly #source: StreamSource
+  readonly #start: number | undefined
+  readonly #unsubscribe: () => void
+  #io: FileIo | undefined
+  #writer: ChunkWriter | undefined
+
+  /** @internal use createWriteStream() */
+  constructor(source: StreamSource, options: StreamOptions) {
+    super({ ...baseOptions(options), defaultEncoding: options.encoding ?? 'utf8' })
+    this.path = source.path
+    this.#source = source
+    this.#start = options.start
+    this.#unsubscribe = destroyOnAbort(this, options.signal)
+  }
+
+  /** Number of bytes that the OSDs have acknowledged. */
+  get bytesWritten(): number {
+    return this.#writer?.bytesWritten ?? 0
+  }
+
+  override _construct(callback: Callback): void {
+    const source = this.#source
+    source.open().then(io => {
+      const write: WriteChunk = async (data, at) => {
+        const end = await source.run(call => io.write(call, data, at))
+        if (io.appends && this.#start === undefined) source.cursor?.set(end)
+      }
+      this.#io = io
+      this.#writer = new ChunkWriter(this.#start ?? 0, chainAppends(io, write), error => this.destroy(error))
+      source.onWriter?.(this.#writer)
+      this.pending = false
+      callback()
+      this.emit('ready')
+    }, callback)
+  }
+
+  /** Ends the stream. `callback` is called when all data is durable, or with the error of the stream. */
+  close(callback?: Callback): void {
+    if (callback !== undefined) finished(this, callback)
+    if (!this.writableEnded) this.end()
+  }
+
+  /** @internal After `destroy()`, Node would mark the stream as ended, which `finished()` takes for success. */
+  override end(...args: unknown[]): this {
+    if (!this.destroyed || this.writableEnded) return super.end(...(args as Parameters<Writable['end']>))
+    // A chunk makes the call fail instead.
+    return super.end('', args.find(arg => typeof arg === 'function') as (() => void) | undefined)
+  }
+
+  override _write(chunk: Buffer, _encoding: BufferEncoding, callback: Callback): void {
+    this.#add(chunk).then(() => callback(), callback)
+  }
+
+  async #add(chunk: Buffer): Promise<void> {
+    const writer = this.#writer!
+    const cursor = this.#start === undefined ? this.#source.cursor : undefined
+    // An append moves the position when its end is known.
+    const position = cursor === undefined ? writer.position : await cursor.take(this.#io!.appends ? 0 : chunk.length)
+    await this.#source.flushOthers?.(position, chunk.length)
+    return this.#io!.appends ? writer.append(chunk) : writer.add(chunk, position)
+  }
+
+  override _final(callback: Callback): void {
+    const finish = async (): Promise<void> => {
+      await this.#writer!.finish()
+      await this.#source.run(call => this.#io!.sync(call))
+    }
+    finish().then(() => callback(), callback)
+  }
+
+  override _destroy(error: Error | null, callback: Callback): void {
+    this.#unsubscribe()
+    const release = async (): Promise<void> => {
+      await this.#writer?.cancel()
+      if (this.#io !== undefined) await this.#source.release(this.#io, this.writableFinished)
+      // finished() and pipeline() would report success for an ended stream whose chunks were all copied.
+      const isCutShort = this.writableEnded && !this.writableFinished && this.listenerCount('error') > 0
+      callback(error ?? (isCutShort ? PREMATURE_CLOSE : null))
+    }
+    void release()
+  }
+}

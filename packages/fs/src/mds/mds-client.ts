@@ -1,0 +1,355 @@
+/*
+  Requests to the ranks                      src/client/Client.cc, fs/ceph/mds_client.c
+
+    request() → #send() → [forward → #send()] → [unsafe reply] → safe reply → #finish()
+
+  A change resolves at its safe reply, when it is in the journal, so nothing is ever replayed. After a failover each pending
+  request is resent with its tid, and the MDS does not repeat a change that it finds in its journal.
+*/
+import { CodecError, encode, Errno, utimeFromMillis } from '@cephwire/codec'
+import { setTimer } from '@cephwire/internal'
+import * as wire from '@cephwire/messages/mds'
+import { CephFsError, hasCode } from '../core/errors.js'
+import { decodeReply } from './reply.js'
+import {
+  encodeRequest,
+  explainRefusal,
+  isChange,
+  isPendingChange,
+  isReplaced,
+  MAX_ATTEMPTS,
+  NO_PATH
+} from './request.js'
+import type { Clock } from '@cephwire/internal'
+import type { InodeStat, MClientReply, MClientRequestForward } from '@cephwire/messages/mds'
+import type { Call, Waiter } from '../core/call.js'
+import type { ErrorFactory, TimeoutCause } from '../core/errors.js'
+import type { Ranks } from './ranks.js'
+import type { Reply } from './reply.js'
+import type { Identity, RankReply, Request, RequestSpec } from './request.js'
+import type { Session } from './session.js'
+
+/** The owner of the requests. */
+export interface MdsClientHost {
+  readonly clock: Clock
+  readonly identity: Identity
+  readonly ranks: Ranks
+  /** Keeps or releases the caps of a reply. Returns the reply with the sizes that open files have not flushed yet. */
+  takeCaps(session: Session, reply: Reply, isOpen: boolean): Reply
+}
+
+const { MdsOp } = wire
+/** Maximum number of requests in flight. Further requests wait in the order of their calls. */
+const MAX_REQUESTS = 1024
+/** Maximum total size of the data sections in flight. A lossless session buffers at most 64 MiB. */
+const MAX_DATA_BYTES = 16 * 1024 * 1024
+/** Maximum number of inodes whose authoritative rank is cached. */
+const MAX_RANK_HINTS = 4096
+/** Time after which a request is assumed to wait for a journal flush that no client has requested. */
+const STALL_MS = 200
+/** Time that a request waits for a stopping rank with which the client has no session. */
+const REDIRECT_DELAY_MS = 1000
+
+/** The last tid. An MDS remembers tids by global id, which a later client on the same MonClient shares. */
+let lastTid = 0n
+export const nextTid = (): bigint => ++lastTid
+
+/** Sends requests to the ranks, and follows forwards and failovers. */
+export class MdsClient {
+  readonly #host: MdsClientHost
+  /** Requests that have passed the throttle, oldest first. */
+  readonly #requests = new Map<bigint, Request>()
+  /** Requests that wait for capacity in the throttle. */
+  readonly #throttled = new Set<Request>()
+  /** Requests that wait for the end of this turn of the event loop, by batch key. */
+  readonly #batches = new Map<string, Request>()
+  /** Latest unsafe change of each inode. */
+  readonly #unsafe = new Map<bigint, Request>()
+  readonly #rankHints = new Map<bigint, number>()
+  /** Total size of the data sections of `#requests`. */
+  #dataBytes = 0
+  #cancelStallTimer: (() => void) | undefined
+  #cancelRedirectTimer: (() => void) | undefined
+
+  constructor(host: MdsClientHost) {
+    this.#host = host
+  }
+
+  /**
+   * Makes a request, and resolves to its reply. A change resolves when it is in the journal.
+   * @throws CephFsError; the signal's reason
+   */
+  async request(call: Call, spec: RequestSpec): Promise<Reply> {
+    try {
+      return await this.#submit(call, spec)
+    } catch (error) {
+      if (!hasCode(error, 'ESTALE')) throw error
+    }
+    // The rank does not have an inode in memory. A lookup by number loads it, at its authoritative rank.
+    let rank: number | undefined
+    for (const { ino } of [spec.path2 ?? NO_PATH, spec.path]) {
+      if (ino === 0n) continue
+      const args = encode(wire.getattrArgs, { mask: 0 })
+      rank = (await this.#submit(call, { op: MdsOp.Lookupino, path: { ino, path: '' }, args })).rank
+    }
+    return this.#submit(call, { ...spec, rank, batchKey: undefined })
+  }
+
+  #submit(call: Call, spec: RequestSpec): Promise<RankReply> {
+    let request: Request
+    return call.wait<RankReply>(
+      waiter => {
+        const batch = spec.batchKey === undefined ? undefined : this.#batches.get(spec.batchKey)
+        request = batch ?? this.#create(spec)
+        request.waiters.set(waiter, call)
+        if (spec.batchKey === undefined) this.#start(request)
+        else if (batch === undefined) this.#addBatch(spec.batchKey, request)
+        return () => this.#giveUp(request, waiter)
+      },
+      () => this.#diagnose(request)
+    )
+  }
+
+  #create(spec: RequestSpec): Request {
+    return {
+      tid: nextTid(),
+      spec,
+      stamp: utimeFromMillis(Date.now()),
+      waiters: new Map(),
+      rank: spec.rank ?? this.#rankHints.get(spec.path.ino) ?? this.#host.ranks.map.root,
+      session: undefined,
+      attempts: 0,
+      forwards: 0,
+      reply: undefined,
+      isUnsafe: false,
+      dependents: []
+    }
+  }
+
+  #addBatch(key: string, request: Request): void {
+    if (this.#batches.set(key, request).size > 1) return
+    setImmediate(() => {
+      const requests = [...this.#batches.values()]
+      this.#batches.clear()
+      for (const each of requests) if (each.waiters.size > 0) this.#start(each)
+    })
+  }
+
+  #start(request: Request): void {
+    this.#host.ranks.use()
+    this.#throttled.add(request)
+    this.#admit()
+  }
+
+  /** Sends throttled requests while the throttle has capacity. */
+  #admit(): void {
+    for (const request of this.#throttled) {
+      if (this.#requests.size >= MAX_REQUESTS || this.#dataBytes >= MAX_DATA_BYTES) return
+      this.#throttled.delete(request)
+      this.#requests.set(request.tid, request)
+      this.#dataBytes += request.spec.data?.length ?? 0
+      this.#send(request)
+      this.#watchForStalls()
+    }
+  }
+
+  /** Sends a request if its rank is ready. Otherwise `resume()` tries again. */
+  #send(request: Request): void {
+    const { ranks, identity } = this.#host
+    request.rank = ranks.existing(request.rank)
+    const session = ranks.sessionOf(request.rank)
+    if (session?.isLive !== true && ranks.isStopping(request.rank)) this.#scheduleRedirect()
+    if (session === undefined || (session.mode === 'recover' && !isPendingChange(request))) return
+    const oldestClientTid = this.#oldestChange(request.tid)
+    const message = encodeRequest(request, identity, { oldestClientTid, mdsmapEpoch: ranks.map.epoch })
+    if (isChange(request)) {
+      // The MDS would first have to revoke the caps that are about to be released.
+      session.sendReleases()
+      if (request.attempts === 0) for (const call of request.waiters.values()) call.countChange(1)
+    }
+    request.attempts++
+    request.session = session
+    session.send(message)
+  }
+
+  /** Sends the requests that wait for a stopping rank to the root's rank, which forwards them until their inodes have moved. */
+  #scheduleRedirect(): void {
+    const { clock, ranks } = this.#host
+    this.#cancelRedirectTimer ??= setTimer(clock, REDIRECT_DELAY_MS, () => {
+      this.#cancelRedirectTimer = undefined
+      for (const request of this.#requests.values()) {
+        const isWaiting = request.session === undefined && !isPendingChange(request)
+        // A request that has used up half of its forwards waits until the rank is gone.
+        const hasForwardsLeft = request.forwards < MAX_ATTEMPTS / 2
+        if (isWaiting && hasForwardsLeft && ranks.isStopping(request.rank)) request.rank = ranks.map.root
+      }
+      this.resume()
+    })
+  }
+
+  /** Returns `oldest_client_tid`: the MDS must remember the outcome of this and later changes. Changes are in tid order. */
+  #oldestChange(tid: bigint): bigint {
+    for (const request of this.#requests.values()) if (isChange(request)) return request.tid < tid ? request.tid : tid
+    return tid
+  }
+
+  /** @throws CodecError for a malformed reply */
+  handleReply(session: Session, message: MClientReply, tid: bigint): void {
+    const known = this.#requests.get(tid)
+    const request = known?.session === session ? known : undefined
+    const { op, result, safe } = message
+    const isOpen = op === MdsOp.Open || op === MdsOp.Create
+    // The MDS turns a repeated change into a lookup.
+    if (request !== undefined && op !== request.spec.op && (!isChange(request) || request.attempts === 1)) {
+      throw new CodecError(`The reply is for op 0x${op.toString(16)}, not 0x${request.spec.op.toString(16)}`)
+    }
+    const decoded = decodeReply(message)
+    const { inode } = decoded
+    if (result >= 0 && isOpen && inode === undefined && request?.isUnsafe === false) {
+      throw new CodecError('The reply has no inode')
+    }
+    if (result >= 0 && inode !== undefined && request !== undefined && isReplaced(request, inode)) {
+      this.#host.takeCaps(session, decoded, false)
+      return this.#refuse(request, Errno.EEXIST)
+    }
+    if (result >= 0 && inode !== undefined && request !== undefined && request.waiters.size > 0) {
+      request.spec.claim?.(inode)
+    }
+    const reply = this.#host.takeCaps(session, decoded, isOpen)
+    if (request === undefined) return
+    if (result < 0) return this.#refuse(request, result)
+    this.#rememberRank(session, inode)
+    if (!request.isUnsafe) request.reply = reply
+    if (!safe) {
+      request.isUnsafe = true
+      if (inode !== undefined) this.#unsafe.set(inode.ino, request)
+      return session.flushJournal()
+    }
+    // A failover could undo the creation of this inode, and give its number to another file.
+    const change = inode === undefined ? undefined : this.#unsafe.get(inode.ino)
+    if (change !== undefined && change !== request && change.session === session) change.dependents.push(request)
+    else this.#finish(request)
+  }
+
+  /** @throws CodecError for a malformed forward */
+  handleForward(session: Session, { destMds, numFwd }: MClientRequestForward, tid: bigint): void {
+    const request = this.#requests.get(tid)
+    if (request?.session !== session) return
+    if (destMds < 0 || numFwd <= request.forwards) throw new CodecError(`Invalid forward ${numFwd} to rank ${destMds}`)
+    if (request.waiters.size === 0) return this.#remove(request)
+    if (numFwd > MAX_ATTEMPTS) return this.#refuse(request, Errno.EMULTIHOP)
+    request.rank = destMds
+    request.forwards = numFwd
+    request.session = undefined
+    this.#send(request)
+  }
+
+  #finish(request: Request): void {
+    const { dependents, session } = request
+    this.#remove(request)
+    const reply = { rank: request.rank, ...request.reply! }
+    for (const waiter of request.waiters.keys()) waiter.resolve(reply)
+    for (const dependent of dependents) if (this.#requests.has(dependent.tid)) this.#finish(dependent)
+    if (session?.mode === 'recover') this.#host.ranks.update()
+  }
+
+  #refuse(request: Request, errno: number): void {
+    const { session } = request
+    if (isChange(request)) for (const call of request.waiters.values()) call.countChange(-1)
+    const reason = explainRefusal(request.spec, -errno)
+    this.#fail(request, call => new CephFsError(errno, call, { reason }))
+    if (session?.mode === 'recover') this.#host.ranks.update()
+  }
+
+  #fail(request: Request, error: ErrorFactory): void {
+    this.#remove(request)
+    for (const waiter of request.waiters.keys()) waiter.fail(error)
+  }
+
+  #remove(request: Request): void {
+    this.#forgetAttempt(request)
+    this.#throttled.delete(request)
+    if (!this.#requests.delete(request.tid)) return
+    this.#dataBytes -= request.spec.data?.length ?? 0
+    this.#admit()
+  }
+
+  #forgetAttempt(request: Request): void {
+    const ino = request.reply?.inode?.ino
+    if (ino !== undefined && this.#unsafe.get(ino) === request) this.#unsafe.delete(ino)
+    request.session = undefined
+    request.isUnsafe = false
+    request.dependents = []
+  }
+
+  /** Removes a call from a request. A request in flight stays, since other requests may depend on its safe reply. */
+  #giveUp(request: Request, waiter: Waiter<RankReply>): void {
+    request.waiters.delete(waiter)
+    if (request.waiters.size === 0 && request.session === undefined) this.#remove(request)
+  }
+
+  #rememberRank({ rank }: Session, inode: InodeStat | undefined): void {
+    if (inode === undefined || (inode.cap.flags & wire.CAP_FLAG_AUTH) === 0) return
+    if (rank === this.#host.ranks.map.root) return void this.#rankHints.delete(inode.ino)
+    if (this.#rankHints.size >= MAX_RANK_HINTS) this.#rankHints.clear()
+    this.#rankHints.set(inode.ino, rank)
+  }
+
+  #watchForStalls(): void {
+    const [oldest] = this.#requests.keys()
+    if (this.#cancelStallTimer !== undefined || oldest === undefined) return
+    const newest = lastTid
+    this.#cancelStallTimer = setTimer(this.#host.clock, STALL_MS, () => {
+      this.#cancelStallTimer = undefined
+      const [first] = this.#requests.keys()
+      if (first !== undefined && first <= newest) this.#host.ranks.flushJournals()
+      this.#watchForStalls()
+    })
+  }
+
+  #diagnose({ rank, session, isUnsafe }: Request): TimeoutCause {
+    const name = session?.name ?? `rank ${rank}`
+    const hint = isUnsafe
+      ? `${name} has not written its journal: check the OSDs of the metadata pool`
+      : `${name} has not replied: it may be waiting for a cap that another client does not release (see ceph health detail)`
+    return this.#host.ranks.diagnose(rank) ?? { reason: 'slow', hint }
+  }
+
+  // Session events
+
+  /** Sends the requests that wait for a session. */
+  resume(): void {
+    for (const request of this.#requests.values()) if (request.session === undefined) this.#send(request)
+  }
+
+  /** Prepares the requests of an ended session for the next one, or fails all requests to its rank with `error`. */
+  handleSessionEnd(session: Session, error: ErrorFactory | undefined): void {
+    for (const request of [...this.#requests.values()]) {
+      if (request.rank !== session.rank) continue
+      if (error !== undefined) this.#fail(request, error)
+      else if (request.waiters.size === 0) this.#remove(request)
+      else this.#forgetAttempt(request)
+    }
+  }
+
+  hasPendingChanges(rank: number): boolean {
+    return [...this.#requests.values()].some(request => request.rank === rank && isPendingChange(request))
+  }
+
+  /** Fails the changes that were sent to a rank. In a new session the MDS could execute them a second time. */
+  abandonChanges(rank: number): void {
+    const reason = 'messages of the MDS were lost, and the outcome of the change is unknown'
+    for (const request of [...this.#requests.values()]) {
+      if (request.rank !== rank || !isPendingChange(request)) continue
+      this.#fail(request, call => new CephFsError(Errno.ECONNRESET, call, { reason }))
+    }
+  }
+
+  /** Drops all requests. Their calls have been stopped. */
+  stop(): void {
+    this.#cancelStallTimer?.()
+    this.#cancelRedirectTimer?.()
+    this.#requests.clear()
+    this.#throttled.clear()
+  }
+}

@@ -1,0 +1,219 @@
+/*
+  Path resolution                            path_resolution(7)
+
+  The MDS walks a path of any length in one round trip, but follows no link and knows no `..`. Only a path that has one of
+  these is resolved name by name. All paths begin at the root inode of the file system, also with a key for a subtree.
+*/
+import { encode, encodeByteString } from '@cephwire/codec'
+import { Cap, getattrArgs, INO_ROOT, MdsOp, STAT_RSTAT } from '@cephwire/messages/mds'
+import { NO_SNAP, SNAP_DIR } from '@cephwire/messages/osd-ops'
+import { isDirectory, isEncrypted, isSymlink } from '../core/constants.js'
+import { hasCode, ignoreCodes } from '../core/errors.js'
+import { isMappable, storedName } from './charmap.js'
+import type { Filepath, InodeStat, SnapRealmInfo } from '@cephwire/messages/mds'
+import type { Call } from '../core/call.js'
+import type { MdsClient } from './mds-client.js'
+
+/** An inode, with the filepath that addresses it in a request. */
+export interface Target {
+  readonly inode: InodeStat
+  /** The inode number; in a snapshot, the path from the directory that has `.snap`; in a walk, the path from its start. */
+  readonly at: Filepath
+}
+
+/** A resolved path. */
+export interface Resolved extends Target {
+  /** Names from the client's root, without links. */
+  readonly names: readonly string[]
+  readonly realms: readonly SnapRealmInfo[]
+}
+
+/** The directory and the last name of a path, which need not exist. */
+export interface Parent {
+  readonly dir: Resolved
+  /** Last name, which may be `.` or `..`; empty for the root. */
+  readonly name: string
+  /** Whether the path ends in a slash. */
+  readonly hasSlash: boolean
+  readonly at: Filepath
+}
+
+export interface ResolveOptions {
+  /** Whether a link at the end is followed. Default: true. */
+  readonly follow?: boolean | undefined
+  /** `Cap` bits of the fields that must be current. Default: none. */
+  readonly mask?: number
+}
+
+/** Name of the hidden directory that lists the snapshots of a directory. */
+export const SNAP_DIR_NAME = '.snap'
+/** Mask for a stat. With STAT_RSTAT the authoritative rank replies, not a replica. */
+export const STAT_MASK = Cap.AuthShared | Cap.LinkShared | Cap.FileShared | STAT_RSTAT
+/** Mask for the directory of a new entry. Its xattrs show a default ACL. */
+const PARENT_MASK = Cap.XattrShared
+const MAX_NAME_BYTES = 255
+/** Maximum number of links in one path, as on Linux. */
+export const MAX_LINKS = 40
+
+export const isSnapDir = ({ inode }: Target): boolean => inode.snapid === SNAP_DIR
+/** Returns whether a target is a `.snap` directory or below one. */
+export const isInSnapshot = ({ inode }: Target): boolean => inode.snapid !== NO_SNAP
+export const isTooLong = (name: string): boolean =>
+  name.length > MAX_NAME_BYTES / 3 && encodeByteString(name).length > MAX_NAME_BYTES
+/** Returns whether a name can be the name of a directory entry. */
+export const isEntryName = (name: string): boolean => name !== '' && name !== '.' && name !== '..'
+export const namesOf = (path: string): string[] => path.split('/').filter(name => name !== '' && name !== '.')
+
+/** Returns the path of an entry. Unlike `path.join()`, it keeps `..`, which may follow a link. */
+export const joinPath = (dir: string, name: string): string => (dir.endsWith('/') ? dir + name : `${dir}/${name}`)
+
+/** Returns the `.snap` of a directory, for which the MDS has no inode. It has the directory's attributes, but no xattrs. */
+const snapDirOf = (dir: InodeStat): InodeStat => ({ ...dir, snapid: SNAP_DIR, xattrs: new Map(), charmap: undefined })
+const isPlain = (name: string): boolean => name !== '..' && !isTooLong(name)
+const endsAtDirectory = (path: string): boolean => /(^|\/)\.?$/.test(path)
+
+/** Returns the filepath of a name in a directory. */
+export function entryAt(dir: Target, name: string): Filepath {
+  const prefix = dir.at.path !== '' || isSnapDir(dir) ? `${dir.at.path}/` : ''
+  return { ino: dir.at.ino, path: prefix + storedName(dir.inode, name) }
+}
+
+/**
+ * Returns an entry of a listing as a target. The MDS resolves its path at each request and follows no link, so a walk never
+ * reaches what another client has moved out of the tree.
+ */
+export const childOf = (dir: Target, name: string, inode: InodeStat): Target => ({ inode, at: entryAt(dir, name) })
+
+/** Returns whether an error means that an entry of a walk has left its path. */
+export const hasLeft = (error: unknown): boolean => hasCode(error, 'ENOENT', 'ENOTDIR', 'ESTALE')
+
+/** Returns the target of a symbolic link. */
+export function targetOf(call: Call, link: InodeStat): string {
+  if (isEncrypted(link)) throw call.error('ENOTSUP', 'encrypted links are not supported')
+  return link.symlink
+}
+
+/** Resolves paths below the client's root. No path and no link leads above that root. */
+export class Resolver {
+  /** Names of the client's root in the file system. */
+  readonly root: readonly string[]
+  readonly #mds: MdsClient
+  readonly #supportsCharmaps: () => boolean
+
+  constructor(mds: MdsClient, root: readonly string[], supportsCharmaps: () => boolean) {
+    this.#mds = mds
+    this.root = root
+    this.#supportsCharmaps = supportsCharmaps
+  }
+
+  /** Returns whether an error of the MDS may mean that it stores a name of the path in another spelling. */
+  mayBeMapped(error: unknown, { path }: Filepath): boolean {
+    return hasCode(error, 'ENOENT') && isMappable(path) && this.#supportsCharmaps()
+  }
+
+  /** @throws CephFsError with ENOENT, ENOTDIR, ELOOP, ENAMETOOLONG or EACCES */
+  async resolve(call: Call, path: string, { follow = true, mask = 0 }: ResolveOptions = {}): Promise<Resolved> {
+    if (path === '') throw call.error('ENOENT')
+    let done: readonly string[] = []
+    let todo = namesOf(path)
+    let mustBeDirectory = endsAtDirectory(path)
+    let triesWholePath = true
+    for (let links = 0; ;) {
+      let found: Resolved | undefined
+      if (triesWholePath && todo.length > 1 && todo.every(isPlain)) {
+        // ENOTDIR may mean that a path component is a symbolic link.
+        found = await ignoreCodes(this.lookUp(call, [...done, ...todo], mask), 'ENOTDIR')
+        if (found !== undefined) todo = []
+      }
+      triesWholePath = false
+      if (found === undefined) {
+        for (; todo[0] === '..'; todo.shift()) done = done.slice(0, -1)
+        const next = todo.splice(0, 1)
+        if (next.some(isTooLong)) throw call.error('ENAMETOOLONG')
+        found = await this.lookUp(call, [...done, ...next], todo.length === 0 ? mask : 0)
+      }
+      const isLast = todo.length === 0
+      if (isSymlink(found.inode) && (follow || mustBeDirectory || !isLast)) {
+        const target = targetOf(call, found.inode)
+        if (++links > MAX_LINKS) throw call.error('ELOOP')
+        if (target === '') throw call.error('ENOENT')
+        done = target.startsWith('/') ? [] : found.names.slice(0, -1)
+        todo = [...namesOf(target), ...todo]
+        mustBeDirectory ||= isLast && endsAtDirectory(target)
+        triesWholePath = true
+        continue
+      }
+      if ((mustBeDirectory || !isLast) && !isDirectory(found.inode)) throw call.error('ENOTDIR')
+      if (isLast) return found
+      done = found.names
+    }
+  }
+
+  /** Resolves the directory of a path. A change must begin there: with a longer path, a new file gets the wrong layout. */
+  async resolveParent(call: Call, path: string): Promise<Parent> {
+    if (path === '') throw call.error('ENOENT')
+    let end = path.length
+    while (path[end - 1] === '/') end--
+    const start = end === 0 ? 0 : path.lastIndexOf('/', end - 1) + 1
+    const name = path.slice(start, end)
+    const dir = await this.resolve(call, `${path.slice(0, start)}.`, { mask: PARENT_MASK })
+    return { dir, name, hasSlash: end < path.length, at: entryAt(dir, name) }
+  }
+
+  /** Returns the filepath of a path that the MDS can walk by itself unless it has a link; otherwise undefined. */
+  direct(path: string): Filepath | undefined {
+    const names = [...this.root, ...namesOf(path)]
+    const isDirect = !endsAtDirectory(path) && names.every(name => isPlain(name) && name !== SNAP_DIR_NAME)
+    return isDirect ? { ino: INO_ROOT, path: names.join('/') } : undefined
+  }
+
+  /** Looks up names below the root, without following links. */
+  async lookUp(call: Call, names: readonly string[], mask = 0): Promise<Resolved> {
+    return { names, ...(await this.lookUpAbsolute(call, [...this.root, ...names], mask)) }
+  }
+
+  /** Looks up names below the root of the file system, without following links. */
+  async lookUpAbsolute(call: Call, names: readonly string[], mask = 0): Promise<Omit<Resolved, 'names'>> {
+    const snap = names.indexOf(SNAP_DIR_NAME)
+    const head = snap < 0 ? names : names.slice(0, snap)
+    const below = snap < 0 ? [] : names.slice(snap + 1)
+    const found = await this.#find(call, INO_ROOT, head, below.length > 0 ? 0 : mask)
+    const { ino } = found.inode
+    if (snap < 0) return { ...found, at: { ino, path: '' } }
+    if (!isDirectory(found.inode)) throw call.error('ENOTDIR')
+    if (below.length === 0) return { ...found, inode: snapDirOf(found.inode), at: { ino, path: '' } }
+    // An empty first name stands for `.snap`.
+    return this.#find(call, ino, ['', ...below], mask)
+  }
+
+  /** Looks up names below an inode: as they are, and then as the charmaps of their directories spell them. */
+  async #find(call: Call, ino: bigint, names: readonly string[], mask: number): Promise<Omit<Resolved, 'names'>> {
+    const given = { ino, path: names.join('/') }
+    try {
+      return { at: given, ...(await this.#getattr(call, given, mask)) }
+    } catch (error) {
+      if (!this.mayBeMapped(error, given) || names.at(-2) === '') throw error
+      // The key may not see the directories above the client's root.
+      const dir = await ignoreCodes(this.#find(call, ino, names.slice(0, -1), 0), 'EACCES')
+      const at = dir && entryAt(dir, names.at(-1)!)
+      if (at === undefined || at.path === given.path) throw error
+      return { at, ...(await this.#getattr(call, at, mask)) }
+    }
+  }
+
+  /** Returns the current inode of a target. */
+  async refresh(call: Call, target: Target, mask: number): Promise<InodeStat> {
+    const { inode } = await this.#getattr(call, target.at, mask)
+    if (isSnapDir(target)) return snapDirOf(inode)
+    if (inode.snapid !== target.inode.snapid) throw call.error('ESTALE', 'the snapshot has been replaced')
+    return inode
+  }
+
+  async #getattr(call: Call, path: Filepath, mask: number): Promise<Pick<Resolved, 'inode' | 'realms'>> {
+    // Calls that create many files in one directory share one lookup of that directory.
+    const batchKey = mask === PARENT_MASK ? `${path.ino} ${path.path}` : undefined
+    const args = encode(getattrArgs, { mask })
+    const { inode, realms } = await this.#mds.request(call, { op: MdsOp.Getattr, path, args, batchKey })
+    return { inode: inode!, realms }
+  }
+}

@@ -1,0 +1,96 @@
+import { MdsOp } from '@cephwire/messages/mds'
+import { expect } from 'chai'
+import { constants } from '../../src/index.js'
+import { directory, errorOf, useScenes } from '../support/scripted.js'
+import type { FileHandle } from '../../src/index.js'
+import type { Scene } from '../support/scripted.js'
+
+const { O_WRONLY, O_TRUNC } = constants
+
+describe('quotas', () => {
+  const start = useScenes()
+
+  /** Opens a file of 4 bytes below a quota of 100 bytes, whose usage the MDS reports as `usage.rbytes`. */
+  async function open(usage: { rbytes: bigint }): Promise<{ scene: Scene; handle: FileHandle }> {
+    const scene = await start()
+    const quota = { maxBytes: 100n, maxFiles: 0n }
+    scene.mds.override = ({ op, path }) =>
+      op === MdsOp.Getattr && path.ino === 1n && path.path === ''
+        ? { inode: directory({ quota, ...usage }) }
+        : undefined
+    const { override } = scene.mds
+    scene.onConnect = mds => (mds.override = override)
+    return { scene, handle: await scene.fs.open('/file', 'r+') }
+  }
+
+  it('the growth of a file counts against the quota until it is reported, and is never counted twice', async () => {
+    const usage = { rbytes: 4n }
+    const { scene, handle } = await open(usage)
+    await handle.write('x'.repeat(60), 4)
+    expect(await errorOf(handle.write('x'.repeat(37), 64))).to.include({ code: 'EDQUOT', mayHaveExecuted: false })
+    usage.rbytes = 64n
+    await scene.settle(5000)
+    await handle.write('x'.repeat(36), 64)
+    expect(scene.osds.ops).to.have.length(2)
+  })
+
+  it('bytes that another client takes away before the statistics show them do not add up', async () => {
+    const { scene } = await open({ rbytes: 0n })
+    for (let i = 0; i < 5; i++) await scene.fs.writeFile('/new', 'x'.repeat(60))
+    expect(scene.osds.ops).to.have.length(5)
+  })
+
+  it('writeFile() beyond the quota fails before it truncates, and one of the old size succeeds', async () => {
+    const { scene, handle } = await open({ rbytes: 100n })
+    await handle.close()
+    const replace = (data: string): Promise<void> => scene.fs.writeFile('/file', data, { flag: O_WRONLY | O_TRUNC })
+    expect(await errorOf(replace('12345'))).to.include({ code: 'EDQUOT', mayHaveExecuted: false })
+    expect(scene.mds.requests.map(({ op }) => op)).not.to.include(MdsOp.Setattr)
+    await replace('1234')
+  })
+
+  it('the bytes of a removed file are credited once, and not after the statistics show the removal', async () => {
+    const usage = { rbytes: 100n }
+    const { scene, handle } = await open(usage)
+    await handle.close()
+    await scene.fs.unlink('/file')
+    await scene.fs.writeFile('/new', '1234')
+    expect(await errorOf(scene.fs.writeFile('/new', '1'))).to.include({ code: 'EDQUOT' })
+    await scene.fs.unlink('/file')
+    usage.rbytes = 96n
+    await scene.settle(2000)
+    expect(await errorOf(scene.fs.writeFile('/new', '12345'))).to.include({ code: 'EDQUOT' })
+  })
+
+  it('a credit expires within 30 s, although the client keeps removing files', async () => {
+    const { scene, handle } = await open({ rbytes: 100n })
+    await handle.close()
+    for (let i = 0; i < 10; i++) await scene.settle(10_000).then(() => scene.fs.unlink('/file'))
+    expect(await errorOf(scene.fs.writeFile('/new', 'x'.repeat(13)))).to.include({ code: 'EDQUOT' })
+    await scene.fs.writeFile('/new', 'x'.repeat(8))
+  })
+
+  it('a write behind a refused one is refused too, although the usage has fallen meanwhile', async () => {
+    let fetches = 0
+    const { scene, handle } = await open({
+      get rbytes() {
+        return ++fetches > 2 ? 0n : 100n
+      }
+    })
+    const errors = await Promise.all([handle.write('12', 4), handle.write('34', 6)].map(errorOf))
+    for (const error of errors) expect(error).to.include({ code: 'EDQUOT' })
+    expect(scene.osds.ops).to.have.length(0)
+  })
+
+  it('a file over its quota is still overwritten and shortened', async () => {
+    const { handle } = await open({ rbytes: 1000n })
+    await handle.write('data', 0)
+    await handle.truncate(2)
+    expect(await errorOf(handle.truncate(5))).to.include({ code: 'EDQUOT' })
+  })
+
+  it('a write beyond the maximum file size is EFBIG', async () => {
+    const { handle } = await open({ rbytes: 0n })
+    expect(await errorOf(handle.write('x', 2 ** 40))).to.include({ code: 'EFBIG' })
+  })
+})

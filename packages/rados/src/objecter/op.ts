@@ -1,0 +1,257 @@
+import { CodecError, formatPgId, utimeFromMillis } from '@cephwire/codec'
+import { encodeMessage, osdOp } from '@cephwire/messages'
+import { systemClock } from '@cephwire/internal'
+import { NO_SNAP, OsdFlag, OsdOpCode, OsdOpFlag } from '@cephwire/messages/osd-ops'
+import { errorForResult, RadosOutcomeUnknownError, RadosTimeoutError, withMayHaveExecuted } from '../errors.js'
+import { nextTid } from './ids.js'
+import type { PgId } from '@cephwire/codec'
+import type { MOSDOpReply } from '@cephwire/messages'
+import type { HObject } from '@cephwire/messages/osd-ops'
+import type { OutgoingMessage } from '@cephwire/messenger'
+import type { ErrorFactory, ObjectRef, TimeoutCause } from '../errors.js'
+import type { Step } from '../steps.js'
+import type { Timed } from './op-deadlines.js'
+import type { OpState, OsdSession, SessionOp } from './osd-session.js'
+import type { Target, TargetSpec } from './target.js'
+
+/** Snapshot context: the self-managed snapshots that a write must preserve. */
+export interface SnapContext {
+  /** ID of the newest snapshot. */
+  readonly seq: bigint
+  /** IDs of the existing snapshots, newest first. */
+  readonly snaps: readonly bigint[]
+}
+
+/**
+ * Check that runs immediately before each attempt to send an op, including a resend after a reconnect or an osdmap change.
+ * It returns undefined to let the op go, or a promise to hold the op until the promise resolves, after which it runs again.
+ * If it throws or the promise rejects, the op fails with that error.
+ */
+export type SendGuard = () => Promise<unknown> | undefined
+
+const NO_SNAPS: SnapContext = { seq: 0n, snaps: [] }
+
+/** A Rados client as seen by the objecter. Several clients on one MonClient share an objecter. */
+export interface OpOwner {
+  readonly isDestroyed: boolean
+  /** Aborts the locks, watches and notifies of the client. */
+  abortResources(error: ErrorFactory): void
+}
+
+/** Parameters of an op on one object. The OSD executes its steps atomically. */
+export interface Request extends TargetSpec {
+  readonly owner: OpOwner
+  readonly ref: ObjectRef
+  readonly steps: readonly Step<unknown>[]
+  /** ID of the snapshot to read. Default: the head object. */
+  readonly snapid?: bigint | undefined
+  readonly snapContext?: SnapContext | undefined
+  readonly beforeSend?: SendGuard | undefined
+  /** Modification time that a write records. Default: now. */
+  readonly mtime?: Date | undefined
+  readonly signal?: AbortSignal | undefined
+  /** Timeout in milliseconds; 0 for no limit. */
+  readonly timeout: number
+  /** Start time of the timeout, on the system clock. Default: now. */
+  readonly since?: number | undefined
+  /**
+   * Controller of a linger op (watch, notify), whose state on the OSD is tied to one connection and PG interval. When
+   * either changes, the objecter aborts it with `LINGER_RESET`, and the op fails instead of being resent.
+   */
+  readonly linger?: AbortController | undefined
+}
+
+/** Abort reason of a linger op whose PG interval has changed or whose OSD connection was lost. */
+export const LINGER_RESET: Error = new Error('The PG interval or the OSD connection has changed')
+
+/** Decoded reply to a successful op. */
+export interface Outcome {
+  readonly version: bigint
+  readonly outputs: readonly unknown[]
+  /** Total size of the step outputs in bytes. */
+  readonly bytesReceived: number
+  /** The global_id under which the OSD has executed the op. */
+  readonly globalId?: bigint | undefined
+}
+
+/** An in-flight op: a request with its state in the objecter. `Objecter::Op` in Ceph. */
+export class Op implements SessionOp, Timed {
+  tid = nextTid()
+  state: OpState = 'throttled'
+  request: Request
+  /** PG and OSD to which the op was last sent. */
+  target: Target | undefined
+  /** OSD session that holds the op in the states `sent` and `backoff`. */
+  session: OsdSession<Op> | undefined
+  /** Reason why the op is blocked, reported if it times out. */
+  timeoutCause: TimeoutCause | undefined
+  /** Number of times that the op has been sent. */
+  attempts = 0
+  /** The global_id under which the op was first sent. OSDs detect duplicates by global_id and tid. */
+  globalId: bigint | undefined
+  /** Whether later ops on the same object are blocked behind this op. */
+  blocksOthers = false
+  /** Whether the op is admitted without taking throttle capacity. */
+  bypassesThrottle = false
+  /** Whether a later write to the object has succeeded first. The OSD has then dropped this write, which must not be resent. */
+  isOvertaken = false
+  /** Removes the op from the throttle's queue. */
+  dequeue: (() => void) | undefined
+  deadline: number
+  extension = 0
+  /** Payload size in bytes, charged to the throttle. */
+  readonly bytes: number
+  /** Functions to call when the op completes, such as the removal of abort listeners. */
+  readonly cleanups: (() => void)[] = []
+  readonly resolve: (outcome: Outcome) => void
+  readonly reject: (error: unknown) => void
+
+  constructor(request: Request, bytes: number, resolve: Op['resolve'], reject: Op['reject']) {
+    const { timeout, since = systemClock.now() } = request
+    this.request = request
+    this.deadline = timeout > 0 ? since + timeout : Infinity
+    this.bytes = bytes
+    this.resolve = resolve
+    this.reject = reject
+  }
+}
+
+/**
+ * Encodes the MOSDOp for the next attempt of an op, and increments its attempt counter.
+ *
+ * @throws RadosOutcomeUnknownError for a write that was sent under another global_id: the OSD could not detect the duplicate
+ * @throws CodecError for a request that cannot be encoded
+ */
+export function encodeOp(op: Op, features: bigint, globalId: bigint): OutgoingMessage {
+  const { request, target, attempts } = op
+  op.globalId ??= globalId
+  if (request.writes && op.globalId !== globalId) {
+    throw new RadosOutcomeUnknownError(request.ref, 'The global_id has changed since the write was sent')
+  }
+  const { oid, steps, flags = 0, writes, snapid = NO_SNAP, snapContext = NO_SNAPS, mtime } = request
+  const { seq, snaps } = snapContext
+  const { locator, pg, hash, shard, epoch } = target!
+  op.attempts++
+  const { type, version, compatVersion, front } = encodeMessage(
+    osdOp,
+    {
+      pgid: { pgid: pg, shard },
+      hash,
+      osdmapEpoch: epoch,
+      flags:
+        OsdFlag.OnDisk |
+        OsdFlag.KnownRedir |
+        (writes ? OsdFlag.Write : OsdFlag.Read) |
+        (attempts > 0 ? OsdFlag.Retry : 0) |
+        // This flag lets a replica serve the read. It suits every read policy, since the client has chosen the OSD already.
+        (target!.isReplica ? OsdFlag.LocalizeReads : 0) |
+        flags,
+      mtime: utimeFromMillis(writes ? (mtime?.getTime() ?? Date.now()) : 0),
+      oloc: locator,
+      oid,
+      ops: steps.map(({ op: code, flags, union, input }) => ({ op: code, flags, union, payloadLen: input.length })),
+      snapid,
+      snapSeq: seq,
+      snaps,
+      retryAttempt: attempts,
+      features
+    },
+    features
+  )
+  const data = steps.length === 1 ? steps[0]!.input : joined(steps.map(({ input }) => input))
+  // Fields are listed explicitly: an object spread with two more fields is slower than the encoding itself.
+  return { type, version, compatVersion, front, tid: op.tid, data }
+}
+
+/** Concatenates the inputs of several steps. A single non-empty input, which may be large, is not copied. */
+function joined(inputs: readonly Uint8Array[]): Uint8Array {
+  const filled = inputs.filter(({ length }) => length > 0)
+  return filled.length === 1 ? filled[0]! : Buffer.concat(filled)
+}
+
+/** Diagnoses why an op has not received a reply, for its RadosTimeoutError. */
+function timeoutCauseOf({ state, timeoutCause, target, session, request }: Op): TimeoutCause {
+  if (timeoutCause !== undefined) return timeoutCause
+  if (target === undefined) {
+    const isRetry = request.since !== undefined
+    const hint = isRetry
+      ? 'the OSD cannot be reached, or the primary keeps changing'
+      : 'no osdmap has been received, or the op is waiting in the throttle'
+    return { reason: 'unreachable', pg: '', osds: [], hint }
+  }
+  const { pg, osd } = target
+  const reason = session?.isConnected !== true ? 'unreachable' : state === 'backoff' ? 'backoff' : 'slow'
+  const hint = {
+    unreachable: `osd.${osd} cannot be reached`,
+    backoff: `osd.${osd} has sent a backoff, and may be recovering the object`,
+    slow: `osd.${osd} has not replied`
+  }[reason]
+  return { reason, pg: formatPgId(pg), osds: [osd], hint }
+}
+
+/** Returns the PG and the `hobject_t` of an op that has a target, for matching against backoff ranges. */
+export function locateOp({ request, target }: Op): { readonly pg: PgId; readonly object: HObject } {
+  const { locator, oid } = request
+  const { pg, hash } = target!
+  const key = locator.key === oid ? '' : locator.key
+  return { pg, object: { key, oid, snap: NO_SNAP, hash, max: false, nspace: locator.nspace, pool: pg.pool } }
+}
+
+/** Returns a map key that identifies the object of an op: pool, namespace, locator and name. */
+export const objectKey = ({
+  request: { locator, oid }
+}: {
+  readonly request: Pick<Request, 'locator' | 'oid'>
+}): string => [locator.pool, locator.nspace, locator.key, oid].join('\0')
+
+/** Returns whether an op without a reply may have had an effect: it is a write or a notify, and has been sent. */
+export const mayHaveExecuted = ({ request, attempts }: Op): boolean =>
+  attempts > 0 && (request.writes || request.steps.some(({ op }) => op === OsdOpCode.Notify))
+
+export const timeoutError = (op: Op): RadosTimeoutError =>
+  new RadosTimeoutError(op.request.ref, op.request.timeout, timeoutCauseOf(op), mayHaveExecuted(op))
+
+/**
+ * Returns the signal's reason. If that is a RadosError, such as LockLostError, sets `mayHaveExecuted` for a sent write.
+ */
+export const abortReason = (op: Op, { reason }: AbortSignal): unknown => sendError(op, reason)
+
+/** Returns the error that keeps an op from being sent. On a RadosError, sets `mayHaveExecuted` if an earlier attempt was sent. */
+export const sendError = (op: Op, error: unknown): unknown => (mayHaveExecuted(op) ? withMayHaveExecuted(error) : error)
+
+/**
+ * Returns the error for an op that fails for lack of a usable osdmap: RadosOutcomeUnknownError if a write was already
+ * sent, otherwise the cause itself.
+ */
+export const mapError = (op: Op, cause: unknown): unknown =>
+  mayHaveExecuted(op) ? new RadosOutcomeUnknownError(op.request.ref, 'The osdmap cannot be used', { cause }) : cause
+
+/**
+ * Returns the error for an op whose primary the configuration does not allow to connect to: RadosOutcomeUnknownError if
+ * a write was already sent to another OSD, otherwise the cause itself.
+ */
+export const connectError = (op: Op, cause: Error): Error =>
+  mayHaveExecuted(op) ? new RadosOutcomeUnknownError(op.request.ref, cause.message, { cause }) : cause
+
+/**
+ * Splits the data of an MOSDOpReply into the outputs of the steps, and decodes each.
+ * @throws CodecError if the output count or lengths do not match the request
+ */
+export function outputsOf(
+  { steps, ref }: Request,
+  { result, ops, rvals }: MOSDOpReply,
+  data: Uint8Array
+): readonly unknown[] {
+  const declared = ops.reduce((sum, { payloadLen }) => sum + payloadLen, 0)
+  if (ops.length !== steps.length || declared !== data.length) {
+    throw new CodecError(`${ops.length} outputs of ${declared} bytes: expected ${steps.length} in ${data.length} bytes`)
+  }
+  let at = 0
+  return steps.map((step, i) => {
+    const output = data.subarray(at, (at += ops[i]!.payloadLen))
+    const rval = rvals[i]!
+    if ((step.flags & OsdOpFlag.FailOk) !== 0 && rval < 0) return errorForResult(rval, ref)
+    // Fall back to the result of the whole op, which is where a listing reports its end.
+    return step.read(output, rval || result)
+  })
+}

@@ -1,0 +1,197 @@
+import { formatEntityAddrvec, formatPgId } from '@cephwire/codec'
+import {
+  CRUSH_ITEM_NONE,
+  OSDMapFlag,
+  osdMapObjectToPg,
+  osdMapPgToOsds,
+  OsdState,
+  PoolFlag,
+  PoolType,
+  stableMod
+} from '@cephwire/maps'
+import { OsdFlag } from '@cephwire/messages/osd-ops'
+import type { PgId } from '@cephwire/codec'
+import type { OSDMap, PgOsds, PgPool } from '@cephwire/maps'
+import type { ObjectLocator } from '@cephwire/messages'
+import type { TimeoutCause } from '../errors.js'
+import type { ReplicaSelector } from './replica-read.js'
+
+/** The fields of a request that determine its target PG and OSD. */
+export interface TargetSpec {
+  readonly locator: ObjectLocator
+  readonly oid: string
+  readonly writes: boolean
+  /** Replica selector for a read that need not go to the primary. */
+  readonly chooseReplica?: ReplicaSelector | undefined
+  /** Whether the op frees space, and so may be sent to a full pool. */
+  readonly freesSpace: boolean
+  /**
+   * Whether the op maintains a watch or a lock, like a linger ping or a lock renewal. Such ops bypass the throttle,
+   * blocked ops and the client's full-pool check.
+   */
+  readonly isKeepalive?: boolean
+  /** Op flags: bits of OsdFlag (CEPH_OSD_FLAG_*). */
+  readonly flags?: number
+}
+
+/** The PG and OSD to which an op is sent in one osdmap epoch: `op_target_t`. */
+export interface Target {
+  readonly osd: number
+  /** Whether the target OSD is a replica rather than the primary. */
+  readonly isReplica: boolean
+  /** Object locator of the request, with the pool replaced by its cache tier if it has one. */
+  readonly locator: ObjectLocator
+  readonly pg: PgId
+  readonly hash: number
+  readonly shard: number
+  readonly epoch: number
+  /** Key of the PG interval. When it changes, OSDs drop pending ops and watches, so the client must resend them. */
+  readonly interval: string
+}
+
+/**
+ * Calculates the target PG and OSD of an op: `Objecter::_calc_target()`.
+ *
+ * @returns the target; a TimeoutCause if the op cannot be sent now; undefined if the pool is not in the map
+ * @throws CrushPlacementError; CodecError
+ */
+export function calcTarget(map: OSDMap, spec: TargetSpec): Target | TimeoutCause | undefined {
+  const { oid, isKeepalive = false } = spec
+  const locator = tierOf(map, spec)
+  const pool = map.pools.get(locator.pool)
+  const found = placementOf(map, locator, oid)
+  if (pool === undefined || found === undefined) return undefined
+  const { hash, pg } = found
+  const osds = osdMapPgToOsds(map, pg)
+  const { acting, actingPrimary } = osds
+  const timeoutCause = (reason: TimeoutCause['reason'], hint: string): TimeoutCause => {
+    return { reason, pg: formatPgId(pg), osds: acting.filter(osd => osd !== CRUSH_ITEM_NONE), hint }
+  }
+  const pause = spec.writes && !isKeepalive ? OSDMapFlag.PAUSEWR : OSDMapFlag.PAUSERD
+  if ((map.flags & pause) !== 0) {
+    return timeoutCause('paused', `${spec.writes ? 'writes' : 'reads'} are paused: run ceph osd unpause`)
+  }
+  const full = isFull(map, locator.pool)
+  const triesAnyway = ((spec.flags ?? 0) & (OsdFlag.FullTry | OsdFlag.FullForce)) !== 0
+  if (full && spec.writes && !spec.freesSpace && !isKeepalive && !triesAnyway) {
+    return timeoutCause('pool-full', `pool ${map.poolNames.get(locator.pool) ?? locator.pool} is full`)
+  }
+  if (actingPrimary < 0) return timeoutCause('no-primary', noPrimary(map, pg, osds))
+  const { shard, intervals } = pgInfoOf(map, osds, pool, pg)
+  // When a pool becomes full, its OSDs drop all writes that were sent before.
+  const interval = full && spec.writes ? intervals.full : intervals.normal
+  const osd = pool.type === PoolType.Erasure ? actingPrimary : (spec.chooseReplica?.(acting, map) ?? actingPrimary)
+  return { osd, isReplica: osd !== actingPrimary, locator, pg, hash, shard, epoch: map.epoch, interval }
+}
+
+/** The parts of a target that are the same for all objects of a PG in one osdmap. */
+interface PgInfo {
+  readonly shard: number
+  /** Interval keys of the PG: the normal key, and the key for writes while the pool is full. */
+  readonly intervals: { readonly normal: string; readonly full: string }
+}
+
+/** Cache of the shard and interval keys of each PG, keyed by the PG's mapping, which is computed once per osdmap. */
+const pgInfos = new WeakMap<PgOsds, PgInfo>()
+
+/** Osdmap flags whose change starts a new PG interval. */
+const INTERVAL_FLAGS = OSDMapFlag.SORTBITWISE | OSDMapFlag.RECOVERY_DELETES
+
+function pgInfoOf(map: OSDMap, osds: PgOsds, pool: PgPool, pg: PgId): PgInfo {
+  const known = pgInfos.get(osds)
+  if (known !== undefined) return known
+  const { acting, up, actingPrimary, upPrimary } = osds
+  const shard = pool.type === PoolType.Erasure ? primaryShard(pool, osds) : -1
+  // The inputs of PastIntervals::is_new_interval() in src/osd/osd_types.cc. In a new interval, OSDs drop watches too.
+  const { pgNum, pgNumPending, size, minSize, lastForceOpResend, peeringCrush } = pool
+  const mapping = [actingPrimary, formatPgId(pg), shard, acting.join(), upPrimary, up.join()]
+  const sizes = [pgNum, pgNumPending, size, minSize, lastForceOpResend]
+  const { bucketCount = 0, bucketTarget = 0, bucketBarrier = 0, mandatoryMember = CRUSH_ITEM_NONE } = peeringCrush ?? {}
+  const peering = [bucketCount, bucketTarget, bucketBarrier, mandatoryMember]
+  const flags = [pool.flags & PoolFlag.EC_OPTIMIZATIONS, map.flags & INTERVAL_FLAGS]
+  const interval = [...mapping, ...sizes, ...peering, ...flags].join(' ')
+  const info: PgInfo = { shard, intervals: { normal: interval, full: `${interval} full` } }
+  pgInfos.set(osds, info)
+  return info
+}
+
+/**
+ * Returns the primary's shard index in an erasure-coded PG, as `Objecter::_calc_target()` does. An OSD may hold several
+ * shards while data moves, and with EC_OPTIMIZATIONS some shards cannot be primary.
+ */
+function primaryShard({ nonprimaryShards }: PgPool, { acting, actingPrimary }: PgOsds): number {
+  const shard = acting.findIndex((osd, shard) => osd === actingPrimary && !nonprimaryShards.has(shard))
+  return shard < 0 ? acting.indexOf(actingPrimary) : shard
+}
+
+/** Returns the addresses of an OSD as text; empty while it is down. */
+export function addrsOf(map: OSDMap, osd: number): string {
+  const isUp = ((map.osdState.at(osd) ?? 0) & OsdState.UP) !== 0
+  return isUp ? formatEntityAddrvec(map.clientAddrs.at(osd) ?? []) : ''
+}
+
+/** Returns whether the cluster or the pool is flagged full, or the pool has reached its quota. */
+export function isFull(map: OSDMap, pool: bigint): boolean {
+  const { flags = 0n } = map.pools.get(pool) ?? {}
+  return (map.flags & OSDMapFlag.FULL) !== 0 || (flags & (PoolFlag.FULL | PoolFlag.FULL_QUOTA)) !== 0n
+}
+
+/**
+ * Redirects an object locator to the read or write cache tier of its pool, if any, as `Objecter::_calc_target()` does.
+ */
+function tierOf(map: OSDMap, { locator, writes, flags = 0 }: TargetSpec): ObjectLocator {
+  const pool = map.pools.get(locator.pool)
+  if (pool === undefined || locator.hash !== -1n || (flags & OsdFlag.IgnoreOverlay) !== 0) return locator
+  const tier = writes ? pool.writeTier : pool.readTier
+  return tier < 0n ? locator : { ...locator, pool: tier }
+}
+
+/** Maps an object to its hash and PG. A PG op carries an explicit hash, which stays valid when pg_num changes. */
+function placementOf(
+  map: OSDMap,
+  { pool, key, nspace: namespace, hash }: ObjectLocator,
+  oid: string
+): Found | undefined {
+  if (hash === -1n) return osdMapObjectToPg(map, { pool, name: oid, key, namespace })
+  const pgNum = map.pools.get(pool)?.pgNum
+  return pgNum === undefined ? undefined : { hash: Number(hash), pg: { pool, seed: stableMod(Number(hash), pgNum) } }
+}
+
+interface Found {
+  readonly hash: number
+  readonly pg: PgId
+}
+
+/**
+ * Cache of timeout hints for PGs without a primary. Computing a hint runs CRUSH, and many ops may wait for the same PG.
+ */
+const missingPrimaries = new WeakMap<PgOsds, string>()
+
+function noPrimary(map: OSDMap, pg: PgId, osds: PgOsds): string {
+  const known = missingPrimaries.get(osds) ?? describeDownOsds(map, pg, osds.up)
+  missingPrimaries.set(osds, known)
+  return known
+}
+
+/**
+ * Cache of a copy of each osdmap with all OSDs up. Reusing the copy keeps its derived data, such as the CRUSH map,
+ * cached.
+ */
+const withAllUp = new WeakMap<OSDMap, OSDMap>()
+
+function allUpIn(map: OSDMap): OSDMap {
+  const known = withAllUp.get(map)
+  if (known !== undefined) return known
+  const allUp = { ...map, osdState: Array.from(map.osdState, state => state | OsdState.UP) }
+  withAllUp.set(map, allUp)
+  return allUp
+}
+
+/** Builds the timeout hint for a PG without a primary, naming the OSDs that are down. */
+function describeDownOsds(map: OSDMap, pg: PgId, up: readonly number[]): string {
+  const { up: wanted } = osdMapPgToOsds(allUpIn(map), pg)
+  const missing = wanted.filter(osd => !up.includes(osd)).map(osd => `osd.${osd}`)
+  const cause =
+    missing.length === 0 ? 'CRUSH maps it to no OSD' : `${missing.join(', ')} ${missing.length > 1 ? 'are' : 'is'} down`
+  return `PG ${formatPgId(pg)} has no primary: ${cause}`
+}

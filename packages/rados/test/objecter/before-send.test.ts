@@ -1,0 +1,66 @@
+import { Errno } from '@cephwire/codec'
+import { RadosError } from '@cephwire/rados'
+import { expect } from 'chai'
+import { useFixture } from '../support/fixture.js'
+
+describe('the pool settings beforeSend and background', () => {
+  const fixture = useFixture()
+
+  it('ops that beforeSend holds are sent in order once its promise resolves, even if they fill the throttle', async () => {
+    const { pool } = await fixture.open({ maxInflightOps: 2 })
+    await pool.writeFull('lease', 'valid')
+    const control = pool.with({ background: true })
+    let isValid = false
+    let renewal: Promise<unknown> | undefined
+    const renew = async (): Promise<void> => {
+      await Promise.resolve()
+      isValid = (await control.read('lease', 'utf8')) === 'valid'
+    }
+    const guarded = pool.with({ beforeSend: () => (isValid ? undefined : (renewal ??= renew())) })
+    await Promise.all(['a', 'b', 'c', 'd'].map(letter => guarded.append('log', letter)))
+    expect([isValid, await fixture.stored('log')]).to.deep.equal([true, 'abcd'])
+  })
+
+  it('an op fails without being sent if beforeSend throws or its promise rejects', async () => {
+    const { pool } = await fixture.open()
+    const reason = new Error('The lease has ended')
+    const throwing = (): never => {
+      throw reason
+    }
+    for (const beforeSend of [throwing, () => Promise.reject(reason)]) {
+      expect(
+        await pool
+          .with({ beforeSend })
+          .writeFull('a', 'x')
+          .catch((error: unknown) => error)
+      ).to.equal(reason)
+    }
+    expect(await pool.stat('a').catch((error: unknown) => error)).to.include({ code: 'ENOENT' })
+  })
+
+  it('beforeSend runs again before a resend, and its RadosError then has mayHaveExecuted', async () => {
+    const { pool } = await fixture.open()
+    const [osd] = fixture.cluster.osds
+    osd!.faults = { silent: true }
+    let attempts = 0
+    const beforeSend = (): undefined => {
+      if (attempts++ > 0) throw new RadosError(Errno.ENOLCK, { pool: 'data', oid: 'a' })
+    }
+    const writing = pool
+      .with({ beforeSend })
+      .writeFull('a', 'x')
+      .catch((error: unknown) => error)
+    await osd!.stop()
+    osd!.faults = {}
+    await osd!.start()
+    expect(await writing).to.include({ code: 'ENOLCK', mayHaveExecuted: true })
+  })
+
+  it('a pool with background accepts ops while close() drains', async () => {
+    const { rados, pool } = await fixture.open()
+    await pool.writeFull('a', 'x')
+    const control = pool.with({ background: true })
+    const reading = rados.keepOpen(() => Promise.resolve().then(() => control.read('a', 'utf8')))
+    expect((await Promise.all([reading, rados.close()]))[0]).to.equal('x')
+  })
+})

@@ -1,0 +1,54 @@
+import { expect } from 'chai'
+import { Throttle } from '../../src/objecter/throttle.js'
+
+describe('Throttle', () => {
+  it('the throttle admits ops in FIFO order as capacity is released', () => {
+    const throttle = new Throttle({ maxInflightOps: 2, maxInflightBytes: 100 })
+    const admitted: string[] = []
+    for (const [name, bytes] of [
+      ['a', 50],
+      ['b', 60],
+      ['c', 10]
+    ] as const)
+      throttle.acquire(bytes, () => admitted.push(name))
+    expect(admitted).to.deep.equal(['a'])
+    throttle.release(50)
+    expect(admitted).to.deep.equal(['a', 'b', 'c'])
+  })
+
+  it('the throttle treats a limit of 0 as unlimited', () => {
+    const throttle = new Throttle({ maxInflightOps: 0, maxInflightBytes: 0 })
+    let admitted = 0
+    for (let i = 0; i < 3; i++) throttle.acquire(10, () => admitted++)
+    expect(admitted).to.equal(3)
+  })
+
+  it('the throttle admits the next op when a queued op is cancelled', () => {
+    const throttle = new Throttle({ maxInflightOps: 9, maxInflightBytes: 100 })
+    const admitted: string[] = []
+    const cancels = (
+      [
+        ['a', 50],
+        ['b', 60],
+        ['c', 10]
+      ] as const
+    ).map(([name, bytes]) => throttle.acquire(bytes, () => admitted.push(name)))
+    cancels[1]!()
+    expect(admitted).to.deep.equal(['a', 'c'])
+    for (const cancel of cancels) cancel()
+    expect(admitted).to.deep.equal(['a', 'c'])
+  })
+
+  it('the throttle admits nothing while paused, and then admits queued ops in order', () => {
+    const throttle = new Throttle({ maxInflightOps: 2, maxInflightBytes: 100 })
+    const admitted: string[] = []
+    for (const name of ['a', 'b', 'c']) throttle.acquire(1, () => admitted.push(name))
+    throttle.pause(() => {
+      throttle.release(1)
+      throttle.release(1)
+      throttle.acquire(1, () => admitted.push('d'))
+      expect(admitted).to.deep.equal(['a', 'b'])
+    })
+    expect(admitted).to.deep.equal(['a', 'b', 'c', 'd'])
+  })
+})

@@ -1,0 +1,199 @@
+/*
+  State of an open image: its pools, its header as last read, and the selected snapshot or HEAD. As in librbd's ImageCtx.
+*/
+import { ignoreErrno, isErrno } from '@cephwire/rados'
+import * as cls from '../cls/rbd.js'
+import { ignoreMissingPool, imageError, withSubject } from './errors.js'
+import { headerOid, readHeader } from './header.js'
+import { Settings } from './settings.js'
+import { formatSpec } from './spec.js'
+import type { OpOptions, Pool, Rados, ReadPolicy, SnapshotRef } from '@cephwire/rados'
+import type { Header, ImageAt, SnapshotState, SnapshotView } from './header.js'
+
+/** Location of an image's header. */
+export interface ImageLocation {
+  /** Pool name or ID. */
+  readonly pool: string | bigint
+  readonly namespace: string
+  readonly id: string
+  readonly name: string
+}
+
+/**
+ * Pools, header and selected snapshot of an open image. Immutable, so that a refresh does not affect calls in flight.
+ */
+export interface ImageCtx {
+  readonly rados: Rados
+  /** I/O context (pool and namespace) of the image header. */
+  readonly pool: Pool
+  /**
+   * I/O context of the image's data objects. If the data pool has been deleted, any use of this context throws ENODEV.
+   */
+  readonly data: Pool
+  /**
+   * Whether the pool that holds the image's data still exists. An image whose data pool was deleted can be inspected
+   * and removed, but not read.
+   */
+  readonly hasDataPool: boolean
+  readonly name: string
+  /**
+   * Label for the image in error messages: its spec or, for a parent image, `parent of` followed by the clone's spec.
+   */
+  readonly spec: string
+  readonly header: Header
+  readonly view: SnapshotView
+  /**
+   * Cache for the parent image of a clone, which is opened on first use. The contexts for all snapshots of the clone
+   * share this cache.
+   */
+  readonly cache: { parent?: ImageCtx }
+}
+
+/** Read policy for each value of rbd_read_from_replica_policy. Any other value keeps that of the client. */
+const READ_POLICIES = new Map<string, ReadPolicy>([
+  ['balance', 'balanced'],
+  ['localize', 'nearest']
+])
+
+/** Reads the header of an image, and returns the state of its HEAD. */
+export async function openImageCtx(rados: Rados, location: ImageLocation, options?: OpOptions): Promise<ImageCtx> {
+  const { namespace, id, name } = location
+  const pool = (await rados.openPool(location.pool, options)).with({ namespace })
+  const header = await readHeader(pool, id, options)
+  const found = header.dataPool < 0n ? pool : await ignoreMissingPool(rados.openPool(header.dataPool, options))
+  const readPolicy = READ_POLICIES.get(new Settings(rados).raw('rbd_read_from_replica_policy').value)
+  const data = found?.with({ namespace, ...(readPolicy && { readPolicy }) }) ?? deletedDataPool(pool, header)
+  const spec = formatSpec(pool.name, namespace, name)
+  return { rados, pool, data, hasDataPool: found !== undefined, name, spec, header, view: header.head, cache: {} }
+}
+
+const noDataPoolError = (pool: Pool, { id, dataPool }: Header): Error =>
+  imageError('ENODEV', pool, headerOid(id), `The image's data pool (id ${dataPool}) has been deleted`)
+
+/**
+ * Returns a placeholder `Pool` for an image whose data pool has been deleted. Any use of the placeholder throws ENODEV,
+ * which matches librbd.
+ */
+const deletedDataPool = (pool: Pool, header: Header): Pool =>
+  new Proxy(pool, {
+    get() {
+      throw noDataPoolError(pool, header)
+    }
+  })
+
+const UNREADABLE_REASONS = [
+  ['migrating', 'it is being migrated (feature migrating), and part of its data is still in the source'],
+  ['dirty-cache', 'its newest data is in the dirty cache of another host']
+] as const
+
+/**
+ * Checks that the image's data can be read directly from its data objects.
+ * @throws RadosError with ENODEV if the data pool has been deleted; with ENOTSUP if only librbd can read the image
+ */
+export function checkReadable({ pool, header, hasDataPool }: ImageCtx): void {
+  if (!hasDataPool) throw noDataPoolError(pool, header)
+  const [, reason] = UNREADABLE_REASONS.find(([feature]) => header.features.has(feature)) ?? []
+  if (reason === undefined) return
+  throw imageError('ENOTSUP', pool, headerOid(header.id), `The image cannot be read: ${reason}`)
+}
+
+/**
+ * Re-reads the image header and returns a new image context with the same snapshot selected.
+ * @throws RadosError with ENOENT if the image or the snapshot was removed
+ */
+export async function refreshImageCtx(state: ImageCtx, options?: OpOptions): Promise<ImageCtx> {
+  const { rados, pool, header, name, view } = state
+  const head = await openImageCtx(rados, { pool: pool.id, namespace: pool.namespace, id: header.id, name }, options)
+  return view.id === cls.HEAD ? head : atSnapshot(head, view.id)
+}
+
+/**
+ * Finds a user snapshot by name, or a snapshot of any namespace by ID.
+ * @throws RadosError with ENOENT
+ */
+export function findSnapshot(
+  { pool, name, header }: Pick<ImageCtx, 'pool' | 'name' | 'header'>,
+  snapshot: SnapshotRef
+): SnapshotState {
+  const found = header.snapshots.find(({ id, kind, name }) =>
+    typeof snapshot === 'string' ? kind === cls.SnapshotKind.User && name === snapshot : id === BigInt(snapshot)
+  )
+  if (found !== undefined) return found
+  const isName = typeof snapshot === 'string'
+  const error = imageError('ENOENT', pool, headerOid(header.id), `No such snapshot${isName ? '' : ` id: ${snapshot}`}`)
+  throw withSubject(error, formatSpec(pool.name, pool.namespace, name, isName ? snapshot : undefined))
+}
+
+/**
+ * Returns the image state with the given snapshot selected.
+ * @throws RadosError with ENOENT
+ */
+export function atSnapshot(state: ImageCtx, snapshot: SnapshotRef): ImageCtx {
+  const view = findSnapshot(state, snapshot)
+  return { ...state, view, spec: formatSpec(state.pool.name, state.pool.namespace, state.name, view.name) }
+}
+
+/**
+ * Returns a copy of an image context that sends its ops through the given `Rados` client. Each API call has its own
+ * such client, which lets `Rados#close()` wait for the whole call.
+ */
+export const bindImageCtx = (state: ImageCtx, rados: Rados): ImageCtx => ({
+  ...state,
+  rados,
+  pool: rados.bind(state.pool),
+  data: state.hasDataPool ? rados.bind(state.data) : state.data
+})
+
+/** Opens the parent of a clone by ID, since the parent image or its snapshot may be in the trash. */
+export async function openParent(state: ImageCtx, options?: OpOptions): Promise<ImageCtx> {
+  const { rados, header, cache } = state
+  const { pool, namespace, image: id, snapshot } = header.parent!
+  const spec = `parent of ${state.spec}`
+  try {
+    cache.parent ??= atSnapshot(await openImageCtx(rados, { pool, namespace, id, name: id }, options), snapshot)
+  } catch (error) {
+    throw withSubject(error, spec)
+  }
+  return { ...bindImageCtx(cache.parent, rados), spec }
+}
+
+/**
+ * Drops a cached ancestor of a clone if that ancestor has been flattened, after which its own parent may be removed.
+ * Takes one op for each cached ancestor that is itself a clone.
+ */
+export async function dropFlattenedParents({ rados, cache }: ImageCtx, options: OpOptions): Promise<void> {
+  const { parent } = cache
+  if (parent === undefined || parent.view.overlap === 0) return
+  const bound = bindImageCtx(parent, rados)
+  const reading = cls.read(bound.pool, headerOid(parent.header.id), [cls.getParentOverlap(parent.view.id)], options)
+  const [overlap] = (await ignoreErrno('ENOENT', reading)) ?? []
+  if (overlap === undefined) delete cache.parent
+  else await dropFlattenedParents(bound, options)
+}
+
+/**
+ * Runs a read on an image. If the read fails with ENOENT while using cached parent images, reopens the parents and
+ * retries. The cache can be stale because parents are not watched: a parent may have been flattened, and the
+ * grandparent removed.
+ */
+export async function withCurrentParents<T>(state: ImageCtx, read: (image: ImageAt) => Promise<T>): Promise<T> {
+  const wasCached = state.cache.parent !== undefined
+  try {
+    return await read(imageAt(state))
+  } catch (error) {
+    if (!wasCached || !isErrno(error, 'ENOENT')) throw error
+    delete state.cache.parent
+    return read(imageAt(state))
+  }
+}
+
+/**
+ * Returns a view of the image for a single read, diff or export. The parent is opened lazily, using that operation's
+ * abort signal.
+ * @throws the same errors as checkReadable()
+ */
+export function imageAt(state: ImageCtx): ImageAt {
+  checkReadable(state)
+  let parent: Promise<ImageAt> | undefined
+  return { ...state, openParent: options => (parent ??= openParent(state, options).then(imageAt)) }
+}

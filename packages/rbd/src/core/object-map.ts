@@ -1,0 +1,148 @@
+/*
+  Object maps and fast-diff                  src/common/bit_vector.hpp, src/include/rbd/object_map_types.h
+
+  A map has two bits per object, most significant bits first. The maps of HEAD and each snapshot are separate objects.
+*/
+import { crc32c, Reader } from '@cephwire/codec'
+import { u64, versioned } from '@cephwire/codec/struct'
+import { isErrno } from '@cephwire/rados'
+import { countObjects } from '@cephwire/rados/layout'
+import * as cls from '../cls/rbd.js'
+import { imageError } from './errors.js'
+import { headerOid } from './header.js'
+import type { Codec } from '@cephwire/codec'
+import type { OpOptions } from '@cephwire/rados'
+import type { ImageAt, SnapshotView } from './header.js'
+
+export const ObjectState = { None: 0, Exists: 1, Pending: 2, ExistsClean: 3 } as const
+
+/** A decoded object map: the two-bit state of each data object. */
+export interface ObjectMap {
+  readonly count: number
+  readonly states: Uint8Array
+  /** Number of the first object in `states`, if only a part of the map was loaded. Default: 0. */
+  readonly start?: number
+}
+
+/** A range of object numbers. `end` is exclusive. */
+export interface ObjectSpan {
+  readonly start: number
+  readonly end: number
+}
+
+/** Size in bytes of the encoded object map header, which precedes the object states. */
+const MAP_HEADER_BYTES = 18
+/**
+ * Size in bytes of the fixed fields in an encoded object map's footer: the footer length, the header checksum and the
+ * checksum count.
+ */
+const FOOTER_FIELDS_BYTES = 12
+/** Size in bytes of one block of an encoded object map. Each block has its own checksum. */
+const BLOCK_BYTES = 4096
+
+const vectorHead = versioned({ v: 1, compat: 1 }, { count: u64 })
+
+const objectMap: Pick<Codec<ObjectMap>, 'decode'> = {
+  decode(r) {
+    r.u32() // length of the BitVector header
+    const count = Number(vectorHead.decode(r).count)
+    return { count, states: r.bytes(Math.ceil(count / 4)).slice() }
+  }
+}
+
+/** Query that loads an object map and verifies its checksums. */
+export const loadMapQuery: cls.Query<ObjectMap> = {
+  method: 'object_map_load',
+  input: new Uint8Array(0),
+  output: objectMap
+}
+
+/** Returns the state of an object in an object map. Objects beyond the end of the map do not exist. */
+export const stateOf = ({ count, states, start = 0 }: ObjectMap, object: number): number =>
+  object < count ? (states[(object - start) >> 2]! >> (6 - 2 * (object & 3))) & 3 : ObjectState.None
+
+/** Returns the name of the RADOS object that holds the object map of an image or a snapshot. */
+export const objectMapOid = (id: string, snapshot = cls.HEAD): string =>
+  `rbd_object_map.${id}${snapshot === cls.HEAD ? '' : `.${snapshot.toString(16).padStart(16, '0')}`}`
+
+/**
+ * Reads only the object map blocks that cover a range of objects, and verifies their checksums.
+ *
+ * @returns undefined if the range covers most of the map, or if the map does not contain exactly `count` valid entries
+ */
+async function readBlocks(
+  pool: ImageAt['pool'],
+  oid: string,
+  { count, start, end }: ObjectSpan & { readonly count: number },
+  options: OpOptions
+): Promise<ObjectMap | undefined> {
+  const bytes = Math.ceil(count / 4)
+  const first = Math.floor(start / 4 / BLOCK_BYTES)
+  const blocks = Math.ceil(Math.min(end, count) / 4 / BLOCK_BYTES) - first
+  if (blocks <= 0 || 2 * blocks * BLOCK_BYTES > bytes) return undefined
+  const offset = first * BLOCK_BYTES
+  const length = Math.min(blocks * BLOCK_BYTES, bytes - offset)
+  const { results } = await pool
+    .readOp(oid)
+    .read({ length: MAP_HEADER_BYTES })
+    .read({ offset: MAP_HEADER_BYTES + offset, length })
+    .read({ offset: MAP_HEADER_BYTES + bytes + FOOTER_FIELDS_BYTES + 4 * first, length: 4 * blocks })
+    .run(options)
+  const [head, states, checksums] = results
+  if (checksums.length < 4 * blocks || new Reader(head.subarray(-8)).u64() !== BigInt(count)) return undefined
+  for (let i = 0; i < blocks; i++) {
+    const block = states.subarray(i * BLOCK_BYTES, (i + 1) * BLOCK_BYTES)
+    if (crc32c(0, block) !== checksums.readUInt32LE(4 * i)) return undefined
+  }
+  return { count, states, start: 4 * offset }
+}
+
+/**
+ * Loads the object maps of the given snapshots. Returns undefined if any map is missing or invalid.
+ *
+ * @param objects the objects whose states are needed. Default: all
+ */
+export async function loadMaps(
+  { pool, header: { id, layout } }: Pick<ImageAt, 'pool' | 'header'>,
+  views: readonly SnapshotView[],
+  options: OpOptions,
+  objects?: ObjectSpan
+): Promise<readonly ObjectMap[] | undefined> {
+  const load = async (view: SnapshotView): Promise<ObjectMap | undefined> => {
+    const count = countObjects(layout, view.size)
+    const part = objects && (await readBlocks(pool, objectMapOid(id, view.id), { ...objects, count }, options))
+    if (part !== undefined) return part
+    const [map] = await cls.read(pool, objectMapOid(id, view.id), [loadMapQuery], options)
+    return map.count < count ? undefined : { ...map, count }
+  }
+  try {
+    const queries = views.map(view => cls.getFlags(view.id))
+    const flags = await cls.read(pool, headerOid(id), queries, options)
+    // The only flags are OBJECT_MAP_INVALID and FAST_DIFF_INVALID.
+    if (flags.some(bits => bits !== 0n)) return undefined
+    const maps = await Promise.all(views.map(load))
+    return maps.every(map => map !== undefined) ? maps : undefined
+  } catch (error) {
+    // EINVAL indicates a checksum mismatch in one of the maps.
+    if (isErrno(error, 'ENOENT', 'EINVAL')) return undefined
+    throw error
+  }
+}
+
+/** Throws a RadosError with EINVAL if HEAD's object map is missing or too short without being flagged invalid. */
+export async function verifyObjectMap(image: Pick<ImageAt, 'pool' | 'header'>, options: OpOptions): Promise<void> {
+  const { pool, header } = image
+  const [flags] = await cls.read(pool, headerOid(header.id), [cls.getFlags(cls.HEAD)], options)
+  if (flags !== 0n || (await loadMaps(image, [header.head], options)) !== undefined) return
+  throw imageError('EINVAL', pool, objectMapOid(header.id), 'The object map is damaged: run rbd object-map rebuild')
+}
+
+/**
+ * Returns a predicate that reports whether an object may exist. As in librbd's read path, the object map is trusted
+ * only for snapshots, not for HEAD.
+ */
+export async function existingObjects(image: ImageAt, options: OpOptions): Promise<(object: number) => boolean> {
+  const hasMap = image.header.features.has('object-map') && image.view.id !== cls.HEAD
+  const map = hasMap ? (await loadMaps(image, [image.view], options))?.[0] : undefined
+  return object => map === undefined || stateOf(map, object) !== ObjectState.None
+}

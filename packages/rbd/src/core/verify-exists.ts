@@ -1,0 +1,77 @@
+/*
+  Detection of removal during a read         src/librbd/operation/SnapshotRemoveRequest.cc, src/librbd/api/Trash.cc
+
+  An OSD returns ENOENT both for an object that was never written and for a removed object, and still serves some reads of a
+  removed snapshot. Only the metadata is reliable: librbd moves a snapshot or an image to the trash before it removes any data.
+*/
+import { ignoreErrno, PoolDeletedError } from '@cephwire/rados'
+import * as cls from '../cls/rbd.js'
+import { imageError, withSubject } from './errors.js'
+import { headerOid } from './header.js'
+import type { OpOptions } from '@cephwire/rados'
+import type { ImageAt } from './header.js'
+
+/** Trash state of an image whose data is being removed: TRASH_IMAGE_STATE_REMOVING. */
+const REMOVING = 2
+
+/**
+ * Verifies that an image or a snapshot still exists. A reader needs this check before treating a missing data object as
+ * a hole, because the object may have been deleted with the image.
+ *
+ * @param snapshot snapshot ID, or HEAD
+ * @throws RadosError with ENOENT
+ */
+export async function verifyExists(
+  { pool, data, header, spec }: ImageAt,
+  snapshot: bigint,
+  options: OpOptions
+): Promise<void> {
+  // The header outlives a deleted data pool, and the object map may have skipped every read that would have failed.
+  if (data.isDeleted) throw new PoolDeletedError({ pool: data.name, oid: '' })
+  const oid = headerOid(header.id)
+  const read = async <T>(oid: string, query: cls.Query<T>): Promise<T | undefined> =>
+    (await ignoreErrno('ENOENT', cls.read(pool, oid, [query], options)))?.[0]
+  const removed = (what: string): unknown => withSubject(imageError('ENOENT', pool, oid, what), spec)
+  if (snapshot === cls.HEAD) {
+    // librbd removes the trash entry after the header, so the trash is checked first.
+    const trashed = await read('rbd_trash', cls.getTrashed(header.id))
+    if (trashed?.state !== REMOVING && (await read(oid, cls.getSize(cls.HEAD))) !== undefined) return
+    throw removed('The image was removed after it was opened')
+  }
+  const current = await read(oid, cls.getSnapshot(snapshot))
+  // A snapshot in the trash keeps its data for as long as it has clones.
+  if (current !== undefined && (current.kind.kind !== cls.SnapshotKind.Trash || current.clones > 0)) return
+  const name = header.snapshots.find(({ id }) => id === snapshot)?.name ?? snapshot
+  throw removed(`Snapshot ${name} was removed after the image was opened`)
+}
+
+/**
+ * Verifies that HEAD still reaches to offset `end`. An export or a copy needs this check after its last read, because the
+ * data that a shrink has discarded reads as holes. The size of a snapshot never changes.
+ *
+ * @throws RadosError with ESTALE
+ */
+export async function verifyNotShrunk(
+  { pool, header, view, spec }: ImageAt,
+  end: number,
+  options: OpOptions
+): Promise<void> {
+  if (view.id !== cls.HEAD) return
+  const oid = headerOid(header.id)
+  // Whether a removal has affected the reads is for verifyExists() to decide.
+  const [current] = (await ignoreErrno('ENOENT', cls.read(pool, oid, [cls.getSize(cls.HEAD)], options))) ?? []
+  if (current === undefined || current.size >= end) return
+  const what = `The image was shrunk to ${current.size} bytes while it was read: try again, or read a snapshot`
+  throw withSubject(imageError('ESTALE', pool, oid, what), spec)
+}
+
+/**
+ * Verifies that all ancestors of a clone still exist. Another client may have flattened the clone and then removed
+ * them.
+ */
+export async function verifyParentsExist(image: ImageAt, options: OpOptions): Promise<void> {
+  if (image.view.overlap === 0) return
+  const parent = await image.openParent(options)
+  await verifyExists(parent, parent.view.id, options)
+  await verifyParentsExist(parent, options)
+}

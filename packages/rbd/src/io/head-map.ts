@@ -1,0 +1,143 @@
+/*
+  HEAD's object map, maintained by the lock owner            src/librbd/ObjectMap.cc, src/librbd/object_map/
+
+  An object is marked as existing before it is written, and as nonexistent after it is removed. The map may therefore list
+  an object that does not exist, but never omits one that does.
+*/
+import { ignoreErrno, isErrno } from '@cephwire/rados'
+import { countObjects } from '@cephwire/rados/layout'
+import { setFlags, updateMap } from '../cls/io.js'
+import * as cls from '../cls/rbd.js'
+import { headerOid } from '../core/header.js'
+import { loadMapQuery, objectMapOid, ObjectState, stateOf } from '../core/object-map.js'
+import type { OpOptions, WriteOp } from '@cephwire/rados'
+import type { Header } from '../core/header.js'
+import type { ImageCtx } from '../core/image-ctx.js'
+import type { ObjectMap } from '../core/object-map.js'
+
+/** Bits of the image flags RBD_FLAG_OBJECT_MAP_INVALID and RBD_FLAG_FAST_DIFF_INVALID. */
+const MAP_INVALID = 1n
+const FAST_DIFF_INVALID = 2n
+
+/** Builds the cls method call that flags the object map of HEAD or a snapshot as invalid. A rebuild clears the flag. */
+export function invalidateMap({ features }: Header, snapshot: bigint): cls.Update {
+  const flags = features.has('fast-diff') ? MAP_INVALID | FAST_DIFF_INVALID : MAP_INVALID
+  return setFlags(flags, flags, snapshot)
+}
+
+/** A queued update of one object's state in the object map. Queued updates are sent to the OSD in batches. */
+interface Mark {
+  readonly object: number
+  readonly state: number
+  readonly resolve: () => void
+  readonly reject: (error: unknown) => void
+}
+
+/** Write-through cache of HEAD's object map. Updates are sent in batches. */
+export class HeadMap {
+  /** Cached object map; undefined if the image has none or it cannot be loaded. */
+  readonly #map: ObjectMap | undefined
+  readonly #isTrusted: boolean
+  readonly #mapOp: () => WriteOp
+  #queued: Mark[] = []
+  #isFlushing = false
+
+  /** Loads HEAD's object map. Like librbd, flags a corrupt map as invalid so that the image remains writable. */
+  static async load(
+    { pool, header }: ImageCtx,
+    options: OpOptions,
+    { headerOp, mapOp }: { readonly headerOp: () => WriteOp; readonly mapOp: () => WriteOp }
+  ): Promise<HeadMap> {
+    if (!header.features.has('object-map')) return new HeadMap(undefined, false, mapOp)
+    const [[flags], [map] = []] = await Promise.all([
+      cls.read(pool, headerOid(header.id), [cls.getFlags(cls.HEAD)], options),
+      cls.read(pool, objectMapOid(header.id), [loadMapQuery], options).catch((error: unknown) => {
+        // EINVAL indicates a checksum mismatch.
+        if (!isErrno(error, 'ENOENT', 'EINVAL')) throw error
+        return undefined
+      })
+    ])
+    const isFlagged = (flags & MAP_INVALID) !== 0n
+    if (map !== undefined && map.count >= countObjects(header.layout, header.head.size)) {
+      return new HeadMap(map, !isFlagged, mapOp)
+    }
+    if (!isFlagged)
+      await ignoreErrno('ENOENT', cls.addUpdates(headerOp(), invalidateMap(header, cls.HEAD)).run(options))
+    return new HeadMap(undefined, false, mapOp)
+  }
+
+  private constructor(map: ObjectMap | undefined, isTrusted: boolean, mapOp: () => WriteOp) {
+    this.#map = map
+    this.#isTrusted = isTrusted
+    this.#mapOp = mapOp
+  }
+
+  /** Whether an object map was loaded and is being kept up to date. */
+  get isLoaded(): boolean {
+    return this.#map !== undefined
+  }
+
+  /** Returns an object's state in the object map, or undefined if there is no valid map. */
+  stateOf(object: number): number | undefined {
+    return this.#isTrusted ? stateOf(this.#map!, object) : undefined
+  }
+
+  mayExist(object: number): boolean {
+    return this.stateOf(object) !== ObjectState.None
+  }
+
+  /**
+   * Stores the state of an object in the object map. The caller must await each change before it changes the same
+   * object again.
+   * @returns undefined if there is nothing to change
+   */
+  mark(object: number, state: number): Promise<void> | undefined {
+    if (this.#map === undefined || stateOf(this.#map, object) === state) return undefined
+    return new Promise((resolve, reject) => {
+      this.#queued.push({ object, state, resolve, reject })
+      if (!this.#isFlushing) void this.#flush()
+    })
+  }
+
+  /**
+   * Sends the queued object map updates to the OSD, coalescing adjacent objects into one op. Updates that are queued
+   * during the send go into the next batch.
+   */
+  async #flush(): Promise<void> {
+    this.#isFlushing = true
+    while (this.#queued.length > 0) {
+      // Wait one event loop turn, so that all objects of a request, and all requests issued together, share a batch.
+      await new Promise(resolve => setImmediate(resolve))
+      const marks = this.#queued.sort((a, b) => a.object - b.object)
+      this.#queued = []
+      await Promise.all(runsOf(marks).map(run => this.#store(run)))
+    }
+    this.#isFlushing = false
+  }
+
+  async #store(run: readonly Mark[]): Promise<void> {
+    const { object: start, state } = run[0]!
+    try {
+      await cls.addUpdates(this.#mapOp(), updateMap(start, start + run.length, state)).run({ timeout: 0 })
+    } catch (error) {
+      return run.forEach(({ reject }) => reject(error))
+    }
+    const { states } = this.#map!
+    for (const { object, resolve } of run) {
+      const shift = 6 - 2 * (object & 3)
+      states[object >> 2] = (states[object >> 2]! & ~(3 << shift)) | (state << shift)
+      resolve()
+    }
+  }
+}
+
+/** Groups sorted object map updates into runs of consecutive objects with the same state. */
+function runsOf(marks: readonly Mark[]): Mark[][] {
+  const runs: Mark[][] = []
+  for (const mark of marks) {
+    const last = runs.at(-1)?.at(-1)
+    if (last?.object === mark.object - 1 && last.state === mark.state) runs.at(-1)!.push(mark)
+    else runs.push([mark])
+  }
+  return runs
+}

@@ -1,0 +1,374 @@
+/*
+  Modifying individual data objects          src/librbd/io/ObjectRequest.cc, src/librbd/io/CopyupRequest.cc
+
+  An existing object in a clone completely hides the parent. An object within the parent overlap ("backed") must therefore
+  be copied up before it is first modified, and is emptied instead of removed.
+
+  Each method marks the object map before it changes the object. `rbd object-map check` also compares the states "dirty" and
+  "clean", so an object is marked as dirty only if it is really going to change.
+*/
+import { isAllZero, settleAll } from '@cephwire/internal'
+import { ignoreErrno, isErrno } from '@cephwire/rados'
+import { countObjects, toImage } from '@cephwire/rados/layout'
+import { sparseCopyup, sparsify, updateMap } from '../cls/io.js'
+import * as cls from '../cls/rbd.js'
+import { upTo } from '../core/extents.js'
+import { headerOid, objectName } from '../core/header.js'
+import { bindImageCtx, withCurrentParents } from '../core/image-ctx.js'
+import { objectMapOid, ObjectState } from '../core/object-map.js'
+import { waitFor } from '../core/wait.js'
+import { invalidateMap } from './head-map.js'
+import { ImageReader } from './image-reader.js'
+import type { DataExtent, OpOptions, Pool, Rados, SendGuard, SnapSet, WriteOp } from '@cephwire/rados'
+import type { Extent } from '@cephwire/rados/layout'
+import type { Header, ImageAt } from '../core/header.js'
+import type { ImageCtx } from '../core/image-ctx.js'
+import type { HeadMap } from './head-map.js'
+
+/** State that all writes to an image share while the exclusive lock is held and the image header is unchanged. */
+export interface WriteContext {
+  readonly image: ImageCtx
+  readonly map: HeadMap
+  /**
+   * I/O context for writing the image's data objects. It carries the image's snapshot context, and sends an op only if
+   * the exclusive lock and the header were verified recently.
+   */
+  readonly data: Pool
+  /**
+   * Promises that keep the modifications of each data object in order, keyed by object number. The next modification of
+   * an object awaits that object's promise.
+   */
+  readonly turns: Map<number, Promise<void>>
+  /** Objects within the parent overlap that are known to exist in the clone, and so need no copy-up. */
+  readonly copiedUp: Set<number>
+  /**
+   * Registers an in-flight modification of a data object, so that the exclusive lock is not released before the
+   * modification has settled.
+   */
+  readonly track: <T>(work: Promise<T>, object: number) => Promise<T>
+}
+
+export function createWriteContext(
+  image: ImageCtx,
+  map: HeadMap,
+  beforeSend: SendGuard,
+  track: WriteContext['track']
+): WriteContext {
+  const { snapSeq: seq, snapshots } = image.header
+  const snapContext = { seq, snaps: snapshots.map(({ id }) => id).reverse() }
+  return {
+    image,
+    map,
+    data: image.data.with({ snapContext, beforeSend }),
+    turns: new Map(),
+    copiedUp: new Set(),
+    track
+  }
+}
+
+/**
+ * Options for ops that modify data objects: no timeout and no abort signal. Cancelling such an op is unsafe, because an
+ * OSD could still execute it.
+ */
+const UNLIMITED: OpOptions = { timeout: 0 }
+const NO_SNAPSHOTS = { seq: 0n, snaps: [] }
+/**
+ * Maximum number of a clone's objects that are remembered as already copied up from the parent. Forgetting an object is
+ * safe, and only reduces the concurrency of writes to it.
+ */
+const MAX_COPIED_UP = 2 ** 18
+
+/** A modification of one data object. */
+interface Change {
+  readonly addSteps: (op: WriteOp) => WriteOp
+  /** Whether the modification overwrites the entire object. */
+  readonly replacesAll: boolean
+  /**
+   * Whether the modification counts as successful if the data object does not exist (ENOENT). Applies only to objects
+   * that no parent image backs.
+   */
+  readonly allowsMissing?: boolean
+}
+
+/**
+ * Modifies an image's data objects on behalf of one API call. Modifications of the same object execute in submission
+ * order.
+ */
+export class ObjectWriter {
+  readonly header: Header
+  readonly #context: WriteContext
+  readonly #rados: Rados
+  readonly #data: Pool
+  readonly #map: HeadMap
+  readonly #limit: OpOptions
+
+  /**
+   * Creates an object writer for one API call.
+   * @param limit bounds how long the caller waits for each modification; the modification itself is not cancelled
+   */
+  constructor(context: WriteContext, rados: Rados, limit: OpOptions = {}) {
+    this.header = context.image.header
+    this.#context = context
+    this.#rados = rados
+    this.#data = rados.bind(context.data)
+    this.#map = context.map
+    this.#limit = limit
+  }
+
+  /** Returns whether an object may exist. The result is false only if a valid object map marks it as nonexistent. */
+  mayExist(object: number): boolean {
+    return this.#map.mayExist(object)
+  }
+
+  /**
+   * Returns whether an object may contain data, either its own or inherited from the parent, after its pending
+   * modifications complete.
+   */
+  mayHaveData(object: number): boolean {
+    return this.mayExist(object) || this.isBacked(object) || this.#context.turns.has(object)
+  }
+
+  /**
+   * Returns whether an object lies within the parent overlap, so that reads fall through to the parent if it is
+   * missing.
+   */
+  isBacked(object: number): boolean {
+    const { layout, head } = this.header
+    const start = Math.floor(object / layout.stripeCount) * layout.stripeCount * layout.objectSize
+    return start + (object % layout.stripeCount) * layout.stripeUnit < head.overlap
+  }
+
+  /** Writes extents, which do not overlap, into an object with one op. */
+  write(object: number, extents: readonly DataExtent[]): Promise<void> {
+    const { objectSize } = this.header.layout
+    const replacesAll = extents[0]!.data.length === objectSize
+    return this.#inTurn(object, passTurn => {
+      const mayBeNew = !this.#map.isLoaded || !this.mayExist(object)
+      const addSteps = (op: WriteOp): WriteOp => {
+        const hinted = mayBeNew ? op.setAllocHint({ objectSize, writeSize: objectSize }) : op
+        if (replacesAll) return hinted.writeFull(extents[0]!.data)
+        return extents.reduce((longer, { offset, data }) => longer.write(data, { offset }), hinted)
+      }
+      return this.#change(object, { addSteps, replacesAll }, passTurn)
+    })
+  }
+
+  /** Zeroes and deallocates a range of an object. */
+  zero(object: number, { offset, length }: Extent): Promise<void> {
+    const { objectSize } = this.header.layout
+    const replacesAll = length === objectSize
+    if (replacesAll && !this.isBacked(object)) return this.remove(object)
+    return this.#inTurn(object, async passTurn => {
+      if (!this.isBacked(object) && !this.mayExist(object)) return
+      // Zeroing beyond the end of an object changes nothing, unless the op also touches the object.
+      const touches = replacesAll || this.#map.stateOf(object) === ObjectState.ExistsClean
+      const addSteps = (given: WriteOp): WriteOp => {
+        const op = touches ? given.create() : given
+        return offset + length === objectSize ? op.truncate(offset) : op.zero({ offset, length })
+      }
+      await this.#change(object, { addSteps, replacesAll, allowsMissing: true }, passTurn)
+    })
+  }
+
+  /**
+   * Removes a data object. If the object lies within a clone's parent overlap, reads of its range then return the
+   * parent's data until the overlap is reduced.
+   */
+  remove(object: number): Promise<void> {
+    return this.#inTurn(object, async () => {
+      // The snapshots keep their overlap, but a later flatten would not reach this object.
+      if (this.header.snapshots.length > 0) await this.#copyUpIfMissing(object)
+      if (!this.mayExist(object)) return
+      await this.#map.mark(object, ObjectState.Pending)
+      this.#context.copiedUp.delete(object)
+      await ignoreErrno('ENOENT', this.#data.remove(this.#oid(object), UNLIMITED))
+      await this.#map.mark(object, ObjectState.None)
+    })
+  }
+
+  /** Copies up an object from the parent, unless it already exists in the clone or the parent's data is all zeros. */
+  copyUp(object: number): Promise<void> {
+    return this.#inTurn(object, () => this.#copyUpIfMissing(object))
+  }
+
+  /**
+   * Rolls back an object to a snapshot.
+   * @param beforeChange called if the object has to change, after its clones have been listed
+   */
+  rollback(object: number, snapshot: bigint, beforeChange?: () => Promise<void>): Promise<void> {
+    return this.#inTurn(object, async () => {
+      const { seq, clones } = await this.#listClones(object)
+      const hasHead = clones.some(({ id }) => id === undefined)
+      if (hasHead && seq < snapshot) return
+      const existed = clones.some(({ snapshots }) => snapshots.includes(snapshot))
+      if (existed || hasHead) {
+        await beforeChange?.()
+        await this.#map.mark(object, existed ? ObjectState.Exists : ObjectState.Pending)
+        await this.#data.rollback(this.#oid(object), snapshot, UNLIMITED)
+      }
+      if (!existed) await this.#map.mark(object, ObjectState.None)
+    })
+  }
+
+  /** Deallocates the all-zero blocks of `grain` bytes in an object. */
+  sparsify(object: number, grain: number): Promise<void> {
+    return this.#inTurn(object, async () => {
+      const oid = this.#oid(object)
+      const mayRemove = !this.isBacked(object)
+      await this.#map.mark(object, ObjectState.Exists)
+      try {
+        await cls.addUpdates(this.#data.writeOp(oid), sparsify(grain, { mayRemove })).run(UNLIMITED)
+      } catch (error) {
+        // cls methods cannot read object data in an erasure-coded pool.
+        if (isErrno(error, 'ENOTSUP')) await this.#trimZeros(oid, grain, { mayRemove })
+        else if (!isErrno(error, 'ENOENT')) throw error
+      }
+      if (!this.#map.isLoaded) return
+      // Only the OSD knows whether the object has changed.
+      const { seq, clones } = await this.#listClones(object)
+      if (!clones.some(({ id }) => id === undefined)) return this.#map.mark(object, ObjectState.None)
+      if (seq < (this.header.snapshots.at(-1)?.id ?? 0n)) await this.#map.mark(object, this.#cleanState)
+    })
+  }
+
+  /** Truncates an object to drop its trailing zeros. */
+  async #trimZeros(oid: string, grain: number, { mayRemove }: { readonly mayRemove: boolean }): Promise<void> {
+    const found = await ignoreErrno('ENOENT', this.#data.readOp(oid).read().run(UNLIMITED))
+    if (found === undefined) return
+    const [data] = found.results
+    let end = Math.ceil(data.length / grain) * grain
+    while (end > 0 && isAllZero(data.subarray(end - grain, end))) end -= grain
+    const removes = end === 0 && mayRemove
+    if (end >= data.length && !removes) return
+    // Without the exclusive lock, another client may have written since the read.
+    const op = this.#data.writeOp(oid).assertVersion(found.version)
+    await (removes ? op.remove() : op.truncate(end)).run(UNLIMITED).catch((error: unknown) => {
+      if (!isErrno(error, 'ENOENT', 'ERANGE', 'EOVERFLOW')) throw error
+    })
+  }
+
+  /**
+   * Runs a modification of a data object after all earlier modifications of that object. `modify` calls `passTurn` to
+   * let the next modification start, as soon as its own ops can no longer be overtaken.
+   */
+  #inTurn(object: number, modify: (passTurn: () => void) => Promise<void>): Promise<void> {
+    const { turns, track } = this.#context
+    const earlier = turns.get(object)
+    let resolve: () => void
+    const turn = new Promise<void>(passed => (resolve = passed))
+    turns.set(object, turn)
+    const passTurn = (): void => {
+      if (turns.get(object) === turn) turns.delete(object)
+      resolve()
+    }
+    const modified = (earlier === undefined ? modify(passTurn) : earlier.then(() => modify(passTurn))).finally(passTurn)
+    return waitFor(track(modified, object), this.#limit, {
+      pool: this.#data.name,
+      oid: this.#oid(object),
+      writes: true
+    })
+  }
+
+  /** Applies a modification to an object, performing a copy-up first if needed. */
+  async #change(object: number, { addSteps, replacesAll, allowsMissing }: Change, passTurn: () => void): Promise<void> {
+    const { copiedUp } = this.#context
+    const mayExist = this.mayExist(object)
+    const marked = this.#map.mark(object, ObjectState.Exists)
+    if (marked !== undefined) await marked
+    const op = this.#data.writeOp(this.#oid(object))
+    const hasSnapshots = this.header.snapshots.length > 0
+    if (!this.isBacked(object) || copiedUp.has(object) || (replacesAll && !hasSnapshots)) {
+      const sent = addSteps(op).run(UNLIMITED)
+      // If this op fails, an object within the parent overlap is still missing, and the next modification must detect
+      // that.
+      if (!this.isBacked(object) || copiedUp.has(object)) passTurn()
+      await (allowsMissing === true ? ignoreErrno('ENOENT', sent) : sent)
+    } else if (!mayExist || (await ignoreErrno('ENOENT', addSteps(op.assertExists()).run(UNLIMITED))) === undefined) {
+      const inherited = await this.#readParent(object)
+      const isShared = hasSnapshots && inherited.length > 0
+      if (isShared) await this.#copyUpIntoSnapshots(object, inherited)
+      await addSteps(isShared ? op : cls.addUpdates(op, sparseCopyup(inherited))).run(UNLIMITED)
+    }
+    if (!this.isBacked(object)) return
+    if (copiedUp.size >= MAX_COPIED_UP) copiedUp.clear()
+    copiedUp.add(object)
+  }
+
+  async #copyUpIfMissing(object: number): Promise<void> {
+    if (!this.isBacked(object)) return
+    const oid = this.#oid(object)
+    if (this.mayExist(object) && (await ignoreErrno('ENOENT', this.#data.stat(oid, UNLIMITED))) !== undefined) return
+    const inherited = await this.#readParent(object)
+    if (inherited.length === 0) return
+    const hasSnapshots = this.header.snapshots.length > 0
+    await this.#map.mark(object, hasSnapshots ? this.#cleanState : ObjectState.Exists)
+    if (hasSnapshots) await this.#copyUpIntoSnapshots(object, inherited)
+    else await cls.addUpdates(this.#data.writeOp(oid), sparseCopyup(inherited)).run(UNLIMITED)
+  }
+
+  /**
+   * Copies the parent's data into an object of a clone. The op uses an empty snapshot context, so that the data also
+   * appears in all existing snapshots of the clone.
+   */
+  async #copyUpIntoSnapshots(object: number, inherited: readonly DataExtent[]): Promise<void> {
+    const { features, snapshots, layout } = this.header
+    const mapped = features.has('object-map') ? snapshots.filter(({ size }) => object < countObjects(layout, size)) : []
+    await settleAll(
+      mapped.map(({ id }, i) => this.#markInSnapshot(id, object, i === 0 ? ObjectState.Exists : this.#cleanState))
+    )
+    const op = this.#data.with({ snapContext: NO_SNAPSHOTS }).writeOp(this.#oid(object))
+    await cls.addUpdates(op, sparseCopyup(inherited)).run(UNLIMITED)
+  }
+
+  /**
+   * Sets an object's state in a snapshot's object map if it is currently marked nonexistent. If the update fails, flags
+   * the map as invalid.
+   */
+  async #markInSnapshot(snapshot: bigint, object: number, state: number): Promise<void> {
+    const pool = this.#rados.bind(this.#context.image.pool)
+    const { id } = this.header
+    const update = updateMap(object, object + 1, state, ObjectState.None)
+    try {
+      await cls.addUpdates(pool.writeOp(objectMapOid(id, snapshot)), update).run(UNLIMITED)
+    } catch (error) {
+      if (!isErrno(error, 'ENOENT', 'EINVAL', 'ERANGE')) throw error
+      const invalidate = cls.addUpdates(pool.writeOp(headerOid(id)), invalidateMap(this.header, snapshot))
+      await ignoreErrno('ENOENT', invalidate.run(UNLIMITED))
+    }
+  }
+
+  /** Reads the parent's data for an object, and returns the non-zero parts with their offsets in the object. */
+  #readParent(object: number): Promise<readonly DataExtent[]> {
+    return withCurrentParents(bindImageCtx(this.#context.image, this.#rados), image => this.#inheritedBy(image, object))
+  }
+
+  async #inheritedBy(image: ImageAt, object: number): Promise<readonly DataExtent[]> {
+    const { layout, head } = this.header
+    const extents = upTo([...toImage(layout, object, { offset: 0, length: layout.objectSize })], head.overlap)
+    const parent = await image.openParent(UNLIMITED)
+    // The parent cannot be removed while this object has not been copied up.
+    const reader = new ImageReader({ ...parent, isCurrent: () => true }, UNLIMITED)
+    const found: DataExtent[] = []
+    let offset = 0
+    for await (const parts of reader.readAll(extents)) {
+      for (const piece of parts.flatMap(({ pieces }) => pieces)) {
+        if (typeof piece !== 'number' && !isAllZero(piece)) found.push({ offset, data: Buffer.from(piece) })
+        offset += typeof piece === 'number' ? piece : piece.length
+      }
+    }
+    return found
+  }
+
+  async #listClones(object: number): Promise<SnapSet> {
+    return (await ignoreErrno('ENOENT', this.#data.listClones(this.#oid(object), UNLIMITED))) ?? { seq: 0n, clones: [] }
+  }
+
+  /** Object map state for an object that is unchanged since the previous snapshot. */
+  get #cleanState(): number {
+    return this.header.features.has('fast-diff') ? ObjectState.ExistsClean : ObjectState.Exists
+  }
+
+  #oid(object: number): string {
+    return objectName(this.header, object)
+  }
+}

@@ -1,0 +1,209 @@
+/*
+  Writes to an image                         src/librbd/io/ImageRequest.cc
+
+  A request is split by object. It completes when the OSDs have stored all its parts, so there is no cache to flush.
+*/
+import { Writable } from 'node:stream'
+import { onAbort, settleAll } from '@cephwire/internal'
+import { countObjects, periodOf, toObjects } from '@cephwire/rados/layout'
+import { forEachObject } from '../core/bulk.js'
+import { imageError } from '../core/errors.js'
+import { headerOid, opKinds } from '../core/header.js'
+import { streamKinds } from '../core/image-types.js'
+import { track, waitFor } from '../core/wait.js'
+import type { OptionKinds } from '@cephwire/internal'
+import type { DataExtent, OpOptions } from '@cephwire/rados'
+import type { Extent, Layout } from '@cephwire/rados/layout'
+import type { StreamOptions } from '../core/image-types.js'
+import type { ObjectWriter } from '../io/object-writer.js'
+import type { OwnedImage } from './maintenance.js'
+
+/** Options of `Image#write()`. */
+export interface WriteOptions extends OpOptions {
+  /** Image offset of the first byte to modify. Default: 0. */
+  readonly offset?: number | undefined
+}
+
+/** Options of `Image#discard()` and `Image#writeZeroes()`. */
+export interface RangeOptions extends WriteOptions {
+  /** Length of the range in bytes. */
+  readonly length: number
+}
+
+/** Options of `Image#createWriteStream()`. */
+export interface WriteStreamOptions extends StreamOptions {
+  /** Image offset at which the stream starts writing. Default: 0. */
+  readonly start?: number | undefined
+}
+
+export const writeKinds = { ...opKinds, offset: 'size' } as const satisfies OptionKinds<WriteOptions>
+export const rangeKinds = { ...writeKinds, length: 'size' } as const satisfies OptionKinds<RangeOptions>
+export const writeStreamKinds = { ...streamKinds, start: 'size' } as const satisfies OptionKinds<WriteStreamOptions>
+
+/** Maximum number of objects that a single discard processes concurrently. */
+const MAX_CONCURRENT_DISCARDS = 32
+
+/**
+ * Writes extents to an image, with one op for all that map to the same object. The buffers must not change until the
+ * write has completed.
+ *
+ * @param extents at least one; in ascending order, without overlaps
+ * @throws RadosError with EINVAL if an extent exceeds the image
+ */
+export function writeImage(image: OwnedImage, extents: readonly DataExtent[], options: OpOptions): Promise<void> {
+  const [{ offset: start }, last] = [extents[0]!, extents.at(-1)!]
+  return submit(image, { offset: start, length: last.offset + last.data.length - start }, options, writer => {
+    const byObject = new Map<number, DataExtent[]>()
+    for (const extent of extents) {
+      for (const [object, part] of splitByObject(writer.header.layout, extent)) {
+        if (!byObject.has(object)) byObject.set(object, [])
+        byObject.get(object)!.push(part)
+      }
+    }
+    const writes = [...byObject].map(([object, parts]) => writer.write(object, parts))
+    return writes.length === 1 ? writes[0]! : settleAll(writes)
+  })
+}
+
+/** Returns the objects that an image extent maps to, each with its part of the data and the offset in the object. */
+function splitByObject(layout: Layout, { offset, data }: DataExtent): readonly (readonly [number, DataExtent])[] {
+  // The pieces of a contiguous image extent that map to the same object are contiguous within that object.
+  const byObject = new Map<number, { readonly offset: number; readonly pieces: Buffer[] }>()
+  for (const part of toObjects(layout, { offset, length: data.length })) {
+    if (!byObject.has(part.object)) byObject.set(part.object, { offset: part.offset, pieces: [] })
+    const start = part.logicalOffset - offset
+    byObject.get(part.object)!.pieces.push(data.subarray(start, start + part.length))
+  }
+  return [...byObject].map(([object, { offset, pieces }]) => [
+    object,
+    { offset, data: pieces.length === 1 ? pieces[0]! : Buffer.concat(pieces) }
+  ])
+}
+
+/**
+ * Zeroes and deallocates a range of an image.
+ * @throws RadosError with EINVAL if the range extends past the end of the image
+ */
+export function zeroImage(image: OwnedImage, extent: Extent, options: OpOptions): Promise<void> {
+  return submit(image, extent, options, (writer, isAbandoned) => {
+    const { layout, head } = writer.header
+    const start = extent.offset
+    // Nothing past the end of the image needs preserving, so the last objects can be removed or truncated.
+    const end = start + extent.length === head.size ? Infinity : start + extent.length
+    const rangeIn = (object: number): Extent => {
+      const offset = bytesBefore(layout, object, start)
+      return { offset, length: bytesBefore(layout, object, end) - offset }
+    }
+    const objects = {
+      start: firstObjectOfSet(layout, start),
+      end: countObjects(layout, start + extent.length),
+      filter: (object: number) => writer.mayHaveData(object) && rangeIn(object).length > 0,
+      // Once the caller has stopped waiting, the remaining objects might already hold data from its next write.
+      isStopped: isAbandoned
+    }
+    return forEachObject(objects, { concurrency: MAX_CONCURRENT_DISCARDS }, object =>
+      writer.zero(object, rangeIn(object))
+    )
+  })
+}
+
+/** Returns the number of the first object in the object set that contains the given image offset. */
+export const firstObjectOfSet = (layout: Layout, offset: number): number =>
+  Math.floor(offset / periodOf(layout)) * layout.stripeCount
+
+/** Returns the number of bytes in an object that map to image offsets below `offset`. */
+export function bytesBefore(layout: Layout, object: number, offset: number): number {
+  const { objectSize, stripeUnit, stripeCount } = layout
+  const inSet = offset - Math.floor(object / stripeCount) * periodOf(layout)
+  if (inSet <= 0) return 0
+  if (inSet >= periodOf(layout)) return objectSize
+  const stripeWidth = stripeUnit * stripeCount
+  const inUnit = (inSet % stripeWidth) - (object % stripeCount) * stripeUnit
+  return Math.floor(inSet / stripeWidth) * stripeUnit + Math.min(stripeUnit, Math.max(0, inUnit))
+}
+
+/**
+ * Submits a write to an image and waits for it to complete. `signal` and `timeout` cancel the caller's wait, but not
+ * the write.
+ */
+async function submit(
+  { rados, pool, header, owner }: OwnedImage,
+  { offset, length }: Extent,
+  options: OpOptions,
+  work: (writer: ObjectWriter, isAbandoned: () => boolean) => Promise<void>
+): Promise<void> {
+  options.signal?.throwIfAborted()
+  owner.lease.ended.throwIfAborted()
+  if (length === 0) return
+  const oid = headerOid(header.id)
+  let isAbandoned = false
+  const checked = (writer: ObjectWriter): Promise<void> => {
+    const { size } = writer.header.head
+    if (offset + length <= size) return work(writer, () => isAbandoned)
+    const why = `${length} bytes at offset ${offset} exceed the image, which has ${size} bytes`
+    return Promise.reject(imageError('EINVAL', pool, oid, why))
+  }
+  // Keep the client open separately, because the write can outlive the API call that started it.
+  const written = rados.keepOpen(client => owner.write(client, () => isAbandoned, checked))
+  try {
+    await waitFor(written, options, { pool: pool.name, oid, writes: true })
+  } finally {
+    isAbandoned = true
+  }
+}
+
+/** Maximum number of writes in flight for one write stream. */
+const MAX_STREAM_WRITES = 10
+/** Maximum size of one write of a write stream, in bytes. */
+const STREAM_BLOCK_BYTES = 4 * 1024 * 1024
+
+/**
+ * Creates a stream that writes sequentially from `start`. It coalesces chunks into writes that end on block boundaries,
+ * and keeps several writes in flight.
+ */
+export function writableOf(
+  write: (data: Uint8Array, offset: number) => Promise<void>,
+  start: number,
+  { signal, highWaterMark }: StreamOptions
+): Writable {
+  const inFlight = new Set<Promise<unknown>>()
+  const spareBlocks: Buffer[] = []
+  let block: Buffer | undefined
+  let offset = start
+  let filled = 0
+  const send = async (): Promise<void> => {
+    const sent = block!
+    const written = write(sent.subarray(0, filled), offset).then(
+      () => spareBlocks.push(sent),
+      (error: unknown) => stream.destroy(error as Error)
+    )
+    void track(inFlight, written)
+    offset += filled
+    filled = 0
+    block = undefined
+    if (inFlight.size >= MAX_STREAM_WRITES) await Promise.race(inFlight)
+  }
+  // The chunk is copied, since the producer may reuse it after the callback.
+  const add = async (chunk: Buffer): Promise<void> => {
+    for (let at = 0; at < chunk.length && !stream.destroyed;) {
+      const capacity = STREAM_BLOCK_BYTES - (offset % STREAM_BLOCK_BYTES)
+      block ??= spareBlocks.pop() ?? Buffer.allocUnsafe(STREAM_BLOCK_BYTES)
+      const copied = chunk.copy(block, filled, at, Math.min(chunk.length, at + capacity - filled))
+      at += copied
+      filled += copied
+      if (filled === capacity) await send()
+    }
+  }
+  const finish = async (): Promise<void> => {
+    if (filled > 0) await send()
+    await Promise.all(inFlight)
+  }
+  const stream: Writable = new Writable({
+    ...(highWaterMark === undefined ? {} : { highWaterMark }),
+    write: (chunk: Buffer, _, done) => void add(chunk).then(() => done(), done),
+    final: done => void finish().then(() => done(stream.errored), done)
+  })
+  const unsubscribe = onAbort(signal, () => stream.destroy(signal!.reason as Error))
+  if (signal?.aborted === true) stream.destroy(signal.reason as Error)
+  return stream.once('close', unsubscribe)
+}

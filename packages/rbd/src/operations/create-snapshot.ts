@@ -1,0 +1,184 @@
+/*
+  Creation and protection of snapshots       src/librbd/operation/
+
+  Each is a single op, or a sequence of ops that can be interrupted at any point without losing data.
+*/
+import { ignoreErrno, isErrno, RadosError } from '@cephwire/rados'
+import { addSnapshotTo } from '../cls/io.js'
+import { Protection } from '../cls/lifecycle.js'
+import * as cls from '../cls/rbd.js'
+import { imageError } from '../core/errors.js'
+import { checkWritable, headerOid, opKinds, readHeader, readSnapshot } from '../core/header.js'
+import { findSnapshot, imageAt } from '../core/image-ctx.js'
+import { objectMapOid } from '../core/object-map.js'
+import { verifyExists } from '../core/verify-exists.js'
+import { assertHead, notifyHeaderUpdate, runMaintenance, withoutLock } from '../lock/maintenance.js'
+import { requests, USER_NAMESPACE } from '../lock/owner-requests.js'
+import { defaultQuiesceMode, quiesceModes, whileQuiesced } from '../lock/quiesce.js'
+import { rebuildObjectMap } from './object-map-scan.js'
+import type { OptionKinds } from '@cephwire/internal'
+import type { OpOptions, SnapshotRef } from '@cephwire/rados'
+import type { Header, SnapshotState } from '../core/header.js'
+import type { Held, OpenImage } from '../lock/maintenance.js'
+import type { OwnerRequest } from '../lock/owner-requests.js'
+import type { QuiesceMode } from '../lock/quiesce.js'
+
+/** Options of `Image#createSnapshot()`. */
+export interface CreateSnapshotOptions extends OpOptions {
+  /**
+   * Policy for the quiesce hooks of clients that have the image open, such as `rbd-nbd --quiesce`. With `required`,
+   * snapshot creation fails if a hook fails or takes more than 50 s. `ignore-error` creates the snapshot anyway, and
+   * `skip` runs no hooks. Default: `rbd_default_snapshot_quiesce_mode`, normally `required`.
+   */
+  readonly quiesce?: QuiesceMode | undefined
+}
+
+export const snapshotKinds = { ...opKinds, quiesce: quiesceModes } as const satisfies OptionKinds<CreateSnapshotOptions>
+
+/**
+ * Name of the xattr that a new snapshot's object map carries until HEAD's map has been marked clean. Ceph's clients
+ * ignore it.
+ */
+const UNFINISHED_XATTR = 'cephwire.unfinished'
+
+/**
+ * Creates a user snapshot while the watchers of the image are quiesced, and returns it.
+ *
+ * @throws RadosError with EEXIST; the errors of `whileQuiesced()`
+ */
+export async function createSnapshot(
+  image: OpenImage,
+  name: string,
+  given: CreateSnapshotOptions
+): Promise<SnapshotState> {
+  assertHead(image)
+  const { quiesce: mode, ...options } = given
+  const { rados, pool } = image
+  const { id } = image.header
+  // Checked first, so that no file system is frozen for a snapshot that would fail.
+  const header = await readHeader(pool, id, options)
+  checkWritable(pool, header)
+  if (await finishSnapshot(image, header, name, options)) {
+    throw imageError('EEXIST', pool, headerOid(id), `Snapshot ${name} already exists`)
+  }
+  const quiesce = mode ?? (await defaultQuiesceMode({ rados, pool, id }, options))
+  const taken = await whileQuiesced({ rados, pool, id }, quiesce, options, assertQuiesced => {
+    const request: OwnerRequest = requestId => {
+      assertQuiesced()
+      return requests.createSnapshot(name)(requestId)
+    }
+    return runMaintenance(image, request, options, async held => {
+      // An interrupted removal leaves the header. A snapshot would present the deleted objects as holes.
+      await verifyExists(imageAt(held.image), cls.HEAD, held.options)
+      return takeSnapshot(held, name, USER_NAMESPACE, assertQuiesced)
+    })
+  })
+  return taken ?? findSnapshot({ ...image, header: await readHeader(pool, id, options) }, name)
+}
+
+/**
+ * Performs the steps that the creator of a user snapshot may have missed if it was interrupted.
+ * @returns whether the snapshot exists
+ */
+export async function finishSnapshot(
+  image: OpenImage,
+  header: Header,
+  name: string,
+  options: OpOptions
+): Promise<boolean> {
+  const { pool } = image
+  const { id, features, snapshots, head } = header
+  const snapshot = snapshots.find(each => each.kind === cls.SnapshotKind.User && each.name === name)
+  if (snapshot === undefined) return false
+  // Watchers that were not notified would modify the snapshot with their writes.
+  if (!features.has('exclusive-lock')) await notifyHeaderUpdate(image, options).catch(() => undefined)
+  if (!features.has('object-map')) return true
+  const oid = objectMapOid(id, snapshot.id)
+  const xattrs = await ignoreErrno('ENOENT', pool.getXattrs(oid, options))
+  if (xattrs?.has(UNFINISHED_XATTR) === false) return true
+  // HEAD may have been written since, so its map can no longer be copied. The snapshot's map goes last, as the marker.
+  const next = snapshots.find(each => each.id > snapshot.id) ?? head
+  for (const view of features.has('fast-diff') ? [next, snapshot] : [snapshot]) {
+    await rebuildObjectMap({ ...image, header, view }, options)
+  }
+  if (xattrs !== undefined) await pool.removeXattr(oid, UNFINISHED_XATTR, options)
+  return true
+}
+
+/**
+ * Creates a snapshot and saves a copy of the object map for it. The exclusive lock must be held.
+ *
+ * @param kind encoded snapshot namespace
+ * @param assertQuiesced throws if a quiesced client may have timed out and resumed I/O
+ */
+export async function takeSnapshot(
+  held: Held,
+  name: string,
+  kind: Uint8Array = USER_NAMESPACE,
+  assertQuiesced?: () => void
+): Promise<SnapshotState> {
+  const { image, options } = held
+  const { pool } = image
+  const { id, features } = image.header
+  let snapshot: bigint | undefined
+  while (snapshot === undefined) {
+    assertQuiesced?.()
+    snapshot = await addSnapshot(held, name, kind)
+  }
+  if (features.has('object-map')) {
+    // If this is interrupted, the snapshot is read without a map, or HEAD's map overstates the changes, until
+    // finishSnapshot() runs. Saving the map before the snapshot exists would leave an object that nothing removes.
+    const oid = objectMapOid(id, snapshot)
+    const map = await pool.read(objectMapOid(id), options)
+    await pool.writeOp(oid).writeFull(map).setXattr(UNFINISHED_XATTR, '').run(options)
+    if (features.has('fast-diff')) await cls.addUpdates(held.objectMapOp(), cls.addSnapshotToMap({})).run(options)
+    // Without fast-diff, another client can remove the snapshot without the lock.
+    await ignoreErrno('ENOENT', pool.removeXattr(oid, UNFINISHED_XATTR, options))
+  }
+  return readSnapshot(pool, headerOid(id), snapshot, options)
+}
+
+/**
+ * Allocates a self-managed snapshot ID, and adds the snapshot to the header.
+ *
+ * @returns the ID; undefined if another client has added a higher ID first (ESTALE), so the caller must retry
+ */
+async function addSnapshot(held: Held, name: string, kind: Uint8Array): Promise<bigint | undefined> {
+  const { options } = held
+  const { rados, data } = held.image
+  const { signal, timeout } = options
+  const { snapid: id } = await rados.mon.pools.createSelfManagedSnapshot(data.id, { signal, timeout })
+  try {
+    await cls.addUpdates(held.headerOp(), addSnapshotTo(kind, name, id)).run(options)
+    return id
+  } catch (error) {
+    // Release the ID only if the OSD has rejected the op. After any other error, the snapshot may exist.
+    if (!(error instanceof RadosError && error.constructor === RadosError)) throw error
+    await rados.mon.pools.removeSelfManagedSnapshot(data.id, id, { signal, timeout })
+    if (isErrno(error, 'ESTALE')) return undefined
+    throw error
+  }
+}
+
+/**
+ * Protects a user snapshot from removal.
+ * @throws RadosError with ENOENT; with EBUSY if it is already protected; with ENOSYS if layering is not enabled
+ */
+export function protectSnapshot(image: OpenImage, snapshot: SnapshotRef, options: OpOptions): Promise<void> {
+  const { pool } = image
+  return withoutLock(image, options, async access => {
+    const { header } = access
+    const { id, features } = header
+    if (!features.has('layering')) {
+      throw imageError('ENOSYS', pool, headerOid(id), 'Protection needs the feature layering')
+    }
+    const found = findSnapshot({ ...image, header }, snapshot)
+    const { name, kind } = found
+    if (kind !== cls.SnapshotKind.User) {
+      throw imageError('EINVAL', pool, headerOid(id), `Snapshot ${name} is not a user snapshot`)
+    }
+    if (found.protected) throw imageError('EBUSY', pool, headerOid(id), `Snapshot ${name} is protected`)
+    const status = cls.setProtection({ snapshot: found.id, status: Protection.Protected })
+    await cls.addUpdates(access.headerOp(), status).run(access.options)
+  })
+}

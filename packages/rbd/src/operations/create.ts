@@ -1,0 +1,230 @@
+/*
+  Creation of images and clones              src/librbd/image/CreateRequest.cc, CloneRequest.cc
+*/
+import { checkOptions, withDefaults } from '@cephwire/internal'
+import { isErrno } from '@cephwire/rados'
+import { countObjects } from '@cephwire/rados/layout'
+import { DirectoryState } from '../cls/lifecycle.js'
+import * as cls from '../cls/rbd.js'
+import {
+  createIdObject,
+  DIRECTORY_OID,
+  generateId,
+  hasFormat1,
+  openDirectory,
+  removeIdObject
+} from '../core/directory.js'
+import { imageError, isMissing } from '../core/errors.js'
+import { bitsOf, FEATURES, headerOid, opKinds, WRITABLE_FEATURES } from '../core/header.js'
+import { objectMapOid } from '../core/object-map.js'
+import { readSettings } from '../core/settings.js'
+import { invalidArgument, outOfRange, parsePoolRef } from '../core/spec.js'
+import { validatePool } from './pools.js'
+import type { OptionKind, OptionKinds } from '@cephwire/internal'
+import type { OpOptions, Pool, PoolRef, Rados } from '@cephwire/rados'
+import type { Layout } from '@cephwire/rados/layout'
+import type { NamedImage } from '../core/directory.js'
+import type { Feature } from '../core/header.js'
+import type { ImageLocation } from '../core/image-ctx.js'
+import type { Settings } from '../core/settings.js'
+import type { ParsedImage } from '../core/spec.js'
+
+/**
+ * Options of `Rbd#create()` and `Image#clone()`. As in librbd, defaults come from the `rbd_default_*` config options,
+ * which are looked up in this order: pool metadata, the client's `config`, CEPH_ARGS, ceph.conf, the monitors.
+ */
+export interface CreateOptions extends OpOptions {
+  /**
+   * Object size in bytes, a power of two from 4 KiB to 32 MiB. Default: derived from `rbd_default_order`, normally 4
+   * MiB.
+   */
+  readonly objectSize?: number | undefined
+  /**
+   * Stripe unit in bytes, which must divide the object size, and stripe count. Default of each: `rbd_default_stripe_unit` and
+   * `rbd_default_stripe_count`, normally the object size and 1.
+   */
+  readonly stripe?: { readonly unit?: number | undefined; readonly count?: number | undefined } | undefined
+  /**
+   * Pool for the data objects, which use the image's namespace. Default: `rbd_default_data_pool`, normally the image's
+   * pool.
+   */
+  readonly dataPool?: PoolRef | undefined
+  /**
+   * Image features. Default: `rbd_default_features`, normally layering, exclusive-lock, object-map and deep-flatten. As
+   * with `rbd`, object-map implies fast-diff, and the options `stripe` and `dataPool` imply striping and data-pool.
+   */
+  readonly features?: readonly Feature[] | undefined
+  /**
+   * Whether to create the image for use by several writers at once. If true, `exclusive-lock` and the features that
+   * depend on it are left disabled. Default: false.
+   */
+  readonly shared?: boolean | undefined
+}
+
+export const createKinds = {
+  ...opKinds,
+  objectSize: 'size',
+  stripe: { unit: 'size', count: 'size' },
+  dataPool: 'any',
+  features: 'object',
+  shared: 'boolean'
+} as const satisfies OptionKinds<CreateOptions>
+
+/**
+ * Image features that a caller can request when creating an image. All remaining features follow from the requested
+ * features and from the image layout.
+ */
+const SELECTABLE_FEATURES = ['layering', 'exclusive-lock', 'object-map', 'deep-flatten'] as const
+/** Features that allow only one writer at a time: RBD_FEATURES_SINGLE_CLIENT. */
+const SINGLE_CLIENT_FEATURES: readonly Feature[] = ['exclusive-lock', 'object-map', 'fast-diff', 'journaling']
+/** Smallest stripe unit in bytes that librbd accepts. */
+const MIN_STRIPE_UNIT_BYTES = 512
+
+const isValidOrder = (order: number): boolean => Number.isInteger(order) && order >= 12 && order <= 25
+
+/**
+ * Validates options that include `CreateOptions`.
+ * @throws TypeError; RangeError
+ */
+export function checkCreateOptions(
+  options: CreateOptions,
+  method: string,
+  kinds: Readonly<Record<string, OptionKind>> = createKinds
+): void {
+  checkOptions(options, kinds, method)
+  const { objectSize, features = [], shared = false } = options
+  if (objectSize !== undefined && !isValidOrder(Math.log2(objectSize))) {
+    throw outOfRange(method, `option objectSize: expected a power of two from 4 KiB to 32 MiB, not ${objectSize}`)
+  }
+  if (!Array.isArray(options.features ?? [])) throw invalidArgument(method, 'option features: expected an array')
+  for (const feature of features) {
+    if (!FEATURES.includes(feature)) throw invalidArgument(method, `option features: unknown feature ${feature}`)
+  }
+  if (!shared && features.includes('object-map') && !features.includes('exclusive-lock')) {
+    throw invalidArgument(method, 'option features: object-map needs exclusive-lock')
+  }
+}
+
+/**
+ * Undo steps for a failed image creation, oldest first. Each step touches only the new image, so it is safe to run even
+ * if the op that it reverts never executed.
+ */
+export type Undo = (() => Promise<unknown>)[]
+
+/** Callbacks that `createImage()` runs to make the new image a clone of a parent snapshot. */
+export interface Origin {
+  /**
+   * Verifies that a clone can be created in the destination pool with that pool's settings. Runs before any object is
+   * created.
+   */
+  check(pool: Pool, settings: Settings): Promise<void>
+  attach(image: NamedImage, undo: Undo): Promise<void>
+}
+
+/** Creates the directory entry, ID object, header and object map of an image. Rolls back on failure. */
+export async function createImage(
+  rados: Rados,
+  ref: ParsedImage,
+  size: number,
+  given: CreateOptions,
+  origin?: Origin
+): Promise<ImageLocation> {
+  const { namespace, name } = ref
+  const options = { signal: given.signal, timeout: given.timeout }
+  const method = origin === undefined ? 'rbd.create' : 'image.clone'
+  const dataRef = given.dataPool === undefined ? undefined : parsePoolRef(rados, given.dataPool, namespace, method).pool
+  const pool = await openDirectory(rados, ref, options)
+  const settings = await readSettings({ rados, pool }, options)
+  await origin?.check(pool, settings)
+  if (settings.number('rbd_default_format') !== 2) {
+    throw imageError('ENOTSUP', pool, name, 'rbd_default_format asks for the deprecated image format 1')
+  }
+  const layout = layoutOf(pool, given, settings, method)
+  const features = featuresOf(pool, given, settings)
+  const { objectSize, stripeUnit, stripeCount } = layout
+  if (stripeUnit !== objectSize || stripeCount !== 1) features.add('striping')
+  const dataPool = dataRef ?? settings.get('rbd_default_data_pool')
+  const store = dataPool === '' ? pool : await rados.openPool(dataPool, options)
+  if (settings.isEnabled('rbd_validate_pool')) await validatePool(rados, store, options)
+  const data = store.id === pool.id ? undefined : store.id
+  if (data !== undefined) features.add('data-pool')
+  if (await hasFormat1(pool, name, options)) throw imageError('EEXIST', pool, name, 'The image already exists')
+
+  const id = generateId(rados)
+  const image = { rados, pool, id, name }
+  const header = headerOid(id)
+  const prefix = data === undefined ? `rbd_data.${id}` : `rbd_data.${pool.id}.${id}`
+  const run = (oid: string, ...updates: readonly cls.Update[]): Promise<unknown> =>
+    cls.addUpdates(pool.writeOp(oid), ...updates).run(options)
+  // The caller's signal does not abort these steps.
+  const undo: Undo = []
+  try {
+    undo.push(() => cls.addUpdates(pool.writeOp(DIRECTORY_OID), cls.removeImage({ name, id })).run())
+    const checks = namespace === '' ? [] : [cls.assertDirectory(DirectoryState.Ready)]
+    await run(DIRECTORY_OID, ...checks, cls.addImage({ name, id })).catch((error: unknown) => {
+      throw isMissing(error) ? imageError('ENOENT', pool, name, `No such namespace: ${namespace}`) : error
+    })
+    undo.push(() => removeIdObject(image, {}))
+    await createIdObject(image, options)
+    undo.push(() => pool.remove(header))
+    const order = Math.log2(objectSize)
+    const init = { size: BigInt(size), order, features: bitsOf(features), prefix, dataPool: data ?? -1n }
+    await cls.addUpdates(pool.writeOp(header).create({ exclusive: true }), cls.create(init)).run(options)
+    if (features.has('striping'))
+      await run(header, cls.setStripe({ unit: BigInt(stripeUnit), count: BigInt(stripeCount) }))
+    if (features.has('object-map')) {
+      undo.push(() => pool.remove(objectMapOid(id)))
+      await run(objectMapOid(id), cls.resizeMap({ objects: BigInt(countObjects(layout, size)), state: 0 }))
+    }
+    await origin?.attach(image, undo)
+    return { pool: pool.id, namespace, id, name }
+  } catch (error) {
+    for (const step of undo.reverse()) await step().catch(() => undefined)
+    if (isErrno(error, 'EEXIST')) throw imageError('EEXIST', pool, name, 'The image already exists')
+    throw error
+  }
+}
+
+/**
+ * Returns the layout of a new image.
+ * @throws RangeError for an invalid option `stripe`; RadosError with EDOM or EINVAL for invalid defaults
+ */
+function layoutOf(pool: Pool, given: CreateOptions, settings: Settings, method: string): Layout {
+  const objectSize = given.objectSize ?? 2 ** settings.number('rbd_default_order')
+  if (!isValidOrder(Math.log2(objectSize))) {
+    throw imageError('EDOM', pool, DIRECTORY_OID, 'rbd_default_order must be from 12 to 25')
+  }
+  const configured = {
+    unit: settings.number('rbd_default_stripe_unit'),
+    count: settings.number('rbd_default_stripe_count')
+  }
+  // As in librbd, the two settings are valid only together. Either may complete the option.
+  const allowsUnset = given.stripe !== undefined || (configured.unit === 0 && configured.count === 0)
+  const defaults = allowsUnset ? { unit: configured.unit || objectSize, count: configured.count || 1 } : configured
+  const { unit, count } = withDefaults(defaults, given.stripe)
+  if (unit >= MIN_STRIPE_UNIT_BYTES && objectSize % unit === 0 && count >= 1) {
+    return { objectSize, stripeUnit: unit, stripeCount: count }
+  }
+  const why = `${count} stripes of ${unit} bytes do not fit objects of ${objectSize} bytes`
+  if (given.stripe !== undefined) throw outOfRange(method, `option stripe: ${why}`)
+  throw imageError('EINVAL', pool, DIRECTORY_OID, `rbd_default_stripe_count and rbd_default_stripe_unit: ${why}`)
+}
+
+/**
+ * Returns the features for a new image, excluding those implied by its layout.
+ * @throws RadosError with ENOTSUP for a feature that requires librbd; with EINVAL for invalid defaults
+ */
+function featuresOf(pool: Pool, { features, shared = false }: CreateOptions, settings: Settings): Set<Feature> {
+  const all = features ?? FEATURES.filter((_, bit) => ((settings.number('rbd_default_features') >> bit) & 1) === 1)
+  const requested = all.filter(feature => !shared || !SINGLE_CLIENT_FEATURES.includes(feature))
+  const origin = features === undefined ? ' of rbd_default_features' : ''
+  const unsupported = requested.find(feature => !WRITABLE_FEATURES.includes(feature))
+  if (unsupported !== undefined) {
+    throw imageError('ENOTSUP', pool, DIRECTORY_OID, `The feature ${unsupported}${origin} needs librbd`)
+  }
+  if (requested.includes('object-map') && !requested.includes('exclusive-lock')) {
+    throw imageError('EINVAL', pool, DIRECTORY_OID, `The feature object-map${origin} needs exclusive-lock`)
+  }
+  const selected = new Set<Feature>(SELECTABLE_FEATURES.filter(feature => requested.includes(feature)))
+  return selected.has('object-map') ? selected.add('fast-diff') : selected
+}

@@ -1,0 +1,106 @@
+/*
+  Enabling and disabling image features      src/librbd/operation/EnableFeaturesRequest.cc, DisableFeaturesRequest.cc
+
+  The feature bits are updated last, so an interrupted change can be retried.
+*/
+import { forEachConcurrent } from '@cephwire/internal'
+import { ignoreErrno } from '@cephwire/rados'
+import { countObjects } from '@cephwire/rados/layout'
+import { setFeatures } from '../cls/admin.js'
+import { setFlags } from '../cls/io.js'
+import * as cls from '../cls/rbd.js'
+import { imageError } from '../core/errors.js'
+import { bitsOf, FEATURES, headerOid, readHeader } from '../core/header.js'
+import { objectMapOid } from '../core/object-map.js'
+import { invalidArgument } from '../core/spec.js'
+import { assertHead, runMaintenance } from '../lock/maintenance.js'
+import { requests } from '../lock/owner-requests.js'
+import { INVALID_MAP_FLAGS } from './object-map-scan.js'
+import type { OpOptions, Pool } from '@cephwire/rados'
+import type { Feature, Header } from '../core/header.js'
+import type { Held, OpenImage } from '../lock/maintenance.js'
+
+/** Features that can be enabled and disabled on an existing image: RBD_FEATURES_MUTABLE. */
+const MUTABLE: readonly Feature[] = ['exclusive-lock', 'object-map', 'fast-diff', 'journaling']
+/** Features that are always enabled and disabled together. */
+const MAP_FEATURES: readonly Feature[] = ['object-map', 'fast-diff']
+
+/** Throws a TypeError unless the value is an array of one or more feature names. */
+export function checkFeatureNames(features: readonly Feature[], method: string): void {
+  const given: unknown = features
+  if (!Array.isArray(given) || given.length === 0) throw invalidArgument(method, 'expected an array of feature names')
+  const unknown = features.findIndex(feature => !FEATURES.includes(feature))
+  if (unknown >= 0) throw invalidArgument(method, `unknown feature ${String(features[unknown])}`)
+}
+
+/**
+ * Validates a request to enable or disable features, and returns the features to toggle, including implied ones.
+ * @throws RadosError with EINVAL for a change that librbd rejects; with ENOTSUP for journaling
+ */
+function changesOf(pool: Pool, { id, features }: Header, requested: readonly Feature[], enable: boolean): Feature[] {
+  const invalid = (why: string): Error => imageError('EINVAL', pool, headerOid(id), why)
+  const state = enable ? 'enabled' : 'disabled'
+  for (const feature of requested) {
+    const canChange = MUTABLE.includes(feature) || (feature === 'deep-flatten' && !enable)
+    if (!canChange) throw invalid(`The feature ${feature} cannot be ${state} after the image has been created`)
+    if (features.has(feature) === enable) throw invalid(`The feature ${feature} is already ${state}`)
+  }
+  const implied = requested.some(feature => MAP_FEATURES.includes(feature)) ? MAP_FEATURES : []
+  const changes = [...new Set([...requested, ...implied])].filter(feature => features.has(feature) !== enable)
+  const willHave = (feature: Feature): boolean => (changes.includes(feature) ? enable : features.has(feature))
+  const dependent = (['object-map', 'journaling'] as const).find(willHave)
+  if (dependent !== undefined && !willHave('exclusive-lock')) {
+    throw invalid(`The feature ${dependent} needs exclusive-lock`)
+  }
+  if (changes.includes('journaling')) {
+    throw imageError('ENOTSUP', pool, headerOid(id), 'The feature journaling needs librbd')
+  }
+  return changes
+}
+
+/** Enables or disables image features, either locally or by forwarding the request to the exclusive lock owner. */
+export async function updateFeatures(
+  image: OpenImage,
+  requested: readonly Feature[],
+  { enable, ...options }: OpOptions & { readonly enable: boolean }
+): Promise<void> {
+  assertHead(image)
+  const { pool } = image
+  // Validate here, because the lock owner does not validate forwarded requests.
+  const checked = changesOf(pool, await readHeader(pool, image.header.id, options), requested, enable)
+  await runMaintenance(image, requests.updateFeatures(bitsOf(checked), enable), options, async held => {
+    const changes = changesOf(pool, held.header, requested, enable)
+    if (changes.includes('object-map')) await (enable ? createMaps(held) : removeMaps(held))
+    const affectsMaps = changes.some(feature => MAP_FEATURES.includes(feature))
+    const flags = affectsMaps ? flagUpdates(held.header, enable ? INVALID_MAP_FLAGS : 0n) : []
+    const mask = bitsOf(changes)
+    await cls
+      .addUpdates(held.headerOp(), ...flags, setFeatures({ features: enable ? mask : 0n, mask }))
+      .run(held.options)
+  })
+}
+
+const flagUpdates = ({ head, snapshots }: Header, flags: bigint): readonly cls.Update[] =>
+  [head, ...snapshots].map(({ id }) => setFlags(flags, INVALID_MAP_FLAGS, id))
+
+/**
+ * Creates an empty object map for HEAD and for each snapshot. Replaces any maps left by an interrupted attempt to
+ * enable the `object-map` feature.
+ */
+async function createMaps({ image: { pool }, header, options }: Held): Promise<void> {
+  await forEachConcurrent([header.head, ...header.snapshots], async ({ id, size }) => {
+    const oid = objectMapOid(header.id, id)
+    await ignoreErrno('ENOENT', pool.remove(oid, options))
+    const objects = BigInt(countObjects(header.layout, size))
+    await cls.addUpdates(pool.writeOp(oid), cls.resizeMap({ objects, state: 0 })).run(options)
+  })
+}
+
+/** Flags all object maps as invalid, and removes them. */
+async function removeMaps(held: Held): Promise<void> {
+  const { image, header, options } = held
+  await cls.addUpdates(held.headerOp(), ...flagUpdates(header, INVALID_MAP_FLAGS)).run(options)
+  await forEachConcurrent([header.head, ...header.snapshots], ({ id }) =>
+    ignoreErrno('ENOENT', image.pool.remove(objectMapOid(header.id, id), options))
+  )
+}

@@ -1,0 +1,209 @@
+/*
+  Snapshots of groups                        src/librbd/api/Group.cc
+
+  A group snapshot consists of a record in the group header and one snapshot per member image. This client holds the
+  exclusive locks of all members while it takes the snapshots, which makes them crash-consistent. The record is marked
+  incomplete until all of them exist.
+*/
+import { encode } from '@cephwire/codec'
+import { settleAll } from '@cephwire/internal'
+import { ignoreErrno, isErrno } from '@cephwire/rados'
+import * as admin from '../cls/admin.js'
+import * as cls from '../cls/rbd.js'
+import { generateId } from '../core/directory.js'
+import { ignoreMissingPool, imageError } from '../core/errors.js'
+import { checkWritable } from '../core/header.js'
+import { checkReadable, findSnapshot, openImageCtx } from '../core/image-ctx.js'
+import { linkedImage } from '../core/linked-images.js'
+import { Settings } from '../core/settings.js'
+import { withExclusiveLock } from '../lock/maintenance.js'
+import { whileQuiesced } from '../lock/quiesce.js'
+import { takeSnapshot } from './create-snapshot.js'
+import { groupOid, listEntries, updateGroup } from './group-members.js'
+import { findInterrupted, removeSnapshot } from './remove.js'
+import { rollback } from './rollback.js'
+import type { OpOptions } from '@cephwire/rados'
+import type { MemberSpec, SnapshotRecord } from '../cls/admin.js'
+import type { BulkOptions } from '../core/bulk.js'
+import type { ImageCtx } from '../core/image-ctx.js'
+import type { Held } from '../lock/maintenance.js'
+import type { QuiesceMode } from '../lock/quiesce.js'
+import type { Group } from './group-members.js'
+
+/** Returns the name of the per-image snapshots that make up a group snapshot. */
+export const imageSnapshotName = (group: Group, { id }: SnapshotRecord): string =>
+  `.group.${group.pool.id.toString(16)}_${group.id}_${id}`
+
+/** Returns the snapshot records of a group, oldest first if the OSD has recorded their order, otherwise by ID. */
+export async function listRecords(group: Group, options: OpOptions): Promise<readonly SnapshotRecord[]> {
+  const records = await listEntries(group, admin.listRecords, options)
+  const order = new Map<string, bigint>()
+  const readOrder = async (): Promise<void> => {
+    const entries = cls.pages(group.pool, groupOid(group), admin.listRecordOrder, ([id]) => id, options)
+    for await (const [id, position] of entries) order.set(id, position)
+  }
+  if (records.length > 1) await ignoreErrno('ENOTSUP', readOrder())
+  if (!records.every(({ id }) => order.has(id))) return records
+  return records.toSorted((a, b) => Number(order.get(a.id)! - order.get(b.id)!))
+}
+
+/**
+ * Looks up a group snapshot by name.
+ * @throws RadosError with ENOENT
+ */
+export async function findRecord(group: Group, name: string, options: OpOptions): Promise<SnapshotRecord> {
+  const record = (await listEntries(group, admin.listRecords, options)).find(record => record.name === name)
+  if (record === undefined) throw imageError('ENOENT', group.pool, groupOid(group), `No such snapshot: ${name}`)
+  return record
+}
+
+/**
+ * Replaces the record of a group snapshot. `group_snap_set` alone would bring back a record that has been removed.
+ * @throws RadosError with ENOENT
+ */
+export async function replaceRecord(group: Group, record: SnapshotRecord, options: OpOptions): Promise<void> {
+  const oid = groupOid(group)
+  try {
+    // `group_snap_get_by_id` cannot be the guard: its output is too long for the reply to a write.
+    const op = group.pool.writeOp(oid).compareOmap(admin.recordKey(record.id), '', '>')
+    await cls.addUpdates(op, admin.setRecord(record)).run(options)
+  } catch (error) {
+    if (!isErrno(error, 'ENOENT', 'ECANCELED')) throw error
+    throw imageError('ENOENT', group.pool, oid, 'Another client has removed the group snapshot')
+  }
+}
+
+async function openMember({ rados, pool }: Group, { poolId, id }: MemberSpec, options: OpOptions): Promise<ImageCtx> {
+  const { namespace } = pool
+  const { name } = await linkedImage(rados, { poolId, namespace, id }, options)
+  return openImageCtx(rados, { pool: poolId, namespace, id, name: name || id }, options)
+}
+
+/** Opens the member images of a group, and verifies that all of them are writable before any is modified. */
+async function openMembers(group: Group, members: readonly MemberSpec[], options: OpOptions): Promise<ImageCtx[]> {
+  const images = await Promise.all(members.map(member => openMember(group, member, options)))
+  for (const image of images) {
+    checkWritable(image.pool, image.header)
+    checkReadable(image)
+  }
+  return images
+}
+
+/**
+ * Runs `work` while holding a resource, such as the exclusive lock, on every image. `enter` acquires the resource for
+ * one image and holds it while its callback runs. `work` receives the values from all `enter` calls.
+ */
+function nested<Value, T>(
+  images: readonly ImageCtx[],
+  enter: (image: ImageCtx, inner: (value: Value) => Promise<T>) => Promise<T>,
+  work: (values: readonly Value[]) => Promise<T>,
+  values: readonly Value[] = []
+): Promise<T> {
+  const image = images[values.length]
+  return image === undefined ? work(values) : enter(image, value => nested(images, enter, work, [...values, value]))
+}
+
+/** Creates a group snapshot. On failure, removes whatever was already created. */
+export async function createGroupSnapshot(
+  group: Group,
+  name: string,
+  { quiesce: mode, ...options }: OpOptions & { readonly quiesce: QuiesceMode | undefined }
+): Promise<SnapshotRecord> {
+  const { rados, pool } = group
+  const { timeout } = options
+  // As in librbd, only the client's own configuration applies to a group.
+  const quiesce = mode ?? (new Settings(rados).get('rbd_default_snapshot_quiesce_mode') as QuiesceMode)
+  const members = (await listEntries(group, admin.listMembers, options)).map(({ image }) => image)
+  const images = await openMembers(group, members, options)
+  const started: SnapshotRecord = {
+    id: generateId(rados),
+    name,
+    state: admin.RecordState.Incomplete,
+    images: members.map(({ poolId, id }) => ({ poolId, id, snapshotId: cls.HEAD }))
+  }
+  const value = { pool: pool.id, group: group.id, snapshot: started.id }
+  const kind = encode(admin.snapshotNamespace, { namespace: { type: 'group', value } })
+  const takeAll = async (helds: readonly Held[]): Promise<SnapshotRecord> => {
+    const taking = helds.map(held => takeSnapshot(held, imageSnapshotName(group, started), kind))
+    await settleAll(taking)
+    const taken = await Promise.all(taking)
+    const snapshots = started.images.map((image, i) => ({ ...image, snapshotId: taken[i]!.id }))
+    return { ...started, state: admin.RecordState.Complete, images: snapshots }
+  }
+  await updateGroup(group, admin.setRecord(started), { timeout })
+  try {
+    const complete = await nested<() => void, SnapshotRecord>(
+      images,
+      (image, inner) => whileQuiesced({ rados, pool: image.pool, id: image.header.id }, quiesce, options, inner),
+      assertions =>
+        nested<Held, SnapshotRecord>(
+          images,
+          (image, inner) => withExclusiveLock(image, options, inner),
+          helds => {
+            for (const assertQuiesced of assertions) assertQuiesced()
+            return takeAll(helds)
+          }
+        )
+    )
+    await replaceRecord(group, complete, { timeout })
+    return complete
+  } catch (error) {
+    // If the cleanup fails too, the record is left behind and can be removed later.
+    await removeGroupSnapshot(group, started, { timeout }).catch(() => undefined)
+    throw error
+  }
+}
+
+/**
+ * Removes a group snapshot: first the snapshot in each member image, then the group's record. Images and snapshots that
+ * no longer exist are skipped.
+ */
+export async function removeGroupSnapshot(group: Group, record: SnapshotRecord, options: OpOptions): Promise<void> {
+  await removeImageSnapshots(group, record, options)
+  await updateGroup(group, admin.removeRecord(record.id), options)
+  // The creator may still have been running. From now on it fails, and removes any later snapshots itself.
+  if (record.state === admin.RecordState.Incomplete) await removeImageSnapshots(group, record, options)
+}
+
+async function removeImageSnapshots(group: Group, record: SnapshotRecord, options: OpOptions): Promise<void> {
+  const name = imageSnapshotName(group, record)
+  const kind = cls.SnapshotKind.Group
+  for (const member of record.images) {
+    const image = await ignoreMissingPool(ignoreErrno('ENOENT', openMember(group, member, options)))
+    if (image === undefined) continue
+    // An incomplete record has no snapshot IDs.
+    const found =
+      image.header.snapshots.find(each => each.kind === kind && each.name === name) ??
+      (await findInterrupted(image, { name, kind }, options))
+    if (found !== undefined) await ignoreErrno('ENOENT', removeSnapshot(image, found.id, options))
+  }
+}
+
+/**
+ * Rolls back all member images to a group snapshot while holding all of their exclusive locks.
+ * @throws RadosError with EINVAL if the snapshot is incomplete, or if group membership has changed since it was taken
+ */
+export async function rollbackGroup(group: Group, record: SnapshotRecord, options: BulkOptions): Promise<void> {
+  const { signal, timeout, progress } = options
+  const invalid = (why: string): Error => imageError('EINVAL', group.pool, groupOid(group), why)
+  if (record.state !== admin.RecordState.Complete) throw invalid(`Snapshot ${record.name} is incomplete`)
+  const members = await listEntries(group, admin.listMembers, { signal, timeout })
+  const attached = members.filter(({ state }) => state === admin.MemberState.Attached).map(({ image }) => image)
+  const keyOf = (images: readonly MemberSpec[]): string => images.map(({ poolId, id }) => `${poolId}/${id}`).join()
+  if (keyOf(attached) !== keyOf(record.images)) {
+    throw invalid(`The images of the group have changed since snapshot ${record.name}`)
+  }
+  await nested(
+    await openMembers(group, record.images, { signal, timeout }),
+    // Do not request the lock from its owner: that would roll back the disk of a running VM.
+    (image, inner: (held: Held) => Promise<void>) =>
+      withExclusiveLock(image, { signal, timeout, tryOnly: true }, inner),
+    async helds => {
+      const snapshots = helds.map(({ image }, i) => findSnapshot(image, record.images[i]!.snapshotId))
+      for (const [i, { image }] of helds.entries()) {
+        const report = (fraction: number): void => progress?.((i + fraction) / helds.length)
+        await rollback(image, snapshots[i]!.id, { ...options, progress: report })
+      }
+    }
+  )
+}

@@ -1,0 +1,49 @@
+/*
+  Image metadata                             src/librbd/Operations.cc
+*/
+import { ignoreErrno } from '@cephwire/rados'
+import * as admin from '../cls/admin.js'
+import * as cls from '../cls/rbd.js'
+import { imageError } from '../core/errors.js'
+import { headerOid } from '../core/header.js'
+import { checkOverride } from '../core/settings.js'
+import { assertHead, runMaintenance } from '../lock/maintenance.js'
+import { requests } from '../lock/owner-requests.js'
+import type { OpOptions } from '@cephwire/rados'
+import type { ImageCtx } from '../core/image-ctx.js'
+import type { OpenImage } from '../lock/maintenance.js'
+
+/**
+ * Returns the value of a metadata key.
+ * @throws RadosError with ENOENT
+ */
+export async function getMetadata({ pool, header }: ImageCtx, key: string, options: OpOptions): Promise<Uint8Array> {
+  const oid = headerOid(header.id)
+  const found = await ignoreErrno('ENOENT', cls.read(pool, oid, [admin.getMetadata(key)], options))
+  if (found === undefined) throw imageError('ENOENT', pool, oid, `No such metadata key: ${key}`)
+  return found[0]
+}
+
+/**
+ * Sets the value of a metadata key.
+ * @throws RadosError with EINVAL for an invalid override of a configuration option
+ */
+export async function setMetadata(image: OpenImage, key: string, value: Uint8Array, options: OpOptions): Promise<void> {
+  assertHead(image)
+  checkOverride(image.pool, 'image', key, value)
+  await runMaintenance(image, requests.updateMetadata(key, value), options, held =>
+    cls.addUpdates(held.headerOp(), cls.setMetadata(new Map([[key, value]]))).run(held.options)
+  )
+}
+
+/**
+ * Removes a metadata key.
+ * @throws RadosError with ENOENT
+ */
+export async function removeMetadata(image: OpenImage, key: string, options: OpOptions): Promise<void> {
+  assertHead(image)
+  await getMetadata(image, key, options)
+  await runMaintenance(image, requests.updateMetadata(key, undefined), options, held =>
+    cls.addUpdates(held.headerOp(), admin.removeMetadata(key)).run(held.options)
+  )
+}

@@ -1,0 +1,455 @@
+/*
+  Removal of snapshots and images            src/librbd/operation/SnapshotRemoveRequest.cc, src/librbd/image/RemoveRequest.cc,
+                                             PreRemoveRequest.cc, DetachChildRequest.cc
+
+  Both go through the trash. The first step makes the removal visible and blocks new clones. The trash record is deleted
+  last, so that an interrupted removal can be retried.
+
+  The two depend on each other: the removal of a clone releases its parent's snapshot, which may release the parent.
+*/
+import { forEachConcurrent } from '@cephwire/internal'
+import { ignoreErrno, isErrno } from '@cephwire/rados'
+import { countObjects } from '@cephwire/rados/layout'
+import * as lifecycle from '../cls/lifecycle.js'
+import { TrashSource, TrashState } from '../cls/lifecycle.js'
+import * as cls from '../cls/rbd.js'
+import { DEFAULT_CONCURRENCY, forEachObject } from '../core/bulk.js'
+import { findId, listedId, listedName, lookUp, notFoundError, removeIdObject } from '../core/directory.js'
+import { ignoreMissingPool, imageError, isMissing } from '../core/errors.js'
+import { headerOid, objectName, readHeader } from '../core/header.js'
+import { findSnapshot, openImageCtx } from '../core/image-ctx.js'
+import { CHILDREN_OID, format2Children, isStaleChild, poolOf } from '../core/linked-images.js'
+import { objectMapOid } from '../core/object-map.js'
+import { readSettings } from '../core/settings.js'
+import * as trash from '../core/trash-entries.js'
+import { invalidateMap } from '../io/head-map.js'
+import { runMaintenance, withExclusiveLock, withoutLock } from '../lock/maintenance.js'
+import { requests } from '../lock/owner-requests.js'
+import type { OpOptions, Pool, Rados, SnapshotRef } from '@cephwire/rados'
+import type { TrashEntry } from '../cls/lifecycle.js'
+import type { BulkOptions } from '../core/bulk.js'
+import type { NamedImage } from '../core/directory.js'
+import type { SnapshotState } from '../core/header.js'
+import type { ImageCtx } from '../core/image-ctx.js'
+import type { HeaderAccess, Held, OpenImage } from '../lock/maintenance.js'
+
+/** Operation feature bit of a format 2 clone: RBD_OPERATION_FEATURE_CLONE_CHILD. */
+export const CLONE_CHILD = 2n
+
+/**
+ * Returns a copy of an image context whose ops are allowed even if the pool is full. Used for removals, which free
+ * space.
+ */
+const freeing = <T extends { readonly pool: Pool }>(image: T): T => ({
+  ...image,
+  pool: image.pool.with({ full: 'try' })
+})
+
+/*
+  Snapshots
+*/
+
+/**
+ * Removes a user snapshot by name, or a snapshot of any namespace by ID. A snapshot with format 2 clones stays in the
+ * trash until the last of them is gone.
+ *
+ * @throws RadosError with ENOENT; with EBUSY if the snapshot is protected, or is in the trash and has clones
+ */
+export async function removeSnapshot(given: OpenImage, snapshot: SnapshotRef, options: OpOptions): Promise<void> {
+  const { signal, timeout } = options
+  const image = { ...given, header: await readHeader(given.pool, given.header.id, { signal, timeout }) }
+  const interrupted =
+    typeof snapshot === 'string'
+      ? await findInterrupted(image, { name: snapshot, kind: cls.SnapshotKind.User }, { signal, timeout })
+      : undefined
+  await removeFoundSnapshot(image, interrupted ?? findSnapshot(image, snapshot), { signal, timeout })
+}
+
+/**
+ * Finds a snapshot that an interrupted removal left in the trash namespace, by its original name and namespace type.
+ * Returns undefined if a snapshot of that type currently has that name.
+ */
+export async function findInterrupted(
+  { pool, header }: ImageCtx,
+  { name, kind }: Pick<SnapshotState, 'name' | 'kind'>,
+  options: OpOptions
+): Promise<SnapshotState | undefined> {
+  if (header.snapshots.some(each => each.kind === kind && each.name === name)) return undefined
+  for (const snapshot of header.snapshots.filter(each => each.kind === cls.SnapshotKind.Trash)) {
+    const queries = [lifecycle.getSnapshotNamespace(snapshot.id), cls.getSnapshot(snapshot.id)] as const
+    const [namespace, info] =
+      (await ignoreErrno('ENOENT', cls.read(pool, headerOid(header.id), queries, options))) ?? []
+    if (namespace?.original?.name === name && namespace.original.kind === kind && info?.clones === 0) return snapshot
+  }
+  return undefined
+}
+
+/**
+ * Removes a snapshot listed in `image.header`, either locally or by forwarding the request to the exclusive lock owner.
+ */
+export async function removeFoundSnapshot(
+  given: OpenImage,
+  { id, name }: SnapshotState,
+  options: OpOptions
+): Promise<void> {
+  const image = freeing(given)
+  const steps = async (access: HeaderAccess): Promise<void> => {
+    const snapshot = findSnapshot(access.image, id)
+    if ((await deleteSnapshot(access, snapshot)) || snapshot.kind !== cls.SnapshotKind.Trash) return
+    throw imageError('EBUSY', image.pool, headerOid(image.header.id), `Snapshot ${id} still has clones`)
+  }
+  // The lock is needed only with fast-diff, where removing a snapshot can modify HEAD's object map.
+  if (!image.header.features.has('fast-diff')) return withoutLock(image, options, steps)
+  const [{ encoded }] = await cls.read(
+    image.pool,
+    headerOid(image.header.id),
+    [lifecycle.getSnapshotNamespace(id)],
+    options
+  )
+  await runMaintenance(image, requests.removeSnapshot(name, encoded), options, steps)
+}
+
+/**
+ * Moves a snapshot to the trash namespace, then deletes it if it has no clones. Returns whether the snapshot was
+ * deleted.
+ */
+async function deleteSnapshot(access: HeaderAccess, snapshot: SnapshotState): Promise<boolean> {
+  const { image, header, options } = access
+  const { rados, pool } = image
+  const { id, name } = snapshot
+  const update = (method: cls.Update): Promise<unknown> => cls.addUpdates(access.headerOp(), method).run(options)
+  if (snapshot.protected) throw imageError('EBUSY', pool, headerOid(header.id), `Snapshot ${name} is protected`)
+  await ignoreErrno('EEXIST', update(lifecycle.trashSnapshot(id)))
+
+  const parent = { rados, pool, id: header.id, snapshot: id }
+  for (const child of await format2Children(parent, options)) {
+    if (!(await isStaleChild(parent, child, options))) return false
+    const record = { pool: child.poolId, namespace: child.namespace, image: child.id }
+    await ignoreErrno('ENOENT', update(cls.detachChild({ snapshot: id, child: record })))
+  }
+
+  const link = (await isLastUseOfParent(access, id)) ? await readParentLink(image, options) : undefined
+  if (link !== undefined) await detachChild(image, link, options)
+  if (header.features.has('fast-diff')) await passOnChanges(access, id)
+  await ignoreErrno('ENOENT', pool.remove(objectMapOid(header.id, id), options))
+  if (image.hasDataPool)
+    await ignoreErrno('ENOENT', rados.mon.pools.removeSelfManagedSnapshot(image.data.id, id, options))
+  await ignoreErrno('ENOENT', update(lifecycle.removeSnapshot(id)))
+  return true
+}
+
+/**
+ * Returns whether the given snapshot holds a clone's last reference to its parent, meaning that neither HEAD nor any
+ * other snapshot has a parent.
+ */
+async function isLastUseOfParent({ image, header, options }: HeaderAccess, id: bigint): Promise<boolean> {
+  const others = [header.head, ...header.snapshots].filter(view => view.id !== id)
+  if (header.parent === undefined || others.some(({ overlap }) => overlap > 0)) return false
+  // The decoded header does not distinguish a parent overlap of 0 from having no parent.
+  const queries = others.map(view => cls.getParentOverlap(view.id))
+  return (await cls.read(image.pool, headerOid(header.id), queries, options)).every(overlap => overlap === undefined)
+}
+
+/**
+ * Merges the changes recorded in the object map of a snapshot being removed into the map of the next snapshot or HEAD.
+ * If the merge is not possible, flags that newer map as invalid.
+ */
+async function passOnChanges(access: HeaderAccess, id: bigint): Promise<void> {
+  const {
+    image: { pool },
+    header,
+    options
+  } = access
+  const next = header.snapshots.find(each => each.id > id)?.id ?? cls.HEAD
+  const [flags] = await cls.read(pool, headerOid(header.id), [cls.getFlags(id)], options)
+  try {
+    const map = await pool.exec(objectMapOid(header.id, id), 'rbd', 'object_map_load', '', options)
+    if (flags === 0n) {
+      const op = next === cls.HEAD ? access.objectMapOp() : pool.writeOp(objectMapOid(header.id, next))
+      await cls.addUpdates(op, lifecycle.removeSnapshotFromMap(map)).run(options)
+      return
+    }
+  } catch (error) {
+    // ENOENT: the map is only deleted after its changes have been merged. EINVAL: one of the maps is corrupt.
+    if (isMissing(error)) return
+    if (!isErrno(error, 'EINVAL')) throw error
+  }
+  await cls.addUpdates(access.headerOp(), invalidateMap(header, next)).run(options)
+}
+
+/*
+  The link from a clone to its parent
+*/
+
+/** A clone's parent spec and clone format. */
+export interface ParentLink {
+  readonly parent: cls.ParentSpec
+  readonly format: 1 | 2
+}
+
+/**
+ * Reads the parent spec and clone format of a clone. Returns undefined if the image is not a clone. Must be called
+ * before the cls method `parent_detach` erases the parent spec.
+ */
+export async function readParentLink(
+  { pool, header }: ImageCtx,
+  { signal, timeout }: OpOptions
+): Promise<ParentLink | undefined> {
+  const queries = [cls.getParent(), cls.getOpFeatures()] as const
+  const [parent, operations] = await cls.read(pool, headerOid(header.id), queries, { signal, timeout })
+  return parent.pool < 0n ? undefined : { parent, format: (operations & CLONE_CHILD) === 0n ? 1 : 2 }
+}
+
+/**
+ * Removes a clone from its parent snapshot's list of children. Also removes the parent snapshot and the parent image if
+ * they were kept only for that clone.
+ */
+export async function detachChild(
+  image: ImageCtx,
+  { parent, format }: ParentLink,
+  { timeout }: OpOptions
+): Promise<void> {
+  const { rados, pool, header } = freeing(image)
+  const options = { timeout }
+  const { snapshot } = parent
+  if (format === 1) {
+    const record = lifecycle.removeFormat1Child({ pool: parent.pool, image: parent.image, snapshot, child: header.id })
+    return ignoreErrno('ENOENT', lifecycle.call(pool, CHILDREN_OID, record, options))
+  }
+  const parentPool = await poolOf(rados, { poolId: parent.pool, namespace: parent.namespace }, options)
+  if (parentPool === undefined) return
+  const found = freeing({ rados, pool: parentPool, id: parent.image, name: parent.image })
+  const record = cls.detachChild({ snapshot, child: { pool: pool.id, namespace: pool.namespace, image: header.id } })
+  await ignoreErrno('ENOENT', lifecycle.call(found.pool, headerOid(found.id), record, options))
+  await releaseParent(found, snapshot, options).catch((error: unknown) => {
+    // The parent may be in use, and a clone's user often has read-only caps on it. The parent's owner can clean up
+    // later.
+    if (!isErrno(error, 'EPERM', 'EBUSY', 'EROFS', 'ENOTSUP', 'ENOENT', 'ENOTEMPTY', 'EMLINK', 'EUCLEAN')) throw error
+  })
+}
+
+async function releaseParent(parent: NamedImage, snapshotId: bigint, options: OpOptions): Promise<void> {
+  const { pool, id } = parent
+  const info = await lookUp(pool, headerOid(id), cls.getSnapshot(snapshotId), options)
+  if (info !== undefined) {
+    if (info.kind.kind !== cls.SnapshotKind.Trash || info.clones > 0) return
+    const image = await open(parent, options)
+    await removeFoundSnapshot(image, findSnapshot(image, snapshotId), options)
+  }
+  const entry = await trash.findEntry(pool, id, options)
+  if (entry?.source !== TrashSource.UserParent || !trash.hasExpired(entry)) return
+  const context = await lookUp(pool, headerOid(id), cls.getSnapContext(), options)
+  if ((context?.snaps.length ?? 0) === 0) await removeTrashed(parent, entry, options)
+}
+
+/*
+  Images
+*/
+
+const open = async ({ rados, pool, id, name }: NamedImage, options: OpOptions): Promise<ImageCtx> =>
+  freeing(await openImageCtx(rados, { pool: pool.id, namespace: pool.namespace, id, name }, options))
+
+/**
+ * Runs an image removal or a move to the trash while holding the image's exclusive lock.
+ *
+ * @param steps receives undefined if the header is missing, for example after an interrupted creation or removal
+ * @throws RadosError with EBUSY if the lock cannot be acquired; with ENOTSUP for a mirrored image
+ */
+export async function withRemovalLock<T>(
+  named: NamedImage,
+  { signal, timeout }: OpOptions,
+  steps: (held: Held | undefined) => Promise<T>
+): Promise<T> {
+  const { pool, id } = named
+  const options = { signal, timeout }
+  const image = await ignoreErrno('ENOENT', open(named, options))
+  if (image === undefined) return steps(undefined)
+  // Snapshot-based mirroring has no feature bit.
+  if ((await lookUp(pool, 'rbd_mirroring', cls.getMirrored(id), options)) !== undefined) {
+    throw imageError('ENOTSUP', pool, headerOid(id), 'The image is mirrored: run rbd mirror image disable first')
+  }
+  return withExclusiveLock(image, options, steps).catch((error: unknown) => {
+    if (!isErrno(error, 'EROFS')) throw error
+    throw imageError('EBUSY', pool, headerOid(id), 'Another client keeps the exclusive lock of the image')
+  })
+}
+
+/** Throws a RadosError with EMLINK if an image belongs to a group. */
+export async function assertNotInGroup({ image, header, options }: Held): Promise<void> {
+  const [group] = await cls.read(image.pool, headerOid(header.id), [cls.getGroup()], options)
+  if (group.pool >= 0n) throw imageError('EMLINK', image.pool, headerOid(header.id), 'The image belongs to a group')
+}
+
+/**
+ * Checks that an image can be removed, and deletes its trashed snapshots. Returns false if any of them still has
+ * clones.
+ * @throws RadosError with ENOTEMPTY if it has non-trashed snapshots; with EBUSY if it has other watchers; with EMLINK
+ *   if it belongs to a group
+ */
+async function prepareRemoval(held: Held): Promise<boolean> {
+  const {
+    image: { rados, pool },
+    header,
+    options
+  } = held
+  const oid = headerOid(header.id)
+  if (header.snapshots.some(({ kind }) => kind !== cls.SnapshotKind.Trash)) {
+    throw imageError('ENOTEMPTY', pool, oid, 'The image has snapshots')
+  }
+  const watchers = await pool.listWatchers(oid, options)
+  const other = watchers.find(({ client, cookie }) => client !== rados.mon.globalId || cookie !== held.watchCookie)
+  if (other !== undefined) throw imageError('EBUSY', pool, oid, `The image is open on client.${other.client}`)
+  await assertNotInGroup(held)
+  for (const snapshot of header.snapshots) if (await deleteSnapshot(held, snapshot)) await held.refresh()
+  return held.header.snapshots.length === 0
+}
+
+const hasClonesError = ({ pool, id }: NamedImage): Error =>
+  imageError('ENOTEMPTY', pool, headerOid(id), 'The image has removed snapshots that clones still use')
+
+/**
+ * Removes an image by name, or moves it to the trash if configured to do so. Completes an interrupted removal.
+ * @throws RadosError with ENOENT, ENOTEMPTY, EBUSY or EMLINK
+ */
+export async function removeImage(rados: Rados, directory: Pool, name: string, bulk: BulkOptions): Promise<void> {
+  const { pool } = freeing({ pool: directory })
+  const options = { signal: bulk.signal, timeout: bulk.timeout }
+  const id = await listedId(pool, name, options)
+  if (id !== undefined) {
+    // As in librbd, image-level overrides of these options are ignored.
+    const settings = await readSettings({ rados, pool }, options)
+    const image = { rados, pool, id, name }
+    if (!settings.isEnabled('rbd_move_to_trash_on_remove')) {
+      return removeImageById(image, bulk, { keepsParent: settings.isEnabled('rbd_move_parent_to_trash_on_remove') })
+    }
+    const until = Date.now() + settings.number('rbd_move_to_trash_on_remove_expire_seconds') * 1000
+    await moveToTrash(image, until, options)
+    return
+  }
+  for await (const [id, entry] of trash.trashEntries(pool, options)) {
+    if (entry.name !== name) continue
+    const image = { rados, pool, id, name }
+    if (entry.source === TrashSource.Removing && entry.state === TrashState.Restoring) {
+      await trash.restoreEntry(image, entry, options)
+      return removeImageById(image, bulk)
+    }
+    const isMoving = entry.state === TrashState.Moving
+    if (isMoving) await trash.finishMove(image, options)
+    const moved = isMoving ? { ...entry, state: TrashState.Normal } : entry
+    if (entry.source === TrashSource.Removing) return removeTrashed(image, moved, bulk)
+    if (isMoving) return
+  }
+  // An interrupted rename leaves an ID object behind, which blocks reuse of the name even after the image is gone.
+  const left = await findId(pool, name, options)
+  if (left !== undefined && (await lookUp(pool, headerOid(left), cls.getSnapContext(), options)) === undefined) {
+    return removeIdObject({ rados, pool, id: left, name }, options)
+  }
+  throw await notFoundError(pool, name, options)
+}
+
+/**
+ * Moves an image to the trash at a user's request. This is allowed even if the image has snapshots or watchers.
+ * @param until deferment end time in milliseconds since the epoch. Default: now
+ */
+export const moveToTrash = (image: NamedImage, until: number | undefined, options: OpOptions): Promise<TrashEntry> =>
+  withRemovalLock(image, options, async held => {
+    if (held !== undefined) await assertNotInGroup(held)
+    return trash.moveEntry(image, { source: TrashSource.User, until }, { timeout: options.timeout })
+  })
+
+interface RemovalSettings {
+  /** Whether to move an image that still has clones to the trash, instead of failing. Default: false. */
+  readonly keepsParent?: boolean
+  /** Numbers of all data objects that may exist. Default: those in the object map, or else all. */
+  readonly objects?: ReadonlySet<number> | undefined
+}
+
+/** Removes an image that is in the directory, regardless of options such as `rbd_move_to_trash_on_remove`. */
+export function removeImageById(
+  given: NamedImage,
+  bulk: BulkOptions,
+  { keepsParent = false, objects }: RemovalSettings = {}
+): Promise<void> {
+  const image = freeing(given)
+  const options = { timeout: bulk.timeout }
+  return withRemovalLock(image, bulk, async held => {
+    if (held !== undefined && !(await prepareRemoval(held))) {
+      if (!keepsParent) throw hasClonesError(image)
+      await trash.moveEntry(image, { source: TrashSource.UserParent }, options)
+      return
+    }
+    const entry = await trash.moveEntry(image, { source: TrashSource.Removing }, options)
+    try {
+      // Check again: other clients could have opened the image before its name was removed.
+      await held?.refresh()
+      if (held !== undefined && !(await prepareRemoval(held))) throw hasClonesError(image)
+    } catch (error) {
+      await trash.restoreEntry(image, entry, options).catch(() => undefined)
+      throw error
+    }
+    await deleteImage(image, held, bulk, objects)
+  })
+}
+
+/**
+ * Removes an image from the trash, even if its deferment period has not expired.
+ * @throws RadosError with EUCLEAN or EBUSY if the image is being moved or restored; the same errors as `removeImage()`
+ */
+export async function removeTrashed(given: NamedImage, entry: TrashEntry, bulk: BulkOptions): Promise<void> {
+  const { state } = entry
+  const image = freeing(given)
+  if (state === TrashState.Moving) {
+    throw imageError('EUCLEAN', image.pool, trash.TRASH_OID, 'The image has not been moved to the trash completely')
+  }
+  if (state === TrashState.Restoring)
+    throw imageError('EBUSY', image.pool, trash.TRASH_OID, 'The image is being restored')
+  // librbd marks the trash entry as complete even if it failed to remove the directory entry.
+  const listed = await listedName(image.pool, image.id, { signal: bulk.signal, timeout: bulk.timeout })
+  if (listed !== undefined) {
+    throw imageError('EUCLEAN', image.pool, trash.TRASH_OID, `The image is still in the directory, as ${listed}`)
+  }
+  await withRemovalLock(image, bulk, async held => {
+    // While this client waited for the lock, the image may have been restored and moved again with a new deferment.
+    await trash.assertEntry(image, entry, { timeout: bulk.timeout })
+    if (held !== undefined && !(await prepareRemoval(held))) throw hasClonesError(image)
+    await deleteImage(image, held, bulk)
+  })
+}
+
+/** Deletes all objects of an image in the trash. Once the deletion has started, the image can no longer be restored. */
+async function deleteImage(
+  named: NamedImage,
+  held: Held | undefined,
+  bulk: BulkOptions,
+  objects?: ReadonlySet<number>
+): Promise<void> {
+  const { pool, id } = named
+  const options = { timeout: bulk.timeout }
+  bulk.signal?.throwIfAborted()
+  await trash.setState(named, { expected: TrashState.Normal, state: TrashState.Removing }, options)
+  if (held !== undefined) {
+    const { image } = held
+    if (image.hasDataPool) await ignoreMissingPool(deleteData(held, bulk, objects))
+    const link = await readParentLink(image, options)
+    if (link !== undefined) await detachChild(image, link, options)
+    await held.headerOp().remove().run(options)
+  }
+  await ignoreErrno('ENOENT', pool.remove(objectMapOid(id), options))
+  await trash.removeEntry(named, options)
+}
+
+/** Deletes the data objects of an image. The object map is not updated, since it is deleted next. */
+async function deleteData(held: Held, bulk: BulkOptions, objects: ReadonlySet<number> | undefined): Promise<void> {
+  const { image, header } = held
+  const { signal, timeout, concurrency = DEFAULT_CONCURRENCY } = bulk
+  const data = image.data.with({ full: 'try' })
+  const remove = async (object: number): Promise<void> => {
+    signal?.throwIfAborted()
+    await ignoreErrno('ENOENT', data.remove(objectName(header, object), { timeout }))
+  }
+  if (objects === undefined) {
+    const writer = await held.writer()
+    const end = countObjects(header.layout, header.head.size)
+    await forEachObject({ end, filter: object => writer.mayExist(object) }, bulk, remove)
+  } else await forEachConcurrent(objects, remove, concurrency)
+}

@@ -1,0 +1,60 @@
+/*
+  Renaming an image                          src/librbd/operation/RenameRequest.cc
+
+    create the new ID object → rename in the directory → remove the old ID object
+*/
+import { isErrno } from '@cephwire/rados'
+import * as lifecycle from '../cls/lifecycle.js'
+import {
+  createIdObject,
+  DIRECTORY_OID,
+  existsError,
+  findId,
+  hasFormat1,
+  idOf,
+  listedName,
+  notFoundError,
+  removeIdObject
+} from '../core/directory.js'
+import { openImageCtx } from '../core/image-ctx.js'
+import { runMaintenance } from '../lock/maintenance.js'
+import { requests } from '../lock/owner-requests.js'
+import type { OpOptions, Pool, Rados } from '@cephwire/rados'
+
+/**
+ * Renames an image within its pool and namespace, or completes a rename that was interrupted.
+ * @throws RadosError with ENOENT; with EEXIST
+ */
+export async function renameImage(
+  rados: Rados,
+  pool: Pool,
+  from: string,
+  to: string,
+  options: OpOptions
+): Promise<void> {
+  const id = await idOf(pool, from, options)
+  const [before, after] = [
+    { rados, pool, id, name: from },
+    { rados, pool, id, name: to }
+  ]
+  if (from === to) throw existsError(pool, to)
+  const listed = await listedName(pool, id, options)
+  if (listed === to) return removeIdObject(before, options)
+  if (listed !== from) throw await notFoundError(pool, from, options)
+  const taken = await findId(pool, to, options)
+  if ((taken ?? id) !== id || (await hasFormat1(pool, to, options))) throw existsError(pool, to)
+  // A librbd lock owner would fail on an ID object left behind by an interrupted rename.
+  if (taken === id) await removeIdObject(after, options)
+  const image = await openImageCtx(rados, { pool: pool.id, namespace: pool.namespace, id, name: from }, options)
+  await runMaintenance(image, requests.rename(to), options, async ({ options }) => {
+    await createIdObject(after, options)
+    try {
+      await lifecycle.call(pool, DIRECTORY_OID, lifecycle.renameImage({ from, to, id }), options)
+    } catch (error) {
+      if (!isErrno(error, 'EEXIST', 'ENOENT', 'ESTALE')) throw error
+      if ((await listedName(pool, id, options)) !== to) await removeIdObject(after, options)
+      throw isErrno(error, 'EEXIST') ? existsError(pool, to) : await notFoundError(pool, from, options)
+    }
+    await removeIdObject(before, options)
+  })
+}

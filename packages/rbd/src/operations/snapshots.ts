@@ -1,0 +1,177 @@
+/*
+  Operations on existing snapshots           src/librbd/operation/SnapshotUnprotectRequest.cc, SnapshotRenameRequest.cc,
+                                             src/librbd/api/Snapshot.cc
+*/
+import { ignoreErrno, isErrno } from '@cephwire/rados'
+import * as lifecycle from '../cls/lifecycle.js'
+import { Protection } from '../cls/lifecycle.js'
+import * as cls from '../cls/rbd.js'
+import { imageError, withSubject } from '../core/errors.js'
+import { headerOid } from '../core/header.js'
+import { findSnapshot, openImageCtx, refreshImageCtx } from '../core/image-ctx.js'
+import { CHILDREN_OID, childrenOf, format1Children, isStaleChild, poolOf } from '../core/linked-images.js'
+import { withoutLock } from '../lock/maintenance.js'
+import { flatten } from './flatten.js'
+import { removeFoundSnapshot, removeSnapshot } from './remove.js'
+import type { OpOptions, SnapshotRef } from '@cephwire/rados'
+import type { BulkOptions } from '../core/bulk.js'
+import type { SnapshotState } from '../core/header.js'
+import type { ImageCtx } from '../core/image-ctx.js'
+import type { ParentSnapshot } from '../core/linked-images.js'
+import type { OpenImage } from '../lock/maintenance.js'
+
+/** Re-reads the image header and returns a new image context with the same `ImageOwner`. */
+const refreshed = async (image: OpenImage, { signal, timeout }: OpOptions): Promise<OpenImage> => ({
+  ...image,
+  ...(await refreshImageCtx(image, { signal, timeout }))
+})
+
+/**
+ * Finds a user snapshot by name or ID.
+ * @throws RadosError with EINVAL for a snapshot in any other namespace
+ */
+function findUserSnapshot(image: ImageCtx, snapshot: SnapshotRef): SnapshotState {
+  const found = findSnapshot(image, snapshot)
+  if (found.kind === cls.SnapshotKind.User) return found
+  throw imageError('EINVAL', image.pool, headerOid(image.header.id), `Snapshot ${found.name} is not a user snapshot`)
+}
+
+/**
+ * Unprotects a snapshot. The intermediate `Unprotecting` state blocks new clones while all pools are searched for
+ * format 1 clones.
+ * @throws RadosError with EINVAL if the snapshot is not protected; with EBUSY if it has format 1 clones
+ */
+export function unprotectSnapshot(image: OpenImage, snapshot: SnapshotRef, options: OpOptions): Promise<void> {
+  const { rados, pool } = image
+  return withoutLock(image, options, async access => {
+    const oid = headerOid(access.header.id)
+    const { id, name, protected: isProtected } = findUserSnapshot(access.image, snapshot)
+    if (!isProtected) throw imageError('EINVAL', pool, oid, `Snapshot ${name} is not protected`)
+    const set = (status: number): Promise<unknown> =>
+      cls.addUpdates(access.headerOp(), cls.setProtection({ snapshot: id, status })).run(access.options)
+    await set(Protection.Unprotecting)
+    try {
+      const count = await countFormat1Clones({ rados, pool, id: access.header.id, snapshot: id }, access.options)
+      if (count > 0)
+        throw imageError('EBUSY', pool, oid, `Snapshot ${name} has ${count} format 1 clone${count === 1 ? '' : 's'}`)
+    } catch (error) {
+      await set(Protection.Protected).catch(() => undefined)
+      throw error
+    }
+    await set(Protection.Unprotected)
+  })
+}
+
+/** Counts the format 1 clones of a snapshot, removing any stale child records along the way. */
+async function countFormat1Clones(parent: ParentSnapshot, options: OpOptions): Promise<number> {
+  let count = 0
+  for (const child of await format1Children(parent, options)) {
+    if (await isStaleChild(parent, child, options)) {
+      const record = { pool: parent.pool.id, image: parent.id, snapshot: parent.snapshot, child: child.id }
+      const pool = await poolOf(parent.rados, child, options)
+      await (pool &&
+        lifecycle.call(pool, CHILDREN_OID, lifecycle.removeFormat1Child(record), options).catch((error: unknown) => {
+          if (!isErrno(error, 'ENOENT', 'EPERM')) throw error
+        }))
+    } else count++
+  }
+  return count
+}
+
+/**
+ * Renames a user snapshot.
+ * @throws RadosError with ENOENT; with EEXIST
+ */
+export function renameSnapshot(
+  image: OpenImage,
+  snapshot: SnapshotRef,
+  name: string,
+  options: OpOptions
+): Promise<void> {
+  return withoutLock(image, options, async access => {
+    const { id } = findUserSnapshot(access.image, snapshot)
+    if (access.header.snapshots.some(each => each.kind === cls.SnapshotKind.User && each.name === name)) {
+      throw imageError('EEXIST', image.pool, headerOid(image.header.id), `Snapshot ${name} already exists`)
+    }
+    await cls.addUpdates(access.headerOp(), lifecycle.renameSnapshot({ id, name })).run(access.options)
+  })
+}
+
+/**
+ * Sets the maximum number of snapshots, or removes the limit.
+ * @throws RadosError with ERANGE if the image already exceeds the limit
+ */
+export function setSnapshotLimit(image: OpenImage, limit: number, options: OpOptions): Promise<void> {
+  return withoutLock(image, options, async access => {
+    const update = lifecycle.setSnapshotLimit(limit === Infinity ? lifecycle.NO_LIMIT : BigInt(limit))
+    try {
+      await cls.addUpdates(access.headerOp(), update).run(access.options)
+    } catch (error) {
+      if (!isErrno(error, 'ERANGE')) throw error
+      throw imageError('ERANGE', image.pool, headerOid(image.header.id), `The image has more than ${limit} snapshots`)
+    }
+  })
+}
+
+/**
+ * Flattens the clones of a snapshot, unprotects it and removes it.
+ * @throws RadosError with EBUSY if a clone without deep-flatten has snapshots, which would still need the parent
+ */
+export async function forceRemoveSnapshot(given: OpenImage, snapshot: SnapshotRef, bulk: BulkOptions): Promise<void> {
+  const { signal, timeout, concurrency, progress } = bulk
+  const options = { signal, timeout }
+  const image = await refreshed(given, options)
+  const { rados, pool, header } = image
+  const found = header.snapshots.find(({ id, kind, name }) =>
+    typeof snapshot === 'string' ? kind === cls.SnapshotKind.User && name === snapshot : id === BigInt(snapshot)
+  )
+  if (found === undefined) return removeSnapshot(image, snapshot, options)
+  const parent = { rados, pool, id: header.id, snapshot: found.id }
+  const clones: ImageCtx[] = []
+  for (const child of await childrenOf(parent, [found], options)) {
+    if (await isStaleChild(parent, child, options)) continue
+    const clone = await openImageCtx(rados, { ...child, pool: child.poolId }, options)
+    if (!clone.header.features.has('deep-flatten') && clone.header.snapshots.length > 0) {
+      throw imageError('EBUSY', pool, headerOid(header.id), `The snapshots of ${clone.spec} use snapshot ${found.name}`)
+    }
+    clones.push(clone)
+  }
+  for (const [i, clone] of clones.entries()) {
+    const share = (fraction: number): void => progress?.((i + fraction) / clones.length)
+    await flatten(clone, { ...options, concurrency, progress: share }).catch((error: unknown) => {
+      throw withSubject(error, clone.spec)
+    })
+  }
+  if (found.protected) await unprotectSnapshot(image, found.id, options)
+  // A snapshot in the trash is removed together with its last clone.
+  const removing = removeSnapshot(image, found.id, options)
+  await (found.kind === cls.SnapshotKind.Trash ? ignoreErrno('ENOENT', removing) : removing)
+}
+
+/**
+ * Removes all unprotected user snapshots, and finishes any interrupted snapshot removals. Returns the protected
+ * snapshots.
+ */
+export async function purgeSnapshots(
+  given: OpenImage,
+  { signal, timeout, progress }: Omit<BulkOptions, 'concurrency'>
+): Promise<readonly SnapshotState[]> {
+  const options = { signal, timeout }
+  const image = await refreshed(given, options)
+  const { pool, header } = image
+  const kept = header.snapshots.filter(each => each.kind === cls.SnapshotKind.User && each.protected)
+  const doomed: SnapshotState[] = []
+  for (const snapshot of header.snapshots) {
+    if (snapshot.kind === cls.SnapshotKind.User && !snapshot.protected) doomed.push(snapshot)
+    if (snapshot.kind !== cls.SnapshotKind.Trash) continue
+    const [info] =
+      (await ignoreErrno('ENOENT', cls.read(pool, headerOid(header.id), [cls.getSnapshot(snapshot.id)], options))) ?? []
+    if (info?.clones === 0) doomed.push(snapshot)
+  }
+  for (const [i, snapshot] of doomed.entries()) {
+    signal?.throwIfAborted()
+    await removeFoundSnapshot(image, snapshot, options)
+    progress?.((i + 1) / (doomed.length + kept.length))
+  }
+  return kept
+}

@@ -1,0 +1,44 @@
+/*
+  Deallocation of zeros                      src/librbd/operation/SparsifyRequest.cc
+*/
+import { countObjects } from '@cephwire/rados/layout'
+import { bulkKinds, forEachObject } from '../core/bulk.js'
+import { imageError } from '../core/errors.js'
+import { headerOid } from '../core/header.js'
+import { assertHead, runMaintenance } from '../lock/maintenance.js'
+import { requests } from '../lock/owner-requests.js'
+import type { OptionKinds } from '@cephwire/internal'
+import type { BulkOptions } from '../core/bulk.js'
+import type { OpenImage } from '../lock/maintenance.js'
+
+/** Options of `Image#sparsify()`. */
+export interface SparsifyOptions extends BulkOptions {
+  /** Size in bytes of the blocks that are checked for zeros: a power of two from 4 KiB to the object size. Default: 4 KiB. */
+  readonly sparseSize?: number | undefined
+}
+
+export const sparsifyKinds = { ...bulkKinds, sparseSize: 'size' } as const satisfies OptionKinds<SparsifyOptions>
+
+const MIN_SPARSE_SIZE_BYTES = 4096
+
+/**
+ * Deallocates the blocks of an image that contain only zeros.
+ * @throws RadosError with EINVAL for an invalid `sparseSize`
+ */
+export async function sparsify(image: OpenImage, options: SparsifyOptions): Promise<void> {
+  assertHead(image)
+  const { sparseSize = MIN_SPARSE_SIZE_BYTES } = options
+  const { id, layout } = image.header
+  if (sparseSize < MIN_SPARSE_SIZE_BYTES || layout.objectSize % sparseSize !== 0) {
+    const why = `The sparse size must be a power of two from 4096 to the object size, ${layout.objectSize}`
+    throw imageError('EINVAL', image.pool, headerOid(id), why)
+  }
+  await runMaintenance(image, requests.sparsify(sparseSize), options, async held => {
+    const writer = await held.writer()
+    const objects = {
+      end: countObjects(layout, held.header.head.size),
+      filter: (object: number) => writer.mayExist(object)
+    }
+    await forEachObject(objects, options, object => writer.sparsify(object, sparseSize))
+  })
+}

@@ -1,0 +1,164 @@
+/*
+  Exports of images and diffs                src/tools/rbd/action/Export.cc
+*/
+import { encode } from '@cephwire/codec'
+import { blob, u8 } from '@cephwire/codec/struct'
+import { SnapshotKind } from '../cls/rbd.js'
+import { bulkKinds, checkBulkOptions } from '../core/bulk.js'
+import { endOf } from '../core/extents.js'
+import { readMetadata } from '../core/header.js'
+import { outOfRange } from '../core/spec.js'
+import { verifyNotShrunk } from '../core/verify-exists.js'
+import { diffSince } from '../diff/diff-iterate.js'
+import { ImageReader } from '../io/image-reader.js'
+import { Banner, encodeName as text, encodeNumber as number, encodeRecord as record } from './diff-format.js'
+import { isZero } from './output.js'
+import type { OptionKinds } from '@cephwire/internal'
+import type { OpOptions } from '@cephwire/rados'
+import type { Extent } from '@cephwire/rados/layout'
+import type { ImageAt, SnapshotState } from '../core/header.js'
+import type { DiffExtent, DiffOptions } from '../diff/diff-iterate.js'
+import type { Piece } from '../io/image-reader.js'
+import type { Exported } from './output.js'
+
+/** Options of `Image#export()` and `Image#exportTo()`. */
+export interface ExportOptions extends OpOptions {
+  /**
+   * Export format: 1 for raw image data, or 2 to include snapshots and metadata for `rbd import --export-format 2`.
+   * Default: 1.
+   */
+  readonly format?: 1 | 2 | undefined
+  /** Read-ahead limit: the maximum number of 4 MiB reads that are in flight or waiting to be written. Default: 10. */
+  readonly concurrency?: number | undefined
+  /** Progress callback, called with the completed fraction from 0 to 1. */
+  readonly progress?: ((fraction: number) => void) | undefined
+}
+
+/** Options of `Image#exportDiff()` and `Image#exportDiffTo()`. */
+export type ExportDiffOptions = Omit<ExportOptions, 'format'> & Pick<DiffOptions, 'from' | 'wholeObject'>
+
+export const exportKinds = { ...bulkKinds, format: 'number' } as const satisfies OptionKinds<ExportOptions>
+export const exportDiffKinds = {
+  ...bulkKinds,
+  from: 'any',
+  wholeObject: 'boolean'
+} as const satisfies OptionKinds<ExportDiffOptions>
+
+/**
+ * Validates the options of `Image#export()` and `Image#exportTo()`.
+ * @throws TypeError; RangeError
+ */
+export function checkExportOptions(
+  options: ExportOptions,
+  optionKinds: OptionKinds<ExportOptions>,
+  method: string
+): void {
+  checkBulkOptions(options, optionKinds, method)
+  if (![1, 2].includes(options.format ?? 1)) throw outOfRange(method, 'option format: expected 1 or 2')
+}
+
+/** Exports an image as `rbd export` does. */
+export const exportImage = (image: ImageAt, { format = 1, ...options }: ExportOptions): Exported =>
+  format === 1 ? exportContent(image, options, { offset: 0, length: image.view.size }) : exportFormat2(image, options)
+
+/** Yields the raw bytes of an image range, for an export. */
+async function* exportContent(
+  image: ImageAt,
+  { progress, concurrency, ...options }: Omit<ExportOptions, 'format'>,
+  range: Extent
+): Exported {
+  for await (const parts of new ImageReader(image, options).readAll([range], { useObjectMap: true, concurrency })) {
+    yield parts.flatMap(({ pieces }) => pieces)
+    progress?.(range.length === 0 ? 1 : (endOf(parts.at(-1)!) - range.offset) / range.length)
+  }
+  if (range.length > 0) await verifyNotShrunk(image, endOf(range), options)
+}
+
+/** Yields the raw bytes of an image range, for a stream. */
+export async function* streamContent(
+  image: ImageAt,
+  { progress, concurrency, ...options }: Omit<ExportOptions, 'format'>,
+  range: Extent,
+  chunkBytes: number | undefined
+): AsyncGenerator<Buffer, void, undefined> {
+  const reader = new ImageReader(image, options)
+  let done = 0
+  for await (const chunk of reader.stream({ start: range.offset, end: endOf(range), chunkBytes, concurrency })) {
+    yield chunk
+    progress?.((done += chunk.length) / range.length)
+  }
+  if (range.length > 0) await verifyNotShrunk(image, endOf(range), options)
+  else progress?.(1)
+}
+
+/** Exports the changes since a snapshot, or since the creation of the image, in the format of `rbd export-diff`. */
+export async function* exportDiff(
+  image: ImageAt,
+  from: SnapshotState | undefined,
+  { wholeObject, progress, concurrency, ...options }: Omit<ExportDiffOptions, 'from'>,
+  version: 1 | 2 = 1
+): Exported {
+  const { id, size } = image.view
+  const to = image.header.snapshots.find(snapshot => snapshot.id === id)
+  const head: Piece[] = [Buffer.from(Banner.Diff[version])]
+  if (from !== undefined) head.push(record(version, 'f', [text(from.name)]))
+  if (to !== undefined) head.push(record(version, 't', [text(to.name)]))
+  if (to !== undefined && version === 2) head.push(record(version, 'p', [encode(u8, Number(to.protected))]))
+  yield [...head, record(version, 's', [number(size)])]
+
+  const changes = diffSince(image, from?.id ?? 0n, { ...options, wholeObject })
+  // A large extent is read in parts. Its `w` record starts at the first non-zero part; if all parts are zero, it
+  // becomes a `z`.
+  let changeWithHeader: DiffExtent | undefined
+  for await (const parts of new ImageReader(image, options).readAll(toRead(changes), { concurrency })) {
+    yield parts.flatMap(part => {
+      const { change } = part.extent
+      if (change === changeWithHeader) return part.pieces
+      const fields = [number(change.offset), number(change.length)]
+      if (part.pieces.every(isZero)) return endOf(part) === endOf(part.extent) ? [record(version, 'z', fields)] : []
+      changeWithHeader = change
+      const leadingZeros = part.offset - change.offset
+      return [record(version, 'w', fields, change.length), leadingZeros, ...part.pieces]
+    })
+    progress?.(endOf(parts.at(-1)!) / size)
+  }
+  await verifyNotShrunk(image, size, options)
+  yield [Buffer.from('e')]
+  progress?.(1)
+}
+
+/** Maps diff extents to the ranges to read. Discarded extents map to empty ranges, so they are not read. */
+export async function* toRead(
+  changes: AsyncIterable<DiffExtent>
+): AsyncGenerator<Extent & { readonly change: DiffExtent }> {
+  for await (const change of changes) yield { offset: change.offset, length: change.exists ? change.length : 0, change }
+}
+
+/** Exports an image in export format 2: its metadata, then each snapshot and HEAD as a diff from its predecessor. */
+async function* exportFormat2(
+  image: ImageAt,
+  { progress, concurrency, ...options }: Omit<ExportOptions, 'format'>
+): Exported {
+  const { order, featureBits, layout, snapshots, head } = image.header
+  const userSnapshots = snapshots.filter(({ kind }) => kind === SnapshotKind.User)
+  const views = [...userSnapshots, head]
+  const metadata = await readMetadata(image.pool, image.header.id, options)
+  const numbers = { O: order, T: featureBits, U: layout.stripeUnit, C: layout.stripeCount }
+  yield [
+    Buffer.from(Banner.Image),
+    ...Object.entries(numbers).map(([tag, value]) => record(2, tag, [number(value)])),
+    ...metadata.map(([key, value]) => record(2, 'M', [text(key), encode(blob, value)])),
+    Buffer.from('E'),
+    Buffer.from(Banner.ImageDiffs),
+    number(views.length)
+  ]
+  for (const [i, view] of views.entries()) {
+    const reportProgress = (done: number): void => progress?.((i + done) / views.length)
+    yield* exportDiff(
+      { ...image, view },
+      userSnapshots[i - 1],
+      { ...options, concurrency, progress: reportProgress },
+      2
+    )
+  }
+}

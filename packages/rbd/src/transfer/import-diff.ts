@@ -1,0 +1,118 @@
+/*
+  Applying a diff to an image                src/tools/rbd/action/Import.cc
+
+  The end snapshot is created last, so it does not exist after an interrupted import or a truncated or corrupt diff.
+*/
+import { SnapshotKind } from '../cls/rbd.js'
+import { bulkKinds } from '../core/bulk.js'
+import { imageError } from '../core/errors.js'
+import { endOf } from '../core/extents.js'
+import { headerOid } from '../core/header.js'
+import { imageAt } from '../core/image-ctx.js'
+import { assertHead, withExclusiveLock, withSoleOwner } from '../lock/maintenance.js'
+import { createSnapshot, finishSnapshot, protectSnapshot } from '../operations/create-snapshot.js'
+import { resize } from '../operations/resize.js'
+import { verifyBase } from './diff-base.js'
+import { checkEnd, readDiff } from './diff-format.js'
+import { withSparseWriter } from './sparse-writer.js'
+import type { OptionKinds } from '@cephwire/internal'
+import type { BulkOptions } from '../core/bulk.js'
+import type { SnapshotState } from '../core/header.js'
+import type { ImageCtx } from '../core/image-ctx.js'
+import type { OpenImage, OwnedImage } from '../lock/maintenance.js'
+import type { Consumed } from './diff-base.js'
+import type { DiffHeader, DiffReader } from './diff-format.js'
+import type { Input } from './input.js'
+import type { SparseOptions } from './sparse-writer.js'
+
+/** Options of `Image#importDiff()`. */
+export interface ImportDiffOptions extends BulkOptions, SparseOptions {
+  /**
+   * Whether to apply a diff even if the image has changed since the snapshot at which the diff starts. `rbd
+   * import-diff` always does so. The image keeps those changes wherever the diff does not overwrite them. Default:
+   * false.
+   */
+  readonly force?: boolean | undefined
+}
+
+export const importDiffKinds = {
+  ...bulkKinds,
+  sparseSize: 'size',
+  force: 'boolean'
+} as const satisfies OptionKinds<ImportDiffOptions>
+
+/**
+ * Applies an `rbd export-diff` stream (format version 1) to an image, and creates the snapshot at which the diff ends.
+ */
+export async function importDiff(image: OpenImage, input: Input, options: ImportDiffOptions): Promise<void> {
+  assertHead(image)
+  const { signal, timeout, concurrency, force = false } = options
+  const op = { signal, timeout }
+  const diff = await readDiff(input, 1)
+  await withSoleOwner(image, op, async owned => {
+    // The previous owner of the lock flushes its writes before it releases the lock.
+    const { header, view } = await withExclusiveLock(owned, op, held => Promise.resolve(held.image))
+    const head = { ...image, header, view, cache: {} }
+    if (diff.to !== undefined) await finishSnapshot(owned, header, diff.to, op)
+    const from = checkSnapshots(head, diff)
+    const consumed = force ? undefined : await verifyBase(imageAt(head), from, diff, { ...op, concurrency })
+    await applyRecords(owned, diff, options, consumed)
+    await checkEnd(input)
+    if (diff.to === undefined) return
+    await createSnapshot(owned, diff.to, op)
+    if (diff.isProtected) await protectSnapshot(owned, diff.to, op)
+  })
+  options.progress?.(1)
+}
+
+/**
+ * Returns the start snapshot of a diff, if it names one.
+ * @throws RadosError with EINVAL if the start snapshot does not exist; with EEXIST if the end snapshot does
+ */
+export function checkSnapshots({ pool, header }: ImageCtx, { from, to }: DiffHeader): SnapshotState | undefined {
+  const [start, end] = [from, to].map(wanted =>
+    header.snapshots.find(({ kind, name }) => kind === SnapshotKind.User && name === wanted)
+  )
+  const oid = headerOid(header.id)
+  if (from !== undefined && start === undefined) {
+    throw imageError('EINVAL', pool, oid, `The start snapshot '${from}' does not exist in the image`)
+  }
+  if (end !== undefined) throw imageError('EEXIST', pool, oid, `The end snapshot '${end.name}' already exists`)
+  return start
+}
+
+/** Resizes an image to the size recorded in a diff, then applies the diff's remaining records. */
+export async function applyRecords(
+  image: OwnedImage,
+  diff: DiffReader,
+  options: BulkOptions & SparseOptions,
+  { held, rest }: Consumed = { held: [], rest: undefined }
+): Promise<void> {
+  const { input, size } = diff
+  const { progress } = options
+  await resizeTo(image, size, options)
+  const report = (offset: number): void =>
+    progress?.(input.size === undefined ? offset / size : Math.min(1, input.position / input.size))
+  const fill = async (into: Buffer, offset: number): Promise<number> => {
+    await input.readInto(into)
+    report(offset + into.length)
+    return into.length
+  }
+  await withSparseWriter(image, options, async writer => {
+    for (const { data, ...range } of held) {
+      if (data === undefined) await writer.zero(range)
+      else await writer.write(range, (into, offset) => data.copy(into, 0, offset - range.offset))
+    }
+    for (let record = rest ?? (await diff.next()); record !== undefined; record = await diff.next()) {
+      if (record.hasData) await writer.write(record, fill)
+      else await writer.zero(record).then(() => report(endOf(record)))
+    }
+  })
+}
+
+/** Grows or shrinks an image to `size`. Does nothing if it is already that size. */
+export async function resizeTo(image: OwnedImage, size: number, options: BulkOptions): Promise<void> {
+  const { signal, timeout, concurrency } = options
+  if (image.owner.lease.image.view.size === size) return
+  await resize(image, size, { signal, timeout, concurrency, allowShrink: true })
+}

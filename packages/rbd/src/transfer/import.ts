@@ -1,0 +1,245 @@
+/*
+  Imports into a new image                   src/tools/rbd/action/Import.cc
+
+  A failed or aborted import removes the new image. If the process is killed, or the removal does not finish
+  soon after an abort, an incomplete image is left behind.
+*/
+import { onAbort, setTimer, systemClock, withDefaults } from '@cephwire/internal'
+import * as cls from '../cls/rbd.js'
+import { bulkKinds, checkBulkOptions } from '../core/bulk.js'
+import { FEATURES, headerOid } from '../core/header.js'
+import { openImageCtx, refreshImageCtx } from '../core/image-ctx.js'
+import { outOfRange } from '../core/spec.js'
+import { withSoleOwner } from '../lock/maintenance.js'
+import { checkCreateOptions, createImage, createKinds } from '../operations/create.js'
+import { createSnapshot, protectSnapshot } from '../operations/create-snapshot.js'
+import { removeImageById } from '../operations/remove.js'
+import { purgeSnapshots, unprotectSnapshot } from '../operations/snapshots.js'
+import { Banner, checkEnd, readDiff, readImageHeader } from './diff-format.js'
+import { applyRecords, checkSnapshots, resizeTo } from './import-diff.js'
+import { streamError } from './input.js'
+import { checkSparseSize, withSparseWriter } from './sparse-writer.js'
+import type { OptionKind, OptionKinds } from '@cephwire/internal'
+import type { OpOptions, Rados } from '@cephwire/rados'
+import type { BulkOptions } from '../core/bulk.js'
+import type { Feature } from '../core/header.js'
+import type { ImageCtx, ImageLocation } from '../core/image-ctx.js'
+import type { ParsedImage } from '../core/spec.js'
+import type { ImageOwner } from '../lock/image-owner.js'
+import type { OwnedImage } from '../lock/maintenance.js'
+import type { CreateOptions } from '../operations/create.js'
+import type { ImageHeader } from './diff-format.js'
+import type { Input } from './input.js'
+import type { SparseOptions } from './sparse-writer.js'
+
+/** Options of `Image#copy()`. */
+export interface CopyOptions extends CreateOptions, BulkOptions, SparseOptions {}
+
+/** Options of `Rbd#import()`. */
+export interface ImportOptions extends CopyOptions {
+  /**
+   * Export format of the source: 1 for the raw content, 2 for an export with snapshots and metadata. Default: 1, but a
+   * source that begins like a diff or like format 2 is then rejected with EINVAL.
+   */
+  readonly format?: 1 | 2 | undefined
+}
+
+export const copyKinds = {
+  ...createKinds,
+  ...bulkKinds,
+  sparseSize: 'size'
+} as const satisfies OptionKinds<CopyOptions>
+const importKinds = { ...copyKinds, format: 'number' } as const satisfies OptionKinds<ImportOptions>
+
+/**
+ * Features that reflect the state of a particular image, such as `operations`. A copy of the image does not inherit
+ * them.
+ */
+const STATE_FEATURES: readonly Feature[] = ['operations', 'migrating', 'non-primary', 'dirty-cache']
+
+/** Time in milliseconds for which the removal of an incomplete image continues after the caller has aborted. */
+const CLEANUP_GRACE_MS = 10_000
+
+/** Returns the subset of the copy options that `createImage()` accepts. */
+const createOptionsOf = (options: CopyOptions): CreateOptions =>
+  Object.fromEntries(Object.entries(options).filter(([name]) => name in createKinds))
+
+/**
+ * Validates options that include `CopyOptions`.
+ * @throws TypeError; RangeError
+ */
+export function checkCopyOptions(
+  options: CopyOptions,
+  kinds: Readonly<Record<string, OptionKind>>,
+  method: string
+): void {
+  checkBulkOptions(options, kinds, method)
+  checkCreateOptions(createOptionsOf(options), method)
+  checkSparseSize(options, method)
+}
+
+/**
+ * Validates the options of `Rbd#import()`.
+ * @throws TypeError; RangeError
+ */
+export function checkImportOptions(options: ImportOptions, method: string): void {
+  checkCopyOptions(options, importKinds, method)
+  if (![1, 2].includes(options.format ?? 1)) throw outOfRange(method, 'option format: expected 1 or 2')
+}
+
+/**
+ * Returns the create options for a copy of an image: the source's layout and features, overridden by the caller's
+ * options.
+ */
+export function inheritLayout(
+  { order, featureBits, stripeUnit, stripeCount }: Omit<ImageHeader, 'metadata' | 'diffs'>,
+  options: CopyOptions
+): CreateOptions {
+  const { objectSize = order === undefined ? undefined : 2 ** order } = options
+  let { stripe, features } = options
+  if (stripeUnit !== undefined && stripeCount !== undefined) {
+    stripe = withDefaults({ unit: Math.min(stripeUnit, objectSize ?? Infinity), count: stripeCount }, stripe)
+  }
+  if (features === undefined && featureBits !== undefined) {
+    if (featureBits >= 2 ** FEATURES.length) {
+      throw streamError('ENOTSUP', `The source has unknown features: 0x${featureBits.toString(16)}`)
+    }
+    features = FEATURES.filter((name, bit) => (featureBits & (1 << bit)) !== 0 && !STATE_FEATURES.includes(name))
+  }
+  return { ...createOptionsOf(options), objectSize, stripe, features }
+}
+
+/**
+ * Runs a callback that fills a newly created image with data, and returns the refreshed image context. Removes the
+ * image if the callback fails.
+ */
+export async function populate(
+  rados: Rados,
+  location: ImageLocation,
+  { signal, timeout, metadata = [] }: OpOptions & { readonly metadata?: Iterable<readonly [string, Uint8Array]> },
+  fill: (image: OwnedImage) => Promise<void>
+): Promise<ImageCtx> {
+  // Ignore the signal here, so that an abort does not leave the image behind.
+  const image = await openImageCtx(rados, location, { timeout })
+  // Without an object map, the removal would take one op per object, and the source chooses the size of the image.
+  const written = image.header.features.has('object-map') ? undefined : new Set<number>()
+  let owner: ImageOwner | undefined
+  try {
+    for (const entry of metadata) {
+      const op = image.pool.writeOp(headerOid(location.id))
+      await cls.addUpdates(op, cls.setMetadata(new Map([entry]))).run({ signal, timeout })
+    }
+    await withSoleOwner(image, { signal, timeout }, owned => {
+      owner = owned.owner
+      owner.modifiedObjects = written
+      return fill(owned)
+    })
+  } catch (error) {
+    const objects = owner === undefined ? written : owner.modifiedObjects
+    const remove = (late: AbortSignal): Promise<void> => removeIncomplete(image, objects, { signal: late, timeout })
+    await withGracePeriod(signal, remove).catch(() => undefined)
+    throw error
+  }
+  return refreshImageCtx(image, { timeout })
+}
+
+/** Runs `work` with a signal that is aborted CLEANUP_GRACE_MS after `signal`, or after the start if that is later. */
+async function withGracePeriod(
+  signal: AbortSignal | undefined,
+  work: (late: AbortSignal) => Promise<void>
+): Promise<void> {
+  const late = new AbortController()
+  const cancels: (() => void)[] = []
+  const startTimer = (): void => void cancels.push(setTimer(systemClock, CLEANUP_GRACE_MS, () => late.abort()))
+  if (signal?.aborted === true) startTimer()
+  else cancels.push(onAbort(signal, startTimer))
+  try {
+    await work(late.signal)
+  } finally {
+    for (const cancel of cancels) cancel()
+  }
+}
+
+/**
+ * Removes the image of a failed import or copy, including its snapshots.
+ * @param objects numbers of all data objects that may exist, if they are known
+ */
+async function removeIncomplete(
+  given: ImageCtx,
+  objects: ReadonlySet<number> | undefined,
+  options: OpOptions
+): Promise<void> {
+  const image = await refreshImageCtx(given, options)
+  const { rados, pool, name, header } = image
+  for (const { id, protected: isProtected } of header.snapshots)
+    if (isProtected) await unprotectSnapshot(image, id, options)
+  if (header.snapshots.length > 0) await purgeSnapshots(image, options)
+  await removeImageById({ rados, pool, id: header.id, name }, options, { objects })
+}
+
+/** Creates an image from a stream in export format 1 or 2. */
+export const importImage = (rados: Rados, spec: ParsedImage, input: Input, options: ImportOptions): Promise<ImageCtx> =>
+  (options.format === 2 ? importFormat2 : importContent)(rados, spec, input, options)
+
+/** Throws if the first bytes of a source are those of a diff or of export format 2, which make a useless raw image. */
+function checkRawContent(start: Buffer): void {
+  const startsWith = (banner: string): boolean => start.toString('latin1', 0, banner.length) === banner
+  const otherwise = 'To import it as raw content, specify export format 1'
+  if (startsWith(Banner.Image))
+    throw streamError('EINVAL', `The source has export format 2: specify that format. ${otherwise}`)
+  if (Object.values(Banner.Diff).some(startsWith)) {
+    const advice = 'create an image, and apply the diff with importDiff() or import-diff'
+    throw streamError('EINVAL', `The source is a diff: ${advice}. ${otherwise}`)
+  }
+}
+
+async function importContent(rados: Rados, spec: ParsedImage, input: Input, options: ImportOptions): Promise<ImageCtx> {
+  const { size } = input
+  const { progress } = options
+  const location = await createImage(rados, spec, size ?? 0, createOptionsOf(options))
+  return populate(rados, location, options, async image => {
+    let capacity = 0
+    const fromStream = async (into: Buffer): Promise<number> => {
+      const filled = await input.readUpTo(into)
+      if (input.position > capacity) await resizeTo(image, (capacity = Math.max(4 * capacity, input.position)), options)
+      return filled
+    }
+    const fromFile = async (into: Buffer): Promise<number> => {
+      await input.readInto(into)
+      progress?.(input.position / size!)
+      return into.length
+    }
+    const read = async (into: Buffer): Promise<number> => {
+      const isFirst = input.position === 0
+      const filled = await (size === undefined ? fromStream : fromFile)(into)
+      if (isFirst && options.format === undefined) checkRawContent(into.subarray(0, filled))
+      return filled
+    }
+    const end = await withSparseWriter(image, { ...options, isEmpty: true }, writer =>
+      writer.write({ offset: 0, length: size ?? Infinity }, read)
+    )
+    await resizeTo(image, end, options)
+    progress?.(1)
+  })
+}
+
+async function importFormat2(rados: Rados, spec: ParsedImage, input: Input, options: CopyOptions): Promise<ImageCtx> {
+  const { signal, timeout, progress } = options
+  const op = { signal, timeout }
+  const { metadata, diffs, ...layout } = await readImageHeader(input)
+  let diff = await readDiff(input, 2)
+  const location = await createImage(rados, spec, diff.size, inheritLayout(layout, options))
+  return populate(rados, location, { ...op, metadata }, async image => {
+    for (let i = 0; i < diffs; i++) {
+      if (i > 0) diff = await readDiff(input, 2)
+      checkSnapshots(image.owner.lease.image, diff)
+      const share = (done: number): void => progress?.(input.size === undefined ? (i + done) / diffs : done)
+      await applyRecords(image, diff, { ...options, progress: share })
+      if (diff.to === undefined) continue
+      await createSnapshot(image, diff.to, { ...op, quiesce: 'skip' })
+      if (diff.isProtected) await protectSnapshot(image, diff.to, op)
+    }
+    await checkEnd(input)
+    progress?.(1)
+  })
+}

@@ -1,0 +1,105 @@
+import { expect } from 'chai'
+import { rejectionOf } from '../support/failures.js'
+import { KiB, useFixture } from '../support/fixture.js'
+import { collect, fill } from '../support/transfer.js'
+import type { Image } from '@cephwire/rbd'
+
+const OBJECT = 4 * KiB
+/** Size of an image with more objects than one discard has in flight. */
+const SIZE = 40 * OBJECT
+
+const textAt = (image: Image, offset: number): Promise<string> => image.read({ offset, length: 5, encoding: 'utf8' })
+
+describe('writes concurrent with in-flight operations', () => {
+  const f = useFixture()
+
+  async function create(): Promise<Image> {
+    await f.rbd.create('rbd/disk', SIZE, { objectSize: OBJECT, dataPool: 'data' })
+    return f.rbd.open('rbd/disk', { writable: true })
+  }
+
+  /** Sets or clears the full flag of the data pool, and waits until the client knows it. */
+  async function setFull(isFull: boolean): Promise<void> {
+    const { osdmap } = f.cluster.state
+    const flags = new Set(osdmap.pool('data')!.flags)
+    if (isFull) flags.add('full')
+    else flags.delete('full')
+    osdmap.updatePool('data', { flags })
+    await f.rados.listPools()
+  }
+
+  it('a discard is applied after an earlier write that is still waiting for its object map update', async () => {
+    const image = await create()
+    await image.write('first')
+    await Promise.all([image.write('later', { offset: OBJECT }), image.discard({ offset: OBJECT, length: OBJECT })])
+    expect(await textAt(image, OBJECT)).to.equal('\0'.repeat(5))
+  })
+
+  it('a timed-out discard does not erase the data of a later write', async () => {
+    const image = await create()
+    await image.write(Buffer.alloc(SIZE, 1))
+    const [osd] = f.cluster.osds
+    osd!.faults = { silent: true }
+    await rejectionOf(image.discard({ length: SIZE, timeout: 20 }))
+    const writing = image.write('later', { offset: SIZE - OBJECT })
+    await osd!.stop()
+    osd!.faults = {}
+    await osd!.start()
+    await Promise.all([writing, image.flush()])
+    expect(await textAt(image, SIZE - OBJECT)).to.equal('later')
+  })
+
+  it('a rollback() that timed out does not later clear the object map entry of a subsequent write', async () => {
+    const image = await create()
+    await image.createSnapshot('s')
+    await image.write('first')
+    await setFull(true)
+    await rejectionOf(image.rollback('s', { timeout: 1000 }))
+    const writing = image.write('later')
+    // These round trips let the write get as far as it can.
+    for (let i = 0; i < 3; i++) await image.refresh()
+    await setFull(false)
+    await writing
+    await image.createSnapshot('t')
+    expect(await collect(image.at('t').listExtents())).to.deep.equal([{ offset: 0, length: 5 }])
+  })
+
+  it('writeZeroes() rejects if the object map has disappeared', async () => {
+    const image = await create()
+    await image.write('first')
+    await image.createSnapshot('s')
+    await image.write('other', { offset: OBJECT })
+    await f.pool.remove(`rbd_object_map.${image.id}`)
+    await rejectionOf(image.writeZeroes({ length: 5 }))
+  })
+
+  it('writeZeroes() on a clone rejects if the parent image has disappeared', async () => {
+    const base = await create()
+    await base.write('first')
+    await base.createSnapshot('s')
+    await base.at('s').clone('rbd/clone', { format: 2 })
+    await f.pool.remove(`rbd_header.${base.id}`)
+    const clone = await f.rbd.open('rbd/clone', { writable: true })
+    expect(await rejectionOf(clone.writeZeroes({ length: 5 }))).to.include({ code: 'ENOENT' })
+  })
+
+  for (const first of ['read', 'write'] as const) {
+    it(`an open clone still handles a ${first} after its parent is flattened and its grandparent is removed`, async () => {
+      const grandparent = await f.rbd.create('rbd/grandparent', SIZE, { objectSize: OBJECT })
+      await grandparent.createSnapshot('s')
+      const parent = await grandparent.at('s').clone('rbd/parent', { format: 2 })
+      await fill(f.rbd, 'rbd/parent', [0, 5, 0x61])
+      await parent.createSnapshot('s')
+      await parent.at('s').clone('rbd/clone', { format: 2 })
+      const clone = await f.rbd.open('rbd/clone', { writable: true })
+      await clone.write('b')
+      await clone.read({ offset: 0, length: 5 })
+      await parent.flatten()
+      await grandparent.removeSnapshot('s')
+      await f.rbd.remove('rbd/grandparent')
+      if (first === 'read') expect(await textAt(clone, OBJECT)).to.equal('\0'.repeat(5))
+      await clone.write('later', { offset: OBJECT })
+      expect([await textAt(clone, 0), await textAt(clone, OBJECT)]).to.deep.equal(['baaaa', 'later'])
+    })
+  }
+})
