@@ -22,12 +22,10 @@ interface Account {
   max: number
   /** Usage according to the MDS. */
   reported: number
-  /** Amount that this client has freed, and has not used again. */
+  /** Amount that this client has freed, and that is neither used again nor shown by `reported`. */
   credit: number
   /** Amount that was credited in the current period. The rest of the credit expires with that period. */
   recentCredit: number
-  /** Highest `reported` since there is a credit. A lower one already shows a part of the credit. */
-  peak: number
 }
 
 /** The quota of one realm. */
@@ -47,8 +45,8 @@ const MAX_REALMS = 1024
 /** MDS_INO_GLOBAL_SNAPREALM: the realm of files with hard links, which is not a directory. */
 const GLOBAL_REALM = 3n
 
-const emptyAccount = (): Account => ({ max: 0, reported: 0, credit: 0, recentCredit: 0, peak: 0 })
-const usageOf = ({ reported, credit, peak }: Account): number => Math.max(0, Math.min(reported, peak - credit))
+const emptyAccount = (): Account => ({ max: 0, reported: 0, credit: 0, recentCredit: 0 })
+const usageOf = ({ reported, credit }: Account): number => Math.max(0, reported - credit)
 
 /** Checks changes against the quotas of the directories above them. */
 export class Quotas {
@@ -146,8 +144,9 @@ export class Quotas {
     const dir = inode !== undefined && isDirectory(inode) ? inode : undefined
     const update = (account: Account, max = 0n, reported = 0n): void => {
       account.max = Number(max)
+      // A decrease of the statistics shows a part of the credit.
+      account.credit -= Math.min(account.credit, Math.max(0, account.reported - Number(reported)))
       account.reported = Number(reported)
-      account.peak = Math.max(account.reported, account.credit > 0 ? account.peak : 0)
     }
     quota.fetchedAt = now
     update(quota.bytes, dir?.quota.maxBytes, dir?.rbytes)

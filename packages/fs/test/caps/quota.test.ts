@@ -62,6 +62,17 @@ describe('quotas', () => {
     expect(await errorOf(scene.fs.writeFile('/new', '12345'))).to.include({ code: 'EDQUOT' })
   })
 
+  it('a truncation is credited in full after the usage has fallen from beyond the quota', async () => {
+    const usage = { rbytes: 150n }
+    const { scene, handle } = await open(usage)
+    await scene.fs.unlink('/file')
+    usage.rbytes = 100n
+    await scene.settle(2000)
+    expect(await errorOf(handle.write('x', 4))).to.include({ code: 'EDQUOT' })
+    await handle.truncate(0)
+    await handle.write('1234', 0)
+  })
+
   it('a credit expires within 30 s, although the client keeps removing files', async () => {
     const { scene, handle } = await open({ rbytes: 100n })
     await handle.close()

@@ -51,7 +51,9 @@ export function describeOrdinaryLife(testbed: Testbed): void {
           for (let at = 0; at < data.length; at += 100 * KiB)
             yield await setTimeout(2, data.subarray(at, at + 100 * KiB))
         }
-        const fits = usage() - old.length + content.length <= QUOTA_BYTES || content.length <= old.length
+        // Lagging statistics let a volume exceed its quota. A file can then still be replaced, but only by data of known size.
+        const shrinks = kind !== 'stream' && content.length <= old.length
+        const fits = usage() - old.length + content.length <= QUOTA_BYTES || shrinks
         const code = await codeOf(
           fs.writeFile(path, kind === 'stream' ? pieces() : data, { flag: kind[0] === 'a' ? 'a' : 'w' })
         )
