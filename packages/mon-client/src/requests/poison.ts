@@ -11,6 +11,8 @@ import { FrameTooLargeError } from '@cephwire/messenger'
  */
 export interface Suspect {
   readonly tid: bigint
+  /** A background request is the client's own, which every monitor can decode. It is never blamed. */
+  readonly request: { readonly background?: boolean | undefined }
   /**
    * Clock time at which the request was sent on the current session; undefined if it has not been sent on this session.
    */
@@ -94,7 +96,7 @@ export class PoisonIsolation {
   ): readonly T[] {
     const inFlight = pending.filter(({ sentAt }) => sentAt !== undefined)
     const poison = pending.filter(({ tid }) => cause instanceof FrameTooLargeError && cause.tid === tid)
-    const alone = inFlight.length === 1 ? inFlight[0] : undefined
+    const alone = inFlight.length === 1 && inFlight[0]!.request.background !== true ? inFlight[0] : undefined
     const dropWindow = hadReply ? DROP_WINDOW_AFTER_REPLY_MS : DROP_WINDOW_MS
     if (alone !== undefined && now - alone.sentAt! <= dropWindow && ++alone.sessionsEnded >= MAX_SESSIONS_ENDED) {
       poison.push(alone)
