@@ -17,6 +17,12 @@ const INPUTS = 1024
 /** Number of random CRUSH maps to test. */
 const maps = sized(2, 6)
 
+/** Returns a random CRUSH map with a device. crushtool prints no mappings for a map without one. */
+function withDevices(seed: number): CrushMap {
+  const map = randomMap(seed)
+  return weightsOf(map, { 1: 0 }).some(Boolean) ? map : randomMap(seed, 1)
+}
+
 /**
  * Returns a random CRUSH map with MSR rules and no empty buckets, which would crash Ceph. The root is the last bucket.
  */
@@ -45,7 +51,7 @@ for (const release of releasesUnderTest()) {
     after(() => cluster.stop())
 
     const given: readonly (readonly [string, CrushMap])[] = [
-      ...seeds(maps).map(seed => [`random map ${seed}`, randomMap(seed)] as const),
+      ...seeds(maps).map(seed => [`random map ${seed}`, withDevices(seed)] as const),
       ...['crush-algs-16.2.15', 'crush-cluster-18.2.7'].map(
         name => [name, decode(crushMapCodec, readVector(name))] as const
       )

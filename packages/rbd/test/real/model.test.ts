@@ -44,8 +44,8 @@ async function spawnWorker(cluster: Cluster): Promise<Victim> {
   }
 }
 
-/** Returns whether librbd fails its own check after an action. Its rollback leaves changed objects marked as clean. */
-const librbdFlags = ({ type }: Action): boolean => type === 'rollback'
+/** Returns whether librbd fails its own check after an action. Its rollback and its sparsify leave changed objects marked as clean. */
+const librbdFlags = ({ type }: Action): boolean => type === 'rollback' || type === 'sparsify'
 
 for (const release of releasesUnderTest()) {
   describeWithCeph(
