@@ -131,10 +131,10 @@ export class Daemon {
    * Terminates the daemon, with SIGKILL after a grace period. Sends SIGCONT first, since a stopped process handles no
    * signal.
    */
-  async end(signal: NodeJS.Signals = 'SIGTERM', patience = 5_000): Promise<void> {
+  async end(signal: NodeJS.Signals = 'SIGTERM', timeout = 5_000): Promise<void> {
     this.signal(signal)
     this.signal('SIGCONT')
-    const timer = setTimeout(() => this.signal('SIGKILL'), patience)
+    const timer = setTimeout(() => this.signal('SIGKILL'), timeout)
     await this.#exited
     clearTimeout(timer)
   }

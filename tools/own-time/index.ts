@@ -64,7 +64,7 @@ export function slowness(): number {
  * Scales a time limit that includes work of Ceph's daemons, whose preemption {@link ownTime} cannot exclude: five times
  * as long while other processes compete for the CPUs, as they do in `npm test`.
  */
-export function patience(millis: number): number {
+export function scaleTimeout(millis: number): number {
   const isBusy = process.env['CI'] !== undefined || loadavg()[0]! > availableParallelism() / 2
   return isBusy ? 5 * millis : millis
 }

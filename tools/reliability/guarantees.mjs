@@ -68,7 +68,7 @@ export const guarantees = {
     of('mon-client', ['test/secrets.test.ts'])
   ],
   'test-monitor-under-attack': [
-    of('test-monitor', ['test/attacks.test.ts', 'test/siege.test.ts']),
+    of('test-monitor', ['test/attacks.test.ts', 'test/load.test.ts']),
     of('messenger', ['test/accept/hostile-frames.test.ts'])
   ],
   'authentication-rules': [of('auth', ['test/auth-server.test.ts'])],

@@ -2,12 +2,12 @@ import { expect } from 'chai'
 import { expectCodeOnce, runMutant } from './run-mutant.js'
 import type { Mutant } from './run-mutant.js'
 
-/** Number of lives within which the model test has to detect a mutant. */
-const LIVES = 20
-/** Number of lives of the model test at full size. */
+/** Number of runs within which the model test has to detect a mutant. */
+const RUNS = 20
+/** Number of runs of the model test at full size. */
 const FULL_SIZE = 10
-/** First two lines of the model test's report of a failed life: its seed, and the finding. */
-const FAILED_LIFE = /^SEED=(\d+)\n(.*)/
+/** First two lines of the model test's report of a failed run: its seed, and the finding. */
+const FAILED_RUN = /^SEED=(\d+)\n(.*)/
 
 interface ImageMutant extends Mutant {
   /** The finding that the model test has to report. */
@@ -78,11 +78,11 @@ describe('Mutation tests of block images', function () {
   it('the code of each mutant occurs once in the source', () => mutants.forEach(expectCodeOnce))
 
   for (const each of mutants) {
-    it(`the model test detects within ${LIVES} lives that ${each.what}`, () => {
-      const [, , failure] = runMutant(each, LIVES / FULL_SIZE)
+    it(`the model test detects within ${RUNS} runs that ${each.what}`, () => {
+      const [, , failure] = runMutant(each, RUNS / FULL_SIZE)
       // Any other failure, such as a module that does not load, is not a finding of the model test.
-      expect(failure).to.match(FAILED_LIFE)
-      expect(FAILED_LIFE.exec(failure!)![2]).to.match(each.finding)
+      expect(failure).to.match(FAILED_RUN)
+      expect(FAILED_RUN.exec(failure!)![2]).to.match(each.finding)
     })
   }
 })

@@ -2,10 +2,10 @@
   Lazy loaders of the built-in commands, keyed by name. Every command resolves to its exit code.
 */
 import type { Flags } from './argparse/flags.js'
-import type { AnyTool } from './argparse/tool-line.js'
+import type { ClusterCommandName, SocketCommandName, StandaloneCommandName, ToolName } from './builtin-commands.js'
 import type { CommandLine } from './client.js'
 import type { Io } from './io.js'
-import type { ClusterCommandName, StandaloneCommandName, SocketCommandName, ToolName } from './own-commands.js'
+import type { AnyTool } from './tool/line.js'
 
 type Loaders<Name extends string, T> = Readonly<Record<Name, () => Promise<T>>>
 

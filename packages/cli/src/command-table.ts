@@ -1,10 +1,10 @@
 import type { Format } from './argparse/flags.js'
+import type { BuiltinCommandName, ToolName } from './builtin-commands.js'
 import type { CommandFlag } from './help/global-flags.js'
 import type { FlagHelp, Row } from './help/page.js'
-import type { OwnCommandName, ToolName } from './own-commands.js'
 
 /** Grammar and help text of a built-in command, shared by the parser, the help pages and shell completion. */
-export interface OwnCommand {
+export interface BuiltinCommand {
   /** One-line summary of a built-in command, shown by `cephwire --help`. */
   readonly summary: string
   /** Synopsis lines of a built-in command, without the command's name. */
@@ -207,7 +207,7 @@ export const commandTable = {
     flags: {},
     examples: ['completion bash > ~/.cephwire.bash', 'completion fish > ~/.config/fish/completions/cephwire.fish']
   }
-} as const satisfies Readonly<Record<Exclude<OwnCommandName, ToolName>, OwnCommand>>
+} as const satisfies Readonly<Record<Exclude<BuiltinCommandName, ToolName>, BuiltinCommand>>
 
 export const toolSummaries: Readonly<Record<ToolName, string>> = {
   rados: "Read and write objects, like Ceph's rados",
@@ -216,6 +216,6 @@ export const toolSummaries: Readonly<Record<ToolName, string>> = {
 }
 
 /** Returns the table entry of a built-in command, or undefined for `rados`, `rbd` and cluster commands. */
-export function ownCommand(name = ''): OwnCommand | undefined {
+export function builtinCommand(name = ''): BuiltinCommand | undefined {
   return Object.hasOwn(commandTable, name) ? commandTable[name as keyof typeof commandTable] : undefined
 }

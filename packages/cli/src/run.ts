@@ -1,14 +1,14 @@
 import { parseFlags, withCephArgs } from './argparse/flags.js'
-import { clusterCommands, standaloneCommands, socketCommands, tools } from './command-loaders.js'
-import { ExitCode, UsageError, failureOf } from './errors.js'
+import { isManagerCommand, isStandaloneCommand } from './builtin-commands.js'
+import { clusterCommands, socketCommands, standaloneCommands, tools } from './command-loaders.js'
+import { ExitCode, failureOf, UsageError } from './errors.js'
 import { withRedactedStderr, write } from './io.js'
-import { isStandaloneCommand, isManagerCommand } from './own-commands.js'
 import { version } from './version.js'
 import type { Flags } from './argparse/flags.js'
+import type { StandaloneCommandName } from './builtin-commands.js'
 import type { CommandLine } from './client.js'
 import type { ClusterCommand } from './command-loaders.js'
 import type { Io } from './io.js'
-import type { StandaloneCommandName } from './own-commands.js'
 
 /**
  * Runs one `cephwire` command line. Errors are reported on stderr, not thrown.
@@ -65,7 +65,7 @@ async function findStandaloneCommand(argv: readonly string[]): Promise<Standalon
   if (isStandaloneCommand(first)) return { name: first, argv: rest }
   if (!first.startsWith('-')) return undefined
   for (const name of (['rados', 'rbd', 'cephfs'] as const).filter(name => argv.includes(name))) {
-    const { extractToolArgv } = await import('./argparse/tool-line.js')
+    const { extractToolArgv } = await import('./tool/line.js')
     const toolArgv = await extractToolArgv(await tools[name](), argv)
     if (toolArgv !== undefined) return { name, argv: toolArgv }
   }
@@ -112,7 +112,7 @@ function runOwnCommand(
   command: () => Promise<number>
 ): Promise<number> {
   return reportingErrors(name, io, async () => {
-    const { checkGlobalFlags } = await import('./argparse/own-flags.js')
+    const { checkGlobalFlags } = await import('./argparse/builtin-flags.js')
     checkGlobalFlags(name, argv, flags.format)
     return command()
   })

@@ -17,7 +17,7 @@ import { Assistant } from './support/mcp.js'
 import { aliases, loadOptions, radosOptionKinds } from './support/option-tables.js'
 import type { OptionKind } from '@cephwire/internal'
 import type { TestCluster } from '@cephwire/test-monitor'
-import type { AnyTool } from '../src/argparse/tool-line.js'
+import type { AnyTool } from '../src/tool/line.js'
 
 /** Minimum length of a key substring that counts as a leak. */
 const LEAK_LENGTH = 12

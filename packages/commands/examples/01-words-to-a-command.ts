@@ -1,5 +1,5 @@
 import { InvalidCommandError } from '@cephwire/commands'
-import { resolveCommand, parseDescriptions } from '@cephwire/commands/words'
+import { resolveCommand, parseDescriptions } from '@cephwire/commands/argparse'
 
 // Output of get_command_descriptions. A real cluster describes hundreds of commands.
 const sig = ['coffee', 'brew', { name: 'cups', type: 'CephInt', range: '1|9' }]

@@ -1,9 +1,9 @@
+import { ArgumentError, commandToJson } from './argparse/arg-type.js'
+import { prefixOf } from './argparse/descriptions.js'
+import { validateCommand } from './argparse/find-command.js'
+import { shellWords } from './argparse/shell-words.js'
 import { InvalidCommandError } from './errors.js'
-import { ArgumentError, commandToJson } from './words/arg-type.js'
-import { prefixOf } from './words/descriptions.js'
-import { validateCommand } from './words/find-command.js'
-import { shellWords } from './words/shell-words.js'
-import type { CommandDescription } from './words/descriptions.js'
+import type { CommandDescription } from './argparse/descriptions.js'
 
 /**
  * Parses a command line into the JSON command that `ceph` would send.

@@ -1,13 +1,13 @@
-import { CephFloat, asFloat } from './ceph-float.js'
+import { ArgumentError } from './argparse/arg-type.js'
+import { argumentsByName, CommandFlag, prefixOf } from './argparse/descriptions.js'
+import { usageOf } from './argparse/usage.js'
+import { commonArguments, prefixOfText, withFormat } from './builtin-signatures.js'
+import { asFloat, CephFloat } from './ceph-float.js'
 import { CustomCommand } from './command.js'
 import { InvalidCommandError } from './errors.js'
-import { commonArguments, prefixOfText, withFormat } from './builtin-signatures.js'
 import { commandOfLine } from './line.js'
-import { ArgumentError } from './words/arg-type.js'
-import { argumentsByName, CommandFlag, prefixOf } from './words/descriptions.js'
-import { usageOf } from './words/usage.js'
+import type { ArgDesc, CommandDescription } from './argparse/descriptions.js'
 import type { CommandFields, CommandInput } from './command.js'
-import type { ArgDesc, CommandDescription } from './words/descriptions.js'
 
 /** Validated command that is ready to send, with its destination. */
 export interface ResolvedCommand {

@@ -1,6 +1,6 @@
 import { CephFloat, custom, matchBuiltinSignature } from '@cephwire/commands'
 import { expect } from 'chai'
-import type { CommandInput } from '@cephwire/commands/words'
+import type { CommandInput } from '@cephwire/commands/argparse'
 
 /** Returns the command to send, after asserting that it matched. */
 function matched(given: CommandInput): unknown {

@@ -9,11 +9,11 @@ import {
   resolveCommand,
   parseDescriptions,
   validateCommand
-} from '@cephwire/commands/words'
+} from '@cephwire/commands/argparse'
 import { validateBuiltin, isCompleteCommand } from '../src/builtin-signatures.js'
 import { seeded, validValue } from './support/calls.js'
 import type { CommandFields } from '@cephwire/commands'
-import type { ArgDesc, CommandDescription } from '@cephwire/commands/words'
+import type { ArgDesc, CommandDescription } from '@cephwire/commands/argparse'
 
 const file = (path: string): Buffer => readFileSync(new URL(`../${path}`, import.meta.url))
 const recorded = new Map(

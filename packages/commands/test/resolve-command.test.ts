@@ -1,7 +1,7 @@
 import { custom, InvalidCommandError } from '@cephwire/commands'
-import { resolveCommand, parseDescriptions } from '@cephwire/commands/words'
+import { resolveCommand, parseDescriptions } from '@cephwire/commands/argparse'
 import { expect } from 'chai'
-import type { CommandDescription, CommandInput } from '@cephwire/commands/words'
+import type { CommandDescription, CommandInput } from '@cephwire/commands/argparse'
 
 const argument = (name: string, type: string, more: object = {}): object => ({ name, type, ...more })
 const MGR = 8

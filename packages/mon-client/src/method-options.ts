@@ -17,7 +17,7 @@ export { requestOptions, waitOptions }
 export const signalOption = { signal: 'signal' } as const
 export const watchStateOptions = { ...signalOption, background: 'boolean' } as const
 export const commandOptions = { ...requestOptions, input: 'any' } as const satisfies OptionKinds<CommandOptions>
-export const tellOptions = { ...commandOptions, waitForAnswer: 'boolean' } as const satisfies OptionKinds<TellOptions>
+export const tellOptions = { ...commandOptions, waitForReply: 'boolean' } as const satisfies OptionKinds<TellOptions>
 export const statfsOptions = { ...requestOptions, pool: 'any' } as const satisfies OptionKinds<StatfsOptions>
 export const osdMapsOptions = {
   ...waitOptions,

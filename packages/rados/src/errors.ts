@@ -31,6 +31,8 @@ export class RadosError extends CephError {
   override readonly code: CephErrorCode
   /** Negative Linux errno, as in Node's system errors: -2 for ENOENT. */
   readonly errno: number
+  /** The message without the code and the name of the object, such as `No such file or directory`. */
+  declare readonly description: string
   readonly pool: string
   readonly oid: string
   /**
@@ -49,6 +51,7 @@ export class RadosError extends CephError {
     super(`${errnoName(errno)}: ${what}${objectText(ref)}`, options)
     this.code = errnoName(errno)
     this.errno = -Math.abs(errno)
+    Object.defineProperty(this, 'description', { value: what })
     this.pool = ref.pool
     this.oid = ref.oid
     this.mayHaveExecuted = mayHaveExecuted

@@ -1,5 +1,5 @@
 import { UsageError } from '../errors.js'
-import type { ToolFlags, ToolLine } from '../argparse/tool-line.js'
+import type { ToolFlags, ToolLine } from '../tool/line.js'
 
 /** Command-line grammar of `cephwire cephfs`. */
 export const cephfsTool = {

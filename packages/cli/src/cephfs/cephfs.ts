@@ -1,5 +1,5 @@
-import { parseToolLine } from '../argparse/tool-line.js'
-import { runTool } from '../tool.js'
+import { parseToolLine } from '../tool/line.js'
+import { runTool } from '../tool/run.js'
 import { cephfsTool } from './arguments.js'
 import type { Io } from '../io.js'
 

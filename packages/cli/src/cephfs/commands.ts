@@ -3,7 +3,7 @@ import { createSnapshot, getAttributes, listSnapshots, quota, removeSnapshot, se
 import { cat, makeDirectories, move, remove } from './files.js'
 import { diskUsage, list, stat } from './list.js'
 import { get, put, syncGet, syncPut } from './transfer.js'
-import type { CommandTable, ToolCommand } from '../argparse/tool-commands.js'
+import type { CommandTable, ToolCommand } from '../tool/commands.js'
 import type { CephfsFlags } from './arguments.js'
 import type { CephfsContext } from './context.js'
 

@@ -2,10 +2,10 @@
   Commands on single paths: cat, mkdir, mv and rm
 */
 import { Errno } from '@cephwire/codec'
-import { printData } from '../rados/context.js'
 import { withSpinner } from '../terminal/progress.js'
 import { withTransferProgress } from '../terminal/transfer.js'
-import { ToolError } from '../tool-error.js'
+import { ToolError } from '../tool/error.js'
+import { printData } from '../tool/output.js'
 import { baseName, displayName, forEachPath, printResult, refuseSnapshotPath } from './context.js'
 import { ifExists, joinPath, notDirectoryError } from './tree/file-system.js'
 import { remoteFileSystem } from './tree/remote.js'

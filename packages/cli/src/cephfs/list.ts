@@ -1,11 +1,11 @@
 /*
   Commands that print metadata: ls, stat and du
 */
-import { printUnlessClosed } from '../rados/context.js'
-import { formattedList } from '../rados/format.js'
 import { escapeJson } from '../terminal/escape.js'
 import { textTable } from '../terminal/text-table.js'
 import { formatBytes } from '../terminal/units.js'
+import { formattedList } from '../tool/format.js'
+import { printUnlessClosed } from '../tool/output.js'
 import { displayName, forEachPath, jsonFormatOf, printResult } from './context.js'
 import { typeLetterOf, typeOf } from './tree/file-system.js'
 import type { Stats } from '@cephwire/fs'

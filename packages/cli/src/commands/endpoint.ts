@@ -3,8 +3,8 @@ import { MonCommandError, TargetError } from '@cephwire/mon-client'
 import { withoutErrnoText } from '../errors.js'
 import { printStderr } from '../io.js'
 import { withSpinner } from '../terminal/progress.js'
-import type { Flags } from '../argparse/flags.js'
 import type { CommandReply, MonClient } from '@cephwire/mon-client'
+import type { Flags } from '../argparse/flags.js'
 import type { Io } from '../io.js'
 
 /** A `ceph` command as typed by the user, with its flags and input data. */
@@ -55,8 +55,8 @@ export function daemon(client: MonClient, target: string): Endpoint {
     async send(json, input, signal) {
       try {
         // A daemon command may run for minutes, whereas the command descriptions are returned immediately.
-        const waitForAnswer = json !== GET_DESCRIPTIONS
-        return await resultOf(client.tell(target, json, { input, signal, waitForAnswer }))
+        const waitForReply = json !== GET_DESCRIPTIONS
+        return await resultOf(client.tell(target, json, { input, signal, waitForReply }))
       } catch (error) {
         // A TargetError has the errno that `ceph` reports for a daemon that is not in the maps.
         if (!(error instanceof TargetError || error instanceof AuthMethodRejectedError)) throw error

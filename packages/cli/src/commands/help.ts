@@ -1,15 +1,15 @@
-import { commandList, parseDescriptions } from '@cephwire/commands/words'
+import { commandList, parseDescriptions } from '@cephwire/commands/argparse'
+import { isManagerCommand } from '../builtin-commands.js'
 import { commandLine, withClient } from '../client.js'
-import { ownCommand } from '../command-table.js'
+import { builtinCommand } from '../command-table.js'
 import { ExitCode } from '../errors.js'
-import { commandListPage, flagsPage, generalPage, ownPage, shortUsage } from '../help/own-pages.js'
+import { builtinPage, commandListPage, flagsPage, generalPage, shortUsage } from '../help/own-pages.js'
 import { printPage } from '../help/page.js'
 import { reportTypo } from '../help/typos.js'
 import { printStderr, write } from '../io.js'
-import { isManagerCommand } from '../own-commands.js'
 import { forTerminal } from '../terminal/escape.js'
 import { terminalSize } from '../terminal/screen.js'
-import { GET_DESCRIPTIONS, daemon, monitors, printStatus, withProgress } from './endpoint.js'
+import { daemon, GET_DESCRIPTIONS, monitors, printStatus, withProgress } from './endpoint.js'
 import { endpointsOf, targetOf } from './target.js'
 import type { Flags } from '../argparse/flags.js'
 import type { CommandLine } from '../client.js'
@@ -44,8 +44,8 @@ export async function printHelp(flags: Flags, io: Io): Promise<number> {
 function pageOf([first, ...rest]: readonly string[]): Page | undefined {
   if (first === undefined || first === 'help') return generalPage
   if (first === 'flags') return flagsPage
-  const command = first === 'tell' && rest.length > 0 ? undefined : ownCommand(first)
-  return command && ownPage(first, command)
+  const command = first === 'tell' && rest.length > 0 ? undefined : builtinCommand(first)
+  return command && builtinPage(first, command)
 }
 
 /**

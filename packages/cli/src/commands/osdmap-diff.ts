@@ -1,6 +1,6 @@
 import { CephError, entityAddrToJson, toJson } from '@cephwire/codec'
 import { decodeOsdMap, diffOsdMaps } from '@cephwire/maps'
-import { parseOwnFlags } from '../argparse/own-flags.js'
+import { parseOwnFlags } from '../argparse/builtin-flags.js'
 import { ExitCode, FileError, UsageError } from '../errors.js'
 import { readInput } from '../files.js'
 import { printStderr, write } from '../io.js'

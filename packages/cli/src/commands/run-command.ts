@@ -1,9 +1,9 @@
 import { UsageError } from '../errors.js'
 import { printStderr } from '../io.js'
 import { GET_DESCRIPTIONS, withProgress } from './endpoint.js'
-import type { FoundCommand } from '@cephwire/commands/words'
+import type { FoundCommand } from '@cephwire/commands/argparse'
 import type { Io } from '../io.js'
-import type { CommandResult, CommandRequest, Endpoint } from './endpoint.js'
+import type { CommandRequest, CommandResult, Endpoint } from './endpoint.js'
 
 /**
  * Validates a command against the endpoint's command descriptions and sends it. If no description matches, prints
@@ -61,7 +61,7 @@ async function commandOf(
     return { json: JSON.stringify({ prefix: text, ...Object.fromEntries(added) }) }
   }
   const [{ findCommand }, result] = await Promise.all([
-    import('@cephwire/commands/words'),
+    import('@cephwire/commands/argparse'),
     endpoint.send(GET_DESCRIPTIONS, undefined, signal)
   ])
   return result.errno > 0 ? { refused: result } : findCommand(result.output, args, added)

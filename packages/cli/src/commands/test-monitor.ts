@@ -1,6 +1,6 @@
 import { runTestMonitor } from '@cephwire/test-monitor'
+import { parseOwnFlags } from '../argparse/builtin-flags.js'
 import { listenAddress } from '../argparse/listen.js'
-import { parseOwnFlags } from '../argparse/own-flags.js'
 import { ExitCode, UsageError } from '../errors.js'
 import { writeData } from '../io.js'
 import type { Io } from '../io.js'

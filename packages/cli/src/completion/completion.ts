@@ -1,16 +1,16 @@
 import { CephError } from '@cephwire/codec'
-import { complete, parseDescriptions, withNames } from '@cephwire/commands/words'
+import { complete, parseDescriptions, withNames } from '@cephwire/commands/argparse'
 import { parseFlags, withCephArgs } from '../argparse/flags.js'
+import { builtinCommandNames, isStandaloneCommand } from '../builtin-commands.js'
 import { commandLine, withClient } from '../client.js'
-import { GET_DESCRIPTIONS, daemon, monitors } from '../commands/endpoint.js'
+import { daemon, GET_DESCRIPTIONS, monitors } from '../commands/endpoint.js'
 import { targetOf } from '../commands/target.js'
 import { ExitCode } from '../errors.js'
 import { write } from '../io.js'
-import { isStandaloneCommand, ownCommandNames } from '../own-commands.js'
 import { escapeLine } from '../terminal/escape.js'
+import { builtinCandidates, flagValues, flagWords, formatsOf } from './builtin-arguments.js'
 import { namesOf } from './names.js'
-import { flagValues, flagWords, formatsOf, ownWords } from './own-words.js'
-import type { Candidate } from '@cephwire/commands/words'
+import type { Candidate } from '@cephwire/commands/argparse'
 import type { MonClient } from '@cephwire/mon-client'
 import type { CommandLine } from '../client.js'
 import type { Endpoint } from '../commands/endpoint.js'
@@ -30,7 +30,7 @@ export async function runCompletion(args: readonly string[], io: Io): Promise<nu
     await printCandidates(withNames(nothing, words, partial), '', io)
     return ExitCode.Ok
   }
-  if (isStandaloneCommand(before[0] ?? '')) return offer((await ownWords(before, partial)) ?? [])
+  if (isStandaloneCommand(before[0] ?? '')) return offer((await builtinCandidates(before, partial)) ?? [])
   const dashes = before.includes('--')
   const line = await lineOf(before, io)
   // A line that ends with a flag may still lack the value.
@@ -40,7 +40,7 @@ export async function runCompletion(args: readonly string[], io: Io): Promise<nu
   if (line === undefined) return offer([])
   const { args: words } = line
   const flags = partial.startsWith('-') && !dashes ? flagWords : []
-  const ours = await ownWords(words, partial)
+  const ours = await builtinCandidates(words, partial)
   if (ours !== undefined) return offer([...ours, ...flags])
   if (words.length === 0 && flags.length > 0) return offer(flags)
   return completion({ ...line, args: [...words, partial] }, io, [...flags, ...firstWords(words, before)])
@@ -62,7 +62,7 @@ async function lineOf(before: readonly string[], io: Io): Promise<CommandLine | 
  */
 function firstWords(words: readonly string[], before: readonly string[]): readonly string[] {
   if (words.length > 0) return []
-  return before.length === 0 ? ownCommandNames : ownCommandNames.filter(name => !isStandaloneCommand(name))
+  return before.length === 0 ? builtinCommandNames : builtinCommandNames.filter(name => !isStandaloneCommand(name))
 }
 
 /**

@@ -1,6 +1,6 @@
 import { isError } from '@cephwire/codec'
 import { fields, list } from '@cephwire/observe/json'
-import type { ValueKind } from '@cephwire/commands/words'
+import type { ValueKind } from '@cephwire/commands/argparse'
 import type { Endpoint } from '../commands/endpoint.js'
 
 /** Maximum number of names, such as pool or OSD names, that shell completion offers for one argument. */

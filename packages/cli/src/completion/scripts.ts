@@ -1,6 +1,6 @@
-import { UsageError, ExitCode } from '../errors.js'
+import { ExitCode, UsageError } from '../errors.js'
 import { write } from '../io.js'
-import { fileFlags } from './own-words.js'
+import { fileFlags } from './builtin-arguments.js'
 import type { Io } from '../io.js'
 
 /**

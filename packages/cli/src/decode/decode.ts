@@ -1,5 +1,5 @@
 import { CEPH_FEATURES_ALL, CephError, CephFeature } from '@cephwire/codec'
-import { parseOwnFlags } from '../argparse/own-flags.js'
+import { parseOwnFlags } from '../argparse/builtin-flags.js'
 import { ExitCode, OutputError, UsageError } from '../errors.js'
 import { readInput } from '../files.js'
 import { printStderr, write, writeData } from '../io.js'

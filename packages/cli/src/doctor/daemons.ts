@@ -1,10 +1,10 @@
-import { CommandFlag, UNLISTED_FLAGS } from '@cephwire/commands/words'
+import { CommandFlag, UNLISTED_FLAGS } from '@cephwire/commands/argparse'
 import { fields, list, number, text } from '@cephwire/observe/json'
 import { cut } from '../terminal/escape.js'
-import { formatCount, failed, formatList, ok, skipped, warning } from './check.js'
+import { failed, formatCount, formatList, ok, skipped, warning } from './check.js'
 import { detailsOf, healthCheck } from './health.js'
-import type { QueryResult, QueryResults } from './queries.js'
 import type { Check, Problem } from './check.js'
+import type { QueryResult, QueryResults } from './queries.js'
 
 /** Checks that all daemons run the same Ceph version. */
 export function checkVersions({ versions }: Pick<QueryResults, 'versions'>): Check {

@@ -1,14 +1,14 @@
-import { commandTable, ownCommand, toolSummaries } from '../command-table.js'
+import { builtinCommand, commandTable, toolSummaries } from '../command-table.js'
 import {
-  CONNECTION_NOTE,
   commandFlagRows,
   commandFlags,
   configFlagRows,
+  CONNECTION_NOTE,
   connectionFlagRows,
   globalFlagRow
 } from './global-flags.js'
 import { flagRow, formatUsage } from './page.js'
-import type { OwnCommand } from '../command-table.js'
+import type { BuiltinCommand } from '../command-table.js'
 import type { Page, Row } from './page.js'
 
 const GENERAL_USAGE = '[FLAGS] COMMAND...'
@@ -80,9 +80,9 @@ export const commandListPage: Page = {
 }
 
 /** Builds the help page of a built-in command. */
-export function ownPage(name: string, command: OwnCommand): Page {
+export function builtinPage(name: string, command: BuiltinCommand): Page {
   const { description, flags, globalFlags, formats, examples } = command
-  const ownRows = Object.entries(flags).map(([flag, help]) => flagRow(spellingsOf(flag), help))
+  const builtinRows = Object.entries(flags).map(([flag, help]) => flagRow(spellingsOf(flag), help))
   const globalRows = (globalFlags ?? []).map(flag => {
     const help = commandFlags[flag]
     return globalFlagRow(flag, flag === 'format' && formats !== undefined ? { ...help, value: formats } : help)
@@ -92,7 +92,7 @@ export function ownPage(name: string, command: OwnCommand): Page {
     blocks: [
       ...description,
       { title: 'Arguments', rows: command.arguments ?? [] },
-      { title: 'Flags', rows: [...ownRows, ...globalRows] },
+      { title: 'Flags', rows: [...builtinRows, ...globalRows] },
       { title: 'Examples', lines: examples.map(example => `cephwire ${example}`) },
       globalFlags === undefined ? '' : CONNECTION_NOTE
     ]
@@ -107,10 +107,10 @@ export const spellingsOf = (flag: string): readonly string[] => (flag === 'forma
  * synopsis of `cephwire`.
  */
 export function shortUsage(name: string | undefined): string {
-  const command = ownCommand(name)
+  const command = builtinCommand(name)
   return formatUsage(
     command === undefined ? [GENERAL_USAGE, '--help'] : [...usageOf(name!, command), `${name!} --help`]
   )
 }
 
-const usageOf = (name: string, { usage }: OwnCommand): readonly string[] => usage.map(line => `${name} ${line}`)
+const usageOf = (name: string, { usage }: BuiltinCommand): readonly string[] => usage.map(line => `${name} ${line}`)

@@ -1,7 +1,7 @@
 import { nearName } from '@cephwire/internal'
+import { builtinCommandNames } from '../builtin-commands.js'
 import { ExitCode } from '../errors.js'
 import { printStderr } from '../io.js'
-import { ownCommandNames } from '../own-commands.js'
 import type { Io } from '../io.js'
 
 /**
@@ -10,7 +10,7 @@ import type { Io } from '../io.js'
  * @returns the exit code, or undefined if the word is not such a typo
  */
 export async function reportTypo(word: string | undefined, io: Io): Promise<number | undefined> {
-  const suggestion = word === undefined || word.startsWith('-') ? undefined : nearName(word, ownCommandNames)
+  const suggestion = word === undefined || word.startsWith('-') ? undefined : nearName(word, builtinCommandNames)
   if (suggestion === undefined || suggestion === word) return undefined
   await printStderr(io, `Unknown command "${word!}". Did you mean "${suggestion}"?`)
   return ExitCode.InvalidCommand

@@ -1,5 +1,5 @@
-import { CommandFlag, prefixOf } from '@cephwire/commands/words'
-import type { ArgValue, CommandDescription, CommandObject } from '@cephwire/commands/words'
+import { CommandFlag, prefixOf } from '@cephwire/commands/argparse'
+import type { ArgValue, CommandDescription, CommandObject } from '@cephwire/commands/argparse'
 
 /*
   Allowlist of the commands that an AI assistant may run. No other file makes this decision.

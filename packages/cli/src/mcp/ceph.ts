@@ -7,17 +7,17 @@ import {
   shellWords,
   usageOf,
   validateCommand
-} from '@cephwire/commands/words'
+} from '@cephwire/commands/argparse'
 import { MonTimeoutError } from '@cephwire/mon-client'
 import { GET_DESCRIPTIONS } from '../commands/endpoint.js'
 import { cut } from '../terminal/escape.js'
-import { toolResult, errorResult } from './tool-result.js'
 import { isPermitted, permit, settingsCommands } from './allowlist.js'
 import { settings } from './settings.js'
-import type { CommandDescription } from '@cephwire/commands/words'
+import { errorResult, toolResult } from './tool-result.js'
+import type { CommandDescription } from '@cephwire/commands/argparse'
 import type { MonClient } from '@cephwire/mon-client'
 import type { Observation } from '@cephwire/observe'
-import type { ToolResult, Paging } from './tool-result.js'
+import type { Paging, ToolResult } from './tool-result.js'
 
 const NO_MANAGER =
   'is a manager command, and no manager is active, so it would block. cluster_state shows what the monitors report, ' +

@@ -1,20 +1,12 @@
 import { utimeFromMillis } from '@cephwire/codec'
 import { formatLocal } from '../terminal/units.js'
+import { formatDouble } from '../tool/output.js'
 
 const MB = 1024 * 1024
 /** Number of progress lines after which `rados bench` repeats its column headings. */
 const LINES_PER_HEADING = 20
 const titles = ['sec', 'Cur ops', 'started', 'finished', 'avg MB/s', 'cur MB/s', 'last lat(s)', 'avg lat(s)']
 const widths = [5, 8, 10, 10, 10, 10, 12, 12]
-
-/** Formats a number with six significant digits, like a C++ ostream: `40.4939`, `0.00201392`, `9.1e-05`. */
-export function formatDouble(value: number): string {
-  if (value === 0 || !Number.isFinite(value)) return String(value)
-  const [digits = '', power = '0'] = value.toExponential(5).split('e')
-  const exponent = Number(power)
-  if (exponent >= -4 && exponent < 6) return String(Number(value.toPrecision(6)))
-  return `${Number(digits)}e${exponent < 0 ? '-' : '+'}${String(Math.abs(exponent)).padStart(2, '0')}`
-}
 
 /** Running minimum, maximum, mean and standard deviation, computed without storing the samples. */
 class Statistics {

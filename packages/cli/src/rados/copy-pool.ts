@@ -1,8 +1,8 @@
 import { PoolFlag } from '@cephwire/maps'
 import { forEachConcurrent } from '@cephwire/internal'
 import { printStderr } from '../io.js'
-import { ToolError, withErrorPrefix } from '../tool-error.js'
-import { print } from './context.js'
+import { ToolError, withErrorPrefix } from '../tool/error.js'
+import { print } from '../tool/output.js'
 import type { Pool, Rados } from '@cephwire/rados'
 import type { RadosContext } from './context.js'
 

@@ -1,6 +1,6 @@
-import { sharedFlagHelp } from '../help/tool-pages.js'
+import { sharedFlagHelp } from '../tool/help.js'
 import { groups, radosTable } from './commands.js'
-import type { ToolFlagHelp, ToolHelp } from '../help/tool-pages.js'
+import type { ToolFlagHelp, ToolHelp } from '../tool/help.js'
 import type { RadosFlags } from './arguments.js'
 
 const flags: ToolFlagHelp<RadosFlags> = {

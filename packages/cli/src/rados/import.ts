@@ -5,21 +5,21 @@ import { ignoreErrno } from '@cephwire/rados'
 import { ByteReader } from '../byte-reader.js'
 import { FileError } from '../errors.js'
 import { printStderr } from '../io.js'
+import { ToolError, withErrorPrefix } from '../tool/error.js'
+import { print } from '../tool/output.js'
 import {
-  SectionType,
   dataCodec,
   entriesCodec,
   objectBeginCodec,
   omapHdrCodec,
   pgBeginCodec,
-  sectionsOf
+  sectionsOf,
+  SectionType
 } from './dump.js'
-import { ToolError, withErrorPrefix } from '../tool-error.js'
-import { print } from './context.js'
 import type { HObject } from '@cephwire/messages/osd-ops'
 import type { Pool } from '@cephwire/rados'
-import type { Section } from './dump.js'
 import type { PoolContext } from './context.js'
+import type { Section } from './dump.js'
 
 /** Number of bytes that `rados import` buffers for an object before it sends a write op. */
 const FLUSH_BYTES = 4 * 1024 * 1024

@@ -1,9 +1,9 @@
 import { decodeByteString, dumpInt } from '@cephwire/codec'
 import { SNAP_DIR } from '@cephwire/messages/osd-ops'
 import { isErrno } from '@cephwire/rados'
-import { ToolError, withErrorPrefix } from '../tool-error.js'
-import { formatOrJson, formatted } from './format.js'
-import { print } from './context.js'
+import { ToolError, withErrorPrefix } from '../tool/error.js'
+import { formatOrJson, formatted } from '../tool/format.js'
+import { print } from '../tool/output.js'
 import { hashInfoToJson, hex, objectInfoToJson, snapSetToJson } from './object-info-json.js'
 import { openPool, poolNames, poolOfPg } from './pools.js'
 import type {

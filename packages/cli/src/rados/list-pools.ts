@@ -1,4 +1,4 @@
-import { print } from './context.js'
+import { print } from '../tool/output.js'
 import type { MonClient } from '@cephwire/mon-client'
 import type { Io } from '../io.js'
 

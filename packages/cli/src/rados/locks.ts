@@ -1,8 +1,9 @@
 import { formatSockaddr, utimeFromMillis } from '@cephwire/codec'
 import { formatLocal } from '../terminal/units.js'
-import { ToolError, withErrorPrefix } from '../tool-error.js'
-import { formatOrJson, formatted } from './format.js'
-import { print, parseSize } from './context.js'
+import { ToolError, withErrorPrefix } from '../tool/error.js'
+import { formatOrJson, formatted } from '../tool/format.js'
+import { print } from '../tool/output.js'
+import { parseSize } from '../tool/values.js'
 import type { Locker, LockInfo } from '@cephwire/rados'
 import type { PoolContext } from './context.js'
 

@@ -1,9 +1,10 @@
 import { utimeFromMillis } from '@cephwire/codec'
 import { ignoreErrno } from '@cephwire/rados'
 import { formatLocal } from '../terminal/units.js'
+import { ToolError, withErrorPrefix } from '../tool/error.js'
+import { print } from '../tool/output.js'
+import { parseInteger } from '../tool/values.js'
 import { openPool } from './pools.js'
-import { ToolError, withErrorPrefix } from '../tool-error.js'
-import { parseInteger, print } from './context.js'
 import type { ObjectStat } from '@cephwire/rados'
 import type { PoolContext } from './context.js'
 

@@ -1,12 +1,12 @@
-import { encodeByteString } from '@cephwire/codec'
 import { writeFile } from 'node:fs/promises'
+import { encodeByteString } from '@cephwire/codec'
 import { printStderr } from '../io.js'
+import { ToolError, withErrorPrefix } from '../tool/error.js'
+import { print, printData } from '../tool/output.js'
 import { contentOf, valueOf } from './attributes.js'
-import { ToolError, withErrorPrefix } from '../tool-error.js'
 import { hexdump } from './hexdump.js'
-import { print, printData } from './context.js'
-import type { PoolContext } from './context.js'
 import type { Io } from '../io.js'
+import type { PoolContext } from './context.js'
 
 /** Pattern of printable ASCII text. An omap key that does not match is printed as a hex dump. */
 const printable = /^[ -~]*$/

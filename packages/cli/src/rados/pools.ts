@@ -1,13 +1,15 @@
+import { writeFile } from 'node:fs/promises'
 import { forEachConcurrent } from '@cephwire/internal'
 import { ignoreErrno } from '@cephwire/rados'
-import { writeFile } from 'node:fs/promises'
 import { encodeByteString } from '@cephwire/codec'
-import { ToolError, withErrorPrefix } from '../tool-error.js'
-import { formatOf, formattedList } from './format.js'
-import { isAllNamespaces, print, printUnlessClosed, parseSize } from './context.js'
+import { ToolError, withErrorPrefix } from '../tool/error.js'
+import { formatOf, formattedList } from '../tool/format.js'
+import { print, printUnlessClosed } from '../tool/output.js'
+import { parseSize } from '../tool/values.js'
+import { isAllNamespaces } from './context.js'
 import type { ListedObject, Pool, Rados } from '@cephwire/rados'
 import type { Io } from '../io.js'
-import type { RadosContext, PoolContext } from './context.js'
+import type { PoolContext, RadosContext } from './context.js'
 
 /**
  * Opens a pool by name.

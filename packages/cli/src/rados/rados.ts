@@ -1,6 +1,6 @@
 import { withClient } from '../client.js'
 import { ExitCode } from '../errors.js'
-import { runTool } from '../tool.js'
+import { runTool } from '../tool/run.js'
 import { parseRadosLine } from './arguments.js'
 import { listPools } from './list-pools.js'
 import type { Io } from '../io.js'

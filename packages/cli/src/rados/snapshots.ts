@@ -1,6 +1,6 @@
-import { withErrorPrefix } from '../tool-error.js'
-import { formatOf, formatted } from './format.js'
-import { print } from './context.js'
+import { withErrorPrefix } from '../tool/error.js'
+import { formatOf, formatted } from '../tool/format.js'
+import { print } from '../tool/output.js'
 import type { Clone } from '@cephwire/rados'
 import type { PoolContext } from './context.js'
 

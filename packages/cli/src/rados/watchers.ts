@@ -1,8 +1,8 @@
 import { formatEntityAddr } from '@cephwire/codec'
 import { printStderr } from '../io.js'
-import { ToolError, withErrorPrefix } from '../tool-error.js'
+import { ToolError, withErrorPrefix } from '../tool/error.js'
+import { print, printData } from '../tool/output.js'
 import { hexdump } from './hexdump.js'
-import { print, printData } from './context.js'
 import type { PoolContext } from './context.js'
 
 /** Runs `rados listwatchers OBJECT`, which prints the address, client id and cookie of each watcher. */

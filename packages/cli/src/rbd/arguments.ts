@@ -1,6 +1,6 @@
-import { parseToolLine } from '../argparse/tool-line.js'
 import { UsageError } from '../errors.js'
-import type { ToolFlags, ToolLine } from '../argparse/tool-line.js'
+import { parseToolLine } from '../tool/line.js'
+import type { ToolFlags, ToolLine } from '../tool/line.js'
 
 /** Flag grammar of `rbd`, from src/tools/rbd/ArgumentTypes.cc. */
 export const rbdTool = {

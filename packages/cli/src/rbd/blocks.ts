@@ -2,9 +2,9 @@
   Commands that visit the data objects of an image: resize, flatten, sparsify and snap rollback
 */
 import { Errno } from '@cephwire/codec'
-import { ToolError } from '../tool-error.js'
+import { ToolError } from '../tool/error.js'
 import { openHead } from './context.js'
-import { sparseSizeOf, sizeOf } from './layout.js'
+import { sizeOf, sparseSizeOf } from './layout.js'
 import { withProgress } from './progress.js'
 import type { RbdContext } from './context.js'
 

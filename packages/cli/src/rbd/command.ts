@@ -1,4 +1,4 @@
-import type { ToolCommand } from '../argparse/tool-commands.js'
+import type { ToolCommand } from '../tool/commands.js'
 import type { RbdFlags } from './arguments.js'
 import type { RbdContext } from './context.js'
 import type { Operand } from './operands.js'

@@ -8,7 +8,7 @@ import { imageCommands } from './table/images.js'
 import { ioCommands } from './table/io.js'
 import { poolCommands } from './table/pools.js'
 import { snapshotCommands } from './table/snapshots.js'
-import type { CommandTable } from '../argparse/tool-commands.js'
+import type { CommandTable } from '../tool/commands.js'
 import type { Commands } from './command.js'
 
 /** The `rbd` subcommands, grouped by their heading in the help. */

@@ -1,7 +1,7 @@
 import { Errno, errnoText, stringifyJson } from '@cephwire/codec'
 import { isErrno, RadosError } from '@cephwire/rados'
-import { errnoOf, reasonOf, ToolError, withErrorPrefix } from '../tool-error.js'
-import { print } from '../rados/context.js'
+import { errnoOf, reasonOf, ToolError, withErrorPrefix } from '../tool/error.js'
+import { print } from '../tool/output.js'
 import type { Pool, Rados } from '@cephwire/rados'
 import type { Image, Rbd } from '@cephwire/rbd'
 import type { Io } from '../io.js'
@@ -68,9 +68,8 @@ function explanationOf(error: unknown): string | undefined {
   if (isInvalidArgument(error)) return message.replace(/^[\w.]+\(\): /, '')
   // Subclasses have their own hints.
   if ((error as object).constructor !== RadosError || isErrno(error, 'ENOENT', 'EEXIST')) return undefined
-  const { code, errno } = error as RadosError
-  const text = message.slice(`${code}: `.length)
-  return text.startsWith(`${errnoText(errno)} (`) ? undefined : text
+  const { errno, description } = error as RadosError
+  return description === errnoText(errno) ? undefined : message.slice(message.indexOf(description))
 }
 
 /**

@@ -1,4 +1,4 @@
-import { printData } from '../rados/context.js'
+import { printData } from '../tool/output.js'
 import { openImage, withRbdErrorPrefix } from './context.js'
 import { progressOf } from './progress.js'
 import type { Destination, DestinationOptions, ExportOptions } from '@cephwire/rbd'

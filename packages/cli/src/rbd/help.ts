@@ -1,7 +1,7 @@
-import { sharedFlagHelp } from '../help/tool-pages.js'
-import { managerCommands } from '../own-commands.js'
+import { managerCommands } from '../builtin-commands.js'
+import { sharedFlagHelp } from '../tool/help.js'
 import { groups, rbdTable } from './commands.js'
-import type { ToolFlagHelp, ToolHelp } from '../help/tool-pages.js'
+import type { ToolFlagHelp, ToolHelp } from '../tool/help.js'
 import type { RbdFlags } from './arguments.js'
 
 const flags: ToolFlagHelp<RbdFlags> = {

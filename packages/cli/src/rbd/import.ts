@@ -1,8 +1,9 @@
 import { stat } from 'node:fs/promises'
 import { Errno, errnoText } from '@cephwire/codec'
 import { mergeDiff } from '@cephwire/rbd'
-import { printData } from '../rados/context.js'
-import { ToolError, withErrorPrefix } from '../tool-error.js'
+import { RadosError } from '@cephwire/rados'
+import { reasonOf, ToolError, withErrorPrefix } from '../tool/error.js'
+import { printData } from '../tool/output.js'
 import { openHead, openImage, openPool, withRbdErrorPrefix } from './context.js'
 import { layoutOf, sparseSizeOf } from './layout.js'
 import { progressOf, withProgress } from './progress.js'
@@ -21,7 +22,7 @@ export async function importImage(context: RbdContext): Promise<void> {
   const { source, size } = await sourceOf(context, path, prefix)
   const { show, until } = progressOf(context, 'Importing image', size)
   const importing = rbd.import(imageSpecOf(target), source, { ...options, progress: show })
-  await until(withRbdErrorPrefix(prefix, importing).catch(withTruncationAsEdom))
+  await until(withRbdErrorPrefix(prefix, importing.catch(withTruncationAsEdom)))
 }
 
 /**
@@ -102,9 +103,8 @@ async function sourceOf({ io }: RbdContext, path: string, prefix: string): Promi
 
 /** Rethrows an `rbd import` error, reporting a truncated stream as EDOM. */
 function withTruncationAsEdom(error: unknown): never {
-  if (!(error instanceof ToolError) || error.exitCode !== Errno.EBADMSG) throw error
-  const message = error.message.replace(/\(\d+\) [^:]*$/, `(${Errno.EDOM}) ${errnoText(Errno.EDOM)}`)
-  throw new ToolError(message, { cause: error.cause, exitCode: Errno.EDOM })
+  if (!(error instanceof RadosError) || error.code !== 'EBADMSG') throw error
+  throw new RadosError(Errno.EDOM, error, error.description, { cause: error })
 }
 
 /**
@@ -113,9 +113,9 @@ function withTruncationAsEdom(error: unknown): never {
  */
 function withSnapshotLine(error: unknown): never {
   if (!(error instanceof ToolError)) throw error
-  const { cause, exitCode, message } = error
-  const [, line] =
-    /: The ((?:start|end) snapshot '.*' (?:does not exist in the image|already exists))/s.exec(String(cause)) ?? []
-  if (line === undefined) throw error
-  throw new ToolError(`${line}, aborting\n${message.slice(message.lastIndexOf('\n') + 1)}`, { cause, exitCode })
+  const { cause, exitCode } = error
+  const { description = '' } = cause as Partial<RadosError>
+  if (!['The start snapshot', 'The end snapshot'].some(start => description.startsWith(start))) throw error
+  const line = `${description.slice('The '.length)}, aborting`
+  throw new ToolError(`${line}\nrbd: import-diff failed: ${reasonOf(cause, exitCode)}`, { cause, exitCode })
 }

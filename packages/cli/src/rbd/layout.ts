@@ -1,3 +1,4 @@
+import { parseWithUnit } from '@cephwire/internal'
 import { FEATURES } from '@cephwire/rbd'
 import { UsageError } from '../errors.js'
 import { invalidArgumentError } from './target.js'
@@ -10,15 +11,13 @@ export const isFeature = (name: string): name is Feature => FEATURES.some(featur
 export const invalidValueError = (flag: string): UsageError =>
   new UsageError(`rbd: the argument for option '${flag}' is invalid`)
 
-const UNITS = 'BKMGTPE'
-
 /**
  * Parses a size such as `10G` into bytes. A number without a suffix is in `unit`, by default MiB.
  * @throws UsageError for an invalid size
  */
 export function bytesOf(text: string, flag: string, unit = 'M'): number {
   const [, digits, given] = /^(\d+)(?:([BKMGTPE])i?B?)?$/i.exec(text) ?? []
-  const bytes = Number(digits) * 1024 ** UNITS.indexOf((given ?? unit).toUpperCase())
+  const bytes = Number(parseWithUnit(`${digits}${(given ?? unit).toUpperCase()}`, 1024))
   if (!Number.isSafeInteger(bytes)) throw invalidValueError(flag)
   return bytes
 }

@@ -1,8 +1,8 @@
 import { Errno, formatEntityAddr } from '@cephwire/codec'
 import { isErrno } from '@cephwire/rados'
-import { ToolError } from '../tool-error.js'
-import { openHead, printResult, withRbdErrorPrefix } from './context.js'
 import { textTable } from '../terminal/text-table.js'
+import { ToolError } from '../tool/error.js'
+import { openHead, printResult, withRbdErrorPrefix } from './context.js'
 import { withWatch } from './watched-image.js'
 import type { RbdContext } from './context.js'
 

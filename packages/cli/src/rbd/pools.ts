@@ -3,7 +3,7 @@
 */
 import { isErrno } from '@cephwire/rados'
 import { printStderr } from '../io.js'
-import { ToolError } from '../tool-error.js'
+import { ToolError } from '../tool/error.js'
 import { openPool, withMessages, withRbdErrorPrefix } from './context.js'
 import { pool } from './operands.js'
 import { invalidArgumentError } from './target.js'

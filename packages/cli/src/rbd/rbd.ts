@@ -1,4 +1,4 @@
-import { runTool } from '../tool.js'
+import { runTool } from '../tool/run.js'
 import { parseRbdLine } from './arguments.js'
 import type { Io } from '../io.js'
 

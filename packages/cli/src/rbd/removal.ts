@@ -2,8 +2,8 @@
   Removal, renaming and the trash            src/tools/rbd/action/Remove.cc, Rename.cc, Trash.cc
 */
 import { isErrno } from '@cephwire/rados'
-import { print } from '../rados/context.js'
-import { ToolError } from '../tool-error.js'
+import { ToolError } from '../tool/error.js'
+import { print } from '../tool/output.js'
 import { openPool, withMessages, withRbdErrorPrefix } from './context.js'
 import { formatLocalUtime, parseDate } from './dates.js'
 import { specOf } from './list.js'

@@ -2,8 +2,8 @@
   Changes of snapshots, and clones           src/tools/rbd/action/Snap.cc, Clone.cc, Children.cc
 */
 import { Errno } from '@cephwire/codec'
-import { print } from '../rados/context.js'
-import { ToolError } from '../tool-error.js'
+import { ToolError } from '../tool/error.js'
+import { print } from '../tool/output.js'
 import { notFoundError, openHead, openPool, printResult, withMessages, withRbdErrorPrefix } from './context.js'
 import { layoutOf } from './layout.js'
 import { specOf } from './list.js'

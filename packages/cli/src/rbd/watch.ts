@@ -2,7 +2,7 @@
   `rbd watch`                                src/tools/rbd/action/Watch.cc, src/librbd/WatchNotifyTypes.cc
 */
 import { printStderr } from '../io.js'
-import { print, printData } from '../rados/context.js'
+import { print, printData } from '../tool/output.js'
 import { openHead, openPool, withRbdErrorPrefix } from './context.js'
 import type { Watch } from '@cephwire/rados'
 import type { Io } from '../io.js'

@@ -1,5 +1,5 @@
 import { LogLevel } from '@cephwire/mon-client'
-import { parseOwnFlags } from '../argparse/own-flags.js'
+import { parseOwnFlags } from '../argparse/builtin-flags.js'
 import { withClient } from '../client.js'
 import { ExitCode, UsageError } from '../errors.js'
 import { printStderr, write, writeData } from '../io.js'

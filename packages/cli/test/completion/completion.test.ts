@@ -4,7 +4,7 @@ import { parseCephArgs } from '@cephwire/mon-client'
 import { parseFlags, spellings } from '../../src/argparse/flags.js'
 import { printCandidates } from '../../src/completion/completion.js'
 import { namesOf } from '../../src/completion/names.js'
-import { flagWords, booleanFlags } from '../../src/completion/own-words.js'
+import { flagWords, booleanFlags } from '../../src/completion/builtin-arguments.js'
 import { completionScripts } from '../../src/completion/scripts.js'
 import { fakeIo } from '../support/io.js'
 

@@ -1,19 +1,19 @@
 import { readFileSync, readdirSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import { run } from '@cephwire/cli'
-import { parseDescriptions, prefixOf } from '@cephwire/commands/words'
+import { parseDescriptions, prefixOf } from '@cephwire/commands/argparse'
 import { sampled } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { flagNames, spellings, takesValue } from '../../src/argparse/flags.js'
 import { cephfsTable } from '../../src/cephfs/commands.js'
-import { commandTable, ownCommand } from '../../src/command-table.js'
+import { commandTable, builtinCommand } from '../../src/command-table.js'
 import { commandFlags } from '../../src/help/global-flags.js'
 import { reportTypo } from '../../src/help/typos.js'
-import { isManagerCommand, ownCommandNames } from '../../src/own-commands.js'
+import { isManagerCommand, builtinCommandNames } from '../../src/builtin-commands.js'
 import { radosTable } from '../../src/rados/commands.js'
 import { rbdTable } from '../../src/rbd/commands.js'
 import { fakeIo } from '../support/io.js'
-import type { CommandTable, ToolCommand } from '../../src/argparse/tool-commands.js'
+import type { CommandTable, ToolCommand } from '../../src/tool/commands.js'
 import type { CommandFlag } from '../../src/help/global-flags.js'
 
 interface Result {
@@ -58,7 +58,7 @@ describe('the general help', () => {
   it('`cephwire --help` lists every built-in command in at most 40 lines, without connecting to a cluster', async () => {
     const text = await page('--help')
     expect(text.trimEnd().split('\n')).to.have.length.at.most(40)
-    for (const name of ownCommandNames) expect(text).to.match(new RegExp(`^ {2}${name} {2,}[A-Z]`, 'm'))
+    for (const name of builtinCommandNames) expect(text).to.match(new RegExp(`^ {2}${name} {2,}[A-Z]`, 'm'))
     expect(await page('help')).to.equal(text)
   })
 
@@ -82,7 +82,7 @@ describe('the general help', () => {
 
 describe('a built-in command', () => {
   for (const name of Object.keys(commandTable)) {
-    const { flags, globalFlags } = ownCommand(name)!
+    const { flags, globalFlags } = builtinCommand(name)!
 
     it(`"cephwire ${name} --help" lists exactly the flags that the command accepts`, async () => {
       const text = await page(`${name} --help`)
@@ -127,7 +127,7 @@ describe('a built-in command', () => {
 })
 
 describe('a typo in the name of a command', () => {
-  for (const name of ownCommandNames) {
+  for (const name of builtinCommandNames) {
     it(`cephwire suggests a correction for the misspelled command "${name}" without connecting`, async () => {
       const typo = `${name[0]!}${name[2]!}${name[1]!}${name.slice(3)}`
       const stderr = `Unknown command "${typo}". Did you mean "${name}"?\n`

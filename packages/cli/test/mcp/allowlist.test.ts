@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
-import { parseDescriptions, prefixOf, validateCommand } from '@cephwire/commands/words'
+import { parseDescriptions, prefixOf, validateCommand } from '@cephwire/commands/argparse'
 import { expect } from 'chai'
 import { isPermitted, permit } from '../../src/mcp/allowlist.js'
-import type { CommandDescription } from '@cephwire/commands/words'
+import type { CommandDescription } from '@cephwire/commands/argparse'
 
 /** Loads the recorded command descriptions of a release, including those of its mgr modules. */
 function recorded(release: string): readonly CommandDescription[] {

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { extractToolArgv } from '../../src/argparse/tool-line.js'
+import { extractToolArgv } from '../../src/tool/line.js'
 import { parseRadosLine, radosTool } from '../../src/rados/arguments.js'
 
 describe('the command line of rados', () => {

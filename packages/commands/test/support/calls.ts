@@ -1,4 +1,4 @@
-import type { ArgDesc, ArgValue, CommandObject } from '@cephwire/commands/words'
+import type { ArgDesc, ArgValue, CommandObject } from '@cephwire/commands/argparse'
 
 /** Seeded pseudo-random generator that returns an integer below `n`. */
 export type Pick = (n: number) => number

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
-import { parseDescriptions } from '@cephwire/commands/words'
-import type { CommandDescription } from '@cephwire/commands/words'
+import { parseDescriptions } from '@cephwire/commands/argparse'
+import type { CommandDescription } from '@cephwire/commands/argparse'
 
 /** Returns the recorded `get_command_descriptions` output of a release, for a manager without modules. */
 export function descriptionsText(release: string): string {

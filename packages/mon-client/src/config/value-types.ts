@@ -2,6 +2,7 @@
   Values of options of the type "secs"       src/common/ceph_time.cc, parse_timespan()
     *( digits [ unit ] )                     without a unit: seconds, at the end
 */
+import { parseWithUnit } from '@cephwire/internal'
 
 const SECONDS_PER_UNIT: ReadonlyMap<string, number> = new Map(
   (
@@ -49,8 +50,6 @@ export function parseBoolean(text: string): boolean | undefined {
 
 /** Parses an integer with an optional unit prefix, such as `100M`. Returns undefined if it is invalid. */
 export function parseInteger(text: string, base: 1000 | 1024): number | undefined {
-  const [, digits, prefix] = /^([+-]?\d+)(?:([KMGTPE])i?)?B?$/.exec(text) ?? []
-  if (digits === undefined) return undefined
-  const value = Number(digits) * base ** (prefix === undefined ? 0 : 'KMGTPE'.indexOf(prefix) + 1)
-  return Math.min(value, Number.MAX_SAFE_INTEGER)
+  const value = parseWithUnit(text, base)
+  return value === undefined ? undefined : Math.min(Number(value), Number.MAX_SAFE_INTEGER)
 }

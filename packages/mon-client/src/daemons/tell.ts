@@ -1,12 +1,12 @@
 import { toBytes } from '@cephwire/codec'
 import { OsdState } from '@cephwire/maps'
 import { command as tellMessage, encodeMessage } from '@cephwire/messages'
+import { MonSessionError } from '../errors.js'
 import { prepareCommand } from '../requests/command.js'
 import { openDedicatedConnection, withFreshNonce, withOverrides } from '../session/mon-connection.js'
 import { nextOf } from '../watch/watcher.js'
 import { daemonsOf } from './connection.js'
 import { allMds, mdsIn, osdIn, primaryIn, withActiveMgr } from './locate.js'
-import { MonSessionError } from '../errors.js'
 import { mdsTellOwner, throwIfSessionOpen } from './mds.js'
 import { mgrSessionOf } from './mgr-session.js'
 import { parseTellTarget, parseTellWildcard, withPgid } from './target.js'
@@ -15,13 +15,13 @@ import type { BytesLike } from '@cephwire/codec'
 import type { OSDMap } from '@cephwire/maps'
 import type { Connection, OutgoingMessage } from '@cephwire/messenger'
 import type { ClientContext } from '../context.js'
-import type { MgrContext } from './mgr-session.js'
 import type { MonTimeoutInit } from '../errors.js'
 import type { CommandOptions, CommandReply, MonCommand, PreparedCommand, TellOptions } from '../requests/command.js'
 import type { WaitOptions } from '../requests/request.js'
 import type { TimeoutCause } from '../requests/timeout-cause.js'
 import type { ConnectToOptions } from './connection.js'
 import type { ActiveMgr, Daemon } from './locate.js'
+import type { MgrContext } from './mgr-session.js'
 import type { TellTarget, TellWildcard } from './target.js'
 
 export { connectToMds } from './mds.js'
@@ -103,13 +103,13 @@ async function toActiveMgr(
  * timeout.
  */
 function timeoutHandler(
-  { waitForAnswer = false }: TellOptions,
+  { waitForReply = false }: TellOptions,
   progress: TellProgress,
   explain: () => TimeoutCause | undefined
 ): () => Partial<MonTimeoutInit> | 'wait' {
   let wasAwaitingReply = false
   return () => {
-    const isAwaitingReply = waitForAnswer && progress.stage === 'sent'
+    const isAwaitingReply = waitForReply && progress.stage === 'sent'
     // If the connection dropped in the meantime, allow one more full timeout to deliver the command again.
     const waits = isAwaitingReply || wasAwaitingReply
     wasAwaitingReply = isAwaitingReply

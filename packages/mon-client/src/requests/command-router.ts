@@ -1,8 +1,8 @@
 import { InvalidCommandError, matchBuiltinSignature } from '@cephwire/commands'
 import { commandRequest, isCommandLine, prepareCommand } from './command.js'
 import { loadDaemons } from './tell.js'
-import type * as Words from '@cephwire/commands/words'
-import type { ResolvedCommand, CommandInput } from '@cephwire/commands/words'
+import type * as Words from '@cephwire/commands/argparse'
+import type { CommandInput, ResolvedCommand } from '@cephwire/commands/argparse'
 import type { TellContext } from '../daemons/tell.js'
 import type { CommandOptions, CommandReply, MonCommand } from './command.js'
 import type { CommandTrace } from './command-trace.js'
@@ -14,7 +14,7 @@ const LEADING_CEPH = /^\s*ceph(\s|$)/
 let words: Promise<typeof Words> | undefined
 
 /** Lazily loads the module that parses command descriptions and command lines. */
-export const loadWords = (): Promise<typeof Words> => (words ??= import('@cephwire/commands/words'))
+export const loadWords = (): Promise<typeof Words> => (words ??= import('@cephwire/commands/argparse'))
 
 /**
  * Validates commands and sends them to the monitors or to the manager, in the order of the calls.

@@ -19,7 +19,7 @@ export interface TellOptions extends CommandOptions {
    * Whether `timeout` covers only the delivery of the command, so that the reply may take any time. Some commands, such as
    * `compact`, take minutes. Default: false. Ignored for the target `mon`, whose reply arrives on the monitor session.
    */
-  readonly waitForAnswer?: boolean | undefined
+  readonly waitForReply?: boolean | undefined
 }
 
 /**

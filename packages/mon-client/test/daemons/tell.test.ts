@@ -93,7 +93,7 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
     expect(error).to.include({ code: 'EINVAL', status: 'no', prefix: 'nosuch' })
   })
 
-  it('tell() with waitForAnswer does not time out once the OSD has received the command, but times out if the OSD is unreachable', async () => {
+  it('tell() with waitForReply does not time out once the OSD has received the command, but times out if the OSD is unreachable', async () => {
     const osd = await start({ type: ServiceId.Osd, respond: () => 'silence' })
     setOsds(osd.addr)
     let osdDials = 0
@@ -102,7 +102,7 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
       return dialTcp(addr, options)
     })
     const controller = new AbortController()
-    const pending = client.tell('osd.0', 'compact', { timeout: 50, waitForAnswer: true, signal: controller.signal })
+    const pending = client.tell('osd.0', 'compact', { timeout: 50, waitForReply: true, signal: controller.signal })
     const outcome = pending.catch(() => 'rejected')
     await until(() => osd.messages.length > 0)
     await clock.advance(300)
@@ -111,7 +111,7 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
     expect((await rejection(pending)).message).to.equal('enough')
     expect(osd.messages).to.have.length(1)
     await osd.stop()
-    const gone = rejection(client.tell('osd.0', 'compact', { timeout: 50, waitForAnswer: true }), MonTimeoutError)
+    const gone = rejection(client.tell('osd.0', 'compact', { timeout: 50, waitForReply: true }), MonTimeoutError)
     await until(() => osdDials >= 2)
     await clock.advance(50)
     expect(await gone).to.include({ reason: 'unreachable' })

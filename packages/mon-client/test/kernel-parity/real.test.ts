@@ -14,7 +14,7 @@ import {
 import { systemClock } from '@cephwire/messenger'
 import { connect, defaultMonClientOptions, MonTimeoutError } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster, until } from '@cephwire/tools/ceph'
-import { patience } from '@cephwire/tools/own-time'
+import { scaleTimeout } from '@cephwire/tools/own-time'
 import { expect } from 'chai'
 import { loadCredentials } from '../../src/config/credentials.js'
 import { resolveConfig } from '../../src/config/resolve-config.js'
@@ -227,7 +227,7 @@ for (const release of releasesUnderTest()) {
         const began = performance.now()
         const error = await rejection(connect({ conf: cluster.conf, msMode, key: WRONG_KEY }), AuthMethodRejectedError)
         expect(error).to.include({ code: 'EACCES', errno: -13 })
-        expect(performance.now() - began).to.be.lessThan(patience(1000))
+        expect(performance.now() - began).to.be.lessThan(scaleTimeout(1000))
       })
     }
   })

@@ -5,7 +5,7 @@ import { AuthMethodRejectedError } from '@cephwire/auth'
 import { BannerError, ConModeError, ConnectionFaultError } from '@cephwire/messenger'
 import { ConfigError, FsidMismatchError, MonHuntError, connect } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { patience } from '@cephwire/tools/own-time'
+import { scaleTimeout } from '@cephwire/tools/own-time'
 import { expectNoSecret, rejection } from '../support/canary.js'
 import type { Cluster } from '@cephwire/tools/ceph'
 import type { MonClientOptions } from '@cephwire/mon-client'
@@ -35,7 +35,7 @@ for (const release of releasesUnderTest()) {
         const { error, millis } = await failedConnect({ msMode, key: WRONG_KEY })
         expect(error).to.be.instanceOf(AuthMethodRejectedError)
         expect(error).to.include({ code: 'EACCES', errno: -13 })
-        expect(millis).to.be.lessThan(patience(2000))
+        expect(millis).to.be.lessThan(scaleTimeout(2000))
       })
 
       it(`connect() rejects an unknown entity with EACCES within two seconds (${msMode})`, async () => {
@@ -43,7 +43,7 @@ for (const release of releasesUnderTest()) {
         expect(error).to.be.instanceOf(AuthMethodRejectedError)
         expect(error).to.include({ code: 'EACCES' })
         expect(error.message).to.include('client.unknown')
-        expect(millis).to.be.lessThan(patience(2000))
+        expect(millis).to.be.lessThan(scaleTimeout(2000))
       })
     }
 
@@ -52,7 +52,7 @@ for (const release of releasesUnderTest()) {
       try {
         const { error, millis } = await failedConnect({ key: WRONG_KEY })
         expect(error).to.be.instanceOf(AuthMethodRejectedError)
-        expect(millis).to.be.lessThan(patience(2000))
+        expect(millis).to.be.lessThan(scaleTimeout(2000))
       } finally {
         cluster.monitors[2]!.resume()
       }
@@ -83,7 +83,7 @@ for (const release of releasesUnderTest()) {
       const asV1 = await failedConnect({ monHost: `v1:127.0.0.1:${v2.port}`, msMode: 'legacy' })
       expect(asV1.error).to.be.instanceOf(BannerError)
       expect(asV1.error.message).to.include('msgr2')
-      expect(asV1.millis + asV2.millis).to.be.lessThan(patience(2000))
+      expect(asV1.millis + asV2.millis).to.be.lessThan(scaleTimeout(2000))
     })
 
     it('connect() rejects with a MonHuntError that lists every attempt when all monitors are dead', async () => {

@@ -2,7 +2,7 @@ import { expect } from 'chai'
 import { FrameTooLargeError } from '@cephwire/messenger'
 import { MonOutcomeUnknownError, connect } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { patience } from '@cephwire/tools/own-time'
+import { scaleTimeout } from '@cephwire/tools/own-time'
 import { rejection } from '../support/canary.js'
 import type { Cluster } from '@cephwire/tools/ceph'
 import type { MonClient } from '@cephwire/mon-client'
@@ -53,7 +53,7 @@ for (const release of releasesUnderTest()) {
     it('the client completes 100 commands from 10 callers while one in 30 socket operations of the monitor fails', async () => {
       await failEvery(30)
       try {
-        expect(await slowest()).to.be.lessThan(patience(5000))
+        expect(await slowest()).to.be.lessThan(scaleTimeout(5000))
       } finally {
         await failEvery(0)
       }
@@ -68,7 +68,7 @@ for (const release of releasesUnderTest()) {
       const began = performance.now()
       await command
       const millis = performance.now() - began
-      expect(millis).to.be.lessThan(patience(5000))
+      expect(millis).to.be.lessThan(scaleTimeout(5000))
     })
 
     it('the client resends a request and a subscription on the same session when the monitor has dropped them', async () => {
@@ -83,7 +83,7 @@ for (const release of releasesUnderTest()) {
       await lose(false)
       const began = performance.now()
       expect((await result).text().trim()).to.equal(cluster.fsid)
-      expect(performance.now() - began).to.be.lessThan(patience(6000))
+      expect(performance.now() - began).to.be.lessThan(scaleTimeout(6000))
       expect(client.globalId).to.equal(globalId)
       expect((await health).done).to.equal(false)
     })

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'chai'
 import { MonOutcomeUnknownError, MonTimeoutError, connect } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { ownTime, patience } from '@cephwire/tools/own-time'
+import { ownTime, scaleTimeout } from '@cephwire/tools/own-time'
 import { rejection } from '../support/canary.js'
 import { FAST_ELECTIONS } from './support/fast-elections.js'
 import type { MonClient, MonClientStatus } from '@cephwire/mon-client'
@@ -41,7 +41,7 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
         const moved = elapsed()
         const [code, answered] = await result
         expect(code).to.equal(0)
-        expect(role === 'leader' ? moved : answered).to.be.lessThan(patience(3000))
+        expect(role === 'leader' ? moved : answered).to.be.lessThan(scaleTimeout(3000))
         expect((await once).cause).to.have.property(
           'message',
           `mon.${stopped.name} is unresponsive: failing over to another monitor`
@@ -79,7 +79,7 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
         expect((noticed as { cause: Error }).cause.message).to.include('KEEPALIVE2 unanswered')
         expect(moved).to.include({ state: 'have_session' })
         // A hunting round that waits for the frozen monitor would take at least three seconds.
-        expect(moved!.at - Math.max(noticed!.at, quorum)).to.be.lessThan(patience(3000))
+        expect(moved!.at - Math.max(noticed!.at, quorum)).to.be.lessThan(scaleTimeout(3000))
       })
     }
 

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'chai'
 import { MonOutcomeUnknownError, MonTimeoutError, connect } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { ownTime, patience } from '@cephwire/tools/own-time'
+import { ownTime, scaleTimeout } from '@cephwire/tools/own-time'
 import { rejection } from '../support/canary.js'
 import type { Cluster, Monitor } from '@cephwire/tools/ceph'
 import type { MonClient, MonClientStatus } from '@cephwire/mon-client'
@@ -41,7 +41,7 @@ for (const release of releasesUnderTest()) {
         await cluster.waitForQuorum(['b', 'c'])
         const started = performance.now()
         client = await connect({ conf: cluster.conf, msMode })
-        expect(performance.now() - started).to.be.lessThan(patience(4000))
+        expect(performance.now() - started).to.be.lessThan(scaleTimeout(4000))
         expect(client.session!.monitor).to.be.oneOf(['b', 'c'])
       })
 
@@ -52,7 +52,7 @@ for (const release of releasesUnderTest()) {
         const elected = cluster.waitForQuorum(['a', 'b']).then(() => performance.now())
         client = await connect({ conf: cluster.conf, msMode })
         const done = performance.now()
-        expect(Math.min(done - started, done - (await elected))).to.be.lessThan(patience(4000))
+        expect(Math.min(done - started, done - (await elected))).to.be.lessThan(scaleTimeout(4000))
       })
 
       it(`the client completes all pending commands when the session's monitor is killed (${msMode})`, async () => {
@@ -75,7 +75,7 @@ for (const release of releasesUnderTest()) {
         const millis = (await elapsed)()
         const replies = await Promise.all(commands)
         expect(replies.map(({ code }) => code)).to.deep.equal(Array.from({ length: 100 }, () => 0))
-        expect(millis).to.be.lessThan(patience(5000))
+        expect(millis).to.be.lessThan(scaleTimeout(5000))
         expect(client.session!.monitor).not.to.equal(killed.name)
         expect(client.globalId).to.equal(globalId)
         await client.close()
@@ -107,7 +107,7 @@ for (const release of releasesUnderTest()) {
       expect(client.state).to.equal('hunting')
       const started = performance.now()
       await client.close()
-      expect(performance.now() - started).to.be.lessThan(patience(500))
+      expect(performance.now() - started).to.be.lessThan(scaleTimeout(500))
     })
   })
 

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import { connect } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { patience } from '@cephwire/tools/own-time'
+import { scaleTimeout } from '@cephwire/tools/own-time'
 import type { KVUpdate, MonClient } from '@cephwire/mon-client'
 import type { Cluster } from '@cephwire/tools/ceph'
 
@@ -72,7 +72,7 @@ for (const release of releasesUnderTest()) {
       await ceph('osd', 'set', 'noout')
       const started = performance.now()
       const { health, changed } = await flagged
-      expect(performance.now() - started).to.be.lessThan(patience(10_000))
+      expect(performance.now() - started).to.be.lessThan(scaleTimeout(10_000))
       expect(health.status).to.equal('HEALTH_WARN')
       expect(changed).to.equal(true)
       await client.command({ prefix: 'osd unset', key: 'noout' })

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import { connect, custom } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { ownTime, patience } from '@cephwire/tools/own-time'
+import { ownTime, scaleTimeout } from '@cephwire/tools/own-time'
 import { FAST_ELECTIONS } from './support/fast-elections.js'
 import { UpdateRecorder } from './support/update-recorder.js'
 import type { MonClient } from '@cephwire/mon-client'
@@ -54,7 +54,7 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
         await recorder.expectEveryKey()
         await recorder.expectEveryLine()
         expect(recorder.lines).to.include.members(Array.from({ length: 25 }, (_, i) => `${role} ${i}`))
-        expect(millis).to.be.lessThan(patience(5000))
+        expect(millis).to.be.lessThan(scaleTimeout(5000))
       })
     }
   })

@@ -2,7 +2,7 @@ import { sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { MonOutcomeUnknownError, connect } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { patience } from '@cephwire/tools/own-time'
+import { scaleTimeout } from '@cephwire/tools/own-time'
 import { Injector } from './support/injector.js'
 import { FAST_ELECTIONS } from './support/fast-elections.js'
 import type { Cluster } from '@cephwire/tools/ceph'
@@ -86,7 +86,7 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
           expect(ok.filter(count => count === 0)).to.deep.equal([])
           if (!resend) expect(twice).to.equal(0)
           expect(injector.faults).to.be.greaterThan(0)
-          expect(Math.max(...millis)).to.be.lessThan(patience(10_000))
+          expect(Math.max(...millis)).to.be.lessThan(scaleTimeout(10_000))
         })
       }
     }

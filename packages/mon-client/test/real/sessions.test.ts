@@ -3,7 +3,7 @@ import { expect } from 'chai'
 import { MonClientClosedError, MonCommandError, MsMode, connect, custom } from '@cephwire/mon-client'
 import { ConMode } from '@cephwire/messenger'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { patience } from '@cephwire/tools/own-time'
+import { scaleTimeout } from '@cephwire/tools/own-time'
 import { rejection } from '../support/canary.js'
 import { tap } from './support/tap.js'
 import type { Cluster } from '@cephwire/tools/ceph'
@@ -204,7 +204,7 @@ for (const release of releasesUnderTest()) {
       await new Promise(resolve => setImmediate(resolve))
       const started = performance.now()
       await Promise.all([client.destroy(), client.destroy()])
-      expect(performance.now() - started).to.be.lessThan(patience(500))
+      expect(performance.now() - started).to.be.lessThan(scaleTimeout(500))
       for (const error of await Promise.all(waiting)) expect(error).to.be.instanceOf(MonClientClosedError)
       expect(await rejection(client.command('fsid'))).to.be.instanceOf(MonClientClosedError)
       expect(await rejection(client.ping('a'))).to.be.instanceOf(MonClientClosedError)

@@ -1,6 +1,7 @@
 /*
   Types and defaults of librbd's options     src/common/options/rbd.yaml.in, rbd-mirror.yaml.in, src/librbd/api/Config.cc
 */
+import { parseWithUnit } from '@cephwire/internal'
 import { FEATURES } from './header.js'
 
 /** Definition of a librbd config option: its default value and its parser. */
@@ -26,24 +27,21 @@ const flag = (value: boolean): Option => ({
   }
 })
 
-/**
- * Returns a function that declares integer config options. `pattern` parses a value into its digits and its unit
- * prefix, such as `K`.
- */
+/** Returns a function that declares integer config options, whose unit prefixes are powers of `base`. */
 const integer =
-  (pattern: RegExp, base: bigint) =>
+  (base: 1000 | 1024) =>
   (value: number, min = 0, max = 2 ** 64): Option => ({
     default: String(value),
     normalize(given) {
-      const [, digits, prefix] = pattern.exec(given) ?? []
-      if (digits === undefined) return undefined
-      const number = BigInt(digits) * base ** BigInt(prefix === undefined ? 0 : 'KMGTPE'.indexOf(prefix) + 1)
+      // Ceph refuses `Ki` and `KB` for a count.
+      const number = base === 1000 && /[KMGTPE]./.test(given) ? undefined : parseWithUnit(given, base)
+      if (number === undefined) return undefined
       return number >= min && number <= max && number < 2n ** 64n ? String(number) : undefined
     }
   })
 
-const count = integer(/^\+?(\d+)(?:([KMGTPE])|B)?$/, 1000n)
-const size = integer(/^\+?(\d+)(?:([KMGTPE])i?)?B?$/, 1024n)
+const count = integer(1000)
+const size = integer(1024)
 
 const float = (value: number, min = -Infinity, max = Infinity): Option => ({
   default: value.toFixed(6),

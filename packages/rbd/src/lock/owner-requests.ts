@@ -133,9 +133,9 @@ export async function askOwner(
     const reply = replies.find(({ payload }) => payload.length > 0)
     if (reply === undefined) return 'unanswered'
     if (resultOf(reply.payload) < 0) return outcomeOf(resultOf(reply.payload))
-    const patience = Math.min(timeout === undefined || timeout === 0 ? Infinity : timeout, REQUEST_TIMEOUT_MS)
+    const maxSilence = Math.min(timeout === undefined || timeout === 0 ? Infinity : timeout, REQUEST_TIMEOUT_MS)
     let attempt: Attempt = 'unanswered'
-    for (let deadline = performance.now() + patience; ;) {
+    for (let deadline = performance.now() + maxSilence; ;) {
       const event = await events.next(deadline - performance.now(), signal)
       // The result may have been lost in a watch gap, and a new lock owner knows nothing about the request.
       if (event === undefined || event.op === 'gap' || event.op === NotifyOp.AcquiredLock) return attempt
@@ -143,7 +143,7 @@ export async function askOwner(
       if (complete !== undefined && isOurs(complete.id)) return outcomeOf(complete.result)
       const report = event.op === NotifyOp.AsyncProgress ? tryDecode(progressMessage, event.payload) : undefined
       if (report === undefined || !isOurs(report.id)) continue
-      deadline = performance.now() + patience
+      deadline = performance.now() + maxSilence
       attempt = 'progressing'
       if (report.total > 0n) progress?.(Math.min(1, Number(report.done) / Number(report.total)))
     }

@@ -1,14 +1,14 @@
 import { seeds, sized } from '@cephwire/tools/sweep'
 import { useFixture } from '../support/fixture.js'
 import { Client } from './client.js'
-import { live, prepareCluster } from './life.js'
+import { runModel, prepareCluster } from './run.js'
 
-const LIVES = sized(1, 10)
+const RUNS = sized(1, 10)
 
 describe('Model-based test of RBD images on the test cluster', () => {
   const fixture = useFixture()
 
-  for (const seed of seeds(LIVES)) {
+  for (const seed of seeds(RUNS)) {
     it(`under random operations and crashes of two clients, RBD images always equal the model, an in-memory reference implementation (seed ${seed})`, async () => {
       const { cluster, rados } = fixture
       const spawn = (): Promise<Client> => Client.connect({ monHost: cluster.monHost, key: cluster.adminKey })
@@ -16,7 +16,7 @@ describe('Model-based test of RBD images on the test cluster', () => {
       const peer = await spawn()
       try {
         const world = { rados, peer, peerFlags: () => false, spawn, trimTimeout: 0 }
-        await live(world, { seed, steps: 30, killRate: 0.3 })
+        await runModel(world, { seed, steps: 30, killRate: 0.3 })
       } finally {
         await peer.destroy()
       }

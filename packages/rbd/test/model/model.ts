@@ -1,5 +1,5 @@
 /*
-  The model: the actions of an image's life, and the images that they must produce.
+  The model: the actions on images, and the images that they must produce.
 */
 import type { Feature } from '@cephwire/rbd'
 

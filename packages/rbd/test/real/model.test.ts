@@ -8,14 +8,14 @@ import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/too
 import { seeds, sized } from '@cephwire/tools/sweep'
 import { DATA_POOL } from '../model/generator.js'
 import { Librbd } from '../model/librbd.js'
-import { live, prepareCluster } from '../model/life.js'
+import { runModel, prepareCluster } from '../model/run.js'
 import type { Rados } from '@cephwire/rados'
 import type { Cluster } from '@cephwire/tools/ceph'
 import type { Victim } from '../model/client.js'
 import type { Action } from '../model/model.js'
 import type { WorkerReply, WorkerRequest } from '../model/worker.js'
 
-const LIVES = sized(1, 10)
+const RUNS = sized(1, 10)
 
 const WORKER_SOURCE = fileURLToPath(new URL('../model/worker.ts', import.meta.url))
 const bundleOf = ({ dir }: Cluster): string => join(dir, 'worker.mjs')
@@ -84,11 +84,11 @@ for (const release of releasesUnderTest()) {
         await cluster?.stop()
       })
 
-      for (const seed of seeds(LIVES)) {
+      for (const seed of seeds(RUNS)) {
         it(`images that cephwire and librbd modify at random match an in-memory reference model, even if cephwire is killed with SIGKILL (seed ${seed})`, async () => {
           const spawn = (): Promise<Victim> => spawnWorker(cluster!)
           const world = { rados: rados!, peer: librbd!, peerFlags: librbdFlags, spawn, trimTimeout: 60_000 }
-          await live(world, { seed, steps: 24, killRate: 0.2 })
+          await runModel(world, { seed, steps: 24, killRate: 0.2 })
         })
       }
     }

@@ -7,12 +7,12 @@
   two names that are equal in the destination, the second is refused.
 */
 import { Errno } from '@cephwire/codec'
-import { RwLock, forEachConcurrent } from '@cephwire/internal'
-import { ToolError } from '../../tool-error.js'
+import { forEachConcurrent, RwLock } from '@cephwire/internal'
+import { ToolError } from '../../tool/error.js'
 import { changedError, childPath, ifExists, joinPath, notDirectoryError, typeOf } from './file-system.js'
 import { READ_BYTES, SMALL_FILE_BYTES } from './local.js'
 import { replaceFile, replaceWith } from './replace.js'
-import { FILE_CONCURRENCY, Semaphore, concernsOneFile, removeTree } from './walk.js'
+import { concernsOneFile, FILE_CONCURRENCY, removeTree, Semaphore } from './walk.js'
 import type { Entry, Extent, FileStats, FileSystem, SourceFile } from './file-system.js'
 import type { Target } from './replace.js'
 import type { Walk } from './walk.js'

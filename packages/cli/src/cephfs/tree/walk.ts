@@ -1,7 +1,7 @@
 /*
   Concurrency and error handling of the operations on a tree
 */
-import { ToolError } from '../../tool-error.js'
+import { ToolError } from '../../tool/error.js'
 import { childPath, joinPath, typeOf } from './file-system.js'
 import type { FileSystem } from './file-system.js'
 

@@ -1,7 +1,7 @@
+import { msModes, parseFlags } from '../argparse/flags.js'
+import { isManagerCommand, startsWithWords } from '../builtin-commands.js'
 import { commandLine, rejectMisplacedProxy } from '../client.js'
 import { UsageError } from '../errors.js'
-import { isManagerCommand, startsWithWords } from '../own-commands.js'
-import { msModes, parseFlags } from './flags.js'
 import type { CommandLine } from '../client.js'
 
 /*
@@ -13,16 +13,16 @@ import type { CommandLine } from '../client.js'
 /** Short and long spellings of flags, keyed by flag name. */
 type Spellings = Readonly<Record<string, readonly string[]>>
 
-/** Command-line grammar of `rados` or `rbd`. */
+/** Command-line grammar of a tool. */
 export interface Tool<ValueFlags extends Spellings, BooleanFlags extends Spellings> {
   readonly name: string
-  /** Spellings of the `rados` or `rbd` flags that take a value, keyed by flag name. */
+  /** Spellings of the tool's flags that take a value, keyed by flag name. */
   readonly valueFlags: ValueFlags
   readonly booleanFlags: BooleanFlags
   /** Allowed values by flag name. Flags that are not listed accept any text. */
   readonly choices: { readonly [Name in keyof ValueFlags]?: readonly string[] }
   /**
-   * Commands, flags and `--format` values that Ceph's `rados` or `rbd` has but cephwire does not implement. A command
+   * Commands, flags and `--format` values that Ceph's tool has but cephwire does not implement. A command
    * entry may be just the first words of a command.
    */
   readonly unimplemented: Readonly<Record<'commands' | 'flags' | 'formats', readonly string[]>>
@@ -45,23 +45,23 @@ export type ToolFlags<ValueFlags, BooleanFlags> = { readonly [Name in keyof Valu
 export interface ToolLine<Flags> {
   readonly flags: Flags
   /**
-   * Parsed `rados` or `rbd` command line without the tool's own flags: the connection settings, the subcommand and its
+   * Parsed a tool command line without the tool's own flags: the connection settings, the subcommand and its
    * arguments.
    */
   readonly line: CommandLine
 }
 
-/** Connection flags that shell completion offers for `rados` and `rbd`. */
+/** Connection flags that shell completion offers for the tools. */
 const connectionFlags = ['-c', '--conf', '-n', '--name', '--id', '-k', '--keyring', '-m', '--mon-host']
 /**
- * The `--connect-timeout` flag of `rados` and `rbd`. Its value is read by parseFlags(), because it is not a Ceph
+ * The `--connect-timeout` flag of the tools. Its value is read by parseFlags(), because it is not a Ceph
  * configuration option.
  */
 const CONNECT_TIMEOUT = '--connect-timeout'
 const PROXY = '--proxy'
 
 /**
- * Parses a `rados` or `rbd` command line into the tool's flags, connection settings and positional arguments.
+ * Parses a tool's command line into the tool's flags, connection settings and positional arguments.
  * @throws UsageError for an unknown, unimplemented or incomplete flag
  * @throws ConfigError for a configuration option without a value
  */
@@ -127,7 +127,7 @@ export async function parseToolLine<ValueFlags extends Spellings, BooleanFlags e
   }
 }
 
-/** Returns the error message for a command or flag that Ceph's `rados` or `rbd` has but cephwire does not implement. */
+/** Returns the error message for a command or flag that Ceph's tool has but cephwire does not implement. */
 export function notImplemented({ name }: Pick<AnyTool, 'name'>, feature: string): string {
   return `${name}: cephwire does not implement "${feature}"; use Ceph's ${name} for it`
 }
@@ -167,7 +167,7 @@ export function flagValuesOf({
 }
 
 /**
- * Extracts the arguments of `rados` or `rbd` from a command line in which flags precede the tool name, as in `-c
+ * Extracts the arguments of a tool from a command line in which flags precede the tool name, as in `-c
  * ceph.conf rados ls`. Returns undefined if the command line does not invoke the given tool.
  */
 export async function extractToolArgv(tool: AnyTool, argv: readonly string[]): Promise<readonly string[] | undefined> {

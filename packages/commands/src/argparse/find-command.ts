@@ -1,5 +1,5 @@
 import { ArgumentError, commandToJson } from './arg-type.js'
-import { CommandFlag, parseDescriptions, UNLISTED_FLAGS, prefixOf } from './descriptions.js'
+import { CommandFlag, parseDescriptions, prefixOf, UNLISTED_FLAGS } from './descriptions.js'
 import { usageOf } from './usage.js'
 import { countMatches, validate } from './validate.js'
 import type { CommandObject } from './arg-type.js'

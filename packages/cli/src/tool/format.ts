@@ -4,16 +4,20 @@
   XML has the same fields as JSON, but also needs names for the root element and for list items.
 */
 import { stringifyJson } from '@cephwire/codec'
-import type { RadosFlags, radosTool } from './arguments.js'
 
-export type Format = Exclude<(typeof radosTool.choices.format)[number], 'plain'>
+export type Format = 'json' | 'json-pretty' | 'xml' | 'xml-pretty'
+
+interface FormatFlags {
+  readonly format?: string | undefined
+  readonly prettyFormat?: boolean | undefined
+}
 
 /** Returns the structured output format selected by `--format`, or undefined for plain text. */
-export const formatOf = ({ format }: RadosFlags): Format | undefined =>
+export const formatOf = ({ format }: FormatFlags): Format | undefined =>
   format === 'plain' ? undefined : (format as Format | undefined)
 
-/** Returns the `--format` value, or `json` by default, for a `rados` subcommand that has no plain-text output. */
-export const formatOrJson = (flags: RadosFlags): Format =>
+/** Returns the `--format` value, or `json` by default, for a subcommand that has no plain-text output. */
+export const formatOrJson = (flags: FormatFlags): Format =>
   formatOf(flags) ?? (flags.prettyFormat === true ? 'json-pretty' : 'json')
 
 /**

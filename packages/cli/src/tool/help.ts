@@ -1,13 +1,13 @@
-import { findCommand, subcommandsOf } from '../argparse/tool-commands.js'
-import { CONNECTION_NOTE } from './global-flags.js'
-import { flagRow } from './page.js'
-import type { CommandTable, ToolCommand } from '../argparse/tool-commands.js'
-import type { Block, FlagHelp, Page, Row } from './page.js'
+import { CONNECTION_NOTE } from '../help/global-flags.js'
+import { flagRow } from '../help/page.js'
+import { findCommand, subcommandsOf } from './commands.js'
+import type { Block, FlagHelp, Page, Row } from '../help/page.js'
+import type { CommandTable, ToolCommand } from './commands.js'
 
-/** Help texts for every flag of `rados` or `rbd` except `--help` and `--version`. */
+/** Help texts for every flag of a tool except `--help` and `--version`. */
 export type ToolFlagHelp<Flags> = Readonly<Record<Exclude<keyof Flags, 'help' | 'version'>, FlagHelp>>
 
-/** Help for the flags that mean the same in `rados` and `rbd`. */
+/** Help for the flags that mean the same in all tools. */
 export const sharedFlagHelp = {
   namespace: { value: 'NAME', help: 'Namespace within the pool' },
   format: { help: 'Output format' }
@@ -16,7 +16,7 @@ export const sharedFlagHelp = {
 const TIMEOUT_NOTE =
   'An op times out after 30 seconds; --rados-osd-op-timeout SECONDS changes that, and 0 waits forever.'
 
-/** Help texts of `rados` or `rbd` that are not specific to one subcommand. */
+/** Help texts of a tool that are not specific to one subcommand. */
 export interface ToolHelp {
   readonly table: CommandTable<ToolCommand>
   /** Text that `rados --help` or `rbd --help` prints before the list of subcommands. */
@@ -33,7 +33,7 @@ export interface ToolHelp {
 }
 
 /**
- * Builds a help page of `rados` or `rbd`. Depending on the arguments, the page describes the whole tool, a group of
+ * Builds a help page of a tool. Depending on the arguments, the page describes the whole tool, a group of
  * subcommands such as `snap`, or one subcommand.
  * @throws UsageError if the arguments name an unknown subcommand
  */

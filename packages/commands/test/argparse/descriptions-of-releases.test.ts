@@ -3,10 +3,10 @@
   with invalid ones. The signatures are Ceph's own; real.test.ts compares the results with ceph_argparse.py.
 */
 import { expect } from 'chai'
-import { CommandFlag, usageOf, validateCommand } from '@cephwire/commands/words'
+import { CommandFlag, usageOf, validateCommand } from '@cephwire/commands/argparse'
 import { callByName, callByPosition, invalidValue, seeded } from '../support/calls.js'
 import { descriptionsOf } from '../support/descriptions.js'
-import type { CommandDescription } from '@cephwire/commands/words'
+import type { CommandDescription } from '@cephwire/commands/argparse'
 import type { Call } from '../support/calls.js'
 
 /** Argument types that reject some words. */

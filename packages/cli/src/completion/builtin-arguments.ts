@@ -1,11 +1,11 @@
-import { logLevels, formats, flagNames, spellings, takesValue, msModes } from '../argparse/flags.js'
-import { lookUpCommand } from '../argparse/tool-commands.js'
-import { flagValuesOf } from '../argparse/tool-line.js'
-import { ownCommand } from '../command-table.js'
+import { flagNames, formats, logLevels, msModes, spellings, takesValue } from '../argparse/flags.js'
+import { builtinCommand } from '../command-table.js'
 import { spellingsOf } from '../help/own-pages.js'
-import type { Format, FlagName } from '../argparse/flags.js'
-import type { CommandTable, ToolCommand } from '../argparse/tool-commands.js'
-import type { ToolName } from '../own-commands.js'
+import { lookUpCommand } from '../tool/commands.js'
+import { flagValuesOf } from '../tool/line.js'
+import type { FlagName, Format } from '../argparse/flags.js'
+import type { ToolName } from '../builtin-commands.js'
+import type { CommandTable, ToolCommand } from '../tool/commands.js'
 
 const toolTables: Readonly<Record<ToolName, () => Promise<CommandTable<ToolCommand>>>> = {
   cephfs: async () => (await import('../cephfs/commands.js')).cephfsTable,
@@ -48,7 +48,7 @@ const own: Readonly<Record<string, (before: readonly string[]) => Promise<readon
 async function flagsOf(name: string): Promise<Readonly<Record<string, readonly string[] | undefined>>> {
   if (isTool(name)) return flagValuesOf((await toolTables[name]()).tool)
   return Object.fromEntries(
-    Object.entries(ownCommand(name)?.flags ?? {}).flatMap(([flag, { value }]) =>
+    Object.entries(builtinCommand(name)?.flags ?? {}).flatMap(([flag, { value }]) =>
       spellingsOf(flag).map(spelling => [spelling, typeof value === 'string' ? [] : value] as const)
     )
   )
@@ -58,7 +58,10 @@ async function flagsOf(name: string): Promise<Readonly<Record<string, readonly s
  * Returns the completion candidates for a built-in command, or undefined for a cluster command.
  * @param words the command name and its arguments, without the word being completed
  */
-export async function ownWords(words: readonly string[], partial: string): Promise<readonly string[] | undefined> {
+export async function builtinCandidates(
+  words: readonly string[],
+  partial: string
+): Promise<readonly string[] | undefined> {
   const [name, ...before] = words
   if (name === undefined) return undefined
   if (!Object.hasOwn(own, name)) return undefined
@@ -74,7 +77,7 @@ export async function ownWords(words: readonly string[], partial: string): Promi
   return Object.keys(flags).filter(flag => !refused.includes(flag))
 }
 
-/** Returns the spellings of the `rados` or `rbd` flags that the subcommand being completed does not accept. */
+/** Returns the spellings of the tool's flags that the subcommand being completed does not accept. */
 function refusedFlags(table: CommandTable<ToolCommand>, args: readonly string[]): readonly string[] {
   const accepted = lookUpCommand(table, args)?.command.flags
   if (accepted === undefined) return []
@@ -84,7 +87,7 @@ function refusedFlags(table: CommandTable<ToolCommand>, args: readonly string[])
 }
 
 /**
- * Returns the completion candidates for the next word of a `rados` or `rbd` subcommand name, such as `ls` after `snap`.
+ * Returns the completion candidates for the next word of a tool's subcommand name, such as `ls` after `snap`.
  * @param before the words of the subcommand name that have been typed so far
  */
 async function commandWords(tool: ToolName, before: readonly string[]): Promise<readonly string[]> {
@@ -95,7 +98,7 @@ async function commandWords(tool: ToolName, before: readonly string[]): Promise<
 
 /** Returns the `--format` values that a command accepts. */
 export function formatsOf(name = ''): readonly Format[] {
-  const command = ownCommand(name)
+  const command = builtinCommand(name)
   if (command === undefined) return formats
   return command.globalFlags?.includes('format') === true ? (command.formats ?? formats) : []
 }

@@ -2,7 +2,7 @@ import { CephError } from '@cephwire/codec'
 import { errnoNumber, errnoText } from '@cephwire/mon-client'
 import type { CephErrorOptions } from '@cephwire/codec'
 
-/** `ERR_CEPH_CLI_RADOS`: a `rados` or `rbd` command failed. The message is printed on stderr as it is. */
+/** `ERR_CEPH_CLI_RADOS`: a tool's command failed. The message is printed on stderr as it is. */
 export class ToolError extends CephError {
   override readonly code = 'ERR_CEPH_CLI_RADOS'
   /**

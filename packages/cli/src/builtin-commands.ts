@@ -19,9 +19,9 @@ const socketCommandNames = ['daemon', 'daemonperf'] as const
 export type StandaloneCommandName = (typeof standaloneCommandNames)[number]
 export type ClusterCommandName = (typeof clusterCommandNames)[number]
 export type SocketCommandName = (typeof socketCommandNames)[number]
-export type OwnCommandName = StandaloneCommandName | ClusterCommandName | SocketCommandName
+export type BuiltinCommandName = StandaloneCommandName | ClusterCommandName | SocketCommandName
 
-export const ownCommandNames: readonly string[] = [
+export const builtinCommandNames: readonly string[] = [
   ...standaloneCommandNames,
   ...clusterCommandNames,
   ...socketCommandNames

@@ -1,21 +1,25 @@
+/*
+  Entry point of a tool: `rados`, `rbd` or `cephfs`. The tools share the code in this folder.
+*/
 import { CephError } from '@cephwire/codec'
 import { splitCephArgs } from '@cephwire/mon-client'
-import { ExitCode, UsageError, failureOf, isInvalidOption } from './errors.js'
-import { printStderr, write } from './io.js'
-import { ToolError } from './tool-error.js'
-import { version } from './version.js'
-import type { ToolLine } from './argparse/tool-line.js'
-import type { ToolHelp } from './help/tool-pages.js'
-import type { Io } from './io.js'
+import { ExitCode, failureOf, isInvalidOption, UsageError } from '../errors.js'
+import { printStderr, write } from '../io.js'
+import { version } from '../version.js'
+import { ToolError } from './error.js'
+import type { Rados } from '@cephwire/rados'
+import type { Io } from '../io.js'
+import type { ToolHelp } from './help.js'
+import type { ToolLine } from './line.js'
 
-/** Flags that both `rados` and `rbd` accept. */
+/** Flags that all tools accept. */
 interface CommonFlags {
   readonly help?: true
   readonly version?: true
 }
 
 /**
- * Merges CEPH_ARGS into a `rados` or `rbd` command line, like Ceph's `env_to_vec()`. The options from CEPH_ARGS come
+ * Merges CEPH_ARGS into a tool's command line, like Ceph's `env_to_vec()`. The options from CEPH_ARGS come
  * first, so the command line overrides them. This is the opposite of the order that `ceph` uses.
  */
 function withCephArgsFirst(argv: readonly string[], cephArgs = ''): readonly string[] {
@@ -27,16 +31,16 @@ function withCephArgsFirst(argv: readonly string[], cephArgs = ''): readonly str
 }
 
 /**
- * Prints the help page of a `rados` or `rbd` subcommand, or the overview if there are no arguments.
+ * Prints the help page of a tool's subcommand, or the overview if there are no arguments.
  * @throws UsageError for an unknown subcommand
  */
 export async function printToolHelp(help: ToolHelp, args: readonly string[], io: Io): Promise<void> {
-  const [{ printPage }, { toolPage }] = await Promise.all([import('./help/page.js'), import('./help/tool-pages.js')])
+  const [{ printPage }, { toolPage }] = await Promise.all([import('../help/page.js'), import('./help.js')])
   await printPage(toolPage(help, args), io)
 }
 
 /**
- * Parses a `rados` or `rbd` command line, handles `--help` and `--version`, and otherwise calls `tool.run`. Errors are
+ * Parses a tool's command line, handles `--help` and `--version`, and otherwise calls `tool.run`. Errors are
  * reported on stderr.
  * @returns the exit code
  */
@@ -64,3 +68,12 @@ export async function runTool<Flags extends CommonFlags>(
     return error instanceof ToolError ? error.exitCode : ExitCode.Failed
   }
 }
+
+/** Timeout in milliseconds for releasing watches and locks at the end of a command. */
+const CLOSE_TIMEOUT_MS = 2000
+
+/**
+ * Closes the RADOS client at the end of a command, with a short timeout. A successful command has already awaited its
+ * writes, so the timeout can abandon ops only after an error or ^C.
+ */
+export const closeRados = (rados: Rados): Promise<void> => rados.close({ timeout: CLOSE_TIMEOUT_MS })

@@ -1,5 +1,5 @@
 /*
-  One random life of some images, from their creation to their removal. It is compared with the model after each step.
+  One random run with some images, from their creation to their removal. It is compared with the model after each step.
 */
 import { ignoreErrno } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
@@ -14,7 +14,7 @@ import type { Peer, Victim, View } from './client.js'
 import type { Step } from './generator.js'
 import type { Action, ImageModel, Job, Model } from './model.js'
 
-/** The cluster and the clients of a life. */
+/** The cluster and the clients of a run. */
 export interface World {
   /** Client for the test's own reads and commands. */
   readonly rados: Rados
@@ -27,7 +27,7 @@ export interface World {
   readonly trimTimeout: number
 }
 
-export interface LifeOptions {
+export interface RunOptions {
   readonly seed: number
   readonly steps: number
   /** Share of the steps in which our process is killed. */
@@ -92,30 +92,30 @@ export async function prepareCluster(rados: Rados): Promise<void> {
 }
 
 /**
- * Runs one life.
+ * Performs one run.
  * @throws Error with the seed and the steps so far
  */
-export async function live(world: World, { seed, steps, killRate }: LifeOptions): Promise<void> {
+export async function runModel(world: World, { seed, steps, killRate }: RunOptions): Promise<void> {
   const generator = new Generator(seed, killRate)
-  const life = new Life(world, await world.spawn())
+  const run = new Run(world, await world.spawn())
   const history: string[] = []
   try {
-    while (history.length < steps || life.model.length > 0) {
-      const step = history.length < steps ? generator.next(life.model) : generator.nextRemoval(life.model)
+    while (history.length < steps || run.model.length > 0) {
+      const step = history.length < steps ? generator.next(run.model) : generator.nextRemoval(run.model)
       history.push(JSON.stringify(step))
-      await life.take(step)
+      await run.take(step)
     }
-    await life.expectNothingLeft()
+    await run.expectNothingLeft()
   } catch (cause) {
     throw new Error(`SEED=${seed}\n${String(cause)}\nafter these steps:\n${history.join('\n')}`, { cause })
   } finally {
-    await life.end()
+    await run.end()
   }
 }
 
 const actionsOf = ({ ours, peer }: Step): readonly Action[] => [...(ours?.actions ?? []), ...(peer?.actions ?? [])]
 
-class Life {
+class Run {
   model: Model = []
   readonly #world: World
   readonly #rbd: Rbd

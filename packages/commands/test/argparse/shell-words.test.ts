@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { shellWords } from '@cephwire/commands/words'
+import { shellWords } from '@cephwire/commands/argparse'
 
 describe('shellWords()', () => {
   const lines = [

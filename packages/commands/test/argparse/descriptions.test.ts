@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { parseDescriptions, validateCommand } from '@cephwire/commands/words'
+import { parseDescriptions, validateCommand } from '@cephwire/commands/argparse'
 
 describe('parseDescriptions()', () => {
   for (const text of ['', '[]', '1', '{"cmd1":1}', '{"cmd1":{}}', '{"cmd1":{"sig":[{}]}}', '{"cmd1":{"sig":[null]}}']) {

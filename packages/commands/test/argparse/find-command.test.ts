@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { validateCommand, didYouMean } from '@cephwire/commands/words'
+import { validateCommand, didYouMean } from '@cephwire/commands/argparse'
 import { descriptionsOf } from '../support/descriptions.js'
 
 const reef = descriptionsOf('reef')

@@ -10,7 +10,7 @@
 import { IS_FULL_SIZE, SEED, sampled, sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { describeWithCeph, releasesUnderTest } from '@cephwire/tools/ceph'
-import { commandList, complete, parseDescriptions, validateCommand } from '@cephwire/commands/words'
+import { commandList, complete, parseDescriptions, validateCommand } from '@cephwire/commands/argparse'
 import { callByName, callByPosition, seeded } from '../support/calls.js'
 import { startCephArgparse } from '../support/ceph-argparse.js'
 import { descriptionsOf, descriptionsText } from '../support/descriptions.js'

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { commandList, parseDescriptions, wrap } from '@cephwire/commands/words'
+import { commandList, parseDescriptions, wrap } from '@cephwire/commands/argparse'
 
 const descriptions = parseDescriptions(
   JSON.stringify({

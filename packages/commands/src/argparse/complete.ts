@@ -1,4 +1,4 @@
-import { CommandFlag, argumentsByName, prefixOf } from './descriptions.js'
+import { argumentsByName, CommandFlag, prefixOf } from './descriptions.js'
 import { usageOf } from './usage.js'
 import { fits } from './validate.js'
 import type { ArgDesc, CommandDescription } from './descriptions.js'

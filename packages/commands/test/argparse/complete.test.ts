@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { complete, parseDescriptions, withNames } from '@cephwire/commands/words'
+import { complete, parseDescriptions, withNames } from '@cephwire/commands/argparse'
 import { descriptionsOf } from '../support/descriptions.js'
 
 const reef = descriptionsOf('reef')

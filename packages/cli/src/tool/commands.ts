@@ -1,17 +1,17 @@
 import { nearName } from '@cephwire/internal'
 import { UsageError } from '../errors.js'
-import { unavailableCommand } from './tool-line.js'
-import type { AnyTool } from './tool-line.js'
+import { unavailableCommand } from './line.js'
+import type { AnyTool } from './line.js'
 
-/** Grammar and help text of a `rados` or `rbd` subcommand. */
+/** Grammar and help text of a tool's subcommand. */
 export interface ToolCommand<Flag extends string = string> {
   /** Synopsis of the subcommand's arguments, in which `[NAME]` is optional and `NAME...` can be repeated. */
   readonly args: string
-  /** One-line summary of a `rados` or `rbd` subcommand, shown in the help's list of commands. It has no full stop. */
+  /** One-line summary of a tool's subcommand, shown in the help's list of commands. It has no full stop. */
   readonly summary: string
   /** Sentences that a subcommand's help page shows in addition to its one-line summary. */
   readonly details?: string
-  /** Flags that a `rados` or `rbd` subcommand accepts. Passing a flag that is not listed is a usage error. */
+  /** Flags that a tool's subcommand accepts. Passing a flag that is not listed is a usage error. */
   readonly flags: readonly Flag[]
   /**
    * Help texts for flags that have a special meaning in this subcommand. Each replaces the flag's default help text.
@@ -19,25 +19,25 @@ export interface ToolCommand<Flag extends string = string> {
   readonly flagHelp?: { readonly [Name in Flag]?: string }
 }
 
-/** Table of all subcommands of `rados` or `rbd`. */
+/** Table of all subcommands of a tool. */
 export interface CommandTable<Command extends ToolCommand> {
   readonly tool: AnyTool
-  /** Subcommands of `rados` or `rbd`, keyed by name. A name has one to three words, such as `ls` or `snap ls`. */
+  /** Subcommands of a tool, keyed by name. A name has one to three words, such as `ls` or `snap ls`. */
   readonly commands: Readonly<Record<string, Command>>
   /** Map from alias to canonical command name. */
   readonly aliases: Readonly<Record<string, string>>
-  /** Returns the synopsis of a subcommand, starting with `rados` or `rbd`. */
+  /** Returns the synopsis of a subcommand, starting with the name of the tool. */
   synopsis(name: string, command: Command): string
 }
 
 interface Found<Command> {
   readonly name: string
   readonly command: Command
-  /** Command-line arguments that follow the name of a `rados` or `rbd` subcommand. */
+  /** Command-line arguments that follow the name of a tool's subcommand. */
   readonly operands: readonly string[]
 }
 
-/** Returns the `rados` or `rbd` subcommand named by the leading arguments, or undefined if none matches. */
+/** Returns the tool's subcommand named by the leading arguments, or undefined if none matches. */
 export function lookUpCommand<Command extends ToolCommand>(
   { commands, aliases }: CommandTable<Command>,
   args: readonly string[]
@@ -51,7 +51,7 @@ export function lookUpCommand<Command extends ToolCommand>(
 }
 
 /**
- * Returns the `rados` or `rbd` subcommand named by the leading arguments.
+ * Returns the tool's subcommand named by the leading arguments.
  * @throws UsageError if none matches; the message distinguishes an unimplemented Ceph command from a typo
  */
 export function findCommand<Command extends ToolCommand>(
@@ -86,7 +86,7 @@ function unknownCommand(table: CommandTable<ToolCommand>, args: readonly string[
 }
 
 /**
- * Finds the first given flag that a `rados` or `rbd` subcommand does not accept, and returns its name and long
+ * Finds the first given flag that a tool's subcommand does not accept, and returns its name and long
  * spelling. Returns undefined if all flags are accepted.
  */
 export function refusedFlag(

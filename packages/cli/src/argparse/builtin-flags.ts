@@ -1,7 +1,7 @@
 import { parseArgs } from 'node:util'
 import { containsKey } from '@cephwire/codec'
-import { commandTable, ownCommand } from '../command-table.js'
-import { UsageError, messageOf } from '../errors.js'
+import { builtinCommand, commandTable } from '../command-table.js'
+import { messageOf, UsageError } from '../errors.js'
 import { commandFlags } from '../help/global-flags.js'
 import { alternatives } from '../help/page.js'
 import { givenFlags, spellings } from './flags.js'
@@ -16,7 +16,7 @@ type ValueOf<Flag> = Flag extends { readonly value: readonly (infer Choice)[] }
     : true
 
 /** Parsed flags and positional arguments of a built-in command. */
-interface OwnArguments<Command extends keyof Table> {
+interface BuiltinArguments<Command extends keyof Table> {
   readonly values: { readonly [Name in keyof Table[Command]['flags']]?: ValueOf<Table[Command]['flags'][Name]> }
   readonly positionals: readonly string[]
 }
@@ -28,7 +28,7 @@ interface OwnArguments<Command extends keyof Table> {
 export function parseOwnFlags<Command extends keyof Table>(
   command: Command,
   argv: readonly string[]
-): OwnArguments<Command> {
+): BuiltinArguments<Command> {
   const flags: Readonly<Record<string, FlagHelp>> = commandTable[command].flags
   const options = Object.entries(flags).map(([name, { value }]) => {
     const type = value === undefined ? ('boolean' as const) : ('string' as const)
@@ -51,7 +51,7 @@ export function parseOwnFlags<Command extends keyof Table>(
       if (typeof choices !== 'object' || choices.includes(String(value))) continue
       throw new UsageError(`--${name} takes ${alternatives(choices)}`)
     }
-    return { values: values as OwnArguments<Command>['values'], positionals }
+    return { values: values as BuiltinArguments<Command>['values'], positionals }
   } catch (cause) {
     throw new UsageError(`${command}: ${messageOf(cause)}`, { cause })
   }
@@ -64,7 +64,7 @@ export function parseOwnFlags<Command extends keyof Table>(
  * @throws UsageError
  */
 export function checkGlobalFlags(name: string, argv: readonly string[], format: Format | undefined): void {
-  const { globalFlags = [], formats } = ownCommand(name)!
+  const { globalFlags = [], formats } = builtinCommand(name)!
   const accepted: readonly FlagName[] = [...globalFlags, 'adminSocket'] // --admin-daemon selects `daemon`.
   const refused = givenFlags(argv).find(flag => Object.hasOwn(commandFlags, flag) && !accepted.includes(flag))
   if (refused !== undefined) {

@@ -1,7 +1,7 @@
 import { CephError } from '@cephwire/codec'
 import { cephEntityAddr, cephIpAddr, cephName, cephOsdName, cephPgid } from './names.js'
 import { cephFloat, cephInt } from './numbers.js'
-import { literalWord, anyWord, cephBool, cephChoices, cephFragment, cephString, cephUuid } from './strings.js'
+import { anyWord, cephBool, cephChoices, cephFragment, cephString, cephUuid, literalWord } from './strings.js'
 import type { ArgType, ArgTypeParameters } from './arg-type.js'
 
 /*

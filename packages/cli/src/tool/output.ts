@@ -1,0 +1,38 @@
+import { encodeByteString } from '@cephwire/codec'
+import { writeData, writeUnlessClosed } from '../io.js'
+import { forTerminal } from '../terminal/escape.js'
+import type { Io, Output } from '../io.js'
+
+/** Prints cluster output on stdout, ignoring EPIPE. Control characters are escaped only if stdout is a terminal. */
+export async function print(io: Io, output: string | Uint8Array): Promise<void> {
+  await printUnlessClosed(io, output)
+}
+
+/** Prints cluster output on stdout, and returns false if the reader has closed the pipe. */
+export function printUnlessClosed({ stdout }: Io, output: string | Uint8Array): Promise<boolean> {
+  return writeUnlessClosed(stdout, printable(stdout, output))
+}
+
+/**
+ * Prints data that must not be truncated. Control characters are escaped only on a terminal.
+ * @throws OutputError if the write fails for any reason, including EPIPE
+ */
+export function printData({ stdout }: Io, output: string | Uint8Array): Promise<void> {
+  return writeData(stdout, printable(stdout, output))
+}
+
+const printable = (stdout: Output, output: string | Uint8Array): string | Uint8Array =>
+  stdout.isTTY === true ? forTerminal(stdout, output) : bytesOf(output)
+
+/** Encodes output as bytes, preserving object names that are not valid UTF-8. */
+const bytesOf = (output: string | Uint8Array): Uint8Array =>
+  typeof output === 'string' ? encodeByteString(output) : output
+
+/** Formats a number with six significant digits, like a C++ ostream: `40.4939`, `0.00201392`, `9.1e-05`. */
+export function formatDouble(value: number): string {
+  if (value === 0 || !Number.isFinite(value)) return String(value)
+  const [digits = '', power = '0'] = value.toExponential(5).split('e')
+  const exponent = Number(power)
+  if (exponent >= -4 && exponent < 6) return String(Number(value.toPrecision(6)))
+  return `${Number(digits)}e${exponent < 0 ? '-' : '+'}${String(Math.abs(exponent)).padStart(2, '0')}`
+}
