@@ -34,8 +34,6 @@ export interface MethodEntry<Subject> {
    * options object.
    */
   readonly options?: 'abortable' | 'checked' | 'none'
-  /** Overrides `checksArguments` of the table, for a function of a module. */
-  readonly checksArguments?: true
   /** Whether the result has to contain a Buffer. A result never contains another Uint8Array. */
   readonly bytes?: true
   /** Whether the result is an iterator that yields nothing yet. Otherwise its first value is read. */
@@ -50,11 +48,8 @@ export interface MethodEntry<Subject> {
   readonly refused?: readonly [code: string, call: (subject: Subject) => unknown]
 }
 
-/**
- * `property` for a value or a getter, `methods` for a group of methods such as `mon.watch`. An exemption is reported with its
- * reason as the title of a test.
- */
-export type MemberEntry<Subject> = MethodEntry<Subject> | 'property' | 'methods' | { readonly exempt: string }
+/** `property` for a value or a getter. An exemption is reported with its reason as the title of a test. */
+export type MemberEntry<Subject> = MethodEntry<Subject> | 'property' | { readonly exempt: string }
 
 export interface ApiRulesOptions<Subject> {
   /** Name of the class or module in test titles. */
@@ -63,12 +58,7 @@ export interface ApiRulesOptions<Subject> {
   readonly subject: () => Subject | Promise<Subject>
   /** An entry for each public member. Classes and constants of a module namespace need none. */
   readonly members: Readonly<Record<string, MemberEntry<Subject>>>
-  /** Whether the methods refuse a surplus argument, and a positional argument in place of the options. */
-  readonly checksArguments?: true
 }
-
-/** Methods that the language calls with arguments of its own. */
-const PROTOCOL_METHODS = ['toJSON', 'next', 'return']
 
 /** Awaits a result: a promise, the first value of an iterator or readable stream, or the end of a writable stream. */
 async function settle(call: () => unknown, idle = false): Promise<unknown[]> {
@@ -175,14 +165,6 @@ export function itFollowsTheApiRules<Subject extends object>(options: ApiRulesOp
         // A promise such as `closed` reports an event; a new one for each access would be a request.
         if (isAsync(value)) expect(Reflect.get(object, member)).to.equal(value)
       })
-    } else if (entry === 'methods') {
-      it(`${name}.${member}() throws a TypeError that shows the methods of the group`, async () => {
-        const group = Reflect.get(await subject(), member) as (wanted?: string) => unknown
-        for (const method of Object.keys(group)) {
-          expect(() => group()).to.throw(TypeError, `.${member}.${method}(`)
-          expect(() => group(method)).to.throw(TypeError, new RegExp(`Write \\w+\\.${member}\\.${method}\\([^)]*\\)$`))
-        }
-      })
     } else if ('exempt' in entry) {
       it(`${name}.${member} is exempt: ${entry.exempt}`, async () => {
         expect(member in (await subject())).to.equal(true)
@@ -194,7 +176,7 @@ export function itFollowsTheApiRules<Subject extends object>(options: ApiRulesOp
 function itFollowsTheMethodRules<Subject extends object>(
   member: string,
   { call, options = 'abortable', bytes, idle, wire = [], refused, nested = {}, ...entry }: MethodEntry<Subject>,
-  { name, subject, members, checksArguments }: ApiRulesOptions<Subject>
+  { name, subject, members }: ApiRulesOptions<Subject>
 ): void {
   const title = `${name}.${member}()`
 
@@ -218,21 +200,6 @@ function itFollowsTheMethodRules<Subject extends object>(
     expect(spy.calls, `calls of ${member}() on the subject`).to.not.have.length(0)
     if (entry.returnsArgument !== true) expect([...spy.lateReads], 'reads after the call').to.deep.equal([])
   })
-
-  if ((entry.checksArguments ?? checksArguments) && !PROTOCOL_METHODS.includes(member)) {
-    it(`${title} refuses a positional or surplus argument with a TypeError that shows the right call`, async () => {
-      const object = await subject()
-      const method = Reflect.get(object, member) as (...args: unknown[]) => unknown
-      const usage = new RegExp(`Write \\S*${member}\\(`)
-      for (const [args, problem] of [
-        [Array<number>(8).fill(7), options === 'none' ? 'too many arguments' : 'expected an object, not 7'],
-        [[...Array<undefined>(7), 7], 'too many arguments']
-      ] as const) {
-        const error = await failureOf(() => method.apply(object, [...args]))
-        expect(error).to.be.instanceOf(TypeError).with.property('message').that.includes(problem).and.matches(usage)
-      }
-    })
-  }
 
   if (options !== 'none') {
     it(`${title} refuses an unknown option with a TypeError, and has an entry for each nested option`, async () => {

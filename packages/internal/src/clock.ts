@@ -179,3 +179,56 @@ export async function withDeadline<T>(
     for (const stop of unsubscribe) stop()
   }
 }
+
+/**
+ * Settles like the promise, or rejects as soon as the signal is aborted. The work behind the promise is not cancelled.
+ * @throws the signal's reason, even if the promise has already settled
+ */
+export function raceSignal<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  if (signal === undefined) return promise
+  return new Promise((resolve, reject) => {
+    const abort = (): void => reject(signal.reason as Error)
+    const unsubscribe = onAbort(signal, abort)
+    promise.finally(unsubscribe).then(resolve, reject)
+    if (signal.aborted) abort()
+  })
+}
+
+/**
+ * Destroys a stream with the signal's reason. The option `signal` of node:stream would wrap that in an AbortError.
+ * @returns the stream
+ */
+export function destroyOnAbort<
+  Stream extends { destroy(error: Error): unknown; once(event: 'close', listener: () => void): unknown }
+>(stream: Stream, signal: AbortSignal | undefined): Stream {
+  if (signal === undefined) return stream
+  const destroy = (): void => void stream.destroy(signal.reason as Error)
+  if (signal.aborted) queueMicrotask(destroy)
+  else stream.once('close', onAbort(signal, destroy))
+  return stream
+}
+
+/**
+ * Runs the graceful part of `close({ signal, timeout })`, and calls `destroy` if the signal is aborted or the timeout
+ * expires first. A timeout of 0 is no limit.
+ *
+ * @param close must settle once `destroy` has been called
+ * @throws the error of `close`; the signal's reason
+ */
+export async function closeOrDestroy(
+  { signal, timeout = 0 }: { readonly signal?: AbortSignal | undefined; readonly timeout?: number | undefined },
+  {
+    clock,
+    close,
+    destroy
+  }: { readonly clock: Clock; readonly close: () => Promise<unknown>; readonly destroy: () => unknown }
+): Promise<void> {
+  if (signal?.aborted === true) destroy()
+  const cancels = [onAbort(signal, destroy), ...(timeout > 0 ? [setTimer(clock, timeout, destroy)] : [])]
+  try {
+    await close()
+  } finally {
+    for (const cancel of cancels) cancel()
+  }
+  signal?.throwIfAborted()
+}

@@ -1,10 +1,32 @@
 export { acquireBuffer, markReleasable, releaseBuffer } from './buffer-pool.js'
 export { fromBytes, isAllZero, toBuffer, withoutZeroBlocks } from './buffers.js'
-export { abortable, createSystemClock, onAbort, setTimer, systemClock, withDeadline } from './clock.js'
+export { ChunkWriter, PREMATURE_CLOSE } from './chunk-writer.js'
+export type { ChunkWriterInit } from './chunk-writer.js'
+export {
+  abortable,
+  closeOrDestroy,
+  createSystemClock,
+  destroyOnAbort,
+  onAbort,
+  raceSignal,
+  setTimer,
+  systemClock,
+  withDeadline
+} from './clock.js'
 export type { Clock, SystemClockOptions } from './clock.js'
 export { forEachConcurrent, mapConcurrent, settleAll } from './concurrency.js'
 export { copyData, copyOptions, withDefaults } from './copy.js'
-export { checkInstance, checkOptions, nearName, optionError, wrongOption } from './options.js'
+export { argumentError, invalidType, invalidValue, outOfRange } from './errors.js'
+export type { ArgumentErrorCode } from './errors.js'
+export {
+  checkInstance,
+  checkOptions,
+  nearName,
+  optionError,
+  readEncodingOptions,
+  readOptions,
+  wrongOption
+} from './options.js'
 export type { OptionKind, OptionKinds, WrongOption } from './options.js'
 export { PendingMap } from './pending-map.js'
 export { ProcessHold } from './process-hold.js'
@@ -12,8 +34,6 @@ export { Queue } from './queue.js'
 export { ReadAhead } from './read-ahead.js'
 export type { ReadAheadInit } from './read-ahead.js'
 export { RwLock } from './rw-lock.js'
-export { checkArguments, createMethodGroup, enforceSignatures } from './signatures.js'
-export type { Signature, Signatures } from './signatures.js'
 export { createStateMachine, IllegalTransitionError } from './state-machine.js'
 export type { StateMachine, Transitions } from './state-machine.js'
 export { createTracer } from './tracing.js'

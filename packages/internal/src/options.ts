@@ -2,7 +2,9 @@
   Runtime validation of options objects, for JavaScript callers. A silently ignored option would change what a program
   does.
 */
-import { redactKeys } from '@cephwire/codec'
+import { copyOptions } from './copy.js'
+import { argumentError, invalidType } from './errors.js'
+import type { ArgumentErrorCode } from './errors.js'
 
 /** Values that an option accepts. An array lists the allowed strings; an object describes nested options. */
 export type OptionKind =
@@ -39,8 +41,7 @@ export interface WrongOption {
   readonly option: string
   /** Error text: what is wrong and what is expected. */
   readonly message: string
-  /** The `code` that Node's own APIs use for this kind of error. */
-  readonly code: 'ERR_INVALID_ARG_TYPE' | 'ERR_INVALID_ARG_VALUE' | 'ERR_OUT_OF_RANGE'
+  readonly code: ArgumentErrorCode
 }
 
 /**
@@ -57,6 +58,22 @@ export function checkOptions(options: unknown, kinds: Kinds, method: string): vo
 }
 
 /**
+ * Returns a validated copy of the options of a public method, so that the caller may change the original after the call.
+ * @throws the same errors as {@link checkOptions}
+ */
+export function readOptions<T>(options: T, kinds: Kinds, method: string): T {
+  if (options === undefined) return options
+  const copy = wrongOptionsObject(options, kinds) === undefined ? copyOptions(options) : options
+  checkOptions(copy, kinds, method)
+  return copy
+}
+
+/** Does the same as {@link readOptions} for a method that returns bytes, and expands an encoding name to `{ encoding }`. */
+export function readEncodingOptions<T extends object>(given: T | string | undefined, kinds: Kinds, method: string): T {
+  return (readOptions(typeof given === 'string' ? { encoding: given } : given, kinds, method) ?? {}) as T
+}
+
+/**
  * Validates that an argument is a Cephwire object by checking for one of its methods (duck typing). `instanceof` would
  * reject an object from a second copy of its package.
  * @param expected description for the message, such as `a MonClient`
@@ -66,15 +83,13 @@ export function checkInstance(value: unknown, member: string, expected: string, 
   const object = value as Readonly<Record<string, unknown>> | null | undefined
   if (typeof object?.[member] === 'function') return
   const hint = typeof object?.['then'] === 'function' ? ', not a promise: await it' : ''
-  throw Object.assign(new TypeError(`${method}(): expected ${expected}${hint}`), { code: 'ERR_INVALID_ARG_TYPE' })
+  throw invalidType(`${method}(): expected ${expected}${hint}`)
 }
 
 /** Creates the TypeError or RangeError for an invalid option. */
 export function optionError(method: string, { option, message, code }: WrongOption): TypeError | RangeError {
   const subject = option === 'options' ? 'options' : `option ${option}`
-  // The name of an unknown option is user input, and could be a misplaced secret key.
-  const text = redactKeys(`${method}(): ${subject}: ${message}`)
-  return Object.assign(code === 'ERR_OUT_OF_RANGE' ? new RangeError(text) : new TypeError(text), { code })
+  return argumentError(code, `${method}(): ${subject}: ${message}`)
 }
 
 /** Returns the first option that is unknown or has an invalid value, or undefined if all are valid. */
@@ -93,11 +108,11 @@ export function wrongOption(options: unknown, kinds: Kinds): WrongOption | undef
 }
 
 /** Returns the error text for a value that is not an options object, or undefined for an options object. */
-export function wrongOptionsObject(options: unknown, kinds?: Kinds): string | undefined {
+function wrongOptionsObject(options: unknown, kinds: Kinds): string | undefined {
   if (typeof options !== 'object' || options === null || Array.isArray(options)) {
     // node:fs takes an encoding in place of the options.
     const isEncoding =
-      typeof options === 'string' && kinds?.['encoding'] !== undefined && matchesKind('encoding', options)
+      typeof options === 'string' && kinds['encoding'] !== undefined && matchesKind('encoding', options)
     return `expected an object, not ${isEncoding ? `an encoding: pass { encoding: '${options}' }` : describeValue(options)}`
   }
   const given = Object.getPrototypeOf(options) === Object.prototype ? undefined : mistakenForOptions(options)

@@ -1,4 +1,4 @@
-import { checkOptions } from '@cephwire/internal'
+import { readOptions } from '@cephwire/internal'
 import { invalidArgument } from './errors.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { RequestOptions, WaitOptions } from './requests/request.js'
@@ -8,17 +8,18 @@ import type { RequestOptions, WaitOptions } from './requests/request.js'
 */
 
 /**
- * Validates the options of a call.
+ * Returns a validated copy of the options of a call.
  *
  * @throws TypeError or RangeError for an invalid option; the reason of a signal that is already aborted
  */
-export function checkCall(
-  options: { readonly signal?: AbortSignal | undefined },
-  kinds: Parameters<typeof checkOptions>[1],
+export function checkCall<T extends { readonly signal?: AbortSignal | undefined }>(
+  options: T,
+  kinds: Parameters<typeof readOptions>[1],
   method: string
-): void {
-  checkOptions(options, kinds, method)
+): T {
+  options = readOptions(options, kinds, method)
   options.signal?.throwIfAborted()
+  return options
 }
 
 /**

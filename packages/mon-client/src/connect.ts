@@ -1,5 +1,5 @@
 import { ConMode, createSystemClock, createTcpDial } from '@cephwire/messenger'
-import { checkArguments, copyOptions, onAbort, ProcessHold } from '@cephwire/internal'
+import { copyOptions, onAbort, ProcessHold } from '@cephwire/internal'
 import { withTimeout } from './abort.js'
 import { MonClient } from './client.js'
 import { loadCredentials, readCredentials, RenewedCredentials } from './config/credentials.js'
@@ -21,8 +21,6 @@ import type { MonClientOptions } from './options.js'
  * @throws MonHuntError if no monitor accepts a session; MonTimeoutError; the signal's reason
  */
 export async function connect(options: MonClientOptions = {}): Promise<MonClient> {
-  // eslint-disable-next-line prefer-rest-params -- a rest parameter would appear in the public signature
-  checkArguments(arguments, 'connect', '{ monHost, key }')
   options = copyOptions(options)
   const config = await resolveConfig(options)
   const { signal } = options

@@ -167,11 +167,10 @@ describe('the API conventions in @cephwire/mon-client', () => {
 
   itFollowsTheApiRules<MonClient>({
     name: 'MonClient',
-    checksArguments: true,
     subject: () => client,
     members: {
-      watch: 'methods',
-      pools: 'methods',
+      watch: 'property',
+      pools: 'property',
       fsid: 'property',
       globalId: 'property',
       addr: 'property',
@@ -246,7 +245,6 @@ describe('the API conventions in @cephwire/mon-client', () => {
 
   itFollowsTheApiRules<PoolOps>({
     name: 'MonClient.pools',
-    checksArguments: true,
     subject: () => client.pools,
     members: {
       create: {
@@ -308,7 +306,6 @@ describe('the API conventions in @cephwire/mon-client', () => {
   }
   itFollowsTheApiRules({
     name: 'MonClient.watch',
-    checksArguments: true,
     subject: () => client.watch,
     members: watchers
   })
@@ -349,11 +346,6 @@ describe('the API conventions in @cephwire/mon-client', () => {
       await client.pools.removeSnapshot(pool, snapshot!.id)
       expect(await client.pools.listSnapshots(pool)).to.deep.equal([])
     }
-  })
-
-  it('connect() with a surplus argument rejects with a TypeError that shows the right call', async () => {
-    const connecting = Reflect.apply(api.connect, undefined, [connection, () => undefined]) as Promise<unknown>
-    expect((await rejection(connecting, TypeError)).message).to.include('Write connect({ monHost, key })')
   })
 
   it('onMessage() throws a TypeError for a handler that is not a function', () => {

@@ -1,10 +1,10 @@
 import { isIP } from 'node:net'
 import { isError } from '@cephwire/codec'
-import { checkArguments, checkInstance, checkOptions, optionError } from '@cephwire/internal'
+import { checkInstance, checkOptions, optionError } from '@cephwire/internal'
+import { EventStreams } from './event-streams.js'
 import { formatMetrics } from './metrics.js'
 import { servedState, staleReason } from './model.js'
 import { loadPage } from './page.js'
-import { EventStreams } from './event-streams.js'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { OptionKinds } from '@cephwire/internal'
 import type { ClusterModel } from './model.js'
@@ -57,8 +57,6 @@ const METRICS = 'text/plain; version=0.0.4; charset=utf-8'
  * @throws TypeError for an invalid observation or option
  */
 export function createHandler(observation: Observation, options: HandlerOptions = {}): Handler {
-  // eslint-disable-next-line prefer-rest-params -- a rest parameter would appear in the public signature
-  checkArguments(arguments, 'createHandler', 'observation, { base, hosts }')
   checkInstance(observation, 'onChange', 'an Observation, from observe()', 'createHandler')
   checkHandlerOptions(options)
   const { base = '', hosts = [], onError = warn } = options

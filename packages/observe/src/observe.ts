@@ -1,5 +1,5 @@
 import { formatAuthEntity } from '@cephwire/auth'
-import { checkArguments, checkInstance, checkOptions, onAbort } from '@cephwire/internal'
+import { checkInstance, checkOptions, onAbort } from '@cephwire/internal'
 import { logTag } from '@cephwire/messages'
 import { ClusterState, logKey } from './cluster-state.js'
 import { STALE_AFTER_MS } from './model.js'
@@ -53,8 +53,6 @@ export interface Observation extends AsyncDisposable {
  * @throws the signal's reason if the signal is already aborted
  */
 export function observe(client: MonClient, options: ObserveOptions = {}): Observation {
-  // eslint-disable-next-line prefer-rest-params -- a rest parameter would appear in the public signature
-  checkArguments(arguments, 'observe', 'mon, { signal }')
   checkInstance(client, 'watchState', 'a MonClient, such as rados.mon', 'observe')
   checkOptions(options, optionKinds, 'observe')
   const { signal, now = Date.now } = options

@@ -30,9 +30,8 @@ describe('the API conventions in @cephwire/observe', () => {
     name: 'observe',
     subject: () => api,
     members: {
-      observe: { checksArguments: true, call: ({ observe }, options) => observe(client, options) },
+      observe: { call: ({ observe }, options) => observe(client, options) },
       createHandler: {
-        checksArguments: true,
         call: ({ createHandler }, options) => createHandler(observation, options),
         options: 'checked'
       },

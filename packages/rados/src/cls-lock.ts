@@ -3,6 +3,7 @@
 
   The object class `lock` stores locks in xattrs of the object. Locks are advisory: they do not block reads or writes.
 */
+import { invalidType } from '@cephwire/internal'
 import {
   decode,
   encode,
@@ -100,7 +101,7 @@ export const unlockStep = ({ name, cookie }: LockRequest): Step<unknown> =>
 export function breakLockStep(name: string, { client, cookie }: Pick<Locker, 'client' | 'cookie'>): Step<unknown> {
   checkName(name, 'lock')
   if (typeof client !== 'bigint' || typeof cookie !== 'string') {
-    throw new TypeError('The locker must be an entry of listLockers(): { client: bigint, cookie: string }')
+    throw invalidType('The locker must be an entry of listLockers(): { client: bigint, cookie: string }')
   }
   const locker = { type: EntityType.Client, num: client }
   return steps.call('lock', 'break_lock', encode(breakInput, { name, locker, cookie }))

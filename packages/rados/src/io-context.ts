@@ -1,4 +1,5 @@
 import { isDate } from 'node:util/types'
+import { invalidType, outOfRange } from '@cephwire/internal'
 import { Errno } from '@cephwire/codec'
 import { PoolFlag, PoolType } from '@cephwire/maps'
 import { NO_SNAP, OsdFlag } from '@cephwire/messages/osd-ops'
@@ -209,7 +210,7 @@ export class IoContext {
 /** Throws a TypeError unless the value is a pool name or a pool ID. */
 export function checkPoolRef(pool: unknown): void {
   if (typeof pool === 'string' || typeof pool === 'bigint' || Number.isSafeInteger(pool)) return
-  throw new TypeError('The pool must be a Pool, a name (string) or an id (bigint or integer)')
+  throw invalidType('The pool must be a Pool, a name (string) or an id (bigint or integer)')
 }
 
 /**
@@ -233,13 +234,13 @@ export function lookUpPool(client: RadosClient, pool: string | bigint | number):
 
 /** Throws a TypeError unless the name of an object, pool or lock is a string. */
 export function checkName(name: unknown, of: string): void {
-  if (typeof name !== 'string') throw new TypeError(`The ${of} name must be a string, not ${typeof name}`)
+  if (typeof name !== 'string') throw invalidType(`The ${of} name must be a string, not ${typeof name}`)
 }
 
 function checkMtime(mtime: unknown): void {
   if (mtime === undefined) return
-  if (!isDate(mtime)) throw new TypeError('The option mtime must be a Date')
+  if (!isDate(mtime)) throw invalidType('The option mtime must be a Date')
   const seconds = mtime.getTime() / 1000
   // utime_t has 32 bits of seconds.
-  if (!(seconds >= 0 && seconds < 2 ** 32)) throw new RangeError('The option mtime must be a date from 1970 to 2106')
+  if (!(seconds >= 0 && seconds < 2 ** 32)) throw outOfRange('The option mtime must be a date from 1970 to 2106')
 }

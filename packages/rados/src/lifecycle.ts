@@ -6,7 +6,7 @@
 
   The MonClient is closed only if this client owns it, and last: in-flight calls need it for osdmaps and connections.
 */
-import { abortable, checkOptions, onAbort, ProcessHold, setTimer, systemClock } from '@cephwire/internal'
+import { closeOrDestroy, ProcessHold, raceSignal, readOptions, systemClock } from '@cephwire/internal'
 import { Calls } from './calls.js'
 import { closedError } from './errors.js'
 import { opKinds } from './pool-options.js'
@@ -34,16 +34,6 @@ export interface Resource {
   readonly abort: (error: ErrorFactory) => void
 }
 
-/** Waits for a promise, or rejects when the signal is aborted. The underlying work is not cancelled. */
-export function waitFor<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
-  if (signal === undefined) return work
-  work.catch(() => undefined)
-  return abortable(signal, (resolve, reject) => {
-    work.then(resolve, reject)
-    return () => undefined
-  })
-}
-
 /**
  * Validates the options of an idempotent method, such as `watch.close()`, and waits for the request that all its
  * callers share. Not async, so that without a signal it returns the shared promise itself, which may already have a
@@ -55,8 +45,8 @@ export function joinRequest(
   request: (timeout: number | undefined) => Promise<void>
 ): Promise<void> {
   try {
-    checkOptions(options, opKinds, method)
-    return waitFor(request(options?.timeout), options?.signal)
+    options = readOptions(options, opKinds, method)
+    return raceSignal(request(options?.timeout), options?.signal)
   } catch (error) {
     const invalid = error as Error
     return Promise.reject(invalid)
@@ -97,20 +87,15 @@ export class Lifecycle implements OpOwner {
    * Drains in-flight calls, releases locks and watches, and closes the client.
    * @throws the signal's reason; the error of a lock that could not be released
    */
-  async close({ signal, timeout = 0 }: CloseOptions): Promise<void> {
-    const destroy = (): void => void this.destroy()
-    if (signal?.aborted === true) destroy()
-    const cancels = [onAbort(signal, destroy), ...(timeout > 0 ? [setTimer(systemClock, timeout, destroy)] : [])]
+  async close(options: CloseOptions): Promise<void> {
     const isFirst = this.#closed === undefined
-    try {
-      await (this.#closed ??= this.processHold.during(() => this.#close()))
-    } catch (error) {
-      if (isFirst) throw error
-    } finally {
-      for (const cancel of cancels) cancel()
+    const close = async (): Promise<void> => {
+      await (this.#closed ??= this.processHold.during(() => this.#close())).catch((error: unknown) => {
+        if (isFirst) throw error
+      })
+      await this.#destroyed
     }
-    await this.#destroyed
-    signal?.throwIfAborted()
+    await closeOrDestroy(options, { clock: systemClock, close, destroy: () => this.destroy() })
   }
 
   async #close(): Promise<void> {

@@ -1,7 +1,7 @@
+import { invalidType, invalidValue, outOfRange, withDefaults } from '@cephwire/internal'
 import { Errno, parsePgId } from '@cephwire/codec'
 import { osdMapObjectToPg } from '@cephwire/maps'
 import { compareHObjects, FIRST_HOBJECT, reverseBits } from '@cephwire/messages/osd-ops'
-import { withDefaults } from '@cephwire/internal'
 import { PoolDeletedError, RadosError } from './errors.js'
 import { opKinds } from './pool-options.js'
 import * as steps from './steps.js'
@@ -48,13 +48,13 @@ export const listKinds = {
 export function listPool(pool: bigint, options: ListOptions): (io: IoContext) => AsyncIterable<ListedObject> {
   const { after, slice, pg } = options
   if (after !== undefined && [after.oid, after.namespace, after.locator].some(field => typeof field !== 'string')) {
-    throw new TypeError('The option after must be an entry of a listing: { oid, namespace, locator }')
+    throw invalidType('The option after must be an entry of a listing: { oid, namespace, locator }')
   }
   if (pg === undefined) {
     const range = rangeOfSlice(withDefaults({ index: 0, count: 1 }, slice))
     return io => listObjects(io, () => range, options)
   }
-  if (slice !== undefined) throw new TypeError('The options pg and slice cannot be combined')
+  if (slice !== undefined) throw invalidValue('The options pg and slice cannot be combined')
   const seed = seedIn(pool, pg)
   return io => listObjects(io, pgNum => rangeOfPg(seed, pgNum), options)
 }
@@ -95,7 +95,7 @@ async function* listObjects(
 type HashRange = readonly [from: number, end: number]
 
 function rangeOfSlice({ index, count }: Record<'index' | 'count', number>): HashRange {
-  if (!(index < count)) throw new RangeError(`There is no slice ${index} of ${count}: expected 0 to ${count - 1}`)
+  if (!(index < count)) throw outOfRange(`There is no slice ${index} of ${count}: expected 0 to ${count - 1}`)
   return [Math.floor((HASH_COUNT * index) / count), Math.floor((HASH_COUNT * (index + 1)) / count)]
 }
 
@@ -121,10 +121,10 @@ export function seedIn(pool: bigint, text: string): number {
   try {
     pg = parsePgId(text)
   } catch (cause) {
-    throw new TypeError('The PG must be an id such as 2.1f', { cause })
+    throw invalidValue('The PG must be an id such as 2.1f', { cause })
   }
   if (pg.pool === pool) return pg.seed
-  throw new RangeError(`PG ${text} is not in pool ${pool}`)
+  throw outOfRange(`PG ${text} is not in pool ${pool}`)
 }
 
 /** Returns the listing cursor immediately after an object. No name sorts between `oid` and `oid` plus a NUL byte. */

@@ -1,13 +1,12 @@
 import { randomUUID } from 'node:crypto'
 import { Errno } from '@cephwire/codec'
-import { enforceSignatures, setTimer, systemClock } from '@cephwire/internal'
+import { setTimer, systemClock } from '@cephwire/internal'
 import { breakLockStep, lockStep, MAY_RENEW, MUST_RENEW, unlockStep } from './cls-lock.js'
 import { isErrno, LockLostError, PoolNotFoundError, RadosError, withMayHaveExecuted } from './errors.js'
 import { checkName, RETURNS_OUTPUT, wholeOutcome } from './io-context.js'
 import { joinRequest } from './lifecycle.js'
 import { objectKey } from './objecter/op.js'
 import { opKinds } from './pool-options.js'
-import { lockSignatures } from './signatures.js'
 import * as steps from './steps.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { LockRequest } from './cls-lock.js'
@@ -129,7 +128,6 @@ export class ObjectLock implements AsyncDisposable {
   }
 
   static {
-    enforceSignatures(this.prototype, 'lock', lockSignatures)
     takeLock = (host, name, options) => ObjectLock.#create(host, name, options)
   }
 

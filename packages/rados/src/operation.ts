@@ -1,7 +1,6 @@
-import { checkOptions, enforceSignatures } from '@cephwire/internal'
+import { checkOptions, invalidType, readEncodingOptions } from '@cephwire/internal'
 import { OsdOpFlag } from '@cephwire/messages/osd-ops'
-import { checkEncodingOptions, encodingKinds, offsetKinds, rangeKinds } from './pool-options.js'
-import { readOpSignatures, writeOpSignatures } from './signatures.js'
+import { encodingKinds, offsetKinds, rangeKinds } from './pool-options.js'
 import * as steps from './steps.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { OptionKinds } from '@cephwire/internal'
@@ -83,7 +82,7 @@ const allocHintKinds = {
  */
 function extentOf(options: Partial<ExtentOptions> | undefined, method: string): [offset: number, length: number] {
   checkOptions(options, rangeKinds, method)
-  if (options?.length === undefined) throw new TypeError(`${method}(): option length is required`)
+  if (options?.length === undefined) throw invalidType(`${method}(): option length is required`)
   return [options.offset ?? 0, options.length]
 }
 
@@ -149,7 +148,7 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
 
   /** Guard: fails the whole operation with ERANGE or EOVERFLOW unless the object has this version. */
   assertVersion(version: bigint): Kinds<Results>[Kind] {
-    if (typeof version !== 'bigint') throw new TypeError(`The version must be a bigint, not ${typeof version}`)
+    if (typeof version !== 'bigint') throw invalidType(`The version must be a bigint, not ${typeof version}`)
     return this.#withStep(steps.assertVersion(version))
   }
 
@@ -188,7 +187,7 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
     options?: (RangeOptions & EncodingOptions<E>) | EncodingName<E>
   ): Kinds<[...Results, Decoded<E>]>[Kind] {
     return this.#withResultStep(
-      steps.read(checkEncodingOptions<RangeOptions & EncodingOptions<E>>(options, readKinds, 'op.read'))
+      steps.read(readEncodingOptions<RangeOptions & EncodingOptions<E>>(options, readKinds, 'op.read'))
     )
   }
 
@@ -198,7 +197,7 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
     const { offset = 0, length, into } = options
     if (into !== undefined)
       return this.#withResultStep(steps.sparseReadInto(steps.bufferOf(into).subarray(0, length), offset))
-    if (length === undefined) throw new TypeError('op.sparseRead(): option length or into is required')
+    if (length === undefined) throw invalidType('op.sparseRead(): option length or into is required')
     return this.#withResultStep(steps.sparseRead(offset, length))
   }
 
@@ -227,7 +226,7 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
     options?: EncodingOptions<E> | EncodingName<E>
   ): Kinds<[...Results, Decoded<E>]>[Kind] {
     return this.#withResultStep(
-      steps.getXattr(name, checkEncodingOptions<EncodingOptions<E>>(options, encodingKinds, 'op.getXattr'))
+      steps.getXattr(name, readEncodingOptions<EncodingOptions<E>>(options, encodingKinds, 'op.getXattr'))
     )
   }
 
@@ -236,7 +235,7 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
     options?: EncodingOptions<E> | EncodingName<E>
   ): Kinds<[...Results, ValueMap<E>]>[Kind] {
     return this.#withResultStep(
-      steps.getXattrs(checkEncodingOptions<EncodingOptions<E>>(options, encodingKinds, 'op.getXattrs'))
+      steps.getXattrs(readEncodingOptions<EncodingOptions<E>>(options, encodingKinds, 'op.getXattrs'))
     )
   }
 
@@ -245,7 +244,7 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
     options: OmapPageOptions<E> | EncodingName<E> = {}
   ): Kinds<[...Results, OmapPage<E>]>[Kind] {
     return this.#withResultStep(
-      steps.listOmap(checkEncodingOptions<OmapPageOptions<E>>(options, pageKinds, 'op.listOmap'))
+      steps.listOmap(readEncodingOptions<OmapPageOptions<E>>(options, pageKinds, 'op.listOmap'))
     )
   }
 
@@ -261,7 +260,7 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
     options?: EncodingOptions<E> | EncodingName<E>
   ): Kinds<[...Results, ValueMap<E>]>[Kind] {
     return this.#withResultStep(
-      steps.getOmap(keys, checkEncodingOptions<EncodingOptions<E>>(options, encodingKinds, 'op.getOmap'))
+      steps.getOmap(keys, readEncodingOptions<EncodingOptions<E>>(options, encodingKinds, 'op.getOmap'))
     )
   }
 
@@ -270,7 +269,7 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
     options?: EncodingOptions<E> | EncodingName<E>
   ): Kinds<[...Results, Decoded<E>]>[Kind] {
     return this.#withResultStep(
-      steps.getOmapHeader(checkEncodingOptions<EncodingOptions<E>>(options, encodingKinds, 'op.getOmapHeader'))
+      steps.getOmapHeader(readEncodingOptions<EncodingOptions<E>>(options, encodingKinds, 'op.getOmapHeader'))
     )
   }
 
@@ -282,7 +281,7 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
     options?: EncodingOptions<E> | EncodingName<E>
   ): Kinds<[...Results, Decoded<E>]>[Kind] {
     return this.#withResultStep(
-      steps.call(className, method, input, checkEncodingOptions<EncodingOptions<E>>(options, encodingKinds, 'op.exec'))
+      steps.call(className, method, input, readEncodingOptions<EncodingOptions<E>>(options, encodingKinds, 'op.exec'))
     )
   }
 
@@ -324,11 +323,7 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
  * const [{ size }, content] = (await pool.readOp('a').stat().read().run()).results
  * ```
  */
-export class ReadOp<Results extends Many = []> extends ObjectOp<'read', ReadOpOptions, Results> {
-  static {
-    enforceSignatures(this.prototype, 'op', readOpSignatures)
-  }
-}
+export class ReadOp<Results extends Many = []> extends ObjectOp<'read', ReadOpOptions, Results> {}
 
 /**
  * Builder of a compound write to one object, whose steps are executed atomically: `rados_write_op_t`.
@@ -341,10 +336,6 @@ export class ReadOp<Results extends Many = []> extends ObjectOp<'read', ReadOpOp
  * (osd_max_write_op_reply_len). A read returns the data from before the operation.
  */
 export class WriteOp<Results extends Many = []> extends ObjectOp<'write', WriteOpOptions, Results> {
-  static {
-    enforceSignatures(this.prototype, 'op', writeOpSignatures)
-  }
-
   /** Creates the object. With `exclusive`, fails the whole operation with EEXIST if the object exists. */
   create(options?: { readonly exclusive?: boolean | undefined }): WriteOp<Results> {
     checkOptions(options, { exclusive: 'boolean' }, 'op.create')
@@ -359,11 +350,13 @@ export class WriteOp<Results extends Many = []> extends ObjectOp<'write', WriteO
 
   /** Replaces the entire data of the object. */
   writeFull(data: BytesLike): WriteOp<Results> {
+    if (arguments.length > 1) throw invalidType('op.writeFull(): too many arguments; use write() for an offset')
     return withStep(this, steps.writeFull(data))
   }
 
   /** Appends data to the object. */
   append(data: BytesLike): WriteOp<Results> {
+    if (arguments.length > 1) throw invalidType('op.append(): too many arguments; use write() for an offset')
     return withStep(this, steps.append(data))
   }
 

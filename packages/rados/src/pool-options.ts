@@ -1,5 +1,5 @@
-import { checkOptions } from '@cephwire/internal'
-import type { OptionKind, OptionKinds } from '@cephwire/internal'
+import { invalidType, outOfRange } from '@cephwire/internal'
+import type { OptionKinds } from '@cephwire/internal'
 import type { Truncation } from './layout.js'
 import type { SendGuard, SnapContext } from './objecter/op.js'
 import type { ReadPolicy } from './objecter/replica-read.js'
@@ -128,8 +128,6 @@ export interface PoolView {
   readonly background?: boolean | undefined
 }
 
-const NO_OPTIONS = {}
-
 export const readPolicies: readonly ReadPolicy[] = ['primary', 'nearest', 'balanced']
 
 export const opKinds = { signal: 'signal', timeout: 'number' } as const satisfies OptionKinds<OpOptions>
@@ -169,37 +167,22 @@ export const viewKinds = {
   readPolicy: readPolicies
 } as const satisfies OptionKinds<PoolView>
 
-/**
- * Validates the options of a call that returns bytes, and expands an encoding name to `{ encoding }`.
- *
- * @throws TypeError; RangeError
- */
-export function checkEncodingOptions<T extends EncodingOptions<Encoding>>(
-  given: T | string | undefined,
-  kinds: Readonly<Record<string, OptionKind>>,
-  method: string
-): T {
-  const options = typeof given === 'string' ? { encoding: given } : given
-  checkOptions(options, kinds, method)
-  return (options ?? NO_OPTIONS) as T
-}
-
 /** Throws a TypeError unless the snapshot context has a `seq` and an array of `snaps`, and a RangeError for an invalid ID. */
 export function checkSnapContext({ seq, snaps }: SnapContext): void {
   if (!Array.isArray(snaps) || [seq, ...(snaps as unknown[])].some(id => typeof id !== 'bigint')) {
-    throw new TypeError('The option snapContext must be { seq: bigint, snaps: bigint[] }')
+    throw invalidType('The option snapContext must be { seq: bigint, snaps: bigint[] }')
   }
   const invalid = [seq, ...(snaps as bigint[])].find(id => id !== BigInt.asUintN(64, id))
-  if (invalid !== undefined) throw new RangeError(`The snapshot id ${invalid} is not an unsigned 64-bit integer`)
+  if (invalid !== undefined) throw outOfRange(`The snapshot id ${invalid} is not an unsigned 64-bit integer`)
 }
 
 /** Throws a TypeError unless the truncation has a `seq` and a `size`, and a RangeError if either is out of range. */
 export function checkTruncation({ seq, size }: Partial<Truncation>): void {
   if (seq === undefined || size === undefined) {
-    throw new TypeError('The option truncation must be { seq: number, size: bigint }')
+    throw invalidType('The option truncation must be { seq: number, size: bigint }')
   }
-  if (seq > 0xffff_ffff) throw new RangeError(`The truncation seq ${seq} is not an unsigned 32-bit integer`)
+  if (seq > 0xffff_ffff) throw outOfRange(`The truncation seq ${seq} is not an unsigned 32-bit integer`)
   if (size !== BigInt.asUintN(64, size)) {
-    throw new RangeError(`The truncation size ${size} is not an unsigned 64-bit integer`)
+    throw outOfRange(`The truncation size ${size} is not an unsigned 64-bit integer`)
   }
 }

@@ -1,3 +1,4 @@
+import { invalidType, outOfRange } from '@cephwire/internal'
 import { Errno, utimeToMillis } from '@cephwire/codec'
 import { PoolFlag } from '@cephwire/maps'
 import { PoolDeletedError, RadosError } from './errors.js'
@@ -81,9 +82,9 @@ export function rollbackId(
 export function nameOrId(snapshot: unknown): string | bigint {
   if (typeof snapshot === 'string') return snapshot
   if (typeof snapshot !== 'bigint' && !Number.isSafeInteger(snapshot)) {
-    throw new TypeError('The snapshot must be a name (string) or an id (bigint or integer)')
+    throw invalidType('The snapshot must be a name (string) or an id (bigint or integer)')
   }
   const id = BigInt(snapshot as bigint | number)
-  if (id !== BigInt.asUintN(64, id)) throw new RangeError(`The snapshot id ${id} is not an unsigned 64-bit integer`)
+  if (id !== BigInt.asUintN(64, id)) throw outOfRange(`The snapshot id ${id} is not an unsigned 64-bit integer`)
   return id
 }

@@ -1,4 +1,4 @@
-import { checkOptions, enforceSignatures } from '@cephwire/internal'
+import { invalidType, invalidValue, readEncodingOptions, readOptions } from '@cephwire/internal'
 import { NO_SNAP, OsdFlag, SNAP_DIR } from '@cephwire/messages/osd-ops'
 import { breakLockStep, lockInfoStep, lockNamesStep } from './cls-lock.js'
 import { isErrno, PoolDeletedError } from './errors.js'
@@ -11,7 +11,6 @@ import { omapEntries, omapKeys } from './omap.js'
 import { ReadOp, WriteOp } from './operation.js'
 import * as schemas from './pool-options.js'
 import { findSnapshot, knownSnapshots, nameOrId, rollbackId, snapshotId } from './pool-snapshots.js'
-import { poolSignatures } from './signatures.js'
 import * as steps from './steps.js'
 import { createReadStream, createWriteStream } from './streams.js'
 import { lingerHost, Watch } from './watch.js'
@@ -88,7 +87,6 @@ export class Pool {
   readonly #io: IoContext
 
   static {
-    enforceSignatures(this.prototype, 'pool', poolSignatures)
     contextOf = pool => pool.#io
   }
 
@@ -126,7 +124,7 @@ export class Pool {
    * @throws RadosError with ENOENT for an unknown snapshot name
    */
   with(view: PoolView): Pool {
-    checkOptions(view, schemas.viewKinds, 'pool.with')
+    view = readOptions(view, schemas.viewKinds, 'pool.with')
     if (view.snapContext !== undefined) schemas.checkSnapContext(view.snapContext)
     if (view.truncation !== undefined) schemas.checkTruncation(view.truncation)
     const io = this.#io
@@ -153,13 +151,13 @@ export class Pool {
     oid: string,
     options?: ReadOptions<E> | EncodingName<E>
   ): Promise<Decoded<E>> {
-    const checked = schemas.checkEncodingOptions<ReadOptions<E>>(options, schemas.readKinds, 'pool.read')
+    const checked = readEncodingOptions<ReadOptions<E>>(options, schemas.readKinds, 'pool.read')
     return this.#io.get('read', oid, steps.read(checked), checked)
   }
 
   /** Returns size, modification time and version of an object, or rejects with ENOENT. Implements `rados_stat2()`. */
   async stat(oid: string, options?: ReadOpOptions): Promise<ObjectStat & WriteResult> {
-    checkOptions(options, schemas.readOpKinds, 'pool.stat')
+    options = readOptions(options, schemas.readOpKinds, 'pool.stat')
     return this.#io.run('stat', oid, [steps.stat()], statResult, options)
   }
 
@@ -167,31 +165,31 @@ export class Pool {
    * Writes data at `offset`, creating or extending the object. Other bytes are unchanged. Implements `rados_write()`.
    */
   async write(oid: string, data: BytesLike, options?: WriteOptions): Promise<WriteResult> {
-    checkOptions(options, schemas.writeKinds, 'pool.write')
+    options = readOptions(options, schemas.writeKinds, 'pool.write')
     return this.#io.change('write', oid, steps.write(data, options?.offset ?? 0), options)
   }
 
   /** Creates an object, or replaces its data atomically. Implements `rados_write_full()`. */
   async writeFull(oid: string, data: BytesLike, options?: WriteOpOptions): Promise<WriteResult> {
-    checkOptions(options, schemas.writeOpKinds, 'pool.writeFull')
+    options = readOptions(options, schemas.writeOpKinds, 'pool.writeFull')
     return this.#io.change('writeFull', oid, steps.writeFull(data), options)
   }
 
   /** Appends to an object, creating it if it does not exist. Implements `rados_append()`. */
   async append(oid: string, data: BytesLike, options?: WriteOpOptions): Promise<WriteResult> {
-    checkOptions(options, schemas.writeOpKinds, 'pool.append')
+    options = readOptions(options, schemas.writeOpKinds, 'pool.append')
     return this.#io.change('append', oid, steps.append(data), options)
   }
 
   /** Truncates an object to `size` bytes, or extends it with zeros. Implements `rados_trunc()`. */
   async truncate(oid: string, size: number, options?: WriteOpOptions): Promise<WriteResult> {
-    checkOptions(options, schemas.writeOpKinds, 'pool.truncate')
+    options = readOptions(options, schemas.writeOpKinds, 'pool.truncate')
     return this.#io.change('truncate', oid, steps.truncate(size), options)
   }
 
   /** Removes an object, or rejects with ENOENT. Implements `rados_remove()`. */
   async remove(oid: string, options?: OpOptions): Promise<WriteResult> {
-    checkOptions(options, schemas.opKinds, 'pool.remove')
+    options = readOptions(options, schemas.opKinds, 'pool.remove')
     return this.#io.change('remove', oid, steps.remove(), options, FREES_SPACE)
   }
 
@@ -204,12 +202,12 @@ export class Pool {
    */
   async copy(from: string | CopySource, to: string, options?: WriteOpOptions): Promise<WriteResult> {
     if (typeof from === 'string') from = { oid: from }
-    checkOptions(from, sourceKinds, 'pool.copy')
-    checkOptions(options, schemas.writeOpKinds, 'pool.copy')
+    from = readOptions(from, sourceKinds, 'pool.copy')
+    options = readOptions(options, schemas.writeOpKinds, 'pool.copy')
     const { oid, pool = this } = from
     checkName(oid, 'source object')
     if (pool instanceof Pool && pool.fsid !== this.fsid)
-      throw new TypeError('The source pool belongs to another cluster')
+      throw invalidValue('The source pool belongs to another cluster')
     const source = pool instanceof Pool ? pool.#io : findPool(this.#io.client, pool)
     const step = steps.copyFrom(oid, source.locator, source.view.snapshot ?? NO_SNAP)
     return this.#io.change('copy', to, step, options).catch((error: unknown) => {
@@ -224,7 +222,7 @@ export class Pool {
     name: string,
     options?: GetOptions<E> | EncodingName<E>
   ): Promise<Decoded<E>> {
-    const checked = schemas.checkEncodingOptions<GetOptions<E>>(options, schemas.getKinds, 'pool.getXattr')
+    const checked = readEncodingOptions<GetOptions<E>>(options, schemas.getKinds, 'pool.getXattr')
     return this.#io.get('getXattr', oid, steps.getXattr(name, checked), checked)
   }
 
@@ -233,19 +231,19 @@ export class Pool {
     oid: string,
     options?: GetOptions<E> | EncodingName<E>
   ): Promise<ValueMap<E>> {
-    const checked = schemas.checkEncodingOptions<GetOptions<E>>(options, schemas.getKinds, 'pool.getXattrs')
+    const checked = readEncodingOptions<GetOptions<E>>(options, schemas.getKinds, 'pool.getXattrs')
     return this.#io.get('getXattrs', oid, steps.getXattrs(checked), checked)
   }
 
   /** Sets an xattr, creating the object if it does not exist. Implements `rados_setxattr()`. */
   async setXattr(oid: string, name: string, value: BytesLike, options?: WriteOpOptions): Promise<WriteResult> {
-    checkOptions(options, schemas.writeOpKinds, 'pool.setXattr')
+    options = readOptions(options, schemas.writeOpKinds, 'pool.setXattr')
     return this.#io.change('setXattr', oid, steps.setXattr(name, value), options)
   }
 
   /** Removes an xattr. Implements `rados_rmxattr()`. */
   async removeXattr(oid: string, name: string, options?: WriteOpOptions): Promise<WriteResult> {
-    checkOptions(options, schemas.writeOpKinds, 'pool.removeXattr')
+    options = readOptions(options, schemas.writeOpKinds, 'pool.removeXattr')
     return this.#io.change('removeXattr', oid, steps.removeXattr(name), options, FREES_SPACE)
   }
 
@@ -254,13 +252,13 @@ export class Pool {
     oid: string,
     options: ListOmapOptions<E> | EncodingName<E> = {}
   ): AsyncGenerator<readonly [key: string, value: Decoded<E>], void, undefined> {
-    const checked = schemas.checkEncodingOptions<ListOmapOptions<E>>(options, schemas.omapKinds, 'pool.listOmap')
+    const checked = readEncodingOptions<ListOmapOptions<E>>(options, schemas.omapKinds, 'pool.listOmap')
     return this.#io.iterate(checked, io => omapEntries(io, oid, checked))
   }
 
   /** Iterates over the omap keys of an object, in byte order. `timeout` applies to each page. */
   listOmapKeys(oid: string, options: ListOmapKeysOptions = {}): AsyncGenerator<string, void, undefined> {
-    checkOptions(options, schemas.omapKeysKinds, 'pool.listOmapKeys')
+    options = readOptions(options, schemas.omapKeysKinds, 'pool.listOmapKeys')
     return this.#io.iterate(options, io => omapKeys(io, oid, options))
   }
 
@@ -270,25 +268,25 @@ export class Pool {
     keys: Iterable<string>,
     options?: GetOptions<E> | EncodingName<E>
   ): Promise<ValueMap<E>> {
-    const checked = schemas.checkEncodingOptions<GetOptions<E>>(options, schemas.getKinds, 'pool.getOmap')
+    const checked = readEncodingOptions<GetOptions<E>>(options, schemas.getKinds, 'pool.getOmap')
     return this.#io.get('getOmap', oid, steps.getOmap(keys, checked), checked)
   }
 
   /** Adds or replaces omap entries, creating the object if it does not exist. */
   async setOmap(oid: string, entries: OmapEntries, options?: WriteOpOptions): Promise<WriteResult> {
-    checkOptions(options, schemas.writeOpKinds, 'pool.setOmap')
+    options = readOptions(options, schemas.writeOpKinds, 'pool.setOmap')
     return this.#io.change('setOmap', oid, steps.setOmap(entries), options)
   }
 
   /** Removes the omap entries with the given keys. */
   async removeOmap(oid: string, keys: Iterable<string>, options?: WriteOpOptions): Promise<WriteResult> {
-    checkOptions(options, schemas.writeOpKinds, 'pool.removeOmap')
+    options = readOptions(options, schemas.writeOpKinds, 'pool.removeOmap')
     return this.#io.change('removeOmap', oid, steps.removeOmap(keys), options, FREES_SPACE)
   }
 
   /** Removes all omap entries and the omap header. */
   async clearOmap(oid: string, options?: WriteOpOptions): Promise<WriteResult> {
-    checkOptions(options, schemas.writeOpKinds, 'pool.clearOmap')
+    options = readOptions(options, schemas.writeOpKinds, 'pool.clearOmap')
     return this.#io.change('clearOmap', oid, steps.clearOmap(), options, FREES_SPACE)
   }
 
@@ -297,13 +295,13 @@ export class Pool {
     oid: string,
     options?: GetOptions<E> | EncodingName<E>
   ): Promise<Decoded<E>> {
-    const checked = schemas.checkEncodingOptions<GetOptions<E>>(options, schemas.getKinds, 'pool.getOmapHeader')
+    const checked = readEncodingOptions<GetOptions<E>>(options, schemas.getKinds, 'pool.getOmapHeader')
     return this.#io.get('getOmapHeader', oid, steps.getOmapHeader(checked), checked)
   }
 
   /** Replaces the omap header. */
   async setOmapHeader(oid: string, header: BytesLike, options?: WriteOpOptions): Promise<WriteResult> {
-    checkOptions(options, schemas.writeOpKinds, 'pool.setOmapHeader')
+    options = readOptions(options, schemas.writeOpKinds, 'pool.setOmapHeader')
     return this.#io.change('setOmapHeader', oid, steps.setOmapHeader(header), options)
   }
 
@@ -319,7 +317,7 @@ export class Pool {
     input: BytesLike = '',
     options?: ExecOptions<E> | EncodingName<E>
   ): Promise<Decoded<E>> {
-    const checked = schemas.checkEncodingOptions<ExecOptions<E>>(options, schemas.execKinds, 'pool.exec')
+    const checked = readEncodingOptions<ExecOptions<E>>(options, schemas.execKinds, 'pool.exec')
     const step = steps.call(className, method, input, checked)
     return this.#io.get('exec', oid, step, checked, checked.writes === true ? RETURNS_OUTPUT : undefined)
   }
@@ -328,8 +326,9 @@ export class Pool {
    * Returns a builder for a compound read op, whose steps are executed atomically. Implements `rados_create_read_op()`.
    */
   readOp(oid: string): ReadOp {
+    if (arguments.length > 1) throw invalidType('pool.readOp(): too many arguments; pass options to run()')
     return new ReadOp((request, resultOf, options) => {
-      checkOptions(options, schemas.readOpKinds, 'readOp.run')
+      options = readOptions(options, schemas.readOpKinds, 'readOp.run')
       return this.#io.run('readOp', oid, request, resultOf, options)
     })
   }
@@ -339,8 +338,9 @@ export class Pool {
    * `rados_create_write_op()`.
    */
   writeOp(oid: string): WriteOp {
+    if (arguments.length > 1) throw invalidType('pool.writeOp(): too many arguments; pass options to run()')
     return new WriteOp((request, resultOf, options, hasOutput) => {
-      checkOptions(options, schemas.writeOpKinds, 'writeOp.run')
+      options = readOptions(options, schemas.writeOpKinds, 'writeOp.run')
       const overrides = { writes: true, flags: hasOutput ? OsdFlag.ReturnVec : 0 }
       return this.#io.run('writeOp', oid, request, resultOf, options, overrides)
     })
@@ -367,7 +367,7 @@ export class Pool {
    * each page. Implements `rados_nobjects_list_next()`.
    */
   list(options: ListOptions = {}): AsyncGenerator<ListedObject, void, undefined> {
-    checkOptions(options, listKinds, 'pool.list')
+    options = readOptions(options, listKinds, 'pool.list')
     return this.#io.iterate(options, listPool(this.id, options))
   }
 
@@ -376,7 +376,7 @@ export class Pool {
    * `timeout` applies to the registration, and `signal` ends the watch. Implements `rados_watch3()`.
    */
   watch(oid: string, options?: OpOptions): Watch {
-    checkOptions(options, schemas.opKinds, 'pool.watch')
+    options = readOptions(options, schemas.opKinds, 'pool.watch')
     const { client } = this.#io
     const host = lingerHost(this.#io.through(client.background()), oid)
     return new Watch(host, { signal: options?.signal, timeout: options?.timeout ?? client.timeout })
@@ -384,13 +384,13 @@ export class Pool {
 
   /** Notifies the watchers of an object and waits for their replies, or rejects with ENOENT. Implements `rados_notify2()`. */
   async notify(oid: string, payload: BytesLike, options?: NotifyOptions): Promise<NotifyResult> {
-    checkOptions(options, notifyKinds, 'pool.notify')
+    options = readOptions(options, notifyKinds, 'pool.notify')
     return notifyObject(this.#io, oid, payload, options)
   }
 
   /** Returns the watchers of an object, as `rados listwatchers` does. */
   async listWatchers(oid: string, options?: OpOptions): Promise<readonly ListedWatcher[]> {
-    checkOptions(options, schemas.opKinds, 'pool.listWatchers')
+    options = readOptions(options, schemas.opKinds, 'pool.listWatchers')
     return this.#io.get('listWatchers', oid, steps.listWatchers(), options)
   }
 
@@ -400,19 +400,19 @@ export class Pool {
    * @throws RadosError with EBUSY while another client holds the lock, with EROFS in a snapshot
    */
   async lock(oid: string, name: string, options: LockOptions = {}): Promise<ObjectLock> {
-    checkOptions(options, lockKinds, 'pool.lock')
+    options = readOptions(options, lockKinds, 'pool.lock')
     return lockObject(this.#io, oid, name, options)
   }
 
   /** Returns the names of all advisory locks on an object, including locks that are no longer held. */
   async listLocks(oid: string, options?: OpOptions): Promise<readonly string[]> {
-    checkOptions(options, schemas.opKinds, 'pool.listLocks')
+    options = readOptions(options, schemas.opKinds, 'pool.listLocks')
     return this.#io.get('listLocks', oid, lockNamesStep(), options)
   }
 
   /** Returns the holders of a lock, with its type and tag. Implements `rados_list_lockers()`. */
   async listLockers(oid: string, name: string, options?: OpOptions): Promise<LockInfo> {
-    checkOptions(options, schemas.opKinds, 'pool.listLockers')
+    options = readOptions(options, schemas.opKinds, 'pool.listLockers')
     return this.#io.get('listLockers', oid, lockInfoStep(name), options)
   }
 
@@ -423,7 +423,7 @@ export class Pool {
     locker: Pick<Locker, 'client' | 'cookie'>,
     options?: OpOptions
   ): Promise<void> {
-    checkOptions(options, schemas.opKinds, 'pool.breakLock')
+    options = readOptions(options, schemas.opKinds, 'pool.breakLock')
     await this.#io.get('breakLock', oid, breakLockStep(name, locker), options, RETURNS_OUTPUT)
   }
 
@@ -434,28 +434,28 @@ export class Pool {
    * @throws MonCommandError with EEXIST for a name in use, with EINVAL for a pool with self-managed snapshots
    */
   async createSnapshot(name: string, options?: OpOptions): Promise<PoolSnapshot> {
-    checkOptions(options, schemas.opKinds, 'pool.createSnapshot')
+    options = readOptions(options, schemas.opKinds, 'pool.createSnapshot')
     await this.#io.changePool(options, (pools, limits) => pools.createSnapshot(this.id, name, limits))
     return findSnapshot(this.#io, name)
   }
 
   /** Removes a pool snapshot, or rejects with ENOENT. Implements `rados_ioctx_snap_remove()`. */
   async removeSnapshot(snapshot: SnapshotRef, options?: OpOptions): Promise<void> {
-    checkOptions(options, schemas.opKinds, 'pool.removeSnapshot')
+    options = readOptions(options, schemas.opKinds, 'pool.removeSnapshot')
     const name = typeof snapshot === 'string' ? snapshot : findSnapshot(this.#io, snapshot).name
     await this.#io.changePool(options, (pools, limits) => pools.removeSnapshot(this.id, name, limits))
   }
 
   /** Returns the pool snapshots in the latest osdmap, oldest first. Implements `rados_ioctx_snap_list()`. */
   async listSnapshots(options?: OpOptions): Promise<readonly PoolSnapshot[]> {
-    checkOptions(options, schemas.opKinds, 'pool.listSnapshots')
+    options = readOptions(options, schemas.opKinds, 'pool.listSnapshots')
     await this.#io.client.latestMap(this.name, options)
     return knownSnapshots(this.#io)
   }
 
   /** Looks up a pool snapshot in the latest osdmap, or rejects with ENOENT. Implements `rados_ioctx_snap_lookup()`. */
   async getSnapshot(snapshot: SnapshotRef, options?: OpOptions): Promise<PoolSnapshot> {
-    checkOptions(options, schemas.opKinds, 'pool.getSnapshot')
+    options = readOptions(options, schemas.opKinds, 'pool.getSnapshot')
     const wanted = nameOrId(snapshot)
     await this.#io.client.latestMap(this.name, options)
     return findSnapshot(this.#io, wanted)
@@ -463,7 +463,7 @@ export class Pool {
 
   /** Returns the snapshot clones of an object, as `rados listsnaps` does. */
   async listClones(oid: string, options?: OpOptions): Promise<SnapSet> {
-    checkOptions(options, schemas.opKinds, 'pool.listClones')
+    options = readOptions(options, schemas.opKinds, 'pool.listClones')
     return this.#io.get('listClones', oid, steps.listSnaps(), options, { snapid: SNAP_DIR })
   }
 
@@ -474,7 +474,7 @@ export class Pool {
    * @throws RadosError with ENOENT for a pool snapshot that is not in the client's current osdmap
    */
   async rollback(oid: string, snapshot: SnapshotRef, options?: WriteOpOptions): Promise<WriteResult> {
-    checkOptions(options, schemas.writeOpKinds, 'pool.rollback')
+    options = readOptions(options, schemas.writeOpKinds, 'pool.rollback')
     return this.#io.change('rollback', oid, steps.rollback(rollbackId(this.#io, snapshot)), options)
   }
 
@@ -485,13 +485,13 @@ export class Pool {
    * @throws RadosError with ENOENT if the PG was not scrubbed in its current interval, with EAGAIN if the interval changes
    */
   async listInconsistentObjects(pg: string, options?: OpOptions): Promise<Inconsistencies<InconsistentObject>> {
-    checkOptions(options, schemas.opKinds, 'pool.listInconsistentObjects')
+    options = readOptions(options, schemas.opKinds, 'pool.listInconsistentObjects')
     return listInconsistencies(this.#io, 'listInconsistentObjects', pg, steps.listInconsistentObjects, options)
   }
 
   /** Returns the objects with snapset errors in the last scrub of a PG, as `rados list-inconsistent-snapset` does. */
   async listInconsistentSnapSets(pg: string, options?: OpOptions): Promise<Inconsistencies<InconsistentSnapSet>> {
-    checkOptions(options, schemas.opKinds, 'pool.listInconsistentSnapSets')
+    options = readOptions(options, schemas.opKinds, 'pool.listInconsistentSnapSets')
     return listInconsistencies(this.#io, 'listInconsistentSnapSets', pg, steps.listInconsistentSnapSets, options)
   }
 }

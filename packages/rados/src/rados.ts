@@ -1,4 +1,4 @@
-import { checkArguments, checkOptions, copyOptions, enforceSignatures, optionError } from '@cephwire/internal'
+import { invalidType, invalidValue, optionError, readOptions } from '@cephwire/internal'
 import { connect as connectToMonitors, MonClient, monClientOptionKinds } from '@cephwire/mon-client'
 import { PoolDeletedError } from './errors.js'
 import { checkName, checkPoolRef, findPool, lookUpPool } from './io-context.js'
@@ -8,7 +8,6 @@ import { contextOf, Pool } from './pool.js'
 import { opKinds, readPolicies } from './pool-options.js'
 import { RadosClient, readPolicy } from './rados-client.js'
 import { settingsOf } from './settings.js'
-import { radosSignatures } from './signatures.js'
 import { toUint64 } from './steps/step.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { MonClientOptions } from '@cephwire/mon-client'
@@ -84,11 +83,8 @@ const invalidOption = (option: string, message: string): Error =>
  * @throws TypeError or RangeError for an invalid option; the errors of mon-client's `connect()`
  */
 export async function connect(options: RadosOptions = {}): Promise<Rados> {
-  // eslint-disable-next-line prefer-rest-params -- a rest parameter would appear in the public signature
-  checkArguments(arguments, 'connect', '{ monHost, key }')
   if (options instanceof MonClient) throw invalidOption('mon', 'a MonClient is an option: write connect({ mon })')
-  checkOptions(options, optionKinds, 'connect')
-  options = copyOptions(options)
+  options = readOptions(options, optionKinds, 'connect')
   const { mon, timeout, maxInflightOps, maxInflightBytes, readPolicy: policy, ...forMonitors } = options
   const [ignored] = Object.entries<unknown>(forMonitors).find(([, value]) => value !== undefined) ?? []
   if (mon !== undefined && ignored !== undefined) throw invalidOption(ignored, 'has no effect together with mon')
@@ -153,10 +149,6 @@ export class Rados implements AsyncDisposable {
   readonly mon: MonClient
   readonly #client: RadosClient
 
-  static {
-    enforceSignatures(this.prototype, 'rados', radosSignatures)
-  }
-
   /** @internal use connect() */
   constructor(client: RadosClient) {
     this.mon = client.mon
@@ -170,7 +162,7 @@ export class Rados implements AsyncDisposable {
    * @throws PoolNotFoundError; MonTimeoutError; RadosTimeoutError; RadosClosedError; the signal's reason
    */
   async openPool(pool: PoolRef, options?: OpenPoolOptions): Promise<Pool> {
-    checkOptions(options, openPoolKinds, 'rados.openPool')
+    options = readOptions(options, openPoolKinds, 'rados.openPool')
     if (pool instanceof Pool) {
       const bound = this.bind(pool)
       await this.#awaitMapFor(pool.id, pool.name, options)
@@ -200,14 +192,14 @@ export class Rados implements AsyncDisposable {
    * @throws TypeError or RangeError for an invalid epoch; RadosTimeoutError; RadosClosedError; the signal's reason
    */
   async waitForEpoch(epoch: number, options?: OpOptions): Promise<void> {
-    checkOptions(options, opKinds, 'rados.waitForEpoch')
+    options = readOptions(options, opKinds, 'rados.waitForEpoch')
     toUint64(epoch, 'The epoch')
     await this.#client.waitForEpoch(epoch, '', options)
   }
 
   /** Returns the pools in the latest osdmap, sorted by ID. Implements `rados_pool_list()`. */
   async listPools(options?: OpOptions): Promise<readonly ListedPool[]> {
-    checkOptions(options, opKinds, 'rados.listPools')
+    options = readOptions(options, opKinds, 'rados.listPools')
     const { poolNames } = await this.#client.latestMap('', options)
     return Array.from(poolNames, ([id, name]) => ({ id, name })).sort((a, b) => Number(a.id - b.id))
   }
@@ -218,7 +210,7 @@ export class Rados implements AsyncDisposable {
    * @throws MonCommandError with EEXIST for a name in use, with ENOENT for an unknown CRUSH rule
    */
   async createPool(name: string, options?: CreatePoolOptions): Promise<Pool> {
-    checkOptions(options, createPoolKinds, 'rados.createPool')
+    options = readOptions(options, createPoolKinds, 'rados.createPool')
     checkName(name, 'pool')
     const crushRule = options?.crushRule
     await this.#client.changePools(name, options, (pools, limits) => pools.create(name, { ...limits, crushRule }))
@@ -232,7 +224,7 @@ export class Rados implements AsyncDisposable {
    * a file system; TypeError for a Pool of another client
    */
   async deletePool(pool: PoolRef, options?: OpOptions): Promise<void> {
-    checkOptions(options, opKinds, 'rados.deletePool')
+    options = readOptions(options, opKinds, 'rados.deletePool')
     const ref = pool instanceof Pool ? this.bind(pool).id : pool
     checkPoolRef(ref)
     const name = pool instanceof Pool ? pool.name : String(ref)
@@ -259,7 +251,7 @@ export class Rados implements AsyncDisposable {
     items: (rados: Rados) => AsyncIterable<T>,
     options?: Pick<OpOptions, 'signal'>
   ): AsyncGenerator<T, void, undefined> {
-    checkOptions(options, { signal: 'signal' }, 'rados.iterate')
+    options = readOptions(options, { signal: 'signal' }, 'rados.iterate')
     return this.#client.iterate(client => items(new Rados(client)), options?.signal)
   }
 
@@ -271,8 +263,8 @@ export class Rados implements AsyncDisposable {
    */
   bind(pool: Pool): Pool {
     const io = pool instanceof Pool ? contextOf(pool) : undefined
-    if (io === undefined) throw new TypeError('The pool must be a Pool')
-    if (io.client.lifecycle !== this.#client.lifecycle) throw new TypeError('The pool belongs to another client')
+    if (io === undefined) throw invalidType('The pool must be a Pool')
+    if (io.client.lifecycle !== this.#client.lifecycle) throw invalidValue('The pool belongs to another client')
     return new Pool(io.through(this.#client))
   }
 
@@ -284,7 +276,7 @@ export class Rados implements AsyncDisposable {
    * @throws the signal's reason; RadosError if a lock could not be released. The client is closed in both cases
    */
   async close(options: CloseOptions = {}): Promise<void> {
-    checkOptions(options, opKinds, 'rados.close')
+    options = readOptions(options, opKinds, 'rados.close')
     return this.#client.lifecycle.close(options)
   }
 

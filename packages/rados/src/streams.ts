@@ -1,10 +1,19 @@
 import { Readable, Writable } from 'node:stream'
+import {
+  ChunkWriter,
+  destroyOnAbort,
+  invalidType,
+  onAbort,
+  outOfRange,
+  ReadAhead,
+  readEncodingOptions,
+  readOptions
+} from '@cephwire/internal'
 import { crc32c, Errno } from '@cephwire/codec'
-import { checkOptions, onAbort, ReadAhead } from '@cephwire/internal'
 import { READER_IDLE_TIMEOUT_MS } from './calls.js'
 import { RadosError } from './errors.js'
 import { checkName, wholeOutcome } from './io-context.js'
-import { checkEncodingOptions, getKinds, opKinds } from './pool-options.js'
+import { getKinds, opKinds } from './pool-options.js'
 import * as steps from './steps.js'
 import type { OptionKinds, ReadAheadInit } from '@cephwire/internal'
 import type { IoContext } from './io-context.js'
@@ -73,10 +82,10 @@ export function rangeOf({ start = 0, end = Infinity, chunkBytes = DEFAULT_CHUNK_
   readonly stop: number
   readonly chunkBytes: number
 } {
-  if (chunkBytes === 0) throw new RangeError('chunkBytes is 0, expected at least 1')
-  if (typeof end !== 'number') throw new TypeError(`The option end must be a number, not ${typeof end}`)
+  if (chunkBytes === 0) throw outOfRange('chunkBytes is 0, expected at least 1')
+  if (typeof end !== 'number') throw invalidType(`The option end must be a number, not ${typeof end}`)
   if (!(end >= start && (Number.isSafeInteger(end) || end === Infinity))) {
-    throw new RangeError(`The option end is ${end}: expected a whole number of at least start (${start})`)
+    throw outOfRange(`The option end is ${end}: expected a whole number of at least start (${start})`)
   }
   return { start, stop: end + 1, chunkBytes }
 }
@@ -130,7 +139,7 @@ export function createReadStream(
   oid: string,
   given: ReadStreamOptions | BufferEncoding = {}
 ): Readable {
-  const options = checkEncodingOptions(given, readStreamKinds, 'pool.createReadStream')
+  const options = readEncodingOptions(given, readStreamKinds, 'pool.createReadStream')
   checkName(oid, 'object')
   const { start, stop } = rangeOf(options)
   const { handle: io, end } = source.begin(READER_IDLE_TIMEOUT_MS)
@@ -165,8 +174,7 @@ export function createReadStream(
     end()
     destroy(error, callback)
   }
-  onAbort(reading.signal, () => stream.destroy(reading.signal.reason as Error))
-  return stream
+  return destroyOnAbort(stream, reading.signal)
 }
 
 /**
@@ -174,93 +182,45 @@ export function createReadStream(
  * so an object that fits into one chunk is replaced atomically. `finish` is emitted once all writes are acknowledged.
  */
 export function createWriteStream(target: IoContext, oid: string, options: WriteStreamOptions = {}): Writable {
-  checkOptions(options, writeStreamKinds, 'pool.createWriteStream')
+  options = readOptions(options, writeStreamKinds, 'pool.createWriteStream')
   checkName(oid, 'object')
   const { start: offset, chunkBytes: wanted } = rangeOf(options)
   const { handle: io, touch, annotate, end } = target.begin(options.timeout)
   const chunkBytes = Math.ceil(wanted / io.alignment) * io.alignment
   const writing = controllerFor(options.signal)
   const op = { ...options, signal: writing.signal }
-  const running = new Set<Promise<unknown>>()
-  let failure: { readonly error: unknown } | undefined
-  let at = offset
-  /** Buffered data that has not been sent yet. It is a copy, since the caller may reuse its buffers. */
-  let buffered = Buffer.alloc(0)
-  let filled = 0
-
-  const fail = (error: unknown): void => {
-    if (failure !== undefined) return
-    failure = { error: annotate(error) }
-    stream.destroy(error as Error)
-  }
-  /** Starts a write once fewer than the maximum are in flight. The objecter keeps writes to one object in order. */
-  const begin = async (work: () => Promise<unknown>): Promise<void> => {
-    while (running.size >= MAX_INFLIGHT_REQUESTS) await Promise.race(running)
-    if (failure !== undefined) throw failure.error
-    const request = work()
-      .catch(fail)
-      .finally(() => running.delete(request))
-    running.add(request)
-  }
   const replace = (data: Uint8Array): Promise<unknown> => {
     if (offset === 0) return io.change('writeFull', oid, steps.writeFull(data), op)
     const write = data.length === 0 ? [] : [steps.write(data, offset)]
     return io.run('writeOp', oid, [steps.truncate(offset), ...write], wholeOutcome, op)
   }
-  const flush = async (): Promise<void> => {
-    const [data, position] = [buffered.subarray(0, filled), at]
-    at += filled
-    buffered = Buffer.alloc(0)
-    filled = 0
-    if (position === offset) await begin(() => replace(data))
-    else if (data.length > 0) await begin(() => io.change('write', oid, steps.write(data, position), op))
-  }
-  /** Copies as many bytes as fit into the current chunk, and returns their number. */
-  const bufferBytes = (bytes: Uint8Array): number => {
-    const length = Math.min(bytes.length, chunkBytes - filled)
-    if (filled + length > buffered.length) {
-      // After one full chunk, more full chunks are likely: allocate the whole size at once.
-      const expectedSize = at > offset ? chunkBytes : 2 * buffered.length
-      const larger = Buffer.allocUnsafeSlow(Math.min(chunkBytes, Math.max(filled + length, expectedSize)))
-      larger.set(buffered.subarray(0, filled))
-      buffered = larger
-    }
-    buffered.set(bytes.subarray(0, length), filled)
-    filled += length
-    return length
-  }
-  const write = async (chunk: Uint8Array): Promise<void> => {
-    touch()
-    for (let from = 0; from < chunk.length;) {
-      from += bufferBytes(chunk.subarray(from))
-      if (filled === chunkBytes) await flush()
-    }
-  }
-  const settle = (done: Promise<void>, callback: (error?: Error | null) => void): void => {
-    done.then(
-      () => callback(),
-      (error: unknown) => callback(error as Error)
-    )
-  }
+  const fail = (error: unknown): void => void stream.destroy(annotate(error) as Error)
+  // The objecter keeps writes to one object in order.
+  const writer = new ChunkWriter({
+    position: 0,
+    chunkBytes,
+    concurrency: MAX_INFLIGHT_REQUESTS,
+    fullChunks: true,
+    write: (data, at) => (at === 0 ? replace(data) : io.change('write', oid, steps.write(data, offset + at), op)),
+    onError: fail
+  })
   const stream: Writable = new Writable({
     highWaterMark: options.highWaterMark ?? chunkBytes,
-    write: (chunk: Uint8Array, _encoding, callback) => settle(write(chunk), callback),
+    write: (chunk: Uint8Array, _encoding, callback) => {
+      touch()
+      writer.add(chunk).then(() => callback(), callback)
+    },
     final: callback => {
-      const finish = async (): Promise<void> => {
-        await flush()
-        await Promise.all(running)
-        if (failure !== undefined) throw failure.error
-      }
-      settle(finish(), callback)
+      const finished = writer.position === 0 ? replace(new Uint8Array(0)) : writer.finish()
+      finished.then(() => callback(), callback)
     },
     destroy: (error, callback) => {
       // Buffered data is discarded: written later, it could overwrite newer writes of others.
-      failure ??= { error: error ?? new Error('The stream is destroyed') }
+      void writer.cancel()
       writing.abort(STREAM_CLOSED)
       end()
       callback(error)
     }
   })
-  onAbort(writing.signal, () => fail(writing.signal.reason))
-  return stream
+  return destroyOnAbort(stream, writing.signal)
 }

@@ -11,12 +11,11 @@
 */
 import { copyBytes } from '@cephwire/codec'
 import { OsdWatchOp } from '@cephwire/messages/osd-ops'
-import { enforceSignatures, onAbort, Queue, systemClock, toBuffer } from '@cephwire/internal'
+import { onAbort, Queue, systemClock, toBuffer } from '@cephwire/internal'
 import { isErrno, PoolNotFoundError, RadosError, RadosTimeoutError } from './errors.js'
 import { wholeOutcome } from './io-context.js'
 import { joinRequest } from './lifecycle.js'
 import { LINGER_RESET } from './objecter/op.js'
-import { watchSignatures } from './signatures.js'
 import * as steps from './steps.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { MWatchNotify } from '@cephwire/messages'
@@ -117,10 +116,6 @@ export class Watch implements AsyncIterableIterator<WatchEvent>, AsyncDisposable
   #closed: Promise<void> | undefined
   /** Send time of the last watch op or ping that the OSD acknowledged; undefined while the watch is not registered. */
   #confirmedAt: number | undefined
-
-  static {
-    enforceSignatures(this.prototype, 'watch', watchSignatures)
-  }
 
   /**
    * @internal use Pool#watch()

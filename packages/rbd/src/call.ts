@@ -3,6 +3,7 @@
   name the image.
 */
 import { AsyncResource } from 'node:async_hooks'
+import { RadosError } from '@cephwire/rados'
 import { createTracer } from '@cephwire/internal'
 import { withSubject } from './core/errors.js'
 import { formatSpec } from './core/spec.js'
@@ -55,7 +56,10 @@ export function runCall<T>(client: Rados, context: () => RbdOpTrace, work: (rado
     try {
       return await client.keepOpen(work)
     } catch (error) {
-      throw withSubject(error, subjectOf(context()))
+      withSubject(error, subjectOf(context()))
+      // A write or a maintenance operation fails far from its caller.
+      if (error instanceof RadosError) Error.captureStackTrace(error)
+      throw error
     }
   })
 }

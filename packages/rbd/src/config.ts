@@ -1,7 +1,7 @@
 /*
   librbd options at global, pool and image level        src/librbd/api/Config.cc, PoolMetadata.cc
 */
-import { checkOptions } from '@cephwire/internal'
+import { invalidValue, readOptions } from '@cephwire/internal'
 import { RadosError } from '@cephwire/rados'
 import { contextOf, poolContextOf, runCall } from './call.js'
 import * as admin from './cls/admin.js'
@@ -13,7 +13,7 @@ import { opKinds } from './core/header.js'
 import { openImageCtx } from './core/image-ctx.js'
 import { canOverride, isOptionName, OPTIONS } from './core/option-table.js'
 import { checkOverride, OVERRIDE_PREFIX, POOL_INFO_OID, readSettings, Settings } from './core/settings.js'
-import { invalidArgument, parseImageName, parsePoolRef } from './core/spec.js'
+import { parseImageName, parsePoolRef } from './core/spec.js'
 import { removeMetadata, setMetadata } from './operations/metadata.js'
 import { askMonitors } from './operations/pools.js'
 import type { OpOptions, Pool, PoolRef, Rados } from '@cephwire/rados'
@@ -96,7 +96,7 @@ export class Config {
   ): Promise<void> {
     checkOptionName(name, 'set')
     if (!['string', 'number', 'boolean'].includes(typeof value)) {
-      throw invalidArgument('rbd.config.set', 'expected the value as a string, a number or a boolean')
+      throw invalidValue(`rbd.config.set(): expected the value as a string, a number or a boolean`)
     }
     await this.#call('set', scope, options, level => level.set(name, String(value)))
   }
@@ -119,7 +119,7 @@ export class Config {
    */
   async resolve(name: string, options: OpOptions = {}): Promise<string> {
     checkOptionName(name, 'resolve')
-    checkOptions(options, opKinds, 'rbd.config.resolve')
+    options = readOptions(options, opKinds, 'rbd.config.resolve')
     return runCall(this.#rados, poolContextOf(this.#rados, 'config.resolve', NO_POOL), async rados => {
       options.signal?.throwIfAborted()
       // A monitor sends the configuration database before its reply to any request.
@@ -132,13 +132,13 @@ export class Config {
     const client = this.#rados
     const [method, traced] = [`rbd.config.${operation}`, `config.${operation}`]
     if (Object.keys(Object(scope) as object).length !== 1) {
-      throw invalidArgument(method, 'expected a scope as { entity }, { pool } or { image }')
+      throw invalidValue(`${method}(): expected a scope as { entity }, { pool } or { image }`)
     }
-    checkOptions(scope, scopeKinds, method)
-    checkOptions(options, opKinds, method)
+    scope = readOptions(scope, scopeKinds, method)
+    options = readOptions(options, opKinds, method)
     if ('entity' in scope) {
       if (!/^(global$|client$|client\.)/.test(scope.entity))
-        throw invalidArgument(method, 'expected global, client or client.ID')
+        throw invalidValue(`${method}(): expected global, client or client.ID`)
       return runCall(client, poolContextOf(client, traced, NO_POOL), rados =>
         work(entityLevel(rados, scope.entity, options))
       )
@@ -167,7 +167,7 @@ const NO_POOL = { poolLabel: '', namespace: '' } as const
 
 function checkOptionName(name: unknown, operation: string): asserts name is OptionName {
   if (typeof name === 'string' && isOptionName(name)) return
-  throw invalidArgument(`rbd.config.${operation}`, `unknown option ${String(name)}`)
+  throw invalidValue(`rbd.config.${operation}(): unknown option ${String(name)}`)
 }
 
 /** An entry of `ceph config dump`. */

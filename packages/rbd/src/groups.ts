@@ -1,16 +1,16 @@
 /*
   Public API of groups                       src/librbd/api/Group.cc
 */
-import { checkOptions } from '@cephwire/internal'
+import { invalidValue, readOptions } from '@cephwire/internal'
 import { ignoreErrno } from '@cephwire/rados'
 import { contextOf, runCall } from './call.js'
 import * as admin from './cls/admin.js'
 import * as cls from './cls/rbd.js'
-import { bulkKinds, checkBulkOptions } from './core/bulk.js'
+import { bulkKinds, readBulkOptions } from './core/bulk.js'
 import { imageError } from './core/errors.js'
 import { opKinds } from './core/header.js'
 import { linkedImage } from './core/linked-images.js'
-import { checkName, invalidArgument, parseImageSpec, parseNewImageSpec, parsePoolRef } from './core/spec.js'
+import { checkName, parseImageSpec, parseNewImageSpec, parsePoolRef } from './core/spec.js'
 import { snapshotKinds } from './operations/create-snapshot.js'
 import * as members from './operations/group-members.js'
 import * as snapshots from './operations/group-snapshots.js'
@@ -71,7 +71,7 @@ export class Groups {
     pool: PoolRef,
     options: OpOptions & { readonly namespace?: string | undefined } = {}
   ): Promise<readonly string[]> {
-    checkOptions(options, { ...opKinds, namespace: 'string' }, 'rbd.groups.list')
+    options = readOptions(options, { ...opKinds, namespace: 'string' }, 'rbd.groups.list')
     const { namespace: given, ...op } = options
     const { pool: ref, poolLabel, namespace } = parsePoolRef(this.#rados, pool, given, 'rbd.groups.list')
     const context = { client: this.#rados, operation: 'groups.list', pool: poolLabel, namespace }
@@ -91,13 +91,13 @@ export class Groups {
    * @throws RadosError with EEXIST; with ENOENT for a missing namespace
    */
   async create(group: GroupSpec, options: OpOptions = {}): Promise<void> {
-    checkOptions(options, opKinds, 'rbd.groups.create')
+    options = readOptions(options, opKinds, 'rbd.groups.create')
     await this.#inPool('create', group, options, (rados, pool, name) => members.createGroup(rados, pool, name, options))
   }
 
   /** Removes a group and its snapshots. Member images are not deleted. Implements `rbd_group_remove()`. */
   async remove(group: GroupSpec, options: OpOptions = {}): Promise<void> {
-    checkOptions(options, opKinds, 'rbd.groups.remove')
+    options = readOptions(options, opKinds, 'rbd.groups.remove')
     await this.#inGroup('remove', group, options, async (found, name) => {
       const { pool, id } = found
       const removeSnapshots = async (): Promise<void> => {
@@ -123,7 +123,7 @@ export class Groups {
    */
   async rename(group: GroupSpec, newName: string, options: OpOptions = {}): Promise<void> {
     checkName(newName, 'rbd.groups.rename')
-    checkOptions(options, opKinds, 'rbd.groups.rename')
+    options = readOptions(options, opKinds, 'rbd.groups.rename')
     await this.#inGroup('rename', group, options, ({ pool, id }, from) =>
       cls.addUpdates(pool.writeOp(members.GROUP_DIRECTORY), admin.renameGroup({ from, to: newName, id })).run(options)
     )
@@ -131,7 +131,7 @@ export class Groups {
 
   /** Returns the ID of a group. Implements `rbd_group_get_id()`. */
   async getId(group: GroupSpec, options: OpOptions = {}): Promise<string> {
-    checkOptions(options, opKinds, 'rbd.groups.getId')
+    options = readOptions(options, opKinds, 'rbd.groups.getId')
     return this.#inGroup('getId', group, options, ({ id }) => Promise.resolve(id))
   }
 
@@ -141,7 +141,7 @@ export class Groups {
    * @throws RadosError with EEXIST if the image is in another group; with EINVAL if it is in another namespace
    */
   async addImage(group: GroupSpec, image: ImageSpec, options: OpOptions = {}): Promise<void> {
-    checkOptions(options, opKinds, 'rbd.groups.addImage')
+    options = readOptions(options, opKinds, 'rbd.groups.addImage')
     const ref = this.#parseImage(image, 'rbd.groups.addImage')
     await this.#inGroup('addImage', group, options, async found => {
       const { pool, id } = await locate(found, ref, options)
@@ -156,7 +156,7 @@ export class Groups {
    * @throws RadosError with EBADF if the image is in another group
    */
   async removeImage(group: GroupSpec, image: ImageSpec, options: OpOptions = {}): Promise<void> {
-    checkOptions(options, opKinds, 'rbd.groups.removeImage')
+    options = readOptions(options, opKinds, 'rbd.groups.removeImage')
     const ref = this.#parseImage(image, 'rbd.groups.removeImage')
     await this.#inGroup('removeImage', group, options, async found => {
       const { pool, id } = await locate(found, ref, options)
@@ -167,7 +167,7 @@ export class Groups {
 
   /** Returns the member images of a group, sorted by pool ID and name. Implements `rbd_group_image_list()`. */
   async listImages(group: GroupSpec, options: OpOptions = {}): Promise<readonly GroupImage[]> {
-    checkOptions(options, opKinds, 'rbd.groups.listImages')
+    options = readOptions(options, opKinds, 'rbd.groups.listImages')
     return this.#inGroup('listImages', group, options, async found => {
       const images = (await members.listEntries(found, admin.listMembers, options)).map(
         ({ image, state }) =>
@@ -186,7 +186,7 @@ export class Groups {
    */
   async createSnapshot(group: GroupSpec, name: string, options: CreateSnapshotOptions = {}): Promise<GroupSnapshot> {
     checkName(name, 'rbd.groups.createSnapshot')
-    checkOptions(options, snapshotKinds, 'rbd.groups.createSnapshot')
+    options = readOptions(options, snapshotKinds, 'rbd.groups.createSnapshot')
     const { signal, timeout, quiesce } = options
     return this.#inGroup('createSnapshot', group, options, async found =>
       describe(found, await snapshots.createGroupSnapshot(found, name, { signal, timeout, quiesce }), { timeout })
@@ -198,7 +198,7 @@ export class Groups {
    * the snapshots are sorted by ID. Implements `rbd_group_snap_list2()`.
    */
   async listSnapshots(group: GroupSpec, options: OpOptions = {}): Promise<readonly GroupSnapshot[]> {
-    checkOptions(options, opKinds, 'rbd.groups.listSnapshots')
+    options = readOptions(options, opKinds, 'rbd.groups.listSnapshots')
     return this.#inGroup('listSnapshots', group, options, async found =>
       Promise.all((await snapshots.listRecords(found, options)).map(record => describe(found, record, options)))
     )
@@ -211,7 +211,7 @@ export class Groups {
    */
   async removeSnapshot(group: GroupSpec, name: string, options: OpOptions = {}): Promise<void> {
     checkName(name, 'rbd.groups.removeSnapshot')
-    checkOptions(options, opKinds, 'rbd.groups.removeSnapshot')
+    options = readOptions(options, opKinds, 'rbd.groups.removeSnapshot')
     await this.#inGroup('removeSnapshot', group, options, async found =>
       snapshots.removeGroupSnapshot(found, await snapshots.findRecord(found, name, options), options)
     )
@@ -224,7 +224,7 @@ export class Groups {
    */
   async renameSnapshot(group: GroupSpec, name: string, newName: string, options: OpOptions = {}): Promise<void> {
     for (const each of [name, newName]) checkName(each, 'rbd.groups.renameSnapshot')
-    checkOptions(options, opKinds, 'rbd.groups.renameSnapshot')
+    options = readOptions(options, opKinds, 'rbd.groups.renameSnapshot')
     await this.#inGroup('renameSnapshot', group, options, async found => {
       const record = await snapshots.findRecord(found, name, options)
       if (name === newName) throw imageError('EEXIST', found.pool, members.groupOid(found), 'The name is unchanged')
@@ -241,7 +241,7 @@ export class Groups {
    */
   async rollback(group: GroupSpec, name: string, options: BulkOptions = {}): Promise<void> {
     checkName(name, 'rbd.groups.rollback')
-    checkBulkOptions(options, bulkKinds, 'rbd.groups.rollback')
+    options = readBulkOptions(options, bulkKinds, 'rbd.groups.rollback')
     const { signal, timeout } = options
     await this.#inGroup('rollback', group, options, async found =>
       snapshots.rollbackGroup(found, await snapshots.findRecord(found, name, { signal, timeout }), options)
@@ -250,7 +250,7 @@ export class Groups {
 
   #parseImage(image: ImageSpec, method: string): ParsedImage {
     const ref = parseImageSpec(this.#rados, image, method)
-    if (ref.snapshot !== undefined) throw invalidArgument(method, 'expected an image, not a snapshot')
+    if (ref.snapshot !== undefined) throw invalidValue(`${method}(): expected an image, not a snapshot`)
     return ref
   }
 

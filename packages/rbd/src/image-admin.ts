@@ -1,12 +1,11 @@
 /*
   Methods of Image: metadata, features, advisory locks and object maps
 */
+import { fromBytes, invalidValue, readEncodingOptions, readOptions } from '@cephwire/internal'
 import { toBytes } from '@cephwire/codec'
-import { checkOptions, fromBytes } from '@cephwire/internal'
-import { bulkKinds, checkBulkOptions } from './core/bulk.js'
+import { bulkKinds, readBulkOptions } from './core/bulk.js'
 import { headerOid, opKinds, readMetadata } from './core/header.js'
-import { checkEncodingOptions, encodingKinds } from './core/image-types.js'
-import { invalidArgument } from './core/spec.js'
+import { encodingKinds } from './core/image-types.js'
 import { handleOf } from './image-base.js'
 import { ImageSnapshots } from './image-snapshots.js'
 import { LOCK_NAME } from './lock/managed-lock.js'
@@ -35,7 +34,7 @@ import type { NamespacedSnapshot } from './operations/snapshot-namespaces.js'
 
 /** Throws a TypeError unless the value is a non-empty string. */
 function checkText(value: unknown, what: string, method: string): void {
-  if (typeof value !== 'string' || value === '') throw invalidArgument(method, `expected ${what} that is not empty`)
+  if (typeof value !== 'string' || value === '') throw invalidValue(`${method}(): expected ${what} that is not empty`)
 }
 
 /** Base class of `Image` with the methods for metadata, features, advisory locks and object maps. */
@@ -44,7 +43,7 @@ export abstract class ImageAdmin extends ImageSnapshots {
   async listMetadata<E extends Encoding = undefined>(
     options: ListMetadataOptions<E> | EncodingName<E> = {}
   ): Promise<ReadonlyMap<string, Decoded<E>>> {
-    const { encoding, ...op } = checkEncodingOptions<ListMetadataOptions<E>>(
+    const { encoding, ...op } = readEncodingOptions<ListMetadataOptions<E>>(
       options,
       encodingKinds,
       'image.listMetadata'
@@ -65,11 +64,7 @@ export abstract class ImageAdmin extends ImageSnapshots {
     options: ListMetadataOptions<E> | EncodingName<E> = {}
   ): Promise<Decoded<E>> {
     checkText(key, 'a key', 'image.getMetadata')
-    const { encoding, ...op } = checkEncodingOptions<ListMetadataOptions<E>>(
-      options,
-      encodingKinds,
-      'image.getMetadata'
-    )
+    const { encoding, ...op } = readEncodingOptions<ListMetadataOptions<E>>(options, encodingKinds, 'image.getMetadata')
     return handleOf(this).call(
       'getMetadata',
       async state => fromBytes(await getMetadata(state, key, op), encoding) as Decoded<E>
@@ -85,7 +80,7 @@ export abstract class ImageAdmin extends ImageSnapshots {
   async setMetadata(key: string, value: BytesLike, options: OpOptions = {}): Promise<void> {
     checkText(key, 'a key', 'image.setMetadata')
     const bytes = Uint8Array.from(toBytes(value))
-    checkOptions(options, opKinds, 'image.setMetadata')
+    options = readOptions(options, opKinds, 'image.setMetadata')
     await handleOf(this).call('setMetadata', state => setMetadata(state, key, bytes, options))
   }
 
@@ -96,7 +91,7 @@ export abstract class ImageAdmin extends ImageSnapshots {
    */
   async removeMetadata(key: string, options: OpOptions = {}): Promise<void> {
     checkText(key, 'a key', 'image.removeMetadata')
-    checkOptions(options, opKinds, 'image.removeMetadata')
+    options = readOptions(options, opKinds, 'image.removeMetadata')
     await handleOf(this).call('removeMetadata', state => removeMetadata(state, key, options))
   }
 
@@ -109,7 +104,7 @@ export abstract class ImageAdmin extends ImageSnapshots {
    */
   async enableFeatures(features: readonly Feature[], options: OpOptions = {}): Promise<void> {
     checkFeatureNames(features, 'image.enableFeatures')
-    checkOptions(options, opKinds, 'image.enableFeatures')
+    options = readOptions(options, opKinds, 'image.enableFeatures')
     await handleOf(this).modify('enableFeatures', options, state =>
       updateFeatures(state, features, { ...options, enable: true })
     )
@@ -123,7 +118,7 @@ export abstract class ImageAdmin extends ImageSnapshots {
    */
   async disableFeatures(features: readonly Feature[], options: OpOptions = {}): Promise<void> {
     checkFeatureNames(features, 'image.disableFeatures')
-    checkOptions(options, opKinds, 'image.disableFeatures')
+    options = readOptions(options, opKinds, 'image.disableFeatures')
     await handleOf(this).modify('disableFeatures', options, state =>
       updateFeatures(state, features, { ...options, enable: false })
     )
@@ -138,7 +133,7 @@ export abstract class ImageAdmin extends ImageSnapshots {
    * @throws RadosError with EINVAL if the `object-map` feature is not enabled
    */
   async checkObjectMap(options: BulkOptions = {}): Promise<boolean> {
-    checkBulkOptions(options, bulkKinds, 'image.checkObjectMap')
+    options = readBulkOptions(options, bulkKinds, 'image.checkObjectMap')
     return handleOf(this).call('checkObjectMap', state => checkObjectMap(state, options))
   }
 
@@ -149,13 +144,13 @@ export abstract class ImageAdmin extends ImageSnapshots {
    * @throws RadosError with EINVAL if the `object-map` feature is not enabled
    */
   async rebuildObjectMap(options: BulkOptions = {}): Promise<void> {
-    checkBulkOptions(options, bulkKinds, 'image.rebuildObjectMap')
+    options = readBulkOptions(options, bulkKinds, 'image.rebuildObjectMap')
     await handleOf(this).call('rebuildObjectMap', state => rebuildObjectMap(state, options))
   }
 
   /** Returns the holders of advisory locks, or the owner of the exclusive lock. Implements `rbd_list_lockers()`. */
   async listLockers(options: OpOptions = {}): Promise<LockInfo> {
-    checkOptions(options, opKinds, 'image.listLockers')
+    options = readOptions(options, opKinds, 'image.listLockers')
     return handleOf(this).call('listLockers', ({ pool }) => pool.listLockers(headerOid(this.id), LOCK_NAME, options))
   }
 
@@ -169,7 +164,7 @@ export abstract class ImageAdmin extends ImageSnapshots {
    */
   async lock(cookie: string, options: ImageLockOptions = {}): Promise<void> {
     checkText(cookie, 'a cookie', 'image.lock')
-    checkOptions(options, imageLockKinds, 'image.lock')
+    options = readOptions(options, imageLockKinds, 'image.lock')
     await handleOf(this).call('lock', state => lock(state, cookie, options))
   }
 
@@ -180,7 +175,7 @@ export abstract class ImageAdmin extends ImageSnapshots {
    */
   async unlock(cookie: string, options: OpOptions = {}): Promise<void> {
     checkText(cookie, 'a cookie', 'image.unlock')
-    checkOptions(options, opKinds, 'image.unlock')
+    options = readOptions(options, opKinds, 'image.unlock')
     await handleOf(this).call('unlock', state =>
       breakLock(state, { client: state.rados.mon.globalId, cookie }, { ...options, blocklist: false })
     )
@@ -196,9 +191,9 @@ export abstract class ImageAdmin extends ImageSnapshots {
   async breakLock(locker: Pick<Locker, 'client' | 'cookie'>, options: BreakLockOptions = {}): Promise<void> {
     const { client, cookie }: Partial<Locker> = { ...locker }
     if (typeof client !== 'bigint' || typeof cookie !== 'string') {
-      throw invalidArgument('image.breakLock', 'expected a locker as { client, cookie }')
+      throw invalidValue(`image.breakLock(): expected a locker as { client, cookie }`)
     }
-    checkOptions(options, breakLockKinds, 'image.breakLock')
+    options = readOptions(options, breakLockKinds, 'image.breakLock')
     await handleOf(this).call('breakLock', state => breakLock(state, { client, cookie }, options))
   }
 
@@ -207,7 +202,7 @@ export abstract class ImageAdmin extends ImageSnapshots {
    * lists only user snapshots.
    */
   async listAllSnapshots(options: OpOptions = {}): Promise<readonly NamespacedSnapshot[]> {
-    checkOptions(options, opKinds, 'image.listAllSnapshots')
+    options = readOptions(options, opKinds, 'image.listAllSnapshots')
     return handleOf(this).call('listAllSnapshots', state => listAllSnapshots(state, options))
   }
 
@@ -215,13 +210,13 @@ export abstract class ImageAdmin extends ImageSnapshots {
    * Returns the `rbd info` fields that are not exposed as `Image` properties: timestamps, flags, group and mirroring.
    */
   async getInfo(options: OpOptions = {}): Promise<ImageInfo> {
-    checkOptions(options, opKinds, 'image.getInfo')
+    options = readOptions(options, opKinds, 'image.getInfo')
     return handleOf(this).call('getInfo', state => infoOf(state, options))
   }
 
   /** Returns the clients that have the image open, as `rbd status` does. Implements `rbd_watchers_list()`. */
   async listWatchers(options: OpOptions = {}): Promise<readonly ListedWatcher[]> {
-    checkOptions(options, opKinds, 'image.listWatchers')
+    options = readOptions(options, opKinds, 'image.listWatchers')
     return handleOf(this).call('listWatchers', ({ pool }) => pool.listWatchers(headerOid(this.id), options))
   }
 }

@@ -3,7 +3,7 @@
 
     ImageBase → ImageIo → ImageSnapshots → ImageAdmin → ImageTransfer → Image
 */
-import { checkOptions } from '@cephwire/internal'
+import { readOptions } from '@cephwire/internal'
 import { countObjects } from '@cephwire/rados/layout'
 import * as cls from './cls/rbd.js'
 import { opKinds } from './core/header.js'
@@ -149,7 +149,7 @@ export abstract class ImageBase implements AsyncDisposable {
    * @throws RadosError with ENOENT if the image or the snapshot has been removed
    */
   async refresh(options: OpOptions = {}): Promise<void> {
-    checkOptions(options, opKinds, 'image.refresh')
+    options = readOptions(options, opKinds, 'image.refresh')
     await this.#handle.call('refresh', state => this.#handle.refresh(state, options))
   }
 
@@ -162,7 +162,7 @@ export abstract class ImageBase implements AsyncDisposable {
    * @throws RadosError if the lock could not be released; RadosTimeoutError; the signal's reason
    */
   async close(options: OpOptions = {}): Promise<void> {
-    checkOptions(options, opKinds, 'image.close')
+    options = readOptions(options, opKinds, 'image.close')
     await this.#handle.close(options)
   }
 

@@ -1,13 +1,13 @@
 /*
   Methods of Image: reads, writes and operations on all data objects
 */
+import { fromBytes, invalidValue, outOfRange, readEncodingOptions, readOptions, toBuffer } from '@cephwire/internal'
 import { toBytes } from '@cephwire/codec'
-import { checkOptions, fromBytes, toBuffer } from '@cephwire/internal'
-import { bulkKinds, checkBulkOptions } from './core/bulk.js'
+import { bulkKinds, readBulkOptions } from './core/bulk.js'
 import { headerOid, opKinds } from './core/header.js'
 import { imageAt } from './core/image-ctx.js'
-import { checkEncodingOptions, readKinds, readStreamKinds } from './core/image-types.js'
-import { checkSize, checkSnapshotRef, invalidArgument, outOfRange } from './core/spec.js'
+import { readKinds, readStreamKinds } from './core/image-types.js'
+import { checkSize, checkSnapshotRef } from './core/spec.js'
 import { waitFor } from './core/wait.js'
 import { handleOf, ImageBase } from './image-base.js'
 import { ImageReader, readTarget } from './io/image-reader.js'
@@ -34,7 +34,7 @@ export abstract class ImageIo extends ImageBase {
    * zeros. Returns fewer than `length` bytes if the range extends past the end of the image. Implements `rbd_read()`.
    */
   async read<E extends Encoding = undefined>(options: ReadOptions<E> | EncodingName<E> = {}): Promise<Decoded<E>> {
-    const checked = checkEncodingOptions<ReadOptions<E>>(options, readKinds, 'image.read')
+    const checked = readEncodingOptions<ReadOptions<E>>(options, readKinds, 'image.read')
     const { offset = 0, encoding, signal, timeout } = checked
     const target = readTarget(checked, Math.max(0, this.size - offset))
     const read = async (image: ImageAt, options: OpOptions): Promise<Decoded<E>> => {
@@ -46,11 +46,11 @@ export abstract class ImageIo extends ImageBase {
 
   /** Returns a stream of the bytes from `start` to `end`, inclusive, as `fs.createReadStream()` does. */
   createReadStream(options: ReadStreamOptions | BufferEncoding = {}): Readable {
-    const checked = checkEncodingOptions<ReadStreamOptions>(options, readStreamKinds, 'image.createReadStream')
+    const checked = readEncodingOptions<ReadStreamOptions>(options, readStreamKinds, 'image.createReadStream')
     const { start = 0, end = Infinity, encoding, ...streamOptions } = checked
-    if (typeof end !== 'number') throw invalidArgument('image.createReadStream', 'option end: expected a number')
+    if (typeof end !== 'number') throw invalidValue(`image.createReadStream(): option end: expected a number`)
     if (!(Number.isSafeInteger(end) || end === Infinity) || end < start) {
-      throw outOfRange('image.createReadStream', `option end: expected a whole number of at least start (${start})`)
+      throw outOfRange(`image.createReadStream(): option end: expected a whole number of at least start (${start})`)
     }
     const rangeIn = (size: number): Extent => ({ offset: start, length: Math.max(0, Math.min(end + 1, size) - start) })
     const stream = handleOf(this).stream(
@@ -76,7 +76,7 @@ export abstract class ImageIo extends ImageBase {
    * @throws BlocklistedError or LockLostError if another client has broken the lock, after which all further I/O fails
    */
   async write(data: BytesLike, options: WriteOptions = {}): Promise<void> {
-    checkOptions(options, writeKinds, 'image.write')
+    options = readOptions(options, writeKinds, 'image.write')
     const bytes = toBuffer(toBytes(data))
     const { offset = 0 } = options
     const range = { offset, length: bytes.length }
@@ -112,7 +112,7 @@ export abstract class ImageIo extends ImageBase {
    * @throws the first error from the in-flight writes
    */
   async flush(options: OpOptions = {}): Promise<void> {
-    checkOptions(options, opKinds, 'image.flush')
+    options = readOptions(options, opKinds, 'image.flush')
     await handleOf(this).call('flush', async ({ owner, pool }) => {
       options.signal?.throwIfAborted()
       if (owner !== undefined) await waitFor(owner.flush(), options, { pool: pool.name, oid: headerOid(this.id) })
@@ -125,7 +125,7 @@ export abstract class ImageIo extends ImageBase {
    * `finish`. It does not grow the image, and it fails with the same errors as {@link Image.write}.
    */
   createWriteStream(options: WriteStreamOptions = {}): Writable {
-    checkOptions(options, writeStreamKinds, 'image.createWriteStream')
+    options = readOptions(options, writeStreamKinds, 'image.createWriteStream')
     const { start = 0, signal, timeout, highWaterMark } = options
     const write = (data: Uint8Array, offset: number): Promise<void> =>
       handleOf(this).write(
@@ -150,7 +150,7 @@ export abstract class ImageIo extends ImageBase {
    */
   async resize(size: number, options: ResizeOptions = {}): Promise<void> {
     checkSize(size, 'image.resize')
-    checkBulkOptions(options, resizeKinds, 'image.resize')
+    options = readBulkOptions(options, resizeKinds, 'image.resize')
     await handleOf(this).modify('resize', options, state => resize(state, size, options))
   }
 
@@ -161,7 +161,7 @@ export abstract class ImageIo extends ImageBase {
    * @throws RadosError with EINVAL if the image has no parent; with EROFS, EBUSY or ENOTSUP as for `resize()`
    */
   async flatten(options: BulkOptions = {}): Promise<void> {
-    checkBulkOptions(options, bulkKinds, 'image.flatten')
+    options = readBulkOptions(options, bulkKinds, 'image.flatten')
     await handleOf(this).modify('flatten', options, state => flatten(state, options))
   }
 
@@ -172,7 +172,7 @@ export abstract class ImageIo extends ImageBase {
    * @throws RadosError with EINVAL for an invalid `sparseSize`; with EROFS, EBUSY or ENOTSUP as for `resize()`
    */
   async sparsify(options: SparsifyOptions = {}): Promise<void> {
-    checkBulkOptions(options, sparsifyKinds, 'image.sparsify')
+    options = readBulkOptions(options, sparsifyKinds, 'image.sparsify')
     await handleOf(this).modify('sparsify', options, state => sparsify(state, options))
   }
 
@@ -185,15 +185,15 @@ export abstract class ImageIo extends ImageBase {
    */
   async rollback(snapshot: SnapshotRef, options: BulkOptions = {}): Promise<void> {
     checkSnapshotRef(snapshot, 'image.rollback')
-    checkBulkOptions(options, bulkKinds, 'image.rollback')
+    options = readBulkOptions(options, bulkKinds, 'image.rollback')
     await handleOf(this).modify('rollback', options, state => rollback(state, snapshot, options))
   }
 }
 
 /** Validates the options of `discard()` or `writeZeroes()`, and returns the range that they specify. */
 function rangeOf(options: RangeOptions, method: string): Extent {
-  checkOptions(options, rangeKinds, method)
+  options = readOptions(options, rangeKinds, method)
   const { offset = 0, length } = (options as Partial<RangeOptions> | undefined) ?? {}
-  if (length === undefined) throw invalidArgument(method, 'option length is required')
+  if (length === undefined) throw invalidValue(`${method}(): option length is required`)
   return { offset, length }
 }

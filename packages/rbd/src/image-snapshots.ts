@@ -1,13 +1,13 @@
 /*
   Methods of Image: snapshots, parents and children
 */
-import { checkOptions } from '@cephwire/internal'
+import { invalidValue, outOfRange, readOptions } from '@cephwire/internal'
 import * as cls from './cls/rbd.js'
-import { bulkKinds, checkBulkOptions } from './core/bulk.js'
+import { bulkKinds, readBulkOptions } from './core/bulk.js'
 import { opKinds } from './core/header.js'
 import { findSnapshot, openParent } from './core/image-ctx.js'
 import { childrenOf, linkedImage } from './core/linked-images.js'
-import { checkName, checkSnapshotRef, invalidArgument, outOfRange } from './core/spec.js'
+import { checkName, checkSnapshotRef } from './core/spec.js'
 import { handleOf, toSnapshot } from './image-base.js'
 import { ImageIo } from './image-io.js'
 import { assertHead } from './lock/maintenance.js'
@@ -48,7 +48,7 @@ const childrenKinds = { ...opKinds, descendants: 'boolean' } as const satisfies 
 export abstract class ImageSnapshots extends ImageIo {
   /** Refreshes the handle, and returns the user snapshots, oldest first. Implements `rbd_snap_list()`. */
   async listSnapshots(options: OpOptions = {}): Promise<readonly Snapshot[]> {
-    checkOptions(options, opKinds, 'image.listSnapshots')
+    options = readOptions(options, opKinds, 'image.listSnapshots')
     return handleOf(this).call('listSnapshots', state =>
       handleOf(this)
         .refresh(state, options)
@@ -69,7 +69,7 @@ export abstract class ImageSnapshots extends ImageIo {
    */
   async createSnapshot(name: string, options: CreateSnapshotOptions = {}): Promise<Snapshot> {
     checkName(name, 'image.createSnapshot')
-    checkOptions(options, snapshotKinds, 'image.createSnapshot')
+    options = readOptions(options, snapshotKinds, 'image.createSnapshot')
     return handleOf(this).modify('createSnapshot', options, state =>
       createSnapshot(state, name, options).then(toSnapshot)
     )
@@ -83,7 +83,7 @@ export abstract class ImageSnapshots extends ImageIo {
    */
   async protectSnapshot(snapshot: SnapshotRef, options: OpOptions = {}): Promise<void> {
     checkSnapshotRef(snapshot, 'image.protectSnapshot')
-    checkOptions(options, opKinds, 'image.protectSnapshot')
+    options = readOptions(options, opKinds, 'image.protectSnapshot')
     await handleOf(this).modify('protectSnapshot', options, state => protectSnapshot(state, snapshot, options))
   }
 
@@ -95,7 +95,7 @@ export abstract class ImageSnapshots extends ImageIo {
    */
   async unprotectSnapshot(snapshot: SnapshotRef, options: OpOptions = {}): Promise<void> {
     checkSnapshotRef(snapshot, 'image.unprotectSnapshot')
-    checkOptions(options, opKinds, 'image.unprotectSnapshot')
+    options = readOptions(options, opKinds, 'image.unprotectSnapshot')
     await modifyHead(this, 'unprotectSnapshot', options, state => snapshots.unprotectSnapshot(state, snapshot, options))
   }
 
@@ -109,7 +109,7 @@ export abstract class ImageSnapshots extends ImageIo {
    */
   async removeSnapshot(snapshot: SnapshotRef, options: RemoveSnapshotOptions = {}): Promise<void> {
     checkSnapshotRef(snapshot, 'image.removeSnapshot')
-    checkBulkOptions(options, removeKinds, 'image.removeSnapshot')
+    options = readBulkOptions(options, removeKinds, 'image.removeSnapshot')
     const remove = options.force === true ? snapshots.forceRemoveSnapshot : removeSnapshot
     await modifyHead(this, 'removeSnapshot', options, state => remove(state, snapshot, options))
   }
@@ -121,7 +121,7 @@ export abstract class ImageSnapshots extends ImageIo {
    * @throws the same errors as `removeSnapshot()`
    */
   async purgeSnapshots(options: PurgeSnapshotsOptions = {}): Promise<readonly Snapshot[]> {
-    checkOptions(options, purgeKinds, 'image.purgeSnapshots')
+    options = readOptions(options, purgeKinds, 'image.purgeSnapshots')
     const kept = await modifyHead(this, 'purgeSnapshots', options, state => snapshots.purgeSnapshots(state, options))
     return kept.map(toSnapshot)
   }
@@ -134,7 +134,7 @@ export abstract class ImageSnapshots extends ImageIo {
   async renameSnapshot(snapshot: SnapshotRef, name: string, options: OpOptions = {}): Promise<void> {
     checkSnapshotRef(snapshot, 'image.renameSnapshot')
     checkName(name, 'image.renameSnapshot')
-    checkOptions(options, opKinds, 'image.renameSnapshot')
+    options = readOptions(options, opKinds, 'image.renameSnapshot')
     await modifyHead(this, 'renameSnapshot', options, state => snapshots.renameSnapshot(state, snapshot, name, options))
   }
 
@@ -146,11 +146,11 @@ export abstract class ImageSnapshots extends ImageIo {
    * @throws RadosError with ERANGE if the image already exceeds the limit; with EROFS if called on a snapshot handle
    */
   async setSnapshotLimit(limit: number, options: OpOptions = {}): Promise<void> {
-    if (typeof limit !== 'number') throw invalidArgument('image.setSnapshotLimit', 'expected the limit as a number')
+    if (typeof limit !== 'number') throw invalidValue(`image.setSnapshotLimit(): expected the limit as a number`)
     if (limit !== Infinity && !(Number.isSafeInteger(limit) && limit >= 0)) {
-      throw outOfRange('image.setSnapshotLimit', 'expected a whole number of at least 0, or Infinity')
+      throw outOfRange(`image.setSnapshotLimit(): expected a whole number of at least 0, or Infinity`)
     }
-    checkOptions(options, opKinds, 'image.setSnapshotLimit')
+    options = readOptions(options, opKinds, 'image.setSnapshotLimit')
     await modifyHead(this, 'setSnapshotLimit', options, state => snapshots.setSnapshotLimit(state, limit, options))
   }
 
@@ -159,7 +159,7 @@ export abstract class ImageSnapshots extends ImageIo {
    * Implements `rbd_get_parent()`.
    */
   async getParent(options: OpOptions = {}): Promise<ParentImage | undefined> {
-    checkOptions(options, opKinds, 'image.getParent')
+    options = readOptions(options, opKinds, 'image.getParent')
     const { parent } = this
     return handleOf(this).call('getParent', async state => {
       options.signal?.throwIfAborted()
@@ -174,7 +174,7 @@ export abstract class ImageSnapshots extends ImageIo {
    * `rbd_list_children3()` and `rbd_list_descendants()`.
    */
   async listChildren(options: ListChildrenOptions = {}): Promise<readonly LinkedImage[]> {
-    checkOptions(options, childrenKinds, 'image.listChildren')
+    options = readOptions(options, childrenKinds, 'image.listChildren')
     return handleOf(this).call('listChildren', async state => {
       const { rados, pool, header, view } = await handleOf(this).current(state, options)
       const selected = header.snapshots.filter(({ id }) => view.id === cls.HEAD || id === view.id)

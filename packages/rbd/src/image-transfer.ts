@@ -1,19 +1,19 @@
 /*
   Methods of Image: diffs, exports and imports
 */
-import { checkOptions } from '@cephwire/internal'
-import { checkBulkOptions } from './core/bulk.js'
+import { readOptions } from '@cephwire/internal'
+import { readBulkOptions } from './core/bulk.js'
 import { findSnapshot, imageAt } from './core/image-ctx.js'
 import { streamKinds } from './core/image-types.js'
-import { checkDiffOptions, diffKinds, diffSince, listExtentsKinds } from './diff/diff-iterate.js'
+import { diffKinds, diffSince, listExtentsKinds, readDiffOptions } from './diff/diff-iterate.js'
 import { ImageAdmin } from './image-admin.js'
 import { handleOf } from './image-base.js'
 import {
-  checkExportOptions,
   exportDiff,
   exportDiffKinds,
   exportImage,
   exportKinds,
+  readExportOptions,
   streamContent
 } from './transfer/export.js'
 import { importDiff, importDiffKinds } from './transfer/import-diff.js'
@@ -37,7 +37,7 @@ export abstract class ImageTransfer extends ImageAdmin {
    * bytes read as zeros. If object maps are available, only existing objects are queried.
    */
   listExtents(options: ListExtentsOptions = {}): AsyncGenerator<Extent, void, undefined> {
-    checkOptions(options, listExtentsKinds, 'image.listExtents')
+    options = readOptions(options, listExtentsKinds, 'image.listExtents')
     return handleOf(this).iterate('listExtents', options, async function* (state) {
       for await (const { offset, length, exists } of diffSince(imageAt(state), 0n, options)) {
         if (exists) yield { offset, length }
@@ -51,7 +51,7 @@ export abstract class ImageTransfer extends ImageAdmin {
    * @throws RadosError with ENOENT if `from` does not exist; with EINVAL if it is newer than this snapshot
    */
   diff(options: DiffOptions = {}): AsyncGenerator<DiffExtent, void, undefined> {
-    checkDiffOptions(options, diffKinds, 'image.diff')
+    options = readDiffOptions(options, diffKinds, 'image.diff')
     const { from, ...rest } = options
     return handleOf(this).iterate('diff', options, state =>
       diffSince(imageAt(state), from === undefined ? 0n : findSnapshot(state, from).id, rest)
@@ -60,7 +60,7 @@ export abstract class ImageTransfer extends ImageAdmin {
 
   /** Returns a stream of the image in the format of `rbd export`. */
   export(options: ExportOptions & StreamOptions = {}): Readable {
-    checkExportOptions(options, { ...exportKinds, ...streamKinds }, 'image.export')
+    options = readExportOptions(options, { ...exportKinds, ...streamKinds }, 'image.export')
     const { highWaterMark } = options
     return handleOf(this).stream('export', options, (state, { format = 1, ...op }) =>
       format === 1
@@ -78,7 +78,7 @@ export abstract class ImageTransfer extends ImageAdmin {
    */
   async exportTo(destination: Destination, options: ExportOptions & DestinationOptions = {}): Promise<void> {
     const target = parseDestination(destination, 'image.exportTo')
-    checkExportOptions(options, { ...exportKinds, ...destinationKinds }, 'image.exportTo')
+    options = readExportOptions(options, { ...exportKinds, ...destinationKinds }, 'image.exportTo')
     const { reuseChunks, ...rest } = options
     await handleOf(this).call('exportTo', async state => {
       const exported = exportOf(this, await handleOf(this).current(state, rest), rest)
@@ -88,7 +88,7 @@ export abstract class ImageTransfer extends ImageAdmin {
 
   /** Returns a stream of the changes since a snapshot, in the format of `rbd export-diff` and `rbd import-diff`. */
   exportDiff(options: ExportDiffOptions & StreamOptions = {}): Readable {
-    checkDiffOptions(options, { ...exportDiffKinds, ...streamKinds }, 'image.exportDiff')
+    options = readDiffOptions(options, { ...exportDiffKinds, ...streamKinds }, 'image.exportDiff')
     return handleOf(this).stream('exportDiff', options, (state, op) =>
       copiesOf(diffOf(state, op), options.highWaterMark)
     )
@@ -100,7 +100,7 @@ export abstract class ImageTransfer extends ImageAdmin {
    */
   async exportDiffTo(destination: Destination, options: ExportDiffOptions & DestinationOptions = {}): Promise<void> {
     const target = parseDestination(destination, 'image.exportDiffTo')
-    checkDiffOptions(options, { ...exportDiffKinds, ...destinationKinds }, 'image.exportDiffTo')
+    options = readDiffOptions(options, { ...exportDiffKinds, ...destinationKinds }, 'image.exportDiffTo')
     const { reuseChunks, ...rest } = options
     await handleOf(this).call('exportDiffTo', async state => {
       const exported = diffOf(await handleOf(this).current(state, rest), rest)
@@ -123,7 +123,7 @@ export abstract class ImageTransfer extends ImageAdmin {
    */
   async importDiff(source: Source, options: ImportDiffOptions = {}): Promise<void> {
     checkSource(source, 'image.importDiff')
-    checkBulkOptions(options, importDiffKinds, 'image.importDiff')
+    options = readBulkOptions(options, importDiffKinds, 'image.importDiff')
     checkSparseSize(options, 'image.importDiff')
     await handleOf(this).modify('importDiff', options, state =>
       withInput(source, options.signal, input => importDiff(state, input, options))

@@ -1,12 +1,10 @@
-import { enforceSignatures } from '@cephwire/internal'
 import { atSnapshot, openImageCtx } from './core/image-ctx.js'
 import { checkSnapshotRef, parseNewImageSpec } from './core/spec.js'
 import { handleOf } from './image-base.js'
 import { ImageTransfer } from './image-transfer.js'
-import { checkCloneOptions, cloneImage } from './operations/clone.js'
-import { imageSignatures } from './signatures.js'
+import { cloneImage, readCloneOptions } from './operations/clone.js'
 import { copyImage, deepCopyImage, deepCopyKinds } from './transfer/copy.js'
-import { checkCopyOptions, copyKinds } from './transfer/import.js'
+import { copyKinds, readCopyOptions } from './transfer/import.js'
 import type { SnapshotRef } from '@cephwire/rados'
 import type { NewImageSpec } from './core/spec.js'
 import type { CloneOptions } from './operations/clone.js'
@@ -24,10 +22,6 @@ import type { CopyOptions } from './transfer/import.js'
  * Methods that read data reject with ENOENT if the image or the snapshot has been removed.
  */
 export class Image extends ImageTransfer {
-  static {
-    enforceSignatures(this.prototype, 'image', imageSignatures)
-  }
-
   /**
    * Returns a read-only handle to a snapshot, without I/O. Counterpart of `rbd_snap_set()`.
    *
@@ -48,7 +42,7 @@ export class Image extends ImageTransfer {
    */
   async clone(child: NewImageSpec, options: CloneOptions = {}): Promise<Image> {
     const ref = parseNewImageSpec(handleOf(this).client, child, 'image.clone')
-    checkCloneOptions(options, 'image.clone')
+    options = readCloneOptions(options, 'image.clone')
     const { signal, timeout } = options
     return handleOf(this).call('clone', async state => {
       const location = await cloneImage(state, ref, options)
@@ -66,7 +60,7 @@ export class Image extends ImageTransfer {
   async copy(destination: NewImageSpec, options: CopyOptions = {}): Promise<Image> {
     const { client } = handleOf(this)
     const ref = parseNewImageSpec(client, destination, 'image.copy')
-    checkCopyOptions(options, copyKinds, 'image.copy')
+    options = readCopyOptions(options, copyKinds, 'image.copy')
     return handleOf(this).call('copy', async state => {
       const source = await handleOf(this).current(state, options)
       return new Image(client, await copyImage(source, ref, options))
@@ -83,7 +77,7 @@ export class Image extends ImageTransfer {
   async deepCopy(destination: NewImageSpec, options: DeepCopyOptions = {}): Promise<Image> {
     const { client } = handleOf(this)
     const ref = parseNewImageSpec(client, destination, 'image.deepCopy')
-    checkCopyOptions(options, deepCopyKinds, 'image.deepCopy')
+    options = readCopyOptions(options, deepCopyKinds, 'image.deepCopy')
     return handleOf(this).call('deepCopy', async state => {
       const source = await handleOf(this).current(state, options, { rereads: true })
       return new Image(client, await deepCopyImage(source, ref, options))

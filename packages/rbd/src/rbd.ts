@@ -1,9 +1,9 @@
-import { checkInstance, checkOptions, createMethodGroup, enforceSignatures } from '@cephwire/internal'
+import { checkInstance, readOptions } from '@cephwire/internal'
 import { contextOf, poolContextOf, runCall, runIteration } from './call.js'
 import { TrashSource, TrashState } from './cls/lifecycle.js'
 import * as cls from './cls/rbd.js'
 import { Config } from './config.js'
-import { bulkKinds, checkBulkOptions } from './core/bulk.js'
+import { bulkKinds, readBulkOptions } from './core/bulk.js'
 import { DIRECTORY_OID, entriesOf, format1Names, idOf, listedName, openDirectory } from './core/directory.js'
 import { opKinds } from './core/header.js'
 import { atSnapshot, openImageCtx } from './core/image-ctx.js'
@@ -13,12 +13,11 @@ import { trashEntries } from './core/trash-entries.js'
 import { Groups } from './groups.js'
 import { Image } from './image.js'
 import { openKinds, startWatching } from './image-handle.js'
-import { checkCreateOptions, createImage } from './operations/create.js'
+import { createImage, readCreateOptions } from './operations/create.js'
 import * as pools from './operations/pools.js'
 import { removeImage } from './operations/remove.js'
 import { renameImage } from './operations/rename.js'
-import { configSignatures, groupsSignatures, rbdSignatures, trashSignatures } from './signatures.js'
-import { checkImportOptions, importImage } from './transfer/import.js'
+import { importImage, readImportOptions } from './transfer/import.js'
 import { checkSource, withInput } from './transfer/input.js'
 import { listKinds, Trash } from './trash.js'
 import type { OptionKinds } from '@cephwire/internal'
@@ -62,10 +61,6 @@ export class Rbd {
   readonly config: Config
   readonly #rados: Rados
 
-  static {
-    enforceSignatures(this.prototype, 'rbd', rbdSignatures)
-  }
-
   /**
    * Creates an RBD client on a RADOS connection.
    * @throws TypeError unless `rados` is a client created by `@cephwire/rados`
@@ -73,9 +68,9 @@ export class Rbd {
   constructor(rados: Rados) {
     checkInstance(rados, 'openPool', 'a Rados, from connect() of @cephwire/rados', 'new Rbd')
     this.#rados = rados
-    this.trash = createMethodGroup(new Trash(rados), 'rbd.trash', trashSignatures)
-    this.config = createMethodGroup(new Config(rados), 'rbd.config', configSignatures)
-    this.groups = createMethodGroup(new Groups(rados), 'rbd.groups', groupsSignatures)
+    this.trash = new Trash(rados)
+    this.config = new Config(rados)
+    this.groups = new Groups(rados)
   }
 
   /**
@@ -84,7 +79,7 @@ export class Rbd {
    * @throws PoolNotFoundError
    */
   async listNamespaces(pool: PoolRef, options: OpOptions = {}): Promise<readonly string[]> {
-    checkOptions(options, opKinds, 'rbd.listNamespaces')
+    options = readOptions(options, opKinds, 'rbd.listNamespaces')
     return this.#callOnPool('listNamespaces', pool, '', options, async (_, pool) => {
       const names: string[] = []
       for await (const name of entriesOf(pool, pools.NAMESPACES_OID, cls.listNamespaces, name => name, options)) {
@@ -102,7 +97,7 @@ export class Rbd {
    */
   async createNamespace(pool: PoolRef, name: string, options: OpOptions = {}): Promise<void> {
     checkName(name, 'rbd.createNamespace')
-    checkOptions(options, opKinds, 'rbd.createNamespace')
+    options = readOptions(options, opKinds, 'rbd.createNamespace')
     await this.#callOnPool('createNamespace', pool, name, options, (_, pool) => pools.createNamespace(pool, options))
   }
 
@@ -114,7 +109,7 @@ export class Rbd {
    */
   async removeNamespace(pool: PoolRef, name: string, options: OpOptions = {}): Promise<void> {
     checkName(name, 'rbd.removeNamespace')
-    checkOptions(options, opKinds, 'rbd.removeNamespace')
+    options = readOptions(options, opKinds, 'rbd.removeNamespace')
     await this.#callOnPool('removeNamespace', pool, name, options, (_, pool) => pools.removeNamespace(pool, options))
   }
 
@@ -126,7 +121,7 @@ export class Rbd {
    * @throws PoolNotFoundError
    */
   async initPool(pool: PoolRef, options: InitPoolOptions = {}): Promise<void> {
-    checkOptions(options, initPoolKinds, 'rbd.initPool')
+    options = readOptions(options, initPoolKinds, 'rbd.initPool')
     const { force = false, ...op } = options
     await this.#callOnPool('initPool', pool, '', op, (rados, pool) => pools.initPool(rados, pool, force, op))
   }
@@ -150,7 +145,7 @@ export class Rbd {
    * @throws PoolNotFoundError
    */
   list(pool: PoolRef, options: ListOptions = {}): AsyncGenerator<ListedImage, void, undefined> {
-    checkOptions(options, listKinds, 'rbd.list')
+    options = readOptions(options, listKinds, 'rbd.list')
     const { namespace, ...op } = options
     const ref = parsePoolRef(this.#rados, pool, namespace, 'rbd.list')
     return runIteration(this.#rados, poolContextOf(this.#rados, 'list', ref), op.signal, async function* (rados) {
@@ -179,7 +174,7 @@ export class Rbd {
    */
   async remove(image: NewImageSpec, options: BulkOptions = {}): Promise<void> {
     const ref = parseImageName(this.#rados, image, 'rbd.remove')
-    checkBulkOptions(options, bulkKinds, 'rbd.remove')
+    options = readBulkOptions(options, bulkKinds, 'rbd.remove')
     const remove = async (rados: Rados): Promise<void> =>
       removeImage(rados, await openDirectory(rados, ref, options), ref.name, options)
     await runCall(this.#rados, () => contextOf(this.#rados, 'remove', ref), remove)
@@ -195,7 +190,7 @@ export class Rbd {
   async rename(image: NewImageSpec, name: string, options: OpOptions = {}): Promise<void> {
     const ref = parseImageName(this.#rados, image, 'rbd.rename')
     checkName(name, 'rbd.rename')
-    checkOptions(options, opKinds, 'rbd.rename')
+    options = readOptions(options, opKinds, 'rbd.rename')
     const rename = async (rados: Rados): Promise<void> =>
       renameImage(rados, await openDirectory(rados, ref, options), ref.name, name, options)
     await runCall(this.#rados, () => contextOf(this.#rados, 'rename', ref), rename)
@@ -211,7 +206,7 @@ export class Rbd {
    * @throws PoolNotFoundError
    */
   async open(image: ImageSpec, openOptions: OpenOptions = {}): Promise<Image> {
-    checkOptions(openOptions, openKinds, 'rbd.open')
+    openOptions = readOptions(openOptions, openKinds, 'rbd.open')
     const options = { signal: openOptions.signal, timeout: openOptions.timeout }
     const ref = parseImageSpec(this.#rados, image, 'rbd.open')
     const open = async (rados: Rados): Promise<Image> => {
@@ -236,7 +231,7 @@ export class Rbd {
   async create(image: NewImageSpec, size: number, options: CreateOptions = {}): Promise<Image> {
     const ref = parseNewImageSpec(this.#rados, image, 'rbd.create')
     checkSize(size, 'rbd.create')
-    checkCreateOptions(options, 'rbd.create')
+    options = readCreateOptions(options, 'rbd.create')
     const create = async (rados: Rados): Promise<Image> => {
       const location = await createImage(rados, ref, size, options)
       const { signal, timeout } = options
@@ -258,7 +253,7 @@ export class Rbd {
   async import(image: NewImageSpec, source: Source, options: ImportOptions = {}): Promise<Image> {
     const ref = parseNewImageSpec(this.#rados, image, 'rbd.import')
     checkSource(source, 'rbd.import')
-    checkImportOptions(options, 'rbd.import')
+    options = readImportOptions(options, 'rbd.import')
     const create = async (rados: Rados): Promise<Image> =>
       new Image(this.#rados, await withInput(source, options.signal, input => importImage(rados, ref, input, options)))
     return runCall(this.#rados, () => contextOf(this.#rados, 'import', ref), create)

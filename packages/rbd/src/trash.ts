@@ -1,25 +1,17 @@
 /*
   The RBD trash                              src/librbd/api/Trash.cc
 */
+import { invalidValue, outOfRange, readOptions } from '@cephwire/internal'
 import { utimeToMillis } from '@cephwire/codec'
-import { checkOptions } from '@cephwire/internal'
 import { ignoreErrno, isErrno } from '@cephwire/rados'
 import { contextOf, poolContextOf, runCall, runIteration } from './call.js'
 import { TrashSource, TrashState } from './cls/lifecycle.js'
-import { bulkKinds, checkBulkOptions } from './core/bulk.js'
+import { bulkKinds, readBulkOptions } from './core/bulk.js'
 import { listedId, notFoundError, openDirectory } from './core/directory.js'
 import { imageError, withSubject } from './core/errors.js'
 import { opKinds } from './core/header.js'
 import { imageAt, openImageCtx } from './core/image-ctx.js'
-import {
-  checkName,
-  formatSpec,
-  invalidArgument,
-  outOfRange,
-  parseImageName,
-  parseImageSpec,
-  parsePoolRef
-} from './core/spec.js'
+import { checkName, formatSpec, parseImageName, parseImageSpec, parsePoolRef } from './core/spec.js'
 import * as entries from './core/trash-entries.js'
 import { diffSince } from './diff/diff-iterate.js'
 import { askMonitors } from './operations/pools.js'
@@ -127,7 +119,7 @@ export class Trash {
    * @throws PoolNotFoundError
    */
   list(pool: PoolRef, options: ListOptions = {}): AsyncGenerator<TrashedImage, void, undefined> {
-    checkOptions(options, listKinds, 'rbd.trash.list')
+    options = readOptions(options, listKinds, 'rbd.trash.list')
     const { namespace, ...op } = options
     const ref = parsePoolRef(this.#rados, pool, namespace, 'rbd.trash.list')
     return runIteration(this.#rados, poolContextOf(this.#rados, 'trash.list', ref), op.signal, async function* (rados) {
@@ -146,7 +138,7 @@ export class Trash {
    */
   async move(image: NewImageSpec, options: TrashMoveOptions = {}): Promise<TrashedImage> {
     const ref = parseImageName(this.#rados, image, 'rbd.trash.move')
-    checkOptions(options, moveKinds, 'rbd.trash.move')
+    options = readOptions(options, moveKinds, 'rbd.trash.move')
     const { expiresAt, ...op } = options
     const until = millisOf(expiresAt, 'expiresAt', 'rbd.trash.move')
     const { name } = ref
@@ -171,7 +163,7 @@ export class Trash {
    */
   async restore(image: TrashedImageSpec, options: TrashRestoreOptions = {}): Promise<void> {
     const ref = this.#parse(image, 'rbd.trash.restore')
-    checkOptions(options, restoreKinds, 'rbd.trash.restore')
+    options = readOptions(options, restoreKinds, 'rbd.trash.restore')
     const { name, ...op } = options
     if (name !== undefined) checkName(name, 'rbd.trash.restore')
     await this.#call('restore', ref, op, async (rados, pool) => {
@@ -198,7 +190,7 @@ export class Trash {
    */
   async remove(image: TrashedImageSpec, options: TrashRemoveOptions = {}): Promise<void> {
     const ref = this.#parse(image, 'rbd.trash.remove')
-    checkBulkOptions(options, removeKinds, 'rbd.trash.remove')
+    options = readBulkOptions(options, removeKinds, 'rbd.trash.remove')
     const { force = false, ...bulk } = options
     await this.#call('remove', ref, bulk, async (rados, pool) => {
       const entry = await entries.getEntry(pool, ref.name, { signal: bulk.signal, timeout: bulk.timeout })
@@ -218,10 +210,10 @@ export class Trash {
    *   and is thrown only after all other images have been removed
    */
   async purge(pool: PoolRef, options: TrashPurgeOptions = {}): Promise<void> {
-    checkBulkOptions(options, purgeKinds, 'rbd.trash.purge')
+    options = readBulkOptions(options, purgeKinds, 'rbd.trash.purge')
     const { namespace, expiredBefore, threshold, ...bulk } = options
     const time = millisOf(expiredBefore, 'expiredBefore', 'rbd.trash.purge')
-    if ((threshold ?? 0) > 1) throw outOfRange('rbd.trash.purge', 'option threshold: expected a number from 0 to 1')
+    if ((threshold ?? 0) > 1) throw outOfRange(`rbd.trash.purge(): option threshold: expected a number from 0 to 1`)
     const ref = parsePoolRef(this.#rados, pool, namespace, 'rbd.trash.purge')
     const op = { signal: bulk.signal, timeout: bulk.timeout }
     await runCall(this.#rados, poolContextOf(this.#rados, 'trash.purge', ref), async rados => {
@@ -239,7 +231,7 @@ export class Trash {
   #parse(image: TrashedImageSpec, method: string): ParsedImage {
     const ref = typeof image === 'object' ? parseImageSpec(this.#rados, image, method) : undefined
     if (ref?.isId !== true || ref.snapshot !== undefined)
-      throw invalidArgument(method, 'expected an image as { pool, id }')
+      throw invalidValue(`${method}(): expected an image as { pool, id }`)
     return ref
   }
 
@@ -265,8 +257,8 @@ const describe = (id: string, { name, source, deleted, until }: TrashEntry): Tra
 /** Validates a Date option and converts it to milliseconds since the epoch. */
 function millisOf(date: Date | undefined, option: string, method: string): number | undefined {
   if (date === undefined) return undefined
-  if (!(date instanceof Date)) throw invalidArgument(method, `option ${option}: expected a Date`)
-  if (!(date.getTime() >= 0)) throw outOfRange(method, `option ${option}: expected a valid date since 1970`)
+  if (!(date instanceof Date)) throw invalidValue(`${method}(): option ${option}: expected a Date`)
+  if (!(date.getTime() >= 0)) throw outOfRange(`${method}(): option ${option}: expected a valid date since 1970`)
   return date.getTime()
 }
 

@@ -40,7 +40,6 @@ describe('rbd.groups', () => {
 
   itFollowsTheApiRules<Groups>({
     name: 'Groups',
-    checksArguments: true,
     subject: () => f.rbd.groups,
     members: {
       list: { call: (groups, options) => groups.list('rbd', options) },

@@ -1,17 +1,13 @@
+import { join } from 'node:path'
 import { createAuthServer, KeyServer } from '@cephwire/auth/server'
 import { formatEntityAddrvec } from '@cephwire/codec'
 import { ServiceId } from '@cephwire/auth'
+import { checkOptions, copyOptions, onAbort, optionError, setTimer, withDefaults } from '@cephwire/internal'
 import { CommandTable } from './command/command-table.js'
-import { formatKeyring } from './services/auth.js'
-import { builtinCommands, managerCommands } from './services/index.js'
-import { tellCommands } from './services/requests.js'
-import { ClusterState } from './state/cluster-state.js'
-import { TestMonitor } from './test-monitor.js'
+import { parseSignature } from './command/signature.js'
+import { formatConf, writeConfFiles } from './conf.js'
+import { InFlight } from './connection/in-flight.js'
 import { TestMonitorError } from './errors.js'
-import { builtinClassMethods } from './osd/classes/index.js'
-import { TestOsd } from './osd/test-osd.js'
-import { TestManager } from './test-manager.js'
-import { Watches } from './osd/watches.js'
 import {
   authMethods,
   checkClusterOptions,
@@ -25,26 +21,22 @@ import {
   MAX_PORT,
   planMonitors
 } from './options.js'
-import { formatConf, writeConfFiles } from './conf.js'
-import { join } from 'node:path'
-import {
-  checkArguments,
-  checkOptions,
-  copyOptions,
-  onAbort,
-  optionError,
-  setTimer,
-  withDefaults
-} from '@cephwire/internal'
-import { InFlight } from './connection/in-flight.js'
-import { parseSignature } from './command/signature.js'
+import { builtinClassMethods } from './osd/classes/index.js'
+import { TestOsd } from './osd/test-osd.js'
+import { Watches } from './osd/watches.js'
 import { addSampleData } from './sample-data.js'
-import type { AuthChange, AuthEntry } from './state/auth-state.js'
+import { formatKeyring } from './services/auth.js'
+import { builtinCommands, managerCommands } from './services/index.js'
+import { tellCommands } from './services/requests.js'
+import { ClusterState } from './state/cluster-state.js'
+import { TestManager } from './test-manager.js'
+import { TestMonitor } from './test-monitor.js'
 import type { ClusterContext } from './connection/mon-session.js'
-import type { NewLogEntry } from './state/log-state.js'
 import type { CloseOptions, ConfOptions, TestClusterOptions, TestMonitorInit } from './options.js'
 import type { ClassMethod } from './osd/classes/class-method.js'
 import type { OsdContext } from './osd/test-osd.js'
+import type { AuthChange, AuthEntry } from './state/auth-state.js'
+import type { NewLogEntry } from './state/log-state.js'
 import type { ManagerContext } from './test-manager.js'
 
 /** Maximum time to wait for the last replies to be flushed, in case a client does not read them. */
@@ -360,8 +352,6 @@ const hostText = (host: string): string => (host.includes(':') ? `[${host}]` : h
  * @throws TestMonitorError if a port is in use
  */
 export async function createTestCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
-  // eslint-disable-next-line prefer-rest-params -- a rest parameter would appear in the public signature
-  checkArguments(arguments, 'createTestCluster', '{ monitors, osds }')
   checkClusterOptions(options, 'createTestCluster')
   options = copyOptions(options)
   const monitors = planMonitors(options).map(plan => new TestMonitor(plan))
@@ -383,8 +373,6 @@ export async function createTestCluster(options: TestClusterOptions = {}): Promi
 
 /** Starts a cluster as {@link createTestCluster} does, by default with one monitor. */
 export async function createTestMonitor(options: TestClusterOptions = {}): Promise<TestCluster> {
-  // eslint-disable-next-line prefer-rest-params -- a rest parameter would appear in the public signature
-  checkArguments(arguments, 'createTestMonitor', '{ osds }')
   checkOptions(options, clusterOptionKinds, 'createTestMonitor')
   return createTestCluster({ ...options, monitors: options.monitors ?? 1 })
 }

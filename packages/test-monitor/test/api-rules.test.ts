@@ -66,7 +66,6 @@ describe('the API conventions in @cephwire/test-monitor', () => {
     subject: () => api,
     members: {
       createTestCluster: {
-        checksArguments: true,
         ...checked<typeof api>((api, options) =>
           api.createTestCluster({ msModes: ['crc'], limits: { maxSockets: 9 }, ...options })
         ),
@@ -74,7 +73,6 @@ describe('the API conventions in @cephwire/test-monitor', () => {
         wire: ['state']
       },
       createTestMonitor: {
-        checksArguments: true,
         ...checked<typeof api>((api, options) => api.createTestMonitor(options)),
         nested: { limits: { passedTo: 'createTestCluster()' } },
         wire: ['state']

@@ -8,8 +8,8 @@
   blocklists the client before another client gets the file.
 */
 import { hostname } from 'node:os'
+import { closeOrDestroy, setTimer } from '@cephwire/internal'
 import { encode, Errno } from '@cephwire/codec'
-import { onAbort, setTimer } from '@cephwire/internal'
 import { getattrArgs, MdsOp, openArgs } from '@cephwire/messages/mds'
 import { BlocklistedError, RadosClosedError, RadosError, RadosTimeoutError } from '@cephwire/rados'
 import { Caps } from '../caps/caps.js'
@@ -323,20 +323,15 @@ export class Client {
   }
 
   /** @throws the signal's reason; CephFsError if an open file could not be flushed, or has lost its size */
-  async close({ signal, timeout = 0 }: CallOptions): Promise<void> {
-    const destroy = (): void => void this.destroy()
-    if (signal?.aborted === true) destroy()
-    const cancels = [onAbort(signal, destroy), ...(timeout > 0 ? [setTimer(this.calls.clock, timeout, destroy)] : [])]
+  async close(options: CallOptions): Promise<void> {
     const isFirst = this.#closed === undefined
-    try {
-      await (this.#closed ??= this.#close())
-    } catch (error) {
-      if (isFirst && this.#destroyed === undefined) throw error
-    } finally {
-      for (const cancel of cancels) cancel()
+    const close = async (): Promise<void> => {
+      await (this.#closed ??= this.#close()).catch((error: unknown) => {
+        if (isFirst && this.#destroyed === undefined) throw error
+      })
       await this.#destroyed
     }
-    signal?.throwIfAborted()
+    await closeOrDestroy(options, { clock: this.calls.clock, close, destroy: () => this.destroy() })
   }
 
   async #close(): Promise<void> {

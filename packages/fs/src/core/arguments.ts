@@ -3,8 +3,8 @@
 */
 import { Readable } from 'node:stream'
 import { isDate, isUint8Array } from 'node:util/types'
+import { argumentError, copyData, readOptions, toBuffer } from '@cephwire/internal'
 import { decodeByteString, encodeByteString, Errno, toBytes } from '@cephwire/codec'
-import { checkOptions, copyData, copyOptions, toBuffer } from '@cephwire/internal'
 import { constants, PERMISSION_BITS } from './constants.js'
 import { CephFsError } from './errors.js'
 import type { BytesLike, Utime } from '@cephwire/codec'
@@ -36,15 +36,13 @@ const { O_RDONLY, O_WRONLY, O_RDWR, O_CREAT, O_EXCL, O_TRUNC, O_APPEND, O_SYNC }
 const KNOWN_FLAGS = Object.entries(constants).reduce((all, [name, bit]) => (name.startsWith('O_') ? all | bit : all), 0)
 
 export const invalidType = (name: string, expected: string): TypeError =>
-  Object.assign(new TypeError(`The "${name}" argument must be ${expected}`), { code: 'ERR_INVALID_ARG_TYPE' })
+  argumentError('ERR_INVALID_ARG_TYPE', `The "${name}" argument must be ${expected}`)
 
 export const invalidValue = (name: string, expected: string, code = 'ERR_INVALID_ARG_VALUE'): TypeError =>
-  Object.assign(new TypeError(`The argument '${name}' must be ${expected}`), { code })
+  Object.assign(argumentError('ERR_INVALID_ARG_VALUE', `The argument '${name}' must be ${expected}`), { code })
 
 export const outOfRange = (name: string, expected: string): RangeError =>
-  Object.assign(new RangeError(`The value of "${name}" is out of range. It must be ${expected}`), {
-    code: 'ERR_OUT_OF_RANGE'
-  })
+  argumentError('ERR_OUT_OF_RANGE', `The value of "${name}" is out of range. It must be ${expected}`)
 
 /**
  * Validates an options argument. Null counts as omitted, and a string as the encoding if the method has that option.
@@ -64,8 +62,7 @@ export function parseOptions<T extends object>(
   const { encoding } = options as { readonly encoding?: unknown }
   // Node reports an unknown encoding as an invalid value, but checkOptions() would report an invalid type.
   if (typeof encoding === 'string' && 'encoding' in kinds) checkNameEncoding(encoding)
-  checkOptions(options, kinds, method)
-  return copyOptions(options) as Partial<T>
+  return readOptions(options, kinds, method) as Partial<T>
 }
 
 /** Converts a path, a name or a link target to a canonical string: equal bytes give equal strings. */

@@ -4,14 +4,15 @@
 */
 import { finished, Readable, Writable } from 'node:stream'
 import { ReadableStream } from 'node:stream/web'
-import { onAbort } from '@cephwire/internal'
+import { ChunkWriter, destroyOnAbort, PREMATURE_CLOSE } from '@cephwire/internal'
 import { outOfRange, parseData, parseInteger } from '../core/arguments.js'
-import { ChunkWriter, PREMATURE_CLOSE } from './chunk-writer.js'
-import { dataOf } from './file-io.js'
+import { CHUNK_BYTES, CHUNKS_IN_FLIGHT, dataOf } from './file-io.js'
 import type { DataExtent } from '@cephwire/rados'
 import type { Call } from '../core/call.js'
 import type { RangeOptions, StreamOptions } from '../core/options.js'
 import type { FileIo, RunStep } from './file-io.js'
+
+const CHUNKS = { chunkBytes: CHUNK_BYTES, concurrency: CHUNKS_IN_FLIGHT }
 
 /** The file of a stream: one that the stream opens itself, or that of a FileHandle. */
 export interface StreamSource {
@@ -92,7 +93,12 @@ export async function writeAll(
     end = io.appends ? after : Math.max(end, after)
   }
   let interrupt: ((error: Error) => void) | undefined
-  const writer = new ChunkWriter(position, chainAppends(io, write), error => interrupt?.(error))
+  const writer = new ChunkWriter({
+    ...CHUNKS,
+    position,
+    write: chainAppends(io, write),
+    onError: error => interrupt?.(error)
+  })
   const pieces = (async function* () {
     yield* data
   })()
@@ -164,12 +170,6 @@ export function webStream(
   })
 }
 
-/** Destroys a stream with the signal's reason. The option `signal` of node:stream would wrap that in an AbortError. */
-function destroyOnAbort(stream: Readable | Writable, signal: AbortSignal | undefined): () => void {
-  if (signal?.aborted === true) process.nextTick(() => stream.destroy(signal.reason as Error))
-  return onAbort(signal, () => stream.destroy(signal?.reason as Error))
-}
-
 const baseOptions = ({ highWaterMark, emitClose = true }: StreamOptions): { emitClose: boolean } => ({
   emitClose,
   ...(highWaterMark !== undefined && { highWaterMark })
@@ -187,7 +187,6 @@ export class ReadStream extends Readable {
   readonly #source: StreamSource
   readonly #options: StreamOptions
   readonly #end: number
-  readonly #unsubscribe: () => void
   #io: FileIo | undefined
   #chunks: AsyncGenerator<Buffer, void, undefined> | undefined
 
@@ -199,7 +198,7 @@ export class ReadStream extends Readable {
     this.#source = source
     this.#options = options
     this.#end = end
-    this.#unsubscribe = destroyOnAbort(this, options.signal)
+    destroyOnAbort(this, options.signal)
   }
 
   override _construct(callback: Callback): void {
@@ -229,7 +228,6 @@ export class ReadStream extends Readable {
   }
 
   override _destroy(error: Error | null, callback: Callback): void {
-    this.#unsubscribe()
     void this.#chunks?.return()
     const released = this.#io && this.#source.release(this.#io, this.readableEnded)
     void Promise.resolve(released).then(() => callback(error))
@@ -246,7 +244,6 @@ export class WriteStream extends Writable {
   pending = true
   readonly #source: StreamSource
   readonly #start: number | undefined
-  readonly #unsubscribe: () => void
   #io: FileIo | undefined
   #writer: ChunkWriter | undefined
 
@@ -256,7 +253,7 @@ export class WriteStream extends Writable {
     this.path = source.path
     this.#source = source
     this.#start = options.start
-    this.#unsubscribe = destroyOnAbort(this, options.signal)
+    destroyOnAbort(this, options.signal)
   }
 
   /** Number of bytes that the OSDs have acknowledged. */
@@ -272,7 +269,12 @@ export class WriteStream extends Writable {
         if (io.appends && this.#start === undefined) source.cursor?.set(end)
       }
       this.#io = io
-      this.#writer = new ChunkWriter(this.#start ?? 0, chainAppends(io, write), error => this.destroy(error))
+      this.#writer = new ChunkWriter({
+        ...CHUNKS,
+        position: this.#start ?? 0,
+        write: chainAppends(io, write),
+        onError: error => this.destroy(error)
+      })
       source.onWriter?.(this.#writer)
       this.pending = false
       callback()
@@ -315,7 +317,6 @@ export class WriteStream extends Writable {
   }
 
   override _destroy(error: Error | null, callback: Callback): void {
-    this.#unsubscribe()
     const release = async (): Promise<void> => {
       await this.#writer?.cancel()
       if (this.#io !== undefined) await this.#source.release(this.#io, this.writableFinished)

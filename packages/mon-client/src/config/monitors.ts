@@ -1,5 +1,5 @@
+import { raceSignal } from '@cephwire/internal'
 import { formatEntityAddr, isError } from '@cephwire/codec'
-import { raceSignal } from '../abort.js'
 import { DnsError } from '../errors.js'
 import type { EntityAddr, EntityAddrvec } from '@cephwire/codec'
 

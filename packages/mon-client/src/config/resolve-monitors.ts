@@ -1,7 +1,6 @@
 import { promises as fs } from 'node:fs'
+import { copyData, copyOptions, raceSignal } from '@cephwire/internal'
 import { CephError, parseEntityAddr } from '@cephwire/codec'
-import { copyData, copyOptions } from '@cephwire/internal'
-import { raceSignal } from '../abort.js'
 import { checkCall } from '../call-options.js'
 import { ConfigError, DnsError, invalidArgument } from '../errors.js'
 import { parseMonHost, resolveMonHost } from './mon-host.js'

@@ -1,6 +1,6 @@
+import { raceSignal } from '@cephwire/internal'
 import { decode } from '@cephwire/codec'
 import { fsMapCodec, mgrMapCodec } from '@cephwire/maps'
-import { raceSignal } from '../abort.js'
 import { versionRequest } from '../requests/map-versions.js'
 import { LatestBuffer } from '../watch/buffers.js'
 import { OSDMapTracker } from '../watch/decoded-maps.js'

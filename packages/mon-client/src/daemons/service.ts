@@ -1,8 +1,8 @@
 import { arch, cpus, hostname, release, totalmem, version } from 'node:os'
+import { checkOptions, setTimer } from '@cephwire/internal'
 import { Errno } from '@cephwire/codec'
 import { decodeFront, encodeMessage, mgrClose, mgrConfigure, mgrOpen, mgrReport } from '@cephwire/messages'
-import { checkOptions, setTimer } from '@cephwire/internal'
-import { destroyOnAbort, withTimeout, Waiters } from '../abort.js'
+import { destroyOnAbort, Waiters, withTimeout } from '../abort.js'
 import { checkCall, checkString, waitOptions } from '../call-options.js'
 import { invalidArgument, MonClientClosedError, MonCommandError, printable } from '../errors.js'
 import { daemonsOf } from './connection.js'
@@ -10,9 +10,9 @@ import { untilReplaced, withActiveMgr } from './locate.js'
 import { NO_MGR, TellProgress } from './tell-daemon.js'
 import type { Connection, OutgoingMessage } from '@cephwire/messenger'
 import type { ClientContext } from '../context.js'
-import type { DaemonContext } from './connection.js'
 import type { WaitOptions } from '../requests/request.js'
 import type { TimeoutCause } from '../requests/timeout-cause.js'
+import type { DaemonContext } from './connection.js'
 import type { ActiveMgr } from './locate.js'
 
 type ServiceContext = DaemonContext & Pick<ClientContext, 'explainer' | 'service'>
@@ -138,7 +138,7 @@ class Registration implements RegisteredService {
   }
 
   async waitUntilReady(options: WaitOptions = {}): Promise<void> {
-    checkCall(options, waitOptions, 'service.waitUntilReady')
+    options = checkCall(options, waitOptions, 'service.waitUntilReady')
     const operation = `registration of ${this.#name.serviceName}.${this.#name.daemonName}`
     const explain = (): TimeoutCause | undefined =>
       this.#mgr?.map?.available === false

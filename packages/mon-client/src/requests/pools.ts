@@ -94,26 +94,29 @@ export function createPoolOps(context: PoolOpsContext): PoolOps {
     if (typeof ref === 'string') return withListedId(operation, ref, options, request)
     return requests.run({ ...options, ...request(monmaps.monmap.fsid, ref) })
   }
-  const call = <T>(method: keyof PoolOps, options: RequestOptions, run: () => Promise<T>): Promise<T> =>
-    calls.run(() => {
-      checkCall(options, method === 'create' ? createPoolOptions : requestOptions, `mon.pools.${method}`)
-      return run()
-    })
+  const call = <T, Options extends RequestOptions>(
+    method: keyof PoolOps,
+    options: Options,
+    run: (options: Options) => Promise<T>
+  ): Promise<T> =>
+    calls.run(() =>
+      run(checkCall(options, method === 'create' ? createPoolOptions : requestOptions, `mon.pools.${method}`))
+    )
   return {
-    create: (name, options = {}) => call('create', options, () => createPool(context, name, options)),
+    create: (name, options = {}) => call('create', options, options => createPool(context, name, options)),
     delete: (pool, options = {}) =>
-      call('delete', options, () => withListedId('pool delete', pool, options, ops.delete)),
+      call('delete', options, options => withListedId('pool delete', pool, options, ops.delete)),
     createSnapshot: (pool, name, options = {}) =>
-      call('createSnapshot', options, () => changeSnap(context, 'mksnap', pool, name, options)),
+      call('createSnapshot', options, options => changeSnap(context, 'mksnap', pool, name, options)),
     removeSnapshot: (pool, snapshot, options = {}) =>
-      call('removeSnapshot', options, () => changeSnap(context, 'rmsnap', pool, snapshot, options)),
-    listSnapshots: (pool, options = {}) => call('listSnapshots', options, () => listSnaps(context, pool, options)),
+      call('removeSnapshot', options, options => changeSnap(context, 'rmsnap', pool, snapshot, options)),
+    listSnapshots: (pool, options = {}) => call('listSnapshots', options, options => listSnaps(context, pool, options)),
     createSelfManagedSnapshot: (pool, options = {}) =>
-      call('createSelfManagedSnapshot', options, () =>
+      call('createSelfManagedSnapshot', options, options =>
         withId('pool selfmanaged mksnap', pool, options, ops.createSelfManagedSnapshot)
       ),
     removeSelfManagedSnapshot: (pool, snapid, options = {}) =>
-      call('removeSelfManagedSnapshot', options, () => {
+      call('removeSelfManagedSnapshot', options, options => {
         const id = snapshotIdOf(snapid)
         return withId('pool selfmanaged rmsnap', pool, options, (fsid, poolId) =>
           ops.removeSelfManagedSnapshot(fsid, poolId, id)

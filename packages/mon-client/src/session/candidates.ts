@@ -1,4 +1,5 @@
-import { withTimeout, raceSignal } from '../abort.js'
+import { raceSignal } from '@cephwire/internal'
+import { withTimeout } from '../abort.js'
 import { unionOfTargets } from './targets.js'
 import type { Clock } from '@cephwire/messenger'
 import type { MonMapKeeper } from './monmap.js'

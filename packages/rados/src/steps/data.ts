@@ -1,9 +1,9 @@
 /*
   Steps on the data of an object, and on the object as a whole
 */
+import { invalidType, toBuffer } from '@cephwire/internal'
 import { CodecError, copyBytes, encode, toBytes, utimeToMillis } from '@cephwire/codec'
 import { list, u32 } from '@cephwire/codec/struct'
-import { toBuffer } from '@cephwire/internal'
 import {
   allocHintUnion,
   assertVerUnion,
@@ -19,7 +19,7 @@ import {
   writeSameUnion
 } from '@cephwire/messages/osd-ops'
 import { NEVER_TRUNCATED } from '../layout.js'
-import { EMPTY, stepWithoutOutput, stepWithOutput, decode, decoderOf, extent, toUint64 } from './step.js'
+import { decode, decoderOf, EMPTY, extent, stepWithoutOutput, stepWithOutput, toUint64 } from './step.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { Truncation } from '../layout.js'
 import type { Decoded, Encoding, Step } from './step.js'
@@ -56,7 +56,7 @@ export function read<E extends Encoding = undefined>(request?: ReadRequest<E>): 
  * @throws TypeError unless `into` is an ArrayBufferView
  */
 export function bufferOf(into: ArrayBufferView): Buffer {
-  if (!ArrayBuffer.isView(into)) throw new TypeError('The option into must be a Buffer, a TypedArray or a DataView')
+  if (!ArrayBuffer.isView(into)) throw invalidType('The option into must be a Buffer, a TypedArray or a DataView')
   return toBuffer(toBytes(into, 'into'))
 }
 

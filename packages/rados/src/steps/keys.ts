@@ -1,6 +1,7 @@
 /*
   Steps on xattrs and on the omap
 */
+import { invalidType, invalidValue } from '@cephwire/internal'
 import { copyBytes, encode, encodeByteString, toBytes } from '@cephwire/codec'
 import { u64 } from '@cephwire/codec/struct'
 import {
@@ -17,7 +18,7 @@ import {
   valuesByKey,
   xattrUnion
 } from '@cephwire/messages/osd-ops'
-import { EMPTY, stepWithoutOutput, stepWithOutput, decode, decoderOf } from './step.js'
+import { decode, decoderOf, EMPTY, stepWithoutOutput, stepWithOutput } from './step.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { Decoded, Encoding, Step, WithEncoding } from './step.js'
 
@@ -29,7 +30,7 @@ function xattr(
   value: BytesLike,
   comparison = NO_COMPARISON
 ): readonly [union: Uint8Array, input: Uint8Array] {
-  if (typeof name !== 'string') throw new TypeError(`The xattr name must be a string, not ${typeof name}`)
+  if (typeof name !== 'string') throw invalidType(`The xattr name must be a string, not ${typeof name}`)
   const [key, bytes] = [encodeByteString(name), toBytes(value, 'The value')]
   const union = encode(xattrUnion, { nameLen: key.length, valueLen: bytes.length, ...comparison })
   return [union, Buffer.concat([key, bytes])]
@@ -88,7 +89,7 @@ const omapOperators = { '=': CmpXattrOp.Eq, '>': CmpXattrOp.Gt, '<': CmpXattrOp.
  */
 function operatorOf<T extends Comparison>(operators: Readonly<Record<T, number>>, comparison: T): number {
   if (Object.hasOwn(operators, comparison)) return operators[comparison]
-  throw new TypeError(`Unknown comparison ${comparison}: expected ${Object.keys(operators).join(', ')}`)
+  throw invalidValue(`Unknown comparison ${comparison}: expected ${Object.keys(operators).join(', ')}`)
 }
 
 /**
@@ -182,9 +183,9 @@ const isCollection = (value: unknown): boolean =>
 
 export function setOmap(entries: OmapEntries): Step<undefined> {
   const values = new Map<string, Uint8Array>()
-  if (!isCollection(entries)) throw new TypeError(NOT_ENTRIES)
+  if (!isCollection(entries)) throw invalidType(NOT_ENTRIES)
   for (const entry of entries) {
-    if (!isCollection(entry)) throw new TypeError(NOT_ENTRIES)
+    if (!isCollection(entry)) throw invalidType(NOT_ENTRIES)
     const [key, value] = entry
     values.set(checkedKey(key), toBytes(value, 'The value'))
   }
@@ -205,7 +206,7 @@ export const removeOmapRange = (from: string, to: string): Step<undefined> =>
 function encodeKeys(keys: Iterable<string>): Uint8Array {
   if (!isCollection(keys)) {
     const hint = typeof keys === 'string' ? ', not a string' : '. listOmap() and clearOmap() apply to all keys'
-    throw new TypeError(`The keys must be a list of strings${hint}`)
+    throw invalidType(`The keys must be a list of strings${hint}`)
   }
   return encode(keySet, new Set(Array.from(keys, checkedKey)))
 }
@@ -213,7 +214,7 @@ function encodeKeys(keys: Iterable<string>): Uint8Array {
 /** Returns the omap key, or throws a TypeError if it is not a string. */
 function checkedKey(key: unknown): string {
   if (typeof key === 'string') return key
-  throw new TypeError(`An omap key must be a string, not ${typeof key}`)
+  throw invalidType(`An omap key must be a string, not ${typeof key}`)
 }
 
 export const clearOmap = (): Step<undefined> => stepWithoutOutput(OsdOpCode.OmapClear)

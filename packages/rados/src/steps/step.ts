@@ -1,5 +1,5 @@
+import { invalidType, outOfRange, toBuffer } from '@cephwire/internal'
 import { encode, Reader } from '@cephwire/codec'
-import { toBuffer } from '@cephwire/internal'
 import { extentUnion, OSD_OP_MODE_WR, OsdOpCode } from '@cephwire/messages/osd-ops'
 import type { Codec } from '@cephwire/codec'
 import type { OsdStep } from '@cephwire/messages'
@@ -70,9 +70,9 @@ export function decoderOf<E extends Encoding>(options: WithEncoding<E>): (bytes:
  */
 export function toUint64(value: number, what: string): bigint {
   if (typeof value !== 'number')
-    throw new TypeError(`${what} must be a number, not ${(value as unknown) === null ? 'null' : typeof value}`)
+    throw invalidType(`${what} must be a number, not ${(value as unknown) === null ? 'null' : typeof value}`)
   if (!Number.isSafeInteger(value) || value < 0)
-    throw new RangeError(`${what} is ${value}: expected a whole number of at least 0`)
+    throw outOfRange(`${what} is ${value}: expected a whole number of at least 0`)
   return BigInt(value)
 }
 

@@ -4,6 +4,7 @@
   The data is in the objects NAME.0000000000000000, NAME.0000000000000001 and so on. The first object always exists, and its
   xattrs hold the layout and the size, in decimal. The other objects may be short or missing, which reads as a hole.
 */
+import { invalidType } from '@cephwire/internal'
 import { decodeByteString } from '@cephwire/codec'
 import { StriperFormatError } from '../errors.js'
 import { countObjects } from '../layout.js'
@@ -44,7 +45,7 @@ export interface Header {
  * @throws TypeError unless `name` is a string
  */
 export function oidOf(name: string, object: number): string {
-  if (typeof name !== 'string') throw new TypeError(`The name must be a string, not ${typeof name}`)
+  if (typeof name !== 'string') throw invalidType(`The name must be a string, not ${typeof name}`)
   return `${name}.${object.toString(16).padStart(16, '0')}`
 }
 

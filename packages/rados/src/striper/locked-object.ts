@@ -1,4 +1,4 @@
-import { forEachConcurrent, onAbort, systemClock, withDeadline } from '@cephwire/internal'
+import { forEachConcurrent, onAbort, raceSignal, systemClock, withDeadline } from '@cephwire/internal'
 import { Errno } from '@cephwire/codec'
 import {
   BlocklistedError,
@@ -9,7 +9,6 @@ import {
   RadosError
 } from '../errors.js'
 import { countObjects, periodOf, toObjects } from '../layout.js'
-import { waitFor } from '../lifecycle.js'
 import { isTooLarge, LOCK, oidOf, parseHeader, SHARED_TAG, SIZE } from './format.js'
 import type { Layout } from '../layout.js'
 import type { ObjectLock } from '../object-lock.js'
@@ -60,7 +59,7 @@ export class LockedObject {
     const taking = this.#pool.with({ full: 'try' }).lock(this.#first, LOCK, { ...kind, mustExist: true, timeout })
     // A snapshot cannot be locked, and does not change.
     this.#lock = access === 'read' ? ignoreErrno('EROFS', taking) : taking
-    const lock = await waitFor(this.#lock, signal)
+    const lock = await raceSignal(this.#lock, signal)
     onAbort(lock?.signal, () => this.#stop.abort(this.#lockError(lock!.signal.reason)))
     lock?.signal.throwIfAborted()
     await this.#readHeader()
@@ -85,7 +84,7 @@ export class LockedObject {
     this.#stopListening()
     const released = this.#lock.then(lock => lock?.release())
     const deadline = { clock: systemClock, timeout: UNLOCK_TIMEOUT_MS, onTimeout: () => this.#error('ETIMEDOUT') }
-    return withDeadline(deadline, signal => waitFor(released, signal)).then(
+    return withDeadline(deadline, signal => raceSignal(released, signal)).then(
       () => undefined,
       (error: unknown) => (error instanceof LockLostError ? error : undefined)
     )

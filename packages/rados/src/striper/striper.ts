@@ -1,16 +1,23 @@
 import { Readable } from 'node:stream'
+import {
+  checkOptions,
+  destroyOnAbort,
+  invalidType,
+  outOfRange,
+  ReadAhead,
+  readEncodingOptions,
+  readOptions
+} from '@cephwire/internal'
 import { toBytes } from '@cephwire/codec'
-import { checkOptions, enforceSignatures, onAbort, ReadAhead } from '@cephwire/internal'
 import { READER_IDLE_TIMEOUT_MS } from '../calls.js'
 import { ignoreErrno } from '../errors.js'
 import { listKinds } from '../list.js'
 import { contextOf, Pool } from '../pool.js'
-import { checkEncodingOptions, encodingKinds, offsetKinds, opKinds, rangeKinds } from '../pool-options.js'
-import { striperSignatures } from '../signatures.js'
+import { encodingKinds, offsetKinds, opKinds, rangeKinds } from '../pool-options.js'
 import { bufferOf } from '../steps/data.js'
 import { decoderOf, toUint64 } from '../steps/step.js'
 import { bufferLimit, rangeOf, rangeStreamKinds } from '../streams.js'
-import { isInternal, layoutAttributes, findLayoutError, nameOf, oidOf, parseHeader, SIZE } from './format.js'
+import { findLayoutError, isInternal, layoutAttributes, nameOf, oidOf, parseHeader, SIZE } from './format.js'
 import { LockedObject } from './locked-object.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { OptionKinds } from '@cephwire/internal'
@@ -59,23 +66,19 @@ export class Striper {
   readonly #pool: Pool
   readonly #layout: Layout
 
-  static {
-    enforceSignatures(this.prototype, 'striper', striperSignatures)
-  }
-
   /**
    * @param layout layout of new objects; existing objects keep theirs. Default: 4 MiB objects, stripe count 1
    * @throws RangeError unless `stripeUnit` is a multiple of 64 KiB, and `objectSize` a multiple of `stripeUnit`
    */
   constructor(pool: Pool, layout: Partial<Layout> = {}) {
-    if (!(pool instanceof Pool)) throw new TypeError('A Striper needs a Pool: await rados.openPool(name)')
+    if (!(pool instanceof Pool)) throw invalidType('A Striper needs a Pool: await rados.openPool(name)')
     checkOptions(layout, layoutKinds, 'new Striper')
     const { objectSize = DEFAULT_OBJECT_SIZE_BYTES, stripeUnit = objectSize, stripeCount = 1 } = layout
     this.#pool = pool
     this.#layout = { objectSize, stripeUnit, stripeCount }
     const layoutError = findLayoutError(this.#layout)
-    if (layoutError !== undefined) throw new RangeError(`${layoutError[0]} must be ${layoutError[1]}`)
-    if (objectSize % stripeUnit !== 0) throw new RangeError('objectSize must be a multiple of stripeUnit')
+    if (layoutError !== undefined) throw outOfRange(`${layoutError[0]} must be ${layoutError[1]}`)
+    if (objectSize % stripeUnit !== 0) throw outOfRange('objectSize must be a multiple of stripeUnit')
   }
 
   /**
@@ -87,7 +90,7 @@ export class Striper {
     name: string,
     options: StripedReadOptions<E> | EncodingName<E> = {}
   ): Promise<Decoded<E>> {
-    const checked = checkEncodingOptions<StripedReadOptions<E>>(options, readKinds, 'striper.read')
+    const checked = readEncodingOptions<StripedReadOptions<E>>(options, readKinds, 'striper.read')
     const { offset = 0, length } = checked
     const into = checked.into === undefined ? undefined : bufferOf(checked.into)
     const bytes = await this.#locked(name, { access: 'read' }, object => object.read(offset, length, into), checked)
@@ -99,7 +102,7 @@ export class Striper {
    * until `close`, so the object cannot be replaced, truncated or removed meanwhile.
    */
   createReadStream(name: string, options: RangeStreamOptions | BufferEncoding = {}): Readable {
-    const checked = checkEncodingOptions<RangeStreamOptions>(options, rangeStreamKinds, 'striper.createReadStream')
+    const checked = readEncodingOptions<RangeStreamOptions>(options, rangeStreamKinds, 'striper.createReadStream')
     const { start, stop } = rangeOf(checked)
     const { signal, encoding, highWaterMark, chunkBytes } = checked
     const { handle, end } = contextOf(this.#pool).begin(READER_IDLE_TIMEOUT_MS)
@@ -126,13 +129,12 @@ export class Striper {
       encoding: encoding ?? undefined,
       ...bufferLimit(highWaterMark)
     })
-    const stopWaiting = onAbort(signal, () => stream.destroy(signal!.reason as Error))
-    return stream.once('close', stopWaiting).once('close', end)
+    return destroyOnAbort(stream, signal).once('close', end)
   }
 
   /** Returns size, modification time and layout, or rejects with ENOENT. Implements `rados_striper_stat()`. */
   async stat(name: string, options?: OpOptions): Promise<StripedStat> {
-    checkOptions(options, opKinds, 'striper.stat')
+    options = readOptions(options, opKinds, 'striper.stat')
     const oid = oidOf(name, 0)
     const [stat, attributes] = (await this.#pool.readOp(oid).stat().getXattrs().run(options)).results
     return { ...stat, ...parseHeader(attributes, { pool: this.#pool.name, oid }) }
@@ -140,7 +142,7 @@ export class Striper {
 
   /** Writes at `offset`, creating or extending the object. Implements `rados_striper_write()`. */
   async write(name: string, data: BytesLike, options?: OpOptions & OffsetOptions): Promise<void> {
-    checkOptions(options, writeKinds, 'striper.write')
+    options = readOptions(options, writeKinds, 'striper.write')
     const bytes = toBytes(data)
     const offset = options?.offset ?? 0
     await this.#locked(name, { access: 'write', create: true }, object => object.write(bytes, offset), options)
@@ -148,7 +150,7 @@ export class Striper {
 
   /** Creates an object or replaces its data, keeping its layout and xattrs. Implements `rados_striper_write_full()`. */
   async writeFull(name: string, data: BytesLike, options?: OpOptions): Promise<void> {
-    checkOptions(options, opKinds, 'striper.writeFull')
+    options = readOptions(options, opKinds, 'striper.writeFull')
     const bytes = toBytes(data)
     const replace = async (object: LockedObject): Promise<void> => {
       if (object.size > 0) await object.truncate(0)
@@ -159,21 +161,21 @@ export class Striper {
 
   /** Appends to an object. Concurrent calls get disjoint ranges, in any order. Implements `rados_striper_append()`. */
   async append(name: string, data: BytesLike, options?: OpOptions): Promise<void> {
-    checkOptions(options, opKinds, 'striper.append')
+    options = readOptions(options, opKinds, 'striper.append')
     const bytes = toBytes(data)
     await this.#locked(name, { access: 'write', create: true }, object => object.append(bytes), options)
   }
 
   /** Truncates an object or extends it with a hole, or rejects with ENOENT. Implements `rados_striper_trunc()`. */
   async truncate(name: string, size: number, options?: OpOptions): Promise<void> {
-    checkOptions(options, opKinds, 'striper.truncate')
+    options = readOptions(options, opKinds, 'striper.truncate')
     toUint64(size, 'The size')
     await this.#locked(name, { access: 'exclusive' }, object => object.truncate(size), options)
   }
 
   /** Removes an object with all its stripes, or rejects with ENOENT. Implements `rados_striper_remove()`. */
   async remove(name: string, options?: OpOptions): Promise<void> {
-    checkOptions(options, opKinds, 'striper.remove')
+    options = readOptions(options, opKinds, 'striper.remove')
     await this.#locked(name, { access: 'exclusive' }, object => object.remove(), options)
   }
 
@@ -183,7 +185,7 @@ export class Striper {
     attribute: string,
     options?: (OpOptions & EncodingOptions<E>) | EncodingName<E>
   ): Promise<Decoded<E>> {
-    const checked = checkEncodingOptions<OpOptions & EncodingOptions<E>>(options, getKinds, 'striper.getXattr')
+    const checked = readEncodingOptions<OpOptions & EncodingOptions<E>>(options, getKinds, 'striper.getXattr')
     return this.#pool.getXattr(oidOf(name, 0), attribute, checked)
   }
 
@@ -192,14 +194,14 @@ export class Striper {
     name: string,
     options?: (OpOptions & EncodingOptions<E>) | EncodingName<E>
   ): Promise<ValueMap<E>> {
-    const checked = checkEncodingOptions<OpOptions & EncodingOptions<E>>(options, getKinds, 'striper.getXattrs')
+    const checked = readEncodingOptions<OpOptions & EncodingOptions<E>>(options, getKinds, 'striper.getXattrs')
     const all = await this.#pool.getXattrs(oidOf(name, 0), checked)
     return new Map([...all].filter(([attribute]) => !isInternal(attribute)))
   }
 
   /** Sets an xattr, creating an empty object if it does not exist. */
   async setXattr(name: string, attribute: string, value: BytesLike, options?: OpOptions): Promise<void> {
-    checkOptions(options, opKinds, 'striper.setXattr')
+    options = readOptions(options, opKinds, 'striper.setXattr')
     await this.#pool.keepOpen(async pool => {
       const change = pool.writeOp(oidOf(name, 0)).assertExists().setXattr(attribute, value)
       await this.#create(pool, name, options)
@@ -209,13 +211,13 @@ export class Striper {
 
   /** Removes an xattr. */
   async removeXattr(name: string, attribute: string, options?: OpOptions): Promise<void> {
-    checkOptions(options, opKinds, 'striper.removeXattr')
+    options = readOptions(options, opKinds, 'striper.removeXattr')
     await this.#pool.removeXattr(oidOf(name, 0), attribute, options)
   }
 
   /** Iterates over the striped objects of the pool. Each `oid` is the logical name, without the object index suffix. */
   list(options: ListOptions = {}): AsyncGenerator<ListedObject, void, undefined> {
-    checkOptions(options, listKinds, 'striper.list')
+    options = readOptions(options, listKinds, 'striper.list')
     const { after } = options
     return stripedOf(this.#pool.list({ ...options, after: after && { ...after, oid: oidOf(after.oid, 0) } }))
   }

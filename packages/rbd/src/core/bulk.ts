@@ -2,9 +2,8 @@
   Options and the shared object loop for long-running operations
 */
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { checkOptions, forEachConcurrent } from '@cephwire/internal'
+import { forEachConcurrent, outOfRange, readOptions } from '@cephwire/internal'
 import { opKinds } from './header.js'
-import { outOfRange } from './spec.js'
 import type { OptionKind, OptionKinds } from '@cephwire/internal'
 import type { OpOptions } from '@cephwire/rados'
 
@@ -28,16 +27,17 @@ export const bulkKinds = {
 } as const satisfies OptionKinds<BulkOptions>
 
 /**
- * Validates options that include `BulkOptions`.
+ * Returns a validated copy of options that include `BulkOptions`.
  * @throws TypeError; RangeError
  */
-export function checkBulkOptions(
-  options: BulkOptions,
+export function readBulkOptions<T extends BulkOptions>(
+  options: T,
   kinds: Readonly<Record<string, OptionKind>>,
   method: string
-): void {
-  checkOptions(options, kinds, method)
-  if (options.concurrency === 0) throw outOfRange(method, 'option concurrency: expected at least 1')
+): T {
+  options = readOptions(options, kinds, method)
+  if (options.concurrency === 0) throw outOfRange(`${method}(): option concurrency: expected at least 1`)
+  return options
 }
 
 /** A range of object numbers. */

@@ -1,9 +1,8 @@
 /*
   Options and results of the methods of Image.
 */
-import { checkOptions } from '@cephwire/internal'
 import { opKinds } from './header.js'
-import type { OptionKind, OptionKinds } from '@cephwire/internal'
+import type { OptionKinds } from '@cephwire/internal'
 import type { Encoding, EncodingOptions, OpOptions } from '@cephwire/rados'
 
 /** A user snapshot of an image: `rbd_snap_info_t`. */
@@ -75,18 +74,3 @@ export const readStreamKinds = {
   start: 'size',
   end: 'any'
 } as const satisfies OptionKinds<ReadStreamOptions>
-
-/**
- * Validates the options of a method that returns bytes, and expands an encoding name to `{ encoding }`.
- *
- * @throws TypeError; RangeError
- */
-export function checkEncodingOptions<T extends EncodingOptions<Encoding>>(
-  given: T | string,
-  kinds: Readonly<Record<string, OptionKind>>,
-  method: string
-): T {
-  const options = typeof given === 'string' ? { encoding: given } : given
-  checkOptions(options, kinds, method)
-  return options as T
-}

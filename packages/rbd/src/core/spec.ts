@@ -1,7 +1,7 @@
 /*
   Parsing of pool and image specs            src/tools/rbd/Utils.cc extract_spec()
 */
-import { checkOptions } from '@cephwire/internal'
+import { invalidValue, outOfRange, readOptions } from '@cephwire/internal'
 import { Pool } from '@cephwire/rados'
 import type { OptionKinds } from '@cephwire/internal'
 import type { PoolRef, Rados, SnapshotRef } from '@cephwire/rados'
@@ -60,14 +60,6 @@ const imageKinds = {
 
 const SPEC = /^([^/@]+)\/(?:([^/@]+)\/)?([^/@]+)(?:@([^/@]+))?$/
 
-/** Creates a TypeError with Node's code ERR_INVALID_ARG_VALUE. */
-export const invalidArgument = (method: string, message: string): TypeError =>
-  Object.assign(new TypeError(`${method}(): ${message}`), { code: 'ERR_INVALID_ARG_VALUE' })
-
-/** Creates a RangeError with Node's code ERR_OUT_OF_RANGE. */
-export const outOfRange = (method: string, message: string): RangeError =>
-  Object.assign(new RangeError(`${method}(): ${message}`), { code: 'ERR_OUT_OF_RANGE' })
-
 const isId = (value: unknown): boolean => typeof value === 'bigint' || Number.isSafeInteger(value)
 
 /**
@@ -79,7 +71,7 @@ export function parsePoolRef(rados: Rados, pool: PoolRef, namespace: string | un
     return { pool: rados.bind(pool).id, poolLabel: pool.name, namespace: namespace ?? pool.namespace }
   }
   if (typeof pool !== 'string' && !isId(pool))
-    throw invalidArgument(method, 'expected a Pool, a pool name or a pool id')
+    throw invalidValue(`${method}(): expected a Pool, a pool name or a pool id`)
   return { pool: typeof pool === 'string' ? pool : BigInt(pool), poolLabel: String(pool), namespace: namespace ?? '' }
 }
 
@@ -93,12 +85,12 @@ export function parseImageSpec(rados: Rados, spec: ImageSpec, method: string): P
     if (pool !== undefined) return { pool, poolLabel: pool, namespace, name: name!, isId: false, snapshot }
   }
   if (typeof spec !== 'object' || spec instanceof Pool) {
-    throw invalidArgument(method, "expected an image as 'pool/[namespace/]image[@snapshot]' or { pool, name }")
+    throw invalidValue(`${method}(): expected an image as 'pool/[namespace/]image[@snapshot]' or { pool, name }`)
   }
-  checkOptions(spec, imageKinds, method)
+  spec = readOptions(spec, imageKinds, method)
   const { id, name, snapshot } = spec
   if ((id === undefined) === (name === undefined))
-    throw invalidArgument(method, 'expected either name or id. For an Image, pass image.spec')
+    throw invalidValue(`${method}(): expected either name or id. For an Image, pass image.spec`)
   if (snapshot !== undefined) checkSnapshotRef(snapshot, method)
   return {
     ...parsePoolRef(rados, spec.pool, spec.namespace, method),
@@ -114,7 +106,7 @@ export function parseImageSpec(rados: Rados, spec: ImageSpec, method: string): P
  */
 export function parseNewImageSpec(rados: Rados, spec: NewImageSpec, method: string): ParsedImage {
   const image = parseImageSpec(rados, spec, method)
-  if (image.isId || image.snapshot !== undefined) throw invalidArgument(method, 'a new image takes no id or snapshot')
+  if (image.isId || image.snapshot !== undefined) throw invalidValue(`${method}(): a new image takes no id or snapshot`)
   checkName(image.name, method)
   return image
 }
@@ -126,26 +118,26 @@ export function parseNewImageSpec(rados: Rados, spec: NewImageSpec, method: stri
 export function parseImageName(rados: Rados, spec: NewImageSpec, method: string): ParsedImage {
   const image = parseImageSpec(rados, spec, method)
   if (image.isId || image.snapshot !== undefined)
-    throw invalidArgument(method, 'expected an image by name, without a snapshot')
+    throw invalidValue(`${method}(): expected an image by name, without a snapshot`)
   return image
 }
 
 /** Throws a TypeError unless the value is a valid image or snapshot name: not empty, and without `/`, `@` or NUL. */
 export function checkName(name: unknown, method: string): void {
   if (typeof name === 'string' && /^[^/@\0]+$/.test(name)) return
-  throw invalidArgument(method, 'expected a name that is not empty and contains no / or @')
+  throw invalidValue(`${method}(): expected a name that is not empty and contains no / or @`)
 }
 
 /** Throws a TypeError unless the value is a snapshot name or ID. */
 export function checkSnapshotRef(snapshot: unknown, method: string): void {
   if (typeof snapshot !== 'string' && !isId(snapshot))
-    throw invalidArgument(method, 'expected a snapshot name or id, such as snapshot.id')
+    throw invalidValue(`${method}(): expected a snapshot name or id, such as snapshot.id`)
 }
 
 /** Throws a TypeError or RangeError unless the value is a valid image size. */
 export function checkSize(size: unknown, method: string): void {
-  if (typeof size !== 'number') throw invalidArgument(method, 'expected the size as a number of bytes')
-  if (!Number.isSafeInteger(size) || size < 0) throw outOfRange(method, `an image cannot have ${size} bytes`)
+  if (typeof size !== 'number') throw invalidValue(`${method}(): expected the size as a number of bytes`)
+  if (!Number.isSafeInteger(size) || size < 0) throw outOfRange(`${method}(): an image cannot have ${size} bytes`)
 }
 
 /** Formats an image spec as `pool/[namespace/]image[@snapshot]`. */

@@ -1,4 +1,4 @@
-import { onAbort, setTimer, systemClock } from '@cephwire/internal'
+import { raceSignal, systemClock, withDeadline } from '@cephwire/internal'
 import { RadosTimeoutError } from '@cephwire/rados'
 import type { ObjectRef, OpOptions, TimeoutCause } from '@cephwire/rados'
 
@@ -22,15 +22,11 @@ export function waitFor<T>(
   subject: ObjectRef & { readonly writes?: boolean }
 ): Promise<T> {
   if (signal === undefined && timeout === 0) return work
-  const cancels: (() => void)[] = []
   const { pool, oid, writes = false } = subject
-  return new Promise<T>((resolve, reject) => {
-    work.then(resolve, reject)
-    signal?.throwIfAborted()
-    cancels.push(onAbort(signal, () => reject(signal!.reason as Error)))
-    const expire = (): void => reject(new RadosTimeoutError({ pool, oid }, timeout, STILL_IN_FLIGHT, writes))
-    if (timeout > 0) cancels.push(setTimer(systemClock, timeout, expire))
-  }).finally(() => cancels.forEach(cancel => cancel()))
+  const onTimeout = (): Error => new RadosTimeoutError({ pool, oid }, timeout, STILL_IN_FLIGHT, writes)
+  work.catch(() => undefined)
+  const deadline = { clock: systemClock, timeout: timeout || undefined, onTimeout, signals: [signal] }
+  return withDeadline(deadline, signal => raceSignal(work, signal))
 }
 
 /** Adds a promise to a set for as long as it is pending, and returns it. */

@@ -7,7 +7,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { mapConcurrent } from '@cephwire/internal'
 import { ignoreErrno } from '@cephwire/rados'
 import { periodOf, toImage, toObjects } from '@cephwire/rados/layout'
-import { checkBulkOptions } from '../core/bulk.js'
+import { readBulkOptions } from '../core/bulk.js'
 import { imageError } from '../core/errors.js'
 import { clip, endOf, union } from '../core/extents.js'
 import { headerOid, objectName, opKinds } from '../core/header.js'
@@ -67,12 +67,13 @@ export const diffKinds = {
 } as const satisfies OptionKinds<DiffOptions>
 
 /**
- * Validates the options of `Image#diff()` and `Image#exportDiff()`.
+ * Returns a validated copy of the options of `Image#diff()` and `Image#exportDiff()`.
  * @throws TypeError; RangeError
  */
-export function checkDiffOptions<T extends DiffOptions>(options: T, kinds: OptionKinds<T>, method: string): void {
-  checkBulkOptions(options, kinds, method)
+export function readDiffOptions<T extends DiffOptions>(options: T, kinds: OptionKinds<T>, method: string): T {
+  options = readBulkOptions(options, kinds, method)
   if (options.from !== undefined) checkSnapshotRef(options.from, method)
+  return options
 }
 
 interface Comparison {

@@ -4,13 +4,13 @@
   A request is split by object. It completes when the OSDs have stored all its parts, so there is no cache to flush.
 */
 import { Writable } from 'node:stream'
-import { onAbort, settleAll } from '@cephwire/internal'
+import { ChunkWriter, destroyOnAbort, settleAll } from '@cephwire/internal'
 import { countObjects, periodOf, toObjects } from '@cephwire/rados/layout'
 import { forEachObject } from '../core/bulk.js'
 import { imageError } from '../core/errors.js'
 import { headerOid, opKinds } from '../core/header.js'
 import { streamKinds } from '../core/image-types.js'
-import { track, waitFor } from '../core/wait.js'
+import { waitFor } from '../core/wait.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { DataExtent, OpOptions } from '@cephwire/rados'
 import type { Extent, Layout } from '@cephwire/rados/layout'
@@ -166,44 +166,17 @@ export function writableOf(
   start: number,
   { signal, highWaterMark }: StreamOptions
 ): Writable {
-  const inFlight = new Set<Promise<unknown>>()
-  const spareBlocks: Buffer[] = []
-  let block: Buffer | undefined
-  let offset = start
-  let filled = 0
-  const send = async (): Promise<void> => {
-    const sent = block!
-    const written = write(sent.subarray(0, filled), offset).then(
-      () => spareBlocks.push(sent),
-      (error: unknown) => stream.destroy(error as Error)
-    )
-    void track(inFlight, written)
-    offset += filled
-    filled = 0
-    block = undefined
-    if (inFlight.size >= MAX_STREAM_WRITES) await Promise.race(inFlight)
-  }
-  // The chunk is copied, since the producer may reuse it after the callback.
-  const add = async (chunk: Buffer): Promise<void> => {
-    for (let at = 0; at < chunk.length && !stream.destroyed;) {
-      const capacity = STREAM_BLOCK_BYTES - (offset % STREAM_BLOCK_BYTES)
-      block ??= spareBlocks.pop() ?? Buffer.allocUnsafe(STREAM_BLOCK_BYTES)
-      const copied = chunk.copy(block, filled, at, Math.min(chunk.length, at + capacity - filled))
-      at += copied
-      filled += copied
-      if (filled === capacity) await send()
-    }
-  }
-  const finish = async (): Promise<void> => {
-    if (filled > 0) await send()
-    await Promise.all(inFlight)
-  }
+  const onError = (error: Error): void => void stream.destroy(error)
+  const limits = { chunkBytes: STREAM_BLOCK_BYTES, concurrency: MAX_STREAM_WRITES, fullChunks: true }
+  const writer = new ChunkWriter({ position: start, write, onError, ...limits })
   const stream: Writable = new Writable({
     ...(highWaterMark === undefined ? {} : { highWaterMark }),
-    write: (chunk: Buffer, _, done) => void add(chunk).then(() => done(), done),
-    final: done => void finish().then(() => done(stream.errored), done)
+    write: (chunk: Buffer, _, done) => void writer.add(chunk).then(() => done(), done),
+    final: done => void writer.finish().then(() => done(), done),
+    destroy: (error, done) => {
+      void writer.cancel()
+      done(error)
+    }
   })
-  const unsubscribe = onAbort(signal, () => stream.destroy(signal!.reason as Error))
-  if (signal?.aborted === true) stream.destroy(signal.reason as Error)
-  return stream.once('close', unsubscribe)
+  return destroyOnAbort(stream, signal)
 }

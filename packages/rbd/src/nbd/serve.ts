@@ -1,4 +1,4 @@
-import { checkArguments, checkInstance, checkOptions, optionError, systemClock } from '@cephwire/internal'
+import { checkInstance, optionError, readOptions, systemClock } from '@cephwire/internal'
 import { isProtocolString } from './block-status.js'
 import { deviceOf } from './image-device.js'
 import { listen } from './server.js'
@@ -64,10 +64,8 @@ const MAX_PATH_BYTES = 103
  * @throws errors of `net.Server#listen()`, such as EADDRINUSE; TypeError or RangeError for an invalid option
  */
 export async function serveNbd(image: Image, options: ServeNbdOptions = {}): Promise<NbdServer> {
-  // eslint-disable-next-line prefer-rest-params -- a rest parameter would appear in the public signature
-  checkArguments(arguments, 'serveNbd', 'image, { port, path }')
   checkInstance(image, 'listExtents', 'an Image, from rbd.open()', 'serveNbd')
-  checkOptions(options, serveKinds, 'serveNbd')
+  options = readOptions(options, serveKinds, 'serveNbd')
   const wrong = wrongValue(image, options)
   if (wrong !== undefined) throw optionError('serveNbd', wrong)
   const { path, host = '127.0.0.1', port = DEFAULT_PORT, writable = false, onError } = options

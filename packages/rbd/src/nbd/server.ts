@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { lstat, rm } from 'node:fs/promises'
 import { connect, createServer } from 'node:net'
 import { resolve } from 'node:path'
-import { checkOptions, onAbort, setTimer } from '@cephwire/internal'
+import { closeOrDestroy, readOptions } from '@cephwire/internal'
 import { Connection } from './connection.js'
 import { NbdProtocolError } from './protocol.js'
 import { WriteOrder } from './write-order.js'
@@ -37,7 +37,7 @@ export interface NbdCloseOptions {
    * `NbdServer#destroy()`.
    */
   readonly signal?: AbortSignal | undefined
-  /** Time in milliseconds after which `destroy()` is called to drop the remaining connections. Default: no timeout. */
+  /** Time in milliseconds after which `destroy()` is called to drop the remaining connections; 0 for no limit. Default: 0. */
   readonly timeout?: number | undefined
 }
 
@@ -118,19 +118,14 @@ class ListeningServer implements NbdServer {
   }
 
   async close(options: NbdCloseOptions = {}): Promise<void> {
-    checkOptions(options, closeKinds, 'server.close')
-    const { signal, timeout } = options
-    const destroy = (): void => void this.destroy()
-    if (this.#server.listening) this.#server.close()
-    if (signal?.aborted === true) destroy()
-    const unsubscribe = onAbort(signal, destroy)
-    const cancelTimer = timeout === undefined ? undefined : setTimer(this.#init.clock, timeout, destroy)
-    const drained = Promise.all([...this.#connections].map(connection => connection.close()))
-    await Promise.race([drained, this.#destroyed])
-    await this.#socketsClosed
-    unsubscribe()
-    cancelTimer?.()
-    signal?.throwIfAborted()
+    options = readOptions(options, closeKinds, 'server.close')
+    const close = async (): Promise<void> => {
+      if (this.#server.listening) this.#server.close()
+      const drained = Promise.all([...this.#connections].map(connection => connection.close()))
+      await Promise.race([drained, this.#destroyed])
+      await this.#socketsClosed
+    }
+    await closeOrDestroy(options, { clock: this.#init.clock, close, destroy: () => this.destroy() })
   }
 
   destroy(): Promise<void> {

@@ -1,15 +1,15 @@
 /*
   Creation of clones                         src/librbd/image/CloneRequest.cc, AttachChildRequest.cc
 */
-import { withDefaults } from '@cephwire/internal'
+import { outOfRange, withDefaults } from '@cephwire/internal'
 import * as lifecycle from '../cls/lifecycle.js'
 import * as cls from '../cls/rbd.js'
 import { imageError, withSubject } from '../core/errors.js'
 import { checkWritable, headerOid, readHeader } from '../core/header.js'
 import { checkReadable } from '../core/image-ctx.js'
 import { CHILDREN_OID, latestOsdmap } from '../core/linked-images.js'
-import { formatSpec, outOfRange } from '../core/spec.js'
-import { checkCreateOptions, createImage, createKinds } from './create.js'
+import { formatSpec } from '../core/spec.js'
+import { createImage, createKinds, readCreateOptions } from './create.js'
 import { CLONE_CHILD } from './remove.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions, Pool, Rados } from '@cephwire/rados'
@@ -39,12 +39,13 @@ const MIMIC = 13
 export const INTERNAL_METADATA_PREFIX = '.rbd'
 
 /**
- * Validates the options of `Image#clone()`.
+ * Returns a validated copy of the options of `Image#clone()`.
  * @throws TypeError; RangeError
  */
-export function checkCloneOptions(options: CloneOptions, method: string): void {
-  checkCreateOptions(options, method, cloneKinds)
-  if (![1, 2].includes(options.format ?? 1)) throw outOfRange(method, 'option format: expected 1 or 2')
+export function readCloneOptions<T extends CloneOptions>(options: T, method: string): T {
+  options = readCreateOptions(options, method, cloneKinds)
+  if (![1, 2].includes(options.format ?? 1)) throw outOfRange(`${method}(): option format: expected 1 or 2`)
+  return options
 }
 
 /** Creates a clone of a snapshot. Features, object size and striping default to the parent's. */

@@ -1,7 +1,7 @@
 /*
   Creation of images and clones              src/librbd/image/CreateRequest.cc, CloneRequest.cc
 */
-import { checkOptions, withDefaults } from '@cephwire/internal'
+import { invalidValue, outOfRange, readOptions, withDefaults } from '@cephwire/internal'
 import { isErrno } from '@cephwire/rados'
 import { countObjects } from '@cephwire/rados/layout'
 import { DirectoryState } from '../cls/lifecycle.js'
@@ -18,7 +18,7 @@ import { imageError, isMissing } from '../core/errors.js'
 import { bitsOf, FEATURES, headerOid, opKinds, WRITABLE_FEATURES } from '../core/header.js'
 import { objectMapOid } from '../core/object-map.js'
 import { readSettings } from '../core/settings.js'
-import { invalidArgument, outOfRange, parsePoolRef } from '../core/spec.js'
+import { parsePoolRef } from '../core/spec.js'
 import { validatePool } from './pools.js'
 import type { OptionKind, OptionKinds } from '@cephwire/internal'
 import type { OpOptions, Pool, PoolRef, Rados } from '@cephwire/rados'
@@ -83,26 +83,27 @@ const MIN_STRIPE_UNIT_BYTES = 512
 const isValidOrder = (order: number): boolean => Number.isInteger(order) && order >= 12 && order <= 25
 
 /**
- * Validates options that include `CreateOptions`.
+ * Returns a validated copy of options that include `CreateOptions`.
  * @throws TypeError; RangeError
  */
-export function checkCreateOptions(
-  options: CreateOptions,
+export function readCreateOptions<T extends CreateOptions>(
+  options: T,
   method: string,
   kinds: Readonly<Record<string, OptionKind>> = createKinds
-): void {
-  checkOptions(options, kinds, method)
+): T {
+  options = readOptions(options, kinds, method)
   const { objectSize, features = [], shared = false } = options
   if (objectSize !== undefined && !isValidOrder(Math.log2(objectSize))) {
-    throw outOfRange(method, `option objectSize: expected a power of two from 4 KiB to 32 MiB, not ${objectSize}`)
+    throw outOfRange(`${method}(): option objectSize: expected a power of two from 4 KiB to 32 MiB, not ${objectSize}`)
   }
-  if (!Array.isArray(options.features ?? [])) throw invalidArgument(method, 'option features: expected an array')
+  if (!Array.isArray(options.features ?? [])) throw invalidValue(`${method}(): option features: expected an array`)
   for (const feature of features) {
-    if (!FEATURES.includes(feature)) throw invalidArgument(method, `option features: unknown feature ${feature}`)
+    if (!FEATURES.includes(feature)) throw invalidValue(`${method}(): option features: unknown feature ${feature}`)
   }
   if (!shared && features.includes('object-map') && !features.includes('exclusive-lock')) {
-    throw invalidArgument(method, 'option features: object-map needs exclusive-lock')
+    throw invalidValue(`${method}(): option features: object-map needs exclusive-lock`)
   }
+  return options
 }
 
 /**
@@ -206,7 +207,7 @@ function layoutOf(pool: Pool, given: CreateOptions, settings: Settings, method: 
     return { objectSize, stripeUnit: unit, stripeCount: count }
   }
   const why = `${count} stripes of ${unit} bytes do not fit objects of ${objectSize} bytes`
-  if (given.stripe !== undefined) throw outOfRange(method, `option stripe: ${why}`)
+  if (given.stripe !== undefined) throw outOfRange(`${method}(): option stripe: ${why}`)
   throw imageError('EINVAL', pool, DIRECTORY_OID, `rbd_default_stripe_count and rbd_default_stripe_unit: ${why}`)
 }
 

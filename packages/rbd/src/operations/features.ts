@@ -3,7 +3,7 @@
 
   The feature bits are updated last, so an interrupted change can be retried.
 */
-import { forEachConcurrent } from '@cephwire/internal'
+import { forEachConcurrent, invalidValue } from '@cephwire/internal'
 import { ignoreErrno } from '@cephwire/rados'
 import { countObjects } from '@cephwire/rados/layout'
 import { setFeatures } from '../cls/admin.js'
@@ -12,7 +12,6 @@ import * as cls from '../cls/rbd.js'
 import { imageError } from '../core/errors.js'
 import { bitsOf, FEATURES, headerOid, readHeader } from '../core/header.js'
 import { objectMapOid } from '../core/object-map.js'
-import { invalidArgument } from '../core/spec.js'
 import { assertHead, runMaintenance } from '../lock/maintenance.js'
 import { requests } from '../lock/owner-requests.js'
 import { INVALID_MAP_FLAGS } from './object-map-scan.js'
@@ -28,9 +27,9 @@ const MAP_FEATURES: readonly Feature[] = ['object-map', 'fast-diff']
 /** Throws a TypeError unless the value is an array of one or more feature names. */
 export function checkFeatureNames(features: readonly Feature[], method: string): void {
   const given: unknown = features
-  if (!Array.isArray(given) || given.length === 0) throw invalidArgument(method, 'expected an array of feature names')
+  if (!Array.isArray(given) || given.length === 0) throw invalidValue(`${method}(): expected an array of feature names`)
   const unknown = features.findIndex(feature => !FEATURES.includes(feature))
-  if (unknown >= 0) throw invalidArgument(method, `unknown feature ${String(features[unknown])}`)
+  if (unknown >= 0) throw invalidValue(`${method}(): unknown feature ${String(features[unknown])}`)
 }
 
 /**

@@ -1,13 +1,13 @@
 /*
   Exports of images and diffs                src/tools/rbd/action/Export.cc
 */
+import { outOfRange } from '@cephwire/internal'
 import { encode } from '@cephwire/codec'
 import { blob, u8 } from '@cephwire/codec/struct'
 import { SnapshotKind } from '../cls/rbd.js'
-import { bulkKinds, checkBulkOptions } from '../core/bulk.js'
+import { bulkKinds, readBulkOptions } from '../core/bulk.js'
 import { endOf } from '../core/extents.js'
 import { readMetadata } from '../core/header.js'
-import { outOfRange } from '../core/spec.js'
 import { verifyNotShrunk } from '../core/verify-exists.js'
 import { diffSince } from '../diff/diff-iterate.js'
 import { ImageReader } from '../io/image-reader.js'
@@ -45,16 +45,17 @@ export const exportDiffKinds = {
 } as const satisfies OptionKinds<ExportDiffOptions>
 
 /**
- * Validates the options of `Image#export()` and `Image#exportTo()`.
+ * Returns a validated copy of the options of `Image#export()` and `Image#exportTo()`.
  * @throws TypeError; RangeError
  */
-export function checkExportOptions(
-  options: ExportOptions,
+export function readExportOptions<T extends ExportOptions>(
+  options: T,
   optionKinds: OptionKinds<ExportOptions>,
   method: string
-): void {
-  checkBulkOptions(options, optionKinds, method)
-  if (![1, 2].includes(options.format ?? 1)) throw outOfRange(method, 'option format: expected 1 or 2')
+): T {
+  options = readBulkOptions(options, optionKinds, method)
+  if (![1, 2].includes(options.format ?? 1)) throw outOfRange(`${method}(): option format: expected 1 or 2`)
+  return options
 }
 
 /** Exports an image as `rbd export` does. */

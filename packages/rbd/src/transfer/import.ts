@@ -4,14 +4,13 @@
   A failed or aborted import removes the new image. If the process is killed, or the removal does not finish
   soon after an abort, an incomplete image is left behind.
 */
-import { onAbort, setTimer, systemClock, withDefaults } from '@cephwire/internal'
+import { onAbort, outOfRange, setTimer, systemClock, withDefaults } from '@cephwire/internal'
 import * as cls from '../cls/rbd.js'
-import { bulkKinds, checkBulkOptions } from '../core/bulk.js'
+import { bulkKinds, readBulkOptions } from '../core/bulk.js'
 import { FEATURES, headerOid } from '../core/header.js'
 import { openImageCtx, refreshImageCtx } from '../core/image-ctx.js'
-import { outOfRange } from '../core/spec.js'
 import { withSoleOwner } from '../lock/maintenance.js'
-import { checkCreateOptions, createImage, createKinds } from '../operations/create.js'
+import { createImage, createKinds, readCreateOptions } from '../operations/create.js'
 import { createSnapshot, protectSnapshot } from '../operations/create-snapshot.js'
 import { removeImageById } from '../operations/remove.js'
 import { purgeSnapshots, unprotectSnapshot } from '../operations/snapshots.js'
@@ -65,26 +64,28 @@ const createOptionsOf = (options: CopyOptions): CreateOptions =>
   Object.fromEntries(Object.entries(options).filter(([name]) => name in createKinds))
 
 /**
- * Validates options that include `CopyOptions`.
+ * Returns a validated copy of options that include `CopyOptions`.
  * @throws TypeError; RangeError
  */
-export function checkCopyOptions(
-  options: CopyOptions,
+export function readCopyOptions<T extends CopyOptions>(
+  options: T,
   kinds: Readonly<Record<string, OptionKind>>,
   method: string
-): void {
-  checkBulkOptions(options, kinds, method)
-  checkCreateOptions(createOptionsOf(options), method)
+): T {
+  options = readBulkOptions(options, kinds, method)
+  readCreateOptions(createOptionsOf(options), method)
   checkSparseSize(options, method)
+  return options
 }
 
 /**
- * Validates the options of `Rbd#import()`.
+ * Returns a validated copy of the options of `Rbd#import()`.
  * @throws TypeError; RangeError
  */
-export function checkImportOptions(options: ImportOptions, method: string): void {
-  checkCopyOptions(options, importKinds, method)
-  if (![1, 2].includes(options.format ?? 1)) throw outOfRange(method, 'option format: expected 1 or 2')
+export function readImportOptions<T extends ImportOptions>(options: T, method: string): T {
+  options = readCopyOptions(options, importKinds, method)
+  if (![1, 2].includes(options.format ?? 1)) throw outOfRange(`${method}(): option format: expected 1 or 2`)
+  return options
 }
 
 /**

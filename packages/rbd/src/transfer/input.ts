@@ -3,9 +3,9 @@
 */
 import { open } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
+import { invalidType, invalidValue } from '@cephwire/internal'
 import { Errno } from '@cephwire/codec'
 import { RadosError } from '@cephwire/rados'
-import { invalidArgument } from '../core/spec.js'
 import { waitFor } from '../core/wait.js'
 import type { FileHandle } from 'node:fs/promises'
 import type { Readable } from 'node:stream'
@@ -40,9 +40,9 @@ const usedSources = new WeakSet<object>()
 export function checkSource(source: Source, method: string): void {
   if (source instanceof URL) fileURLToPath(source)
   else if (typeof source !== 'string' && !(Symbol.asyncIterator in Object(source))) {
-    throw invalidArgument(method, 'expected a path or a readable stream. For a Buffer, use Readable.from()')
+    throw invalidValue(`${method}(): expected a path or a readable stream. For a Buffer, use Readable.from()`)
   } else if (typeof source !== 'string' && (usedSources.has(source) || (source as Partial<Readable>).readableEnded)) {
-    throw invalidArgument(method, 'the stream has already been consumed: open a new one')
+    throw invalidValue(`${method}(): the stream has already been consumed: open a new one`)
   }
 }
 
@@ -65,7 +65,7 @@ export async function withInput<T>(
     const result = await requested
     if (result.done === true) return undefined
     if (result.value instanceof Uint8Array) return result.value
-    throw Object.assign(new TypeError('The source must yield Buffers or Uint8Arrays'), { code: 'ERR_INVALID_ARG_TYPE' })
+    throw invalidType('The source must yield Buffers or Uint8Arrays')
   }
   try {
     return await work(new Input(next, undefined, signal))

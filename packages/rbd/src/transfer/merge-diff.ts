@@ -1,7 +1,7 @@
 /*
   Merging two consecutive diffs              src/tools/rbd/action/MergeDiff.cc
 */
-import { checkArguments, checkOptions, copyData } from '@cephwire/internal'
+import { copyData, readOptions } from '@cephwire/internal'
 import { endOf } from '../core/extents.js'
 import { Banner, checkEnd, encodeName, encodeNumber, encodeRecord, readDiff } from './diff-format.js'
 import { checkSource, isPath, streamError, withInput } from './input.js'
@@ -39,12 +39,10 @@ export async function mergeDiff(
   destination: Destination,
   options: MergeDiffOptions = {}
 ): Promise<void> {
-  // eslint-disable-next-line prefer-rest-params -- a rest parameter would appear in the public signature
-  checkArguments(arguments, 'mergeDiff', 'first, second, destination, { signal }')
   ;[first, second] = copyData([first, second])
   for (const source of [first, second]) checkSource(source, 'mergeDiff')
   const target = parseDestination(destination, 'mergeDiff')
-  checkOptions(options, mergeDiffKinds, 'mergeDiff')
+  options = readOptions(options, mergeDiffKinds, 'mergeDiff')
   const { signal, progress, reuseChunks } = options
   const write = (older: Input, newer: Input): Promise<void> =>
     writeTo(target, merge(older, newer, progress), { signal, reuseChunks })

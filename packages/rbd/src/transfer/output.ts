@@ -7,8 +7,7 @@ import { link, open, rename, rm } from 'node:fs/promises'
 import { constants } from 'node:os'
 import { Readable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
-import { isAllZero, onAbort, toBuffer } from '@cephwire/internal'
-import { invalidArgument } from '../core/spec.js'
+import { destroyOnAbort, invalidValue, isAllZero, toBuffer } from '@cephwire/internal'
 import type { FileHandle } from 'node:fs/promises'
 import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions } from '@cephwire/rados'
@@ -74,10 +73,8 @@ export async function* copiesOf(exported: Exported, maxBytes?: number): AsyncGen
 export function streamOf(chunks: AsyncIterable<Buffer>, { signal, highWaterMark }: StreamOptions): Readable {
   // An explicit undefined would override the default of Readable.from().
   const limit = highWaterMark === undefined ? {} : { highWaterMark }
-  const stream = Readable.from(chunks, { objectMode: false, ...limit })
   // A paused stream has no op in flight that would notice the abort.
-  const unsubscribe = onAbort(signal, () => stream.destroy(signal!.reason as Error))
-  return stream.once('close', unsubscribe)
+  return destroyOnAbort(Readable.from(chunks, { objectMode: false, ...limit }), signal)
 }
 
 /**
@@ -88,7 +85,7 @@ export function streamOf(chunks: AsyncIterable<Buffer>, { signal, highWaterMark 
 export function parseDestination(destination: Destination, method: string): ParsedDestination {
   if (destination instanceof URL) return fileURLToPath(destination)
   if (typeof destination === 'string' || typeof destination === 'function') return destination
-  throw invalidArgument(method, 'expected a path or a function. For a stream, use pipeline() with export()')
+  throw invalidValue(`${method}(): expected a path or a function. For a stream, use pipeline() with export()`)
 }
 
 /**

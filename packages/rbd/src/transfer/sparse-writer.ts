@@ -1,10 +1,9 @@
 /*
   Pipelined sparse writes for imports and copies
 */
-import { settleAll } from '@cephwire/internal'
+import { outOfRange, settleAll } from '@cephwire/internal'
 import { DEFAULT_CONCURRENCY } from '../core/bulk.js'
 import { endOf } from '../core/extents.js'
-import { outOfRange } from '../core/spec.js'
 import { writeImage, zeroImage } from '../lock/image-writer.js'
 import { isZero } from './output.js'
 import type { DataExtent, OpOptions } from '@cephwire/rados'
@@ -28,7 +27,7 @@ const MAX_EXTENTS_PER_OP = 128
 
 /** Throws a RangeError for a `sparseSize` of 0. */
 export function checkSparseSize({ sparseSize }: SparseOptions, method: string): void {
-  if (sparseSize === 0) throw outOfRange(method, 'option sparseSize: expected at least 1')
+  if (sparseSize === 0) throw outOfRange(`${method}(): option sparseSize: expected at least 1`)
 }
 
 type WriterOptions = BulkOptions &

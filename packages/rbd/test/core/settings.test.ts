@@ -183,7 +183,6 @@ describe('the rbd_* options of Ceph', () => {
 
   itFollowsTheApiRules<Config>({
     name: 'Config',
-    checksArguments: true,
     subject: () => f.rbd.config,
     members: {
       list: {

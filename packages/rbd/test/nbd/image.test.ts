@@ -39,9 +39,9 @@ describe('serveNbd() on the test cluster', () => {
     await rm(directory, { recursive: true })
   })
 
-  it('serveNbd(image, port) rejects with a TypeError that shows the right call', async () => {
-    const message = await serveNbd(undefined as never, 10809 as never).catch(String)
-    expect(message).to.match(/^TypeError: .*Write serveNbd\(image, \{ port, path \}\)$/)
+  it('serveNbd(image, port) rejects with a TypeError', async () => {
+    const message = await serveNbd({ listExtents: () => [] } as never, 10809 as never).catch(String)
+    expect(message).to.equal('TypeError: serveNbd(): options: expected an object, not 10809')
   })
 
   it('serveNbd() defaults to a read-only export on the loopback interface, even for a writable image', async () => {

@@ -374,7 +374,6 @@ describe('removal, renaming and the trash', () => {
 
   itFollowsTheApiRules<Trash>({
     name: 'Trash',
-    checksArguments: true,
     subject: () => f.rbd.trash,
     members: {
       list: { call: (trash, options) => trash.list('rbd', options), refused: ['ENOENT', trash => trash.list('none')] },

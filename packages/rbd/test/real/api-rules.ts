@@ -100,12 +100,11 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
 
     itFollowsTheApiRules<Rbd>({
       name: 'Rbd',
-      checksArguments: true,
       subject: () => rbd,
       members: {
         list: { call: (rbd, options) => rbd.list('other', options), refused: ['ENOENT', rbd => rbd.list('none')] },
-        trash: 'methods',
-        config: 'methods',
+        trash: 'property',
+        config: 'property',
         initPool: {
           call: (rbd, options) => rbd.initPool('other', options),
           refused: ['ENOENT', rbd => rbd.initPool('none')]
@@ -128,7 +127,7 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
             rbd.rename((await rbd.create(`other/api/${unique()}`, SIZE)).spec, unique(), options),
           refused: ['EEXIST', rbd => rbd.rename(image.spec, 'base')]
         },
-        groups: 'methods',
+        groups: 'property',
         listNamespaces: { call: (rbd, options) => rbd.listNamespaces('other', options) },
         open: {
           call: (rbd, options) => rbd.open(image.spec, options),
@@ -150,7 +149,6 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
 
     itFollowsTheApiRules<Image>({
       name: 'Image',
-      checksArguments: true,
       subject: () => image,
       members: {
         name: 'property',
@@ -305,16 +303,16 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
       }
     })
 
-    it('rbd.open(pool, name), image.read(offset, length) and image.export(path) each say what to write instead', async () => {
+    it('rbd.open(pool, name), image.read(offset, length) and image.export(path) are refused with a TypeError', async () => {
       const untyped = (object: object, method: string, ...args: unknown[]): Promise<unknown> =>
         (Reflect.get(object, method) as (...args: unknown[]) => Promise<unknown>).apply(object, args)
-      expect(String(await rejectionOf(untyped(rbd, 'open', 'other', 'web')))).to.include("Write rbd.open('pool/image")
-      expect(String(await rejectionOf(untyped(image, 'read', 0, 512)))).to.include('Write image.read({ offset, length')
+      expect(String(await rejectionOf(untyped(rbd, 'open', 'other', 'web')))).to.include('expected an object')
+      expect(String(await rejectionOf(untyped(image, 'read', 0, 512)))).to.include('expected an object')
       for (const destination of ['web.img', pathToFileURL('web.img'), process.stdout]) {
-        expect(() => untyped(image, 'export', destination)).to.throw(TypeError, 'image.exportTo(path)')
+        expect(() => untyped(image, 'export', destination)).to.throw(TypeError, 'image.export(): options')
       }
       const surplus = await rejectionOf(untyped(api, 'mergeDiff', emptyDiff(), emptyDiff(), discard, 'out'))
-      expect(String(surplus)).to.include('Write mergeDiff(first, second, destination')
+      expect(String(surplus)).to.include('mergeDiff(): options: expected an object')
     })
 
     it('rbd.open() accepts a Pool object, a pool name or a pool ID, and never treats a string as an ID', async () => {

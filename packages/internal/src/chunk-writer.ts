@@ -1,23 +1,35 @@
-import { CHUNK_BYTES, CHUNKS_IN_FLIGHT } from './file-io.js'
-
-/** Size of the first buffer. Most files are small. */
+/** Size of the first buffer. Most files and objects are small. */
 const FIRST_BUFFER_BYTES = 64 * 1024
 /** Error of the data that is dropped by a cancellation. It is the error that Node reports for a destroyed stream. */
 export const PREMATURE_CLOSE: Error = Object.assign(new Error('Premature close'), {
   code: 'ERR_STREAM_PREMATURE_CLOSE'
 })
 
+export interface ChunkWriterInit {
+  /** Offset of the first byte. */
+  readonly position: number
+  /** Size of a chunk in bytes. Chunks end at multiples of it. */
+  readonly chunkBytes: number
+  /** Maximum number of chunks in flight. */
+  readonly concurrency: number
+  /** Whether only the last chunk may be partial. Default: false. */
+  readonly fullChunks?: boolean
+  /** Writes a chunk. Its buffer is reused afterwards. */
+  readonly write: (data: Buffer, position: number) => Promise<unknown>
+  /** Called with the error of the first write that fails. */
+  readonly onError?: (error: Error) => void
+}
+
 /**
  * Coalesces small pieces of data into chunks, and keeps several chunks in flight. A chunk that is not full is written as soon
- * as no other is in flight, so the data of a slow source does not stay in memory.
+ * as no other is in flight, so the data of a slow source does not stay in memory. `fullChunks` turns that off.
  */
 export class ChunkWriter {
   /** Number of bytes that the OSDs have acknowledged. */
   bytesWritten = 0
   /** Offset after the last byte that was accepted. */
   position: number
-  readonly #write: (data: Uint8Array, position: number) => Promise<unknown>
-  readonly #onError: ((error: Error) => void) | undefined
+  readonly #init: ChunkWriterInit
   readonly #inFlight = new Set<Promise<void>>()
   readonly #free: Buffer[] = []
   #buffer: Buffer | undefined
@@ -27,14 +39,9 @@ export class ChunkWriter {
   #error: { readonly value: unknown } | undefined
   #isTurnScheduled = false
 
-  constructor(
-    position: number,
-    write: (data: Uint8Array, position: number) => Promise<unknown>,
-    onError?: (error: Error) => void
-  ) {
-    this.position = position
-    this.#write = write
-    this.#onError = onError
+  constructor(init: ChunkWriterInit) {
+    this.position = init.position
+    this.#init = init
   }
 
   /** Copies the data, and resolves when the writer can take more. Calls must not overlap. */
@@ -44,21 +51,21 @@ export class ChunkWriter {
     this.#covered.start = Math.min(this.#covered.start, position)
     this.#covered.end = Math.max(this.#covered.end, position + data.length)
     for (let at = 0; at < data.length;) {
-      while (this.#inFlight.size >= CHUNKS_IN_FLIGHT) await Promise.race(this.#inFlight)
+      while (this.#inFlight.size >= this.#init.concurrency) await Promise.race(this.#inFlight)
       this.throwIfFailed()
-      const length = Math.min(data.length - at, CHUNK_BYTES - (this.position % CHUNK_BYTES))
+      const length = Math.min(data.length - at, this.#init.chunkBytes - (this.position % this.#init.chunkBytes))
       this.#reserve(length).set(data.subarray(at, at + length), this.#filled)
       this.#filled += length
       this.position += length
       at += length
-      if (this.position % CHUNK_BYTES === 0) this.#send()
+      if (this.position % this.#init.chunkBytes === 0) this.#send()
     }
     this.#sendWhenIdle()
   }
 
   /** Does the same as `add()` for a file that ignores positions. Data that was split could get another append in its middle. */
   append(data: Uint8Array): Promise<void> {
-    const fits = (this.position % CHUNK_BYTES) + data.length <= CHUNK_BYTES
+    const fits = (this.position % this.#init.chunkBytes) + data.length <= this.#init.chunkBytes
     return this.add(data, fits ? this.position : 0)
   }
 
@@ -94,10 +101,12 @@ export class ChunkWriter {
 
   /** Returns the buffer, with space for `length` more bytes. */
   #reserve(length: number): Buffer {
+    const { chunkBytes } = this.#init
     const needed = this.#filled + length
     if (this.#buffer !== undefined && needed <= this.#buffer.length) return this.#buffer
     const buffer =
-      this.#free.pop() ?? Buffer.allocUnsafe(needed <= FIRST_BUFFER_BYTES ? FIRST_BUFFER_BYTES : CHUNK_BYTES)
+      this.#free.pop() ??
+      Buffer.allocUnsafe(Math.min(chunkBytes, needed <= FIRST_BUFFER_BYTES ? FIRST_BUFFER_BYTES : Infinity))
     this.#buffer?.copy(buffer, 0, 0, this.#filled)
     return (this.#buffer = buffer)
   }
@@ -108,25 +117,25 @@ export class ChunkWriter {
     const length = this.#filled
     this.#buffer = undefined
     this.#filled = 0
-    const write: Promise<void> = this.#write(buffer.subarray(0, length), this.position - length).then(
+    const write: Promise<void> = this.#init.write(buffer.subarray(0, length), this.position - length).then(
       () => {
         this.#inFlight.delete(write)
         this.bytesWritten += length
-        if (buffer.length === CHUNK_BYTES) this.#free.push(buffer)
+        if (buffer.length === this.#init.chunkBytes) this.#free.push(buffer)
         this.#sendWhenIdle()
       },
       (error: unknown) => {
         this.#inFlight.delete(write)
         if (this.#error !== undefined) return
         this.#error = { value: error }
-        this.#onError?.(error as Error)
+        this.#init.onError?.(error as Error)
       }
     )
     this.#inFlight.add(write)
   }
 
   #sendWhenIdle(): void {
-    if (this.#filled === 0 || this.#inFlight.size > 0 || this.#isTurnScheduled) return
+    if (this.#init.fullChunks === true || this.#filled === 0 || this.#inFlight.size > 0 || this.#isTurnScheduled) return
     this.#isTurnScheduled = true
     setImmediate(() => {
       this.#isTurnScheduled = false
