@@ -6,24 +6,33 @@ export class RwLock {
 
   /** Runs `work` in shared mode, after all exclusive work that was queued earlier. */
   shared<T>(work: () => Promise<T>): Promise<T> {
-    return this.#run(work, { isExclusive: false })
+    return this.#run(work, 'shared')
   }
 
   /** Runs `work` in exclusive mode, after all work that was queued earlier. */
   exclusive<T>(work: () => Promise<T>): Promise<T> {
-    return this.#run(work, { isExclusive: true })
+    return this.#run(work, 'exclusive')
   }
 
-  async #run<T>(work: () => Promise<T>, { isExclusive }: { readonly isExclusive: boolean }): Promise<T> {
-    await new Promise<void>(enter => {
-      this.#waiting.push({ isExclusive, enter })
+  /** Acquires the lock. Resolves to the function that releases it, which must be called once. */
+  acquire(mode: 'shared' | 'exclusive'): Promise<() => void> {
+    const isExclusive = mode === 'exclusive'
+    const release = (): void => {
+      this.#holders = isExclusive ? 0 : this.#holders - 1
+      this.#admit()
+    }
+    return new Promise(resolve => {
+      this.#waiting.push({ isExclusive, enter: () => resolve(release) })
       this.#admit()
     })
+  }
+
+  async #run<T>(work: () => Promise<T>, mode: 'shared' | 'exclusive'): Promise<T> {
+    const release = await this.acquire(mode)
     try {
       return await work()
     } finally {
-      this.#holders = isExclusive ? 0 : this.#holders - 1
-      this.#admit()
+      release()
     }
   }
 

@@ -11,6 +11,7 @@ import { settingsOf } from './settings.js'
 import { toUint64 } from './steps/step.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { MonClientOptions } from '@cephwire/mon-client'
+import type { ObjectRef, TimeoutCause } from './errors.js'
 import type { CloseOptions } from './lifecycle.js'
 import type { ReadPolicy } from './objecter/replica-read.js'
 import type { ThrottleLimits } from './objecter/throttle.js'
@@ -178,6 +179,22 @@ export class Rados implements AsyncDisposable {
   #awaitMapFor(pool: string | bigint | number, name: string, options: OpenPoolOptions | undefined): Promise<unknown> {
     const isKnown = options?.cached === true && lookUpPool(this.#client, pool) !== undefined
     return isKnown ? this.#client.waitForEpoch(0, name, options) : this.#client.latestMap(name, options)
+  }
+
+  /** Configured timeout in milliseconds: the option `timeout`, or else rados_osd_op_timeout. Undefined if neither is set. */
+  get timeout(): number | undefined {
+    return this.#client.givenTimeout ?? this.mon.config.options.duration('rados_osd_op_timeout')
+  }
+
+  /**
+   * Returns the reason why the oldest op in flight has not completed, as its RadosTimeoutError would give it, or undefined if
+   * no op is in flight. Does no I/O. Use it for ops that have no timeout.
+   *
+   * @param filter selects the ops by their object. Default: all
+   */
+  diagnose(filter: (object: ObjectRef) => boolean = () => true): TimeoutCause | undefined {
+    if (typeof filter !== 'function') throw invalidType('rados.diagnose(): expected a function')
+    return this.#client.objecter.diagnose(filter)
   }
 
   /** Epoch of the client's current osdmap; 0 until the first osdmap has arrived. */

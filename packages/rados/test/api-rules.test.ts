@@ -111,6 +111,8 @@ describe('the API conventions in @cephwire/rados', () => {
         refused: ['ENOENT', () => rados.openPool('none')]
       },
       epoch: 'property',
+      timeout: 'property',
+      diagnose: { options: 'none', call: rados => rados.diagnose() },
       waitForEpoch: { call: (_, options) => rados.waitForEpoch(1, options) },
       listPools: { call: (_, options) => rados.listPools(options) },
       createPool: {

@@ -14,18 +14,20 @@ import { openImageCtx } from './core/image-ctx.js'
 import { canOverride, isOptionName, OPTIONS } from './core/option-table.js'
 import { checkOverride, OVERRIDE_PREFIX, POOL_INFO_OID, readSettings, Settings } from './core/settings.js'
 import { parseImageName, parsePoolRef } from './core/spec.js'
+import { callOn, Image } from './image.js'
 import { removeMetadata, setMetadata } from './operations/metadata.js'
 import { askMonitors } from './operations/pools.js'
 import type { OpOptions, Pool, PoolRef, Rados } from '@cephwire/rados'
-import type { ImageCtx } from './core/image-ctx.js'
 import type { OptionName } from './core/option-table.js'
 import type { NewImageSpec } from './core/spec.js'
+import type { OpenImage } from './lock/maintenance.js'
 
 /**
  * The level at which an option is set: a section of the monitors' configuration database (`'global'`, `'client'` or
  * `'client.ID'`), a pool, or an image.
  */
-export type ConfigScope = { readonly entity: string } | { readonly pool: PoolRef } | { readonly image: NewImageSpec }
+export type ConfigScope =
+  { readonly entity: string } | { readonly pool: PoolRef } | { readonly image: NewImageSpec | Image }
 
 /** An entry of `Config#list()`: `rbd_config_option_t`. */
 export interface ConfigOption {
@@ -149,7 +151,12 @@ export class Config {
         work(poolLevel(rados, await openDirectory(rados, ref, options), options))
       )
     }
-    const ref = parseImageName(client, scope.image, method)
+    const { image } = scope
+    if (image instanceof Image) {
+      const modifies = operation === 'set' || operation === 'remove'
+      return callOn(image, traced, { modifies }, opened => work(imageLevel(opened, options)))
+    }
+    const ref = parseImageName(client, image, method)
     return runCall(
       client,
       () => contextOf(client, traced, ref),
@@ -236,7 +243,7 @@ function poolLevel(rados: Rados, pool: Pool, options: OpOptions): Level {
   }
 }
 
-function imageLevel(image: ImageCtx, options: OpOptions): Level {
+function imageLevel(image: OpenImage, options: OpOptions): Level {
   const { rados, pool, header } = image
   return {
     source: 'image',

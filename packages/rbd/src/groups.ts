@@ -10,7 +10,7 @@ import { bulkKinds, readBulkOptions } from './core/bulk.js'
 import { imageError } from './core/errors.js'
 import { opKinds } from './core/header.js'
 import { linkedImage } from './core/linked-images.js'
-import { checkName, parseImageSpec, parseNewImageSpec, parsePoolRef } from './core/spec.js'
+import { checkName, parseImageSpec, parseNewImageSpec, parsePoolSpec } from './core/spec.js'
 import { snapshotKinds } from './operations/create-snapshot.js'
 import * as members from './operations/group-members.js'
 import * as snapshots from './operations/group-snapshots.js'
@@ -42,7 +42,7 @@ export interface GroupSnapshot {
    * snapshot can only be removed.
    */
   readonly state: 'complete' | 'incomplete'
-  /** Name of the snapshot that this group snapshot created in each member image. */
+  /** Name of the snapshot that this group snapshot created in each member image; empty if it has no members. */
   readonly imageSnapshotName: string
   /** Member images in the group snapshot, each with a snapshot ID that can be passed to `image.at()`. */
   readonly images: readonly (LinkedImage & { readonly snapshotId: bigint })[]
@@ -73,7 +73,7 @@ export class Groups {
   ): Promise<readonly string[]> {
     options = readOptions(options, { ...opKinds, namespace: 'string' }, 'rbd.groups.list')
     const { namespace: given, ...op } = options
-    const { pool: ref, poolLabel, namespace } = parsePoolRef(this.#rados, pool, given, 'rbd.groups.list')
+    const { pool: ref, poolLabel, namespace } = parsePoolSpec(this.#rados, pool, given, 'rbd.groups.list')
     const context = { client: this.#rados, operation: 'groups.list', pool: poolLabel, namespace }
     const names: string[] = []
     const read = async (rados: Rados): Promise<void> => {
@@ -312,7 +312,7 @@ async function describe(group: Group, record: admin.SnapshotRecord, options: OpO
     id: record.id,
     name: record.name,
     state: record.state === admin.RecordState.Complete ? 'complete' : 'incomplete',
-    imageSnapshotName: snapshots.imageSnapshotName(group, record),
+    imageSnapshotName: record.images.length === 0 ? '' : snapshots.imageSnapshotName(group, record),
     images: await withNames(group, record.images, options)
   }
 }

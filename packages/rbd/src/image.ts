@@ -1,15 +1,222 @@
-import { atSnapshot, openImageCtx } from './core/image-ctx.js'
-import { checkSnapshotRef, parseNewImageSpec } from './core/spec.js'
-import { handleOf } from './image-base.js'
-import { ImageTransfer } from './image-transfer.js'
+/*
+  The public handle of an image. Its methods validate their arguments and delegate: rbd_image_t of src/include/rbd/librbd.h.
+*/
+import {
+  copyData,
+  fromBytes,
+  invalidType,
+  invalidValue,
+  outOfRange,
+  raceSignal,
+  readEncodingOptions,
+  readOptions,
+  toBuffer
+} from '@cephwire/internal'
+import { countObjects } from '@cephwire/rados/layout'
+import { Errno, toBytes } from '@cephwire/codec'
+import { isErrno, RadosError } from '@cephwire/rados'
+import { runCall, runIteration } from './call.js'
+import * as cls from './cls/rbd.js'
+import { bulkKinds, readBulkOptions } from './core/bulk.js'
+import { imageError } from './core/errors.js'
+import { checkWritable, headerOid, opKinds, readMetadata } from './core/header.js'
+import {
+  atSnapshot,
+  bindImageCtx,
+  checkReadable,
+  findSnapshot,
+  isReadable,
+  openImageCtx,
+  openParent,
+  readThroughParents,
+  refreshImageCtx,
+  refreshParents
+} from './core/image-ctx.js'
+import { encodingKinds, readKinds, readStreamKinds, streamKinds } from './core/image-types.js'
+import { childrenOf, linkedImage } from './core/linked-images.js'
+import { Settings } from './core/settings.js'
+import { checkName, checkSize, checkSnapshotRef, parseNewImageSpec } from './core/spec.js'
+import { verifyExists } from './core/verify-exists.js'
+import { track, waitFor } from './core/wait.js'
+import { diffKinds, diffSince, listExtentsKinds, readDiffOptions } from './diff/diff-iterate.js'
+import { ImageReader, readTarget } from './io/image-reader.js'
+import { rangeKinds, writableOf, writeImage, writeKinds, writeStreamKinds, zeroImage } from './lock/image-writer.js'
+import { assertHead, openLock } from './lock/maintenance.js'
+import { LOCK_NAME } from './lock/managed-lock.js'
+import { breakLock, breakLockKinds, imageLockKinds, lock } from './operations/advisory-locks.js'
 import { cloneImage, readCloneOptions } from './operations/clone.js'
+import { createSnapshot, protectSnapshot, snapshotKinds } from './operations/create-snapshot.js'
+import { checkFeatureNames, updateFeatures } from './operations/features.js'
+import { flatten } from './operations/flatten.js'
+import { infoOf } from './operations/info.js'
+import { getMetadata, removeMetadata, setMetadata } from './operations/metadata.js'
+import { checkObjectMap, rebuildObjectMap } from './operations/object-map-scan.js'
+import { removeSnapshot } from './operations/remove.js'
+import { executeRequest } from './operations/requests.js'
+import { resize, resizeKinds } from './operations/resize.js'
+import { rollback } from './operations/rollback.js'
+import { listAllSnapshots } from './operations/snapshot-namespaces.js'
+import * as snapshots from './operations/snapshots.js'
+import { sparsify, sparsifyKinds } from './operations/sparsify.js'
 import { copyImage, deepCopyImage, deepCopyKinds } from './transfer/copy.js'
+import {
+  exportDiff,
+  exportDiffKinds,
+  exportImage,
+  exportKinds,
+  readExportOptions,
+  streamContent
+} from './transfer/export.js'
 import { copyKinds, readCopyOptions } from './transfer/import.js'
-import type { SnapshotRef } from '@cephwire/rados'
+import { importDiff, importDiffKinds } from './transfer/import-diff.js'
+import { checkSource, withInput } from './transfer/input.js'
+import { copiesOf, destinationKinds, parseDestination, streamOf, writeTo } from './transfer/output.js'
+import { checkSparseSize } from './transfer/sparse-writer.js'
+import type { Readable, Writable } from 'node:stream'
+import type {
+  BytesLike,
+  Decoded,
+  Encoding,
+  EncodingName,
+  ListedWatcher,
+  Locker,
+  LockInfo,
+  OpOptions,
+  Rados,
+  SnapshotRef
+} from '@cephwire/rados'
+import type { Extent } from '@cephwire/rados/layout'
+import type { OptionKinds } from '@cephwire/internal'
+import type { RbdOpTrace } from './call.js'
+import type { BulkOptions } from './core/bulk.js'
+import type { Feature, SnapshotState } from './core/header.js'
+import type { ImageCtx, RefreshSettings } from './core/image-ctx.js'
+import type {
+  ListMetadataOptions,
+  ParentSpec,
+  ReadOptions,
+  ReadStreamOptions,
+  Snapshot,
+  StreamOptions
+} from './core/image-types.js'
+import type { LinkedImage, ParentImage } from './core/linked-images.js'
 import type { NewImageSpec } from './core/spec.js'
+import type { DiffExtent, DiffOptions, ListExtentsOptions } from './diff/diff-iterate.js'
+import type { ExclusiveLock } from './lock/exclusive-lock.js'
+import type { RangeOptions, WriteOptions, WriteStreamOptions } from './lock/image-writer.js'
+import type { OpenImage, WritableImage } from './lock/maintenance.js'
+import type { BreakLockOptions, ImageLockOptions } from './operations/advisory-locks.js'
 import type { CloneOptions } from './operations/clone.js'
+import type { CreateSnapshotOptions } from './operations/create-snapshot.js'
+import type { ImageInfo } from './operations/info.js'
+import type { ResizeOptions } from './operations/resize.js'
+import type { NamespacedSnapshot } from './operations/snapshot-namespaces.js'
+import type { SparsifyOptions } from './operations/sparsify.js'
 import type { DeepCopyOptions } from './transfer/copy.js'
+import type { ExportDiffOptions, ExportOptions } from './transfer/export.js'
 import type { CopyOptions } from './transfer/import.js'
+import type { ImportDiffOptions } from './transfer/import-diff.js'
+import type { Source } from './transfer/input.js'
+import type { Destination, DestinationOptions, Exported } from './transfer/output.js'
+
+/** Options of `Rbd#open()`. */
+export interface OpenOptions extends OpOptions {
+  /**
+   * Whether to open the image for writing. A writable image watches its header, acquires the exclusive lock on the
+   * first write, and releases the lock when another client requests it. It must be closed. With `false`, every
+   * change fails with EROFS, as after `rbd_open_read_only()`. Default: maintenance operations are allowed, writes are not.
+   */
+  readonly writable?: boolean | undefined
+  /**
+   * Whether to watch the header of a read-only image. A watched image keeps its properties in sync with changes made by
+   * other clients and needs fewer ops per read, but it must be closed. Watching requires write caps and prevents the
+   * image from being removed. Default: false, but implied by `writable`.
+   */
+  readonly watch?: boolean | undefined
+}
+
+export const openKinds = {
+  ...opKinds,
+  writable: 'boolean',
+  watch: 'boolean'
+} as const satisfies OptionKinds<OpenOptions>
+
+/** The properties of an `Image`, as `toJSON()` returns them. */
+export type ImageProperties = Pick<
+  Image,
+  | 'spec'
+  | 'name'
+  | 'id'
+  | 'size'
+  | 'objectSize'
+  | 'objectCount'
+  | 'objectPrefix'
+  | 'stripe'
+  | 'features'
+  | 'dataPoolId'
+  | 'parent'
+  | 'snapshot'
+  | 'snapshots'
+>
+
+/**
+ * Options of `Image#removeSnapshot()`. `concurrency` and `progress` apply only when `force` flattens the snapshot's
+ * clones.
+ */
+export interface RemoveSnapshotOptions extends BulkOptions {
+  /** Whether to flatten the snapshot's clones and unprotect it before removing it. Default: false. */
+  readonly force?: boolean | undefined
+}
+
+/** Options of `Image#purgeSnapshots()`. */
+export type PurgeSnapshotsOptions = Omit<BulkOptions, 'concurrency'>
+
+/** Options of `Image#listChildren()`. */
+export interface ListChildrenOptions extends OpOptions {
+  /** Whether to list all descendants instead of only direct children. Default: false. */
+  readonly descendants?: boolean | undefined
+}
+
+const removeKinds = { ...bulkKinds, force: 'boolean' } as const satisfies OptionKinds<RemoveSnapshotOptions>
+const purgeKinds = { ...opKinds, progress: 'function' } as const satisfies OptionKinds<PurgeSnapshotsOptions>
+const childrenKinds = { ...opKinds, descendants: 'boolean' } as const satisfies OptionKinds<ListChildrenOptions>
+
+/** The changes that a handle allows: none, maintenance operations, or writes as well. */
+type Access = 'read' | 'maintain' | 'write'
+
+/** Creates the handle for `Rbd#open()`, and watches the header if the option `writable` or `watch` is set. */
+export async function openImage(
+  client: Rados,
+  image: ImageCtx,
+  { writable, watch, signal, timeout }: OpenOptions
+): Promise<Image> {
+  const access = writable === undefined ? 'maintain' : writable ? 'write' : 'read'
+  if (access !== 'write' && watch !== true) return new Image(client, image, access)
+  if (access === 'write') {
+    assertHead(image)
+    checkWritable(image.pool, image.header)
+    checkReadable(image)
+    checkLockPolicy(image)
+  }
+  const lock = await openLock({ ...image, execute: executeRequest }, { signal, timeout }, { followsHeader: true })
+  return new Image(client, image, access, lock)
+}
+
+/** Throws ENOTSUP if the configuration forbids acquiring and releasing the exclusive lock automatically. */
+function checkLockPolicy({ rados, pool, header }: ImageCtx): void {
+  const option = 'rbd_auto_exclusive_lock_until_manual_request'
+  if (!header.features.has('exclusive-lock') || new Settings(rados, pool.name).isEnabled(option)) return
+  const why = `${option} = false is not supported: a write always acquires the exclusive lock`
+  throw imageError('ENOTSUP', pool, headerOid(header.id), why)
+}
+
+/** Runs a call of another class of this package on an open image. */
+export let callOn: <T>(
+  image: Image,
+  method: string,
+  settings: { readonly modifies: boolean },
+  work: (image: OpenImage) => Promise<T>
+) => Promise<T>
 
 /**
  * A handle to an image or one of its snapshots: `rbd_image_t`. Its properties reflect the most recently read header,
@@ -21,7 +228,804 @@ import type { CopyOptions } from './transfer/import.js'
  *
  * Methods that read data reject with ENOENT if the image or the snapshot has been removed.
  */
-export class Image extends ImageTransfer {
+export class Image implements AsyncDisposable {
+  readonly #client: Rados
+  readonly #access: Access
+  /** Set if the image was opened with `writable` or `watch`, even while this client does not own the lock. */
+  readonly #lock: ExclusiveLock | undefined
+  #known: ImageCtx
+  #refreshesStarted = 0
+  /** Sequence number of the most recent refresh whose header was stored. */
+  #refreshApplied = 0
+  /** Pending method calls. Only tracked if the handle has to be closed. */
+  readonly #calls = new Set<Promise<unknown>>()
+  readonly #destroyed = new AbortController()
+  #closed: Promise<void> | undefined
+
+  static {
+    callOn = (image, method, { modifies }, work) => (modifies ? image.#change(method, work) : image.#call(method, work))
+    // console.log() does not show getters.
+    Object.defineProperty(this.prototype, Symbol.for('nodejs.util.inspect.custom'), {
+      value(this: Image) {
+        return this.toJSON()
+      }
+    })
+  }
+
+  /** @internal use Rbd#open() */
+  constructor(client: Rados, image: ImageCtx, access: Access = 'maintain', lock?: ExclusiveLock) {
+    this.#client = client
+    this.#known = image
+    this.#access = access
+    this.#lock = lock
+  }
+
+  /** Whether the image was opened with the `writable` option and therefore accepts writes. */
+  get writable(): boolean {
+    return this.#access === 'write'
+  }
+
+  get name(): string {
+    return this.#ctx.name
+  }
+
+  get id(): string {
+    return this.#ctx.header.id
+  }
+
+  /** Image spec in the notation of `rbd`: `pool/[namespace/]image[@snapshot]`. */
+  get spec(): string {
+    return this.#ctx.spec
+  }
+
+  /** Size of the image, or of the selected snapshot, in bytes. */
+  get size(): number {
+    return this.#ctx.view.size
+  }
+
+  /** Size of each data object in bytes. */
+  get objectSize(): number {
+    return this.#ctx.header.layout.objectSize
+  }
+
+  /** Number of data objects if the image is fully allocated. */
+  get objectCount(): number {
+    return countObjects(this.#ctx.header.layout, this.size)
+  }
+
+  /** Prefix of the names of the data objects: `block_name_prefix`. */
+  get objectPrefix(): string {
+    return this.#ctx.header.prefix
+  }
+
+  /** Stripe unit in bytes, and stripe count. */
+  get stripe(): { readonly unit: number; readonly count: number } {
+    const { stripeUnit: unit, stripeCount: count } = this.#ctx.header.layout
+    return { unit, count }
+  }
+
+  get features(): ReadonlySet<Feature> {
+    return this.#ctx.header.features
+  }
+
+  /** ID of the separate data pool; undefined if the image has none. */
+  get dataPoolId(): bigint | undefined {
+    const { dataPool } = this.#ctx.header
+    return dataPool < 0n ? undefined : dataPool
+  }
+
+  /**
+   * Pool, image and snapshot IDs of the parent; undefined if the image is not a clone. `getParent()` resolves the
+   * names.
+   */
+  get parent(): ParentSpec | undefined {
+    const { header, view } = this.#ctx
+    if (header.parent === undefined || view.overlap === 0) return undefined
+    const { pool, namespace, image, snapshot } = header.parent
+    return { poolId: pool, namespace, id: image, snapshotId: snapshot, overlap: view.overlap }
+  }
+
+  /** The snapshot that this handle reads; undefined for the image's HEAD. */
+  get snapshot(): Snapshot | undefined {
+    const { view } = this.#ctx
+    return 'name' in view ? toSnapshot(view as SnapshotState) : undefined
+  }
+
+  /** User snapshots as of the last refresh, oldest first. */
+  get snapshots(): readonly Snapshot[] {
+    return this.#ctx.header.snapshots.filter(({ kind }) => kind === cls.SnapshotKind.User).map(toSnapshot)
+  }
+
+  /** Returns the properties as a plain object, for `stringifyJson()`. */
+  toJSON(): ImageProperties {
+    const { spec, name, id, size, objectSize, objectCount, objectPrefix, stripe, features } = this
+    const { dataPoolId, parent, snapshot, snapshots } = this
+    return {
+      spec,
+      name,
+      id,
+      size,
+      objectSize,
+      objectCount,
+      objectPrefix,
+      stripe,
+      features,
+      dataPoolId,
+      parent,
+      snapshot,
+      snapshots
+    }
+  }
+
+  /**
+   * Reads the image header again, and updates the properties of this handle.
+   *
+   * @throws RadosError with ENOENT if the image or the snapshot has been removed
+   */
+  async refresh(options: OpOptions = {}): Promise<void> {
+    options = readOptions(options, opKinds, 'image.refresh')
+    await this.#call('refresh', image => this.#refresh(image, options))
+  }
+
+  /**
+   * Closes an image that was opened with `writable` or `watch`. Rejects new method calls with EBADF, waits for pending
+   * calls and writes, releases the exclusive lock, and unregisters the watch. Does nothing if the image was opened with
+   * neither option. Idempotent. Implements `rbd_close()`.
+   *
+   * @param options the handle is destroyed if `signal` is aborted or `timeout` expires. Without `timeout`, pending calls
+   *   take as long as they need
+   * @throws RadosError if the lock could not be released; RadosTimeoutError; the signal's reason
+   */
+  async close(options: OpOptions = {}): Promise<void> {
+    options = readOptions(options, opKinds, 'image.close')
+    const lock = this.#lock
+    if (lock === undefined) return options.signal?.throwIfAborted()
+    const { signal, timeout } = options
+    const isFirst = this.#closed === undefined
+    this.#closed ??= Promise.allSettled(this.#calls).then(() => lock.close({ timeout }))
+    try {
+      await waitFor(isFirst ? this.#closed : this.#closed.catch(() => undefined), this.#ctx, {
+        signal,
+        timeout: timeout ?? 0
+      })
+    } catch (error) {
+      await this.destroy()
+      throw error
+    }
+  }
+
+  /**
+   * Immediately closes an image that was opened with `writable` or `watch`. Pending method calls reject with ECANCELED.
+   * The exclusive lock is not released until all writes already sent have completed. If that takes more than a second,
+   * any client that needs the lock will blocklist this client. Does nothing if the image was opened with neither
+   * option. Idempotent.
+   */
+  async destroy(): Promise<void> {
+    if (this.#lock === undefined) return
+    const reason = (mayHaveExecuted: boolean): RadosError =>
+      new RadosError(Errno.ECANCELED, this.#lock!.lease.ref, 'The image handle was destroyed', { mayHaveExecuted })
+    this.#closed ??= Promise.resolve()
+    this.#destroyed.abort(reason(this.#lock.hasWritesInFlight))
+    await this.#lock.destroy(reason(false))
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  // Data
+
+  /**
+   * Reads a range of the image, including data that a clone inherits from its parents. Unallocated ranges read as
+   * zeros. Returns fewer than `length` bytes if the range extends past the end of the image. Implements `rbd_read()`.
+   */
+  async read<E extends Encoding = undefined>(options: ReadOptions<E> | EncodingName<E> = {}): Promise<Decoded<E>> {
+    const checked = readEncodingOptions<ReadOptions<E>>(options, readKinds, 'image.read')
+    const { offset = 0, encoding, signal, timeout } = checked
+    const target = readTarget(checked, Math.max(0, this.size - offset))
+    const read = async (image: ImageCtx): Promise<Decoded<E>> => {
+      await this.#read(image, offset, target, { signal, timeout })
+      return fromBytes(target, encoding) as Decoded<E>
+    }
+    return this.#call('read', read, { offset, length: target.length })
+  }
+
+  /** Returns a stream of the bytes from `start` to `end`, inclusive, as `fs.createReadStream()` does. */
+  createReadStream(options: ReadStreamOptions | BufferEncoding = {}): Readable {
+    const checked = readEncodingOptions<ReadStreamOptions>(options, readStreamKinds, 'image.createReadStream')
+    const { start = 0, end = Infinity, encoding, ...streamOptions } = checked
+    if (typeof end !== 'number') throw invalidValue(`image.createReadStream(): option end: expected a number`)
+    if (!(Number.isSafeInteger(end) || end === Infinity) || end < start) {
+      throw outOfRange(`image.createReadStream(): option end: expected a whole number of at least start (${start})`)
+    }
+    const rangeIn = (size: number): Extent => ({ offset: start, length: Math.max(0, Math.min(end + 1, size) - start) })
+    const stream = this.#stream(
+      'createReadStream',
+      streamOptions,
+      (image, op) => streamContent(image, op, rangeIn(image.view.size), checked.highWaterMark),
+      rangeIn(this.size)
+    )
+    return encoding ? stream.setEncoding(encoding) : stream
+  }
+
+  /**
+   * Writes data to the image, and resolves once the OSDs have committed it. Any number of writes may be in flight. The
+   * first write acquires the exclusive lock. Implements `rbd_write()`.
+   *
+   * @param data must not be modified until the write has completed. After an abort or a timeout, await `flush()` before
+   *   reusing it
+   * @param options `signal` and `timeout` only cancel the wait; a write that has already been sent
+   *   still executes
+   * @throws RadosError with EROFS if the image was not opened for writing or the lock owner refuses to release the
+   *   lock; with EBUSY if the owner does not release it within `timeout`; with EINVAL if the range extends past the end of
+   *   the image
+   * @throws BlocklistedError or LockLostError if another client has broken the lock, after which all further I/O fails
+   */
+  async write(data: BytesLike, options: WriteOptions = {}): Promise<void> {
+    options = readOptions(options, writeKinds, 'image.write')
+    const bytes = toBuffer(toBytes(data))
+    const { offset = 0 } = options
+    const range = { offset, length: bytes.length }
+    await this.#write('write', image => writeImage(image, [{ offset, data: bytes }], options), range)
+  }
+
+  /**
+   * Deallocates a range of the image, which then reads as zeros. Implements `rbd_discard()`, but with byte granularity,
+   * whereas librbd may leave data at the edges of the range.
+   *
+   * @throws the same errors as {@link Image.write}
+   */
+  async discard(options: RangeOptions): Promise<void> {
+    const range = rangeOf(options, 'image.discard')
+    await this.#write('discard', image => zeroImage(image, range, options), range)
+  }
+
+  /**
+   * Zeroes a range of the image without allocating space. Implements `rbd_write_zeroes()`.
+   *
+   * @throws the same errors as {@link Image.write}
+   */
+  async writeZeroes(options: RangeOptions): Promise<void> {
+    const range = rangeOf(options, 'image.writeZeroes')
+    await this.#write('writeZeroes', image => zeroImage(image, range, options), range)
+  }
+
+  /**
+   * Waits for all in-flight writes, including those that timed out or were aborted. There is no write-back cache, so a
+   * completed write is durable without a flush. A write that was not yet sent when it timed out or was aborted is
+   * dropped, so repeat such a write after the flush. Implements `rbd_flush()`.
+   *
+   * @throws the first error from the in-flight writes
+   */
+  async flush(options: OpOptions = {}): Promise<void> {
+    options = readOptions(options, opKinds, 'image.flush')
+    await this.#call('flush', async image => {
+      const { lock } = image
+      options.signal?.throwIfAborted()
+      if (lock !== undefined)
+        await waitFor(lock.flush(), image, options, { onTimeout: timeout => lock.busyError(timeout) })
+    })
+  }
+
+  /**
+   * Returns a stream that writes to the image at offset `start`, like `fs.createWriteStream()`. The stream coalesces
+   * chunks into writes of up to 4 MiB and keeps up to 10 writes in flight. All data is durable by the time it emits
+   * `finish`. It does not grow the image, and it fails with the same errors as {@link Image.write}.
+   */
+  createWriteStream(options: WriteStreamOptions = {}): Writable {
+    options = readOptions(options, writeStreamKinds, 'image.createWriteStream')
+    const { start = 0, signal, timeout, highWaterMark } = options
+    const write = (data: Uint8Array, offset: number): Promise<void> =>
+      this.#write(
+        'createWriteStream',
+        image => writeImage(image, [{ offset, data: toBuffer(data) }], { signal, timeout }),
+        {
+          offset,
+          length: data.length
+        }
+      )
+    return writableOf(write, start, { signal, highWaterMark })
+  }
+
+  /**
+   * Resizes the image and notifies its watchers. If another client owns the exclusive lock, the request is forwarded to
+   * that client. Implements `rbd_resize2()`.
+   *
+   * @param size new size in bytes
+   * @throws RadosError with EINVAL when shrinking without `allowShrink`; with EROFS on a snapshot, or if the lock owner
+   *   neither performs the resize nor releases the lock; with EBUSY if the lock owner makes no progress within
+   *   `timeout`; with ENOTSUP for an image that only librbd can modify
+   */
+  async resize(size: number, options: ResizeOptions = {}): Promise<void> {
+    checkSize(size, 'image.resize')
+    options = readBulkOptions(options, resizeKinds, 'image.resize')
+    await this.#modify('resize', options, image => resize(image, size, options))
+  }
+
+  /**
+   * Copies up all data that a clone inherits from its parent, then detaches the clone from the parent. Without the
+   * `deep-flatten` feature, the clone's existing snapshots still depend on the parent. Implements `rbd_flatten()`.
+   *
+   * @throws RadosError with EINVAL if the image has no parent; with EROFS, EBUSY or ENOTSUP as for `resize()`
+   */
+  async flatten(options: BulkOptions = {}): Promise<void> {
+    options = readBulkOptions(options, bulkKinds, 'image.flatten')
+    await this.#modify('flatten', options, image => flatten(image, options))
+  }
+
+  /**
+   * Deallocates all-zero blocks in the image. In an erasure-coded pool, only the trailing zeros of each object are
+   * deallocated. Implements `rbd_sparsify()`.
+   *
+   * @throws RadosError with EINVAL for an invalid `sparseSize`; with EROFS, EBUSY or ENOTSUP as for `resize()`
+   */
+  async sparsify(options: SparsifyOptions = {}): Promise<void> {
+    options = readBulkOptions(options, sparsifyKinds, 'image.sparsify')
+    await this.#modify('sparsify', options, image => sparsify(image, options))
+  }
+
+  /**
+   * Rolls back the image's size and data to a snapshot. Newer snapshots are kept. An interrupted rollback leaves a mix
+   * of old and new data; run it again to finish. Implements `rbd_snap_rollback()`.
+   *
+   * @throws RadosError with ENOENT; with EROFS if called on a snapshot, or if another live client owns the exclusive
+   *   lock; with ENOTSUP as for `resize()`
+   */
+  async rollback(snapshot: SnapshotRef, options: BulkOptions = {}): Promise<void> {
+    checkSnapshotRef(snapshot, 'image.rollback')
+    options = readBulkOptions(options, bulkKinds, 'image.rollback')
+    await this.#modify('rollback', options, image => rollback(image, snapshot, options))
+  }
+
+  // Snapshots, parents and children
+
+  /** Refreshes the handle, and returns the user snapshots, oldest first. Implements `rbd_snap_list()`. */
+  async listSnapshots(options: OpOptions = {}): Promise<readonly Snapshot[]> {
+    options = readOptions(options, opKinds, 'image.listSnapshots')
+    return this.#call('listSnapshots', image => this.#refresh(image, options).then(() => this.snapshots))
+  }
+
+  /**
+   * Creates a snapshot, after running the quiesce hooks of clients that have the image open. Implements
+   * `rbd_snap_create2()`.
+   *
+   * An interrupted call may leave the snapshot without its object map. The same call then rebuilds the map, and rejects
+   * with EEXIST.
+   *
+   * @returns the new snapshot, in the same form as `listSnapshots()`
+   * @throws RadosError with EEXIST; with the errno of a failed hook; with ETIMEDOUT if a client does not quiesce; with
+   *   EROFS, EBUSY or ENOTSUP as for `resize()`
+   */
+  async createSnapshot(name: string, options: CreateSnapshotOptions = {}): Promise<Snapshot> {
+    checkName(name, 'image.createSnapshot')
+    options = readOptions(options, snapshotKinds, 'image.createSnapshot')
+    return this.#modify('createSnapshot', options, image => createSnapshot(image, name, options).then(toSnapshot))
+  }
+
+  /**
+   * Protects a snapshot from removal. Implements `rbd_snap_protect()`.
+   *
+   * @throws RadosError with ENOENT; with EBUSY if the snapshot is already protected; with ENOSYS if layering is not
+   *   enabled; with EBUSY or ENOTSUP as for `resize()`
+   */
+  async protectSnapshot(snapshot: SnapshotRef, options: OpOptions = {}): Promise<void> {
+    checkSnapshotRef(snapshot, 'image.protectSnapshot')
+    options = readOptions(options, opKinds, 'image.protectSnapshot')
+    await this.#modify('protectSnapshot', options, image => protectSnapshot(image, snapshot, options))
+  }
+
+  /**
+   * Unprotects a snapshot. Implements `rbd_snap_unprotect()`.
+   *
+   * @throws RadosError with ENOENT; with EINVAL if the snapshot is not protected; with EBUSY if it has format 1 clones;
+   *   with EROFS if called on a snapshot handle
+   */
+  async unprotectSnapshot(snapshot: SnapshotRef, options: OpOptions = {}): Promise<void> {
+    checkSnapshotRef(snapshot, 'image.unprotectSnapshot')
+    options = readOptions(options, opKinds, 'image.unprotectSnapshot')
+    await this.#modifyHead('unprotectSnapshot', options, image => snapshots.unprotectSnapshot(image, snapshot, options))
+  }
+
+  /**
+   * Removes a user snapshot by name, or a snapshot in any namespace by ID. The OSDs reclaim its space in the
+   * background. A snapshot with format 2 clones is moved to the trash namespace instead, and its data is kept until the
+   * last clone is flattened or removed. Implements `rbd_snap_remove2()` and `rbd_snap_remove_by_id()`.
+   *
+   * @throws RadosError with ENOENT; with EBUSY if the snapshot is protected; with EROFS if called on a snapshot handle;
+   *   with ENOTSUP for an image that only librbd can modify
+   */
+  async removeSnapshot(snapshot: SnapshotRef, options: RemoveSnapshotOptions = {}): Promise<void> {
+    checkSnapshotRef(snapshot, 'image.removeSnapshot')
+    options = readBulkOptions(options, removeKinds, 'image.removeSnapshot')
+    const remove = options.force === true ? snapshots.forceRemoveSnapshot : removeSnapshot
+    await this.#modifyHead('removeSnapshot', options, image => remove(image, snapshot, options))
+  }
+
+  /**
+   * Removes all unprotected user snapshots, like `rbd snap purge`.
+   *
+   * @returns the protected snapshots, which were not removed
+   * @throws the same errors as `removeSnapshot()`
+   */
+  async purgeSnapshots(options: PurgeSnapshotsOptions = {}): Promise<readonly Snapshot[]> {
+    options = readOptions(options, purgeKinds, 'image.purgeSnapshots')
+    const kept = await this.#modifyHead('purgeSnapshots', options, image => snapshots.purgeSnapshots(image, options))
+    return kept.map(toSnapshot)
+  }
+
+  /**
+   * Renames a snapshot. Implements `rbd_snap_rename()`.
+   *
+   * @throws RadosError with ENOENT; with EEXIST; with EROFS if called on a snapshot handle
+   */
+  async renameSnapshot(snapshot: SnapshotRef, name: string, options: OpOptions = {}): Promise<void> {
+    checkSnapshotRef(snapshot, 'image.renameSnapshot')
+    checkName(name, 'image.renameSnapshot')
+    options = readOptions(options, opKinds, 'image.renameSnapshot')
+    await this.#modifyHead('renameSnapshot', options, image => snapshots.renameSnapshot(image, snapshot, name, options))
+  }
+
+  /**
+   * Sets the maximum number of snapshots. Once the limit is reached, `createSnapshot()` fails with EDQUOT. Implements
+   * `rbd_snap_set_limit()`.
+   *
+   * @param limit `Infinity` removes the limit
+   * @throws RadosError with ERANGE if the image already exceeds the limit; with EROFS if called on a snapshot handle
+   */
+  async setSnapshotLimit(limit: number, options: OpOptions = {}): Promise<void> {
+    if (typeof limit !== 'number') throw invalidValue(`image.setSnapshotLimit(): expected the limit as a number`)
+    if (limit !== Infinity && !(Number.isSafeInteger(limit) && limit >= 0)) {
+      throw outOfRange(`image.setSnapshotLimit(): expected a whole number of at least 0, or Infinity`)
+    }
+    options = readOptions(options, opKinds, 'image.setSnapshotLimit')
+    await this.#modifyHead('setSnapshotLimit', options, image => snapshots.setSnapshotLimit(image, limit, options))
+  }
+
+  /**
+   * Returns the parent, including its pool, image and snapshot names, or undefined if the image is not a clone.
+   * Implements `rbd_get_parent()`.
+   */
+  async getParent(options: OpOptions = {}): Promise<ParentImage | undefined> {
+    options = readOptions(options, opKinds, 'image.getParent')
+    const { parent } = this
+    return this.#call('getParent', async image => {
+      options.signal?.throwIfAborted()
+      if (parent === undefined) return undefined
+      const { name } = findSnapshot(await openParent(image, options), parent.snapshotId)
+      return { ...(await linkedImage(image.rados, parent, options)), snapshot: name }
+    })
+  }
+
+  /**
+   * Returns the clones of this snapshot, or of all snapshots of this image, sorted by pool, namespace and name. Implements
+   * `rbd_list_children3()` and `rbd_list_descendants()`.
+   */
+  async listChildren(options: ListChildrenOptions = {}): Promise<readonly LinkedImage[]> {
+    options = readOptions(options, childrenKinds, 'image.listChildren')
+    return this.#call('listChildren', async image => {
+      const { rados, pool, header, view } = await this.#current(image, options)
+      const selected = header.snapshots.filter(({ id }) => view.id === cls.HEAD || id === view.id)
+      return childrenOf({ rados, pool, id: header.id }, selected, options)
+    })
+  }
+
+  // Metadata, features, object maps and locks
+
+  /** Returns all image metadata as a key-value map, like `rbd image-meta list`. Implements `rbd_metadata_list()`. */
+  async listMetadata<E extends Encoding = undefined>(
+    options: ListMetadataOptions<E> | EncodingName<E> = {}
+  ): Promise<ReadonlyMap<string, Decoded<E>>> {
+    const { encoding, ...op } = readEncodingOptions<ListMetadataOptions<E>>(
+      options,
+      encodingKinds,
+      'image.listMetadata'
+    )
+    return this.#call('listMetadata', async ({ pool }) => {
+      const entries = await readMetadata(pool, this.id, op)
+      return new Map(entries.map(([key, value]) => [key, fromBytes(value, encoding) as Decoded<E>]))
+    })
+  }
+
+  /**
+   * Returns the value of a metadata key. Implements `rbd_metadata_get()`.
+   *
+   * @throws RadosError with ENOENT
+   */
+  async getMetadata<E extends Encoding = undefined>(
+    key: string,
+    options: ListMetadataOptions<E> | EncodingName<E> = {}
+  ): Promise<Decoded<E>> {
+    checkText(key, 'a key', 'image.getMetadata')
+    const { encoding, ...op } = readEncodingOptions<ListMetadataOptions<E>>(options, encodingKinds, 'image.getMetadata')
+    return this.#call(
+      'getMetadata',
+      async image => fromBytes(await getMetadata(image, key, op), encoding) as Decoded<E>
+    )
+  }
+
+  /**
+   * Sets the value of a metadata key. A key such as `conf_rbd_cache` overrides a configuration option for this image.
+   * Implements `rbd_metadata_set()`.
+   *
+   * @throws RadosError with EINVAL for an unknown option or an invalid option value; with EROFS on a snapshot
+   */
+  async setMetadata(key: string, value: BytesLike, options: OpOptions = {}): Promise<void> {
+    checkText(key, 'a key', 'image.setMetadata')
+    const bytes = Uint8Array.from(toBytes(value))
+    options = readOptions(options, opKinds, 'image.setMetadata')
+    await this.#change('setMetadata', image => setMetadata(image, key, bytes, options))
+  }
+
+  /**
+   * Removes a metadata key. Implements `rbd_metadata_remove()`.
+   *
+   * @throws RadosError with ENOENT; with EROFS on a snapshot
+   */
+  async removeMetadata(key: string, options: OpOptions = {}): Promise<void> {
+    checkText(key, 'a key', 'image.removeMetadata')
+    options = readOptions(options, opKinds, 'image.removeMetadata')
+    await this.#change('removeMetadata', image => removeMetadata(image, key, options))
+  }
+
+  /**
+   * Enables `exclusive-lock`, or `object-map` together with `fast-diff`. New object maps are invalid until
+   * `rebuildObjectMap()` is called on the image and on each snapshot. Implements `rbd_update_features()`.
+   *
+   * @throws RadosError with EINVAL if a feature is already enabled, is immutable, or requires `exclusive-lock` while
+   *   that is disabled; with ENOTSUP for `journaling`
+   */
+  async enableFeatures(features: readonly Feature[], options: OpOptions = {}): Promise<void> {
+    checkFeatureNames((features = copyData(features)), 'image.enableFeatures')
+    options = readOptions(options, opKinds, 'image.enableFeatures')
+    await this.#modify('enableFeatures', options, image =>
+      updateFeatures(image, features, { ...options, enable: true })
+    )
+  }
+
+  /**
+   * Disables `exclusive-lock`, `object-map` together with `fast-diff`, or `deep-flatten`. `deep-flatten` cannot be
+   * re-enabled. Implements `rbd_update_features()`.
+   *
+   * @throws RadosError with EINVAL if a feature is already disabled, is immutable, or is required by another feature
+   */
+  async disableFeatures(features: readonly Feature[], options: OpOptions = {}): Promise<void> {
+    checkFeatureNames((features = copyData(features)), 'image.disableFeatures')
+    options = readOptions(options, opKinds, 'image.disableFeatures')
+    await this.#modify('disableFeatures', options, image =>
+      updateFeatures(image, features, { ...options, enable: false })
+    )
+  }
+
+  /**
+   * Verifies the object map of the image or snapshot against the data objects, and flags it as invalid if they
+   * disagree. Sends one op per object. Counterpart of `rbd object-map
+   * check`.
+   *
+   * @returns whether the map is valid
+   * @throws RadosError with EINVAL if the `object-map` feature is not enabled
+   */
+  async checkObjectMap(options: BulkOptions = {}): Promise<boolean> {
+    options = readBulkOptions(options, bulkKinds, 'image.checkObjectMap')
+    return this.#change('checkObjectMap', image => checkObjectMap(image, options))
+  }
+
+  /**
+   * Rebuilds the object map of the image or snapshot and marks it valid. Sends one op per object. Implements
+   * `rbd_rebuild_object_map()`.
+   *
+   * @throws RadosError with EINVAL if the `object-map` feature is not enabled
+   */
+  async rebuildObjectMap(options: BulkOptions = {}): Promise<void> {
+    options = readBulkOptions(options, bulkKinds, 'image.rebuildObjectMap')
+    await this.#change('rebuildObjectMap', image => rebuildObjectMap(image, options))
+  }
+
+  /**
+   * Acquires the exclusive lock, and keeps it until `releaseExclusiveLock()` or `close()`. Writes of other clients then fail
+   * with EROFS, while this handle runs their maintenance operations for them. Implements `rbd_lock_acquire()`.
+   *
+   * @throws RadosError with EINVAL if the image does not have the feature `exclusive-lock`; with EROFS or EBUSY as for `write()`
+   */
+  async acquireExclusiveLock(options: OpOptions = {}): Promise<void> {
+    options = readOptions(options, opKinds, 'image.acquireExclusiveLock')
+    await this.#write('acquireExclusiveLock', ({ lock, rados }) => lock.acquireManually(rados, options))
+  }
+
+  /**
+   * Waits for the writes in flight, and releases the exclusive lock if this handle has it. The next write acquires it again,
+   * and hands it over on request. Implements `rbd_lock_release()`.
+   *
+   * @throws RadosError with EROFS if the image was not opened for writing
+   */
+  async releaseExclusiveLock(options: OpOptions = {}): Promise<void> {
+    options = readOptions(options, opKinds, 'image.releaseExclusiveLock')
+    await this.#write('releaseExclusiveLock', ({ lock }) => lock.releaseManually(options))
+  }
+
+  /** Asks the OSD whether this handle has the exclusive lock. Implements `rbd_is_exclusive_lock_owner()`. */
+  async isExclusiveLockOwner(options: OpOptions = {}): Promise<boolean> {
+    options = readOptions(options, opKinds, 'image.isExclusiveLockOwner')
+    return this.#call('isExclusiveLockOwner', async ({ lock }) => {
+      options.signal?.throwIfAborted()
+      await lock?.lease.refresh(options).catch((error: unknown) => {
+        if (!lock.lease.ended.aborted) throw error
+      })
+      return lock?.locks.isHeld === true && !lock.lease.ended.aborted
+    })
+  }
+
+  /** Returns the holders of advisory locks, or the owner of the exclusive lock. Implements `rbd_list_lockers()`. */
+  async listLockers(options: OpOptions = {}): Promise<LockInfo> {
+    options = readOptions(options, opKinds, 'image.listLockers')
+    return this.#call('listLockers', ({ pool }) => pool.listLockers(headerOid(this.id), LOCK_NAME, options))
+  }
+
+  /**
+   * Acquires an advisory lock, which outlives this client. If the `exclusive-lock` feature is enabled, all
+   * modifications, including this client's, fail with EROFS while the advisory lock is held. Implements
+   * `rbd_lock_exclusive()` and `rbd_lock_shared()`.
+   *
+   * @param cookie identifies the lock within this client, like the lock ID in `rbd lock add`
+   * @throws RadosError with EBUSY if the image is locked; with EEXIST if this client already holds this lock
+   */
+  async lock(cookie: string, options: ImageLockOptions = {}): Promise<void> {
+    checkCookie(cookie, 'image.lock')
+    options = readOptions(options, imageLockKinds, 'image.lock')
+    await this.#change('lock', image => lock(image, cookie, options))
+  }
+
+  /**
+   * Releases an advisory lock held by this client. Implements `rbd_unlock()`.
+   *
+   * @throws RadosError with ENOENT if this client does not hold the lock
+   */
+  async unlock(cookie: string, options: OpOptions = {}): Promise<void> {
+    checkCookie(cookie, 'image.unlock')
+    options = readOptions(options, opKinds, 'image.unlock')
+    await this.#change('unlock', image =>
+      breakLock(image, { client: image.rados.mon.globalId, cookie }, { ...options, blocklist: false })
+    )
+  }
+
+  /**
+   * Blocklists the holder of a lock, then breaks the lock. Blocklisting fences all I/O from that client, for one hour
+   * by default. This client never blocklists itself. Implements `rbd_break_lock()`.
+   *
+   * @param locker an entry returned by `listLockers()`
+   * @throws RadosError with ENOENT if there is no such lock
+   */
+  async breakLock(locker: Pick<Locker, 'client' | 'cookie'>, options: BreakLockOptions = {}): Promise<void> {
+    const { client, cookie }: Partial<Locker> = { ...locker }
+    if (typeof client !== 'bigint' || typeof cookie !== 'string') {
+      throw invalidValue(`image.breakLock(): expected a locker as { client, cookie }`)
+    }
+    options = readOptions(options, breakLockKinds, 'image.breakLock')
+    await this.#change('breakLock', image => breakLock(image, { client, cookie }, options))
+  }
+
+  /**
+   * Returns the snapshots in all snapshot namespaces, oldest first, like `rbd snap ls --all`. The `snapshots` property
+   * lists only user snapshots.
+   */
+  async listAllSnapshots(options: OpOptions = {}): Promise<readonly NamespacedSnapshot[]> {
+    options = readOptions(options, opKinds, 'image.listAllSnapshots')
+    return this.#call('listAllSnapshots', image => listAllSnapshots(image, options))
+  }
+
+  /**
+   * Returns the `rbd info` fields that are not exposed as `Image` properties: timestamps, flags, group and mirroring.
+   */
+  async getInfo(options: OpOptions = {}): Promise<ImageInfo> {
+    options = readOptions(options, opKinds, 'image.getInfo')
+    return this.#call('getInfo', image => infoOf(image, options))
+  }
+
+  /** Returns the clients that have the image open, as `rbd status` does. Implements `rbd_watchers_list()`. */
+  async listWatchers(options: OpOptions = {}): Promise<readonly ListedWatcher[]> {
+    options = readOptions(options, opKinds, 'image.listWatchers')
+    return this.#call('listWatchers', ({ pool }) => pool.listWatchers(headerOid(this.id), options))
+  }
+
+  // Diffs, exports and imports
+
+  /**
+   * Iterates over the allocated extents in ascending order, including those inherited from a clone's parents. All other
+   * bytes read as zeros. If object maps are available, only existing objects are queried.
+   */
+  listExtents(options: ListExtentsOptions = {}): AsyncGenerator<Extent, void, undefined> {
+    options = readOptions(options, listExtentsKinds, 'image.listExtents')
+    return this.#iterate('listExtents', options, async function* (image) {
+      for await (const { offset, length, exists } of diffSince(image, 0n, options)) {
+        if (exists) yield { offset, length }
+      }
+    })
+  }
+
+  /**
+   * Iterates over the extents that changed since an earlier snapshot, in ascending order. Implements `rbd_diff_iterate2()`.
+   *
+   * @throws RadosError with ENOENT if `from` does not exist; with EINVAL if it is newer than this snapshot
+   */
+  diff(options: DiffOptions = {}): AsyncGenerator<DiffExtent, void, undefined> {
+    options = readDiffOptions(options, diffKinds, 'image.diff')
+    const { from, ...rest } = options
+    return this.#iterate('diff', options, image =>
+      diffSince(image, from === undefined ? 0n : findSnapshot(image, from).id, rest)
+    )
+  }
+
+  /** Returns a stream of the image in the format of `rbd export`. */
+  export(options: ExportOptions & StreamOptions = {}): Readable {
+    options = readExportOptions(options, { ...exportKinds, ...streamKinds }, 'image.export')
+    const { highWaterMark } = options
+    return this.#stream('export', options, (image, { format = 1, ...op }) =>
+      format === 1
+        ? streamContent(image, op, { offset: 0, length: image.view.size }, highWaterMark)
+        : copiesOf(this.#export(image, { ...op, format }), highWaterMark)
+    )
+  }
+
+  /**
+   * Exports the image to a new sparse file or to a callback, in the format of `rbd export`. The file is written under a
+   * temporary name until it is complete and synced; a failed export leaves no file.
+   *
+   * @param destination a path, a `file:` URL, or a function that receives the chunks
+   * @throws any error from the callback or the file system, such as EEXIST
+   */
+  async exportTo(destination: Destination, options: ExportOptions & DestinationOptions = {}): Promise<void> {
+    const target = parseDestination(destination, 'image.exportTo')
+    options = readExportOptions(options, { ...exportKinds, ...destinationKinds }, 'image.exportTo')
+    const { reuseChunks, ...rest } = options
+    await this.#call('exportTo', async image => {
+      const exported = this.#export(await this.#current(image, rest), rest)
+      await writeTo(target, exported, { signal: rest.signal, reuseChunks })
+    })
+  }
+
+  /** Returns a stream of the changes since a snapshot, in the format of `rbd export-diff` and `rbd import-diff`. */
+  exportDiff(options: ExportDiffOptions & StreamOptions = {}): Readable {
+    options = readDiffOptions(options, { ...exportDiffKinds, ...streamKinds }, 'image.exportDiff')
+    return this.#stream('exportDiff', options, (image, op) => copiesOf(diffOf(image, op), options.highWaterMark))
+  }
+
+  /**
+   * Exports the changes since a snapshot to a new file or to a callback, in the format of `rbd export-diff`. See {@link
+   * Image.exportTo}.
+   */
+  async exportDiffTo(destination: Destination, options: ExportDiffOptions & DestinationOptions = {}): Promise<void> {
+    const target = parseDestination(destination, 'image.exportDiffTo')
+    options = readDiffOptions(options, { ...exportDiffKinds, ...destinationKinds }, 'image.exportDiffTo')
+    const { reuseChunks, ...rest } = options
+    await this.#call('exportDiffTo', async image => {
+      const exported = diffOf(await this.#current(image, rest), rest)
+      await writeTo(target, exported, { signal: rest.signal, reuseChunks })
+    })
+  }
+
+  /**
+   * Applies a diff produced by `exportDiff()` or `rbd export-diff` to HEAD: resizes the image, writes the changes, and
+   * creates the diff's end snapshot, if any. Counterpart of `rbd import-diff`. The image does not have to be opened
+   * with `writable`.
+   *
+   * A failed import creates no snapshot, but may leave the diff partially applied. Import the same diff again to
+   * finish. If the source is a stream, it is destroyed afterwards.
+   *
+   * @throws RadosError with EINVAL if the start snapshot does not exist; with EEXIST if the end snapshot exists; with
+   *   ESTALE, before anything is written, if HEAD has changed since the start snapshot and `force` is not set; with
+   *   EBADMSG for a truncated stream; with EINVAL for a corrupt one; with EROFS on a snapshot
+   * @throws any error from the file system or the source
+   */
+  async importDiff(source: Source, options: ImportDiffOptions = {}): Promise<void> {
+    checkSource(source, 'image.importDiff')
+    options = readBulkOptions(options, importDiffKinds, 'image.importDiff')
+    checkSparseSize(options, 'image.importDiff')
+    await this.#modify('importDiff', options, image =>
+      withInput(source, options.signal, input => importDiff(image, input, options))
+    )
+  }
+
+  // Views, clones and copies
+
   /**
    * Returns a read-only handle to a snapshot, without I/O. Counterpart of `rbd_snap_set()`.
    *
@@ -29,7 +1033,7 @@ export class Image extends ImageTransfer {
    */
   at(snapshot: SnapshotRef): Image {
     checkSnapshotRef(snapshot, 'image.at')
-    return new Image(handleOf(this).client, atSnapshot(handleOf(this).state, snapshot))
+    return new Image(this.#client, atSnapshot(this.#ctx, snapshot), this.#access === 'read' ? 'read' : 'maintain')
   }
 
   /**
@@ -41,12 +1045,12 @@ export class Image extends ImageTransfer {
    *   layering is not enabled
    */
   async clone(child: NewImageSpec, options: CloneOptions = {}): Promise<Image> {
-    const ref = parseNewImageSpec(handleOf(this).client, child, 'image.clone')
+    const ref = parseNewImageSpec(this.#client, child, 'image.clone')
     options = readCloneOptions(options, 'image.clone')
     const { signal, timeout } = options
-    return handleOf(this).call('clone', async state => {
-      const location = await cloneImage(state, ref, options)
-      return new Image(handleOf(this).client, await openImageCtx(state.rados, location, { signal, timeout }))
+    return this.#call('clone', async image => {
+      const location = await cloneImage(image, ref, options)
+      return new Image(this.#client, await openImageCtx(image.rados, location, { signal, timeout }))
     })
   }
 
@@ -58,11 +1062,11 @@ export class Image extends ImageTransfer {
    * @throws the same errors as `Rbd#create()`
    */
   async copy(destination: NewImageSpec, options: CopyOptions = {}): Promise<Image> {
-    const { client } = handleOf(this)
+    const client = this.#client
     const ref = parseNewImageSpec(client, destination, 'image.copy')
     options = readCopyOptions(options, copyKinds, 'image.copy')
-    return handleOf(this).call('copy', async state => {
-      const source = await handleOf(this).current(state, options)
+    return this.#call('copy', async image => {
+      const source = await this.#current(image, options)
       return new Image(client, await copyImage(source, ref, options))
     })
   }
@@ -75,12 +1079,230 @@ export class Image extends ImageTransfer {
    * @throws the same errors as `Rbd#create()` and `Image#clone()`
    */
   async deepCopy(destination: NewImageSpec, options: DeepCopyOptions = {}): Promise<Image> {
-    const { client } = handleOf(this)
+    const client = this.#client
     const ref = parseNewImageSpec(client, destination, 'image.deepCopy')
     options = readCopyOptions(options, deepCopyKinds, 'image.deepCopy')
-    return handleOf(this).call('deepCopy', async state => {
-      const source = await handleOf(this).current(state, options, { rereads: true })
+    if (![1, 2].includes(options.cloneFormat ?? 1))
+      throw outOfRange('image.deepCopy(): option cloneFormat: expected 1 or 2')
+    return this.#call('deepCopy', async image => {
+      const source = await this.#current(image, options, {})
       return new Image(client, await deepCopyImage(source, ref, options))
     })
   }
+
+  // The frame of every method
+
+  /** Current image context: the pools, the most recently read header and the selected snapshot. */
+  get #ctx(): ImageCtx {
+    const header = this.#lock?.lease.image.header
+    if (header === undefined || header === this.#known.header) return this.#known
+    const { id } = this.#known.view
+    // If the selected snapshot has been removed, keep its last known properties.
+    if (id === cls.HEAD) this.#known = this.#lock!.lease.image
+    else if (header.snapshots.some(snapshot => snapshot.id === id))
+      this.#known = atSnapshot(this.#lock!.lease.image, id)
+    return this.#known
+  }
+
+  /** Reads the headers of the image and of its ancestors again. A watched header needs no quick refresh. */
+  async #refresh(image: ImageCtx, { signal, timeout }: OpOptions, settings: RefreshSettings = {}): Promise<void> {
+    const options = { signal, timeout }
+    const lease = this.#lock?.lease
+    if (lease !== undefined) {
+      const isQuick = settings.isQuick === true
+      await Promise.all([
+        isQuick ? lease.ensure(options) : lease.refresh(options),
+        refreshParents(image, options, settings)
+      ])
+      if (!isQuick && image.view.id !== cls.HEAD) findSnapshot(lease.image, image.view.id)
+      return
+    }
+    const number = ++this.#refreshesStarted
+    const fresh = await refreshImageCtx(image, options, settings)
+    // Concurrent refreshes can finish in any order, and an older one may have missed a recent change.
+    if (number < this.#refreshApplied || fresh === image) return
+    this.#refreshApplied = number
+    this.#known = fresh
+  }
+
+  /**
+   * Refreshes the handle, by default quickly, and returns the new image context. Diffs, exports and copies start with this,
+   * since an outdated size or snapshot list would make their result incomplete without an error.
+   *
+   * @throws RadosError with ENOENT if the image, the selected snapshot or the snapshot `from` has been removed
+   */
+  async #current(
+    image: ImageCtx,
+    { signal, timeout, from }: OpOptions & Pick<DiffOptions, 'from'>,
+    settings: RefreshSettings = { isQuick: true }
+  ): Promise<ImageCtx> {
+    const options = { signal, timeout }
+    try {
+      await this.#refresh(image, options, settings)
+    } catch (error) {
+      // Throws an error that says what was removed.
+      if (isErrno(error, 'ENOENT')) await verifyExists(image, image.view.id, options)
+      throw error
+    }
+    const current = bindImageCtx(this.#ctx, image.rados)
+    // A new snapshot may have taken the name of the snapshot that the caller means.
+    const start = image.header.snapshots.find(({ name }) => name === from)
+    if (start !== undefined && !current.header.snapshots.some(({ id }) => id === start.id)) {
+      await verifyExists(image, start.id, options)
+    }
+    return current
+  }
+
+  /** Runs and traces a method that returns a promise. */
+  #call<T>(method: string, work: (image: OpenImage) => Promise<T>, range?: Extent): Promise<T> {
+    const image = this.#ctx
+    return runCall(this.#client, this.#trace(method, range), rados => {
+      const working = work(this.#bind(image, rados))
+      return this.#lock === undefined ? working : track(this.#calls, raceSignal(working, this.#destroyed.signal))
+    })
+  }
+
+  /**
+   * Runs a method that changes the image.
+   * @throws RadosError with EROFS if the image was opened with `writable: false`
+   */
+  #change<T>(method: string, work: (image: OpenImage) => Promise<T>): Promise<T> {
+    return this.#call(method, async image => {
+      if (this.#access === 'read') throw readOnlyError(image)
+      return work(image)
+    })
+  }
+
+  /** Runs a method that changes HEAD or its snapshots, and refreshes the handle. */
+  #modify<T>(method: string, { timeout }: OpOptions, work: (image: OpenImage) => Promise<T>): Promise<T> {
+    return this.#change(method, async image => {
+      const result = await work(image)
+      // The change is complete, so an abort must no longer fail the call.
+      await this.#refresh(image, { timeout })
+      return result
+    })
+  }
+
+  /** Does the same as `#modify()`, but fails with EROFS on a snapshot handle. */
+  #modifyHead<T>(method: string, options: OpOptions, work: (image: OpenImage) => Promise<T>): Promise<T> {
+    return this.#modify(method, options, image => {
+      assertHead(image)
+      return work(image)
+    })
+  }
+
+  /**
+   * Runs a method that needs the lock of a writable handle.
+   * @throws RadosError with EROFS if the image was not opened for writing
+   */
+  #write(method: string, work: (image: WritableImage) => Promise<void>, range?: Extent): Promise<void> {
+    const write = async (image: OpenImage): Promise<void> => {
+      assertHead(image)
+      if (image.lock === undefined) throw readOnlyError(image)
+      return work(image as WritableImage)
+    }
+    return this.#call(method, write, range)
+  }
+
+  /** Reads into a buffer. With a watched header, the read need not check whether the image was removed. */
+  async #read(given: ImageCtx, offset: number, into: Buffer, { signal, timeout }: OpOptions): Promise<void> {
+    signal?.throwIfAborted()
+    const lease = this.#lock?.lease
+    if (lease === undefined) {
+      // After a flatten, a missing object is a hole. An outdated header would return the parent's data instead.
+      const mayBeStale = given.view.overlap > 0 || !isReadable(given.header)
+      const image = mayBeStale ? await this.#current(given, { signal, timeout }) : given
+      return readThroughParents(image, () => new ImageReader(image, { signal, timeout }).read(offset, into))
+    }
+    await lease.ensure({ signal, timeout })
+    const image = bindImageCtx(this.#ctx, given.rados)
+    // A trashed snapshot's data is deleted once its last clone is gone.
+    const isTrashed = 'kind' in image.view && image.view.kind === cls.SnapshotKind.Trash
+    const isCurrent = (): boolean => !isTrashed && lease.isValid && lease.image.header === image.header
+    const options = { signal: signal ?? this.#destroyed.signal, timeout }
+    return readThroughParents(image, () => new ImageReader(image, options, isCurrent).read(offset, into))
+  }
+
+  /** Runs and traces a method that returns an async iterator. `items` receives the result of `#current()`. */
+  #iterate<T>(
+    method: string,
+    options: OpOptions,
+    items: (image: ImageCtx) => AsyncIterable<T>,
+    range?: Extent
+  ): AsyncGenerator<T, void, undefined> {
+    const start = (rados: Rados): Promise<ImageCtx> => this.#current(this.#bind(this.#ctx, rados), options)
+    return runIteration(this.#client, this.#trace(method, range), options.signal, async function* (rados) {
+      yield* items(await start(rados))
+    })
+  }
+
+  /** Runs and traces a method that returns a readable stream. */
+  #stream<Options extends StreamOptions>(
+    method: string,
+    { highWaterMark, ...op }: Options,
+    chunks: (image: ImageCtx, options: Omit<Options, 'highWaterMark'>) => AsyncIterable<Buffer>,
+    range?: Extent
+  ): Readable {
+    const iterator = this.#iterate(method, op, image => chunks(image, op), range)
+    return streamOf(iterator, { signal: op.signal, highWaterMark })
+  }
+
+  /** Exports the image. Format 2 includes the names and the protection of all snapshots, so it needs a full refresh. */
+  async *#export(image: ImageCtx, options: ExportOptions): Exported {
+    yield* exportImage(options.format === 2 ? await this.#current(image, options, {}) : image, options)
+  }
+
+  /**
+   * Binds the image context to the RADOS client of the current call.
+   * @throws RadosError with EBADF if the handle is closed
+   */
+  #bind(image: ImageCtx, rados: Rados): OpenImage {
+    if (this.#closed !== undefined)
+      throw imageError('EBADF', image.pool, headerOid(image.header.id), 'The image handle is closed')
+    return { ...bindImageCtx(image, rados), lock: this.writable ? this.#lock : undefined, execute: executeRequest }
+  }
+
+  #trace(operation: string, range: Extent | undefined): () => RbdOpTrace {
+    const { pool, spec } = this.#known
+    return () => ({
+      client: this.#client,
+      operation,
+      pool: pool.name,
+      namespace: pool.namespace,
+      image: spec,
+      ...range
+    })
+  }
 }
+
+/** Converts a snapshot record of the image header to the public Snapshot. */
+const toSnapshot = ({ id, name, size, time, protected: isProtected }: SnapshotState): Snapshot => ({
+  id,
+  name,
+  size,
+  time,
+  protected: isProtected
+})
+
+const readOnlyError = ({ pool, header }: ImageCtx): Error =>
+  imageError('EROFS', pool, headerOid(header.id), 'The handle is read-only: open the image with { writable: true }')
+
+/** Validates the options of `discard()` or `writeZeroes()`, and returns the range that they specify. */
+function rangeOf(options: RangeOptions, method: string): Extent {
+  options = readOptions(options, rangeKinds, method)
+  const { offset = 0, length } = (options as Partial<RangeOptions> | undefined) ?? {}
+  if (length === undefined) throw invalidValue(`${method}(): option length is required`)
+  return { offset, length }
+}
+
+function checkCookie(cookie: unknown, method: string): void {
+  if (typeof cookie !== 'string') throw invalidType(`${method}(): expected the cookie as a string`)
+}
+
+/** Throws a TypeError unless the value is a non-empty string. */
+function checkText(value: unknown, what: string, method: string): void {
+  if (typeof value !== 'string' || value === '') throw invalidValue(`${method}(): expected ${what} that is not empty`)
+}
+
+const diffOf = (image: ImageCtx, { from, ...options }: ExportDiffOptions): Exported =>
+  exportDiff(image, from === undefined ? undefined : findSnapshot(image, from), options)

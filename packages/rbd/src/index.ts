@@ -13,10 +13,14 @@ export type {
 } from './trash.js'
 export type { Config, ConfigOption, ConfigScope } from './config.js'
 export type { CloneOptions } from './operations/clone.js'
-export type { ListChildrenOptions, PurgeSnapshotsOptions, RemoveSnapshotOptions } from './image-snapshots.js'
 export { Image } from './image.js'
-export type { ImageProperties } from './image-base.js'
-export type { OpenOptions } from './image-handle.js'
+export type {
+  ImageProperties,
+  ListChildrenOptions,
+  OpenOptions,
+  PurgeSnapshotsOptions,
+  RemoveSnapshotOptions
+} from './image.js'
 export type { BulkOptions } from './core/bulk.js'
 export type { RangeOptions, WriteOptions, WriteStreamOptions } from './lock/image-writer.js'
 export type { ResizeOptions } from './operations/resize.js'

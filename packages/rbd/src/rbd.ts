@@ -8,11 +8,18 @@ import { DIRECTORY_OID, entriesOf, format1Names, idOf, listedName, openDirectory
 import { opKinds } from './core/header.js'
 import { atSnapshot, openImageCtx } from './core/image-ctx.js'
 import { findName } from './core/linked-images.js'
-import { checkName, checkSize, parseImageName, parseImageSpec, parseNewImageSpec, parsePoolRef } from './core/spec.js'
+import {
+  checkName,
+  checkSize,
+  parseImageName,
+  parseImageSpec,
+  parseNewImageSpec,
+  parsePoolRef,
+  parsePoolSpec
+} from './core/spec.js'
 import { trashEntries } from './core/trash-entries.js'
 import { Groups } from './groups.js'
-import { Image } from './image.js'
-import { openKinds, startWatching } from './image-handle.js'
+import { Image, openImage, openKinds } from './image.js'
 import { createImage, readCreateOptions } from './operations/create.js'
 import * as pools from './operations/pools.js'
 import { removeImage } from './operations/remove.js'
@@ -24,7 +31,7 @@ import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions, Pool, PoolRef, Rados } from '@cephwire/rados'
 import type { BulkOptions } from './core/bulk.js'
 import type { ImageSpec, NewImageSpec } from './core/spec.js'
-import type { OpenOptions } from './image-handle.js'
+import type { OpenOptions } from './image.js'
 import type { CreateOptions } from './operations/create.js'
 import type { ImportOptions } from './transfer/import.js'
 import type { Source } from './transfer/input.js'
@@ -49,7 +56,7 @@ const initPoolKinds = { ...opKinds, force: 'boolean' } as const satisfies Option
  * Lists, opens and creates the RBD images in a cluster. An `Rbd` and its images do not need to be closed, except for
  * images opened with `writable` or `watch`. Close the `Rados` client instead; it waits for their pending operations.
  *
- * The `timeout` option applies to each RADOS op that a method sends. Invalid arguments or options cause a TypeError or
+ * The `timeout` option limits each wait for an OSD or for the owner of the exclusive lock. Invalid arguments or options cause a TypeError or
  * a RangeError.
  */
 export class Rbd {
@@ -139,7 +146,7 @@ export class Rbd {
   }
 
   /**
-   * Iterates over the images in a pool, sorted by name. Format 1 images come first, and images whose removal was
+   * Iterates over the images in a pool or in `'pool/namespace'`, sorted by name. Format 1 images come first, and images whose removal was
    * interrupted come last. Implements `rbd_list2()`.
    *
    * @throws PoolNotFoundError
@@ -147,7 +154,7 @@ export class Rbd {
   list(pool: PoolRef, options: ListOptions = {}): AsyncGenerator<ListedImage, void, undefined> {
     options = readOptions(options, listKinds, 'rbd.list')
     const { namespace, ...op } = options
-    const ref = parsePoolRef(this.#rados, pool, namespace, 'rbd.list')
+    const ref = parsePoolSpec(this.#rados, pool, namespace, 'rbd.list')
     return runIteration(this.#rados, poolContextOf(this.#rados, 'list', ref), op.signal, async function* (rados) {
       const directory = await openDirectory(rados, ref, op)
       for (const name of await format1Names(directory, op)) yield { name, id: '' }
@@ -215,7 +222,7 @@ export class Rbd {
       const name = ref.isId ? ((await findName(directory, id, options))?.name ?? id) : ref.name
       const state = await openImageCtx(rados, { pool: directory.id, namespace: ref.namespace, id, name }, options)
       const selected = ref.snapshot === undefined ? state : atSnapshot(state, ref.snapshot)
-      return new Image(this.#rados, selected, await startWatching(selected, openOptions))
+      return openImage(this.#rados, selected, openOptions)
     }
     return runCall(this.#rados, () => contextOf(this.#rados, 'open', ref), open)
   }

@@ -1,17 +1,18 @@
 /*
   The RBD trash                              src/librbd/api/Trash.cc
 */
+import { ignoreErrno, RadosError } from '@cephwire/rados'
 import { invalidValue, outOfRange, readOptions } from '@cephwire/internal'
 import { utimeToMillis } from '@cephwire/codec'
-import { ignoreErrno, isErrno } from '@cephwire/rados'
 import { contextOf, poolContextOf, runCall, runIteration } from './call.js'
-import { TrashSource, TrashState } from './cls/lifecycle.js'
+import { getMirrorMode, TrashSource, TrashState } from './cls/lifecycle.js'
+import { getFeatures } from './cls/rbd.js'
 import { bulkKinds, readBulkOptions } from './core/bulk.js'
-import { listedId, notFoundError, openDirectory } from './core/directory.js'
+import { listedId, lookUp, notFoundError, openDirectory } from './core/directory.js'
 import { imageError, withSubject } from './core/errors.js'
-import { opKinds } from './core/header.js'
-import { imageAt, openImageCtx } from './core/image-ctx.js'
-import { checkName, formatSpec, parseImageName, parseImageSpec, parsePoolRef } from './core/spec.js'
+import { headerOid, namesOf, opKinds } from './core/header.js'
+import { openImageCtx } from './core/image-ctx.js'
+import { checkName, formatSpec, parseImageName, parseImageSpec, parsePoolSpec } from './core/spec.js'
 import * as entries from './core/trash-entries.js'
 import { diffSince } from './diff/diff-iterate.js'
 import { askMonitors } from './operations/pools.js'
@@ -121,7 +122,7 @@ export class Trash {
   list(pool: PoolRef, options: ListOptions = {}): AsyncGenerator<TrashedImage, void, undefined> {
     options = readOptions(options, listKinds, 'rbd.trash.list')
     const { namespace, ...op } = options
-    const ref = parsePoolRef(this.#rados, pool, namespace, 'rbd.trash.list')
+    const ref = parsePoolSpec(this.#rados, pool, namespace, 'rbd.trash.list')
     return runIteration(this.#rados, poolContextOf(this.#rados, 'trash.list', ref), op.signal, async function* (rados) {
       for await (const [id, entry] of entries.trashEntries(await openDirectory(rados, ref, op), op))
         yield describe(id, entry)
@@ -159,7 +160,7 @@ export class Trash {
    * Restores an image from the trash. Implements `rbd_trash_restore()`.
    *
    * @throws RadosError with ENOENT; with EEXIST if the name is taken; with EBUSY if the image is being removed; with
-   *   EINVAL if it was moved to the trash by a migration or a removal
+   *   EINVAL if it was moved to the trash by a migration or a removal; with ENOTSUP if its pool would mirror it
    */
   async restore(image: TrashedImageSpec, options: TrashRestoreOptions = {}): Promise<void> {
     const ref = this.#parse(image, 'rbd.trash.restore')
@@ -176,6 +177,7 @@ export class Trash {
           `An image with the source ${SOURCES[entry.source]} cannot be restored`
         )
       }
+      await assertNotMirroredOnRestore(pool, ref.name, op)
       await entries.restoreEntry({ rados, pool, id: ref.name, name: name ?? entry.name }, entry, {
         timeout: op.timeout
       })
@@ -206,15 +208,15 @@ export class Trash {
    * Removes all expired images that users have moved to the trash. Clones are removed before their parents. Implements
    * `rbd_trash_purge()`.
    *
-   * @throws RadosError with ENOTEMPTY, EBUSY, EMLINK or EUCLEAN if an image is still in use. The error names the image,
-   *   and is thrown only after all other images have been removed
+   * @throws RadosError with ENOTEMPTY, EBUSY, EMLINK or EUCLEAN if an image is still in use; with ENOTSUP if it needs
+   *   librbd. The error names each such image, and is thrown only after all other images have been removed
    */
   async purge(pool: PoolRef, options: TrashPurgeOptions = {}): Promise<void> {
     options = readBulkOptions(options, purgeKinds, 'rbd.trash.purge')
     const { namespace, expiredBefore, threshold, ...bulk } = options
     const time = millisOf(expiredBefore, 'expiredBefore', 'rbd.trash.purge')
     if ((threshold ?? 0) > 1) throw outOfRange(`rbd.trash.purge(): option threshold: expected a number from 0 to 1`)
-    const ref = parsePoolRef(this.#rados, pool, namespace, 'rbd.trash.purge')
+    const ref = parsePoolSpec(this.#rados, pool, namespace, 'rbd.trash.purge')
     const op = { signal: bulk.signal, timeout: bulk.timeout }
     await runCall(this.#rados, poolContextOf(this.#rados, 'trash.purge', ref), async rados => {
       const directory = await openDirectory(rados, ref, op)
@@ -254,6 +256,17 @@ const describe = (id: string, { name, source, deleted, until }: TrashEntry): Tra
   defermentEndTime: new Date(utimeToMillis(until))
 })
 
+/** Mirroring mode of a pool that mirrors all its journaled images: MIRROR_MODE_POOL. */
+const MIRROR_MODE_POOL = 2
+
+/** Throws a RadosError with ENOTSUP if librbd would enable mirroring for an image when it restores it. */
+async function assertNotMirroredOnRestore(pool: Pool, id: string, options: OpOptions): Promise<void> {
+  if ((await lookUp(pool, 'rbd_mirroring', getMirrorMode(), options)) !== MIRROR_MODE_POOL) return
+  const features = await lookUp(pool, headerOid(id), getFeatures(), options)
+  if (!namesOf(features?.all ?? 0n).has('journaling')) return
+  throw imageError('ENOTSUP', pool, headerOid(id), "The pool mirrors all journaled images: restore it with Ceph's rbd")
+}
+
 /** Validates a Date option and converts it to milliseconds since the epoch. */
 function millisOf(date: Date | undefined, option: string, method: string): number | undefined {
   if (date === undefined) return undefined
@@ -271,7 +284,7 @@ async function removeAll(rados: Rados, pool: Pool, doomed: Map<string, TrashEntr
   const total = doomed.size
   while (doomed.size > 0) {
     const count = doomed.size
-    let obstacle: unknown
+    const obstacles: RadosError[] = []
     for (const [id, listed] of doomed) {
       try {
         // The entry is gone if the image was removed with its last clone, and differs if it was restored and trashed
@@ -283,11 +296,15 @@ async function removeAll(rados: Rados, pool: Pool, doomed: Map<string, TrashEntr
         progress?.(1 - doomed.size / total)
       } catch (error) {
         withSubject(error, formatSpec(pool.name, pool.namespace, listed.name))
-        if (!isErrno(error, 'ENOTEMPTY', 'EBUSY', 'EMLINK', 'EUCLEAN')) throw error
-        obstacle ??= error
+        // The subclasses, such as timeouts, are not about one image.
+        if (!(error instanceof RadosError && error.constructor === RadosError)) throw error
+        obstacles.push(error)
       }
     }
-    if (doomed.size === count) throw obstacle
+    if (doomed.size < count) continue
+    const [first, ...others] = obstacles
+    first!.message += others.map(({ message }) => `\n${message}`).join('')
+    throw first!
   }
 }
 
@@ -326,7 +343,7 @@ async function selectExcess(
     const image = await ignoreErrno('ENOENT', openImageCtx(rados, location, options))
     let excess = image?.hasDataPool === true ? (excessBytes.get(image.data.name) ?? 0) : 0
     if (image === undefined || excess <= 0) continue
-    const extents = diffSince(imageAt(image), 0n, { ...options, wholeObject: true, includeParent: false })
+    const extents = diffSince(image, 0n, { ...options, wholeObject: true, includeParent: false })
     for await (const { length, exists } of extents) if (exists) excess -= length
     excessBytes.set(image.data.name, excess)
     selected.push([id, entry])

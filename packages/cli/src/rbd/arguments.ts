@@ -67,6 +67,7 @@ export const rbdTool = {
     flatten: ['--flatten'],
     descendants: ['--descendants'],
     writable: ['--writable'],
+    exclusive: ['--exclusive'],
     help: ['-h', '--help'],
     version: ['-v', '--version']
   },

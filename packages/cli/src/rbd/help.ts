@@ -48,6 +48,7 @@ const flags: ToolFlagHelp<RbdFlags> = {
   patternByte: { value: 'BYTE', help: 'Byte to write: 0 to 255, rand (the default), or rand-str for random data' },
   socket: { value: 'PATH', help: 'Listen on a new Unix socket' },
   listen: { value: '[HOST:]PORT', help: 'Listen on a TCP port. Default host: 127.0.0.1' },
+  exclusive: { help: 'Take the exclusive lock at once, and keep other writers out' },
   writable: { help: 'Allow clients to write' },
   shared: { value: 'TAG', help: 'Take a shared lock with this tag' },
   group: { value: 'GROUP', help: 'Name of the group, instead of the argument' },

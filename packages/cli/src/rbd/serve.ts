@@ -28,6 +28,8 @@ export const servedImage: Operand = input => {
   if (input.flags.writable === true && operands.target?.snap !== undefined) {
     throw invalidArgumentError('a snapshot cannot be served with --writable')
   }
+  if (input.flags.exclusive === true && input.flags.writable !== true)
+    throw invalidArgumentError('--exclusive needs --writable')
   return operands
 }
 
@@ -40,7 +42,7 @@ function endpointOf({ socket = '', listen = '' }: RbdFlags): ServeNbdOptions {
 
 /** Runs `rbd serve`, which prints the URI of an NBD export and serves the image until SIGINT or SIGTERM. */
 export async function serve(context: RbdContext): Promise<void> {
-  const { flags, io } = context
+  const { flags, io, rados, op } = context
   const writable = flags.writable === true
   const { serveNbd } = await import('@cephwire/rbd/nbd')
   let last = { message: '', time: 0 }
@@ -51,7 +53,9 @@ export async function serve(context: RbdContext): Promise<void> {
     printStderr(io, `rbd: ${message}`).catch(() => undefined)
   }
   await withWatchedImage(context, { writable }, async image => {
-    const listening = serveNbd(image, { ...endpointOf(flags), writable, onError })
+    if (flags.exclusive === true)
+      await withRbdErrorPrefix('rbd: failed to acquire the exclusive lock', image.acquireExclusiveLock(op))
+    const listening = serveNbd(image, { ...endpointOf(flags), writable, timeout: rados.timeout, onError })
     const server = await withRbdErrorPrefix(`rbd: cannot listen on ${flags.socket ?? flags.listen!}`, listening)
     try {
       if (typeof server.address !== 'string' && !isLoopback(server.address.address)) {

@@ -42,6 +42,7 @@ import {
   Op,
   outputsOf,
   sendError,
+  timeoutCauseOf,
   timeoutError
 } from './op.js'
 import { OpDeadlines } from './op-deadlines.js'
@@ -54,7 +55,7 @@ import type { OSDMap } from '@cephwire/maps'
 import type { MOSDOpReply, MWatchNotify } from '@cephwire/messages'
 import type { OutgoingMessage } from '@cephwire/messenger'
 import type { MonClient } from '@cephwire/mon-client'
-import type { ErrorFactory, TimeoutCause } from '../errors.js'
+import type { ErrorFactory, ObjectRef, TimeoutCause } from '../errors.js'
 import type { OpOwner, Outcome, Request } from './op.js'
 import type { OsdSession } from './osd-session.js'
 import type { Target } from './target.js'
@@ -446,6 +447,12 @@ export class Objecter {
   }
 
   // Clients, watches and shutdown
+
+  /** Diagnoses the oldest op in flight whose object passes the filter. */
+  diagnose(filter: (ref: ObjectRef) => boolean): TimeoutCause | undefined {
+    for (const op of this.#ops.values()) if (filter(op.request.ref)) return timeoutCauseOf(op)
+    return undefined
+  }
 
   /** Whether the objecter has shut down because its last client has detached. */
   get isClosed(): boolean {

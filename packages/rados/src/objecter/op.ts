@@ -170,7 +170,7 @@ function joined(inputs: readonly Uint8Array[]): Uint8Array {
 }
 
 /** Diagnoses why an op has not received a reply, for its RadosTimeoutError. */
-function timeoutCauseOf({ state, timeoutCause, target, session, request }: Op): TimeoutCause {
+export function timeoutCauseOf({ state, timeoutCause, target, session, request }: Op): TimeoutCause {
   if (timeoutCause !== undefined) return timeoutCause
   if (target === undefined) {
     const isRetry = request.since !== undefined

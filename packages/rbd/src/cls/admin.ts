@@ -2,7 +2,7 @@
   Methods of the object class `rbd` for features, object maps, groups and snapshot namespaces
                                              src/cls/rbd/cls_rbd.cc, src/cls/rbd/cls_rbd_types.cc
 */
-import { encode } from '@cephwire/codec'
+import { decode, encode } from '@cephwire/codec'
 import {
   blob,
   bool,
@@ -20,9 +20,9 @@ import {
   union,
   versioned
 } from '@cephwire/codec/struct'
-import { HEADER, PAGE_SIZE, pagedQuery, update } from './rbd.js'
+import { HEADER, PAGE_SIZE, pagedQuery, rawNamespace, update } from './rbd.js'
 import type { Value } from '@cephwire/codec/struct'
-import type { Query, Update } from './rbd.js'
+import type { Query, RawNamespace, Update } from './rbd.js'
 
 export const getMetadata = (key: string): Query<Uint8Array> => ({
   method: 'metadata_get',
@@ -60,12 +60,9 @@ export const snapshotNamespace = versioned(HEADER, {
 })
 export type StoredNamespace = Value<typeof snapshotNamespace>['namespace']
 
-const namespacedSnapshot = versioned(HEADER, { id: u64, kind: snapshotNamespace })
-export const getSnapshotNamespace = (snapshot: bigint): Query<Value<typeof namespacedSnapshot>> => ({
-  method: 'snapshot_get',
-  input: encode(u64, snapshot),
-  output: namespacedSnapshot
-})
+/** Decodes the fields of a snapshot namespace. */
+export const decodeNamespace = (raw: RawNamespace): StoredNamespace =>
+  decode(snapshotNamespace, encode(rawNamespace, raw)).namespace
 
 /*
   Groups

@@ -3,6 +3,7 @@
 */
 import { encode } from '@cephwire/codec'
 import { blob, bool, byteString, list, record, u64, u8 } from '@cephwire/codec/struct'
+import { rawNamespace, update } from './rbd.js'
 import type { Update } from './rbd.js'
 
 const EMPTY = new Uint8Array(0)
@@ -59,13 +60,8 @@ export const sparsify = (grain: number, { mayRemove }: { readonly mayRemove: boo
   input: encode(sparsifyInput, { grain: BigInt(grain), mayRemove })
 })
 
-const newSnapshot = record({ name: byteString, id: u64 })
-
-/** Builds the cls method call that adds a snapshot to an image header. `kind` is the encoded snapshot namespace. */
-export const addSnapshotTo = (kind: Uint8Array, name: string, id: bigint): Update => ({
-  method: 'snapshot_add',
-  input: Buffer.concat([encode(newSnapshot, { name, id }), kind])
-})
+/** Builds the cls method call that adds a snapshot to an image header. */
+export const addSnapshotTo = update('snapshot_add', record({ name: byteString, id: u64, namespace: rawNamespace }))
 
 /**
  * The cls method call that detaches a clone's HEAD from its parent image. If the clone has the `deep-flatten` feature,

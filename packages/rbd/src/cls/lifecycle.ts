@@ -1,9 +1,9 @@
 /*
   Methods of the object class `rbd` for names, the trash and removal        src/cls/rbd/cls_rbd.cc
 */
-import { encode, Reader } from '@cephwire/codec'
+import { encode } from '@cephwire/codec'
 import { byteString, record, s64, string, u32, u64, u8 } from '@cephwire/codec/struct'
-import { addUpdates, query, SnapshotKind, trashedImage, update } from './rbd.js'
+import { addUpdates, query, trashedImage, update } from './rbd.js'
 import type { Value } from '@cephwire/codec/struct'
 import type { OpOptions, Pool } from '@cephwire/rados'
 import type { Query, Update } from './rbd.js'
@@ -55,37 +55,6 @@ export const setSnapshotLimit = update('snapshot_set_limit', u64)
 
 /** Protection states of a snapshot: RBD_PROTECTION_STATUS_*. */
 export const Protection = { Unprotected: 0, Unprotecting: 1, Protected: 2 } as const
-
-/** The namespace of a snapshot: `cls::rbd::SnapshotNamespace`. */
-interface SnapshotNamespace {
-  /** Encoded snapshot namespace, in the form used in requests to the exclusive lock owner. */
-  readonly encoded: Uint8Array
-  /** Original name and namespace type of a snapshot that has been moved to the trash namespace. */
-  readonly original: { readonly name: string; readonly kind: number } | undefined
-}
-
-/** Size in bytes of struct_v and struct_compat, which precede the length of a versioned struct. */
-const VERSION_BYTES = 2
-
-/** Queries the namespace of a snapshot. */
-export const getSnapshotNamespace = (id: bigint): Query<SnapshotNamespace> => ({
-  method: 'snapshot_get',
-  input: encode(u64, id),
-  output: {
-    decode(r) {
-      // The namespace follows the version, the length and the ID of `cls::rbd::SnapshotInfo`.
-      r.bytes(VERSION_BYTES + 4 + 8)
-      const version = r.bytes(VERSION_BYTES)
-      const body = r.bytes(r.u32())
-      const fields = new Reader(body)
-      const name = fields.u32() === SnapshotKind.Trash ? fields.byteString() : undefined
-      return {
-        encoded: Buffer.concat([version, encode(u32, body.length), body]),
-        original: name === undefined ? undefined : { name, kind: fields.u32() }
-      }
-    }
-  }
-})
 
 /**
  * Merges the object map of a snapshot being removed into the next newer object map. Objects that were dirty in the

@@ -4,7 +4,21 @@
   Inputs and outputs are concatenated values without a version header. Later releases may append to them.
 */
 import { encode, Reader, utimeCodec } from '@cephwire/codec'
-import { blob, bool, byteString, list, map, record, s64, string, u32, u64, u8, versioned } from '@cephwire/codec/struct'
+import {
+  blob,
+  bool,
+  byteString,
+  list,
+  map,
+  record,
+  rest,
+  s64,
+  string,
+  u32,
+  u64,
+  u8,
+  versioned
+} from '@cephwire/codec/struct'
 import type { Codec } from '@cephwire/codec'
 import type { Value } from '@cephwire/codec/struct'
 import type { OpOptions, Pool, WriteOp } from '@cephwire/rados'
@@ -52,11 +66,15 @@ export type ParentSpec = Value<typeof parentSpec>
 /** Snapshot namespace types: user, group, trash (removed, but still used by clones) and mirror. */
 export const SnapshotKind = { User: 0, Group: 1, Trash: 2, Mirror: 3 } as const
 
+/** Namespace of a snapshot, `cls::rbd::SnapshotNamespace`: its {@link SnapshotKind} and the encoded fields of that kind. */
+export const rawNamespace = versioned(HEADER, { kind: u32, fields: rest })
+export type RawNamespace = Value<typeof rawNamespace>
+export const USER_NAMESPACE: RawNamespace = { kind: SnapshotKind.User, fields: EMPTY }
+
 /** Output of the cls_rbd method `snapshot_get`: `cls::rbd::SnapshotInfo`. */
 const snapshotInfo = versioned(HEADER, {
   id: u64,
-  /** Snapshot namespace, whose type is a {@link SnapshotKind}. */
-  kind: versioned(HEADER, { kind: u32 }),
+  kind: rawNamespace,
   name: byteString,
   size: u64,
   time: utimeCodec,
@@ -179,6 +197,9 @@ export const addSnapshotToMap = update('object_map_snap_add', record({}))
 export const addUpdates = (op: WriteOp, ...updates: readonly Update[]): WriteOp =>
   updates.reduce<unknown>((op, { method, input }) => (op as WriteOp).exec('rbd', method, input), op) as WriteOp
 
+/** Decoded outputs of a list of queries. */
+export type Outputs<Queries> = { readonly [At in keyof Queries]: Queries[At] extends Query<infer T> ? T : never }
+
 /**
  * Calls several read-only cls_rbd methods on one object in a single atomic op, and returns their decoded outputs.
  * @throws RadosError
@@ -188,12 +209,12 @@ export async function read<const Queries extends readonly Query<unknown>[]>(
   oid: string,
   queries: Queries,
   options?: OpOptions
-): Promise<{ readonly [At in keyof Queries]: Queries[At] extends Query<infer T> ? T : never }> {
+): Promise<Outputs<Queries>> {
   let op = pool.readOp(oid) as { exec: (...call: [string, string, Uint8Array]) => typeof op; run: RunOp }
   for (const { method, input } of queries) op = op.exec('rbd', method, input)
   const { results } = await op.run(options)
   const outputs = queries.map(({ output }, i) => output.decode(new Reader(results[i]!)))
-  return outputs as unknown as Awaited<ReturnType<typeof read<Queries>>>
+  return outputs as unknown as Outputs<Queries>
 }
 
 type RunOp = (options?: OpOptions) => Promise<{ readonly results: readonly Uint8Array[] }>

@@ -7,7 +7,7 @@ import { opKinds } from './header.js'
 import type { OptionKind, OptionKinds } from '@cephwire/internal'
 import type { OpOptions } from '@cephwire/rados'
 
-/** Options for long-running operations. `timeout` applies to each RADOS op, and `signal` is checked between objects. */
+/** Options for long-running operations. `timeout` limits the time without progress, and `signal` is checked between objects. */
 export interface BulkOptions extends OpOptions {
   /** Maximum number of objects processed concurrently. Default: 10, like `rbd_concurrent_management_ops`. */
   readonly concurrency?: number | undefined

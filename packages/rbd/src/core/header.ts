@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util'
 import { utimeToMillis } from '@cephwire/codec'
 import * as cls from '../cls/rbd.js'
 import { imageError, isMissing } from './errors.js'
@@ -53,6 +54,9 @@ export interface SnapshotView {
 export interface SnapshotState extends SnapshotView {
   readonly name: string
   readonly kind: number
+  readonly namespace: cls.RawNamespace
+  /** Number of format 2 clones. */
+  readonly clones: number
   readonly time: Date
   readonly protected: boolean
 }
@@ -75,24 +79,6 @@ export interface Header {
   readonly snapshots: readonly SnapshotState[]
 }
 
-/** An image at one snapshot or at HEAD, with everything needed to read its data. */
-export interface ImageAt {
-  /** I/O context (pool and namespace) of the image header. */
-  readonly pool: Pool
-  /** I/O context (pool and namespace) of the data objects. */
-  readonly data: Pool
-  /** Image spec for error messages. */
-  readonly spec: string
-  readonly header: Header
-  readonly view: SnapshotView
-  readonly openParent: (options?: OpOptions) => Promise<ImageAt>
-  /**
-   * Returns whether the image's cached header is known to be up to date, because the header is being watched. If so,
-   * reads can skip checking whether the image was removed.
-   */
-  readonly isCurrent?: (() => boolean) | undefined
-}
-
 export const opKinds = { signal: 'signal', timeout: 'number' } as const satisfies OptionKinds<OpOptions>
 
 /**
@@ -100,6 +86,8 @@ export const opKinds = { signal: 'signal', timeout: 'number' } as const satisfie
  * being read.
  */
 const MAX_HEADER_ATTEMPTS = 10
+/** Maximum number of snapshots whose records share an op. The kernel client supports up to 510 snapshots. */
+const SNAPSHOTS_PER_OP = 512
 
 export const headerOid = (id: string): string => `rbd_header.${id}`
 
@@ -107,47 +95,51 @@ export const objectName = ({ prefix }: Header, object: number): string =>
   `${prefix}.${object.toString(16).padStart(16, '0')}`
 
 /**
- * Reads and decodes the header of an image, including its snapshots.
+ * Reads and decodes the header of an image, including its snapshots, in at most two round trips.
+ *
+ * @param known an earlier header, which is returned after one op if nothing that affects reads and writes has changed. It may
+ *   then lack the new name or protection of a snapshot
  * @throws RadosError with ENOENT if the image does not exist; with ENOTSUP if it has unknown features
  */
-export async function readHeader(pool: Pool, id: string, options?: OpOptions): Promise<Header> {
+export async function readHeader(pool: Pool, id: string, options?: OpOptions, known?: Header): Promise<Header> {
   const oid = headerOid(id)
+  const queries = [
+    cls.getSize(cls.HEAD),
+    cls.getFeatures(),
+    cls.getObjectPrefix(),
+    cls.getSnapContext(),
+    cls.getDataPool(),
+    cls.getParent(),
+    cls.getParentOverlap(cls.HEAD)
+  ] as const
   for (let attempt = 1; ; attempt++) {
-    const [size, features, prefix, { seq, snaps }, dataPool, parent, overlap] = await cls.read(
+    const [{ order, size }, bits, prefix, { seq, snaps }, dataPool, parent, overlap] = await cls.read(
       pool,
       oid,
-      [
-        cls.getSize(cls.HEAD),
-        cls.getFeatures(),
-        cls.getObjectPrefix(),
-        cls.getSnapContext(),
-        cls.getDataPool(),
-        cls.getParent(),
-        cls.getParentOverlap(cls.HEAD)
-      ],
+      queries,
       options
     )
-    const names = namesOf(features.all)
-    checkKnown(pool, id, features.needed)
-    const objectSize = 2 ** size.order
-    const [stripe] = names.has('striping') ? await cls.read(pool, oid, [cls.getStripe()], options) : []
+    checkKnown(pool, id, bits.needed)
+    const mutable = {
+      featureBits: bits.all,
+      snapSeq: seq,
+      parent: parent.pool < 0n ? undefined : parent,
+      head: { id: cls.HEAD, size: Number(size), overlap: Number(overlap ?? 0) }
+    }
+    if (known?.snapshots.length === snaps.length && isDeepStrictEqual({ ...known, ...mutable }, known)) return known
+    const features = namesOf(bits.all)
     try {
-      const snapshots = await Promise.all(
-        snaps.toReversed().map(snapshot => readSnapshot(pool, oid, snapshot, options))
-      )
-      return {
-        id,
-        prefix,
-        features: names,
-        featureBits: features.all,
-        order: size.order,
-        dataPool,
-        snapSeq: seq,
-        snapshots,
-        layout: { objectSize, stripeUnit: Number(stripe?.unit ?? objectSize), stripeCount: Number(stripe?.count ?? 1) },
-        parent: parent.pool < 0n ? undefined : parent,
-        head: { id: cls.HEAD, size: Number(size.size), overlap: Number(overlap ?? 0) }
+      const [[stripe], snapshots] = await Promise.all([
+        features.has('striping') ? cls.read(pool, oid, [cls.getStripe()], options) : [],
+        readSnapshots(pool, oid, snaps.toReversed(), options)
+      ])
+      const objectSize = 2 ** order
+      const layout = {
+        objectSize,
+        stripeUnit: Number(stripe?.unit ?? objectSize),
+        stripeCount: Number(stripe?.count ?? 1)
       }
+      return { id, prefix, features, order, dataPool, layout, snapshots, ...mutable }
     } catch (error) {
       // A snapshot was removed concurrently, so read the header again.
       if (!isMissing(error)) throw error
@@ -159,29 +151,27 @@ export async function readHeader(pool: Pool, id: string, options?: OpOptions): P
   }
 }
 
-/**
- * Returns whether a cached image header still matches the stored one in all fields that affect reads and writes. This
- * check takes one op, whereas reading the whole header takes one op per snapshot.
- */
-export async function isHeaderCurrent(pool: Pool, header: Header, options: OpOptions): Promise<boolean> {
-  const { id, snapSeq, snapshots, head, featureBits } = header
-  const queries = [
-    cls.getSnapContext(),
-    cls.getSize(cls.HEAD),
-    cls.getParentOverlap(cls.HEAD),
-    cls.getFeatures()
-  ] as const
-  const [{ seq, snaps }, { size }, overlap, { all }] = await cls.read(pool, headerOid(id), queries, options)
-  const hasSameSnapshots = seq === snapSeq && snaps.length === snapshots.length
-  return hasSameSnapshots && Number(size) === head.size && Number(overlap ?? 0) === head.overlap && all === featureBits
-}
-
-/** Reads the record of one snapshot from an image header. */
-export async function readSnapshot(pool: Pool, oid: string, id: bigint, options?: OpOptions): Promise<SnapshotState> {
-  const queries = [cls.getSnapshot(id), cls.getProtection(id), cls.getParentOverlap(id)] as const
-  const [{ name, kind, size, time }, protection, overlap] = await cls.read(pool, oid, queries, options)
-  const view = { id, size: Number(size), overlap: Number(overlap ?? 0) }
-  return { ...view, name, kind: kind.kind, time: new Date(utimeToMillis(time)), protected: protection !== 0 }
+/** Reads the records of snapshots from an image header. */
+export async function readSnapshots(
+  pool: Pool,
+  oid: string,
+  ids: readonly bigint[],
+  options?: OpOptions
+): Promise<SnapshotState[]> {
+  const queriesOf = (id: bigint) => [cls.getSnapshot(id), cls.getProtection(id), cls.getParentOverlap(id)] as const
+  const readSome = async (some: readonly bigint[]): Promise<SnapshotState[]> => {
+    const outputs = await cls.read(pool, oid, some.flatMap(queriesOf), options)
+    return some.map((id, i) => {
+      const record = outputs.slice(3 * i, 3 * i + 3) as unknown as cls.Outputs<ReturnType<typeof queriesOf>>
+      const [{ name, kind: namespace, size, time, clones }, protection, overlap] = record
+      const view = { id, size: Number(size), overlap: Number(overlap ?? 0) }
+      const created = new Date(utimeToMillis(time))
+      return { ...view, name, kind: namespace.kind, namespace, clones, time: created, protected: protection !== 0 }
+    })
+  }
+  const reads: Promise<SnapshotState[]>[] = []
+  for (let at = 0; at < ids.length; at += SNAPSHOTS_PER_OP) reads.push(readSome(ids.slice(at, at + SNAPSHOTS_PER_OP)))
+  return (await Promise.all(reads)).flat()
 }
 
 /** Returns all keys and values of the image metadata. */
@@ -192,7 +182,8 @@ export async function readMetadata(pool: Pool, id: string, options: OpOptions): 
   return entries
 }
 
-const namesOf = (bits: bigint): ReadonlySet<Feature> =>
+/** Converts a bit mask of RBD_FEATURE_* to feature names. */
+export const namesOf = (bits: bigint): ReadonlySet<Feature> =>
   new Set(FEATURES.filter((_, bit) => (bits & (1n << BigInt(bit))) !== 0n))
 
 /** Throws ENOTSUP if the image uses incompatible features (`needed`) that are unknown to this package. */

@@ -1,14 +1,15 @@
 /*
   State of an open image: its pools, its header as last read, and the selected snapshot or HEAD. As in librbd's ImageCtx.
 */
-import { ignoreErrno, isErrno } from '@cephwire/rados'
+import { isDeepStrictEqual } from 'node:util'
+import { isErrno, PoolDeletedError } from '@cephwire/rados'
 import * as cls from '../cls/rbd.js'
 import { ignoreMissingPool, imageError, withSubject } from './errors.js'
 import { headerOid, readHeader } from './header.js'
 import { Settings } from './settings.js'
 import { formatSpec } from './spec.js'
 import type { OpOptions, Pool, Rados, ReadPolicy, SnapshotRef } from '@cephwire/rados'
-import type { Header, ImageAt, SnapshotState, SnapshotView } from './header.js'
+import type { Header, SnapshotState, SnapshotView } from './header.js'
 
 /** Location of an image's header. */
 export interface ImageLocation {
@@ -46,7 +47,7 @@ export interface ImageCtx {
    * Cache for the parent image of a clone, which is opened on first use. The contexts for all snapshots of the clone
    * share this cache.
    */
-  readonly cache: { parent?: ImageCtx }
+  readonly cache: { parent?: ImageCtx | undefined }
 }
 
 /** Read policy for each value of rbd_read_from_replica_policy. Any other value keeps that of the client. */
@@ -86,6 +87,10 @@ const UNREADABLE_REASONS = [
   ['dirty-cache', 'its newest data is in the dirty cache of another host']
 ] as const
 
+/** Returns whether all data of an image is in its data objects. */
+export const isReadable = ({ features }: Header): boolean =>
+  !UNREADABLE_REASONS.some(([feature]) => features.has(feature))
+
 /**
  * Checks that the image's data can be read directly from its data objects.
  * @throws RadosError with ENODEV if the data pool has been deleted; with ENOTSUP if only librbd can read the image
@@ -97,14 +102,56 @@ export function checkReadable({ pool, header, hasDataPool }: ImageCtx): void {
   throw imageError('ENOTSUP', pool, headerOid(header.id), `The image cannot be read: ${reason}`)
 }
 
+/** Settings of a refresh. */
+export interface RefreshSettings {
+  /** Whether one op suffices if nothing has changed that affects reads and writes: see `readHeader()`. Default: false. */
+  readonly isQuick?: boolean
+}
+
 /**
- * Re-reads the image header and returns a new image context with the same snapshot selected.
+ * Reads the headers of an image and of its opened ancestors again, all at once: librbd's `RefreshRequest`.
+ *
+ * @returns the new image context with the same snapshot selected; the given one if the header is unchanged
  * @throws RadosError with ENOENT if the image or the snapshot was removed
  */
-export async function refreshImageCtx(state: ImageCtx, options?: OpOptions): Promise<ImageCtx> {
-  const { rados, pool, header, name, view } = state
-  const head = await openImageCtx(rados, { pool: pool.id, namespace: pool.namespace, id: header.id, name }, options)
-  return view.id === cls.HEAD ? head : atSnapshot(head, view.id)
+export async function refreshImageCtx<T extends ImageCtx>(
+  image: T,
+  options: OpOptions,
+  settings: RefreshSettings = {}
+): Promise<T> {
+  const { pool, header: known } = image
+  const [header] = await Promise.all([
+    readHeader(pool, known.id, options, settings.isQuick === true ? known : undefined),
+    refreshParents(image, options, settings)
+  ])
+  return withHeader(image, header)
+}
+
+/** Refreshes the opened ancestors of a clone. An ancestor that cannot be refreshed is opened again on its next use. */
+export async function refreshParents(
+  { rados, cache }: ImageCtx,
+  options: OpOptions,
+  settings: RefreshSettings
+): Promise<void> {
+  if (cache.parent === undefined) return
+  cache.parent = await refreshImageCtx(bindImageCtx(cache.parent, rados), options, settings).catch(() => undefined)
+}
+
+/**
+ * Returns an image context for a newer header, with the same snapshot selected.
+ * @throws RadosError with ENOENT if the snapshot was removed
+ */
+export function withHeader<T extends ImageCtx>(image: T, header: Header): T {
+  if (isDeepStrictEqual(header, image.header)) return image
+  const cache = isDeepStrictEqual(header.parent, image.header.parent) ? image.cache : {}
+  const head = { ...image, header, view: header.head, cache }
+  return image.view.id === cls.HEAD ? head : atSnapshot(head, image.view.id)
+}
+
+/** Returns the context of an image's HEAD. */
+export function atHead<T extends ImageCtx>(image: T): T {
+  const { pool, name, header } = image
+  return { ...image, view: header.head, spec: formatSpec(pool.name, pool.namespace, name) }
 }
 
 /**
@@ -128,7 +175,7 @@ export function findSnapshot(
  * Returns the image state with the given snapshot selected.
  * @throws RadosError with ENOENT
  */
-export function atSnapshot(state: ImageCtx, snapshot: SnapshotRef): ImageCtx {
+export function atSnapshot<T extends ImageCtx>(state: T, snapshot: SnapshotRef): T {
   const view = findSnapshot(state, snapshot)
   return { ...state, view, spec: formatSpec(state.pool.name, state.pool.namespace, state.name, view.name) }
 }
@@ -150,50 +197,25 @@ export async function openParent(state: ImageCtx, options?: OpOptions): Promise<
   const { pool, namespace, image: id, snapshot } = header.parent!
   const spec = `parent of ${state.spec}`
   try {
-    cache.parent ??= atSnapshot(await openImageCtx(rados, { pool, namespace, id, name: id }, options), snapshot)
+    const location = { pool, namespace, id, name: id }
+    const parent = (cache.parent ??= atSnapshot(await openImageCtx(rados, location, options), snapshot))
+    return { ...bindImageCtx(parent, rados), spec }
   } catch (error) {
     throw withSubject(error, spec)
   }
-  return { ...bindImageCtx(cache.parent, rados), spec }
 }
 
 /**
- * Drops a cached ancestor of a clone if that ancestor has been flattened, after which its own parent may be removed.
- * Takes one op for each cached ancestor that is itself a clone.
+ * Runs a read, and repeats it with newly opened ancestors if it fails through ones that were opened earlier. Ancestors are
+ * not watched, so one may have been flattened or migrated since. Its data never changes, so a read that succeeds is right.
  */
-export async function dropFlattenedParents({ rados, cache }: ImageCtx, options: OpOptions): Promise<void> {
-  const { parent } = cache
-  if (parent === undefined || parent.view.overlap === 0) return
-  const bound = bindImageCtx(parent, rados)
-  const reading = cls.read(bound.pool, headerOid(parent.header.id), [cls.getParentOverlap(parent.view.id)], options)
-  const [overlap] = (await ignoreErrno('ENOENT', reading)) ?? []
-  if (overlap === undefined) delete cache.parent
-  else await dropFlattenedParents(bound, options)
-}
-
-/**
- * Runs a read on an image. If the read fails with ENOENT while using cached parent images, reopens the parents and
- * retries. The cache can be stale because parents are not watched: a parent may have been flattened, and the
- * grandparent removed.
- */
-export async function withCurrentParents<T>(state: ImageCtx, read: (image: ImageAt) => Promise<T>): Promise<T> {
-  const wasCached = state.cache.parent !== undefined
+export async function readThroughParents<T>({ cache }: ImageCtx, read: () => Promise<T>): Promise<T> {
+  const wasOpen = cache.parent !== undefined
   try {
-    return await read(imageAt(state))
+    return await read()
   } catch (error) {
-    if (!wasCached || !isErrno(error, 'ENOENT')) throw error
-    delete state.cache.parent
-    return read(imageAt(state))
+    if (!wasOpen || !(isErrno(error, 'ENOENT', 'ENOTSUP', 'ENODEV') || error instanceof PoolDeletedError)) throw error
+    cache.parent = undefined
+    return read()
   }
-}
-
-/**
- * Returns a view of the image for a single read, diff or export. The parent is opened lazily, using that operation's
- * abort signal.
- * @throws the same errors as checkReadable()
- */
-export function imageAt(state: ImageCtx): ImageAt {
-  checkReadable(state)
-  let parent: Promise<ImageAt> | undefined
-  return { ...state, openParent: options => (parent ??= openParent(state, options).then(imageAt)) }
 }

@@ -10,7 +10,6 @@ import { listedName, lookUp } from './directory.js'
 import { ignoreMissingPool } from './errors.js'
 import { headerOid, readHeader } from './header.js'
 import { findEntry } from './trash-entries.js'
-import { waitFor } from './wait.js'
 import type { OpOptions, Pool, Rados } from '@cephwire/rados'
 import type { SnapshotState } from './header.js'
 
@@ -142,7 +141,7 @@ interface Osdmap {
 
 /**
  * Fetches the newest osdmap from the monitors.
- * @param pool the pool to name in a timeout error
+ * @param pool the pool to name in an error
  */
 export async function latestOsdmap({ mon }: Rados, pool: Pool, { signal, timeout }: OpOptions): Promise<Osdmap> {
   const { newest } = await mon.getVersion('osdmap', { signal, timeout })
@@ -152,7 +151,12 @@ export async function latestOsdmap({ mon }: Rados, pool: Pool, { signal, timeout
     for await (const { map } of updates) if (map.epoch >= newest) return map
     throw signal?.reason ?? new RadosClosedError(ref)
   }
-  return waitFor(read(), { timeout }, ref).finally(() => updates[Symbol.asyncDispose]())
+  try {
+    await mon.waitForMap('osdmap', Number(newest), { signal, timeout })
+    return await read()
+  } finally {
+    await updates[Symbol.asyncDispose]()
+  }
 }
 
 /** The parent of a clone, with its pool, image and snapshot names resolved. */

@@ -12,7 +12,8 @@ import { imageError } from './errors.js'
 import { headerOid } from './header.js'
 import type { Codec } from '@cephwire/codec'
 import type { OpOptions } from '@cephwire/rados'
-import type { ImageAt, SnapshotView } from './header.js'
+import type { SnapshotView } from './header.js'
+import type { ImageCtx } from './image-ctx.js'
 
 export const ObjectState = { None: 0, Exists: 1, Pending: 2, ExistsClean: 3 } as const
 
@@ -61,6 +62,12 @@ export const loadMapQuery: cls.Query<ObjectMap> = {
 export const stateOf = ({ count, states, start = 0 }: ObjectMap, object: number): number =>
   object < count ? (states[(object - start) >> 2]! >> (6 - 2 * (object & 3))) & 3 : ObjectState.None
 
+/** Sets the state of an object in a whole object map. */
+export function setState({ states }: ObjectMap, object: number, state: number): void {
+  const shift = 6 - 2 * (object & 3)
+  states[object >> 2] = (states[object >> 2]! & ~(3 << shift)) | (state << shift)
+}
+
 /** Returns the name of the RADOS object that holds the object map of an image or a snapshot. */
 export const objectMapOid = (id: string, snapshot = cls.HEAD): string =>
   `rbd_object_map.${id}${snapshot === cls.HEAD ? '' : `.${snapshot.toString(16).padStart(16, '0')}`}`
@@ -71,7 +78,7 @@ export const objectMapOid = (id: string, snapshot = cls.HEAD): string =>
  * @returns undefined if the range covers most of the map, or if the map does not contain exactly `count` valid entries
  */
 async function readBlocks(
-  pool: ImageAt['pool'],
+  pool: ImageCtx['pool'],
   oid: string,
   { count, start, end }: ObjectSpan & { readonly count: number },
   options: OpOptions
@@ -103,7 +110,7 @@ async function readBlocks(
  * @param objects the objects whose states are needed. Default: all
  */
 export async function loadMaps(
-  { pool, header: { id, layout } }: Pick<ImageAt, 'pool' | 'header'>,
+  { pool, header: { id, layout } }: Pick<ImageCtx, 'pool' | 'header'>,
   views: readonly SnapshotView[],
   options: OpOptions,
   objects?: ObjectSpan
@@ -130,7 +137,7 @@ export async function loadMaps(
 }
 
 /** Throws a RadosError with EINVAL if HEAD's object map is missing or too short without being flagged invalid. */
-export async function verifyObjectMap(image: Pick<ImageAt, 'pool' | 'header'>, options: OpOptions): Promise<void> {
+export async function verifyObjectMap(image: Pick<ImageCtx, 'pool' | 'header'>, options: OpOptions): Promise<void> {
   const { pool, header } = image
   const [flags] = await cls.read(pool, headerOid(header.id), [cls.getFlags(cls.HEAD)], options)
   if (flags !== 0n || (await loadMaps(image, [header.head], options)) !== undefined) return
@@ -141,7 +148,7 @@ export async function verifyObjectMap(image: Pick<ImageAt, 'pool' | 'header'>, o
  * Returns a predicate that reports whether an object may exist. As in librbd's read path, the object map is trusted
  * only for snapshots, not for HEAD.
  */
-export async function existingObjects(image: ImageAt, options: OpOptions): Promise<(object: number) => boolean> {
+export async function existingObjects(image: ImageCtx, options: OpOptions): Promise<(object: number) => boolean> {
   const hasMap = image.header.features.has('object-map') && image.view.id !== cls.HEAD
   const map = hasMap ? (await loadMaps(image, [image.view], options))?.[0] : undefined
   return object => map === undefined || stateOf(map, object) !== ObjectState.None

@@ -75,6 +75,12 @@ export function parsePoolRef(rados: Rados, pool: PoolRef, namespace: string | un
   return { pool: typeof pool === 'string' ? pool : BigInt(pool), poolLabel: String(pool), namespace: namespace ?? '' }
 }
 
+/** Does the same as `parsePoolRef()`, and also accepts the string `'pool/namespace'` if no namespace is given. */
+export function parsePoolSpec(rados: Rados, pool: PoolRef, namespace: string | undefined, method: string): ParsedPool {
+  const parts = typeof pool === 'string' && namespace === undefined ? /^([^/]+)\/([^/]+)$/.exec(pool) : null
+  return parsePoolRef(rados, parts?.[1] ?? pool, parts?.[2] ?? namespace, method)
+}
+
 /**
  * Parses an image spec given as a string or as an object.
  * @throws TypeError if it is malformed

@@ -8,8 +8,9 @@ import { ignoreErrno, PoolDeletedError } from '@cephwire/rados'
 import * as cls from '../cls/rbd.js'
 import { imageError, withSubject } from './errors.js'
 import { headerOid } from './header.js'
+import { openParent } from './image-ctx.js'
 import type { OpOptions } from '@cephwire/rados'
-import type { ImageAt } from './header.js'
+import type { ImageCtx } from './image-ctx.js'
 
 /** Trash state of an image whose data is being removed: TRASH_IMAGE_STATE_REMOVING. */
 const REMOVING = 2
@@ -22,7 +23,7 @@ const REMOVING = 2
  * @throws RadosError with ENOENT
  */
 export async function verifyExists(
-  { pool, data, header, spec }: ImageAt,
+  { pool, data, header, spec }: ImageCtx,
   snapshot: bigint,
   options: OpOptions
 ): Promise<void> {
@@ -52,7 +53,7 @@ export async function verifyExists(
  * @throws RadosError with ESTALE
  */
 export async function verifyNotShrunk(
-  { pool, header, view, spec }: ImageAt,
+  { pool, header, view, spec }: ImageCtx,
   end: number,
   options: OpOptions
 ): Promise<void> {
@@ -69,9 +70,9 @@ export async function verifyNotShrunk(
  * Verifies that all ancestors of a clone still exist. Another client may have flattened the clone and then removed
  * them.
  */
-export async function verifyParentsExist(image: ImageAt, options: OpOptions): Promise<void> {
+export async function verifyParentsExist(image: ImageCtx, options: OpOptions): Promise<void> {
   if (image.view.overlap === 0) return
-  const parent = await image.openParent(options)
+  const parent = await openParent(image, options)
   await verifyExists(parent, parent.view.id, options)
   await verifyParentsExist(parent, options)
 }

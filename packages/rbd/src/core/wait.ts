@@ -1,32 +1,60 @@
-import { raceSignal, systemClock, withDeadline } from '@cephwire/internal'
+import { raceSignal, setTimer, systemClock } from '@cephwire/internal'
 import { RadosTimeoutError } from '@cephwire/rados'
-import type { ObjectRef, OpOptions, TimeoutCause } from '@cephwire/rados'
+import { headerOid } from './header.js'
+import type { OpOptions, Rados, TimeoutCause } from '@cephwire/rados'
+import type { ImageCtx } from './image-ctx.js'
 
-const STILL_IN_FLIGHT: TimeoutCause = {
+/**
+ * Timeout in milliseconds of a wait for a write or for the exclusive lock, unless the client has a configured one. It is
+ * longer than the 30 s that an OSD takes to drop the watch of a dead lock owner.
+ */
+const DEFAULT_TIMEOUT_MS = 60_000
+
+const NO_OP_IN_FLIGHT: TimeoutCause = {
   reason: 'slow',
   pg: '',
   osds: [],
-  hint: 'an OSD has not replied, or another client has not released the exclusive lock'
+  hint: 'an earlier operation on the image has not ended'
+}
+
+/** Returns the number of milliseconds for which a call waits without progress; 0 for no limit. */
+export const timeoutOf = (rados: Rados, { timeout }: OpOptions): number =>
+  timeout ?? rados.timeout ?? DEFAULT_TIMEOUT_MS
+
+/** Settings of `waitFor()`. */
+interface WaitSettings {
+  /** Whether the work may change the image after the wait has ended. Default: false. */
+  readonly writes?: boolean
+  /** Called when the timeout expires. Returns the error, `progress` to restart the timeout, or undefined to diagnose the ops. */
+  readonly onTimeout?: (timeout: number) => Error | 'progress' | undefined
 }
 
 /**
- * Waits for work that cannot be cancelled, such as a write that has already been sent. A timeout or an abort cancels
- * only the wait.
+ * Waits for work on an image that cannot be cancelled, such as a write that has been sent. A timeout or an abort ends only
+ * the wait.
  *
- * @param options if `timeout` is omitted, waits indefinitely
- * @throws RadosTimeoutError; the signal's reason; any error from `work`
+ * @throws RadosTimeoutError with the cause; the signal's reason; any error from `work`
  */
 export function waitFor<T>(
   work: Promise<T>,
-  { signal, timeout = 0 }: OpOptions,
-  subject: ObjectRef & { readonly writes?: boolean }
+  { rados, pool, header }: Pick<ImageCtx, 'rados' | 'pool' | 'header'>,
+  options: OpOptions,
+  { writes = false, onTimeout }: WaitSettings = {}
 ): Promise<T> {
-  if (signal === undefined && timeout === 0) return work
-  const { pool, oid, writes = false } = subject
-  const onTimeout = (): Error => new RadosTimeoutError({ pool, oid }, timeout, STILL_IN_FLIGHT, writes)
-  work.catch(() => undefined)
-  const deadline = { clock: systemClock, timeout: timeout || undefined, onTimeout, signals: [signal] }
-  return withDeadline(deadline, signal => raceSignal(work, signal))
+  const timeout = timeoutOf(rados, options)
+  const waited = raceSignal(work, options.signal)
+  if (timeout === 0) return waited
+  return new Promise((resolve, reject) => {
+    const expire = (): void => {
+      const verdict = onTimeout?.(timeout)
+      if (verdict === 'progress') return void (cancel = setTimer(systemClock, timeout, expire))
+      const cause = rados.diagnose(({ oid }) => oid.includes(header.id) || oid.startsWith(header.prefix))
+      const ref = { pool: pool.name, oid: headerOid(header.id) }
+      reject(verdict ?? new RadosTimeoutError(ref, timeout, cause ?? rados.diagnose() ?? NO_OP_IN_FLIGHT, writes))
+    }
+    let cancel = setTimer(systemClock, timeout, expire)
+    waited.finally(() => cancel()).then(resolve, reject)
+  })
 }
 
 /** Adds a promise to a set for as long as it is pending, and returns it. */

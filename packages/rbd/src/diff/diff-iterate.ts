@@ -7,10 +7,12 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { mapConcurrent } from '@cephwire/internal'
 import { ignoreErrno } from '@cephwire/rados'
 import { periodOf, toImage, toObjects } from '@cephwire/rados/layout'
+import { HEAD } from '../cls/rbd.js'
 import { readBulkOptions } from '../core/bulk.js'
 import { imageError } from '../core/errors.js'
 import { clip, endOf, union } from '../core/extents.js'
 import { headerOid, objectName, opKinds } from '../core/header.js'
+import { checkReadable, openParent } from '../core/image-ctx.js'
 import { checkSnapshotRef } from '../core/spec.js'
 import { verifyExists, verifyParentsExist } from '../core/verify-exists.js'
 import { loadMapDiff, UNCHANGED } from './fast-diff.js'
@@ -18,7 +20,7 @@ import { existsAt, objectChanges, wholeObject } from './snap-set-diff.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions, SnapshotRef } from '@cephwire/rados'
 import type { Extent, Layout } from '@cephwire/rados/layout'
-import type { ImageAt } from '../core/header.js'
+import type { ImageCtx } from '../core/image-ctx.js'
 import type { MapDiff } from './fast-diff.js'
 import type { ObjectChanges } from './snap-set-diff.js'
 
@@ -82,6 +84,8 @@ interface Comparison {
   /** Granularity of the diff: changed bytes, changed objects, or all existing objects (including empty ones). */
   readonly unit: 'byte' | 'object' | 'existing-object'
   readonly fastDiff: boolean
+  /** Whether the object map of HEAD may be used. */
+  readonly trustsHeadMap: boolean
   readonly includeParent: boolean
   readonly options: OpOptions
 }
@@ -111,27 +115,34 @@ const OBJECTS_PER_TURN = 256
  * Yields the extents that changed since a snapshot, in ascending order: librbd's `DiffIterate`.
  *
  * @param from ID of the start snapshot; 0 to compare with an empty image
+ * @param given.asLockOwner whether to trust the object map of HEAD, as the owner of the exclusive lock does
  */
 export function diffSince(
-  image: ImageAt,
+  image: ImageCtx,
   from: bigint,
-  given: Omit<DiffOptions, 'from'>
+  given: Omit<DiffOptions, 'from'> & { readonly asLockOwner?: boolean }
 ): AsyncGenerator<DiffExtent, void, undefined> {
   const { offset = 0, length = Infinity, fastDiff = false, includeParent = true, signal, timeout } = given
   const unit = given.wholeObject === true ? 'object' : 'byte'
-  return compare(image, { offset, length }, { from, unit, fastDiff, includeParent, options: { signal, timeout } })
+  // A rollback by librbd can leave HEAD with an empty map that is flagged as valid. librbd uses it only for whole objects.
+  const trustsHeadMap = given.asLockOwner ?? (fastDiff || (unit === 'object' && image.header.features.has('fast-diff')))
+  return compare(
+    image,
+    { offset, length },
+    { from, unit, fastDiff, trustsHeadMap, includeParent, options: { signal, timeout } }
+  )
 }
 
 /** Yields the extents backed by the image's own objects. A clone inherits all other extents from its parent. */
-export const ownExtents = (image: ImageAt, options: OpOptions): AsyncGenerator<DiffExtent, void, undefined> =>
+export const ownExtents = (image: ImageCtx, options: OpOptions): AsyncGenerator<DiffExtent, void, undefined> =>
   compare(
     image,
     { offset: 0, length: Infinity },
-    { from: 0n, unit: 'existing-object', fastDiff: false, includeParent: false, options }
+    { from: 0n, unit: 'existing-object', fastDiff: false, trustsHeadMap: false, includeParent: false, options }
   )
 
 async function* compare(
-  image: ImageAt,
+  image: ImageCtx,
   range: Extent,
   comparison: Comparison
 ): AsyncGenerator<DiffExtent, void, undefined> {
@@ -152,12 +163,13 @@ async function* compare(
  * within an object set.
  */
 async function* changesIn(
-  image: ImageAt,
+  image: ImageCtx,
   requested: Extent,
   comparison: Comparison
 ): AsyncGenerator<readonly DiffExtent[], void, undefined> {
   const { from, includeParent, options } = comparison
   const { layout } = image.header
+  checkReadable(image)
   const [range] = clip([requested], { offset: 0, length: image.view.size })
   if (range === undefined) return
   const [overlap] = includeParent && from === 0n ? clip([range], { offset: 0, length: image.view.overlap }) : []
@@ -170,7 +182,7 @@ async function* changesIn(
     return
   }
 
-  const parent = changesIn(await image.openParent(options), overlap, comparison)
+  const parent = changesIn(await openParent(image, options), overlap, comparison)
   const own = singly(ownChanges(image, range, comparison))
   /** Extents of the parent image that have been fetched ahead and not yet merged into the clone's diff. */
   let inherited: readonly Extent[] = []
@@ -231,11 +243,11 @@ function sorted(changed: readonly Extent[], zeros: readonly Extent[]): readonly 
  * skips the object sets that the object maps show as unchanged.
  */
 async function* ownChanges(
-  image: ImageAt,
+  image: ImageCtx,
   range: Extent,
   comparison: Comparison
 ): AsyncGenerator<readonly SetChanges[], void, undefined> {
-  const { from, unit, fastDiff, options } = comparison
+  const { from, unit, fastDiff, trustsHeadMap, options } = comparison
   const { layout } = image.header
   const { stripeCount } = layout
   const period = periodOf(layout)
@@ -243,7 +255,8 @@ async function* ownChanges(
   const end = Math.ceil(endOf(range) / period) * stripeCount
   // Querying a single object is cheaper than loading the maps.
   const isSingle = end - start === 1 && unit === 'byte' && !fastDiff
-  const maps = isSingle ? undefined : await loadMapDiff(image, from, { start, end }, { ...options, fastDiff })
+  const usesMaps = !isSingle && (trustsHeadMap || image.view.id !== HEAD)
+  const maps = usesMaps ? await loadMapDiff(image, from, { start, end }, { ...options, fastDiff }) : undefined
 
   const setsPerBatch = Math.max(1, Math.floor(OBJECTS_PER_BATCH / stripeCount))
   async function* candidates(): AsyncGenerator<readonly Extent[]> {
@@ -277,7 +290,7 @@ async function* ownChanges(
  * spans).
  */
 async function changesOfSet(
-  image: ImageAt,
+  image: ImageCtx,
   range: Extent,
   maps: MapDiff | undefined,
   comparison: Comparison
@@ -312,7 +325,7 @@ async function changesOfSet(
  * object's RADOS clones.
  */
 async function changesOfObject(
-  { data, header, view }: ImageAt,
+  { data, header, view }: ImageCtx,
   object: number,
   maps: MapDiff | undefined,
   { from, unit, options }: Comparison

@@ -5,7 +5,7 @@ import * as cls from '../cls/rbd.js'
 import { headerOid } from '../core/header.js'
 import { loadMaps, ObjectState, stateOf } from '../core/object-map.js'
 import type { OpOptions } from '@cephwire/rados'
-import type { ImageAt } from '../core/header.js'
+import type { ImageCtx } from '../core/image-ctx.js'
 import type { ObjectMap, ObjectSpan } from '../core/object-map.js'
 import type { ObjectChanges } from './snap-set-diff.js'
 
@@ -33,7 +33,7 @@ export const UNCHANGED: ObjectChanges = { data: [], zeros: [] }
  *   so objects modified by the rollback can be marked clean: src/librbd/object_map/SnapshotRollbackRequest.cc
  */
 export async function loadMapDiff(
-  image: ImageAt,
+  image: ImageCtx,
   from: bigint,
   objects: ObjectSpan,
   { fastDiff, ...options }: OpOptions & { readonly fastDiff: boolean }

@@ -9,7 +9,7 @@ import { countObjects } from '@cephwire/rados/layout'
 import { setFlags, updateMap } from '../cls/io.js'
 import * as cls from '../cls/rbd.js'
 import { headerOid } from '../core/header.js'
-import { loadMapQuery, objectMapOid, ObjectState, stateOf } from '../core/object-map.js'
+import { loadMapQuery, objectMapOid, ObjectState, setState, stateOf } from '../core/object-map.js'
 import type { OpOptions, WriteOp } from '@cephwire/rados'
 import type { Header } from '../core/header.js'
 import type { ImageCtx } from '../core/image-ctx.js'
@@ -122,10 +122,8 @@ export class HeadMap {
     } catch (error) {
       return run.forEach(({ reject }) => reject(error))
     }
-    const { states } = this.#map!
     for (const { object, resolve } of run) {
-      const shift = 6 - 2 * (object & 3)
-      states[object >> 2] = (states[object >> 2]! & ~(3 << shift)) | (state << shift)
+      setState(this.#map!, object, state)
       resolve()
     }
   }

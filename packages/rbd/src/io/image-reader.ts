@@ -14,12 +14,13 @@ import { ignoreErrno } from '@cephwire/rados'
 import * as cls from '../cls/rbd.js'
 import { DEFAULT_CONCURRENCY } from '../core/bulk.js'
 import { objectName } from '../core/header.js'
+import { checkReadable, openParent } from '../core/image-ctx.js'
 import { existingObjects } from '../core/object-map.js'
 import { verifyExists } from '../core/verify-exists.js'
 import type { ReadAheadInit } from '@cephwire/internal'
 import type { DataExtent, Encoding, OpOptions } from '@cephwire/rados'
 import type { Extent } from '@cephwire/rados/layout'
-import type { ImageAt } from '../core/header.js'
+import type { ImageCtx } from '../core/image-ctx.js'
 import type { ReadOptions } from '../core/image-types.js'
 
 /** A run of image content: a buffer of data, or the length of a hole. */
@@ -90,13 +91,20 @@ export function readTarget({ length = Infinity, into }: ReadOptions<Encoding>, a
  * Reads the content of an image, falling through to the parents of a clone. One instance serves one read or one export.
  */
 export class ImageReader {
-  readonly #image: ImageAt
+  readonly #image: ImageCtx
   readonly #options: OpOptions
   #parent: Promise<ImageReader> | undefined
   #mayExist: ((object: number) => boolean) | undefined
   #sawMissingObject = false
+  readonly #isCurrent: (() => boolean) | undefined
 
-  constructor(image: ImageAt, options: OpOptions = {}) {
+  /**
+   * @param isCurrent returns whether the header is known to be up to date, so that the image cannot have been removed
+   * @throws the errors of `checkReadable()`
+   */
+  constructor(image: ImageCtx, options: OpOptions = {}, isCurrent?: () => boolean) {
+    checkReadable(image)
+    this.#isCurrent = isCurrent
     this.#image = image
     this.#options = options
   }
@@ -221,7 +229,7 @@ export class ImageReader {
   }
 
   async #openParent(): Promise<ImageReader> {
-    const parent = new ImageReader(await this.#image.openParent(this.#options), this.#options)
+    const parent = new ImageReader(await openParent(this.#image, this.#options), this.#options)
     if (this.#mayExist !== undefined) parent.#mayExist = await existingObjects(parent.#image, this.#options)
     return parent
   }
@@ -234,7 +242,7 @@ export class ImageReader {
     const { id } = this.#image.view
     // A watched header already shows a removal (exports never set `isCurrent`). The exception is a snapshot with a missing
     // object: OSDs report its objects as missing before watchers are notified.
-    if (this.#image.isCurrent?.() === true && (id === cls.HEAD || !this.#sawMissingObject)) return
+    if (this.#isCurrent?.() === true && (id === cls.HEAD || !this.#sawMissingObject)) return
     // HEAD needs the check only if an object was missing. A snapshot always does: OSDs serve some reads after its removal.
     if (this.#sawMissingObject || id !== cls.HEAD) await verifyExists(this.#image, id, this.#options)
     if (this.#parent !== undefined) await (await this.#parent).#verifyExists()

@@ -14,16 +14,16 @@ import { sparseCopyup, sparsify, updateMap } from '../cls/io.js'
 import * as cls from '../cls/rbd.js'
 import { upTo } from '../core/extents.js'
 import { headerOid, objectName } from '../core/header.js'
-import { bindImageCtx, withCurrentParents } from '../core/image-ctx.js'
+import { bindImageCtx, openParent, readThroughParents } from '../core/image-ctx.js'
 import { objectMapOid, ObjectState } from '../core/object-map.js'
-import { waitFor } from '../core/wait.js'
 import { invalidateMap } from './head-map.js'
 import { ImageReader } from './image-reader.js'
 import type { DataExtent, OpOptions, Pool, Rados, SendGuard, SnapSet, WriteOp } from '@cephwire/rados'
 import type { Extent } from '@cephwire/rados/layout'
-import type { Header, ImageAt } from '../core/header.js'
+import type { Header } from '../core/header.js'
 import type { ImageCtx } from '../core/image-ctx.js'
 import type { HeadMap } from './head-map.js'
+import type { ObjectQueue } from './object-queue.js'
 
 /** State that all writes to an image share while the exclusive lock is held and the image header is unchanged. */
 export interface WriteContext {
@@ -34,37 +34,23 @@ export interface WriteContext {
    * the exclusive lock and the header were verified recently.
    */
   readonly data: Pool
-  /**
-   * Promises that keep the modifications of each data object in order, keyed by object number. The next modification of
-   * an object awaits that object's promise.
-   */
-  readonly turns: Map<number, Promise<void>>
+  readonly queue: ObjectQueue
   /** Objects within the parent overlap that are known to exist in the clone, and so need no copy-up. */
   readonly copiedUp: Set<number>
-  /**
-   * Registers an in-flight modification of a data object, so that the exclusive lock is not released before the
-   * modification has settled.
-   */
-  readonly track: <T>(work: Promise<T>, object: number) => Promise<T>
 }
 
-export function createWriteContext(
-  image: ImageCtx,
-  map: HeadMap,
-  beforeSend: SendGuard,
-  track: WriteContext['track']
-): WriteContext {
+/** Returns the I/O context for writes to an image's data objects. */
+export function dataPoolFor(image: ImageCtx, beforeSend: SendGuard): Pool {
   const { snapSeq: seq, snapshots } = image.header
   const snapContext = { seq, snaps: snapshots.map(({ id }) => id).reverse() }
-  return {
-    image,
-    map,
-    data: image.data.with({ snapContext, beforeSend }),
-    turns: new Map(),
-    copiedUp: new Set(),
-    track
-  }
+  return image.data.with({ snapContext, beforeSend })
 }
+
+/**
+ * Registers a modification in flight, so that the exclusive lock is not released before it has settled.
+ * @returns the promise that the caller of the modification awaits
+ */
+export type TrackWrite = (modification: Promise<void>, object: number) => Promise<void>
 
 /**
  * Options for ops that modify data objects: no timeout and no abort signal. Cancelling such an op is unsafe, because an
@@ -100,19 +86,15 @@ export class ObjectWriter {
   readonly #rados: Rados
   readonly #data: Pool
   readonly #map: HeadMap
-  readonly #limit: OpOptions
+  readonly #track: TrackWrite
 
-  /**
-   * Creates an object writer for one API call.
-   * @param limit bounds how long the caller waits for each modification; the modification itself is not cancelled
-   */
-  constructor(context: WriteContext, rados: Rados, limit: OpOptions = {}) {
+  constructor(context: WriteContext, rados: Rados, track: TrackWrite) {
     this.header = context.image.header
     this.#context = context
     this.#rados = rados
     this.#data = rados.bind(context.data)
     this.#map = context.map
-    this.#limit = limit
+    this.#track = track
   }
 
   /** Returns whether an object may exist. The result is false only if a valid object map marks it as nonexistent. */
@@ -125,7 +107,7 @@ export class ObjectWriter {
    * modifications complete.
    */
   mayHaveData(object: number): boolean {
-    return this.mayExist(object) || this.isBacked(object) || this.#context.turns.has(object)
+    return this.mayExist(object) || this.isBacked(object) || this.#context.queue.has(object)
   }
 
   /**
@@ -142,14 +124,14 @@ export class ObjectWriter {
   write(object: number, extents: readonly DataExtent[]): Promise<void> {
     const { objectSize } = this.header.layout
     const replacesAll = extents[0]!.data.length === objectSize
-    return this.#inTurn(object, passTurn => {
+    return this.#enqueue(object, startNext => {
       const mayBeNew = !this.#map.isLoaded || !this.mayExist(object)
       const addSteps = (op: WriteOp): WriteOp => {
         const hinted = mayBeNew ? op.setAllocHint({ objectSize, writeSize: objectSize }) : op
         if (replacesAll) return hinted.writeFull(extents[0]!.data)
         return extents.reduce((longer, { offset, data }) => longer.write(data, { offset }), hinted)
       }
-      return this.#change(object, { addSteps, replacesAll }, passTurn)
+      return this.#change(object, { addSteps, replacesAll }, startNext)
     })
   }
 
@@ -158,7 +140,7 @@ export class ObjectWriter {
     const { objectSize } = this.header.layout
     const replacesAll = length === objectSize
     if (replacesAll && !this.isBacked(object)) return this.remove(object)
-    return this.#inTurn(object, async passTurn => {
+    return this.#enqueue(object, async startNext => {
       if (!this.isBacked(object) && !this.mayExist(object)) return
       // Zeroing beyond the end of an object changes nothing, unless the op also touches the object.
       const touches = replacesAll || this.#map.stateOf(object) === ObjectState.ExistsClean
@@ -166,7 +148,7 @@ export class ObjectWriter {
         const op = touches ? given.create() : given
         return offset + length === objectSize ? op.truncate(offset) : op.zero({ offset, length })
       }
-      await this.#change(object, { addSteps, replacesAll, allowsMissing: true }, passTurn)
+      await this.#change(object, { addSteps, replacesAll, allowsMissing: true }, startNext)
     })
   }
 
@@ -175,7 +157,7 @@ export class ObjectWriter {
    * parent's data until the overlap is reduced.
    */
   remove(object: number): Promise<void> {
-    return this.#inTurn(object, async () => {
+    return this.#enqueue(object, async () => {
       // The snapshots keep their overlap, but a later flatten would not reach this object.
       if (this.header.snapshots.length > 0) await this.#copyUpIfMissing(object)
       if (!this.mayExist(object)) return
@@ -188,7 +170,7 @@ export class ObjectWriter {
 
   /** Copies up an object from the parent, unless it already exists in the clone or the parent's data is all zeros. */
   copyUp(object: number): Promise<void> {
-    return this.#inTurn(object, () => this.#copyUpIfMissing(object))
+    return this.#enqueue(object, () => this.#copyUpIfMissing(object))
   }
 
   /**
@@ -196,7 +178,7 @@ export class ObjectWriter {
    * @param beforeChange called if the object has to change, after its clones have been listed
    */
   rollback(object: number, snapshot: bigint, beforeChange?: () => Promise<void>): Promise<void> {
-    return this.#inTurn(object, async () => {
+    return this.#enqueue(object, async () => {
       const { seq, clones } = await this.#listClones(object)
       const hasHead = clones.some(({ id }) => id === undefined)
       if (hasHead && seq < snapshot) return
@@ -212,7 +194,7 @@ export class ObjectWriter {
 
   /** Deallocates the all-zero blocks of `grain` bytes in an object. */
   sparsify(object: number, grain: number): Promise<void> {
-    return this.#inTurn(object, async () => {
+    return this.#enqueue(object, async () => {
       const oid = this.#oid(object)
       const mayRemove = !this.isBacked(object)
       await this.#map.mark(object, ObjectState.Exists)
@@ -247,51 +229,49 @@ export class ObjectWriter {
     })
   }
 
-  /**
-   * Runs a modification of a data object after all earlier modifications of that object. `modify` calls `passTurn` to
-   * let the next modification start, as soon as its own ops can no longer be overtaken.
-   */
-  #inTurn(object: number, modify: (passTurn: () => void) => Promise<void>): Promise<void> {
-    const { turns, track } = this.#context
-    const earlier = turns.get(object)
-    let resolve: () => void
-    const turn = new Promise<void>(passed => (resolve = passed))
-    turns.set(object, turn)
-    const passTurn = (): void => {
-      if (turns.get(object) === turn) turns.delete(object)
-      resolve()
-    }
-    const modified = (earlier === undefined ? modify(passTurn) : earlier.then(() => modify(passTurn))).finally(passTurn)
-    return waitFor(track(modified, object), this.#limit, {
-      pool: this.#data.name,
-      oid: this.#oid(object),
-      writes: true
-    })
+  #enqueue(object: number, modify: (startNext: () => void) => Promise<void>): Promise<void> {
+    return this.#track(this.#context.queue.run(object, modify), object)
   }
 
-  /** Applies a modification to an object, performing a copy-up first if needed. */
-  async #change(object: number, { addSteps, replacesAll, allowsMissing }: Change, passTurn: () => void): Promise<void> {
+  /** Marks an object in the object map and modifies it. An object of a clone is copied up first if it does not exist. */
+  async #change(
+    object: number,
+    { addSteps, replacesAll, allowsMissing }: Change,
+    startNext: () => void
+  ): Promise<void> {
     const { copiedUp } = this.#context
     const mayExist = this.mayExist(object)
     const marked = this.#map.mark(object, ObjectState.Exists)
     if (marked !== undefined) await marked
     const op = this.#data.writeOp(this.#oid(object))
-    const hasSnapshots = this.header.snapshots.length > 0
-    if (!this.isBacked(object) || copiedUp.has(object) || (replacesAll && !hasSnapshots)) {
+
+    const isIndependent = !this.isBacked(object) || copiedUp.has(object)
+    if (isIndependent) {
       const sent = addSteps(op).run(UNLIMITED)
-      // If this op fails, an object within the parent overlap is still missing, and the next modification must detect
-      // that.
-      if (!this.isBacked(object) || copiedUp.has(object)) passTurn()
+      startNext()
       await (allowsMissing === true ? ignoreErrno('ENOENT', sent) : sent)
-    } else if (!mayExist || (await ignoreErrno('ENOENT', addSteps(op.assertExists()).run(UNLIMITED))) === undefined) {
-      const inherited = await this.#readParent(object)
-      const isShared = hasSnapshots && inherited.length > 0
-      if (isShared) await this.#copyUpIntoSnapshots(object, inherited)
-      await addSteps(isShared ? op : cls.addUpdates(op, sparseCopyup(inherited))).run(UNLIMITED)
+      return
     }
-    if (!this.isBacked(object)) return
+
+    // The next modification waits for these ops: if they fail, the object is still missing.
+    const hidesParent = replacesAll && this.header.snapshots.length === 0
+    if (hidesParent) await addSteps(op).run(UNLIMITED)
+    else {
+      const existed =
+        mayExist && (await ignoreErrno('ENOENT', addSteps(op.assertExists()).run(UNLIMITED))) !== undefined
+      if (!existed) await this.#copyUpAndChange(object, addSteps)
+    }
     if (copiedUp.size >= MAX_COPIED_UP) copiedUp.clear()
     copiedUp.add(object)
+  }
+
+  /** Creates an object from the parent's data and modifies it: in one op, unless snapshots have to share that data. */
+  async #copyUpAndChange(object: number, addSteps: Change['addSteps']): Promise<void> {
+    const op = this.#data.writeOp(this.#oid(object))
+    const inherited = await this.#readParent(object)
+    const isShared = this.header.snapshots.length > 0 && inherited.length > 0
+    if (isShared) await this.#copyUpIntoSnapshots(object, inherited)
+    await addSteps(isShared ? op : cls.addUpdates(op, sparseCopyup(inherited))).run(UNLIMITED)
   }
 
   async #copyUpIfMissing(object: number): Promise<void> {
@@ -339,15 +319,16 @@ export class ObjectWriter {
 
   /** Reads the parent's data for an object, and returns the non-zero parts with their offsets in the object. */
   #readParent(object: number): Promise<readonly DataExtent[]> {
-    return withCurrentParents(bindImageCtx(this.#context.image, this.#rados), image => this.#inheritedBy(image, object))
+    const image = bindImageCtx(this.#context.image, this.#rados)
+    return readThroughParents(image, () => this.#inheritedBy(image, object))
   }
 
-  async #inheritedBy(image: ImageAt, object: number): Promise<readonly DataExtent[]> {
+  async #inheritedBy(image: ImageCtx, object: number): Promise<readonly DataExtent[]> {
     const { layout, head } = this.header
     const extents = upTo([...toImage(layout, object, { offset: 0, length: layout.objectSize })], head.overlap)
-    const parent = await image.openParent(UNLIMITED)
+    const parent = await openParent(image, UNLIMITED)
     // The parent cannot be removed while this object has not been copied up.
-    const reader = new ImageReader({ ...parent, isCurrent: () => true }, UNLIMITED)
+    const reader = new ImageReader(parent, UNLIMITED, () => true)
     const found: DataExtent[] = []
     let offset = 0
     for await (const parts of reader.readAll(extents)) {

@@ -76,9 +76,9 @@ export class HeaderWatch {
     }
     this.#listeners.add(listener)
     const next: Subscription['next'] = async (timeout, signal) => {
-      if (queued.length === 0 && signal?.aborted !== true) {
+      if (queued.length === 0 && timeout > 0 && signal?.aborted !== true) {
         const woken = new Promise<void>(resolve => (wake = resolve))
-        const cancels = [setTimer(systemClock, Math.max(0, timeout), wake!), onAbort(signal, wake!)]
+        const cancels = [setTimer(systemClock, timeout, wake!), onAbort(signal, wake!)]
         await woken
         for (const cancel of cancels) cancel()
       }

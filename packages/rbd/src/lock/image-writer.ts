@@ -16,7 +16,7 @@ import type { DataExtent, OpOptions } from '@cephwire/rados'
 import type { Extent, Layout } from '@cephwire/rados/layout'
 import type { StreamOptions } from '../core/image-types.js'
 import type { ObjectWriter } from '../io/object-writer.js'
-import type { OwnedImage } from './maintenance.js'
+import type { WritableImage } from './maintenance.js'
 
 /** Options of `Image#write()`. */
 export interface WriteOptions extends OpOptions {
@@ -50,7 +50,7 @@ const MAX_CONCURRENT_DISCARDS = 32
  * @param extents at least one; in ascending order, without overlaps
  * @throws RadosError with EINVAL if an extent exceeds the image
  */
-export function writeImage(image: OwnedImage, extents: readonly DataExtent[], options: OpOptions): Promise<void> {
+export function writeImage(image: WritableImage, extents: readonly DataExtent[], options: OpOptions): Promise<void> {
   const [{ offset: start }, last] = [extents[0]!, extents.at(-1)!]
   return submit(image, { offset: start, length: last.offset + last.data.length - start }, options, writer => {
     const byObject = new Map<number, DataExtent[]>()
@@ -84,8 +84,8 @@ function splitByObject(layout: Layout, { offset, data }: DataExtent): readonly (
  * Zeroes and deallocates a range of an image.
  * @throws RadosError with EINVAL if the range extends past the end of the image
  */
-export function zeroImage(image: OwnedImage, extent: Extent, options: OpOptions): Promise<void> {
-  return submit(image, extent, options, (writer, isAbandoned) => {
+export function zeroImage(image: WritableImage, extent: Extent, options: OpOptions): Promise<void> {
+  return submit(image, extent, options, (writer, { isAbandoned, onProgress }) => {
     const { layout, head } = writer.header
     const start = extent.offset
     // Nothing past the end of the image needs preserving, so the last objects can be removed or truncated.
@@ -102,7 +102,7 @@ export function zeroImage(image: OwnedImage, extent: Extent, options: OpOptions)
       isStopped: isAbandoned
     }
     return forEachObject(objects, { concurrency: MAX_CONCURRENT_DISCARDS }, object =>
-      writer.zero(object, rangeIn(object))
+      writer.zero(object, rangeIn(object)).then(onProgress)
     )
   })
 }
@@ -122,31 +122,47 @@ export function bytesBefore(layout: Layout, object: number, offset: number): num
   return Math.floor(inSet / stripeWidth) * stripeUnit + Math.min(stripeUnit, Math.max(0, inUnit))
 }
 
+/** The caller's wait for a write. */
+interface Wait {
+  readonly isAbandoned: () => boolean
+  /** Restarts the timeout. */
+  readonly onProgress: () => void
+}
+
 /**
  * Submits a write to an image and waits for it to complete. `signal` and `timeout` cancel the caller's wait, but not
  * the write.
  */
 async function submit(
-  { rados, pool, header, owner }: OwnedImage,
+  image: WritableImage,
   { offset, length }: Extent,
   options: OpOptions,
-  work: (writer: ObjectWriter, isAbandoned: () => boolean) => Promise<void>
+  work: (writer: ObjectWriter, wait: Wait) => Promise<void>
 ): Promise<void> {
+  const { rados, pool, header, lock } = image
   options.signal?.throwIfAborted()
-  owner.lease.ended.throwIfAborted()
+  lock.lease.ended.throwIfAborted()
   if (length === 0) return
-  const oid = headerOid(header.id)
   let isAbandoned = false
+  let hasProgressed = false
+  const wait = { isAbandoned: () => isAbandoned, onProgress: () => void (hasProgressed = true) }
   const checked = (writer: ObjectWriter): Promise<void> => {
     const { size } = writer.header.head
-    if (offset + length <= size) return work(writer, () => isAbandoned)
+    if (offset + length <= size) return work(writer, wait)
     const why = `${length} bytes at offset ${offset} exceed the image, which has ${size} bytes`
-    return Promise.reject(imageError('EINVAL', pool, oid, why))
+    return Promise.reject(imageError('EINVAL', pool, headerOid(header.id), why))
+  }
+  const onTimeout = (timeout: number): Error | 'progress' | undefined => {
+    if (!hasProgressed) return lock.busyError(timeout)
+    hasProgressed = false
+    return 'progress'
   }
   // Keep the client open separately, because the write can outlive the API call that started it.
-  const written = rados.keepOpen(client => owner.write(client, () => isAbandoned, checked))
+  const written = rados.keepOpen(rados =>
+    lock.write({ rados, timeout: options.timeout, isAbandoned: wait.isAbandoned }, checked)
+  )
   try {
-    await waitFor(written, options, { pool: pool.name, oid, writes: true })
+    await waitFor(written, image, options, { writes: true, onTimeout })
   } finally {
     isAbandoned = true
   }

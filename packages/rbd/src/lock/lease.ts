@@ -10,8 +10,8 @@
 import { Errno } from '@cephwire/codec'
 import { systemClock } from '@cephwire/internal'
 import { RadosError, RadosTimeoutError } from '@cephwire/rados'
-import { bitsOf, headerOid, isHeaderCurrent, readHeader } from '../core/header.js'
-import { formatSpec } from '../core/spec.js'
+import { bitsOf, headerOid, readHeader } from '../core/header.js'
+import { atHead, withHeader } from '../core/image-ctx.js'
 import { waitFor } from '../core/wait.js'
 import type { ObjectRef, OpOptions, Pool, SendGuard, Watch } from '@cephwire/rados'
 import type { Header } from '../core/header.js'
@@ -53,7 +53,7 @@ export const writesAlike = (a: Header, b: Header): boolean =>
     // Other clients set the feature `operations` without the lock, when they clone the image.
     ((a.featureBits ^ b.featureBits) & ~bitsOf(['operations'])) === 0n)
 
-/** The parts of `ImageOwner` that a `Lease` needs to verify an image's watch, exclusive lock and header. */
+/** The parts of `ExclusiveLock` that a `Lease` needs to verify an image's watch, exclusive lock and header. */
 interface LeaseHost {
   /**
    * I/O context for the ops that verify the image's watch, lock and header. These ops must not queue behind the writes
@@ -92,8 +92,7 @@ export class Lease {
   #hold: Promise<void> | undefined
 
   constructor(image: ImageCtx, host: LeaseHost) {
-    const { pool, name, header } = image
-    this.image = { ...image, view: header.head, spec: formatSpec(pool.name, pool.namespace, name) }
+    this.image = atHead(image)
     this.#host = host
   }
 
@@ -148,10 +147,12 @@ export class Lease {
       this.ended.throwIfAborted()
       const { done, timeout } = this.#renew(options.timeout)
       const isOurTimeout = timeout === options.timeout
-      await waitFor(done, isOurTimeout ? { signal: options.signal } : options, this.ref).catch((error: unknown) => {
-        const isOthers = !isOurTimeout && error instanceof RadosTimeoutError && this.#renewal?.done !== done
-        if (!isOthers) throw error
-      })
+      await waitFor(done, this.image, isOurTimeout ? { signal: options.signal, timeout: 0 } : options).catch(
+        (error: unknown) => {
+          const isOthers = !isOurTimeout && error instanceof RadosTimeoutError && this.#renewal?.done !== done
+          if (!isOthers) throw error
+        }
+      )
     }
     this.#renewEarly()
   }
@@ -209,14 +210,11 @@ export class Lease {
       await verifyLock(options)
       return systemClock.sleep(WATCH_POLL_MS, { signal: this.ended })
     }
-    const [isSame] = await Promise.all([
-      invalidations === this.#covered && isHeaderCurrent(control, known, options),
+    const [header] = await Promise.all([
+      readHeader(control, known.id, options, invalidations === this.#covered ? known : undefined),
       verifyLock(options)
     ])
-    if (!isSame) {
-      const header = await readHeader(control, known.id, options)
-      this.image = { ...this.image, header, view: header.head, cache: {} }
-    }
+    this.image = withHeader(this.image, header)
     this.#covered = invalidations
     this.#renewedAt = startedAt
     this.#duration = this.#nextDuration

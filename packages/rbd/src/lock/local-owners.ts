@@ -12,7 +12,7 @@ import { LOCK_NAME } from './managed-lock.js'
 import type { Locker, OpOptions, Rados } from '@cephwire/rados'
 import type { Lease } from './lease.js'
 
-/** The parts of an `ImageOwner` that the same client's other owners of the image need. */
+/** The parts of an `ExclusiveLock` that the same client's other owners of the image need. */
 export interface LocalOwner {
   readonly lease: Lease
   /** Cookie under which the owner takes the exclusive lock. */
@@ -48,7 +48,7 @@ export async function registerOwner(owner: LocalOwner, watchEnded: Promise<void>
  */
 export async function drainEndedOwners(owner: LocalOwner, options: OpOptions): Promise<void> {
   for (const sibling of siblingsOf(owner)) {
-    if (sibling.lease.ended.aborted) await waitFor(sibling.drainWrites(), options, owner.lease.ref)
+    if (sibling.lease.ended.aborted) await waitFor(sibling.drainWrites(), owner.lease.image, options)
   }
 }
 
@@ -63,7 +63,7 @@ export async function fenceLocalOwner(owner: LocalOwner, { cookie }: Locker, opt
   if (holder === undefined) return
   const { ref, image } = owner.lease
   holder.lease.end(new LockLostError(ref, LOCK_NAME, 'another handle of this client has broken it'))
-  if (await waitFor(holder.drainWrites(), options, ref)) return
+  if (await waitFor(holder.drainWrites(), image, options)) return
   const why = 'An earlier write of this client might still be executed: use a new client, which blocklists this one'
   throw imageError('EBUSY', image.pool, ref.oid, why)
 }

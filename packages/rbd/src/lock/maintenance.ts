@@ -3,213 +3,383 @@
 
     watch → lock, or a request to the lock owner → read the header → the steps → notify HEADER_UPDATE → unlock, unwatch
 
-  A writable handle is already watching the header, and keeps the lock afterwards.
+  A writable handle is already watching the header, and keeps the lock afterwards. The steps run while writes are blocked,
+  except in `Operation#forEachObject()`. There the lock is handed over on request, and the operation starts again as a request
+  to the new owner.
 */
-import { randomBytes } from 'node:crypto'
 import { encode } from '@cephwire/codec'
+import { forEachConcurrent } from '@cephwire/internal'
 import { ignoreErrno } from '@cephwire/rados'
 import * as cls from '../cls/rbd.js'
+import { DEFAULT_CONCURRENCY, forEachObject } from '../core/bulk.js'
 import { imageError } from '../core/errors.js'
-import { checkWritable, headerOid, readHeader } from '../core/header.js'
-import { bindImageCtx } from '../core/image-ctx.js'
+import { checkWritable, headerOid } from '../core/header.js'
+import { atHead, bindImageCtx, refreshImageCtx } from '../core/image-ctx.js'
 import { objectMapOid } from '../core/object-map.js'
-import { waitFor } from '../core/wait.js'
-import { ImageOwner } from './image-owner.js'
+import { ExclusiveLock } from './exclusive-lock.js'
 import { nameOf } from './managed-lock.js'
-import { askOwner } from './owner-requests.js'
+import { ForwardedRequest } from './owner-requests.js'
 import { NOTIFY_TIMEOUT_MS, notifyMessage, NotifyOp } from './watch-notify.js'
-import type { OpOptions, WriteOp } from '@cephwire/rados'
+import type { Locker, OpOptions, WriteOp } from '@cephwire/rados'
 import type { BulkOptions } from '../core/bulk.js'
 import type { Header } from '../core/header.js'
 import type { ImageCtx } from '../core/image-ctx.js'
 import type { ObjectWriter } from '../io/object-writer.js'
-import type { OnBusy } from './image-owner.js'
+import type { LockSettings, ModifyListener } from './exclusive-lock.js'
 import type { OwnerRequest } from './owner-requests.js'
 
-/** Image context for the duration of one API call. */
+/** Image context of one API call, with the lock that the call uses. */
 export interface OpenImage extends ImageCtx {
-  /** Manager of the header watch and exclusive lock. Set for a writable image and inside `withOwner()`. */
-  readonly owner?: ImageOwner | undefined
-  /**
-   * Access to the image under its exclusive lock. Set while a maintenance operation holds the lock, so that nested
-   * operations do not acquire it again.
-   */
-  readonly held?: Held | undefined
+  /** Set for a writable handle, and inside `withLock()`. */
+  readonly lock?: ExclusiveLock | undefined
+  /** The operation that holds the lock, so that nested operations do not acquire it again. */
+  readonly operation?: Operation | undefined
+  /** Runs the requests of other clients while this call owns the lock. */
+  readonly execute?: ((image: OpenImage, request: OwnerRequest, options: BulkOptions) => Promise<unknown>) | undefined
+  /** Whether the call is a request of another client, which is never passed on. */
+  readonly isForwarded?: boolean | undefined
 }
 
-/** An image that accepts writes. */
-export interface OwnedImage extends OpenImage {
-  readonly owner: ImageOwner
+/** An OpenImage that has its lock, and therefore accepts writes. */
+export type WritableImage = OpenImage & { readonly lock: ExclusiveLock }
+
+/** The data objects that `Operation#forEachObject()` visits. */
+export interface ObjectWalk {
+  /** First object number. Default: 0. */
+  readonly start?: number
+  /** First object number that is not included. */
+  readonly end: number
+  readonly filter?: (writer: ObjectWriter, object: number) => boolean
+  /**
+   * Whether a write undoes the visit of its object, which is then visited again. Otherwise a visit is final, and the walk
+   * resumes after a handover. Default: false.
+   */
+  readonly revisits?: boolean
 }
 
-/** Access to the image header and object map, for operations that do not require the exclusive lock. */
-export interface HeaderAccess {
-  /** Context of the image's HEAD, as read when the maintenance operation started or last called `refresh()`. */
-  readonly image: OpenImage
-  readonly header: Header
-  /**
-   * Options for the RADOS ops of a maintenance operation. They carry no abort signal, because a short operation runs to
-   * completion once it has started.
-   */
+/** Thrown through the steps of an operation when the lock has been handed over. */
+class HandedOver extends Error {}
+
+/** Position of a long operation, which outlasts a handover. */
+interface Cursor {
+  /** Number of the first object that the last attempt has not visited. */
+  next: number
+  /** Whether the last owner has refused to run the operation, as the kernel client does. */
+  isRefused: boolean
+}
+
+/** One attempt of a maintenance operation: its view of the header, and its access to the image. */
+export class Operation {
+  /** Context of the image's HEAD, as read when the operation started or last called `refresh()`. */
+  image: OpenImage
+  /** Options for RADOS ops. They have no signal, because a short operation runs to completion once it has started. */
   readonly options: OpOptions
-  /** Returns a write op on the image header, guarded by the exclusive lock if one is held. */
-  headerOp(): WriteOp
-  /** Returns a write op on HEAD's object map, guarded by the map's lock if one is held. */
-  objectMapOp(): WriteOp
-  /** Re-reads the image header. */
-  refresh(): Promise<void>
-}
+  readonly #lock: ExclusiveLock | undefined
+  /** Set if the operation may let writes and a handover through. */
+  readonly #cursor: Cursor | undefined
+  #unblock: (() => void) | undefined
 
-/**
- * Access to an image while this client holds its exclusive lock. For an image without the `exclusive-lock` feature, no
- * lock is taken, and the client only watches the image header.
- */
-export interface Held extends HeaderAccess {
+  constructor(image: OpenImage, { timeout }: OpOptions, lock?: ExclusiveLock, cursor?: Cursor) {
+    this.image = image
+    this.options = { timeout }
+    this.#lock = lock
+    this.#cursor = cursor
+  }
+
+  get header(): Header {
+    return this.image.header
+  }
+
   /** Cookie of this client's watch on the header. */
-  readonly watchCookie: bigint
-  /** Returns a writer for the image's data objects that uses the current image header. */
-  writer(): Promise<ObjectWriter>
-}
+  get watchCookie(): bigint | undefined {
+    return this.#lock?.watch.cookie
+  }
 
-/**
- * Default time in milliseconds that a failed maintenance operation waits for its in-flight writes. If they do not
- * complete in time, the exclusive lock is not released, and the next client has to break it.
- */
-const DRAIN_TIMEOUT_MS = 30_000
+  /** Returns a write op on the image header, guarded by the exclusive lock if one is held. */
+  headerOp(): WriteOp {
+    const { pool, header } = this.image
+    return this.#lock?.locks.headerOp(pool) ?? pool.writeOp(headerOid(header.id))
+  }
+
+  /** Returns a write op on HEAD's object map, guarded by the map's lock if one is held. */
+  objectMapOp(): WriteOp {
+    const { pool, header } = this.image
+    return this.#lock?.locks.objectMapOp(pool) ?? pool.writeOp(objectMapOid(header.id))
+  }
+
+  /** Re-reads the image header. */
+  async refresh(): Promise<void> {
+    if (this.#lock === undefined) this.image = await refreshImageCtx(this.image, this.options)
+    else await this.#lock.refresh(this.image.rados, this.options).then(() => this.#followLease())
+  }
+
+  #followLease(): void {
+    const { rados, pool } = this.image
+    this.image = { ...bindImageCtx(this.#lock!.lease.image, rados), pool, operation: this }
+  }
+
+  /** Returns a writer for the image's data objects that uses the current header. Needs the lock. */
+  writer(): Promise<ObjectWriter> {
+    return this.#lock!.writer(this)
+  }
+
+  /**
+   * Runs the steps under the lock, and notifies the watchers.
+   * @returns the result of the steps; the live owner of the lock, if it was not asked
+   */
+  async run<T>(
+    {
+      signal,
+      asksOwner,
+      isLongLived
+    }: { readonly signal: AbortSignal | undefined; readonly asksOwner: boolean; readonly isLongLived: boolean },
+    steps: (operation: Operation) => Promise<T>
+  ): Promise<{ readonly result: T } | { readonly owner: Locker }> {
+    const lock = this.#lock!
+    const { rados, isForwarded } = this.image
+    const options = { ...this.options, signal }
+    let notified: Promise<void> | undefined
+    let result: T
+    this.#unblock = await lock.blockWrites(options)
+    try {
+      if (isForwarded === true && !lock.locks.isHeld) throw new HandedOver()
+      // Some changes are made without the lock, and their notification may still be in flight.
+      if (isLongLived) await lock.refresh(rados, options)
+      const owner = await lock.acquire(rados, options, { asksOwner })
+      if (owner !== undefined) return { owner }
+      this.#followLease()
+      try {
+        result = await steps(this)
+      } finally {
+        // Even after a failure: a writer with a stale snapshot context would modify a snapshot.
+        notified = lock.releaseAfter(notifyHeaderUpdate(this.image, this.options))
+      }
+      if (isLongLived) await this.#applyFeatures()
+    } catch (error) {
+      lock.lease.invalidate()
+      this.#unblockWrites()
+      await notified?.catch(() => undefined)
+      throw error
+    } finally {
+      this.#unblockWrites()
+    }
+    await notified
+    return { result }
+  }
+
+  /** Takes or releases the locks that go with the features, which the steps may have changed. */
+  async #applyFeatures(): Promise<void> {
+    await this.refresh()
+    if (!this.header.features.has('exclusive-lock')) await this.#lock!.release(this.options)
+  }
+
+  /** Runs a step that may be slow and does not conflict with writes, and refreshes the header afterwards. */
+  async besideWrites(step: () => Promise<unknown>): Promise<void> {
+    if (this.#cursor === undefined) await step()
+    else await this.#lock!.keep({ runsRequests: true }, () => this.#unblocked(step))
+  }
+
+  /**
+   * Runs a task for each object, between the writes to the image. A nested operation keeps writes blocked. Otherwise other
+   * operations may run meanwhile, and the header is refreshed afterwards.
+   */
+  async forEachObject(
+    { start = 0, end, filter = () => true, revisits = false }: ObjectWalk,
+    options: BulkOptions,
+    task: (writer: ObjectWriter, object: number) => Promise<unknown>
+  ): Promise<void> {
+    const { concurrency = DEFAULT_CONCURRENCY } = options
+    const [lock, cursor] = [this.#lock!, this.#cursor]
+    const visit = async (writer: ObjectWriter, object: number): Promise<unknown> =>
+      filter(writer, object) && task(writer, object)
+    const first = await this.writer()
+    if (cursor === undefined) {
+      return forEachObject({ start, end, filter: object => filter(first, object) }, options, object =>
+        task(first, object)
+      )
+    }
+
+    let from = revisits ? start : Math.max(start, cursor.next)
+    // An owner that runs no requests takes the lock back at once, so each attempt makes some progress first.
+    const batch: number[] = []
+    for (; cursor.isRefused && from < end && batch.length < concurrency; from++)
+      if (filter(first, from)) batch.push(from)
+    await forEachConcurrent(batch, object => task(first, object), concurrency)
+    if (from >= end) return options.progress?.(1)
+
+    const { releases } = lock
+    const step = async (object: number): Promise<void> => {
+      if (await lock.step(this, releases, writer => visit(writer, object))) return
+      cursor.next = Math.min(cursor.next, object)
+      throw new HandedOver()
+    }
+    const modified = new Set<number>()
+    const takeModified = (): number[] => [...modified].filter(object => modified.delete(object))
+    const listener: ModifyListener = (object, operation) => {
+      if (revisits && operation !== this && object >= start && object < end) modified.add(object)
+    }
+    lock.modifyListeners.add(listener)
+    try {
+      await this.#unblocked(async () => {
+        cursor.next = end
+        await forEachObject({ start, end, filter: object => object >= from && filter(first, object) }, options, step)
+        // The last pass blocks writes, so it should be short.
+        for (let last = Infinity; modified.size > concurrency && modified.size < last;) {
+          last = modified.size
+          await forEachConcurrent(takeModified(), step, concurrency)
+        }
+      })
+    } finally {
+      lock.modifyListeners.delete(listener)
+    }
+    if (modified.size === 0) return
+    const last = await this.writer()
+    await forEachConcurrent(takeModified(), object => visit(last, object), concurrency)
+  }
+
+  async #unblocked(work: () => Promise<unknown>): Promise<void> {
+    const lock = this.#lock!
+    const { releases } = lock
+    this.#unblockWrites()
+    await work()
+    this.#unblock = await lock.blockWrites(this.options)
+    if (lock.releases !== releases) throw new HandedOver()
+    await this.refresh()
+  }
+
+  #unblockWrites(): void {
+    this.#unblock?.()
+    this.#unblock = undefined
+  }
+}
 
 /** Throws EROFS if the handle refers to a snapshot, as librbd does. */
 export function assertHead({ pool, header, view }: ImageCtx): void {
   if (view.id !== cls.HEAD) throw imageError('EROFS', pool, headerOid(header.id), 'A snapshot is read-only')
 }
 
-/**
- * Runs `work` with an `ImageOwner`, which manages the image's header watch and exclusive lock. A writable handle
- * already has one. Otherwise a temporary `ImageOwner` is opened, and closed afterwards.
- */
-export async function withOwner<T>(
+/** Watches the header of an image, and returns its lock, which is not acquired yet. */
+export function openLock(
+  image: OpenImage,
+  options: OpOptions,
+  { followsHeader }: LockSettings
+): Promise<ExclusiveLock> {
+  const { execute } = image
+  const executeForwarded: LockSettings['execute'] = async (lock, rados, request, options) => {
+    try {
+      await execute!({ ...bindImageCtx(lock.lease.image, rados), lock, isForwarded: true }, request, options)
+      return true
+    } catch (error) {
+      if (error instanceof HandedOver) return false
+      throw error
+    }
+  }
+  return ExclusiveLock.open(image, options, { followsHeader, execute: execute && executeForwarded })
+}
+
+/** Runs `work` with the lock of a writable handle, or else with a temporary one that is closed afterwards. */
+export async function withLock<T>(
   image: OpenImage,
   { signal, timeout }: OpOptions,
-  work: (image: OwnedImage) => Promise<T>
+  work: (image: WritableImage) => Promise<T>
 ): Promise<T> {
-  if (image.owner !== undefined) return work(image as OwnedImage)
-  const owner = await ImageOwner.open(image, { signal, timeout }, { followsHeader: false })
+  if (image.lock !== undefined) return work(image as WritableImage)
+  const lock = await openLock(image, { signal, timeout }, { followsHeader: false })
   let result: T
   try {
-    result = await work({ ...image, owner })
+    result = await work({ ...image, lock })
   } catch (error) {
-    const limit = { timeout: owner.hasWritesInFlight ? (timeout ?? DRAIN_TIMEOUT_MS) : 0 }
-    await waitFor(owner.close({ timeout }), limit, owner.lease.ref).catch(() => owner.destroy(error))
+    await lock.close({ timeout }).catch(() => undefined)
     throw error
   }
-  await owner.close({ timeout })
+  await lock.close({ timeout })
   return result
 }
 
 /**
- * Runs an import or a copy into an image like `withOwner()`. Once the exclusive lock has been acquired, it is not handed
- * over before `work` ends, since another client's write would become part of the imported snapshots.
+ * Runs an import or a copy into an image like `withLock()`. Once the lock has been acquired, other clients wait until `work`
+ * has ended, since their changes would become part of the imported snapshots.
  */
-export const withSoleOwner = <T>(
+export const asSoleWriter = <T>(
   image: OpenImage,
   options: OpOptions,
-  work: (image: OwnedImage) => Promise<T>
-): Promise<T> => withOwner(image, options, owned => owned.owner.keepingLock(() => work(owned)))
+  work: (image: WritableImage) => Promise<T>
+): Promise<T> => withLock(image, options, writable => writable.lock.keep({ runsRequests: false }, () => work(writable)))
 
 /**
- * Runs a maintenance operation under the exclusive lock. If another live client owns the lock, forwards the operation
- * to that client.
+ * Runs a maintenance operation under the exclusive lock. If another live client owns the lock, or asks for it during a long
+ * operation, forwards the operation to that client.
  *
+ * @param options.beforeForward called before each attempt to forward the operation
  * @returns the result of `steps`, or undefined if the lock owner performed the operation
  * @throws RadosError with the errno returned by the lock owner; the same errors as `withExclusiveLock()`
  */
-export function runMaintenance<T>(
-  image: OpenImage,
+export async function runMaintenance<T>(
+  given: OpenImage,
   request: OwnerRequest,
-  options: BulkOptions,
-  steps: (held: Held) => Promise<T>
+  options: BulkOptions & { readonly beforeForward?: () => void },
+  steps: (operation: Operation) => Promise<T>
 ): Promise<T | undefined> {
-  const counter = randomBytes(8).readBigUInt64LE()
-  const onBusy = ({ watch }: ImageOwner): OnBusy => {
-    const id = { client: image.rados.mon.globalId, watch: watch.cookie, request: counter }
-    return async () => {
-      const attempt = await askOwner(image.pool, watch, request, id, options)
-      if (attempt === 'done') options.progress?.(1)
-      return ({ done: 'stop', unsupported: 'request', progressing: 'progress', unanswered: 'retry' } as const)[attempt]
+  if (given.operation !== undefined) return withExclusiveLock(given, options, steps)
+  return withLock(given, options, async image => {
+    const cursor = { next: 0, isRefused: false }
+    let forwarded: ForwardedRequest | undefined
+    try {
+      for (let furthest = 0; ;) {
+        try {
+          const settings = {
+            signal: options.signal,
+            asksOwner: cursor.isRefused,
+            isLongLived: given.lock !== undefined
+          }
+          const outcome = await new Operation(image, options, image.lock, cursor).run(settings, steps)
+          if ('result' in outcome) return outcome.result
+          options.beforeForward?.()
+          forwarded ??= new ForwardedRequest(image, image.lock.watch, request, options)
+          const reply = await forwarded.send(outcome.owner)
+          if (reply === 'done') break
+          cursor.isRefused = reply === 'unsupported'
+        } catch (error) {
+          if (forwarded?.isAlreadyDone(error) === true) break
+          if (!(error instanceof HandedOver) || image.isForwarded === true) throw error
+          if (!cursor.isRefused || cursor.next > furthest) forwarded?.touch()
+          furthest = Math.max(furthest, cursor.next)
+          cursor.isRefused = false
+        }
+      }
+    } finally {
+      forwarded?.close()
     }
-  }
-  return runLocked(image, options, onBusy, steps)
+    options.progress?.(1)
+    return undefined
+  })
 }
 
 /**
- * Runs an operation locally under the exclusive lock, requesting the lock from its owner if necessary.
+ * Runs an operation under the exclusive lock with writes blocked, and requests the lock from its owner if necessary.
  *
  * @param options.tryOnly whether to fail with EROFS if a live client owns the lock
  * @throws RadosError with EROFS if the owner refuses to release the lock; with EBUSY if it does not release it in time;
  *   with ENOTSUP for an image that only librbd can modify; any error thrown by `steps`
  */
-export function withExclusiveLock<T>(
-  image: OpenImage,
+export async function withExclusiveLock<T>(
+  given: OpenImage,
   options: OpOptions & { readonly tryOnly?: boolean | undefined },
-  steps: (held: Held) => Promise<T>
+  steps: (operation: Operation) => Promise<T>
 ): Promise<T> {
-  const onBusy: OnBusy = owner => {
-    if (options.tryOnly !== true) return Promise.resolve('request')
-    const why = `${nameOf(owner)} has the image open and owns its exclusive lock`
-    throw imageError('EROFS', image.pool, headerOid(image.header.id), why)
+  const { operation } = given
+  if (operation !== undefined) return operation.refresh().then(() => steps(operation))
+  const settings = {
+    signal: options.signal,
+    asksOwner: options.tryOnly !== true,
+    isLongLived: given.lock !== undefined
   }
-  return runLocked(image, options, () => onBusy, steps) as Promise<T>
-}
-
-async function runLocked<T>(
-  image: OpenImage,
-  { signal, timeout }: OpOptions,
-  onBusy: (owner: ImageOwner) => OnBusy,
-  steps: (held: Held) => Promise<T>
-): Promise<T | undefined> {
-  const options = { signal, timeout }
-  const { held, rados } = image
-  if (held !== undefined) {
-    await held.refresh()
-    return steps(held)
-  }
-  const isLongLived = image.owner !== undefined
-  return withOwner(image, options, ({ owner }) =>
-    owner.exclusive(options, async () => {
-      // Some changes are made without the lock, and their notification may still be in flight.
-      if (isLongLived) await owner.refresh(rados, options)
-      if (!(await owner.acquire(rados, options, onBusy(owner)))) return undefined
-      const result = await notifying(image, { timeout }, () => steps(heldBy(owner, image, { timeout })))
-      if (!isLongLived) return result
-      // The steps may have changed the features.
-      await owner.refresh(rados, { timeout })
-      if (!owner.lease.image.header.features.has('exclusive-lock')) await owner.release({ timeout })
-      return result
-    })
+  const outcome = await withLock(given, options, image =>
+    new Operation(image, options, image.lock).run(settings, steps)
   )
-}
-
-function heldBy(owner: ImageOwner, { rados, pool }: ImageCtx, options: OpOptions): Held {
-  const current = (): OpenImage => ({ ...bindImageCtx(owner.lease.image, rados), held })
-  let image: OpenImage | undefined
-  const held: Held = {
-    get image() {
-      return image!
-    },
-    get header() {
-      return image!.header
-    },
-    options,
-    watchCookie: owner.watch.cookie,
-    headerOp: () => owner.locks.headerOp(pool),
-    objectMapOp: () => owner.locks.objectMapOp(pool),
-    writer: () => owner.writer(rados, options),
-    async refresh() {
-      await owner.refresh(rados, options)
-      image = current()
-    }
-  }
-  image = current()
-  return held
+  if ('result' in outcome) return outcome.result
+  const why = `${nameOf(outcome.owner)} has the image open and owns its exclusive lock`
+  throw imageError('EROFS', given.pool, headerOid(given.header.id), why)
 }
 
 /**
@@ -220,39 +390,16 @@ function heldBy(owner: ImageOwner, { rados, pool }: ImageCtx, options: OpOptions
 export async function withoutLock<T>(
   image: OpenImage,
   { signal, timeout }: OpOptions,
-  steps: (access: HeaderAccess) => Promise<T>
+  steps: (operation: Operation) => Promise<T>
 ): Promise<T> {
-  if (image.held !== undefined) return withExclusiveLock(image, { signal, timeout }, steps)
-  const { pool } = image
-  const { id } = image.header
-  const read = async (options: OpOptions): Promise<Pick<HeaderAccess, 'image' | 'header'>> => {
-    const header = await readHeader(pool, id, options)
-    return { image: { ...image, header, view: header.head, cache: {} }, header }
-  }
-  const access: HeaderAccess = {
-    ...(await read({ signal, timeout })),
-    options: { timeout },
-    headerOp: () => pool.writeOp(headerOid(id)),
-    objectMapOp: () => pool.writeOp(objectMapOid(id)),
-    refresh: async () => void Object.assign(access, await read({ timeout }))
-  }
-  checkWritable(pool, access.header)
-  return notifying(image, { timeout }, () => steps(access))
-}
-
-/**
- * Runs an operation on an image, then notifies the watchers of the image header, even if the operation failed. Without
- * the notification, a writer could keep using a stale snapshot context and modify a snapshot.
- */
-async function notifying<T>(image: ImageCtx, options: OpOptions, steps: () => Promise<T>): Promise<T> {
-  let result: T
-  try {
-    result = await steps()
-  } catch (error) {
-    await notifyHeaderUpdate(image, options).catch(() => undefined)
+  if (image.operation !== undefined) return withExclusiveLock(image, { signal, timeout }, steps)
+  const operation = new Operation(await refreshImageCtx(atHead(image), { signal, timeout }), { timeout })
+  checkWritable(image.pool, operation.header)
+  const result = await steps(operation).catch(async (error: unknown) => {
+    await notifyHeaderUpdate(image, { timeout }).catch(() => undefined)
     throw error
-  }
-  await notifyHeaderUpdate(image, options)
+  })
+  await notifyHeaderUpdate(image, { timeout })
   return result
 }
 

@@ -27,7 +27,7 @@ const EXCLUSIVE = 1
 const assertInput = versioned({ v: 1, compat: 1 }, { name: string, type: u8, cookie: string, tag: string })
 
 /** Identifies the image to lock: the RADOS client, the pool and the image ID. */
-export interface LockedImage {
+export interface ImageRef {
   readonly rados: Rados
   /** I/O context (pool and namespace) of the image header. */
   readonly pool: Pool
@@ -92,7 +92,7 @@ const ignoreBusy = (error: unknown): undefined => {
  * @throws RadosError with EROFS if an advisory lock is held on the image
  */
 export async function tryLock(
-  image: LockedImage,
+  image: ImageRef,
   watch: bigint,
   fenceOwn: (locker: Locker) => Promise<void>,
   options: OpOptions
@@ -118,7 +118,7 @@ export async function tryLock(
 }
 
 /** Returns whether a lock owner is dead: it still holds the lock, but no longer watches the image header. */
-async function isDead({ pool, id }: LockedImage, owner: Locker, options: OpOptions): Promise<boolean> {
+async function isDead({ pool, id }: ImageRef, owner: Locker, options: OpOptions): Promise<boolean> {
   const watchers = await pool.listWatchers(headerOid(id), options)
   if (watchers.some(({ client, cookie }) => client === owner.client && cookieOf(cookie) === owner.cookie)) return false
   // An owner that has just closed the image has no watch either, but it will have released the lock first.
@@ -131,7 +131,7 @@ const MAX_EXPIRE_SECONDS = 0x7fff_ffff
 
 /** Blocklists the holder of a lock on an image header, then breaks the lock. Succeeds if the lock is already gone. */
 export async function breakLock(
-  { rados, pool, id }: LockedImage,
+  { rados, pool, id }: ImageRef,
   locker: Locker,
   { signal, timeout }: OpOptions
 ): Promise<void> {
@@ -148,11 +148,7 @@ export async function breakLock(
 }
 
 /** Releases the exclusive lock if this client holds it under the given watch cookie. Needs no `ObjectLock`. */
-export async function unlockByCookie(
-  { rados, pool, id }: LockedImage,
-  watch: bigint,
-  options: OpOptions
-): Promise<void> {
+export async function unlockByCookie({ rados, pool, id }: ImageRef, watch: bigint, options: OpOptions): Promise<void> {
   const locker = { client: rados.mon.globalId, cookie: cookieOf(watch) }
   await ignoreErrno('ENOENT', pool.breakLock(headerOid(id), LOCK_NAME, locker, options))
 }
@@ -169,7 +165,7 @@ export async function fetchLatestOsdmap(rados: Rados, options: OpOptions): Promi
  * Asks the current owner to release the exclusive lock.
  * @throws RadosError with EROFS if the owner refuses, as `rbd-nbd --exclusive` and the iSCSI gateway do
  */
-export async function requestLock(image: LockedImage, owner: Locker, watch: bigint, options: OpOptions): Promise<void> {
+export async function requestLock(image: ImageRef, owner: Locker, watch: bigint, options: OpOptions): Promise<void> {
   const { rados, pool } = image
   const oid = headerOid(image.id)
   const request = { op: NotifyOp.RequestLock, client: rados.mon.globalId, watch, force: false }

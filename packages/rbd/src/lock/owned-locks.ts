@@ -6,11 +6,11 @@ import { headerOid } from '../core/header.js'
 import { objectMapOid } from '../core/object-map.js'
 import * as locking from './managed-lock.js'
 import type { Locker, ObjectLock, OpOptions, Pool, WriteOp } from '@cephwire/rados'
-import type { LockedImage } from './managed-lock.js'
+import type { ImageRef } from './managed-lock.js'
 
-/** Takes and releases the locks of one image, and builds the ops that assert them. `ImageOwner` decides when. */
+/** Takes and releases the locks of one image, and builds the ops that assert them. `ExclusiveLock` decides when. */
 export class OwnedLocks {
-  readonly #image: LockedImage
+  readonly #image: ImageRef
   readonly #watch: bigint
   readonly #isLongLived: boolean
   #header: ObjectLock | undefined
@@ -25,7 +25,7 @@ export class OwnedLocks {
    * @param settings.isLongLived whether the locks outlive one operation. If not, a failed lock op is not cleaned up,
    *   since the caller would only wait for the same OSD again
    */
-  constructor(image: LockedImage, watch: bigint, settings: { readonly isLongLived: boolean }) {
+  constructor(image: ImageRef, watch: bigint, settings: { readonly isLongLived: boolean }) {
     this.#image = image
     this.#watch = watch
     this.#isLongLived = settings.isLongLived
@@ -55,7 +55,7 @@ export class OwnedLocks {
 
   /** Tries to acquire the exclusive lock, as `tryLock()` does. Returns the owner if another live client holds it. */
   async tryAcquire(
-    image: LockedImage,
+    image: ImageRef,
     fenceOwn: (locker: Locker) => Promise<void>,
     options: OpOptions
   ): Promise<Locker | undefined> {

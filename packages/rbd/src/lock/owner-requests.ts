@@ -2,152 +2,284 @@
   Requests to the lock owner                 src/librbd/WatchNotifyTypes.cc, ImageWatcher.cc, Operations.cc
 
   If a live client owns the exclusive lock, operations are forwarded to it. The owner's reply only confirms that the
-  operation has started; progress and the result follow as notifications that carry the request ID.
+  operation has started; progress and the result follow as notifications that carry the request ID. ForwardedRequest is the
+  requester's side, and RequestServer the owner's.
 */
+import { randomBytes } from 'node:crypto'
 import { encode, Errno } from '@cephwire/codec'
-import { blob, bool, byteString, record, rest, s32, u32, u64, versioned } from '@cephwire/codec/struct'
-import { RadosError } from '@cephwire/rados'
-import { SnapshotKind } from '../cls/rbd.js'
+import { blob, bool, byteString, optional, record, s32, u32, u64, versioned } from '@cephwire/codec/struct'
+import { isErrno, RadosError } from '@cephwire/rados'
+import { rawNamespace } from '../cls/rbd.js'
+import { timeoutOf } from '../core/wait.js'
+import { nameOf } from './managed-lock.js'
 import { NOT_SUPPORTED, NOTIFY, NOTIFY_TIMEOUT_MS, NotifyOp, resultOf, tryDecode } from './watch-notify.js'
+import type { Codec } from '@cephwire/codec'
 import type { Value } from '@cephwire/codec/struct'
-import type { Pool } from '@cephwire/rados'
+import type { Locker } from '@cephwire/rados'
 import type { BulkOptions } from '../core/bulk.js'
-import type { HeaderWatch } from './header-watch.js'
+import type { ImageCtx } from '../core/image-ctx.js'
+import type { HeaderEvent, HeaderWatch, Subscription } from './header-watch.js'
 
 /** ID of a request to the owner of an image's exclusive lock: librbd's `AsyncRequestId`. */
-const requestId = record({ client: u64, watch: u64, request: u64 })
-export type RequestId = Value<typeof requestId>
+const id = record({ client: u64, watch: u64, request: u64 })
+type RequestId = Value<typeof id>
 
-/** Encodes the notification that asks the lock owner to perform an operation. */
-export type OwnerRequest = (id: RequestId) => Uint8Array
-
-/** Encoded namespace of user snapshots: `cls::rbd::SnapshotNamespace`. */
-export const USER_NAMESPACE: Uint8Array = encode(versioned({ v: 1, compat: 1 }, { kind: u32 }), {
-  kind: SnapshotKind.User
-})
-/**
- * Snapshot creation flag SNAP_CREATE_FLAG_SKIP_NOTIFY_QUIESCE. It tells the owner of the exclusive lock not to quiesce
- * the image's watchers, because the requesting client does that itself.
- */
-const SKIP_QUIESCE = 2n
-
-// Requests are never decoded here, so `rest` can insert an encoded snapshot namespace between other fields.
-const plain = versioned(NOTIFY, { op: u32, id: requestId })
-const resize = versioned(NOTIFY, { op: u32, size: u64, id: requestId, allowShrink: bool })
-const snapCreate = versioned(NOTIFY, { op: u32, name: byteString, kind: rest, id: requestId, flags: u64 })
-const snapRemove = versioned(NOTIFY, { op: u32, name: byteString, kind: rest, id: requestId })
-const snapRename = versioned(NOTIFY, { op: u32, snapshot: u64, name: byteString, kind: rest, id: requestId })
-const rename = versioned(NOTIFY, { op: u32, name: byteString, id: requestId })
-const features = versioned(NOTIFY, { op: u32, features: u64, enabled: bool, id: requestId })
-const sparsify = versioned(NOTIFY, { op: u32, id: requestId, grain: u64 })
-const metadataSet = versioned(NOTIFY, { op: u32, key: byteString, isSet: bool, value: blob, id: requestId })
-const metadataRemove = versioned(NOTIFY, { op: u32, key: byteString, isSet: bool, id: requestId })
-const progressMessage = versioned(NOTIFY, { op: u32, id: requestId, done: u64, total: u64 })
-const completeMessage = versioned(NOTIFY, { op: u32, id: requestId, result: s32 })
-
-/**
- * Encoders for the maintenance requests that can be sent to a librbd client that owns an image's exclusive lock. The
- * parameter `kind` is an encoded snapshot namespace.
- */
-export const requests = {
-  flatten: (): OwnerRequest => id => encode(plain, { op: NotifyOp.Flatten, id }),
-  resize:
-    (size: number, allowShrink: boolean): OwnerRequest =>
-    id =>
-      encode(resize, { op: NotifyOp.Resize, size: BigInt(size), id, allowShrink }),
-  createSnapshot:
-    (name: string, kind: Uint8Array = USER_NAMESPACE): OwnerRequest =>
-    id =>
-      encode(snapCreate, { op: NotifyOp.SnapCreate, name, kind, id, flags: SKIP_QUIESCE }),
-  removeSnapshot:
-    (name: string, kind: Uint8Array = USER_NAMESPACE): OwnerRequest =>
-    id =>
-      encode(snapRemove, { op: NotifyOp.SnapRemove, name, kind, id }),
-  renameSnapshot:
-    (snapshot: bigint, name: string): OwnerRequest =>
-    id =>
-      encode(snapRename, { op: NotifyOp.SnapRename, snapshot, name, kind: USER_NAMESPACE, id }),
-  rebuildObjectMap: (): OwnerRequest => id => encode(plain, { op: NotifyOp.RebuildObjectMap, id }),
-  rename:
-    (name: string): OwnerRequest =>
-    id =>
-      encode(rename, { op: NotifyOp.Rename, name, id }),
-  updateFeatures:
-    (bits: bigint, enabled: boolean): OwnerRequest =>
-    id =>
-      encode(features, { op: NotifyOp.UpdateFeatures, features: bits, enabled, id }),
-  sparsify:
-    (grain: number): OwnerRequest =>
-    id =>
-      encode(sparsify, { op: NotifyOp.Sparsify, id, grain: BigInt(grain) }),
-  updateMetadata:
-    (key: string, value: Uint8Array | undefined): OwnerRequest =>
-    id =>
-      value === undefined
-        ? encode(metadataRemove, { op: NotifyOp.MetadataUpdate, key, isSet: false, id })
-        : encode(metadataSet, { op: NotifyOp.MetadataUpdate, key, isSet: true, value, id })
+/** Messages of the requests, by the name of their NotifyOp. */
+const MESSAGES = {
+  Flatten: versioned(NOTIFY, { op: u32, id }),
+  Resize: versioned(NOTIFY, { op: u32, size: u64, id, allowShrink: bool }),
+  SnapCreate: versioned(NOTIFY, { op: u32, name: byteString, namespace: rawNamespace, id, flags: u64 }),
+  SnapRemove: versioned(NOTIFY, { op: u32, name: byteString, namespace: rawNamespace, id }),
+  RebuildObjectMap: versioned(NOTIFY, { op: u32, id }),
+  Rename: versioned(NOTIFY, { op: u32, name: byteString, id }),
+  UpdateFeatures: versioned(NOTIFY, { op: u32, features: u64, enable: bool, id }),
+  Sparsify: versioned(NOTIFY, { op: u32, id, sparseSize: u64 }),
+  MetadataUpdate: versioned(NOTIFY, { op: u32, key: byteString, value: optional(blob), id })
 } as const
+type RequestType = keyof typeof MESSAGES
 
-/**
- * Time in milliseconds after which a request to the exclusive lock owner is resent if the owner reports no progress:
- * `rbd_request_timed_out_seconds`.
- */
+const progressMessage = versioned(NOTIFY, { op: u32, id, done: u64, total: u64 })
+const completeMessage = versioned(NOTIFY, { op: u32, id, result: s32 })
+
+/** An operation that the lock owner runs for another client. */
+export type OwnerRequest = {
+  [Type in RequestType]: { readonly type: Type } & Omit<Value<(typeof MESSAGES)[Type]>, 'op' | 'id'>
+}[RequestType]
+
+/** Flags of the request `SnapCreate`: SNAP_CREATE_FLAG_*. */
+export const SnapCreateFlag = { SkipObjectMap: 1n, SkipQuiesce: 2n, IgnoreQuiesceError: 4n } as const
+
+/** Errno of each request that cannot succeed twice. */
+const ALREADY_DONE: Partial<Record<RequestType, keyof typeof Errno>> = {
+  Flatten: 'EINVAL',
+  SnapCreate: 'EEXIST',
+  SnapRemove: 'ENOENT',
+  Rename: 'EEXIST',
+  UpdateFeatures: 'EINVAL',
+  MetadataUpdate: 'ENOENT'
+}
+
+/** Time in milliseconds without progress after which an accepted request is sent again: `rbd_request_timed_out_seconds`. */
 const REQUEST_TIMEOUT_MS = 30_000
-/** Result code that a lock owner returns when it cannot handle a request right now: -ERESTART. */
+/** Delay in milliseconds before this client repeats a request that the lock owner has not accepted. */
+export const RETRY_DELAY_MS = 200
+/** Result with which a lock owner asks for the request to be sent again: -ERESTART. */
 const RESTART = -85
 
-/**
- * Outcome of one request to the owner of the exclusive lock.
- *
- * - `done`: the owner has run the operation.
- * - `unsupported`: the requester has to run the operation itself.
- * - `progressing`: the owner has reported progress, but no result yet.
- * - `unanswered`: neither a result nor progress has arrived.
- */
-export type Attempt = 'done' | 'unsupported' | 'progressing' | 'unanswered'
+const isRetry = (result: number): boolean => result === RESTART || result === -Errno.ETIMEDOUT
+const keyOf = ({ client, watch, request }: RequestId): string => `${client} ${watch} ${request}`
 
 /**
- * Sends a request to the lock owner and waits for the result. The owner detects duplicate requests by their ID.
- *
- * @throws RadosError with the errno returned by the lock owner
+ * A request of this client, across all its attempts and all lock owners. It listens from its creation until `close()`,
+ * because an owner announces each result only once.
  */
-export async function askOwner(
-  pool: Pool,
-  watch: HeaderWatch,
-  request: OwnerRequest,
-  id: RequestId,
-  { signal, timeout, progress }: BulkOptions
-): Promise<Attempt> {
-  const isOurs = (other: RequestId): boolean =>
-    other.client === id.client && other.watch === id.watch && other.request === id.request
-  // Subscribe first, because the completion notification can arrive before the reply.
-  const events = watch.subscribe()
-  const outcomeOf = (result: number): Attempt => {
+export class ForwardedRequest {
+  readonly #image: ImageCtx
+  readonly #watch: HeaderWatch
+  readonly #request: OwnerRequest
+  readonly #options: BulkOptions
+  readonly #events: Subscription
+  /** Keys of all IDs under which the request has been sent. */
+  readonly #sent = new Set<string>()
+  #id: RequestId
+  /** Whether an owner may have started an attempt whose result is unknown. */
+  #mayHaveRun = false
+  #progressAt = performance.now()
+
+  constructor(image: ImageCtx, watch: HeaderWatch, request: OwnerRequest, options: BulkOptions) {
+    this.#image = image
+    this.#watch = watch
+    this.#request = request
+    this.#options = options
+    this.#events = watch.subscribe()
+    this.#id = this.#newId()
+  }
+
+  /** Restarts the timeout. */
+  touch(): void {
+    this.#progressAt = performance.now()
+  }
+
+  /** Returns whether an error of the operation only shows that an earlier attempt has succeeded. */
+  isAlreadyDone(error: unknown): boolean {
+    const errno = ALREADY_DONE[this.#request.type]
+    return this.#mayHaveRun && errno !== undefined && isErrno(error, errno)
+  }
+
+  /**
+   * Sends the request, and waits until there is a result or the lock may have moved.
+   *
+   * @returns `unsupported` if this client has to take the lock and run the operation itself
+   * @throws RadosError with the errno of the owner; with EBUSY if there has been no progress within the timeout
+   */
+  async send(owner: Locker): Promise<'done' | 'unsupported' | 'retry'> {
+    const { signal, timeout } = this.#options
+    let result = await this.#takeQueuedResult()
+    if (result === undefined) {
+      this.#throwIfTimedOut(owner)
+      const { type } = this.#request
+      const message = encode(MESSAGES[type] as Codec<unknown>, { ...this.#request, op: NotifyOp[type], id: this.#id })
+      this.#sent.add(keyOf(this.#id))
+      const limits = { signal, timeout, replyTimeout: NOTIFY_TIMEOUT_MS }
+      const { replies, timedOut } = await this.#image.pool.notify(this.#watch.oid, message, limits)
+      const reply = replies.find(({ payload }) => payload.length > 0)
+      result = reply && resultOf(reply.payload)
+      if (result === undefined || result >= 0) {
+        const isAccepted = result !== undefined
+        result = await this.#waitForResult({ isAccepted })
+        if (result === undefined && (isAccepted || timedOut.length > 0)) this.#mayHaveRun = true
+      }
+    }
+    if (result === undefined) return 'retry'
     if (result >= 0) return 'done'
     if (result === NOT_SUPPORTED) return 'unsupported'
-    if (result === RESTART || result === -Errno.ETIMEDOUT) return 'unanswered'
-    throw new RadosError(-result, { pool: pool.name, oid: watch.oid })
+    if (!isRetry(result)) throw new RadosError(-result, this.#ref)
+    // librbd would answer the same ID with the same result.
+    this.#id = this.#newId()
+    return (await this.#waitForResult({ isAccepted: false })) === 0 ? 'done' : 'retry'
   }
-  try {
-    const { replies } = await pool.notify(watch.oid, request(id), { signal, timeout, replyTimeout: NOTIFY_TIMEOUT_MS })
-    const reply = replies.find(({ payload }) => payload.length > 0)
-    if (reply === undefined) return 'unanswered'
-    if (resultOf(reply.payload) < 0) return outcomeOf(resultOf(reply.payload))
-    const maxSilence = Math.min(timeout === undefined || timeout === 0 ? Infinity : timeout, REQUEST_TIMEOUT_MS)
-    let attempt: Attempt = 'unanswered'
-    for (let deadline = performance.now() + maxSilence; ;) {
-      const event = await events.next(deadline - performance.now(), signal)
-      // The result may have been lost in a watch gap, and a new lock owner knows nothing about the request.
-      if (event === undefined || event.op === 'gap' || event.op === NotifyOp.AcquiredLock) return attempt
-      const complete = event.op === NotifyOp.AsyncComplete ? tryDecode(completeMessage, event.payload) : undefined
-      if (complete !== undefined && isOurs(complete.id)) return outcomeOf(complete.result)
-      const report = event.op === NotifyOp.AsyncProgress ? tryDecode(progressMessage, event.payload) : undefined
-      if (report === undefined || !isOurs(report.id)) continue
-      deadline = performance.now() + maxSilence
-      attempt = 'progressing'
-      if (report.total > 0n) progress?.(Math.min(1, Number(report.done) / Number(report.total)))
+
+  close(): void {
+    this.#events.close()
+  }
+
+  async #takeQueuedResult(): Promise<number | undefined> {
+    for (let event; (event = await this.#events.next(0, this.#options.signal)) !== undefined;) {
+      const result = this.#handle(event)
+      if (result !== undefined) return result
     }
-  } finally {
-    events.close()
+    return undefined
+  }
+
+  async #waitForResult({ isAccepted }: { readonly isAccepted: boolean }): Promise<number | undefined> {
+    const sentAt = performance.now()
+    for (;;) {
+      const resendAt = isAccepted ? Math.max(sentAt, this.#progressAt) + REQUEST_TIMEOUT_MS : sentAt + RETRY_DELAY_MS
+      const event = await this.#events.next(
+        Math.min(resendAt, this.#deadline) - performance.now(),
+        this.#options.signal
+      )
+      if (event === undefined) {
+        // An owner that has finished accepts the same ID, and announces nothing.
+        if (isAccepted) this.#id = this.#newId()
+        return undefined
+      }
+      const result = this.#handle(event)
+      const mayHaveMoved =
+        event.op === 'gap' || event.op === NotifyOp.AcquiredLock || event.op === NotifyOp.ReleasedLock
+      if (result !== undefined || mayHaveMoved) return result
+    }
+  }
+
+  /** Reports the progress that a notification announces. Returns the result, if it announces one. */
+  #handle({ op, payload }: HeaderEvent): number | undefined {
+    // The result may have been lost.
+    if (op === 'gap') this.#id = this.#newId()
+    const report = op === NotifyOp.AsyncProgress ? tryDecode(progressMessage, payload) : undefined
+    if (report !== undefined && this.#sent.has(keyOf(report.id))) {
+      this.touch()
+      if (report.total > 0n) this.#options.progress?.(Math.min(1, Number(report.done) / Number(report.total)))
+    }
+    const complete = op === NotifyOp.AsyncComplete ? tryDecode(completeMessage, payload) : undefined
+    return complete !== undefined && this.#sent.has(keyOf(complete.id)) ? complete.result : undefined
+  }
+
+  get #deadline(): number {
+    return this.#progressAt + (timeoutOf(this.#image.rados, this.#options) || Infinity)
+  }
+
+  #throwIfTimedOut(owner: Locker): void {
+    if (performance.now() < this.#deadline) return
+    const timeout = timeoutOf(this.#image.rados, this.#options)
+    const why = `${nameOf(owner)} owns the exclusive lock, and the operation has made no progress within ${timeout} ms`
+    throw new RadosError(Errno.EBUSY, this.#ref, why, { mayHaveExecuted: this.#mayHaveRun })
+  }
+
+  get #ref(): { readonly pool: string; readonly oid: string } {
+    return { pool: this.#image.pool.name, oid: this.#watch.oid }
+  }
+
+  #newId(): RequestId {
+    return {
+      client: this.#image.rados.mon.globalId,
+      watch: this.#watch.cookie,
+      request: randomBytes(8).readBigUInt64LE()
+    }
+  }
+}
+
+/** Number of results that an owner remembers for requests that are sent again. */
+const MAX_RESULTS = 256
+/** Minimum time in milliseconds between two progress notifications of a request. */
+const PROGRESS_INTERVAL_MS = 100
+const PROGRESS_TOTAL = 1_000_000
+
+/** The parts of the lock owner that a RequestServer needs. */
+export interface RequestHost {
+  /** Runs an operation. Resolves to false if this client can no longer run it, so that it has to be sent again. */
+  readonly execute: (request: OwnerRequest, options: BulkOptions) => Promise<boolean>
+  /** Notifies the watchers of the header. Never rejects. */
+  readonly notify: (message: Uint8Array) => Promise<void>
+}
+
+/** Runs the requests of other clients in the background, and announces their progress and results. */
+export class RequestServer {
+  readonly #host: RequestHost
+  readonly #running = new Map<string, Promise<void>>()
+  readonly #results = new Map<string, number>()
+  readonly #stopping = new AbortController()
+
+  constructor(host: RequestHost) {
+    this.#host = host
+  }
+
+  /** Starts a request unless it is a duplicate, and returns the reply to its notification. */
+  accept({ op, payload }: HeaderEvent): number {
+    const type = (Object.keys(MESSAGES) as RequestType[]).find(type => NotifyOp[type] === op)
+    // Before Pacific, most requests have no ID, and fail to decode.
+    const message = type && tryDecode(MESSAGES[type] as Codec<unknown>, payload)
+    if (message === undefined) return NOT_SUPPORTED
+    if (this.#stopping.signal.aborted) return RESTART
+    const { id, ...fields } = message as { readonly id: RequestId }
+    const key = keyOf(id)
+    const result = this.#results.get(key)
+    if (result !== undefined) void this.#complete(id, result)
+    else if (!this.#running.has(key)) {
+      const running = this.#run({ type, ...fields } as OwnerRequest, id).finally(() => this.#running.delete(key))
+      this.#running.set(key, running)
+    }
+    return 0
+  }
+
+  /** Interrupts the long operations, whose requesters then continue them, and waits for all results to be announced. */
+  async stop(): Promise<void> {
+    this.#stopping.abort()
+    await Promise.all(this.#running.values())
+  }
+
+  async #run(request: OwnerRequest, id: RequestId): Promise<void> {
+    const { signal } = this.#stopping
+    let nextReportAt = 0
+    const progress = (fraction: number): void => {
+      if (performance.now() < nextReportAt) return
+      nextReportAt = Infinity
+      const [done, total] = [BigInt(Math.round(fraction * PROGRESS_TOTAL)), BigInt(PROGRESS_TOTAL)]
+      const notified = this.#host.notify(encode(progressMessage, { op: NotifyOp.AsyncProgress, id, done, total }))
+      void notified.then(() => (nextReportAt = performance.now() + PROGRESS_INTERVAL_MS))
+    }
+    const result = await this.#host.execute(request, { signal, progress }).then(
+      isDone => (isDone ? 0 : RESTART),
+      (error: unknown) => {
+        const { errno } = error as { readonly errno?: unknown }
+        return signal.aborted ? RESTART : -Math.abs(typeof errno === 'number' ? errno : Errno.EIO)
+      }
+    )
+    if (!isRetry(result)) this.#results.set(keyOf(id), result)
+    if (this.#results.size > MAX_RESULTS) this.#results.delete(this.#results.keys().next().value!)
+    await this.#complete(id, result)
+  }
+
+  #complete(id: RequestId, result: number): Promise<void> {
+    return this.#host.notify(encode(completeMessage, { op: NotifyOp.AsyncComplete, id, result }))
   }
 }

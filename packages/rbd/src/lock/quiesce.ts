@@ -13,7 +13,7 @@ import { headerOid } from '../core/header.js'
 import { readSettings } from '../core/settings.js'
 import { NOT_SUPPORTED, NOTIFY_TIMEOUT_MS, NotifyOp, quiesceMessage, resultOf } from './watch-notify.js'
 import type { NotifyResult, OpOptions, Pool } from '@cephwire/rados'
-import type { LockedImage } from './managed-lock.js'
+import type { ImageRef } from './managed-lock.js'
 
 /** Values of Ceph's option rbd_default_snapshot_quiesce_mode. */
 export const quiesceModes = ['required', 'ignore-error', 'skip'] as const
@@ -40,7 +40,7 @@ const RENEWAL_INTERVAL_MS = 2000
  * @throws RadosError in `required` mode: with the errno of a failed hook, or ETIMEDOUT if a watcher does not reply
  */
 export async function whileQuiesced<T>(
-  image: LockedImage,
+  image: ImageRef,
   mode: QuiesceMode,
   options: OpOptions,
   work: (assertQuiesced: () => void) => Promise<T>
@@ -69,12 +69,12 @@ class QuiesceRequest {
   readonly #pool: Pool
   readonly #oid: string
   readonly #timeout: number | undefined
-  readonly #image: LockedImage
+  readonly #image: ImageRef
   readonly #id: { readonly client: bigint; readonly watch: bigint; readonly request: bigint }
   /** Earliest `performance.now()` time at which a watcher may time out and unquiesce. */
   #expiresAt = 0
 
-  constructor({ rados, pool, id }: LockedImage, timeout: number | undefined) {
+  constructor({ rados, pool, id }: ImageRef, timeout: number | undefined) {
     this.#pool = pool
     this.#oid = headerOid(id)
     this.#timeout = timeout

@@ -1,5 +1,5 @@
 import { periodOf } from '@cephwire/rados/layout'
-import { handleOf } from '../image-base.js'
+import type { Snapshot } from '../core/image-types.js'
 import type { Image } from '../image.js'
 import type { BlockDevice, ExtentLister } from './device.js'
 
@@ -7,8 +7,9 @@ import type { BlockDevice, ExtentLister } from './device.js'
  * Wraps an image or a snapshot as a block device for the NBD server. For each earlier snapshot, the device offers a
  * dirty bitmap of the changes since that snapshot.
  */
-export function deviceOf(image: Image): BlockDevice {
-  const { header, view } = handleOf(image).state
+export function deviceOf(image: Image, timeout: number): BlockDevice {
+  const layout = { objectSize: image.objectSize, stripeUnit: image.stripe.unit, stripeCount: image.stripe.count }
+  const isEarlier = ({ id }: Snapshot): boolean => image.snapshot === undefined || id < image.snapshot.id
   /**
    * Returns a function that lists the extents changed since a snapshot. The snapshot is identified by ID, because its
    * name may be reused while an NBD client is connected.
@@ -16,22 +17,21 @@ export function deviceOf(image: Image): BlockDevice {
   const changesSince =
     (from: bigint): ExtentLister =>
     (range, signal) =>
-      image.diff({ ...range, from, signal })
+      image.diff({ ...range, from, signal, timeout })
   return {
     get size() {
       return image.size
     },
-    extentGranularity: periodOf(header.layout),
+    extentGranularity: periodOf(layout),
     async read(into, offset, signal) {
-      const { length } = await image.read({ offset, into, signal })
+      const { length } = await image.read({ offset, into, signal, timeout })
       if (length < into.length) throw new Error(`The image has shrunk during a read (${image.spec})`)
     },
-    write: (data, offset) => image.write(data, { offset }),
-    discard: range => image.discard(range),
-    writeZeroes: range => image.writeZeroes(range),
-    flush: () => image.flush(),
-    listAllocated: (range, signal) => image.listExtents({ ...range, signal }),
-    dirtyBitmaps: () =>
-      new Map(image.snapshots.filter(({ id }) => id < view.id).map(({ id, name }) => [name, changesSince(id)]))
+    write: (data, offset) => image.write(data, { offset, timeout }),
+    discard: range => image.discard({ ...range, timeout }),
+    writeZeroes: range => image.writeZeroes({ ...range, timeout }),
+    flush: () => image.flush({ timeout }),
+    listAllocated: (range, signal) => image.listExtents({ ...range, signal, timeout }),
+    dirtyBitmaps: () => new Map(image.snapshots.filter(isEarlier).map(({ id, name }) => [name, changesSince(id)]))
   }
 }

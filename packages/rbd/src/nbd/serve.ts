@@ -26,6 +26,8 @@ export interface ServeNbdOptions {
    * 32 MiB. Default: 32.
    */
   readonly maxConnections?: number | undefined
+  /** Milliseconds without progress after which a request fails with EIO. Default: 0, which waits for ever, as a disk does. */
+  readonly timeout?: number | undefined
   /**
    * Callback for errors that do not stop the NBD server. It receives image I/O errors, which are also reported to the
    * NBD client. It also receives protocol errors (code `ERR_CEPH_NBD_PROTOCOL`), which disconnect the client. If the
@@ -41,6 +43,7 @@ const serveKinds = {
   writable: 'boolean',
   name: 'string',
   maxConnections: 'size',
+  timeout: 'number',
   onError: 'function'
 } as const satisfies OptionKinds<ServeNbdOptions>
 
@@ -71,7 +74,7 @@ export async function serveNbd(image: Image, options: ServeNbdOptions = {}): Pro
   const { path, host = '127.0.0.1', port = DEFAULT_PORT, writable = false, onError } = options
   const { name = isProtocolString(image.spec) ? image.spec : '', maxConnections = DEFAULT_MAX_CONNECTIONS } = options
   return listen({
-    exported: { name, device: deviceOf(image), writable },
+    exported: { name, device: deviceOf(image, options.timeout ?? 0), writable },
     endpoint: path === undefined ? { host, port } : { path },
     maxConnections,
     clock: systemClock,

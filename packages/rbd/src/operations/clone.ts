@@ -64,7 +64,7 @@ export async function cloneImage(image: ImageCtx, child: ParsedImage, given: Clo
   const header = await readHeader(pool, id, options)
   checkReadable({ ...image, header })
   checkWritable(pool, header)
-  const found = header.snapshots.find(({ id, kind }) => id === snapshot && kind !== cls.SnapshotKind.Trash)
+  const found = header.snapshots.find(({ id }) => id === snapshot)
   if (found === undefined) throw imageError('ENOENT', pool, oid, 'No such snapshot')
   const { stripeUnit: unit, stripeCount: count } = header.layout
   const { objectSize = header.layout.objectSize, features = [...header.features] } = given
@@ -78,6 +78,8 @@ export async function cloneImage(image: ImageCtx, child: ParsedImage, given: Clo
   const origin: Origin = {
     async check(childPool, settings) {
       format ??= await defaultFormat(rados, childPool, settings, options)
+      if (format === 2 && found.kind === cls.SnapshotKind.Trash)
+        throw imageError('ENOENT', pool, oid, 'No such snapshot')
       if (format === 2) return
       if (childPool.namespace !== pool.namespace) {
         throw imageError('EXDEV', pool, oid, 'A clone in another namespace needs clone format 2')

@@ -8,19 +8,18 @@ import { addSnapshotTo } from '../cls/io.js'
 import { Protection } from '../cls/lifecycle.js'
 import * as cls from '../cls/rbd.js'
 import { imageError } from '../core/errors.js'
-import { checkWritable, headerOid, opKinds, readHeader, readSnapshot } from '../core/header.js'
-import { findSnapshot, imageAt } from '../core/image-ctx.js'
+import { checkWritable, headerOid, opKinds, readHeader, readSnapshots } from '../core/header.js'
+import { findSnapshot } from '../core/image-ctx.js'
 import { objectMapOid } from '../core/object-map.js'
 import { verifyExists } from '../core/verify-exists.js'
 import { assertHead, notifyHeaderUpdate, runMaintenance, withoutLock } from '../lock/maintenance.js'
-import { requests, USER_NAMESPACE } from '../lock/owner-requests.js'
+import { SnapCreateFlag } from '../lock/owner-requests.js'
 import { defaultQuiesceMode, quiesceModes, whileQuiesced } from '../lock/quiesce.js'
 import { rebuildObjectMap } from './object-map-scan.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions, SnapshotRef } from '@cephwire/rados'
 import type { Header, SnapshotState } from '../core/header.js'
-import type { Held, OpenImage } from '../lock/maintenance.js'
-import type { OwnerRequest } from '../lock/owner-requests.js'
+import type { OpenImage, Operation } from '../lock/maintenance.js'
 import type { QuiesceMode } from '../lock/quiesce.js'
 
 /** Options of `Image#createSnapshot()`. */
@@ -63,14 +62,16 @@ export async function createSnapshot(
   }
   const quiesce = mode ?? (await defaultQuiesceMode({ rados, pool, id }, options))
   const taken = await whileQuiesced({ rados, pool, id }, quiesce, options, assertQuiesced => {
-    const request: OwnerRequest = requestId => {
-      assertQuiesced()
-      return requests.createSnapshot(name)(requestId)
-    }
-    return runMaintenance(image, request, options, async held => {
+    const request = {
+      type: 'SnapCreate',
+      name,
+      namespace: cls.USER_NAMESPACE,
+      flags: SnapCreateFlag.SkipQuiesce
+    } as const
+    return runMaintenance(image, request, { ...options, beforeForward: assertQuiesced }, async operation => {
       // An interrupted removal leaves the header. A snapshot would present the deleted objects as holes.
-      await verifyExists(imageAt(held.image), cls.HEAD, held.options)
-      return takeSnapshot(held, name, USER_NAMESPACE, assertQuiesced)
+      await verifyExists(operation.image, cls.HEAD, operation.options)
+      return takeSnapshot(operation, name, cls.USER_NAMESPACE, assertQuiesced)
     })
   })
   return taken ?? findSnapshot({ ...image, header: await readHeader(pool, id, options) }, name)
@@ -108,22 +109,21 @@ export async function finishSnapshot(
 /**
  * Creates a snapshot and saves a copy of the object map for it. The exclusive lock must be held.
  *
- * @param kind encoded snapshot namespace
  * @param assertQuiesced throws if a quiesced client may have timed out and resumed I/O
  */
 export async function takeSnapshot(
-  held: Held,
+  operation: Operation,
   name: string,
-  kind: Uint8Array = USER_NAMESPACE,
+  namespace: cls.RawNamespace = cls.USER_NAMESPACE,
   assertQuiesced?: () => void
 ): Promise<SnapshotState> {
-  const { image, options } = held
+  const { image, options } = operation
   const { pool } = image
   const { id, features } = image.header
   let snapshot: bigint | undefined
   while (snapshot === undefined) {
     assertQuiesced?.()
-    snapshot = await addSnapshot(held, name, kind)
+    snapshot = await addSnapshot(operation, name, namespace)
   }
   if (features.has('object-map')) {
     // If this is interrupted, the snapshot is read without a map, or HEAD's map overstates the changes, until
@@ -131,11 +131,11 @@ export async function takeSnapshot(
     const oid = objectMapOid(id, snapshot)
     const map = await pool.read(objectMapOid(id), options)
     await pool.writeOp(oid).writeFull(map).setXattr(UNFINISHED_XATTR, '').run(options)
-    if (features.has('fast-diff')) await cls.addUpdates(held.objectMapOp(), cls.addSnapshotToMap({})).run(options)
+    if (features.has('fast-diff')) await cls.addUpdates(operation.objectMapOp(), cls.addSnapshotToMap({})).run(options)
     // Without fast-diff, another client can remove the snapshot without the lock.
     await ignoreErrno('ENOENT', pool.removeXattr(oid, UNFINISHED_XATTR, options))
   }
-  return readSnapshot(pool, headerOid(id), snapshot, options)
+  return (await readSnapshots(pool, headerOid(id), [snapshot], options))[0]!
 }
 
 /**
@@ -143,13 +143,17 @@ export async function takeSnapshot(
  *
  * @returns the ID; undefined if another client has added a higher ID first (ESTALE), so the caller must retry
  */
-async function addSnapshot(held: Held, name: string, kind: Uint8Array): Promise<bigint | undefined> {
-  const { options } = held
-  const { rados, data } = held.image
+async function addSnapshot(
+  operation: Operation,
+  name: string,
+  namespace: cls.RawNamespace
+): Promise<bigint | undefined> {
+  const { options } = operation
+  const { rados, data } = operation.image
   const { signal, timeout } = options
   const { snapid: id } = await rados.mon.pools.createSelfManagedSnapshot(data.id, { signal, timeout })
   try {
-    await cls.addUpdates(held.headerOp(), addSnapshotTo(kind, name, id)).run(options)
+    await cls.addUpdates(operation.headerOp(), addSnapshotTo({ name, id, namespace })).run(options)
     return id
   } catch (error) {
     // Release the ID only if the OSD has rejected the op. After any other error, the snapshot may exist.
@@ -166,8 +170,8 @@ async function addSnapshot(held: Held, name: string, kind: Uint8Array): Promise<
  */
 export function protectSnapshot(image: OpenImage, snapshot: SnapshotRef, options: OpOptions): Promise<void> {
   const { pool } = image
-  return withoutLock(image, options, async access => {
-    const { header } = access
+  return withoutLock(image, options, async operation => {
+    const { header } = operation
     const { id, features } = header
     if (!features.has('layering')) {
       throw imageError('ENOSYS', pool, headerOid(id), 'Protection needs the feature layering')
@@ -179,6 +183,6 @@ export function protectSnapshot(image: OpenImage, snapshot: SnapshotRef, options
     }
     if (found.protected) throw imageError('EBUSY', pool, headerOid(id), `Snapshot ${name} is protected`)
     const status = cls.setProtection({ snapshot: found.id, status: Protection.Protected })
-    await cls.addUpdates(access.headerOp(), status).run(access.options)
+    await cls.addUpdates(operation.headerOp(), status).run(operation.options)
   })
 }

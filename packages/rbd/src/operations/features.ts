@@ -13,11 +13,10 @@ import { imageError } from '../core/errors.js'
 import { bitsOf, FEATURES, headerOid, readHeader } from '../core/header.js'
 import { objectMapOid } from '../core/object-map.js'
 import { assertHead, runMaintenance } from '../lock/maintenance.js'
-import { requests } from '../lock/owner-requests.js'
 import { INVALID_MAP_FLAGS } from './object-map-scan.js'
 import type { OpOptions, Pool } from '@cephwire/rados'
 import type { Feature, Header } from '../core/header.js'
-import type { Held, OpenImage } from '../lock/maintenance.js'
+import type { OpenImage, Operation } from '../lock/maintenance.js'
 
 /** Features that can be enabled and disabled on an existing image: RBD_FEATURES_MUTABLE. */
 const MUTABLE: readonly Feature[] = ['exclusive-lock', 'object-map', 'fast-diff', 'journaling']
@@ -65,18 +64,23 @@ export async function updateFeatures(
 ): Promise<void> {
   assertHead(image)
   const { pool } = image
-  // Validate here, because the lock owner does not validate forwarded requests.
+  // Validate here, because librbd as the lock owner does not validate forwarded requests.
   const checked = changesOf(pool, await readHeader(pool, image.header.id, options), requested, enable)
-  await runMaintenance(image, requests.updateFeatures(bitsOf(checked), enable), options, async held => {
-    const changes = changesOf(pool, held.header, requested, enable)
-    if (changes.includes('object-map')) await (enable ? createMaps(held) : removeMaps(held))
-    const affectsMaps = changes.some(feature => MAP_FEATURES.includes(feature))
-    const flags = affectsMaps ? flagUpdates(held.header, enable ? INVALID_MAP_FLAGS : 0n) : []
-    const mask = bitsOf(changes)
-    await cls
-      .addUpdates(held.headerOp(), ...flags, setFeatures({ features: enable ? mask : 0n, mask }))
-      .run(held.options)
-  })
+  await runMaintenance(
+    image,
+    { type: 'UpdateFeatures', features: bitsOf(checked), enable },
+    options,
+    async operation => {
+      const changes = changesOf(pool, operation.header, requested, enable)
+      if (changes.includes('object-map')) await (enable ? createMaps(operation) : removeMaps(operation))
+      const affectsMaps = changes.some(feature => MAP_FEATURES.includes(feature))
+      const flags = affectsMaps ? flagUpdates(operation.header, enable ? INVALID_MAP_FLAGS : 0n) : []
+      const mask = bitsOf(changes)
+      await cls
+        .addUpdates(operation.headerOp(), ...flags, setFeatures({ features: enable ? mask : 0n, mask }))
+        .run(operation.options)
+    }
+  )
 }
 
 const flagUpdates = ({ head, snapshots }: Header, flags: bigint): readonly cls.Update[] =>
@@ -86,7 +90,7 @@ const flagUpdates = ({ head, snapshots }: Header, flags: bigint): readonly cls.U
  * Creates an empty object map for HEAD and for each snapshot. Replaces any maps left by an interrupted attempt to
  * enable the `object-map` feature.
  */
-async function createMaps({ image: { pool }, header, options }: Held): Promise<void> {
+async function createMaps({ image: { pool }, header, options }: Operation): Promise<void> {
   await forEachConcurrent([header.head, ...header.snapshots], async ({ id, size }) => {
     const oid = objectMapOid(header.id, id)
     await ignoreErrno('ENOENT', pool.remove(oid, options))
@@ -96,9 +100,9 @@ async function createMaps({ image: { pool }, header, options }: Held): Promise<v
 }
 
 /** Flags all object maps as invalid, and removes them. */
-async function removeMaps(held: Held): Promise<void> {
-  const { image, header, options } = held
-  await cls.addUpdates(held.headerOp(), ...flagUpdates(header, INVALID_MAP_FLAGS)).run(options)
+async function removeMaps(operation: Operation): Promise<void> {
+  const { image, header, options } = operation
+  await cls.addUpdates(operation.headerOp(), ...flagUpdates(header, INVALID_MAP_FLAGS)).run(options)
   await forEachConcurrent([header.head, ...header.snapshots], ({ id }) =>
     ignoreErrno('ENOENT', image.pool.remove(objectMapOid(header.id, id), options))
   )

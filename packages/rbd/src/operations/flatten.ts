@@ -9,11 +9,9 @@
 import { countObjects } from '@cephwire/rados/layout'
 import { detachParent } from '../cls/io.js'
 import * as cls from '../cls/rbd.js'
-import { forEachObject } from '../core/bulk.js'
 import { imageError } from '../core/errors.js'
 import { headerOid } from '../core/header.js'
 import { assertHead, runMaintenance } from '../lock/maintenance.js'
-import { requests } from '../lock/owner-requests.js'
 import { detachChild, readParentLink } from './remove.js'
 import type { BulkOptions } from '../core/bulk.js'
 import type { OpenImage } from '../lock/maintenance.js'
@@ -24,19 +22,20 @@ import type { OpenImage } from '../lock/maintenance.js'
  */
 export async function flatten(image: OpenImage, options: BulkOptions): Promise<void> {
   assertHead(image)
-  await runMaintenance(image, requests.flatten(), options, async held => {
-    const { pool, header } = held.image
-    const { id, layout, head } = header
+  const link = await runMaintenance(image, { type: 'Flatten' }, options, async operation => {
+    const { pool, header } = operation.image
+    const oid = headerOid(header.id)
     // The header references the parent as long as any snapshot needs it, and a clone's parent overlap can be 0.
-    const [overlap] = await cls.read(pool, headerOid(id), [cls.getParentOverlap(cls.HEAD)], held.options)
-    if (overlap === undefined) throw imageError('EINVAL', pool, headerOid(id), 'The image has no parent')
-    const writer = await held.writer()
-    await forEachObject({ end: countObjects(layout, head.overlap) }, options, object => writer.copyUp(object))
-    const link = await readParentLink(held.image, held.options)
-    await cls.addUpdates(held.headerOp(), detachParent).run(held.options)
+    const [overlap] = await cls.read(pool, oid, [cls.getParentOverlap(cls.HEAD)], operation.options)
+    if (overlap === undefined) throw imageError('EINVAL', pool, oid, 'The image has no parent')
+    const end = countObjects(header.layout, header.head.overlap)
+    await operation.forEachObject({ end }, options, (writer, object) => writer.copyUp(object))
+    const link = await readParentLink(operation.image, operation.options)
+    await cls.addUpdates(operation.headerOp(), detachParent).run(operation.options)
     // Without deep-flatten, the snapshots still reference the parent until the last one is removed. Only the OSD knows
     // whether there are any, since other clients can take one at any time if the image has no exclusive lock.
-    const isDetached = (await readParentLink(held.image, held.options)) === undefined
-    if (link !== undefined && isDetached) await detachChild(held.image, link, held.options)
+    return (await readParentLink(operation.image, operation.options)) === undefined ? link : undefined
   })
+  // This may remove the parent, for which no write should wait.
+  if (link !== undefined) await detachChild(image, link, options)
 }

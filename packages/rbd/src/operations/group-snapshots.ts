@@ -5,7 +5,7 @@
   exclusive locks of all members while it takes the snapshots, which makes them crash-consistent. The record is marked
   incomplete until all of them exist.
 */
-import { encode } from '@cephwire/codec'
+import { decode, encode } from '@cephwire/codec'
 import { settleAll } from '@cephwire/internal'
 import { ignoreErrno, isErrno } from '@cephwire/rados'
 import * as admin from '../cls/admin.js'
@@ -26,7 +26,7 @@ import type { OpOptions } from '@cephwire/rados'
 import type { MemberSpec, SnapshotRecord } from '../cls/admin.js'
 import type { BulkOptions } from '../core/bulk.js'
 import type { ImageCtx } from '../core/image-ctx.js'
-import type { Held } from '../lock/maintenance.js'
+import type { Operation } from '../lock/maintenance.js'
 import type { QuiesceMode } from '../lock/quiesce.js'
 import type { Group } from './group-members.js'
 
@@ -122,9 +122,9 @@ export async function createGroupSnapshot(
     images: members.map(({ poolId, id }) => ({ poolId, id, snapshotId: cls.HEAD }))
   }
   const value = { pool: pool.id, group: group.id, snapshot: started.id }
-  const kind = encode(admin.snapshotNamespace, { namespace: { type: 'group', value } })
-  const takeAll = async (helds: readonly Held[]): Promise<SnapshotRecord> => {
-    const taking = helds.map(held => takeSnapshot(held, imageSnapshotName(group, started), kind))
+  const namespace = decode(cls.rawNamespace, encode(admin.snapshotNamespace, { namespace: { type: 'group', value } }))
+  const takeAll = async (operations: readonly Operation[]): Promise<SnapshotRecord> => {
+    const taking = operations.map(operation => takeSnapshot(operation, imageSnapshotName(group, started), namespace))
     await settleAll(taking)
     const taken = await Promise.all(taking)
     const snapshots = started.images.map((image, i) => ({ ...image, snapshotId: taken[i]!.id }))
@@ -136,12 +136,12 @@ export async function createGroupSnapshot(
       images,
       (image, inner) => whileQuiesced({ rados, pool: image.pool, id: image.header.id }, quiesce, options, inner),
       assertions =>
-        nested<Held, SnapshotRecord>(
+        nested<Operation, SnapshotRecord>(
           images,
           (image, inner) => withExclusiveLock(image, options, inner),
-          helds => {
+          operations => {
             for (const assertQuiesced of assertions) assertQuiesced()
-            return takeAll(helds)
+            return takeAll(operations)
           }
         )
     )
@@ -174,7 +174,7 @@ async function removeImageSnapshots(group: Group, record: SnapshotRecord, option
     // An incomplete record has no snapshot IDs.
     const found =
       image.header.snapshots.find(each => each.kind === kind && each.name === name) ??
-      (await findInterrupted(image, { name, kind }, options))
+      findInterrupted(image.header, { name, kind })
     if (found !== undefined) await ignoreErrno('ENOENT', removeSnapshot(image, found.id, options))
   }
 }
@@ -196,12 +196,12 @@ export async function rollbackGroup(group: Group, record: SnapshotRecord, option
   await nested(
     await openMembers(group, record.images, { signal, timeout }),
     // Do not request the lock from its owner: that would roll back the disk of a running VM.
-    (image, inner: (held: Held) => Promise<void>) =>
+    (image, inner: (operation: Operation) => Promise<void>) =>
       withExclusiveLock(image, { signal, timeout, tryOnly: true }, inner),
-    async helds => {
-      const snapshots = helds.map(({ image }, i) => findSnapshot(image, record.images[i]!.snapshotId))
-      for (const [i, { image }] of helds.entries()) {
-        const report = (fraction: number): void => progress?.((i + fraction) / helds.length)
+    async operations => {
+      const snapshots = operations.map(({ image }, i) => findSnapshot(image, record.images[i]!.snapshotId))
+      for (const [i, { image }] of operations.entries()) {
+        const report = (fraction: number): void => progress?.((i + fraction) / operations.length)
         await rollback(image, snapshots[i]!.id, { ...options, progress: report })
       }
     }

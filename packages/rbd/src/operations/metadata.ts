@@ -8,7 +8,6 @@ import { imageError } from '../core/errors.js'
 import { headerOid } from '../core/header.js'
 import { checkOverride } from '../core/settings.js'
 import { assertHead, runMaintenance } from '../lock/maintenance.js'
-import { requests } from '../lock/owner-requests.js'
 import type { OpOptions } from '@cephwire/rados'
 import type { ImageCtx } from '../core/image-ctx.js'
 import type { OpenImage } from '../lock/maintenance.js'
@@ -31,9 +30,7 @@ export async function getMetadata({ pool, header }: ImageCtx, key: string, optio
 export async function setMetadata(image: OpenImage, key: string, value: Uint8Array, options: OpOptions): Promise<void> {
   assertHead(image)
   checkOverride(image.pool, 'image', key, value)
-  await runMaintenance(image, requests.updateMetadata(key, value), options, held =>
-    cls.addUpdates(held.headerOp(), cls.setMetadata(new Map([[key, value]]))).run(held.options)
-  )
+  await updateMetadata(image, key, value, options)
 }
 
 /**
@@ -43,7 +40,18 @@ export async function setMetadata(image: OpenImage, key: string, value: Uint8Arr
 export async function removeMetadata(image: OpenImage, key: string, options: OpOptions): Promise<void> {
   assertHead(image)
   await getMetadata(image, key, options)
-  await runMaintenance(image, requests.updateMetadata(key, undefined), options, held =>
-    cls.addUpdates(held.headerOp(), admin.removeMetadata(key)).run(held.options)
+  await updateMetadata(image, key, undefined, options)
+}
+
+/** Sets a metadata key, or removes it if the value is undefined, without validation. */
+export async function updateMetadata(
+  image: OpenImage,
+  key: string,
+  value: Uint8Array | undefined,
+  options: OpOptions
+): Promise<void> {
+  const update = value === undefined ? admin.removeMetadata(key) : cls.setMetadata(new Map([[key, value]]))
+  await runMaintenance(image, { type: 'MetadataUpdate', key, value }, options, operation =>
+    cls.addUpdates(operation.headerOp(), update).run(operation.options)
   )
 }

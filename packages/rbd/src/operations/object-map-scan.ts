@@ -1,25 +1,28 @@
 /*
   Checking and rebuilding an object map      src/librbd/operation/ObjectMapIterate.cc, RebuildObjectMapRequest.cc
+
+  Both query every data object while the image is in use. Only the objects that have changed meanwhile are queried again with
+  writes blocked.
 */
 import { ignoreErrno } from '@cephwire/rados'
 import { countObjects } from '@cephwire/rados/layout'
 import { saveMap } from '../cls/admin.js'
-import { setFlags } from '../cls/io.js'
+import { setFlags, updateMap } from '../cls/io.js'
 import * as cls from '../cls/rbd.js'
 import { forEachObject } from '../core/bulk.js'
 import { imageError, isMissing } from '../core/errors.js'
 import { headerOid, objectName } from '../core/header.js'
 import { checkReadable, findSnapshot } from '../core/image-ctx.js'
-import { loadMaps, objectMapOid, ObjectState, stateOf } from '../core/object-map.js'
+import { loadMaps, objectMapOid, ObjectState, setState, stateOf } from '../core/object-map.js'
 import { firstOf, lastOf } from '../diff/snap-set-diff.js'
 import { invalidateMap } from '../io/head-map.js'
 import { runMaintenance, withExclusiveLock, withoutLock } from '../lock/maintenance.js'
-import { requests } from '../lock/owner-requests.js'
-import type { SnapSet } from '@cephwire/rados'
+import type { OpOptions, SnapSet } from '@cephwire/rados'
 import type { BulkOptions } from '../core/bulk.js'
 import type { Header, SnapshotView } from '../core/header.js'
+import type { ImageCtx } from '../core/image-ctx.js'
 import type { ObjectMap } from '../core/object-map.js'
-import type { HeaderAccess, OpenImage } from '../lock/maintenance.js'
+import type { OpenImage, Operation } from '../lock/maintenance.js'
 
 /** Bit mask of the image flags RBD_FLAG_OBJECT_MAP_INVALID and RBD_FLAG_FAST_DIFF_INVALID. */
 export const INVALID_MAP_FLAGS = 3n
@@ -46,7 +49,7 @@ function actualState(header: Header, snapshot: bigint, snapSet: SnapSet | undefi
  * Returns the snapshot or HEAD whose object map is to be checked or rebuilt.
  * @throws RadosError with EINVAL if the image has no object map; with ENOENT if the snapshot has been removed
  */
-function viewOf({ image, header }: HeaderAccess, snapshot: bigint): SnapshotView {
+function viewOf({ image, header }: Operation, snapshot: bigint): SnapshotView {
   checkReadable(image)
   if (!header.features.has('object-map')) {
     throw imageError('EINVAL', image.pool, headerOid(header.id), 'The image does not have the feature object-map')
@@ -54,88 +57,138 @@ function viewOf({ image, header }: HeaderAccess, snapshot: bigint): SnapshotView
   return snapshot === cls.HEAD ? header.head : findSnapshot(image, snapshot)
 }
 
-/** Builds the object map of a snapshot or HEAD by querying every object. */
-async function scan({ image, header }: HeaderAccess, view: SnapshotView, options: BulkOptions): Promise<ObjectMap> {
-  const { signal, timeout } = options
-  const count = countObjects(header.layout, view.size)
-  const states = new Uint8Array(Math.ceil(count / 4))
-  await forEachObject({ end: count }, options, async object => {
-    const snapSet = await ignoreErrno('ENOENT', image.data.listClones(objectName(header, object), { signal, timeout }))
-    states[object >> 2]! |= actualState(header, view.id, snapSet) << (6 - 2 * (object & 3))
-  })
-  return { count, states }
+/** Number of objects that a check examines again at a time. */
+const RECHECK_OBJECTS = 32
+
+/** Returns the state that a data object should have in the object map of a snapshot or HEAD. */
+async function queryState(
+  { data, header }: ImageCtx,
+  snapshot: bigint,
+  object: number,
+  { signal, timeout }: OpOptions
+): Promise<number> {
+  const snapSet = await ignoreErrno('ENOENT', data.listClones(objectName(header, object), { signal, timeout }))
+  return actualState(header, snapshot, snapSet)
 }
 
-/**
- * Builds the object map of a snapshot or HEAD by querying all data objects. Starts over if the preceding snapshot is
- * removed during the scan, because that changes which objects count as clean. Such a removal is possible when the
- * exclusive lock is not held.
- */
-async function stableScan(access: HeaderAccess, snapshot: bigint, options: BulkOptions): Promise<ObjectMap> {
+/** Builds the object map of a snapshot or HEAD by querying every object. */
+async function scan(
+  operation: Operation,
+  view: SnapshotView,
+  options: BulkOptions,
+  { isLocked = false } = {}
+): Promise<ObjectMap> {
+  const { image } = operation
+  const count = countObjects(image.header.layout, view.size)
+  const map = { count, states: new Uint8Array(Math.ceil(count / 4)) }
+  const query = async (object: number): Promise<void> =>
+    setState(map, object, await queryState(image, view.id, object, options))
+  if (isLocked) await operation.forEachObject({ end: count, revisits: true }, options, (_, object) => query(object))
+  else await forEachObject({ end: count }, options, query)
+  return map
+}
+
+/** Runs `scan()`, and starts over if the size or the preceding snapshot, which decides what is clean, changes meanwhile. */
+async function stableScan(operation: Operation, snapshot: bigint, options: BulkOptions): Promise<ObjectMap> {
   for (;;) {
-    const previous = previousOf(access.header, snapshot)
-    const map = await scan(access, viewOf(access, snapshot), options)
-    await access.refresh()
-    viewOf(access, snapshot)
-    if (previousOf(access.header, snapshot) === previous) return map
+    const [previous, view] = [previousOf(operation.header, snapshot), viewOf(operation, snapshot)]
+    const map = await scan(operation, view, options, { isLocked: snapshot === cls.HEAD })
+    await operation.refresh()
+    if (viewOf(operation, snapshot).size === view.size && previousOf(operation.header, snapshot) === previous)
+      return map
   }
 }
-
-/**
- * Returns whether checking or rebuilding an object map requires the exclusive lock. The lock is required for every map
- * that writers can modify: the map of HEAD, and the maps of a clone's snapshots, which copy-ups update.
- */
-const needsLock = ({ view }: OpenImage): boolean => view.id === cls.HEAD || view.overlap > 0
 
 /** Rebuilds the object map of a snapshot or HEAD by querying all data objects, and flags the map as valid. */
 export async function rebuildObjectMap(image: OpenImage, options: BulkOptions): Promise<void> {
-  const { pool } = image
   const snapshot = image.view.id
-  const oid = objectMapOid(image.header.id, snapshot)
-  const steps = async (access: HeaderAccess): Promise<void> => {
-    const { count, states } = await stableScan(access, snapshot, options)
-    const op = snapshot === cls.HEAD ? access.objectMapOp() : pool.writeOp(oid)
-    await cls.addUpdates(op, saveMap(count, states)).run(access.options)
-    try {
-      await cls.addUpdates(access.headerOp(), setFlags(0n, INVALID_MAP_FLAGS, snapshot)).run(access.options)
-    } catch (error) {
-      // The snapshot was removed after the scan.
-      if (isMissing(error)) await ignoreErrno('ENOENT', pool.remove(oid, access.options))
-      throw error
+  if (snapshot !== cls.HEAD)
+    return withoutLock(image, options, operation => rebuildSnapshotMap(image, operation, options))
+  await runMaintenance(image, { type: 'RebuildObjectMap' }, options, async operation => {
+    const { count, states } = await stableScan(operation, snapshot, options)
+    await cls.addUpdates(operation.objectMapOp(), saveMap(count, states)).run(operation.options)
+    await cls.addUpdates(operation.headerOp(), setFlags(0n, INVALID_MAP_FLAGS, snapshot)).run(operation.options)
+  })
+}
+
+async function rebuildSnapshotMap(image: OpenImage, operation: Operation, options: BulkOptions): Promise<void> {
+  const { pool, header, view } = image
+  const oid = objectMapOid(header.id, view.id)
+  const update = (method: cls.Update): Promise<unknown> =>
+    cls.addUpdates(pool.writeOp(oid), method).run(operation.options)
+  const map = await stableScan(operation, view.id, options)
+  try {
+    if (view.overlap === 0) await update(saveMap(map.count, map.states))
+    else {
+      // A copy-up adds an object to the snapshots of a clone. Those after the save mark the map themselves.
+      await withExclusiveLock(image, options, async locked => {
+        await cls.addUpdates(locked.headerOp(), invalidateMap(locked.header, view.id)).run(locked.options)
+        await update(saveMap(map.count, map.states))
+      })
+      const missing = {
+        end: countObjects(header.layout, view.overlap),
+        filter: (object: number) => stateOf(map, object) === ObjectState.None
+      }
+      await forEachObject(missing, { ...options, progress: undefined }, async object => {
+        const state = await queryState(operation.image, view.id, object, options)
+        if (state !== ObjectState.None) await update(updateMap(object, object + 1, state, ObjectState.None))
+      })
     }
+    await cls.addUpdates(operation.headerOp(), setFlags(0n, INVALID_MAP_FLAGS, view.id)).run(operation.options)
+  } catch (error) {
+    // The snapshot was removed after the scan.
+    if (isMissing(error)) await ignoreErrno('ENOENT', pool.remove(oid, operation.options))
+    throw error
   }
-  // A request forwarded to the lock owner can only rebuild HEAD's map.
-  if (snapshot === cls.HEAD) await runMaintenance(image, requests.rebuildObjectMap(), options, steps)
-  else await (needsLock(image) ? withExclusiveLock : withoutLock)(image, options, steps)
 }
 
 /**
  * Compares the object map of a snapshot or HEAD with the actual data objects, and flags the map as invalid if they
- * disagree.
+ * disagree. Takes the lock only to confirm a disagreement, which a concurrent write may have caused.
  */
 export function checkObjectMap(image: OpenImage, options: BulkOptions): Promise<boolean> {
-  const snapshot = image.view.id
-  const steps = async (access: HeaderAccess): Promise<boolean> => {
-    const view = viewOf(access, snapshot)
-    const [flags] = await cls.read(image.pool, headerOid(image.header.id), [cls.getFlags(snapshot)], access.options)
-    if (flags !== 0n) return false
-    const actual = await stableScan(access, snapshot, options)
-    const [stored] = (await loadMaps(access.image, [view], access.options)) ?? []
-    if (stored !== undefined && agrees(stored, actual)) return true
-    await cls.addUpdates(access.headerOp(), invalidateMap(access.header, snapshot)).run(access.options)
-    return false
+  const { id: snapshot, overlap } = image.view
+  // Writers modify the map of HEAD, and copy-ups those of a clone's snapshots.
+  const withWritesBlocked = snapshot === cls.HEAD || overlap > 0 ? withExclusiveLock : withoutLock
+  const flagIfWrong = async (operation: Operation, objects: readonly number[]): Promise<boolean> => {
+    if (await allAgree(operation, snapshot, objects)) return false
+    await cls.addUpdates(operation.headerOp(), invalidateMap(operation.header, snapshot)).run(operation.options)
+    return true
   }
-  return (needsLock(image) ? withExclusiveLock : withoutLock)(image, options, steps)
+  return withoutLock(image, options, async operation => {
+    const view = viewOf(operation, snapshot)
+    const [flags] = await cls.read(image.pool, headerOid(image.header.id), [cls.getFlags(snapshot)], operation.options)
+    if (flags !== 0n) return false
+    const actual = await scan(operation, view, options)
+    await operation.refresh()
+    const [stored] = (await loadMaps(operation.image, [viewOf(operation, snapshot)], operation.options)) ?? []
+    for (const suspects of stored === undefined ? [[]] : disagreements(stored, actual)) {
+      options.signal?.throwIfAborted()
+      if (await allAgree(operation, snapshot, suspects)) continue
+      if (await withWritesBlocked(image, options, locked => flagIfWrong(locked, suspects))) return false
+    }
+    return true
+  })
 }
 
-/**
- * Returns whether a stored object map is consistent with the actual state of the data objects. A missing object that is
- * marked as existing is tolerated, because the map is updated before an object is written.
- */
-function agrees(stored: ObjectMap, actual: ObjectMap): boolean {
+/** Yields the numbers of the objects on which two maps disagree, in batches. */
+function* disagreements(stored: ObjectMap, actual: ObjectMap): Generator<readonly number[]> {
+  const batch: number[] = []
   for (let object = 0; object < actual.count; object++) {
-    const [claimed, state] = [stateOf(stored, object), stateOf(actual, object)]
-    if (claimed !== state && (state !== ObjectState.None || claimed === ObjectState.Pending)) return false
+    if (!agrees(stateOf(stored, object), stateOf(actual, object))) batch.push(object)
+    if (batch.length === RECHECK_OBJECTS) yield batch.splice(0)
   }
-  return true
+  if (batch.length > 0) yield batch
 }
+
+/** Returns whether the stored object map can be loaded, and agrees with the given objects now. */
+async function allAgree(operation: Operation, snapshot: bigint, objects: readonly number[]): Promise<boolean> {
+  const { image, options } = operation
+  const states = await Promise.all(objects.map(object => queryState(image, snapshot, object, options)))
+  const [stored] = (await loadMaps(image, [viewOf(operation, snapshot)], options)) ?? []
+  return stored !== undefined && objects.every((object, i) => agrees(stateOf(stored, object), states[i]!))
+}
+
+/** Returns whether a state in the map fits the actual one. A map is updated first, so it may list an object that is missing. */
+const agrees = (stored: number, actual: number): boolean =>
+  stored === actual || (actual === ObjectState.None && stored !== ObjectState.Pending)

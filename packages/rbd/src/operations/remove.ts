@@ -10,6 +10,7 @@
 import { forEachConcurrent } from '@cephwire/internal'
 import { ignoreErrno, isErrno } from '@cephwire/rados'
 import { countObjects } from '@cephwire/rados/layout'
+import { decodeNamespace } from '../cls/admin.js'
 import * as lifecycle from '../cls/lifecycle.js'
 import { TrashSource, TrashState } from '../cls/lifecycle.js'
 import * as cls from '../cls/rbd.js'
@@ -24,14 +25,13 @@ import { readSettings } from '../core/settings.js'
 import * as trash from '../core/trash-entries.js'
 import { invalidateMap } from '../io/head-map.js'
 import { runMaintenance, withExclusiveLock, withoutLock } from '../lock/maintenance.js'
-import { requests } from '../lock/owner-requests.js'
 import type { OpOptions, Pool, Rados, SnapshotRef } from '@cephwire/rados'
 import type { TrashEntry } from '../cls/lifecycle.js'
 import type { BulkOptions } from '../core/bulk.js'
 import type { NamedImage } from '../core/directory.js'
-import type { SnapshotState } from '../core/header.js'
+import type { Header, SnapshotState } from '../core/header.js'
 import type { ImageCtx } from '../core/image-ctx.js'
-import type { HeaderAccess, Held, OpenImage } from '../lock/maintenance.js'
+import type { OpenImage, Operation } from '../lock/maintenance.js'
 
 /** Operation feature bit of a format 2 clone: RBD_OPERATION_FEATURE_CLONE_CHILD. */
 export const CLONE_CHILD = 2n
@@ -60,7 +60,7 @@ export async function removeSnapshot(given: OpenImage, snapshot: SnapshotRef, op
   const image = { ...given, header: await readHeader(given.pool, given.header.id, { signal, timeout }) }
   const interrupted =
     typeof snapshot === 'string'
-      ? await findInterrupted(image, { name: snapshot, kind: cls.SnapshotKind.User }, { signal, timeout })
+      ? findInterrupted(image.header, { name: snapshot, kind: cls.SnapshotKind.User })
       : undefined
   await removeFoundSnapshot(image, interrupted ?? findSnapshot(image, snapshot), { signal, timeout })
 }
@@ -69,19 +69,15 @@ export async function removeSnapshot(given: OpenImage, snapshot: SnapshotRef, op
  * Finds a snapshot that an interrupted removal left in the trash namespace, by its original name and namespace type.
  * Returns undefined if a snapshot of that type currently has that name.
  */
-export async function findInterrupted(
-  { pool, header }: ImageCtx,
-  { name, kind }: Pick<SnapshotState, 'name' | 'kind'>,
-  options: OpOptions
-): Promise<SnapshotState | undefined> {
-  if (header.snapshots.some(each => each.kind === kind && each.name === name)) return undefined
-  for (const snapshot of header.snapshots.filter(each => each.kind === cls.SnapshotKind.Trash)) {
-    const queries = [lifecycle.getSnapshotNamespace(snapshot.id), cls.getSnapshot(snapshot.id)] as const
-    const [namespace, info] =
-      (await ignoreErrno('ENOENT', cls.read(pool, headerOid(header.id), queries, options))) ?? []
-    if (namespace?.original?.name === name && namespace.original.kind === kind && info?.clones === 0) return snapshot
-  }
-  return undefined
+export function findInterrupted(
+  { snapshots }: Header,
+  { name, kind }: Pick<SnapshotState, 'name' | 'kind'>
+): SnapshotState | undefined {
+  if (snapshots.some(each => each.kind === kind && each.name === name)) return undefined
+  return snapshots.find(({ namespace, clones }) => {
+    const { type, value } = decodeNamespace(namespace)
+    return type === 'trash' && clones === 0 && value.originalName === name && value.originalType === kind
+  })
 }
 
 /**
@@ -89,35 +85,29 @@ export async function findInterrupted(
  */
 export async function removeFoundSnapshot(
   given: OpenImage,
-  { id, name }: SnapshotState,
+  { id, name, namespace }: SnapshotState,
   options: OpOptions
 ): Promise<void> {
   const image = freeing(given)
-  const steps = async (access: HeaderAccess): Promise<void> => {
-    const snapshot = findSnapshot(access.image, id)
-    if ((await deleteSnapshot(access, snapshot)) || snapshot.kind !== cls.SnapshotKind.Trash) return
+  const steps = async (operation: Operation): Promise<void> => {
+    const snapshot = findSnapshot(operation.image, id)
+    if ((await deleteSnapshot(operation, snapshot)) || snapshot.kind !== cls.SnapshotKind.Trash) return
     throw imageError('EBUSY', image.pool, headerOid(image.header.id), `Snapshot ${id} still has clones`)
   }
   // The lock is needed only with fast-diff, where removing a snapshot can modify HEAD's object map.
   if (!image.header.features.has('fast-diff')) return withoutLock(image, options, steps)
-  const [{ encoded }] = await cls.read(
-    image.pool,
-    headerOid(image.header.id),
-    [lifecycle.getSnapshotNamespace(id)],
-    options
-  )
-  await runMaintenance(image, requests.removeSnapshot(name, encoded), options, steps)
+  await runMaintenance(image, { type: 'SnapRemove', name, namespace }, options, steps)
 }
 
 /**
  * Moves a snapshot to the trash namespace, then deletes it if it has no clones. Returns whether the snapshot was
  * deleted.
  */
-async function deleteSnapshot(access: HeaderAccess, snapshot: SnapshotState): Promise<boolean> {
-  const { image, header, options } = access
+async function deleteSnapshot(operation: Operation, snapshot: SnapshotState): Promise<boolean> {
+  const { image, header, options } = operation
   const { rados, pool } = image
   const { id, name } = snapshot
-  const update = (method: cls.Update): Promise<unknown> => cls.addUpdates(access.headerOp(), method).run(options)
+  const update = (method: cls.Update): Promise<unknown> => cls.addUpdates(operation.headerOp(), method).run(options)
   if (snapshot.protected) throw imageError('EBUSY', pool, headerOid(header.id), `Snapshot ${name} is protected`)
   await ignoreErrno('EEXIST', update(lifecycle.trashSnapshot(id)))
 
@@ -128,12 +118,14 @@ async function deleteSnapshot(access: HeaderAccess, snapshot: SnapshotState): Pr
     await ignoreErrno('ENOENT', update(cls.detachChild({ snapshot: id, child: record })))
   }
 
-  const link = (await isLastUseOfParent(access, id)) ? await readParentLink(image, options) : undefined
+  // The monitors take up to a second.
+  const releaseId = (): Promise<unknown> =>
+    ignoreErrno('ENOENT', rados.mon.pools.removeSelfManagedSnapshot(image.data.id, id, options))
+  if (image.hasDataPool) await operation.besideWrites(releaseId)
+  const link = (await isLastUseOfParent(operation, id)) ? await readParentLink(image, options) : undefined
   if (link !== undefined) await detachChild(image, link, options)
-  if (header.features.has('fast-diff')) await passOnChanges(access, id)
+  if (operation.header.features.has('fast-diff')) await passOnChanges(operation, id)
   await ignoreErrno('ENOENT', pool.remove(objectMapOid(header.id, id), options))
-  if (image.hasDataPool)
-    await ignoreErrno('ENOENT', rados.mon.pools.removeSelfManagedSnapshot(image.data.id, id, options))
   await ignoreErrno('ENOENT', update(lifecycle.removeSnapshot(id)))
   return true
 }
@@ -142,7 +134,7 @@ async function deleteSnapshot(access: HeaderAccess, snapshot: SnapshotState): Pr
  * Returns whether the given snapshot holds a clone's last reference to its parent, meaning that neither HEAD nor any
  * other snapshot has a parent.
  */
-async function isLastUseOfParent({ image, header, options }: HeaderAccess, id: bigint): Promise<boolean> {
+async function isLastUseOfParent({ image, header, options }: Operation, id: bigint): Promise<boolean> {
   const others = [header.head, ...header.snapshots].filter(view => view.id !== id)
   if (header.parent === undefined || others.some(({ overlap }) => overlap > 0)) return false
   // The decoded header does not distinguish a parent overlap of 0 from having no parent.
@@ -154,18 +146,18 @@ async function isLastUseOfParent({ image, header, options }: HeaderAccess, id: b
  * Merges the changes recorded in the object map of a snapshot being removed into the map of the next snapshot or HEAD.
  * If the merge is not possible, flags that newer map as invalid.
  */
-async function passOnChanges(access: HeaderAccess, id: bigint): Promise<void> {
+async function passOnChanges(operation: Operation, id: bigint): Promise<void> {
   const {
     image: { pool },
     header,
     options
-  } = access
+  } = operation
   const next = header.snapshots.find(each => each.id > id)?.id ?? cls.HEAD
   const [flags] = await cls.read(pool, headerOid(header.id), [cls.getFlags(id)], options)
   try {
     const map = await pool.exec(objectMapOid(header.id, id), 'rbd', 'object_map_load', '', options)
     if (flags === 0n) {
-      const op = next === cls.HEAD ? access.objectMapOp() : pool.writeOp(objectMapOid(header.id, next))
+      const op = next === cls.HEAD ? operation.objectMapOp() : pool.writeOp(objectMapOid(header.id, next))
       await cls.addUpdates(op, lifecycle.removeSnapshotFromMap(map)).run(options)
       return
     }
@@ -174,7 +166,7 @@ async function passOnChanges(access: HeaderAccess, id: bigint): Promise<void> {
     if (isMissing(error)) return
     if (!isErrno(error, 'EINVAL')) throw error
   }
-  await cls.addUpdates(access.headerOp(), invalidateMap(header, next)).run(options)
+  await cls.addUpdates(operation.headerOp(), invalidateMap(header, next)).run(options)
 }
 
 /*
@@ -258,7 +250,7 @@ const open = async ({ rados, pool, id, name }: NamedImage, options: OpOptions): 
 export async function withRemovalLock<T>(
   named: NamedImage,
   { signal, timeout }: OpOptions,
-  steps: (held: Held | undefined) => Promise<T>
+  steps: (operation: Operation | undefined) => Promise<T>
 ): Promise<T> {
   const { pool, id } = named
   const options = { signal, timeout }
@@ -275,7 +267,7 @@ export async function withRemovalLock<T>(
 }
 
 /** Throws a RadosError with EMLINK if an image belongs to a group. */
-export async function assertNotInGroup({ image, header, options }: Held): Promise<void> {
+export async function assertNotInGroup({ image, header, options }: Operation): Promise<void> {
   const [group] = await cls.read(image.pool, headerOid(header.id), [cls.getGroup()], options)
   if (group.pool >= 0n) throw imageError('EMLINK', image.pool, headerOid(header.id), 'The image belongs to a group')
 }
@@ -286,22 +278,22 @@ export async function assertNotInGroup({ image, header, options }: Held): Promis
  * @throws RadosError with ENOTEMPTY if it has non-trashed snapshots; with EBUSY if it has other watchers; with EMLINK
  *   if it belongs to a group
  */
-async function prepareRemoval(held: Held): Promise<boolean> {
+async function prepareRemoval(operation: Operation): Promise<boolean> {
   const {
     image: { rados, pool },
     header,
     options
-  } = held
+  } = operation
   const oid = headerOid(header.id)
   if (header.snapshots.some(({ kind }) => kind !== cls.SnapshotKind.Trash)) {
     throw imageError('ENOTEMPTY', pool, oid, 'The image has snapshots')
   }
   const watchers = await pool.listWatchers(oid, options)
-  const other = watchers.find(({ client, cookie }) => client !== rados.mon.globalId || cookie !== held.watchCookie)
+  const other = watchers.find(({ client, cookie }) => client !== rados.mon.globalId || cookie !== operation.watchCookie)
   if (other !== undefined) throw imageError('EBUSY', pool, oid, `The image is open on client.${other.client}`)
-  await assertNotInGroup(held)
-  for (const snapshot of header.snapshots) if (await deleteSnapshot(held, snapshot)) await held.refresh()
-  return held.header.snapshots.length === 0
+  await assertNotInGroup(operation)
+  for (const snapshot of header.snapshots) if (await deleteSnapshot(operation, snapshot)) await operation.refresh()
+  return operation.header.snapshots.length === 0
 }
 
 const hasClonesError = ({ pool, id }: NamedImage): Error =>
@@ -352,8 +344,8 @@ export async function removeImage(rados: Rados, directory: Pool, name: string, b
  * @param until deferment end time in milliseconds since the epoch. Default: now
  */
 export const moveToTrash = (image: NamedImage, until: number | undefined, options: OpOptions): Promise<TrashEntry> =>
-  withRemovalLock(image, options, async held => {
-    if (held !== undefined) await assertNotInGroup(held)
+  withRemovalLock(image, options, async operation => {
+    if (operation !== undefined) await assertNotInGroup(operation)
     return trash.moveEntry(image, { source: TrashSource.User, until }, { timeout: options.timeout })
   })
 
@@ -372,8 +364,8 @@ export function removeImageById(
 ): Promise<void> {
   const image = freeing(given)
   const options = { timeout: bulk.timeout }
-  return withRemovalLock(image, bulk, async held => {
-    if (held !== undefined && !(await prepareRemoval(held))) {
+  return withRemovalLock(image, bulk, async operation => {
+    if (operation !== undefined && !(await prepareRemoval(operation))) {
       if (!keepsParent) throw hasClonesError(image)
       await trash.moveEntry(image, { source: TrashSource.UserParent }, options)
       return
@@ -381,13 +373,13 @@ export function removeImageById(
     const entry = await trash.moveEntry(image, { source: TrashSource.Removing }, options)
     try {
       // Check again: other clients could have opened the image before its name was removed.
-      await held?.refresh()
-      if (held !== undefined && !(await prepareRemoval(held))) throw hasClonesError(image)
+      await operation?.refresh()
+      if (operation !== undefined && !(await prepareRemoval(operation))) throw hasClonesError(image)
     } catch (error) {
       await trash.restoreEntry(image, entry, options).catch(() => undefined)
       throw error
     }
-    await deleteImage(image, held, bulk, objects)
+    await deleteImage(image, operation, bulk, objects)
   })
 }
 
@@ -408,18 +400,18 @@ export async function removeTrashed(given: NamedImage, entry: TrashEntry, bulk: 
   if (listed !== undefined) {
     throw imageError('EUCLEAN', image.pool, trash.TRASH_OID, `The image is still in the directory, as ${listed}`)
   }
-  await withRemovalLock(image, bulk, async held => {
+  await withRemovalLock(image, bulk, async operation => {
     // While this client waited for the lock, the image may have been restored and moved again with a new deferment.
     await trash.assertEntry(image, entry, { timeout: bulk.timeout })
-    if (held !== undefined && !(await prepareRemoval(held))) throw hasClonesError(image)
-    await deleteImage(image, held, bulk)
+    if (operation !== undefined && !(await prepareRemoval(operation))) throw hasClonesError(image)
+    await deleteImage(image, operation, bulk)
   })
 }
 
 /** Deletes all objects of an image in the trash. Once the deletion has started, the image can no longer be restored. */
 async function deleteImage(
   named: NamedImage,
-  held: Held | undefined,
+  operation: Operation | undefined,
   bulk: BulkOptions,
   objects?: ReadonlySet<number>
 ): Promise<void> {
@@ -427,20 +419,24 @@ async function deleteImage(
   const options = { timeout: bulk.timeout }
   bulk.signal?.throwIfAborted()
   await trash.setState(named, { expected: TrashState.Normal, state: TrashState.Removing }, options)
-  if (held !== undefined) {
-    const { image } = held
-    if (image.hasDataPool) await ignoreMissingPool(deleteData(held, bulk, objects))
+  if (operation !== undefined) {
+    const { image } = operation
+    if (image.hasDataPool) await ignoreMissingPool(deleteData(operation, bulk, objects))
     const link = await readParentLink(image, options)
     if (link !== undefined) await detachChild(image, link, options)
-    await held.headerOp().remove().run(options)
+    await operation.headerOp().remove().run(options)
   }
   await ignoreErrno('ENOENT', pool.remove(objectMapOid(id), options))
   await trash.removeEntry(named, options)
 }
 
 /** Deletes the data objects of an image. The object map is not updated, since it is deleted next. */
-async function deleteData(held: Held, bulk: BulkOptions, objects: ReadonlySet<number> | undefined): Promise<void> {
-  const { image, header } = held
+async function deleteData(
+  operation: Operation,
+  bulk: BulkOptions,
+  objects: ReadonlySet<number> | undefined
+): Promise<void> {
+  const { image, header } = operation
   const { signal, timeout, concurrency = DEFAULT_CONCURRENCY } = bulk
   const data = image.data.with({ full: 'try' })
   const remove = async (object: number): Promise<void> => {
@@ -448,7 +444,7 @@ async function deleteData(held: Held, bulk: BulkOptions, objects: ReadonlySet<nu
     await ignoreErrno('ENOENT', data.remove(objectName(header, object), { timeout }))
   }
   if (objects === undefined) {
-    const writer = await held.writer()
+    const writer = await operation.writer()
     const end = countObjects(header.layout, header.head.size)
     await forEachObject({ end, filter: object => writer.mayExist(object) }, bulk, remove)
   } else await forEachConcurrent(objects, remove, concurrency)

@@ -18,11 +18,12 @@ import {
 } from '../core/directory.js'
 import { openImageCtx } from '../core/image-ctx.js'
 import { runMaintenance } from '../lock/maintenance.js'
-import { requests } from '../lock/owner-requests.js'
 import type { OpOptions, Pool, Rados } from '@cephwire/rados'
+import type { OpenImage } from '../lock/maintenance.js'
 
 /**
  * Renames an image within its pool and namespace, or completes a rename that was interrupted.
+ * @param opened the image, if this client has it open
  * @throws RadosError with ENOENT; with EEXIST
  */
 export async function renameImage(
@@ -30,7 +31,8 @@ export async function renameImage(
   pool: Pool,
   from: string,
   to: string,
-  options: OpOptions
+  options: OpOptions,
+  opened?: OpenImage
 ): Promise<void> {
   const id = await idOf(pool, from, options)
   const [before, after] = [
@@ -45,8 +47,9 @@ export async function renameImage(
   if ((taken ?? id) !== id || (await hasFormat1(pool, to, options))) throw existsError(pool, to)
   // A librbd lock owner would fail on an ID object left behind by an interrupted rename.
   if (taken === id) await removeIdObject(after, options)
-  const image = await openImageCtx(rados, { pool: pool.id, namespace: pool.namespace, id, name: from }, options)
-  await runMaintenance(image, requests.rename(to), options, async ({ options }) => {
+  const image =
+    opened ?? (await openImageCtx(rados, { pool: pool.id, namespace: pool.namespace, id, name: from }, options))
+  await runMaintenance(image, { type: 'Rename', name: to }, options, async ({ options }) => {
     await createIdObject(after, options)
     try {
       await lifecycle.call(pool, DIRECTORY_OID, lifecycle.renameImage({ from, to, id }), options)

@@ -9,16 +9,16 @@
 import { isErrno } from '@cephwire/rados'
 import { countObjects } from '@cephwire/rados/layout'
 import * as cls from '../cls/rbd.js'
-import { bulkKinds, forEachObject } from '../core/bulk.js'
+import { bulkKinds } from '../core/bulk.js'
 import { imageError } from '../core/errors.js'
 import { headerOid } from '../core/header.js'
 import { verifyObjectMap } from '../core/object-map.js'
 import { bytesBefore, firstObjectOfSet } from '../lock/image-writer.js'
 import { assertHead, runMaintenance } from '../lock/maintenance.js'
-import { requests } from '../lock/owner-requests.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { BulkOptions } from '../core/bulk.js'
-import type { Held, OpenImage } from '../lock/maintenance.js'
+import type { ObjectWriter } from '../io/object-writer.js'
+import type { OpenImage, Operation } from '../lock/maintenance.js'
 
 /** Options of `Image#resize()`. */
 export interface ResizeOptions extends BulkOptions {
@@ -34,28 +34,28 @@ export const resizeKinds = { ...bulkKinds, allowShrink: 'boolean' } as const sat
  */
 export async function resize(image: OpenImage, size: number, options: ResizeOptions): Promise<void> {
   assertHead(image)
-  const request = requests.resize(size, options.allowShrink ?? false)
-  await runMaintenance(image, request, options, held => resizeHeld(held, size, options))
+  const request = { type: 'Resize', size: BigInt(size), allowShrink: options.allowShrink ?? false } as const
+  await runMaintenance(image, request, options, operation => resizeLocked(operation, size, options))
 }
 
 /** Resizes an image. The exclusive lock must already be held. */
-export async function resizeHeld(held: Held, size: number, options: ResizeOptions): Promise<void> {
-  const { pool } = held.image
-  const oid = headerOid(held.header.id)
+export async function resizeLocked(operation: Operation, size: number, options: ResizeOptions): Promise<void> {
+  const { pool } = operation.image
+  const oid = headerOid(operation.header.id)
   // Resizing a damaged map would produce a valid map in which no object exists.
-  if (held.header.features.has('object-map')) await verifyObjectMap(held.image, held.options)
+  if (operation.header.features.has('object-map')) await verifyObjectMap(operation.image, operation.options)
   for (;;) {
-    const { size: oldSize } = held.header.head
+    const { size: oldSize } = operation.header.head
     if (size < oldSize && options.allowShrink !== true) {
       throw imageError('EINVAL', pool, oid, `The image has ${oldSize} bytes: shrinking it to ${size} needs allowShrink`)
     }
-    if (size < oldSize) await trim(held, size, options)
-    if (size > oldSize) await resizeMap(held, size)
-    if (await setSize(held, oldSize, size)) {
-      if (size <= oldSize) await resizeMap(held, size)
+    if (size < oldSize) await trim(operation, size, options)
+    if (size > oldSize) await resizeMap(operation, size)
+    if (await setSize(operation, oldSize, size)) {
+      if (size <= oldSize) await resizeMap(operation, size)
       break
     }
-    await held.refresh()
+    await operation.refresh()
   }
   options.progress?.(1)
 }
@@ -64,15 +64,17 @@ export async function resizeHeld(held: Held, size: number, options: ResizeOption
  * Updates the image size in the header. Returns false if another client changed the size concurrently, without holding
  * the exclusive lock.
  */
-async function setSize(held: Held, oldSize: number, size: number): Promise<boolean> {
-  const { pool, header } = held.image
+async function setSize(operation: Operation, oldSize: number, size: number): Promise<boolean> {
+  const { pool, header } = operation.image
   const oid = headerOid(header.id)
   for (;;) {
-    const { version } = await pool.stat(oid, held.options)
-    const [now] = await cls.read(pool, oid, [cls.getSize(cls.HEAD)], held.options)
+    const { version } = await pool.stat(oid, operation.options)
+    const [now] = await cls.read(pool, oid, [cls.getSize(cls.HEAD)], operation.options)
     if (Number(now.size) !== oldSize) return false
     try {
-      await cls.addUpdates(held.headerOp().assertVersion(version), cls.setSize(BigInt(size))).run(held.options)
+      await cls
+        .addUpdates(operation.headerOp().assertVersion(version), cls.setSize(BigInt(size)))
+        .run(operation.options)
       return true
     } catch (error) {
       if (!isErrno(error, 'ERANGE', 'EOVERFLOW')) throw error
@@ -81,36 +83,35 @@ async function setSize(held: Held, oldSize: number, size: number): Promise<boole
 }
 
 /** Discards all image data at and beyond offset `size`. */
-async function trim(held: Held, size: number, options: BulkOptions): Promise<void> {
-  const writer = await held.writer()
-  const { layout, head, snapshots } = writer.header
-  const filter = (object: number): boolean => {
+async function trim(operation: Operation, size: number, options: BulkOptions): Promise<void> {
+  const { layout, head } = operation.header
+  const filter = (writer: ObjectWriter, object: number): boolean => {
     const kept = bytesBefore(layout, object, size)
-    const needsCopyUp = writer.isBacked(object) && (kept > 0 || snapshots.length > 0)
+    const needsCopyUp = writer.isBacked(object) && (kept > 0 || writer.header.snapshots.length > 0)
     return kept < layout.objectSize && (writer.mayExist(object) || needsCopyUp)
   }
-  await forEachObject(
-    { start: firstObjectOfSet(layout, size), end: countObjects(layout, head.size), filter },
-    options,
-    object => {
-      const kept = bytesBefore(layout, object, size)
-      return kept === 0
-        ? writer.remove(object)
-        : writer.zero(object, { offset: kept, length: layout.objectSize - kept })
-    }
-  )
+  const objects = {
+    start: firstObjectOfSet(layout, size),
+    end: countObjects(layout, head.size),
+    filter,
+    revisits: true
+  }
+  await operation.forEachObject(objects, options, (writer, object) => {
+    const kept = bytesBefore(layout, object, size)
+    return kept === 0 ? writer.remove(object) : writer.zero(object, { offset: kept, length: layout.objectSize - kept })
+  })
 }
 
-async function resizeMap(held: Held, size: number): Promise<void> {
-  const { pool, header } = held.image
+async function resizeMap(operation: Operation, size: number): Promise<void> {
+  const { pool, header } = operation.image
   if (!header.features.has('object-map')) return
   const objects = BigInt(countObjects(header.layout, size))
   try {
-    await cls.addUpdates(held.objectMapOp(), cls.resizeMap({ objects, state: 0 })).run(held.options)
+    await cls.addUpdates(operation.objectMapOp(), cls.resizeMap({ objects, state: 0 })).run(operation.options)
   } catch (error) {
     // A map flagged as invalid may be unreadable or list objects past the end. A later rebuild will resize it.
     if (!isErrno(error, 'EINVAL', 'ESTALE')) throw error
-    const [flags] = await cls.read(pool, headerOid(header.id), [cls.getFlags(cls.HEAD)], held.options)
+    const [flags] = await cls.read(pool, headerOid(header.id), [cls.getFlags(cls.HEAD)], operation.options)
     if (flags === 0n) throw error
   }
 }

@@ -6,11 +6,11 @@
 */
 import { countObjects } from '@cephwire/rados/layout'
 import { forEachObject } from '../core/bulk.js'
-import { findSnapshot, imageAt } from '../core/image-ctx.js'
+import { findSnapshot } from '../core/image-ctx.js'
 import { existingObjects } from '../core/object-map.js'
 import { verifyExists } from '../core/verify-exists.js'
 import { assertHead, withExclusiveLock } from '../lock/maintenance.js'
-import { resizeHeld } from './resize.js'
+import { resizeLocked } from './resize.js'
 import type { SnapshotRef } from '@cephwire/rados'
 import type { BulkOptions } from '../core/bulk.js'
 import type { OpenImage } from '../lock/maintenance.js'
@@ -23,21 +23,21 @@ export async function rollback(image: OpenImage, snapshot: SnapshotRef, options:
   assertHead(image)
   const { signal, timeout, concurrency } = options
   // Do not request the lock: its owner may be a running VM, whose disk would change underneath it.
-  await withExclusiveLock(image, { signal, timeout, tryOnly: true }, async held => {
-    const view = findSnapshot(held.image, snapshot)
+  await withExclusiveLock(image, { signal, timeout, tryOnly: true }, async operation => {
+    const view = findSnapshot(operation.image, snapshot)
     // An OSD rolls an object back to a removed snapshot by deleting the object.
-    const verify = (): Promise<void> => verifyExists(imageAt(held.image), view.id, held.options)
+    const verify = (): Promise<void> => verifyExists(operation.image, view.id, operation.options)
     await verify()
-    if (view.size !== held.header.head.size) {
-      await resizeHeld(held, view.size, { signal, concurrency, allowShrink: true })
-      await held.refresh()
+    if (view.size !== operation.header.head.size) {
+      await resizeLocked(operation, view.size, { signal, concurrency, allowShrink: true })
+      await operation.refresh()
     }
-    const writer = await held.writer()
-    const existed = await existingObjects(imageAt({ ...held.image, view }), held.options)
+    const writer = await operation.writer()
+    const existed = await existingObjects({ ...operation.image, view }, operation.options)
     const filter = (object: number): boolean => writer.mayExist(object) || existed(object)
-    const end = countObjects(held.header.layout, view.size)
+    const end = countObjects(operation.header.layout, view.size)
     // Without fast-diff, other clients remove snapshots without the lock.
-    const beforeChange = held.header.features.has('fast-diff') ? undefined : verify
+    const beforeChange = operation.header.features.has('fast-diff') ? undefined : verify
     await forEachObject({ end, filter }, options, object => writer.rollback(object, view.id, beforeChange))
     await verify()
   })

@@ -5,7 +5,7 @@ import { ignoreErrno } from '@cephwire/rados'
 import * as admin from '../cls/admin.js'
 import * as cls from '../cls/rbd.js'
 import { ignoreMissingPool } from '../core/errors.js'
-import { headerOid, readHeader } from '../core/header.js'
+import { readHeader } from '../core/header.js'
 import { GROUP_DIRECTORY, listEntries } from './group-members.js'
 import type { OpOptions } from '@cephwire/rados'
 import type { ImageCtx } from '../core/image-ctx.js'
@@ -52,20 +52,17 @@ export interface NamespacedSnapshot extends Snapshot {
 }
 
 /**
- * Lists the snapshots in all snapshot namespaces, oldest first. Snapshots that are removed concurrently are omitted.
+ * Lists the snapshots in all snapshot namespaces, oldest first.
  */
 export async function listAllSnapshots(image: ImageCtx, options: OpOptions): Promise<readonly NamespacedSnapshot[]> {
   const { pool, header } = image
-  const found: NamespacedSnapshot[] = []
-  for (const snapshot of (await readHeader(pool, header.id, options)).snapshots) {
-    const { id, name, size, time } = snapshot
-    const reading = cls.read(pool, headerOid(header.id), [admin.getSnapshotNamespace(id)], options)
-    const [stored] = (await ignoreErrno('ENOENT', reading)) ?? []
-    if (stored === undefined) continue
-    const namespace = await describe(image, stored.kind.namespace, options)
-    found.push({ id, name, size, time, protected: snapshot.protected, namespace })
-  }
-  return found
+  const { snapshots } = await readHeader(pool, header.id, options)
+  return Promise.all(
+    snapshots.map(async ({ id, name, size, time, protected: isProtected, namespace: raw }) => {
+      const namespace = await describe(image, admin.decodeNamespace(raw), options)
+      return { id, name, size, time, protected: isProtected, namespace }
+    })
+  )
 }
 
 async function describe(

@@ -20,12 +20,6 @@ import type { ImageCtx } from '../core/image-ctx.js'
 import type { ParentSnapshot } from '../core/linked-images.js'
 import type { OpenImage } from '../lock/maintenance.js'
 
-/** Re-reads the image header and returns a new image context with the same `ImageOwner`. */
-const refreshed = async (image: OpenImage, { signal, timeout }: OpOptions): Promise<OpenImage> => ({
-  ...image,
-  ...(await refreshImageCtx(image, { signal, timeout }))
-})
-
 /**
  * Finds a user snapshot by name or ID.
  * @throws RadosError with EINVAL for a snapshot in any other namespace
@@ -43,15 +37,15 @@ function findUserSnapshot(image: ImageCtx, snapshot: SnapshotRef): SnapshotState
  */
 export function unprotectSnapshot(image: OpenImage, snapshot: SnapshotRef, options: OpOptions): Promise<void> {
   const { rados, pool } = image
-  return withoutLock(image, options, async access => {
-    const oid = headerOid(access.header.id)
-    const { id, name, protected: isProtected } = findUserSnapshot(access.image, snapshot)
+  return withoutLock(image, options, async operation => {
+    const oid = headerOid(operation.header.id)
+    const { id, name, protected: isProtected } = findUserSnapshot(operation.image, snapshot)
     if (!isProtected) throw imageError('EINVAL', pool, oid, `Snapshot ${name} is not protected`)
     const set = (status: number): Promise<unknown> =>
-      cls.addUpdates(access.headerOp(), cls.setProtection({ snapshot: id, status })).run(access.options)
+      cls.addUpdates(operation.headerOp(), cls.setProtection({ snapshot: id, status })).run(operation.options)
     await set(Protection.Unprotecting)
     try {
-      const count = await countFormat1Clones({ rados, pool, id: access.header.id, snapshot: id }, access.options)
+      const count = await countFormat1Clones({ rados, pool, id: operation.header.id, snapshot: id }, operation.options)
       if (count > 0)
         throw imageError('EBUSY', pool, oid, `Snapshot ${name} has ${count} format 1 clone${count === 1 ? '' : 's'}`)
     } catch (error) {
@@ -88,12 +82,12 @@ export function renameSnapshot(
   name: string,
   options: OpOptions
 ): Promise<void> {
-  return withoutLock(image, options, async access => {
-    const { id } = findUserSnapshot(access.image, snapshot)
-    if (access.header.snapshots.some(each => each.kind === cls.SnapshotKind.User && each.name === name)) {
+  return withoutLock(image, options, async operation => {
+    const { id } = findUserSnapshot(operation.image, snapshot)
+    if (operation.header.snapshots.some(each => each.kind === cls.SnapshotKind.User && each.name === name)) {
       throw imageError('EEXIST', image.pool, headerOid(image.header.id), `Snapshot ${name} already exists`)
     }
-    await cls.addUpdates(access.headerOp(), lifecycle.renameSnapshot({ id, name })).run(access.options)
+    await cls.addUpdates(operation.headerOp(), lifecycle.renameSnapshot({ id, name })).run(operation.options)
   })
 }
 
@@ -102,10 +96,10 @@ export function renameSnapshot(
  * @throws RadosError with ERANGE if the image already exceeds the limit
  */
 export function setSnapshotLimit(image: OpenImage, limit: number, options: OpOptions): Promise<void> {
-  return withoutLock(image, options, async access => {
+  return withoutLock(image, options, async operation => {
     const update = lifecycle.setSnapshotLimit(limit === Infinity ? lifecycle.NO_LIMIT : BigInt(limit))
     try {
-      await cls.addUpdates(access.headerOp(), update).run(access.options)
+      await cls.addUpdates(operation.headerOp(), update).run(operation.options)
     } catch (error) {
       if (!isErrno(error, 'ERANGE')) throw error
       throw imageError('ERANGE', image.pool, headerOid(image.header.id), `The image has more than ${limit} snapshots`)
@@ -120,7 +114,7 @@ export function setSnapshotLimit(image: OpenImage, limit: number, options: OpOpt
 export async function forceRemoveSnapshot(given: OpenImage, snapshot: SnapshotRef, bulk: BulkOptions): Promise<void> {
   const { signal, timeout, concurrency, progress } = bulk
   const options = { signal, timeout }
-  const image = await refreshed(given, options)
+  const image = await refreshImageCtx(given, options)
   const { rados, pool, header } = image
   const found = header.snapshots.find(({ id, kind, name }) =>
     typeof snapshot === 'string' ? kind === cls.SnapshotKind.User && name === snapshot : id === BigInt(snapshot)
@@ -138,9 +132,11 @@ export async function forceRemoveSnapshot(given: OpenImage, snapshot: SnapshotRe
   }
   for (const [i, clone] of clones.entries()) {
     const share = (fraction: number): void => progress?.((i + fraction) / clones.length)
-    await flatten(clone, { ...options, concurrency, progress: share }).catch((error: unknown) => {
-      throw withSubject(error, clone.spec)
-    })
+    await flatten({ ...clone, execute: given.execute }, { ...options, concurrency, progress: share }).catch(
+      (error: unknown) => {
+        throw withSubject(error, clone.spec)
+      }
+    )
   }
   if (found.protected) await unprotectSnapshot(image, found.id, options)
   // A snapshot in the trash is removed together with its last clone.
@@ -157,17 +153,12 @@ export async function purgeSnapshots(
   { signal, timeout, progress }: Omit<BulkOptions, 'concurrency'>
 ): Promise<readonly SnapshotState[]> {
   const options = { signal, timeout }
-  const image = await refreshed(given, options)
-  const { pool, header } = image
+  const image = await refreshImageCtx(given, options)
+  const { header } = image
   const kept = header.snapshots.filter(each => each.kind === cls.SnapshotKind.User && each.protected)
-  const doomed: SnapshotState[] = []
-  for (const snapshot of header.snapshots) {
-    if (snapshot.kind === cls.SnapshotKind.User && !snapshot.protected) doomed.push(snapshot)
-    if (snapshot.kind !== cls.SnapshotKind.Trash) continue
-    const [info] =
-      (await ignoreErrno('ENOENT', cls.read(pool, headerOid(header.id), [cls.getSnapshot(snapshot.id)], options))) ?? []
-    if (info?.clones === 0) doomed.push(snapshot)
-  }
+  const doomed = header.snapshots.filter(({ kind, clones, protected: isProtected }) =>
+    kind === cls.SnapshotKind.User ? !isProtected : kind === cls.SnapshotKind.Trash && clones === 0
+  )
   for (const [i, snapshot] of doomed.entries()) {
     signal?.throwIfAborted()
     await removeFoundSnapshot(image, snapshot, options)

@@ -2,11 +2,10 @@
   Deallocation of zeros                      src/librbd/operation/SparsifyRequest.cc
 */
 import { countObjects } from '@cephwire/rados/layout'
-import { bulkKinds, forEachObject } from '../core/bulk.js'
+import { bulkKinds } from '../core/bulk.js'
 import { imageError } from '../core/errors.js'
 import { headerOid } from '../core/header.js'
 import { assertHead, runMaintenance } from '../lock/maintenance.js'
-import { requests } from '../lock/owner-requests.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { BulkOptions } from '../core/bulk.js'
 import type { OpenImage } from '../lock/maintenance.js'
@@ -33,12 +32,11 @@ export async function sparsify(image: OpenImage, options: SparsifyOptions): Prom
     const why = `The sparse size must be a power of two from 4096 to the object size, ${layout.objectSize}`
     throw imageError('EINVAL', image.pool, headerOid(id), why)
   }
-  await runMaintenance(image, requests.sparsify(sparseSize), options, async held => {
-    const writer = await held.writer()
-    const objects = {
-      end: countObjects(layout, held.header.head.size),
-      filter: (object: number) => writer.mayExist(object)
-    }
-    await forEachObject(objects, options, object => writer.sparsify(object, sparseSize))
-  })
+  await runMaintenance(image, { type: 'Sparsify', sparseSize: BigInt(sparseSize) }, options, operation =>
+    operation.forEachObject(
+      { end: countObjects(layout, operation.header.head.size), filter: (writer, object) => writer.mayExist(object) },
+      options,
+      (writer, object) => writer.sparsify(object, sparseSize)
+    )
+  )
 }

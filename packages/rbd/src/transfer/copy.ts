@@ -6,7 +6,7 @@ import { DEFAULT_CONCURRENCY } from '../core/bulk.js'
 import { imageError, withSubject } from '../core/errors.js'
 import { endOf } from '../core/extents.js'
 import { headerOid, readMetadata } from '../core/header.js'
-import { checkReadable, findSnapshot, imageAt, openParent } from '../core/image-ctx.js'
+import { checkReadable, findSnapshot, openParent } from '../core/image-ctx.js'
 import { formatSpec } from '../core/spec.js'
 import { verifyNotShrunk } from '../core/verify-exists.js'
 import { diffSince, ownExtents } from '../diff/diff-iterate.js'
@@ -21,11 +21,11 @@ import { resizeTo } from './import-diff.js'
 import { withSparseWriter } from './sparse-writer.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions } from '@cephwire/rados'
-import type { ImageAt, SnapshotState, SnapshotView } from '../core/header.js'
+import type { SnapshotState, SnapshotView } from '../core/header.js'
 import type { ImageCtx, ImageLocation } from '../core/image-ctx.js'
 import type { ParsedImage } from '../core/spec.js'
 import type { DiffExtent } from '../diff/diff-iterate.js'
-import type { OwnedImage } from '../lock/maintenance.js'
+import type { WritableImage } from '../lock/maintenance.js'
 import type { CreateOptions } from '../operations/create.js'
 import type { CopyOptions } from './import.js'
 
@@ -36,9 +36,15 @@ export interface DeepCopyOptions extends CopyOptions {
    * the same parent. Default: false, unless the parent snapshot has been removed and therefore accepts no new clones.
    */
   readonly flatten?: boolean | undefined
+  /** Clone format, if the copy is a clone. Default: as for `Image#clone()`, but 2 if the parent snapshot is not protected. */
+  readonly cloneFormat?: 1 | 2 | undefined
 }
 
-export const deepCopyKinds = { ...copyKinds, flatten: 'boolean' } as const satisfies OptionKinds<DeepCopyOptions>
+export const deepCopyKinds = {
+  ...copyKinds,
+  flatten: 'boolean',
+  cloneFormat: 'number'
+} as const satisfies OptionKinds<DeepCopyOptions>
 
 /** Copies the data, layout and metadata of HEAD or a snapshot to a new standalone image. */
 export const copyImage = (source: ImageCtx, spec: ParsedImage, options: CopyOptions): Promise<ImageCtx> =>
@@ -73,9 +79,9 @@ async function copyViews(
     // Shrinking reduces the parent overlap, and growing does not restore it.
     if (isClone) await resizeTo(copy, oldest.overlap, options)
     for (const [i, view] of views.entries()) {
-      const image = imageAt({ ...source, view })
+      const image = { ...source, view }
       // The source was shrunk and may have grown since. Any data beyond the parent overlap is copied again.
-      const isCut = view.overlap > 0 && view.overlap < copy.owner.lease.image.view.overlap
+      const isCut = view.overlap > 0 && view.overlap < copy.lock.lease.image.view.overlap
       if (isCut) await resizeTo(copy, view.overlap, options)
       await resizeTo(copy, view.size, options)
       const changes =
@@ -86,7 +92,7 @@ async function copyViews(
       await copyExtents(image, changes, copy, { ...options, progress: share, isEmpty: i === 0 && !isClone })
       await verifyNotShrunk(image, view.size, op)
       // The source was flattened after the previous snapshot, which still references the parent.
-      if (view.overlap === 0 && copy.owner.lease.image.view.overlap > 0) await flatten(copy, { ...op, concurrency })
+      if (view.overlap === 0 && copy.lock.lease.image.view.overlap > 0) await flatten(copy, { ...op, concurrency })
       const snapshot = snapshots[i]
       if (snapshot === undefined) continue
       await createSnapshot(copy, snapshot.name, { ...op, quiesce: 'skip' })
@@ -113,7 +119,12 @@ async function keepsParent(source: ImageCtx, { flatten, signal, timeout }: DeepC
  * Yields the extents that a deep copy must transfer. Below offset `end`, these are the extents that changed since
  * snapshot `from`. From `end` onwards, they are all allocated extents.
  */
-async function* changesUpTo(image: ImageAt, from: bigint, end: number, options: OpOptions): AsyncGenerator<DiffExtent> {
+async function* changesUpTo(
+  image: ImageCtx,
+  from: bigint,
+  end: number,
+  options: OpOptions
+): AsyncGenerator<DiffExtent> {
   yield* diffSince(image, from, { ...options, length: end })
   if (end < image.view.size) yield* diffSince(image, 0n, { ...options, offset: end })
 }
@@ -126,7 +137,7 @@ async function createCopy(
   source: ImageCtx,
   spec: ParsedImage,
   size: number | undefined,
-  given: CopyOptions
+  given: DeepCopyOptions
 ): Promise<ImageLocation> {
   const { order, layout, featureBits } = source.header
   const options: CreateOptions = inheritLayout({ order, featureBits: Number(featureBits), ...layout }, given)
@@ -134,11 +145,8 @@ async function createCopy(
     if (size !== undefined) return await createImage(source.rados, spec, size, options)
     const parent = await openParent(source, { signal: given.signal, timeout: given.timeout })
     // An unprotected snapshot can only be cloned with clone format 2.
-    return await cloneImage(
-      parent,
-      spec,
-      findSnapshot(parent, parent.view.id).protected ? options : { ...options, format: 2 }
-    )
+    const format = given.cloneFormat ?? (findSnapshot(parent, parent.view.id).protected ? undefined : 2)
+    return await cloneImage(parent, spec, { ...options, format })
   } catch (error) {
     throw withSubject(error, formatSpec(spec.poolLabel, spec.namespace, spec.name))
   }
@@ -146,9 +154,9 @@ async function createCopy(
 
 /** Copies the given extents from the source image to the destination, zeroing those that hold no data. */
 function copyExtents(
-  source: ImageAt,
+  source: ImageCtx,
   changes: AsyncIterable<DiffExtent>,
-  copy: OwnedImage,
+  copy: WritableImage,
   options: CopyOptions & { readonly isEmpty: boolean }
 ): Promise<void> {
   const { signal, timeout, concurrency = DEFAULT_CONCURRENCY, progress } = options

@@ -15,7 +15,8 @@ import { MAX_CHUNK_BYTES } from './sparse-writer.js'
 import type { OpOptions } from '@cephwire/rados'
 import type { Extent } from '@cephwire/rados/layout'
 import type { BulkOptions } from '../core/bulk.js'
-import type { ImageAt, SnapshotState } from '../core/header.js'
+import type { SnapshotState } from '../core/header.js'
+import type { ImageCtx } from '../core/image-ctx.js'
 import type { DiffReader, DiffRecord } from './diff-format.js'
 
 /**
@@ -31,6 +32,8 @@ export interface Consumed {
   readonly held: readonly HeldRecord[]
   /** Unread remainder of a partially read diff record. Its data is next in the input stream. */
   readonly rest: DiffRecord | undefined
+  /** Offset below which records that the image already contains are no longer held. */
+  readonly prunedEnd: number
 }
 
 /** Estimated memory overhead in bytes of each buffered diff record, in addition to its data. */
@@ -48,13 +51,15 @@ const costOf = ({ data }: HeldRecord): number => (data?.length ?? 0) + RECORD_OV
  * those of an interrupted import.
  *
  * @param from the start snapshot; undefined for a diff from an empty image
+ * @param earlier the result of an earlier verification of the same diff
  * @throws RadosError with ESTALE
  */
 export async function verifyBase(
-  head: ImageAt,
+  head: ImageCtx,
   from: SnapshotState | undefined,
   diff: DiffReader,
-  { concurrency = DEFAULT_CONCURRENCY, signal, timeout }: BulkOptions
+  { concurrency = DEFAULT_CONCURRENCY, signal, timeout }: BulkOptions,
+  earlier?: Consumed
 ): Promise<Consumed> {
   const options = { signal, timeout }
   const changed = (): Error => {
@@ -68,10 +73,10 @@ export async function verifyBase(
 
   // After an interrupted import, only the chunks that were in flight can be missing.
   const maxMissing = (Math.max(concurrency, DEFAULT_CONCURRENCY) + 2) * MAX_CHUNK_BYTES
-  let held: HeldRecord[] = []
-  let cost = 0
-  let rest: DiffRecord | undefined
-  let position = 0
+  let { rest, prunedEnd = 0 } = earlier ?? {}
+  let held = [...(earlier?.held ?? [])]
+  let cost = held.reduce((sum, each) => sum + costOf(each), 0)
+  let position = held.length === 0 ? prunedEnd : endOf(held.at(-1)!)
   /** Reads records from the diff into `held` until all records within a range are buffered. */
   async function consume(range: Extent): Promise<void> {
     while ((rest ??= await diff.next()) !== undefined && rest.offset < endOf(range)) {
@@ -83,7 +88,8 @@ export async function verifyBase(
       rest = length < left ? { offset: position, length: left - length, hasData } : undefined
       held.push(record)
       if ((cost += costOf(record)) < maxMissing + PRUNE_BYTES) continue
-      held = await withoutApplied(head, held, range.offset, options)
+      prunedEnd = range.offset
+      held = await withoutApplied(head, held, prunedEnd, options)
       cost = held.reduce((sum, each) => sum + costOf(each), 0)
       if (cost > maxMissing) throw changed()
     }
@@ -91,8 +97,8 @@ export async function verifyBase(
 
   // Relative to an empty image, data that a clone inherits from its parent also counts as changed.
   // An interrupted shrink exposes a clone's parent in the range that the diff cuts off.
-  const length = head.view.overlap > diff.size ? diff.size : Infinity
-  const changes = diffSince(head, from?.id ?? 0n, { ...options, length })
+  const length = head.view.overlap > diff.size ? Math.max(0, diff.size - prunedEnd) : Infinity
+  const changes = diffSince(head, from?.id ?? 0n, { ...options, offset: prunedEnd, length, asLockOwner: true })
   for await (const batch of contentOf(head, changes, options)) {
     const before: Content[] = []
     if (from !== undefined)
@@ -106,7 +112,7 @@ export async function verifyBase(
         throw changed()
     }
   }
-  return { held, rest }
+  return { held, rest, prunedEnd }
 }
 
 interface Content extends Extent {
@@ -115,7 +121,7 @@ interface Content extends Extent {
 
 /** Reads the given extents and yields their data in batches. Large extents are split. */
 async function* contentOf(
-  image: ImageAt,
+  image: ImageCtx,
   extents: AsyncIterable<Extent> | Iterable<Extent>,
   options: OpOptions
 ): AsyncGenerator<readonly Content[], void, undefined> {
@@ -150,7 +156,7 @@ function applyTo(base: Buffer, range: Extent, records: readonly HeldRecord[], si
  * at or before offset `end` are checked.
  */
 async function withoutApplied(
-  head: ImageAt,
+  head: ImageCtx,
   records: readonly HeldRecord[],
   end: number,
   options: OpOptions

@@ -8,6 +8,7 @@ import { SnapshotKind } from '../cls/rbd.js'
 import { bulkKinds, readBulkOptions } from '../core/bulk.js'
 import { endOf } from '../core/extents.js'
 import { readMetadata } from '../core/header.js'
+import { checkReadable } from '../core/image-ctx.js'
 import { verifyNotShrunk } from '../core/verify-exists.js'
 import { diffSince } from '../diff/diff-iterate.js'
 import { ImageReader } from '../io/image-reader.js'
@@ -16,7 +17,8 @@ import { isZero } from './output.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions } from '@cephwire/rados'
 import type { Extent } from '@cephwire/rados/layout'
-import type { ImageAt, SnapshotState } from '../core/header.js'
+import type { SnapshotState } from '../core/header.js'
+import type { ImageCtx } from '../core/image-ctx.js'
 import type { DiffExtent, DiffOptions } from '../diff/diff-iterate.js'
 import type { Piece } from '../io/image-reader.js'
 import type { Exported } from './output.js'
@@ -59,12 +61,12 @@ export function readExportOptions<T extends ExportOptions>(
 }
 
 /** Exports an image as `rbd export` does. */
-export const exportImage = (image: ImageAt, { format = 1, ...options }: ExportOptions): Exported =>
+export const exportImage = (image: ImageCtx, { format = 1, ...options }: ExportOptions): Exported =>
   format === 1 ? exportContent(image, options, { offset: 0, length: image.view.size }) : exportFormat2(image, options)
 
 /** Yields the raw bytes of an image range, for an export. */
 async function* exportContent(
-  image: ImageAt,
+  image: ImageCtx,
   { progress, concurrency, ...options }: Omit<ExportOptions, 'format'>,
   range: Extent
 ): Exported {
@@ -77,7 +79,7 @@ async function* exportContent(
 
 /** Yields the raw bytes of an image range, for a stream. */
 export async function* streamContent(
-  image: ImageAt,
+  image: ImageCtx,
   { progress, concurrency, ...options }: Omit<ExportOptions, 'format'>,
   range: Extent,
   chunkBytes: number | undefined
@@ -94,11 +96,12 @@ export async function* streamContent(
 
 /** Exports the changes since a snapshot, or since the creation of the image, in the format of `rbd export-diff`. */
 export async function* exportDiff(
-  image: ImageAt,
+  image: ImageCtx,
   from: SnapshotState | undefined,
   { wholeObject, progress, concurrency, ...options }: Omit<ExportDiffOptions, 'from'>,
   version: 1 | 2 = 1
 ): Exported {
+  checkReadable(image)
   const { id, size } = image.view
   const to = image.header.snapshots.find(snapshot => snapshot.id === id)
   const head: Piece[] = [Buffer.from(Banner.Diff[version])]
@@ -137,9 +140,10 @@ export async function* toRead(
 
 /** Exports an image in export format 2: its metadata, then each snapshot and HEAD as a diff from its predecessor. */
 async function* exportFormat2(
-  image: ImageAt,
+  image: ImageCtx,
   { progress, concurrency, ...options }: Omit<ExportOptions, 'format'>
 ): Exported {
+  checkReadable(image)
   const { order, featureBits, layout, snapshots, head } = image.header
   const userSnapshots = snapshots.filter(({ kind }) => kind === SnapshotKind.User)
   const views = [...userSnapshots, head]

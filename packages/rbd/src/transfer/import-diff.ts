@@ -8,8 +8,9 @@ import { bulkKinds } from '../core/bulk.js'
 import { imageError } from '../core/errors.js'
 import { endOf } from '../core/extents.js'
 import { headerOid } from '../core/header.js'
-import { imageAt } from '../core/image-ctx.js'
-import { assertHead, withExclusiveLock, withSoleOwner } from '../lock/maintenance.js'
+import { refreshImageCtx } from '../core/image-ctx.js'
+import { assertHead, asSoleWriter, withExclusiveLock } from '../lock/maintenance.js'
+import { LOCK_NAME } from '../lock/managed-lock.js'
 import { createSnapshot, finishSnapshot, protectSnapshot } from '../operations/create-snapshot.js'
 import { resize } from '../operations/resize.js'
 import { verifyBase } from './diff-base.js'
@@ -19,7 +20,7 @@ import type { OptionKinds } from '@cephwire/internal'
 import type { BulkOptions } from '../core/bulk.js'
 import type { SnapshotState } from '../core/header.js'
 import type { ImageCtx } from '../core/image-ctx.js'
-import type { OpenImage, OwnedImage } from '../lock/maintenance.js'
+import type { OpenImage, WritableImage } from '../lock/maintenance.js'
 import type { Consumed } from './diff-base.js'
 import type { DiffHeader, DiffReader } from './diff-format.js'
 import type { Input } from './input.js'
@@ -49,13 +50,22 @@ export async function importDiff(image: OpenImage, input: Input, options: Import
   const { signal, timeout, concurrency, force = false } = options
   const op = { signal, timeout }
   const diff = await readDiff(input, 1)
-  await withSoleOwner(image, op, async owned => {
-    // The previous owner of the lock flushes its writes before it releases the lock.
-    const { header, view } = await withExclusiveLock(owned, op, held => Promise.resolve(held.image))
-    const head = { ...image, header, view, cache: {} }
-    if (diff.to !== undefined) await finishSnapshot(owned, header, diff.to, op)
+  const check = async (head: ImageCtx, earlier?: Consumed): Promise<Consumed | undefined> => {
     const from = checkSnapshots(head, diff)
-    const consumed = force ? undefined : await verifyBase(imageAt(head), from, diff, { ...op, concurrency })
+    return force ? undefined : verifyBase(head, from, diff, { ...op, concurrency }, earlier)
+  }
+  const before = await refreshImageCtx(image, op)
+  if (diff.to !== undefined) await finishSnapshot(before, before.header, diff.to, op)
+  checkSnapshots(before, diff)
+  // A diff that is refused must not take the lock from a client that uses the image.
+  const { lockers } = await image.pool.listLockers(headerOid(image.header.id), LOCK_NAME, op)
+  const checked = lockers.length > 0 && image.lock?.locks.isHeld !== true ? await check(before) : undefined
+  await asSoleWriter(image, op, async owned => {
+    // The previous owner of the lock flushes its writes before it releases the lock.
+    const consumed = await check(
+      await withExclusiveLock(owned, op, operation => Promise.resolve(operation.image)),
+      checked
+    )
     await applyRecords(owned, diff, options, consumed)
     await checkEnd(input)
     if (diff.to === undefined) return
@@ -83,10 +93,10 @@ export function checkSnapshots({ pool, header }: ImageCtx, { from, to }: DiffHea
 
 /** Resizes an image to the size recorded in a diff, then applies the diff's remaining records. */
 export async function applyRecords(
-  image: OwnedImage,
+  image: WritableImage,
   diff: DiffReader,
   options: BulkOptions & SparseOptions,
-  { held, rest }: Consumed = { held: [], rest: undefined }
+  { held, rest }: Pick<Consumed, 'held' | 'rest'> = { held: [], rest: undefined }
 ): Promise<void> {
   const { input, size } = diff
   const { progress } = options
@@ -111,8 +121,8 @@ export async function applyRecords(
 }
 
 /** Grows or shrinks an image to `size`. Does nothing if it is already that size. */
-export async function resizeTo(image: OwnedImage, size: number, options: BulkOptions): Promise<void> {
+export async function resizeTo(image: WritableImage, size: number, options: BulkOptions): Promise<void> {
   const { signal, timeout, concurrency } = options
-  if (image.owner.lease.image.view.size === size) return
+  if (image.lock.lease.image.view.size === size) return
   await resize(image, size, { signal, timeout, concurrency, allowShrink: true })
 }

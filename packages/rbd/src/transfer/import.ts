@@ -9,7 +9,7 @@ import * as cls from '../cls/rbd.js'
 import { bulkKinds, readBulkOptions } from '../core/bulk.js'
 import { FEATURES, headerOid } from '../core/header.js'
 import { openImageCtx, refreshImageCtx } from '../core/image-ctx.js'
-import { withSoleOwner } from '../lock/maintenance.js'
+import { asSoleWriter } from '../lock/maintenance.js'
 import { createImage, createKinds, readCreateOptions } from '../operations/create.js'
 import { createSnapshot, protectSnapshot } from '../operations/create-snapshot.js'
 import { removeImageById } from '../operations/remove.js'
@@ -24,8 +24,8 @@ import type { BulkOptions } from '../core/bulk.js'
 import type { Feature } from '../core/header.js'
 import type { ImageCtx, ImageLocation } from '../core/image-ctx.js'
 import type { ParsedImage } from '../core/spec.js'
-import type { ImageOwner } from '../lock/image-owner.js'
-import type { OwnedImage } from '../lock/maintenance.js'
+import type { ExclusiveLock } from '../lock/exclusive-lock.js'
+import type { WritableImage } from '../lock/maintenance.js'
 import type { CreateOptions } from '../operations/create.js'
 import type { ImageHeader } from './diff-format.js'
 import type { Input } from './input.js'
@@ -118,25 +118,25 @@ export async function populate(
   rados: Rados,
   location: ImageLocation,
   { signal, timeout, metadata = [] }: OpOptions & { readonly metadata?: Iterable<readonly [string, Uint8Array]> },
-  fill: (image: OwnedImage) => Promise<void>
+  fill: (image: WritableImage) => Promise<void>
 ): Promise<ImageCtx> {
   // Ignore the signal here, so that an abort does not leave the image behind.
   const image = await openImageCtx(rados, location, { timeout })
   // Without an object map, the removal would take one op per object, and the source chooses the size of the image.
   const written = image.header.features.has('object-map') ? undefined : new Set<number>()
-  let owner: ImageOwner | undefined
+  let lock: ExclusiveLock | undefined
   try {
     for (const entry of metadata) {
       const op = image.pool.writeOp(headerOid(location.id))
       await cls.addUpdates(op, cls.setMetadata(new Map([entry]))).run({ signal, timeout })
     }
-    await withSoleOwner(image, { signal, timeout }, owned => {
-      owner = owned.owner
-      owner.modifiedObjects = written
+    await asSoleWriter(image, { signal, timeout }, owned => {
+      lock = owned.lock
+      lock.modifiedObjects = written
       return fill(owned)
     })
   } catch (error) {
-    const objects = owner === undefined ? written : owner.modifiedObjects
+    const objects = lock === undefined ? written : lock.modifiedObjects
     const remove = (late: AbortSignal): Promise<void> => removeIncomplete(image, objects, { signal: late, timeout })
     await withGracePeriod(signal, remove).catch(() => undefined)
     throw error
@@ -233,7 +233,7 @@ async function importFormat2(rados: Rados, spec: ParsedImage, input: Input, opti
   return populate(rados, location, { ...op, metadata }, async image => {
     for (let i = 0; i < diffs; i++) {
       if (i > 0) diff = await readDiff(input, 2)
-      checkSnapshots(image.owner.lease.image, diff)
+      checkSnapshots(image.lock.lease.image, diff)
       const share = (done: number): void => progress?.(input.size === undefined ? (i + done) / diffs : done)
       await applyRecords(image, diff, { ...options, progress: share })
       if (diff.to === undefined) continue

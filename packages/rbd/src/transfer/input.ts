@@ -3,10 +3,9 @@
 */
 import { open } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
-import { invalidType, invalidValue } from '@cephwire/internal'
+import { invalidType, invalidValue, raceSignal } from '@cephwire/internal'
 import { Errno } from '@cephwire/codec'
 import { RadosError } from '@cephwire/rados'
-import { waitFor } from '../core/wait.js'
 import type { FileHandle } from 'node:fs/promises'
 import type { Readable } from 'node:stream'
 
@@ -135,7 +134,7 @@ export class Input {
     let filled = 0
     while (filled < into.length && this.#chunk !== undefined) {
       if (this.#chunk.length === 0) {
-        this.#chunk = await waitFor(this.#next(into.subarray(filled)), { signal: this.#signal }, NO_OBJECT)
+        this.#chunk = await raceSignal(this.#next(into.subarray(filled)), this.#signal)
         continue
       }
       const part = this.#chunk.subarray(0, into.length - filled)

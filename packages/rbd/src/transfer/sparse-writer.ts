@@ -9,7 +9,7 @@ import { isZero } from './output.js'
 import type { DataExtent, OpOptions } from '@cephwire/rados'
 import type { Extent } from '@cephwire/rados/layout'
 import type { BulkOptions } from '../core/bulk.js'
-import type { OwnedImage } from '../lock/maintenance.js'
+import type { WritableImage } from '../lock/maintenance.js'
 
 /** Options shared by imports and copies. */
 export interface SparseOptions {
@@ -38,7 +38,7 @@ type WriterOptions = BulkOptions &
 
 /** Runs `work` with a `SparseWriter`, then waits for all of its writes, even if `work` fails. */
 export async function withSparseWriter<T>(
-  image: OwnedImage,
+  image: WritableImage,
   options: WriterOptions,
   work: (writer: SparseWriter) => Promise<T>
 ): Promise<T> {
@@ -70,7 +70,7 @@ interface Chunk {
  * to one object share a chunk and an op, because each op costs the OSD a transaction.
  */
 export class SparseWriter {
-  readonly #image: OwnedImage
+  readonly #image: WritableImage
   readonly #options: WriterOptions
   readonly #opOptions: OpOptions
   readonly #chunkBytes: number
@@ -80,7 +80,7 @@ export class SparseWriter {
   /** End offset of the most recently submitted range. */
   #end = 0
 
-  constructor(image: OwnedImage, options: WriterOptions) {
+  constructor(image: WritableImage, options: WriterOptions) {
     this.#image = image
     this.#options = options
     this.#opOptions = { signal: options.signal, timeout: options.timeout }

@@ -30,10 +30,11 @@ describe('Image#diff() and Image#listExtents()', () => {
     await parent.createSnapshot('s')
     const clone = await parent.at('s').clone('rbd/clone', { format: 2 })
     await fill(f.rbd, 'rbd/clone', [HUGE - OBJECT, 300, 3])
-    return clone
+    await clone.createSnapshot('c')
+    return clone.at('c')
   }
 
-  it('listing the extents of a million-object clone costs one op per object that exists in the clone or its parent', async () => {
+  it('listing the extents of a snapshot of a million-object clone costs one op per object that exists in the clone or its parent', async () => {
     const clone = await hugeClone()
     const listing = async (): Promise<void> => {
       expect(await collect(clone.listExtents())).to.deep.equal([
@@ -46,7 +47,7 @@ describe('Image#diff() and Image#listExtents()', () => {
     expect(await dataOpsOf(() => rangesOf(clone, { wholeObject: true }))).to.deep.equal([])
   })
 
-  it('diffing a small range of an image does not load the whole object map', async () => {
+  it('diffing a small range of a snapshot does not load the whole object map', async () => {
     const clone = await hugeClone()
     f.cluster.objectClasses.set('rbd.object_map_load', () => expect.fail('A whole map was loaded'))
     const range = { offset: HUGE / 2 + 50, length: 100 * OBJECT }

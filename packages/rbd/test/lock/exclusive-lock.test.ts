@@ -5,7 +5,7 @@ import { LockLostError, RadosTimeoutError } from '@cephwire/rados'
 import { until } from '@cephwire/tools/ceph'
 import { stepTime } from '@cephwire/tools/own-time'
 import { expect } from 'chai'
-import { handleOf } from '../../src/image-base.js'
+import { callOn } from '../../src/image.js'
 import { rejectionOf } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'
 import type { CreateOptions, Image } from '@cephwire/rbd'
@@ -224,11 +224,9 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
     await image.write('first')
     await (await other.rbd.open('rbd/disk')).removeSnapshot('s')
     let named: number | undefined
-    await handleOf(image).write('write', ({ owner, rados }) =>
-      owner.write(
-        rados,
-        () => false,
-        writer => Promise.resolve(void (named = writer.header.snapshots.length))
+    await callOn(image as never, 'write', { modifies: true }, ({ lock, rados }) =>
+      lock!.write({ rados, timeout: undefined, isAbandoned: () => false }, writer =>
+        Promise.resolve(void (named = writer.header.snapshots.length))
       )
     )
     expect(named).to.equal(0)

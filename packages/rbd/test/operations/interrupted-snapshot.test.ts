@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { addSnapshotTo } from '../../src/cls/io.js'
-import { USER_NAMESPACE } from '../../src/lock/owner-requests.js'
+import { USER_NAMESPACE } from '../../src/cls/rbd.js'
 import { failOnce, rejectionOf } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'
 import { collect, fill } from '../support/transfer.js'
@@ -15,7 +15,7 @@ describe('An interrupted snapshot', () => {
     const writer = await (await fixture.connect()).rbd.open('rbd/disk', { writable: true })
     await writer.write('old')
     const { snapid } = await rados.mon.pools.createSelfManagedSnapshot(pool.id)
-    const { method, input } = addSnapshotTo(USER_NAMESPACE, 'monday', snapid)
+    const { method, input } = addSnapshotTo({ name: 'monday', id: snapid, namespace: USER_NAMESPACE })
     await pool.exec(`rbd_header.${image.id}`, 'rbd', method, input, { writes: true })
 
     expect(await rejectionOf(image.createSnapshot('monday'))).to.include({ code: 'EEXIST' })
@@ -27,7 +27,7 @@ describe('An interrupted snapshot', () => {
   const interruptions: Record<string, (image: Image) => Promise<unknown>> = {
     async "before it saved the snapshot's object map"({ id }) {
       const { snapid } = await fixture.rados.mon.pools.createSelfManagedSnapshot(fixture.pool.id)
-      const { method, input } = addSnapshotTo(USER_NAMESPACE, 'tuesday', snapid)
+      const { method, input } = addSnapshotTo({ name: 'tuesday', id: snapid, namespace: USER_NAMESPACE })
       await fixture.pool.exec(`rbd_header.${id}`, 'rbd', method, input, { writes: true })
     },
     "before it marked HEAD's object map clean"(image) {

@@ -1,13 +1,13 @@
-import { encode, utimeFromMillis } from '@cephwire/codec'
+import { decode, encode, utimeFromMillis } from '@cephwire/codec'
 import { expect } from 'chai'
 import { RecordState, setRecord, snapshotNamespace } from '../../src/cls/admin.js'
 import { addToTrash, call, TrashSource, TrashState } from '../../src/cls/lifecycle.js'
-import { HEAD } from '../../src/cls/rbd.js'
+import { HEAD, rawNamespace } from '../../src/cls/rbd.js'
 import { copyImage, deepCopyImage } from '../../src/transfer/copy.js'
 import { exportDiff, exportImage } from '../../src/transfer/export.js'
 import { findGroup, updateGroup } from '../../src/operations/group-members.js'
 import * as groupSnapshots from '../../src/operations/group-snapshots.js'
-import { imageAt, openImageCtx } from '../../src/core/image-ctx.js'
+import { openImageCtx } from '../../src/core/image-ctx.js'
 import { withExclusiveLock } from '../../src/lock/maintenance.js'
 import { takeSnapshot } from '../../src/operations/create-snapshot.js'
 import { moveToTrash, removeImageById, removeTrashed } from '../../src/operations/remove.js'
@@ -99,9 +99,9 @@ describe('an operation that another client overtakes', () => {
   const transfers = Object.entries<(source: ImageCtx) => Promise<unknown>>({
     'a copy': source => copyImage(source, parseNewImageSpec(f.rados, 'vms/copy', 'copy'), {}),
     'a deep copy': source => deepCopyImage(source, parseNewImageSpec(f.rados, 'vms/copy', 'deepCopy'), {}),
-    'an export': source => collect(exportImage(imageAt(source), {})),
-    'an export in format 2': source => collect(exportImage(imageAt(source), { format: 2 })),
-    'an export of a diff': source => collect(exportDiff(imageAt(source), undefined, {}))
+    'an export': source => collect(exportImage(source, {})),
+    'an export in format 2': source => collect(exportImage(source, { format: 2 })),
+    'an export of a diff': source => collect(exportDiff(source, undefined, {}))
   })
   for (const [name, run] of transfers) {
     it(`${name} fails with ESTALE if the image is shrunk after it has started`, async () => {
@@ -158,7 +158,7 @@ describe('an operation that another client overtakes', () => {
       const record = { id: 'abc', name: 's', state: RecordState.Incomplete, images }
       await updateGroup(group, setRecord(record), {})
       const value = { pool: f.pool.id, group: group.id, snapshot: record.id }
-      const kind = encode(snapshotNamespace, { namespace: { type: 'group', value } })
+      const kind = decode(rawNamespace, encode(snapshotNamespace, { namespace: { type: 'group', value } }))
       const image = await openImageCtx(f.rados, { pool: f.pool.id, namespace: '', id, name: 'a' }, {})
       const pool = pausing(0, () =>
         withExclusiveLock(image, {}, held => takeSnapshot(held, groupSnapshots.imageSnapshotName(group, record), kind))

@@ -162,7 +162,14 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
         features: 'property',
         dataPoolId: 'property',
         parent: 'property',
+        snapshot: 'property',
         snapshots: 'property',
+        acquireExclusiveLock: {
+          call: (_, options) => writable.acquireExclusiveLock(options).then(() => writable.releaseExclusiveLock()),
+          refused: ['EROFS', image => image.acquireExclusiveLock()]
+        },
+        releaseExclusiveLock: { call: (_, options) => writable.releaseExclusiveLock(options) },
+        isExclusiveLockOwner: { call: (image, options) => image.isExclusiveLockOwner(options) },
         writable: 'property',
         close: { call: (image, options) => image.close(options) },
         destroy: { call: image => image.destroy(), options: 'none' },

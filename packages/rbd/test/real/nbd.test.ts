@@ -17,6 +17,7 @@ import { runProgram } from '@cephwire/tools/examples'
 import { itWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { CMD, ERR, NbdClient } from '../support/nbd-client.js'
+import { describeGuests } from './guests.js'
 import type { Rados } from '@cephwire/rados'
 import type { NbdServer } from '@cephwire/rbd/nbd'
 import type { Cluster } from '@cephwire/tools/ceph'
@@ -114,6 +115,8 @@ for (const release of releasesUnderTest()) {
       await cluster.stop()
       await rm(directory, { recursive: true })
     })
+
+    describeGuests(() => ({ cluster, rbd }))
 
     itWith(
       'qemu-img and nbdcopy read the same bytes over NBD as `rbd export` produces',

@@ -85,16 +85,19 @@ describe('Image#importDiff()', () => {
     await expectRestored()
   })
 
-  it("importDiff() keeps the exclusive lock, so another client's write fails instead of entering the end snapshot", async () => {
+  it("importDiff() keeps the exclusive lock, so another client's write waits instead of entering the end snapshot", async () => {
     const other = await (await f.connect()).rbd.open(target.spec, { writable: true })
+    let writing: Promise<void> | undefined
     async function* interrupted(): AsyncGenerator<Buffer> {
       yield diff.subarray(0, -1)
-      expect(await rejectionOf(other.write('other'))).to.include({ code: 'EROFS' })
+      writing = other.write('other')
+      expect(await rejectionOf(other.write('other', { timeout: 300 }))).to.be.an('error')
       yield diff.subarray(-1)
     }
     await target.importDiff(interrupted())
-    await expectRestored()
-    await other.write('other')
+    await writing
+    expect(await other.read({ length: 5, encoding: 'utf8' })).to.equal('other')
+    expect(await target.at('b').read()).to.deep.equal(await source.at('b').read())
   })
 
   it('importDiff() of a diff that shrinks a clone can be run again after the shrink was interrupted', async () => {

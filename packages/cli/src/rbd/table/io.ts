@@ -11,9 +11,10 @@ export const ioCommands: Commands = {
     summary: 'Serve an image over NBD, to QEMU, nbdcopy or the kernel',
     details:
       'Needs --socket or --listen. Prints the URI of the export, and runs until it is interrupted. NBD has no ' +
-      'authentication. The changes since each earlier snapshot are the metadata context qemu:dirty-bitmap:SNAP.',
+      'authentication. The changes since each earlier snapshot are the metadata context qemu:dirty-bitmap:SNAP. ' +
+      'Requests wait for a stalled cluster, unless rados_osd_op_timeout is set.',
     operands: [servedImage],
-    flags: [...snapshotFlags, 'socket', 'listen', 'writable'],
+    flags: [...snapshotFlags, 'socket', 'listen', 'writable', 'exclusive'],
     run: serve
   },
   bench: {

@@ -1,0 +1,29 @@
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { expect } from 'chai'
+import { RwLock } from '../src/rw-lock.js'
+
+describe('RwLock', () => {
+  it('an RwLock admits readers together and writers alone, in the order of their arrival', async () => {
+    const lock = new RwLock()
+    const events: string[] = []
+    const task = (name: string) => async (): Promise<void> => {
+      events.push(`+${name}`)
+      await nextTurn()
+      events.push(`-${name}`)
+    }
+    await Promise.all([
+      lock.shared(task('a')),
+      lock.shared(task('b')),
+      lock.exclusive(task('w')),
+      lock.shared(task('c'))
+    ])
+    expect(events.join(' ')).to.equal('+a +b -a -b +w -w +c -c')
+  })
+
+  it('an RwLock is free again after its holder has failed', async () => {
+    const lock = new RwLock()
+    const error = new Error('failed')
+    expect(await lock.exclusive(() => Promise.reject(error)).catch((thrown: unknown) => thrown)).to.equal(error)
+    expect(await lock.acquire('exclusive')).to.be.a('function')
+  })
+})

@@ -1,0 +1,589 @@
+/*
+  The exclusive lock of an open image        src/librbd/ExclusiveLock.cc, ImageWatcher.cc
+
+  Writes, and the steps of a long operation, hold an RwLock in shared mode. Short operations, a handover and close() block
+  writes: they hold it exclusively, and first wait for every data op that was sent. The lock is therefore never released, and
+  no snapshot is taken, while the outcome of a write is unknown. Timeouts and signals end the caller's wait, not data ops.
+
+  The owner hands the lock over on request, and runs the operations that other clients forward to it.
+*/
+import { raceSignal, RwLock, settleAll } from '@cephwire/internal'
+import { isErrno, PoolFullError, RadosClosedError, RadosError } from '@cephwire/rados'
+import { encode, Errno } from '@cephwire/codec'
+import { setModifyTimestamp } from '../cls/io.js'
+import * as cls from '../cls/rbd.js'
+import { checkWritable, headerOid } from '../core/header.js'
+import { bindImageCtx } from '../core/image-ctx.js'
+import { Settings } from '../core/settings.js'
+import { timeoutOf, track, waitFor } from '../core/wait.js'
+import { HeadMap } from '../io/head-map.js'
+import { ObjectQueue } from '../io/object-queue.js'
+import { dataPoolFor, ObjectWriter } from '../io/object-writer.js'
+import { HeaderWatch } from './header-watch.js'
+import { Lease, writesAlike } from './lease.js'
+import { drainEndedOwners, fenceLocalOwner, registerOwner } from './local-owners.js'
+import * as locking from './managed-lock.js'
+import { OwnedLocks } from './owned-locks.js'
+import { RequestServer, RETRY_DELAY_MS } from './owner-requests.js'
+import { NOT_SUPPORTED, NOTIFY_TIMEOUT_MS, NotifyOp, ownerMessage } from './watch-notify.js'
+import type { Locker, OpOptions, Pool, Rados, Watch } from '@cephwire/rados'
+import type { BulkOptions } from '../core/bulk.js'
+import type { ImageCtx } from '../core/image-ctx.js'
+import type { WriteContext } from '../io/object-writer.js'
+import type { HeaderEvent, Subscription } from './header-watch.js'
+import type { LocalOwner } from './local-owners.js'
+import type { OwnerRequest } from './owner-requests.js'
+
+/**
+ * Maximum time in milliseconds to wait, after releasing the exclusive lock, for the requesting client to acquire it.
+ */
+const HANDOVER_MS = 1000
+/**
+ * Time in milliseconds that `Image#destroy()` waits for in-flight ops. If they complete in time, the exclusive lock is
+ * released cleanly, and the next lock owner need not blocklist this client.
+ */
+const DESTROY_TIMEOUT_MS = 1000
+/** Maximum size of `ExclusiveLock#modifiedObjects`. */
+const MAX_MODIFIED_OBJECTS = 2 ** 20
+
+/** Settings of an ExclusiveLock. */
+export interface LockSettings {
+  /** Whether the header is read on every update, instead of before the next I/O. */
+  readonly followsHeader: boolean
+  /** Runs a request of another client, as `RequestHost#execute` does. Without it, requesters take the lock instead. */
+  readonly execute?:
+    ((lock: ExclusiveLock, rados: Rados, request: OwnerRequest, options: BulkOptions) => Promise<boolean>) | undefined
+}
+
+/** The caller of `ExclusiveLock#write()`. */
+export interface WriteCaller {
+  readonly rados: Rados
+  /** Limits the wait for the exclusive lock. */
+  readonly timeout: number | undefined
+  /** Returns whether the caller has stopped waiting. If so, a request that has not started is dropped. */
+  readonly isAbandoned: () => boolean
+}
+
+/** Callback for a data object whose modification has ended, with the operation that has made it, if any. */
+export type ModifyListener = (object: number, operation: object | undefined) => void
+
+/**
+ * The header watch and the exclusive lock of one image, whether or not this client owns the lock at the moment. An
+ * instance lives as long as an open `Image`, or for a single maintenance operation.
+ */
+export class ExclusiveLock implements LocalOwner {
+  readonly lease: Lease
+  readonly watch: HeaderWatch
+  readonly locks: OwnedLocks
+  readonly modifyListeners = new Set<ModifyListener>()
+  /** Numbers of the modified data objects, once a caller has assigned a set. Reset to undefined if the set is full. */
+  modifiedObjects: Set<number> | undefined
+  /** Number of times that the lock has been released. An operation compares it to detect a handover. */
+  releases = 0
+  readonly #id: string
+  /** Pool of the image header, for background ops that are not part of any API call. */
+  readonly #control: Pool
+  readonly #followsHeader: boolean
+  readonly #server: RequestServer | undefined
+  readonly #rwLock = new RwLock()
+  /** Controller that `close()` aborts, to cancel a lock acquisition that no caller is waiting for. */
+  readonly #closing = new AbortController()
+  #closed: Promise<void> | undefined
+  /** Whether this client holds the lock, and has refreshed both the osdmap and the header since acquiring it. */
+  #isLockReady = false
+  /** Whether the lock was acquired by hand, so that requests for it are refused. */
+  #isManual = false
+  #handover: 'none' | 'queued' | 'deferred' = 'none'
+  /** The running `keep()` calls. */
+  readonly #keepers = new Set<{ readonly runsRequests: boolean }>()
+  /** The owner that this client has asked for the lock. */
+  #askedOwner: Locker | undefined
+  #context: WriteContext | undefined
+  /** Pending lock acquisition and object map load, shared by all writes that are waiting for it. */
+  #preparing: { readonly done: Promise<void>; readonly timeout: number | undefined } | undefined
+  /** Image write requests that have been submitted and have not yet completed. */
+  readonly #requests = new Set<Promise<unknown>>()
+  /** In-flight modifications of data objects. */
+  readonly #inFlight = new Set<Promise<unknown>>()
+  /** In-flight notifications of header updates, which the next owner has to receive before it gets the lock. */
+  readonly #updates = new Set<Promise<unknown>>()
+  /**
+   * Whether a failed write op might still be executed by an OSD. If so, this client never releases the exclusive lock,
+   * so the next client that needs the lock has to break it.
+   */
+  #hasUnknownOutcome = false
+  /** Minimum interval between updates of the modification time; 0 for no updates. */
+  readonly #mtimeIntervalMs: number
+  #mtimeUpdatedAt = -Infinity
+
+  /** Registers a watch on the header of an image. */
+  static async open(image: ImageCtx, options: OpOptions, settings: LockSettings): Promise<ExclusiveLock> {
+    options.signal?.throwIfAborted()
+    const mtimeIntervalMs = new Settings(image.rados, image.pool.name).number('rbd_mtime_update_interval') * 1000
+    // The signal must not close the watch, because other clients blocklist a lock owner that is not a watcher.
+    const watch = evenIfFull(image.pool).watch(headerOid(image.header.id), { timeout: options.timeout })
+    const lock = new ExclusiveLock(image, watch, settings, mtimeIntervalMs)
+    try {
+      await raceSignal(watch.ready(), options.signal)
+      await lock.lease.ensure(options)
+      return lock
+    } catch (error) {
+      await lock.destroy(error)
+      throw error
+    }
+  }
+
+  private constructor(
+    image: ImageCtx,
+    watch: Watch,
+    { followsHeader, execute }: LockSettings,
+    mtimeIntervalMs: number
+  ) {
+    this.#mtimeIntervalMs = mtimeIntervalMs
+    this.#id = image.header.id
+    this.#control = evenIfFull(image.pool).with({ background: true })
+    this.#followsHeader = followsHeader
+    const locked = { rados: image.rados, pool: this.#control, id: this.#id }
+    this.locks = new OwnedLocks(locked, watch.cookie, { isLongLived: followsHeader })
+    this.lease = new Lease(image, { control: this.#control, watch, verifyLock: options => this.#verifyLock(options) })
+    this.watch = new HeaderWatch(headerOid(this.#id), watch, {
+      onEvent: event => this.#handleEvent(event),
+      onError: error => this.lease.end(error)
+    })
+    this.#server =
+      execute &&
+      new RequestServer({
+        execute: (request, options) =>
+          image.rados
+            .keepOpen(rados => execute(this, rados, request, options))
+            .catch((error: unknown) => {
+              if (this.lease.ended.aborted || error instanceof RadosClosedError) return false
+              throw error
+            }),
+        notify: message => this.#notify(this.#control, message, {}).catch(() => undefined)
+      })
+    void registerOwner(this, this.watch.ended)
+  }
+
+  get lockCookie(): string {
+    return locking.cookieOf(this.watch.cookie)
+  }
+
+  async drainWrites(): Promise<boolean> {
+    await Promise.allSettled(this.#inFlight)
+    return !this.#hasUnknownOutcome
+  }
+
+  get hasWritesInFlight(): boolean {
+    return this.#inFlight.size > 0
+  }
+
+  /** Returns the error for a wait that has timed out, if another client's lock is the cause. */
+  busyError(timeout: number): Error | undefined {
+    if (this.#askedOwner === undefined) return undefined
+    const why = `${locking.nameOf(this.#askedOwner)} has not released the exclusive lock within ${timeout} ms`
+    return new RadosError(Errno.EBUSY, this.lease.ref, why)
+  }
+
+  // Writes
+
+  /** Runs a write request once this client is allowed to write. */
+  write(caller: WriteCaller, work: (writer: ObjectWriter) => Promise<void>): Promise<void> {
+    const { rados } = caller
+    const write = (context: WriteContext): Promise<void> => {
+      const writer = new ObjectWriter(context, rados, (modification, object) => this.#track(modification, object))
+      return settleAll([work(writer), this.#updateMtime(rados)])
+    }
+    return track(
+      this.#requests,
+      this.#rwLock.shared(() => this.#withContext(caller, write))
+    )
+  }
+
+  /**
+   * Runs one step of a long operation between the writes.
+   * @returns false, without running the step, if the lock has been released since `releases` had the given value
+   */
+  step(operation: LockHolder, releases: number, work: (writer: ObjectWriter) => Promise<unknown>): Promise<boolean> {
+    const caller = { rados: operation.image.rados, timeout: operation.options.timeout, isAbandoned: () => false }
+    return this.#rwLock.shared(async () => {
+      if (this.releases !== releases) return false
+      await this.#withContext(caller, context => work(this.#writerFor(operation, context)))
+      return true
+    })
+  }
+
+  /** Waits for all write requests submitted so far, and throws the first error among them. */
+  async flush(): Promise<void> {
+    await settleAll(this.#requests)
+    this.lease.ended.throwIfAborted()
+  }
+
+  /** Runs `work` with the context of the current header, and again if another client changes the header meanwhile. */
+  async #withContext(caller: WriteCaller, work: (context: WriteContext) => Promise<unknown>): Promise<void> {
+    for (;;) {
+      while (!this.#isPrepared() && !caller.isAbandoned()) await this.#prepare(caller)
+      if (caller.isAbandoned()) return
+      const context = this.#context!
+      try {
+        return void (await work(context))
+      } catch (error) {
+        if (!isErrno(error, 'ESTALE') || writesAlike(context.image.header, this.lease.image.header)) throw error
+      }
+    }
+  }
+
+  #isPrepared(): boolean {
+    const { isValid, image } = this.lease
+    const mayWrite = isValid && (this.#isLockReady || !image.header.features.has('exclusive-lock'))
+    return mayWrite && this.#context?.image.header === image.header
+  }
+
+  /** Acquires the lock and loads the write context, or joins the write that is doing so. */
+  async #prepare({ rados, timeout }: WriteCaller): Promise<void> {
+    const prepare = async (): Promise<void> => {
+      const options = { signal: this.#closing.signal, timeout }
+      await this.acquire(rados, options)
+      await this.#loadContext(rados, options)
+    }
+    const shared = (this.#preparing ??= { timeout, done: prepare().finally(() => (this.#preparing = undefined)) })
+    // Another write's timeout does not apply to this one, which then starts its own attempt.
+    await (shared.timeout === timeout ? shared.done : shared.done.catch(() => undefined))
+  }
+
+  /** Returns the `WriteContext` for the current header, which all writes share. */
+  async #loadContext(rados: Rados, options: OpOptions): Promise<WriteContext> {
+    const image = bindImageCtx(this.lease.image, rados)
+    const beforeSend = this.lease.guardFor(image.header)
+    const data = dataPoolFor(image, beforeSend)
+    const known = this.#context
+    if (known !== undefined && writesAlike(known.image.header, image.header))
+      return (this.#context = { ...known, image, data })
+    // Writes from a timed-out operation may still be in flight, and would not be ordered with those of a new context.
+    await waitFor(Promise.allSettled(this.#inFlight), image, options)
+    const guarded = image.pool.with({ background: true, beforeSend })
+    const map = await HeadMap.load(image, options, {
+      headerOp: () => this.locks.headerOp(image.pool),
+      mapOp: () => this.locks.objectMapOp(guarded)
+    })
+    return (this.#context = { image, data, map, queue: new ObjectQueue(), copiedUp: new Set() })
+  }
+
+  #track(modification: Promise<void>, object: number, operation?: LockHolder): Promise<void> {
+    if (this.modifiedObjects?.add(object).size === MAX_MODIFIED_OBJECTS) this.modifiedObjects = undefined
+    const onEnd = (): void => this.modifyListeners.forEach(listener => listener(object, operation))
+    modification.then(onEnd, (error: unknown) => {
+      onEnd()
+      // After ESTALE the write is retried, and a write rejected because the pool is full never executes later.
+      const isKnown = isErrno(error, 'ESTALE') || error instanceof PoolFullError
+      if (isKnown || !(error instanceof RadosError && error.mayHaveExecuted)) return
+      this.#hasUnknownOutcome = true
+      this.locks.abandon()
+      this.lease.end(error)
+      // Once the watch is gone, the next client that needs the lock will blocklist this one.
+      void this.watch.close()
+    })
+    return track(this.#inFlight, modification)
+  }
+
+  /**
+   * Updates the modification time of the image, at most once per rbd_mtime_update_interval. As in librbd, a failure is ignored.
+   */
+  async #updateMtime(rados: Rados): Promise<void> {
+    if (this.#mtimeIntervalMs === 0 || performance.now() - this.#mtimeUpdatedAt < this.#mtimeIntervalMs) return
+    this.#mtimeUpdatedAt = performance.now()
+    const op = this.locks.headerOp(rados.bind(this.lease.image.pool))
+    await cls
+      .addUpdates(op, setModifyTimestamp)
+      .run()
+      .catch(() => undefined)
+  }
+
+  // Maintenance operations
+
+  /**
+   * Blocks new writes, and waits for those in flight.
+   * @returns the function that unblocks writes, which must be called once
+   */
+  async blockWrites(options: OpOptions): Promise<() => void> {
+    const blocked = this.#rwLock.acquire('exclusive').then(async release => {
+      await Promise.allSettled(this.#inFlight)
+      return release
+    })
+    try {
+      const release = await waitFor(blocked, this.lease.image, options, {
+        onTimeout: timeout => this.busyError(timeout)
+      })
+      return () => {
+        // The operation may have changed the object map, or stopped waiting for its data ops.
+        this.#context = undefined
+        release()
+      }
+    } catch (error) {
+      void blocked.then(release => release())
+      throw error
+    }
+  }
+
+  async #whileBlocked(options: OpOptions, work: () => Promise<void>): Promise<void> {
+    const unblock = await this.blockWrites(options)
+    await work().finally(unblock)
+  }
+
+  /** Re-reads the header, and locks the object map if the feature `object-map` is now enabled. Writes must be blocked. */
+  async refresh(rados: Rados, options: OpOptions): Promise<void> {
+    this.#context = undefined
+    await this.lease.refresh(options)
+    if (!this.locks.isHeld) return
+    const { pool, header } = this.lease.image
+    if (header.features.has('object-map')) await this.locks.lockMap(evenIfFull(rados.bind(pool)), options)
+    else await this.locks.unlockMap(options)
+  }
+
+  /** Returns the ObjectWriter of a maintenance operation. Writes must be blocked. */
+  async writer(operation: LockHolder): Promise<ObjectWriter> {
+    return this.#writerFor(operation, await this.#loadContext(operation.image.rados, operation.options))
+  }
+
+  #writerFor(operation: LockHolder, context: WriteContext): ObjectWriter {
+    const { image, options } = operation
+    return new ObjectWriter(context, image.rados, (modification, object) =>
+      waitFor(this.#track(modification, object, operation), image, options, { writes: true })
+    )
+  }
+
+  /** Keeps the lock from being released until the notification of a header update has been delivered. */
+  releaseAfter(notification: Promise<void>): Promise<void> {
+    return track(this.#updates, notification)
+  }
+
+  // Acquiring and releasing
+
+  /**
+   * Acquires the lock if the feature `exclusive-lock` is enabled. On return, the cached header has been verified recently
+   * enough to write. Must be called by a write, or while writes are blocked.
+   *
+   * @param settings.asksOwner whether to request the lock from a live owner. Default: true
+   * @returns the live owner, if it was not asked
+   * @throws RadosError with EBUSY if the owner does not release the lock in time; with EROFS if it refuses to; with
+   *   ENOTSUP for an image that only librbd can modify
+   */
+  async acquire(rados: Rados, { signal, timeout }: OpOptions, { asksOwner = true } = {}): Promise<Locker | undefined> {
+    const options = { signal, timeout }
+    const image = { rados, pool: evenIfFull(rados.bind(this.lease.image.pool)), id: this.#id }
+    const limit = timeoutOf(rados, options)
+    await drainEndedOwners(this, options)
+    for (const since = performance.now(); ;) {
+      await this.lease.ensure(options)
+      const { header } = this.lease.image
+      // Checked before the lock is requested, so that the owner of an unsupported image keeps its lock.
+      checkWritable(image.pool, header)
+      if (this.locks.isHeld && !this.#isLockReady) await this.#finishAcquire(rados, options)
+      else if (this.locks.isHeld || !header.features.has('exclusive-lock')) return undefined
+      else {
+        const events = this.watch.subscribe()
+        try {
+          const owner = await this.locks.tryAcquire(image, locker => fenceLocalOwner(this, locker, options), options)
+          if (owner !== undefined && !asksOwner) return owner
+          this.#askedOwner = owner
+          if (owner === undefined) continue
+          if (limit > 0 && performance.now() - since >= limit) throw this.busyError(limit)!
+          await locking.requestLock(image, owner, this.watch.cookie, options)
+          // An owner that is writing reacquires the lock within milliseconds, so retry as soon as it announces the release.
+          await untilOp(events, NotifyOp.ReleasedLock, RETRY_DELAY_MS, signal)
+        } catch (error) {
+          this.#askedOwner = undefined
+          throw error
+        } finally {
+          events.close()
+        }
+      }
+    }
+  }
+
+  async #finishAcquire(rados: Rados, options: OpOptions): Promise<void> {
+    // A third client may have blocklisted the previous owner, and the previous owner may have changed the header.
+    await settleAll([
+      locking.fetchLatestOsdmap(rados, options),
+      this.#announce(rados.bind(this.lease.image.pool), NotifyOp.AcquiredLock, options),
+      this.refresh(rados, options)
+    ])
+    this.#isLockReady = true
+  }
+
+  /**
+   * Acquires the lock, and refuses all requests for it until `releaseManually()`.
+   * @throws the errors of `acquire()`; RadosError with EINVAL if the image does not have the feature `exclusive-lock`
+   */
+  acquireManually(rados: Rados, options: OpOptions): Promise<void> {
+    return this.#whileBlocked(options, async () => {
+      await this.acquire(rados, options)
+      if (!this.locks.isHeld)
+        throw new RadosError(Errno.EINVAL, this.lease.ref, 'The image does not have the feature exclusive-lock')
+      this.#isManual = true
+    })
+  }
+
+  /** Releases the lock if it is held, after the writes in flight. */
+  releaseManually(options: OpOptions): Promise<void> {
+    return this.#whileBlocked(options, () => this.release(options))
+  }
+
+  /**
+   * Runs `work`, and defers a handover until it has ended. Clients that request the lock wait.
+   * @param settings.runsRequests whether forwarded operations run meanwhile. If not, their requesters wait for the lock
+   */
+  async keep<T>(settings: { readonly runsRequests: boolean }, work: () => Promise<T>): Promise<T> {
+    const keeper = { ...settings }
+    this.#keepers.add(keeper)
+    try {
+      return await work()
+    } finally {
+      this.#keepers.delete(keeper)
+      if (this.#handover === 'deferred') this.#handOver()
+    }
+  }
+
+  async #verifyLock(options: OpOptions): Promise<void> {
+    const loss = await this.locks.findLoss(options)
+    if (loss === undefined) return
+    this.lease.end(loss)
+    throw loss
+  }
+
+  /** Releases the lock if it is held. Writes must be blocked. */
+  async release({ timeout }: OpOptions): Promise<void> {
+    if (!this.locks.mayBeHeld) return
+    await Promise.allSettled(this.#updates)
+    this.releases++
+    this.#context = undefined
+    this.#isLockReady = this.#isManual = false
+    if (!(await this.locks.release({ timeout }))) return
+    await this.#announce(this.#control, NotifyOp.ReleasedLock, { timeout }).catch(() => undefined)
+  }
+
+  // Notifications
+
+  #announce(pool: Pool, op: number, options: OpOptions): Promise<void> {
+    const owner = { client: this.lease.image.rados.mon.globalId, watch: this.watch.cookie }
+    return this.#notify(pool, encode(ownerMessage, { op, ...owner }), options)
+  }
+
+  async #notify(pool: Pool, message: Uint8Array, options: OpOptions): Promise<void> {
+    await pool.notify(this.watch.oid, message, { ...options, replyTimeout: NOTIFY_TIMEOUT_MS })
+  }
+
+  async #handleEvent(event: HeaderEvent): Promise<number | undefined> {
+    const { op } = event
+    if (op === 'gap' || op === NotifyOp.HeaderUpdate) return this.#handleHeaderUpdate().then(() => undefined)
+    const isForOwner = op === NotifyOp.RequestLock || op > NotifyOp.AsyncComplete
+    if (!isForOwner || this.lease.ended.aborted) return undefined
+    if (!this.locks.isHeld) {
+      // No reply has a result, because the real owner may be another client.
+      if (this.locks.mayBeHeld) this.#handOver()
+      return undefined
+    }
+    if (op === NotifyOp.RequestLock) {
+      if (this.#isManual) return -Errno.EROFS
+      this.#handOver()
+      return 0
+    }
+    // EOPNOTSUPP makes the requester ask for the lock. Any other error would fail a quiesce.
+    const runsRequests = [...this.#keepers].every(keeper => keeper.runsRequests)
+    return (runsRequests ? this.#server?.accept(event) : undefined) ?? NOT_SUPPORTED
+  }
+
+  async #handleHeaderUpdate(): Promise<void> {
+    this.lease.invalidate()
+    // If we do not hold the lock, the notifier may have taken a snapshot that writes with the old snap context would
+    // modify.
+    const oldWrites = this.locks.isHeld ? [] : [...this.#inFlight]
+    const refreshed = this.#followsHeader ? [this.lease.ensure({})] : []
+    // Other notifications are queued behind this one, and the notifier times out after this long anyway.
+    const limit = { signal: this.lease.ended, timeout: NOTIFY_TIMEOUT_MS }
+    await waitFor(Promise.allSettled([...oldWrites, ...refreshed]), this.lease.image, limit).catch(() => undefined)
+  }
+
+  /**
+   * Releases the lock because another client has requested it. Delays this client's next writes, so that they do not take
+   * the lock back immediately.
+   */
+  #handOver(): void {
+    if (this.#handover === 'queued') return
+    this.#handover = this.#keepers.size > 0 ? 'deferred' : 'queued'
+    if (this.#handover === 'deferred') return
+    const handOver = async (): Promise<void> => {
+      this.#handover = this.#keepers.size > 0 ? 'deferred' : 'none'
+      if (!this.locks.mayBeHeld || this.#isManual || this.#handover === 'deferred') return
+      const events = this.watch.subscribe()
+      try {
+        await this.release({})
+        await untilOp(events, NotifyOp.AcquiredLock, HANDOVER_MS, this.#closing.signal)
+      } finally {
+        events.close()
+      }
+    }
+    // If the unlock fails, the next request repeats it.
+    this.#whileBlocked({ timeout: 0 }, handOver).catch(() => undefined)
+  }
+
+  // Shutdown
+
+  /**
+   * Waits for the writes in flight, releases the lock, and unregisters the watch. Calls `destroy()` if that times out.
+   * @throws RadosTimeoutError; RadosError if the lock could not be released
+   */
+  async close({ timeout }: OpOptions): Promise<void> {
+    try {
+      await waitFor(this.#close({ timeout }), this.lease.image, { timeout })
+    } catch (error) {
+      await this.destroy(error)
+      throw error
+    }
+  }
+
+  /**
+   * Stops sending writes, and releases the lock once the ops in flight have completed. If those ops take too long, the
+   * header watch is unregistered first, so that another client can blocklist this client and break the lock.
+   */
+  async destroy(reason: unknown): Promise<void> {
+    this.lease.end(reason)
+    this.#closing.abort(reason)
+    const closed = this.#close({}).catch(() => undefined)
+    await waitFor(closed, this.lease.image, { timeout: DESTROY_TIMEOUT_MS }).catch(() => this.watch.close())
+  }
+
+  #close(options: OpOptions): Promise<void> {
+    const close = async (): Promise<void> => {
+      const closed = new RadosError(Errno.EBADF, this.lease.ref, 'The image handle is closed')
+      try {
+        await this.#server?.stop()
+        this.#closing.abort(closed)
+        await this.#whileBlocked({ timeout: 0 }, () => this.release(options))
+      } finally {
+        this.lease.end(closed)
+        await this.watch.close()
+        await this.watch.ended
+      }
+    }
+    return (this.#closed ??= close())
+  }
+}
+
+/** The parts of a maintenance operation that the lock needs for its writes. */
+interface LockHolder {
+  readonly image: ImageCtx
+  readonly options: OpOptions
+}
+
+/** Returns a pool for watches and locks. They need no space, and the removals that free space need them. */
+const evenIfFull = (pool: Pool): Pool => pool.with({ full: 'try' })
+
+/** Waits for a notification with the given opcode, for at most `timeout` milliseconds. */
+async function untilOp(events: Subscription, op: number, timeout: number, signal?: AbortSignal): Promise<void> {
+  const deadline = performance.now() + timeout
+  for (;;) {
+    const event = await events.next(deadline - performance.now(), signal)
+    if (event === undefined || event.op === op) return
+  }
+}

@@ -1,0 +1,302 @@
+import { Readable } from 'node:stream'
+import { encode } from '@cephwire/codec'
+import { s32, versioned } from '@cephwire/codec/struct'
+import { RadosTimeoutError } from '@cephwire/rados'
+import { until } from '@cephwire/tools/ceph'
+import { stepTime } from '@cephwire/tools/own-time'
+import { expect } from 'chai'
+import { rejectionOf } from '../support/failures.js'
+import { KiB, useFixture } from '../support/fixture.js'
+import type { BulkOptions, Image } from '@cephwire/rbd'
+
+const OBJECTS = 96
+const SIZE = OBJECTS * 4 * KiB
+const NOTIFY = { requestLock: 2, acquiredLock: 0, complete: 5 }
+
+describe('maintenance operations on an image that is in use', () => {
+  const f = useFixture()
+  let restoreTime: (() => void) | undefined
+  afterEach(() => {
+    restoreTime?.()
+    restoreTime = undefined
+  })
+
+  /** Creates a clone of an image of `p`s, and opens it for a guest on another client. */
+  async function createClone(): Promise<{ image: Image; guest: Image }> {
+    const parent = await f.rbd.import('rbd/parent', Readable.from([Buffer.alloc(SIZE, 'p')]), { objectSize: 4 * KiB })
+    await parent.createSnapshot('s')
+    const image = await parent.at('s').clone('rbd/disk', { format: 2 })
+    return { image, guest: await (await f.connect()).rbd.open('rbd/disk', { writable: true }) }
+  }
+
+  /** Runs an operation, starts `act` once it has begun, and checks that `act` has ended before the operation. */
+  async function during(
+    operation: (options: BulkOptions) => Promise<unknown>,
+    act: () => Promise<unknown>
+  ): Promise<void> {
+    let acting: Promise<unknown> | undefined
+    let fractionAtEnd = 1
+    let fraction = 0
+    const progress = (done: number): void => {
+      fraction = done
+      if (done > 0.02) acting ??= act().then(() => (fractionAtEnd = fraction))
+    }
+    await operation({ progress, concurrency: 1 })
+    await acting
+    expect(fractionAtEnd, 'the progress when the other side had ended').to.be.lessThan(0.9)
+  }
+
+  const textAt = (image: Image, offset: number): Promise<string> => image.read({ offset, length: 2, encoding: 'utf8' })
+
+  it('flatten() hands the lock over to a guest, which finishes the flatten', async () => {
+    const { image, guest } = await createClone()
+    await during(
+      options => image.flatten(options),
+      () => guest.write('g', { offset: SIZE - 2 })
+    )
+    expect(await guest.isExclusiveLockOwner()).to.equal(true)
+    await (await f.rbd.open('rbd/parent')).removeSnapshot('s')
+    await f.rbd.remove('rbd/parent')
+    expect([image.parent, await textAt(image, SIZE / 2), await textAt(guest, SIZE - 2)]).to.deep.equal([
+      undefined,
+      'pp',
+      'gp'
+    ])
+  })
+
+  it('the writes and snapshots of a handle proceed during its own flatten()', async () => {
+    const { guest } = await createClone()
+    await during(
+      options => guest.flatten(options),
+      () => guest.write('g').then(() => guest.createSnapshot('mid'))
+    )
+    expect([await textAt(guest.at('mid'), 0), await textAt(guest.at('mid'), SIZE - 2)]).to.deep.equal(['gp', 'pp'])
+    expect([await guest.checkObjectMap(), await guest.at('mid').checkObjectMap()]).to.deep.equal([true, true])
+  })
+
+  it('a forwarded flatten() reports its progress, and goes on here when the owner closes the image', async () => {
+    const { image, guest } = await createClone()
+    await guest.write('g')
+    let closing: Promise<void> | undefined
+    await image.flatten({ progress: () => void (closing ??= guest.close()) })
+    await closing
+    expect([image.parent, await textAt(image, 0), await textAt(image, SIZE - 2)]).to.deep.equal([undefined, 'gp', 'pp'])
+  })
+
+  it('a shrink also discards what is written behind it', async () => {
+    const { guest } = await createClone()
+    await guest.flatten()
+    await during(
+      options => guest.resize(0, { ...options, allowShrink: true }),
+      () => guest.write('late')
+    )
+    await guest.resize(SIZE)
+    expect(await textAt(guest, 0)).to.equal('\0\0')
+  })
+
+  it('rebuildObjectMap() includes an object that is created behind it', async () => {
+    const { guest } = await createClone()
+    await during(
+      options => guest.rebuildObjectMap(options),
+      () => guest.write('g')
+    )
+    expect(await guest.checkObjectMap()).to.equal(true)
+  })
+
+  it("rebuildObjectMap() of a clone's snapshot includes an object that is copied up behind it", async () => {
+    const { image, guest } = await createClone()
+    await image.createSnapshot('a')
+    await during(
+      options => image.at('a').rebuildObjectMap(options),
+      () => guest.write('g')
+    )
+    expect(await image.at('a').checkObjectMap()).to.equal(true)
+  })
+
+  it('checkObjectMap() leaves the lock with a guest, and does not take its writes for damage', async () => {
+    const { image, guest } = await createClone()
+    await guest.write('g')
+    await image.createSnapshot('a')
+    let isValid = false
+    await during(
+      async options => (isValid = await image.checkObjectMap(options)),
+      () => guest.write('h')
+    )
+    expect([isValid, await guest.isExclusiveLockOwner()]).to.deep.equal([true, true])
+  })
+
+  it('an owner that keeps the lock refuses other writers, runs their operations, and lets them write after its release', async () => {
+    const { guest } = await createClone()
+    const second = await f.rbd.open('rbd/disk', { writable: true })
+    await guest.acquireExclusiveLock()
+    expect(await rejectionOf(second.write('x'))).to.include({ code: 'EROFS' })
+    await second.createSnapshot('a')
+    await second.resize(2 * SIZE)
+    await second.setMetadata('key', 'value')
+    await second.removeSnapshot('a')
+    await f.rbd.rename('rbd/disk', 'renamed')
+    expect(await rejectionOf(second.resize(0))).to.include({ code: 'EINVAL' })
+    expect([await guest.isExclusiveLockOwner(), await second.isExclusiveLockOwner()]).to.deep.equal([true, false])
+    expect([guest.size, guest.snapshots, await guest.getMetadata('key', 'utf8')]).to.deep.equal([2 * SIZE, [], 'value'])
+    await guest.releaseExclusiveLock()
+    await second.write('x')
+    expect([await guest.isExclusiveLockOwner(), await second.isExclusiveLockOwner()]).to.deep.equal([false, true])
+  })
+
+  it('acquireExclusiveLock() rejects with EINVAL for an image without the feature', async () => {
+    await f.rbd.create('rbd/plain', KiB, { features: [] })
+    const image = await f.rbd.open('rbd/plain', { writable: true })
+    expect(await rejectionOf(image.acquireExclusiveLock())).to.include({ code: 'EINVAL' })
+  })
+
+  it('the result of a forwarded request is not missed if it follows a late announcement of the owner', async () => {
+    const { id } = await f.rbd.create('rbd/disk', SIZE)
+    const [oid, { pool }] = [`rbd_header.${id}`, await f.connect()]
+    const watch = pool.watch(oid)
+    await watch.ready()
+    await pool.lock(oid, 'rbd_lock', { cookie: `auto ${watch.cookie}`, tag: 'internal', duration: 0 })
+    const notify = (op: number, ...fields: Buffer[]): Promise<unknown> => {
+      const body = Buffer.concat([Buffer.of(op, 0, 0, 0), ...fields])
+      return pool.notify(oid, Buffer.concat([Buffer.of(7, 1, body.length, 0, 0, 0), body]))
+    }
+    // As librbd does, this owner announces the result once, and accepts the same request again.
+    const serve = async (): Promise<void> => {
+      let announced: Promise<unknown> | undefined
+      for await (const event of watch) {
+        if (event.kind !== 'notify' || event.payload.readUInt32LE(6) <= NOTIFY.complete) continue
+        await event.reply(encode(versioned({ v: 1, compat: 1 }, { result: s32 }), { result: 0 }))
+        announced ??= Promise.allSettled([
+          notify(NOTIFY.acquiredLock, Buffer.alloc(16)),
+          notify(NOTIFY.complete, event.payload.subarray(18, 42), Buffer.alloc(4))
+        ])
+      }
+    }
+    serve().catch(() => undefined)
+    await (await f.rbd.open('rbd/disk')).resize(2 * SIZE, { timeout: 20_000 })
+  })
+
+  it('flatten() ends beside an owner that runs no requests and takes the lock back at once, as the kernel client does', async () => {
+    const { image } = await createClone()
+    const [oid, { pool }] = [`rbd_header.${image.id}`, await f.connect()]
+    const watch = pool.watch(oid)
+    await watch.ready()
+    const request = { cookie: `auto ${watch.cookie}`, tag: 'internal', duration: 0 }
+    let lock: Awaited<ReturnType<typeof pool.lock>> | undefined = await pool.lock(oid, 'rbd_lock', request)
+    let handovers = 0
+    const notify = (op: number): void =>
+      void pool
+        .notify(oid, Buffer.concat([Buffer.of(7, 1, 21, 0, 0, 0, op, 0, 0, 0), Buffer.alloc(17)]))
+        .catch(() => undefined)
+    const serve = async (): Promise<void> => {
+      for await (const event of watch) {
+        if (event.kind !== 'notify') continue
+        const op = event.payload.readUInt32LE(6)
+        if (lock === undefined) {
+          if (op === NOTIFY.acquiredLock) notify(NOTIFY.requestLock)
+          if (op === 1 && event.payload.readBigUInt64LE(10) !== 0n) {
+            lock = await pool.lock(oid, 'rbd_lock', request)
+            handovers++
+            notify(NOTIFY.acquiredLock)
+          }
+        } else if (op === NOTIFY.requestLock || op > NOTIFY.complete) {
+          await event.reply(
+            encode(versioned({ v: 1, compat: 1 }, { result: s32 }), { result: op === NOTIFY.requestLock ? 0 : -95 })
+          )
+          if (op !== NOTIFY.requestLock) continue
+          await lock.release()
+          lock = undefined
+          notify(1)
+        }
+      }
+    }
+    serve().catch(() => undefined)
+    await image.flatten()
+    expect(handovers).to.be.greaterThan(1)
+    expect([image.parent, (await image.read()).equals(Buffer.alloc(SIZE, 'p'))]).to.deep.equal([undefined, true])
+  })
+
+  it('a refused importDiff() leaves the lock with a guest', async () => {
+    const { image, guest } = await createClone()
+    await image.createSnapshot('a')
+    const diff = Buffer.concat(await image.exportDiff({ from: 'a' }).toArray())
+    await guest.write('g')
+    expect(await rejectionOf(image.importDiff(Readable.from([diff])))).to.include({ code: 'ESTALE' })
+    expect(await guest.isExclusiveLockOwner()).to.equal(true)
+  })
+
+  it("a write times out with the cause after the client's timeout, and a write with the timeout 0 waits", async () => {
+    restoreTime = stepTime()
+    await f.rbd.create('rbd/disk', SIZE, { features: [] })
+    const client = await f.connect({ timeout: 500 })
+    const image = await client.rbd.open('rbd/disk', { writable: true })
+    await image.write('first')
+    const [osd] = f.cluster.osds
+    osd!.faults = { silent: true }
+    const waiting = image.write('later', { timeout: 0 })
+    const error = await rejectionOf(image.write('x', { offset: 8 * KiB }))
+    expect(error)
+      .to.be.instanceOf(RadosTimeoutError)
+      .and.include({ hint: 'osd.0 has not replied', mayHaveExecuted: true })
+    await osd!.stop()
+    osd!.faults = {}
+    await osd!.start()
+    await waiting
+    await until('the writes have ended', () =>
+      image.flush().then(
+        () => true,
+        () => false
+      )
+    )
+  })
+
+  it('a handle with `writable: false` and its views reject every change with EROFS', async () => {
+    const { image: own } = await createClone()
+    await own.createSnapshot('a')
+    const image = await f.rbd.open('rbd/disk', { writable: false })
+    const changes = [
+      image.resize(0, { allowShrink: true }),
+      image.rollback('a'),
+      image.removeSnapshot('a'),
+      image.createSnapshot('b'),
+      image.flatten(),
+      image.setMetadata('key', 'value'),
+      image.lock(''),
+      image.at('a').protectSnapshot('a'),
+      image.at('a').rebuildObjectMap(),
+      f.rbd.config.set({ image }, 'rbd_cache', false)
+    ]
+    for (const error of await Promise.all(changes.map(rejectionOf))) expect(error).to.include({ code: 'EROFS' })
+    expect([image.snapshot, image.at('a').snapshot?.name]).to.deep.equal([undefined, 'a'])
+  })
+
+  it('copy(), exportDiff() and listExtents() find the data that the object map of HEAD omits', async () => {
+    const image = await f.rbd.import('rbd/disk', Readable.from([Buffer.alloc(16 * KiB, 'd')]), { objectSize: 4 * KiB })
+    const empty = await f.rbd.create('rbd/empty', 16 * KiB, { objectSize: 4 * KiB })
+    await f.pool.writeFull(`rbd_object_map.${image.id}`, await f.pool.read(`rbd_object_map.${empty.id}`))
+    expect(await textAt(await image.copy('rbd/copy'), 8 * KiB)).to.equal('dd')
+    expect(Buffer.concat(await image.exportDiff().toArray()).length).to.be.greaterThan(16 * KiB)
+    expect((await image.listExtents().next()).value).to.include({ offset: 0 })
+  })
+
+  it("list() takes 'pool/namespace', config takes an Image, and an advisory lock may have an empty cookie", async () => {
+    await f.rbd.createNamespace('rbd', 'tenant')
+    const image = await f.rbd.create('rbd/tenant/disk', KiB, { features: [] })
+    expect((await f.rbd.list('rbd/tenant').next()).value).to.include({ name: 'disk' })
+    await f.rbd.config.set({ image }, 'rbd_cache', false)
+    expect(await f.rbd.config.get({ image: 'rbd/tenant/disk' }, 'rbd_cache')).to.equal('false')
+    await image.lock('')
+    expect((await image.listLockers()).lockers[0]).to.include({ cookie: '' })
+    await image.unlock('')
+  })
+
+  it('deepCopy() takes the clone format, and a format 1 clone of a removed snapshot is EINVAL', async () => {
+    const { image } = await createClone()
+    expect(await rejectionOf(image.deepCopy('rbd/copy', { cloneFormat: 1 }))).to.include({ code: 'EINVAL' })
+    expect((await image.deepCopy('rbd/copy', { cloneFormat: 2 })).parent).to.deep.equal(image.parent)
+    const parent = await f.rbd.open('rbd/parent')
+    const removed = parent.at('s')
+    await parent.removeSnapshot('s')
+    expect(await rejectionOf(removed.clone('rbd/late', { format: 1 }))).to.include({ code: 'EINVAL' })
+    expect(await rejectionOf(removed.clone('rbd/late', { format: 2 }))).to.include({ code: 'ENOENT' })
+  })
+})
