@@ -1,3 +1,5 @@
+import { abortable } from './clock.js'
+
 /** A FIFO readers-writer lock for the tasks of one process. */
 export class RwLock {
   /** Number of tasks that hold the lock in shared mode; -1 while it is held in exclusive mode. */
@@ -14,16 +16,24 @@ export class RwLock {
     return this.#run(work, 'exclusive')
   }
 
-  /** Acquires the lock. Resolves to the function that releases it, which must be called once. */
-  acquire(mode: 'shared' | 'exclusive'): Promise<() => void> {
+  /**
+   * Acquires the lock. Resolves to the function that releases it, which must be called once.
+   * @throws the signal's reason, after leaving the queue
+   */
+  acquire(mode: 'shared' | 'exclusive', signal?: AbortSignal): Promise<() => void> {
     const isExclusive = mode === 'exclusive'
     const release = (): void => {
       this.#holders = isExclusive ? 0 : this.#holders - 1
       this.#admit()
     }
-    return new Promise(resolve => {
-      this.#waiting.push({ isExclusive, enter: () => resolve(release) })
+    return abortable(signal, resolve => {
+      const waiter = { isExclusive, enter: () => resolve(release) }
+      this.#waiting.push(waiter)
       this.#admit()
+      return () => {
+        this.#waiting.splice(this.#waiting.indexOf(waiter), 1)
+        this.#admit()
+      }
     })
   }
 

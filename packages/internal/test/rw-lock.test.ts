@@ -20,6 +20,16 @@ describe('RwLock', () => {
     expect(events.join(' ')).to.equal('+a +b -a -b +w -w +c -c')
   })
 
+  it('a writer that gives up its wait no longer holds back the readers behind it', async () => {
+    const lock = new RwLock()
+    const stop = new AbortController()
+    await lock.acquire('shared')
+    const writer = lock.acquire('exclusive', stop.signal).catch((reason: unknown) => reason)
+    const reader = lock.shared(() => Promise.resolve('read'))
+    stop.abort('given up')
+    expect([await writer, await reader]).to.deep.equal(['given up', 'read'])
+  })
+
   it('an RwLock is free again after its holder has failed', async () => {
     const lock = new RwLock()
     const error = new Error('failed')

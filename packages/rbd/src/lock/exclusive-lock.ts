@@ -7,8 +7,8 @@
 
   The owner hands the lock over on request, and runs the operations that other clients forward to it.
 */
+import { isErrno, PoolFullError, RadosClosedError, RadosError, RadosTimeoutError } from '@cephwire/rados'
 import { raceSignal, RwLock, settleAll } from '@cephwire/internal'
-import { isErrno, PoolFullError, RadosClosedError, RadosError } from '@cephwire/rados'
 import { encode, Errno } from '@cephwire/codec'
 import { setModifyTimestamp } from '../cls/io.js'
 import * as cls from '../cls/rbd.js'
@@ -64,6 +64,13 @@ export interface WriteCaller {
   readonly isAbandoned: () => boolean
 }
 
+/** The result of `ExclusiveLock#beginOperation()`. */
+export interface Admission {
+  readonly blocksWrites: boolean
+  /** Admits the next operation and unblocks writes. Idempotent. */
+  readonly end: () => void
+}
+
 /** Callback for a data object whose modification has ended, with the operation that has made it, if any. */
 export type ModifyListener = (object: number, operation: object | undefined) => void
 
@@ -86,6 +93,8 @@ export class ExclusiveLock implements LocalOwner {
   readonly #followsHeader: boolean
   readonly #server: RequestServer | undefined
   readonly #rwLock = new RwLock()
+  /** Mutex that admits one operation, handover or close() at a time. It is acquired before `#rwLock`. */
+  readonly #operations = new RwLock()
   /** Controller that `close()` aborts, to cancel a lock acquisition that no caller is waiting for. */
   readonly #closing = new AbortController()
   #closed: Promise<void> | undefined
@@ -93,14 +102,16 @@ export class ExclusiveLock implements LocalOwner {
   #isLockReady = false
   /** Whether the lock was acquired by hand, so that requests for it are refused. */
   #isManual = false
-  #handover: 'none' | 'queued' | 'deferred' = 'none'
-  /** The running `keep()` calls. */
-  readonly #keepers = new Set<{ readonly runsRequests: boolean }>()
+  /** Whether another client is waiting for the lock. */
+  #isWanted = false
+  #isHandoverQueued = false
+  /** Number of running `keep()` calls. */
+  #keepers = 0
   /** The owner that this client has asked for the lock. */
   #askedOwner: Locker | undefined
   #context: WriteContext | undefined
   /** Pending lock acquisition and object map load, shared by all writes that are waiting for it. */
-  #preparing: { readonly done: Promise<void>; readonly timeout: number | undefined } | undefined
+  #preparing: Promise<void> | undefined
   /** Image write requests that have been submitted and have not yet completed. */
   readonly #requests = new Set<Promise<unknown>>()
   /** In-flight modifications of data objects. */
@@ -226,7 +237,8 @@ export class ExclusiveLock implements LocalOwner {
       if (caller.isAbandoned()) return
       const context = this.#context!
       try {
-        return void (await work(context))
+        await work(context)
+        return
       } catch (error) {
         if (!isErrno(error, 'ESTALE') || writesAlike(context.image.header, this.lease.image.header)) throw error
       }
@@ -246,9 +258,11 @@ export class ExclusiveLock implements LocalOwner {
       await this.acquire(rados, options)
       await this.#loadContext(rados, options)
     }
-    const shared = (this.#preparing ??= { timeout, done: prepare().finally(() => (this.#preparing = undefined)) })
-    // Another write's timeout does not apply to this one, which then starts its own attempt.
-    await (shared.timeout === timeout ? shared.done : shared.done.catch(() => undefined))
+    if (this.#preparing === undefined) return (this.#preparing = prepare().finally(() => (this.#preparing = undefined)))
+    await this.#preparing.catch((error: unknown) => {
+      // Another write's timeout does not apply to this one, which then starts its own attempt.
+      if (!(error instanceof RadosTimeoutError || isErrno(error, 'EBUSY'))) throw error
+    })
   }
 
   /** Returns the `WriteContext` for the current header, which all writes share. */
@@ -292,7 +306,7 @@ export class ExclusiveLock implements LocalOwner {
   async #updateMtime(rados: Rados): Promise<void> {
     if (this.#mtimeIntervalMs === 0 || performance.now() - this.#mtimeUpdatedAt < this.#mtimeIntervalMs) return
     this.#mtimeUpdatedAt = performance.now()
-    const op = this.locks.headerOp(rados.bind(this.lease.image.pool))
+    const op = this.locks.headerOp(evenIfFull(rados.bind(this.lease.image.pool)))
     await cls
       .addUpdates(op, setModifyTimestamp)
       .run()
@@ -302,32 +316,37 @@ export class ExclusiveLock implements LocalOwner {
   // Maintenance operations
 
   /**
-   * Blocks new writes, and waits for those in flight.
-   * @returns the function that unblocks writes, which must be called once
+   * Waits for the other operations, blocks new writes, and waits for the writes in flight.
+   *
+   * @param settings.blocksWrites whether to block writes even if this client has the lock. Default: true
    */
-  async blockWrites(options: OpOptions): Promise<() => void> {
-    const blocked = this.#rwLock.acquire('exclusive').then(async release => {
-      await Promise.allSettled(this.#inFlight)
-      return release
-    })
+  async beginOperation(options: OpOptions, { blocksWrites = true } = {}): Promise<Admission> {
+    const givenUp = new AbortController()
+    const { signal } = givenUp
+    const releases: (() => void)[] = []
+    const end = (): void => releases.splice(0).forEach(release => release())
+    const begin = async (): Promise<Admission> => {
+      releases.push(await this.#operations.acquire('exclusive', signal))
+      if (!blocksWrites && this.#isLockReady) return { end, blocksWrites }
+      releases.push(await this.#rwLock.acquire('exclusive', signal))
+      await raceSignal(Promise.allSettled(this.#inFlight), signal)
+      // The operation may change the object map, or stop waiting for its data ops.
+      releases.unshift(() => (this.#context = undefined))
+      return { end, blocksWrites: true }
+    }
+    const begun = begin()
     try {
-      const release = await waitFor(blocked, this.lease.image, options, {
-        onTimeout: timeout => this.busyError(timeout)
-      })
-      return () => {
-        // The operation may have changed the object map, or stopped waiting for its data ops.
-        this.#context = undefined
-        release()
-      }
+      return await waitFor(begun, this.lease.image, options, { onTimeout: timeout => this.busyError(timeout) })
     } catch (error) {
-      void blocked.then(release => release())
+      givenUp.abort(error)
+      begun.then(end, end)
       throw error
     }
   }
 
   async #whileBlocked(options: OpOptions, work: () => Promise<void>): Promise<void> {
-    const unblock = await this.blockWrites(options)
-    await work().finally(unblock)
+    const { end } = await this.beginOperation(options)
+    await work().finally(end)
   }
 
   /** Re-reads the header, and locks the object map if the feature `object-map` is now enabled. Writes must be blocked. */
@@ -429,18 +448,15 @@ export class ExclusiveLock implements LocalOwner {
     return this.#whileBlocked(options, () => this.release(options))
   }
 
-  /**
-   * Runs `work`, and defers a handover until it has ended. Clients that request the lock wait.
-   * @param settings.runsRequests whether forwarded operations run meanwhile. If not, their requesters wait for the lock
-   */
-  async keep<T>(settings: { readonly runsRequests: boolean }, work: () => Promise<T>): Promise<T> {
-    const keeper = { ...settings }
-    this.#keepers.add(keeper)
+  /** Runs `work` without handing the lock over or running requests. Other clients wait, and repeat their requests. */
+  async keep<T>(work: () => Promise<T>): Promise<T> {
+    this.#keepers++
     try {
       return await work()
     } finally {
-      this.#keepers.delete(keeper)
-      if (this.#handover === 'deferred') this.#handOver()
+      this.#keepers--
+      // A waiting client might not ask again for many seconds.
+      if (this.#isWanted) this.#handOver()
     }
   }
 
@@ -489,8 +505,7 @@ export class ExclusiveLock implements LocalOwner {
       return 0
     }
     // EOPNOTSUPP makes the requester ask for the lock. Any other error would fail a quiesce.
-    const runsRequests = [...this.#keepers].every(keeper => keeper.runsRequests)
-    return (runsRequests ? this.#server?.accept(event) : undefined) ?? NOT_SUPPORTED
+    return (this.#keepers === 0 ? this.#server?.accept(event) : undefined) ?? NOT_SUPPORTED
   }
 
   async #handleHeaderUpdate(): Promise<void> {
@@ -509,12 +524,14 @@ export class ExclusiveLock implements LocalOwner {
    * the lock back immediately.
    */
   #handOver(): void {
-    if (this.#handover === 'queued') return
-    this.#handover = this.#keepers.size > 0 ? 'deferred' : 'queued'
-    if (this.#handover === 'deferred') return
+    this.#isWanted = true
+    if (this.#isHandoverQueued || this.#keepers > 0) return
+    this.#isHandoverQueued = true
     const handOver = async (): Promise<void> => {
-      this.#handover = this.#keepers.size > 0 ? 'deferred' : 'none'
-      if (!this.locks.mayBeHeld || this.#isManual || this.#handover === 'deferred') return
+      this.#isHandoverQueued = false
+      if (this.#keepers > 0) return
+      this.#isWanted = false
+      if (!this.locks.mayBeHeld || this.#isManual) return
       const events = this.watch.subscribe()
       try {
         await this.release({})

@@ -25,7 +25,7 @@ import type { BulkOptions } from '../core/bulk.js'
 import type { Header } from '../core/header.js'
 import type { ImageCtx } from '../core/image-ctx.js'
 import type { ObjectWriter } from '../io/object-writer.js'
-import type { LockSettings, ModifyListener } from './exclusive-lock.js'
+import type { Admission, LockSettings, ModifyListener } from './exclusive-lock.js'
 import type { OwnerRequest } from './owner-requests.js'
 
 /** Image context of one API call, with the lock that the call uses. */
@@ -55,7 +55,11 @@ export interface ObjectWalk {
    * resumes after a handover. Default: false.
    */
   readonly revisits?: boolean
+  /** Replaces the last visit, which blocks writes, if the writes have been faster than the visits. */
+  readonly onTooManyWrites?: (object: number) => void
 }
+
+type ObjectTask = (writer: ObjectWriter, object: number) => Promise<unknown>
 
 /** Thrown through the steps of an operation when the lock has been handed over. */
 class HandedOver extends Error {}
@@ -68,6 +72,19 @@ interface Cursor {
   isRefused: boolean
 }
 
+interface RunSettings {
+  readonly signal: AbortSignal | undefined
+  /** Whether to request the lock from a live owner. */
+  readonly asksOwner: boolean
+  /** Whether the lock is that of a writable handle, and so outlives the operation. */
+  readonly isLongLived: boolean
+  /** Whether the steps conflict with writes. Default: true. */
+  readonly blocksWrites?: boolean
+}
+
+/** Requests that do not wait for writes. The removal of a snapshot may free the space that those are waiting for. */
+const BESIDE_WRITES: readonly OwnerRequest['type'][] = ['SnapRemove', 'MetadataUpdate', 'Rename']
+
 /** One attempt of a maintenance operation: its view of the header, and its access to the image. */
 export class Operation {
   /** Context of the image's HEAD, as read when the operation started or last called `refresh()`. */
@@ -77,7 +94,7 @@ export class Operation {
   readonly #lock: ExclusiveLock | undefined
   /** Set if the operation may let writes and a handover through. */
   readonly #cursor: Cursor | undefined
-  #unblock: (() => void) | undefined
+  #admission: Admission | undefined
 
   constructor(image: OpenImage, { timeout }: OpOptions, lock?: ExclusiveLock, cursor?: Cursor) {
     this.image = image
@@ -110,7 +127,12 @@ export class Operation {
   /** Re-reads the image header. */
   async refresh(): Promise<void> {
     if (this.#lock === undefined) this.image = await refreshImageCtx(this.image, this.options)
-    else await this.#lock.refresh(this.image.rados, this.options).then(() => this.#followLease())
+    else await this.#refreshLock(this.options).then(() => this.#followLease())
+  }
+
+  #refreshLock(options: OpOptions): Promise<unknown> {
+    const lock = this.#lock!
+    return this.#admission!.blocksWrites ? lock.refresh(this.image.rados, options) : lock.lease.refresh(options)
   }
 
   #followLease(): void {
@@ -128,11 +150,7 @@ export class Operation {
    * @returns the result of the steps; the live owner of the lock, if it was not asked
    */
   async run<T>(
-    {
-      signal,
-      asksOwner,
-      isLongLived
-    }: { readonly signal: AbortSignal | undefined; readonly asksOwner: boolean; readonly isLongLived: boolean },
+    { signal, asksOwner, isLongLived, blocksWrites = true }: RunSettings,
     steps: (operation: Operation) => Promise<T>
   ): Promise<{ readonly result: T } | { readonly owner: Locker }> {
     const lock = this.#lock!
@@ -140,11 +158,11 @@ export class Operation {
     const options = { ...this.options, signal }
     let notified: Promise<void> | undefined
     let result: T
-    this.#unblock = await lock.blockWrites(options)
+    this.#admission = await lock.beginOperation(options, { blocksWrites })
     try {
       if (isForwarded === true && !lock.locks.isHeld) throw new HandedOver()
       // Some changes are made without the lock, and their notification may still be in flight.
-      if (isLongLived) await lock.refresh(rados, options)
+      if (isLongLived) await this.#refreshLock(options)
       const owner = await lock.acquire(rados, options, { asksOwner })
       if (owner !== undefined) return { owner }
       this.#followLease()
@@ -154,14 +172,14 @@ export class Operation {
         // Even after a failure: a writer with a stale snapshot context would modify a snapshot.
         notified = lock.releaseAfter(notifyHeaderUpdate(this.image, this.options))
       }
-      if (isLongLived) await this.#applyFeatures()
+      if (isLongLived && this.#admission.blocksWrites) await this.#applyFeatures()
     } catch (error) {
       lock.lease.invalidate()
-      this.#unblockWrites()
+      this.#admission!.end()
       await notified?.catch(() => undefined)
       throw error
     } finally {
-      this.#unblockWrites()
+      this.#admission!.end()
     }
     await notified
     return { result }
@@ -173,83 +191,89 @@ export class Operation {
     if (!this.header.features.has('exclusive-lock')) await this.#lock!.release(this.options)
   }
 
-  /** Runs a step that may be slow and does not conflict with writes, and refreshes the header afterwards. */
-  async besideWrites(step: () => Promise<unknown>): Promise<void> {
-    if (this.#cursor === undefined) await step()
-    else await this.#lock!.keep({ runsRequests: true }, () => this.#unblocked(step))
-  }
-
   /**
    * Runs a task for each object, between the writes to the image. A nested operation keeps writes blocked. Otherwise other
    * operations may run meanwhile, and the header is refreshed afterwards.
    */
-  async forEachObject(
-    { start = 0, end, filter = () => true, revisits = false }: ObjectWalk,
-    options: BulkOptions,
-    task: (writer: ObjectWriter, object: number) => Promise<unknown>
-  ): Promise<void> {
+  async forEachObject(walk: ObjectWalk, options: BulkOptions, task: ObjectTask): Promise<void> {
+    const { start = 0, end, filter = () => true, revisits = false } = walk
     const { concurrency = DEFAULT_CONCURRENCY } = options
-    const [lock, cursor] = [this.#lock!, this.#cursor]
-    const visit = async (writer: ObjectWriter, object: number): Promise<unknown> =>
-      filter(writer, object) && task(writer, object)
-    const first = await this.writer()
-    if (cursor === undefined) {
-      return forEachObject({ start, end, filter: object => filter(first, object) }, options, object =>
-        task(first, object)
-      )
-    }
+    const cursor = this.#cursor
+    const writer = await this.writer()
+    let from = revisits ? start : Math.max(start, cursor?.next ?? 0)
+    const objects = { start, end, filter: (object: number) => object >= from && filter(writer, object) }
+    if (cursor === undefined) return forEachObject(objects, options, object => task(writer, object))
 
-    let from = revisits ? start : Math.max(start, cursor.next)
-    // An owner that runs no requests takes the lock back at once, so each attempt makes some progress first.
-    const batch: number[] = []
-    for (; cursor.isRefused && from < end && batch.length < concurrency; from++)
-      if (filter(first, from)) batch.push(from)
-    await forEachConcurrent(batch, object => task(first, object), concurrency)
+    if (cursor.isRefused) {
+      // Such an owner takes the lock back at once, so each attempt makes some progress first.
+      const batch: number[] = []
+      for (; from < end && batch.length < concurrency; from++) if (filter(writer, from)) batch.push(from)
+      await forEachConcurrent(batch, object => task(writer, object), concurrency)
+    }
     if (from >= end) return options.progress?.(1)
 
+    const visit: ObjectTask = async (writer, object) => filter(writer, object) && task(writer, object)
+    const step = this.#stepper(cursor, visit)
+    const firstPass = (): Promise<void> => forEachObject(objects, options, step)
+    // A handover lowers this to the first object that it has kept from being visited.
+    cursor.next = end
+    if (!revisits) return this.#unblocked(firstPass)
+
+    const left = await this.#revisitModified(walk, concurrency, firstPass, step)
+    if (left.length > concurrency && walk.onTooManyWrites !== undefined) return left.forEach(walk.onTooManyWrites)
+    if (left.length === 0) return
+    const last = await this.writer()
+    await forEachConcurrent(left, object => visit(last, object), concurrency)
+  }
+
+  /** Returns a function that visits an object between the writes, or throws HandedOver. */
+  #stepper(cursor: Cursor, visit: ObjectTask): (object: number) => Promise<void> {
+    const lock = this.#lock!
     const { releases } = lock
-    const step = async (object: number): Promise<void> => {
+    return async object => {
       if (await lock.step(this, releases, writer => visit(writer, object))) return
       cursor.next = Math.min(cursor.next, object)
       throw new HandedOver()
     }
+  }
+
+  /**
+   * Runs the first pass, then visits the objects that others have modified meanwhile, for as long as those get fewer.
+   * @returns the objects that are left once writes are blocked again
+   */
+  async #revisitModified(
+    { start = 0, end }: ObjectWalk,
+    concurrency: number,
+    firstPass: () => Promise<void>,
+    step: (object: number) => Promise<void>
+  ): Promise<number[]> {
     const modified = new Set<number>()
-    const takeModified = (): number[] => [...modified].filter(object => modified.delete(object))
     const listener: ModifyListener = (object, operation) => {
-      if (revisits && operation !== this && object >= start && object < end) modified.add(object)
+      if (operation !== this && object >= start && object < end) modified.add(object)
     }
-    lock.modifyListeners.add(listener)
-    try {
-      await this.#unblocked(async () => {
-        cursor.next = end
-        await forEachObject({ start, end, filter: object => object >= from && filter(first, object) }, options, step)
-        // The last pass blocks writes, so it should be short.
-        for (let last = Infinity; modified.size > concurrency && modified.size < last;) {
-          last = modified.size
-          await forEachConcurrent(takeModified(), step, concurrency)
-        }
-      })
-    } finally {
-      lock.modifyListeners.delete(listener)
+    const passes = async (): Promise<void> => {
+      await firstPass()
+      for (let last = Infinity; modified.size > concurrency && modified.size < last;) {
+        const objects = [...modified]
+        modified.clear()
+        last = objects.length
+        await forEachConcurrent(objects, step, concurrency)
+      }
     }
-    if (modified.size === 0) return
-    const last = await this.writer()
-    await forEachConcurrent(takeModified(), object => visit(last, object), concurrency)
+    const { modifyListeners } = this.#lock!
+    modifyListeners.add(listener)
+    await this.#unblocked(passes).finally(() => modifyListeners.delete(listener))
+    return [...modified]
   }
 
   async #unblocked(work: () => Promise<unknown>): Promise<void> {
     const lock = this.#lock!
     const { releases } = lock
-    this.#unblockWrites()
+    this.#admission!.end()
     await work()
-    this.#unblock = await lock.blockWrites(this.options)
+    this.#admission = await lock.beginOperation(this.options)
     if (lock.releases !== releases) throw new HandedOver()
     await this.refresh()
-  }
-
-  #unblockWrites(): void {
-    this.#unblock?.()
-    this.#unblock = undefined
   }
 }
 
@@ -304,7 +328,7 @@ export const asSoleWriter = <T>(
   image: OpenImage,
   options: OpOptions,
   work: (image: WritableImage) => Promise<T>
-): Promise<T> => withLock(image, options, writable => writable.lock.keep({ runsRequests: false }, () => work(writable)))
+): Promise<T> => withLock(image, options, writable => writable.lock.keep(() => work(writable)))
 
 /**
  * Runs a maintenance operation under the exclusive lock. If another live client owns the lock, or asks for it during a long
@@ -323,6 +347,7 @@ export async function runMaintenance<T>(
   if (given.operation !== undefined) return withExclusiveLock(given, options, steps)
   return withLock(given, options, async image => {
     const cursor = { next: 0, isRefused: false }
+    const blocksWrites = !BESIDE_WRITES.includes(request.type)
     let forwarded: ForwardedRequest | undefined
     try {
       for (let furthest = 0; ;) {
@@ -330,7 +355,8 @@ export async function runMaintenance<T>(
           const settings = {
             signal: options.signal,
             asksOwner: cursor.isRefused,
-            isLongLived: given.lock !== undefined
+            isLongLived: given.lock !== undefined,
+            blocksWrites
           }
           const outcome = await new Operation(image, options, image.lock, cursor).run(settings, steps)
           if ('result' in outcome) return outcome.result
@@ -342,6 +368,7 @@ export async function runMaintenance<T>(
         } catch (error) {
           if (forwarded?.isAlreadyDone(error) === true) break
           if (!(error instanceof HandedOver) || image.isForwarded === true) throw error
+          // The timeout goes on only while the lock moves back and forth without a new object being visited.
           if (!cursor.isRefused || cursor.next > furthest) forwarded?.touch()
           furthest = Math.max(furthest, cursor.next)
           cursor.isRefused = false

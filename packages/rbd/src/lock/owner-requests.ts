@@ -227,6 +227,8 @@ export class RequestServer {
   readonly #host: RequestHost
   readonly #running = new Map<string, Promise<void>>()
   readonly #results = new Map<string, number>()
+  /** The newest request of each opcode. As in librbd, requests of one kind run in order. */
+  readonly #newest = new Map<HeaderEvent['op'], Promise<void>>()
   readonly #stopping = new AbortController()
 
   constructor(host: RequestHost) {
@@ -245,7 +247,10 @@ export class RequestServer {
     const result = this.#results.get(key)
     if (result !== undefined) void this.#complete(id, result)
     else if (!this.#running.has(key)) {
-      const running = this.#run({ type, ...fields } as OwnerRequest, id).finally(() => this.#running.delete(key))
+      const running = Promise.resolve(this.#newest.get(op))
+        .then(() => this.#run({ type, ...fields } as OwnerRequest, id))
+        .finally(() => this.#running.delete(key))
+      this.#newest.set(op, running)
       this.#running.set(key, running)
     }
     return 0

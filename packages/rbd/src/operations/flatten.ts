@@ -6,6 +6,7 @@
   librbd performs the last two steps in the opposite order, so a crash between them allows the parent to be removed while
   the clone still references it. With this order, the worst case is a stale child record in the parent.
 */
+import { ignoreErrno } from '@cephwire/rados'
 import { countObjects } from '@cephwire/rados/layout'
 import { detachParent } from '../cls/io.js'
 import * as cls from '../cls/rbd.js'
@@ -31,7 +32,8 @@ export async function flatten(image: OpenImage, options: BulkOptions): Promise<v
     const end = countObjects(header.layout, header.head.overlap)
     await operation.forEachObject({ end }, options, (writer, object) => writer.copyUp(object))
     const link = await readParentLink(operation.image, operation.options)
-    await cls.addUpdates(operation.headerOp(), detachParent).run(operation.options)
+    // Another flatten may have ended first.
+    await ignoreErrno('ENOENT', cls.addUpdates(operation.headerOp(), detachParent).run(operation.options))
     // Without deep-flatten, the snapshots still reference the parent until the last one is removed. Only the OSD knows
     // whether there are any, since other clients can take one at any time if the image has no exclusive lock.
     return (await readParentLink(operation.image, operation.options)) === undefined ? link : undefined

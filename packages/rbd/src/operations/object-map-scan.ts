@@ -83,7 +83,12 @@ async function scan(
   const map = { count, states: new Uint8Array(Math.ceil(count / 4)) }
   const query = async (object: number): Promise<void> =>
     setState(map, object, await queryState(image, view.id, object, options))
-  if (isLocked) await operation.forEachObject({ end: count, revisits: true }, options, (_, object) => query(object))
+  // A write leaves its object dirty, and a map may list an object that has been removed.
+  const onTooManyWrites = (object: number): void => setState(map, object, ObjectState.Exists)
+  if (isLocked)
+    await operation.forEachObject({ end: count, revisits: true, onTooManyWrites }, options, (_, object) =>
+      query(object)
+    )
   else await forEachObject({ end: count }, options, query)
   return map
 }

@@ -118,14 +118,12 @@ async function deleteSnapshot(operation: Operation, snapshot: SnapshotState): Pr
     await ignoreErrno('ENOENT', update(cls.detachChild({ snapshot: id, child: record })))
   }
 
-  // The monitors take up to a second.
-  const releaseId = (): Promise<unknown> =>
-    ignoreErrno('ENOENT', rados.mon.pools.removeSelfManagedSnapshot(image.data.id, id, options))
-  if (image.hasDataPool) await operation.besideWrites(releaseId)
   const link = (await isLastUseOfParent(operation, id)) ? await readParentLink(image, options) : undefined
   if (link !== undefined) await detachChild(image, link, options)
-  if (operation.header.features.has('fast-diff')) await passOnChanges(operation, id)
+  if (header.features.has('fast-diff')) await passOnChanges(operation, id)
   await ignoreErrno('ENOENT', pool.remove(objectMapOid(header.id, id), options))
+  if (image.hasDataPool)
+    await ignoreErrno('ENOENT', rados.mon.pools.removeSelfManagedSnapshot(image.data.id, id, options))
   await ignoreErrno('ENOENT', update(lifecycle.removeSnapshot(id)))
   return true
 }

@@ -10,7 +10,6 @@ import { endOf } from '../core/extents.js'
 import { headerOid } from '../core/header.js'
 import { refreshImageCtx } from '../core/image-ctx.js'
 import { assertHead, asSoleWriter, withExclusiveLock } from '../lock/maintenance.js'
-import { LOCK_NAME } from '../lock/managed-lock.js'
 import { createSnapshot, finishSnapshot, protectSnapshot } from '../operations/create-snapshot.js'
 import { resize } from '../operations/resize.js'
 import { verifyBase } from './diff-base.js'
@@ -58,8 +57,8 @@ export async function importDiff(image: OpenImage, input: Input, options: Import
   if (diff.to !== undefined) await finishSnapshot(before, before.header, diff.to, op)
   checkSnapshots(before, diff)
   // A diff that is refused must not take the lock from a client that uses the image.
-  const { lockers } = await image.pool.listLockers(headerOid(image.header.id), LOCK_NAME, op)
-  const checked = lockers.length > 0 && image.lock?.locks.isHeld !== true ? await check(before) : undefined
+  const watchers = await image.pool.listWatchers(headerOid(image.header.id), op)
+  const checked = watchers.some(({ cookie }) => cookie !== image.lock?.watch.cookie) ? await check(before) : undefined
   await asSoleWriter(image, op, async owned => {
     // The previous owner of the lock flushes its writes before it releases the lock.
     const consumed = await check(

@@ -8,6 +8,7 @@ import { expect } from 'chai'
 import { rejectionOf } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'
 import type { BulkOptions, Image } from '@cephwire/rbd'
+import type { Client } from '../support/fixture.js'
 
 const OBJECTS = 96
 const SIZE = OBJECTS * 4 * KiB
@@ -22,11 +23,12 @@ describe('maintenance operations on an image that is in use', () => {
   })
 
   /** Creates a clone of an image of `p`s, and opens it for a guest on another client. */
-  async function createClone(): Promise<{ image: Image; guest: Image }> {
+  async function createClone(): Promise<{ image: Image; guest: Image; other: Client }> {
     const parent = await f.rbd.import('rbd/parent', Readable.from([Buffer.alloc(SIZE, 'p')]), { objectSize: 4 * KiB })
     await parent.createSnapshot('s')
     const image = await parent.at('s').clone('rbd/disk', { format: 2 })
-    return { image, guest: await (await f.connect()).rbd.open('rbd/disk', { writable: true }) }
+    const other = await f.connect()
+    return { image, other, guest: await other.rbd.open('rbd/disk', { writable: true }) }
   }
 
   /** Runs an operation, starts `act` once it has begun, and checks that `act` has ended before the operation. */
@@ -213,6 +215,20 @@ describe('maintenance operations on an image that is in use', () => {
     await image.flatten()
     expect(handovers).to.be.greaterThan(1)
     expect([image.parent, (await image.read()).equals(Buffer.alloc(SIZE, 'p'))]).to.deep.equal([undefined, true])
+  })
+
+  it('the owner removes a snapshot for another client while its own write waits for space in a full pool', async () => {
+    const { image, guest, other } = await createClone()
+    await guest.write('g')
+    await image.createSnapshot('a')
+    f.cluster.state.osdmap.updatePool(Number(f.pool.id), {
+      flags: new Set(['hashpspool', 'full', 'selfmanaged_snaps'] as const)
+    })
+    await other.rados.listPools()
+    const error = await rejectionOf(guest.write('w', { offset: 8 * KiB, timeout: 200 }))
+    expect(error).to.include({ reason: 'pool-full' })
+    await image.purgeSnapshots()
+    expect(image.snapshots).to.deep.equal([])
   })
 
   it('a refused importDiff() leaves the lock with a guest', async () => {
