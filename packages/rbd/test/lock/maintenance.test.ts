@@ -8,7 +8,6 @@ import { expect } from 'chai'
 import { rejectionOf } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'
 import type { BulkOptions, Image } from '@cephwire/rbd'
-import type { Client } from '../support/fixture.js'
 
 const OBJECTS = 96
 const SIZE = OBJECTS * 4 * KiB
@@ -23,12 +22,11 @@ describe('maintenance operations on an image that is in use', () => {
   })
 
   /** Creates a clone of an image of `p`s, and opens it for a guest on another client. */
-  async function createClone(): Promise<{ image: Image; guest: Image; other: Client }> {
+  async function createClone(): Promise<{ image: Image; guest: Image }> {
     const parent = await f.rbd.import('rbd/parent', Readable.from([Buffer.alloc(SIZE, 'p')]), { objectSize: 4 * KiB })
     await parent.createSnapshot('s')
     const image = await parent.at('s').clone('rbd/disk', { format: 2 })
-    const other = await f.connect()
-    return { image, other, guest: await other.rbd.open('rbd/disk', { writable: true }) }
+    return { image, guest: await (await f.connect()).rbd.open('rbd/disk', { writable: true }) }
   }
 
   /** Runs an operation, starts `act` once it has begun, and checks that `act` has ended before the operation. */
@@ -218,10 +216,12 @@ describe('maintenance operations on an image that is in use', () => {
   })
 
   it('the owner removes a snapshot for another client while its own write waits for space in a full pool', async () => {
-    const { image, guest, other } = await createClone()
+    const image = await f.rbd.create('rbd/disk', SIZE, { dataPool: 'data', objectSize: 4 * KiB })
+    const other = await f.connect()
+    const guest = await other.rbd.open('rbd/disk', { writable: true })
     await guest.write('g')
     await image.createSnapshot('a')
-    f.cluster.state.osdmap.updatePool(Number(f.pool.id), {
+    f.cluster.state.osdmap.updatePool(Number(image.dataPoolId), {
       flags: new Set(['hashpspool', 'full', 'selfmanaged_snaps'] as const)
     })
     await other.rados.listPools()
