@@ -111,6 +111,7 @@ describe('cephwire rbd bench and serve', () => {
     ['serve disk', 1, 'serve needs either --socket PATH or --listen [HOST:]PORT'],
     ['serve disk --socket a --listen 0', 1, 'serve needs either --socket PATH or --listen [HOST:]PORT'],
     ['serve disk@empty --listen 0 --writable', 22, 'a snapshot cannot be served with --writable'],
+    ['serve disk --listen 0 --exclusive', 22, '--exclusive needs --writable'],
     ['serve missing --listen 0', 2, 'error opening image missing: (2) No such file or directory']
   ] as const) {
     it(`"rbd ${line}" exits with ${code} and prints the reason`, async () => {
@@ -134,6 +135,15 @@ describe('cephwire rbd bench and serve', () => {
     expect(finished).to.deep.equal({ code: 0, stdout: `nbd+unix:///?socket=${path}\n`, stderr: '' })
     expect(existsSync(path)).to.equal(false)
     expect(await image.listWatchers()).to.deep.equal([])
+  })
+
+  it('`rbd serve --exclusive` keeps a second writer out', async () => {
+    const line = 'serve disk --listen 0 --writable --exclusive'
+    const finished = await rbd(line, async () => {
+      const { code, stderr } = await rbd(line)
+      expect([code, stderr.includes('refuses to release the exclusive lock')]).to.deep.equal([30, true])
+    })
+    expect([finished.code, (await image.listLockers()).lockers]).to.deep.equal([0, []])
   })
 
   it('`rbd serve` listens on loopback by default, and warns when listening on any other address', async () => {

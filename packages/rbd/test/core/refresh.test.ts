@@ -1,0 +1,69 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
+import { expect } from 'chai'
+import { bitsOf } from '../../src/core/header.js'
+import { rejectionOf } from '../support/failures.js'
+import { KiB, useFixture } from '../support/fixture.js'
+import { fill } from '../support/transfer.js'
+import type { Feature, Image } from '@cephwire/rbd'
+
+describe('the refresh of a header and its parents', () => {
+  const f = useFixture()
+
+  async function countOps(work: () => Promise<unknown>): Promise<number> {
+    let count = 0
+    const onOp = (): void => void count++
+    subscribe('tracing:ceph:rados:op:start', onOp)
+    await work().finally(() => unsubscribe('tracing:ceph:rados:op:start', onOp))
+    return count
+  }
+
+  async function cloneOf(parent: Image, name: string): Promise<Image> {
+    await parent.createSnapshot('s')
+    return parent.at('s').clone(`rbd/${name}`, { format: 2 })
+  }
+
+  it('open(), listAllSnapshots() and createSnapshot() send as many ops with 20 snapshots as with one', async () => {
+    const image = await f.rbd.create('rbd/disk', KiB)
+    const measure = async (name: string): Promise<number[]> => [
+      await countOps(() => f.rbd.open(image.spec)),
+      await countOps(() => image.listAllSnapshots()),
+      await countOps(() => image.createSnapshot(name))
+    ]
+    await image.createSnapshot('first')
+    const few = await measure('second')
+    for (let i = 0; i < 18; i++) await image.createSnapshot(`s${i}`)
+    const many = await measure('last')
+    expect(many.slice(0, 2)).to.deep.equal(few.slice(0, 2))
+    // The lease may be renewed once more.
+    expect(many[2]).to.be.closeTo(few[2]!, 5)
+  })
+
+  for (const watch of [false, true]) {
+    const kind = watch ? 'a watched' : 'an unwatched'
+
+    it(`${kind} clone cannot be read only for as long as its parent is being migrated`, async () => {
+      const parent = await f.rbd.create('rbd/parent', 4 * KiB)
+      await fill(f.rbd, parent.spec, [0, 1, 7])
+      const clone = await f.rbd.open((await cloneOf(parent, 'clone')).spec, { watch })
+      const { features } = await f.rbd.open(parent.spec)
+      const setFeatures = (names: Iterable<Feature>): Promise<unknown> =>
+        f.pool.setOmap(`rbd_header.${parent.id}`, [['features', BigUint64Array.of(bitsOf(names))]])
+      await setFeatures([...features, 'migrating'])
+      expect(await rejectionOf(clone.read())).to.include({ code: 'ENOTSUP' })
+      await setFeatures(features)
+      expect((await clone.read())[0]).to.equal(7)
+    })
+
+    it(`${kind} clone is still read after its parent has been flattened and its grandparent removed`, async () => {
+      const base = await f.rbd.create('rbd/base', 8 * KiB, { objectSize: 4 * KiB })
+      await fill(f.rbd, base.spec, [0, 1, 7])
+      const parent = await cloneOf(base, 'parent')
+      const clone = await f.rbd.open((await cloneOf(parent, 'clone')).spec, { watch })
+      const before = await clone.read()
+      await parent.flatten()
+      await base.removeSnapshot('s')
+      await f.rbd.remove(base.spec)
+      expect(await clone.read()).to.deep.equal(before)
+    })
+  }
+})
