@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { cephReleases } from '@cephwire/tools/ceph'
+import { prepareRoot } from '@cephwire/tools/ceph'
 import type { Release } from '@cephwire/tools/ceph'
 import type { MsMode, TestCluster } from '@cephwire/test-monitor'
 
@@ -36,8 +36,7 @@ export class RealClient {
    * @param keyring keyring text to use instead of the cluster's
    */
   static async create(release: Release, cluster: TestCluster, msMode: MsMode, keyring?: string): Promise<RealClient> {
-    // Binds /proc and /dev into the chroots, which the clients need.
-    cephReleases()
+    prepareRoot(release)
     const releases = process.env['CEPH_RELEASES_DIR'] ?? '/var/lib/ceph-releases'
     const root = release === 'pacific' ? '/' : join(releases, release)
     const dir = await mkdtemp(join(root === '/' ? tmpdir() : join(root, 'tmp'), 'cephwire-'))
