@@ -175,11 +175,11 @@ export class Operation {
       if (isLongLived && this.#admission.blocksWrites) await this.#applyFeatures()
     } catch (error) {
       lock.lease.invalidate()
-      this.#admission!.end()
+      this.#admission.end()
       await notified?.catch(() => undefined)
       throw error
     } finally {
-      this.#admission!.end()
+      this.#admission.end()
     }
     await notified
     return { result }

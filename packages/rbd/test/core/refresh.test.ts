@@ -11,7 +11,7 @@ describe('the refresh of a header and its parents', () => {
 
   async function countOps(work: () => Promise<unknown>): Promise<number> {
     let count = 0
-    const onOp = (): void => void count++
+    const onOp = (): number => count++
     subscribe('tracing:ceph:rados:op:start', onOp)
     await work().finally(() => unsubscribe('tracing:ceph:rados:op:start', onOp))
     return count
