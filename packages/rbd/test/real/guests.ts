@@ -145,7 +145,8 @@ export function describeGuests(context: () => { readonly cluster: Cluster; reado
       let stopped: Promise<number>
       try {
         for (const [line, call] of COMMANDS) {
-          if (side === 'cephwire') await call(image, rbd)
+          // Ceph's check cannot be forwarded, and starts over at each write of the guest, so it may never end.
+          if (side === 'cephwire' || line.startsWith('object-map check')) await call(image, rbd)
           else {
             const { code, stderr } = await cluster.rbd(line.replaceAll('%', name).split(' '))
             expect(code, `rbd ${line}: ${stderr.slice(-300)}`).to.equal(0)
