@@ -11,7 +11,7 @@ const FAILED_SEED = /^SEED=(\d+)\n/
 
 const bug = (what: string, file: string, code: string, instead: string): Mutant => ({
   ...{ what, file, code, instead },
-  tests: ['test/sim/sim.test.ts', 'upholds its guarantees', 'mon-client']
+  tests: ['test/sim/sim.test.ts', 'random fault schedules', 'mon-client']
 })
 
 const REQUESTS = 'mon-client/src/requests/requests.ts'
