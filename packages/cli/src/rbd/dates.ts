@@ -1,7 +1,8 @@
 /*
-  Dates of `--expires-at` and `--expired-before`
+  Dates as `rbd` parses and prints them
 
-  `rbd` passes them to GNU date. The common forms are parsed here, so that they also work where that is not installed.
+  `rbd` passes `--expires-at` and `--expired-before` to GNU date. The common forms are parsed here, so that they also
+  work where GNU date is not installed.
 */
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
@@ -64,4 +65,10 @@ export async function parseDate(text: string): Promise<Date> {
 export function formatLocalUtime(time: Date): string {
   const local = new Date(time.getTime() - time.getTimezoneOffset() * 60_000)
   return `${local.toISOString().slice(0, -1)}000${time.toTimeString().slice(12, 17)}`
+}
+
+/** Formats a local time like ctime(3): `Thu Dec 24 21:29:18 2026`. */
+export function formatTime(time: Date): string {
+  const [weekday, month, day = '', year] = time.toString().split(' ')
+  return [weekday, month, day.replace(/^0/, ' '), time.toTimeString().slice(0, 8), year].join(' ')
 }

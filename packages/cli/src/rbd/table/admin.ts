@@ -1,9 +1,9 @@
 import { formatFlags, imageFlags, snapshotFlags } from '../command.js'
-import { checkObjectMap, featureNames, rebuildObjectMap, updateFeatures } from '../features.js'
-import { addLock, listLocks, removeLock } from '../locks.js'
-import { getMetadata, listMetadata, removeMetadata, setMetadata } from '../metadata.js'
+import { checkObjectMap, featureNames, rebuildObjectMap, updateFeatures } from '../actions/features.js'
+import { addLock, listLocks, removeLock } from '../actions/locks.js'
+import { getMetadata, listMetadata, removeMetadata, setMetadata } from '../actions/metadata.js'
 import { image, value } from '../operands.js'
-import { watchImage } from '../watch.js'
+import { watchImage } from '../actions/watch.js'
 import type { Commands } from '../command.js'
 
 const key = value('metadata key')

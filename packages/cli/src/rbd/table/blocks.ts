@@ -1,4 +1,4 @@
-import { flatten, rollback, sparsify } from '../blocks.js'
+import { flatten, rollback, sparsify } from '../actions/blocks.js'
 import { imageFlags, snapshotFlags } from '../command.js'
 import { image } from '../operands.js'
 import type { Commands } from '../command.js'

@@ -1,8 +1,17 @@
 import { formatFlags, imageFlags } from '../command.js'
-import { entity, getOption, key, listOptions, optionalValue, poolName, removeOption, setOption } from '../config.js'
+import {
+  entity,
+  getOption,
+  key,
+  listOptions,
+  optionalValue,
+  poolName,
+  removeOption,
+  setOption
+} from '../actions/config.js'
 import { image, value } from '../operands.js'
 import type { Command, Commands } from '../command.js'
-import type { Level } from '../config.js'
+import type { Level } from '../actions/config.js'
 import type { Operand } from '../operands.js'
 
 /**

@@ -1,7 +1,7 @@
 import { destinationFlags, formatFlags, imageFlags, layoutFlags, snapshotFlags } from '../command.js'
-import { diff } from '../diff.js'
-import { exportDiff, exportImage } from '../export.js'
-import { copyImage, deepCopyImage, importDiff, importImage, mergeDiffs } from '../import.js'
+import { diff } from '../actions/diff.js'
+import { exportDiff, exportImage } from '../actions/export.js'
+import { copyImage, deepCopyImage, importDiff, importImage, mergeDiffs } from '../actions/import.js'
 import { destination, image, importedImage, path, value } from '../operands.js'
 import type { Commands } from '../command.js'
 

@@ -1,5 +1,5 @@
 import { formatFlags, poolFlags } from '../command.js'
-import * as groups from '../groups.js'
+import * as groups from '../actions/groups.js'
 import { pool } from '../operands.js'
 import type { Commands } from '../command.js'
 

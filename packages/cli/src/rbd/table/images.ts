@@ -1,11 +1,11 @@
-import { resize } from '../blocks.js'
+import { resize } from '../actions/blocks.js'
 import { destinationFlags, formatFlags, imageFlags, layoutFlags, poolFlags, snapshotFlags } from '../command.js'
-import { diskUsage } from '../disk-usage.js'
-import { info, status } from '../info.js'
-import { list } from '../list.js'
+import { diskUsage } from '../actions/disk-usage.js'
+import { info, status } from '../actions/info.js'
+import { list } from '../actions/list.js'
 import { destination, image, pool } from '../operands.js'
-import { create } from '../operations.js'
-import { remove, rename } from '../removal.js'
+import { create } from '../actions/operations.js'
+import { remove, rename } from '../actions/removal.js'
 import type { Commands } from '../command.js'
 
 export const imageCommands: Commands = {

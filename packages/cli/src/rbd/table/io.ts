@@ -1,6 +1,6 @@
-import { bench, benchImage, benchWrite, benchWriteImage } from '../bench.js'
+import { bench, benchImage, benchWrite, benchWriteImage } from '../actions/bench.js'
 import { imageFlags, snapshotFlags } from '../command.js'
-import { serve, servedImage } from '../serve.js'
+import { serve, servedImage } from '../actions/serve.js'
 import type { Commands } from '../command.js'
 
 const benchFlags = [...imageFlags, 'ioSize', 'ioThreads', 'ioTotal', 'ioPattern', 'rwMixRead', 'patternByte'] as const

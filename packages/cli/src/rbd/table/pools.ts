@@ -1,8 +1,8 @@
 import { formatFlags, imageFlags, poolFlags } from '../command.js'
-import { listNamespaces, listTrash } from '../list.js'
+import { listNamespaces, listTrash } from '../actions/list.js'
 import { image, imageId, pool } from '../operands.js'
-import { createNamespace, initPool, namespace, removeNamespace } from '../pools.js'
-import { moveToTrash, purgeTrash, removeFromTrash, restore } from '../removal.js'
+import { createNamespace, initPool, namespace, removeNamespace } from '../actions/pools.js'
+import { moveToTrash, purgeTrash, removeFromTrash, restore } from '../actions/removal.js'
 import type { Commands } from '../command.js'
 
 export const poolCommands: Commands = {

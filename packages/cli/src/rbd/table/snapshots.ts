@@ -1,8 +1,8 @@
 import { destinationFlags, formatFlags, imageFlags, layoutFlags, snapshotFlags } from '../command.js'
 import { destination, image } from '../operands.js'
-import { createSnapshot, protectSnapshot } from '../operations.js'
-import { listSnapshots } from '../snapshot-list.js'
-import * as snapshots from '../snapshots.js'
+import { createSnapshot, protectSnapshot } from '../actions/operations.js'
+import { listSnapshots } from '../actions/snapshot-list.js'
+import * as snapshots from '../actions/snapshots.js'
 import type { Commands } from '../command.js'
 
 export const snapshotCommands: Commands = {

@@ -1,12 +1,12 @@
 import { forEachConcurrent } from '@cephwire/internal'
-import { printStderr } from '../io.js'
-import { textTable } from '../terminal/text-table.js'
-import { formatBytes } from '../terminal/units.js'
-import { ToolError } from '../tool/error.js'
-import { isMissing, openPool, printResult, withRbdErrorPrefix, withSummaryLine } from './context.js'
-import { formatTime } from './text.js'
+import { printStderr } from '../../io.js'
+import { textTable } from '../../terminal/text-table.js'
+import { formatBytes } from '../../terminal/units.js'
+import { ToolError } from '../../tool/error.js'
+import { isMissing, openPool, printResult, withRbdErrorPrefix, withSummaryLine } from '../context.js'
+import { formatTime } from '../dates.js'
 import type { Image, ListedImage, TrashedImage } from '@cephwire/rbd'
-import type { RbdContext } from './context.js'
+import type { RbdContext } from '../context.js'
 
 async function all<T>(items: AsyncIterable<T>): Promise<readonly T[]> {
   const found: T[] = []

@@ -2,16 +2,16 @@
   Changes of snapshots, and clones           src/tools/rbd/action/Snap.cc, Clone.cc, Children.cc
 */
 import { Errno } from '@cephwire/codec'
-import { ToolError } from '../tool/error.js'
-import { print } from '../tool/output.js'
-import { notFoundError, openHead, openPool, printResult, withMessages, withRbdErrorPrefix } from './context.js'
-import { layoutOf } from './layout.js'
+import { ToolError } from '../../tool/error.js'
+import { print } from '../../tool/output.js'
+import { notFoundError, openHead, openPool, printResult, withMessages, withRbdErrorPrefix } from '../context.js'
+import { layoutOf } from '../layout.js'
 import { specOf } from './list.js'
-import { progressOf } from './progress.js'
-import { imageSpecOf, invalidArgumentError } from './target.js'
-import { withWatch } from './watched-image.js'
+import { progressOf } from '../progress.js'
+import { imageSpecOf, invalidArgumentError } from '../target.js'
+import { withWatch } from '../watched-image.js'
 import type { Image } from '@cephwire/rbd'
-import type { RbdContext } from './context.js'
+import type { RbdContext } from '../context.js'
 
 /**
  * Parses the value of a flag as an unsigned 64-bit integer.

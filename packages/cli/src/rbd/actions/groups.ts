@@ -2,16 +2,16 @@
   `rbd group`                                src/tools/rbd/action/Group.cc
 */
 import { ignoreErrno } from '@cephwire/rados'
-import { notFoundError, openPool, printResult, withRbdErrorPrefix } from './context.js'
-import { quiesceModeOf } from './layout.js'
+import { notFoundError, openPool, printResult, withRbdErrorPrefix } from '../context.js'
+import { quiesceModeOf } from '../layout.js'
 import { specOf } from './list.js'
-import { readSpec } from './operands.js'
-import { withProgress } from './progress.js'
-import { hasSeparator, imageSpecOf, invalidArgumentError } from './target.js'
-import { textTable } from '../terminal/text-table.js'
+import { readSpec } from '../operands.js'
+import { withProgress } from '../progress.js'
+import { hasSeparator, imageSpecOf, invalidArgumentError } from '../target.js'
+import { textTable } from '../../terminal/text-table.js'
 import type { GroupSpec, ImageSpec, LinkedImage } from '@cephwire/rbd'
-import type { RbdContext } from './context.js'
-import type { Operand, SpecKind, SpecRules } from './operands.js'
+import type { RbdContext } from '../context.js'
+import type { Operand, SpecKind, SpecRules } from '../operands.js'
 
 const groupKind = (flags: SpecKind['flags']): SpecKind => ({ flags, noun: 'group', prefix: '' })
 

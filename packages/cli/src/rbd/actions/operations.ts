@@ -1,12 +1,12 @@
 import { Errno } from '@cephwire/codec'
 import { forEachConcurrent } from '@cephwire/internal'
-import { ToolError } from '../tool/error.js'
-import { openHead, openPool, withRbdErrorPrefix } from './context.js'
-import { layoutOf, quiesceModeOf, sizeOf } from './layout.js'
-import { withProgress } from './progress.js'
-import { withWatchedImage } from './watched-image.js'
+import { ToolError } from '../../tool/error.js'
+import { openHead, openPool, withRbdErrorPrefix } from '../context.js'
+import { layoutOf, quiesceModeOf, sizeOf } from '../layout.js'
+import { withProgress } from '../progress.js'
+import { withWatchedImage } from '../watched-image.js'
 import type { Image } from '@cephwire/rbd'
-import type { RbdContext } from './context.js'
+import type { RbdContext } from '../context.js'
 
 /** Runs `rbd create IMAGE --size SIZE`, which creates a format 2 image. */
 export async function create(context: RbdContext): Promise<void> {

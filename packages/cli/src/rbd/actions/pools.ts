@@ -2,13 +2,13 @@
   Pools and namespaces                       src/tools/rbd/action/Pool.cc, Namespace.cc
 */
 import { isErrno } from '@cephwire/rados'
-import { printStderr } from '../io.js'
-import { ToolError } from '../tool/error.js'
-import { openPool, withMessages, withRbdErrorPrefix } from './context.js'
-import { pool } from './operands.js'
-import { invalidArgumentError } from './target.js'
-import type { RbdContext } from './context.js'
-import type { Operand } from './operands.js'
+import { printStderr } from '../../io.js'
+import { ToolError } from '../../tool/error.js'
+import { openPool, withMessages, withRbdErrorPrefix } from '../context.js'
+import { pool } from '../operands.js'
+import { invalidArgumentError } from '../target.js'
+import type { RbdContext } from '../context.js'
+import type { Operand } from '../operands.js'
 
 /**
  * Runs `rbd pool init [POOL]`. If the cluster refuses, the command prints the error but exits with 0, as Ceph's `rbd`

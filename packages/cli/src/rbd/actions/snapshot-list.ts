@@ -1,13 +1,13 @@
 /*
   `rbd snap ls`                              src/tools/rbd/action/Snap.cc
 */
-import { formatBytes } from '../terminal/units.js'
-import { openHead, printResult } from './context.js'
-import { textTable } from '../terminal/text-table.js'
-import { formatTime } from './text.js'
+import { formatBytes } from '../../terminal/units.js'
+import { openHead, printResult } from '../context.js'
+import { textTable } from '../../terminal/text-table.js'
+import { formatTime } from '../dates.js'
 import type { Snapshot, SnapshotNamespace } from '@cephwire/rbd'
-import type { RbdContext } from './context.js'
-import type { Column } from '../terminal/text-table.js'
+import type { RbdContext } from '../context.js'
+import type { Column } from '../../terminal/text-table.js'
 
 type MirrorNamespace = Extract<SnapshotNamespace, { type: 'mirror' }>
 

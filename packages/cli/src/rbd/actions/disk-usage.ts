@@ -1,12 +1,12 @@
 import { forEachConcurrent } from '@cephwire/internal'
-import { printStderr } from '../io.js'
-import { formatBytes } from '../terminal/units.js'
-import { printResult, withSummaryLine, notFoundError, openHead, openPool, withRbdErrorPrefix } from './context.js'
+import { printStderr } from '../../io.js'
+import { formatBytes } from '../../terminal/units.js'
+import { printResult, withSummaryLine, notFoundError, openHead, openPool, withRbdErrorPrefix } from '../context.js'
 import { forEachImage } from './list.js'
-import { invalidArgumentError } from './target.js'
-import { textTable } from '../terminal/text-table.js'
+import { invalidArgumentError } from '../target.js'
+import { textTable } from '../../terminal/text-table.js'
 import type { Image, ListedImage } from '@cephwire/rbd'
-import type { RbdContext } from './context.js'
+import type { RbdContext } from '../context.js'
 
 interface Usage {
   readonly name: string

@@ -1,10 +1,10 @@
 import { formatEntityAddr } from '@cephwire/codec'
 import { PoolNotFoundError } from '@cephwire/rados'
-import { formatBytes } from '../terminal/units.js'
-import { printResult, withRbdErrorPrefix, openHead, openImage } from './context.js'
+import { formatBytes } from '../../terminal/units.js'
+import { printResult, withRbdErrorPrefix, openHead, openImage } from '../context.js'
 import { specOf } from './list.js'
-import { formatTime } from './text.js'
-import type { RbdContext } from './context.js'
+import { formatTime } from '../dates.js'
+import type { RbdContext } from '../context.js'
 
 /** Runs `rbd info IMAGE[@SNAP]`, which prints the size, layout, features and parent of an image. */
 export async function info(context: RbdContext): Promise<void> {
