@@ -180,7 +180,11 @@ export class CephFs extends FsPromises implements AsyncDisposable {
     )
   }
 
-  /** Sets an xattr whose name begins with `user.`, `trusted.`, `security.` or `ceph.`. Implements `ceph_setxattr()`. */
+  /**
+   * Sets an xattr whose name begins with `user.`, `trusted.`, `security.` or `ceph.`, or an ACL in the binary format of Linux:
+   * `system.posix_acl_access`, which also sets the mode, or `system.posix_acl_default`. Implements `ceph_setxattr()`.
+   * @throws CephFsError with EINVAL for an invalid ACL, with EACCES for a default ACL of a file
+   */
   async setXattr(path: PathLike, name: string, value: BytesLike, options?: Options.SetXattrOptions): Promise<void> {
     const checked = args.parseOptions(options, kinds.setXattrKinds, 'fs.setXattr')
     const [key, bytes] = [args.parsePath(name, 'name'), copyBytes(args.parseData(value, 'utf8', 'value'))]

@@ -2,6 +2,7 @@ import { EventEmitter } from 'node:events'
 import { createInterface } from 'node:readline'
 import { copyBytes, Errno } from '@cephwire/codec'
 import { fromBytes } from '@cephwire/internal'
+import { isAclName } from './client/acl.js'
 import { changeXattr, getXattr, listXattrs, xattrMask } from './client/attributes.js'
 import * as args from './core/arguments.js'
 import { CephFsError } from './core/errors.js'
@@ -226,7 +227,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
     return this.#change('truncate', 'ftruncate', options, call => this.#io.truncate(call, size))
   }
 
-  /** Sets the permissions. Implements `ceph_fchmod()`. */
+  /** Sets the permissions, also in the ACL of the file. Implements `ceph_fchmod()`. */
   async chmod(mode: Mode, options?: CallOptions): Promise<void> {
     const attributes = { mode: args.parseMode(mode) }
     return this.#change('chmod', 'fchmod', options, call => this.#io.setAttributes(call, attributes))
@@ -276,9 +277,11 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   async setXattr(name: string, value: BytesLike, options?: HandleSetXattrOptions): Promise<void> {
     const checked = args.parseOptions(options, kinds.handleSetXattrKinds, 'handle.setXattr')
     const [key, bytes] = [args.parsePath(name, 'name'), copyBytes(args.parseData(value, 'utf8', 'value'))]
-    return this.#state.run('setXattr', 'setXattr', checked, call =>
-      changeXattr(this.#client, call, this.#io, key, bytes, checked.flag)
-    )
+    return this.#state.run('setXattr', 'setXattr', checked, async call => {
+      // An ACL changes the mode, after which an MDS may refuse the flush of earlier writes.
+      if (isAclName(key)) await this.#state.flushWriters(call).then(() => this.#io.sync(call))
+      await changeXattr(this.#client, call, this.#io, key, bytes, checked.flag)
+    })
   }
 
   /** Removes an xattr, or rejects with ENODATA. Implements `ceph_fremovexattr()`. */

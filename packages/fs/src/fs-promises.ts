@@ -3,7 +3,7 @@
 */
 import { Errno } from '@cephwire/codec'
 import { fromBytes } from '@cephwire/internal'
-import { setAttributes } from './client/attributes.js'
+import { setAttributes, xattrMask } from './client/attributes.js'
 import * as entries from './client/entries.js'
 import * as args from './core/arguments.js'
 import { constants, isDirectory, isSymlink } from './core/constants.js'
@@ -338,7 +338,7 @@ export class FsPromises {
     })
   }
 
-  /** Sets the permissions. An ACL of the file is not adjusted. Implements `ceph_chmod()`. */
+  /** Sets the permissions. If the file has an ACL, the bits of the group become its mask. Implements `ceph_chmod()`. */
   async chmod(path: PathLike, mode: Mode, options?: CallOptions): Promise<void> {
     return this.#setAttributes('chmod', 'chmod', path, { mode: args.parseMode(mode) }, options)
   }
@@ -377,7 +377,9 @@ export class FsPromises {
   ): Promise<void> {
     const follow = !['lchmod', 'lchown', 'lutimes'].includes(operation)
     return this.#run(operation, syscall, path, this.#parse(operation, options), async (call, path) => {
-      await setAttributes(this.#client, call, await this.#client.resolver.resolve(call, path, { follow }), changes)
+      const mask = changes.mode === undefined ? 0 : xattrMask()
+      const target = await this.#client.resolver.resolve(call, path, { follow, mask })
+      await setAttributes(this.#client, call, target, changes, target.inode)
     })
   }
 

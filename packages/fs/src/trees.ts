@@ -278,8 +278,9 @@ export class Copy {
         dereference === true && isSymlink(inode) ? await this.#stat(childFrom) : childOf(source, name, inode)
       await this.#copy(child, childFrom, childTo, ancestors, existing)
     })
-    if (existing !== undefined || ((mode | constants.S_IRWXU) & 0o1777 & ~client.umask) === mode) return
-    await setAttributes(client, call, await client.resolver.resolve(call, to), { mode })
+    if (existing !== undefined) return
+    const copy = await client.resolver.resolve(call, to, { mask: Cap.AuthShared })
+    if ((copy.inode.mode & PERMISSION_BITS) !== mode) await setAttributes(client, call, copy, { mode })
   }
 
   async #copyFile(call: Call, from: string, to: string, existing: InodeStat | undefined): Promise<void> {

@@ -4,9 +4,10 @@
 import { decodeByteString, encode, encodeByteString } from '@cephwire/codec'
 import { fromBytes } from '@cephwire/internal'
 import * as wire from '@cephwire/messages/mds'
-import { isDirectory, isFile } from '../core/constants.js'
+import { isDirectory, isFile, isSymlink, PERMISSION_BITS } from '../core/constants.js'
 import { ignoreCodes } from '../core/errors.js'
 import { isInSnapshot, isSnapDir, isTooLong, STAT_MASK } from '../mds/resolver.js'
+import * as acls from './acl.js'
 import type { Utime } from '@cephwire/codec'
 import type { InodeStat } from '@cephwire/messages/mds'
 import type { Call } from '../core/call.js'
@@ -43,6 +44,8 @@ export interface FileLayout {
 /** Mask for a request that reads xattrs, including those that stand for other fields of the inode. */
 export const xattrMask = (name = ''): number => Cap.XattrShared | (name.startsWith('ceph.') ? STAT_MASK : 0)
 
+type XattrFlagName = 'create' | 'replace'
+
 const XATTR_PREFIXES = ['user.', 'trusted.', 'security.', 'ceph.']
 /** Names of the xattrs that the MDS maintains, and refuses to change with a bare EINVAL. */
 const STATISTICS_XATTR = /^ceph\.(dir\.(r?(entries|files|subdirs)|rbytes|rctime|rsnaps)|snap\.btime)$/
@@ -53,8 +56,31 @@ export function checkWritable(call: Call, target: Target): void {
   if (isInSnapshot(target)) throw call.error('EROFS')
 }
 
-export async function setAttributes(client: Client, call: Call, target: Target, changes: Attributes): Promise<void> {
+/**
+ * Changes attributes. A new mode also changes the access ACL, in a second request.
+ * @param current the inode, if the caller has just requested it with `xattrMask()`
+ */
+export async function setAttributes(
+  client: Client,
+  call: Call,
+  target: Target,
+  changes: Attributes,
+  current?: InodeStat
+): Promise<void> {
   checkWritable(call, target)
+  const { mode } = changes
+  if (mode === undefined) return sendSetattr(client, call, target, changes)
+  const [inode] = await Promise.all([
+    current ?? client.resolver.refresh(call, target, xattrMask()),
+    sendSetattr(client, call, target, changes)
+  ])
+  const acl = acls.storedAcl(call, inode, acls.ACCESS_ACL)
+  if (acl.length === 0 || acls.modeOf(acl) === (mode & 0o777)) return
+  await sendXattr(client, call, target, acls.ACCESS_ACL, acls.encodeAcl(acls.withMode(acl, mode)))
+}
+
+/** Changes attributes, and leaves the ACL as it is. */
+export async function sendSetattr(client: Client, call: Call, target: Target, changes: Attributes): Promise<void> {
   const { mode, uid, gid, atime, mtime, btime, size } = changes
   const bitIf = (value: unknown, bit: number): number => (value === undefined ? 0 : bit)
   const { zero } = wire.setattrArgs
@@ -86,15 +112,57 @@ export async function changeXattr(
   target: Target,
   name: string,
   value: Uint8Array | undefined,
-  flag?: 'create' | 'replace'
+  flag?: XattrFlagName
 ): Promise<void> {
   checkWritable(call, target)
-  if (!XATTR_PREFIXES.some(prefix => name.startsWith(prefix))) {
-    throw call.error('ENOTSUP', `the name of an xattr must begin with ${XATTR_PREFIXES.join(' or ')}`)
+  if (!acls.isAclName(name) && !XATTR_PREFIXES.some(prefix => name.startsWith(prefix))) {
+    const expected = `begin with ${XATTR_PREFIXES.join(' or ')}, or be ${acls.ACCESS_ACL} or ${acls.DEFAULT_ACL}`
+    throw call.error('ENOTSUP', `the name of an xattr must ${expected}`)
   }
   if (STATISTICS_XATTR.test(name)) throw call.error('ENOTSUP', `the xattr ${name} is read-only`)
   if (isTooLong(name)) throw call.error('ERANGE', 'the name of the xattr is too long')
   if (value !== undefined && value.length > MAX_XATTR_BYTES) throw call.error('E2BIG', 'the value exceeds 64 KiB')
+  if (value !== undefined && acls.isAclName(name)) return setAcl(client, call, target, name, value, flag)
+  await sendXattr(client, call, target, name, value, flag)
+  if (name.startsWith('ceph.quota')) client.quotas.invalidate()
+}
+
+/** Sets an ACL, and for an access ACL the mode. An ACL without entries, or one that a mode can express, is removed. */
+async function setAcl(
+  client: Client,
+  call: Call,
+  target: Target,
+  name: string,
+  value: Uint8Array,
+  flag?: XattrFlagName
+): Promise<void> {
+  const acl = acls.decodeAcl(value)
+  if (acl === undefined) throw call.error('EINVAL', 'the value is not a valid ACL in the binary format of Linux')
+  if (isSymlink(target.inode)) throw call.error('ENOTSUP', 'a symbolic link has no ACL')
+  const isDefault = name === acls.DEFAULT_ACL
+  if (isDefault && acl.length > 0) {
+    if (!isDirectory(target.inode)) throw call.error('EACCES', 'only a directory has a default ACL')
+    return sendXattr(client, call, target, name, value, flag)
+  }
+  const inode = await client.resolver.refresh(call, target, Cap.AuthShared | Cap.XattrShared)
+  const exists = inode.xattrs?.has(name) === true
+  if (flag === (exists ? 'create' : 'replace')) throw call.error(exists ? 'EEXIST' : 'ENODATA')
+  // The mode changes while the inode has an ACL. Without one, the owning group would get the permissions of the mask.
+  if (acls.isExtended(acl)) await sendXattr(client, call, target, name, value, flag)
+  if (acl.length > 0 && acls.modeOf(acl) !== (inode.mode & 0o777)) {
+    await sendSetattr(client, call, target, { mode: (inode.mode & PERMISSION_BITS & ~0o777) | acls.modeOf(acl) })
+  }
+  if (exists && !acls.isExtended(acl)) await ignoreCodes(sendXattr(client, call, target, name, undefined), 'ENODATA')
+}
+
+async function sendXattr(
+  client: Client,
+  call: Call,
+  target: Target,
+  name: string,
+  value: Uint8Array | undefined,
+  flag?: XattrFlagName
+): Promise<void> {
   const flags = flag === undefined ? 0 : flag === 'create' ? XattrFlag.Create : XattrFlag.Replace
   await client.mds.request(call, {
     op: value === undefined ? MdsOp.Rmxattr : MdsOp.Setxattr,
@@ -104,7 +172,6 @@ export async function changeXattr(
     // The request may be sent again after the caller has reused the buffer.
     data: value && Uint8Array.from(value)
   })
-  if (name.startsWith('ceph.quota')) client.quotas.invalidate()
 }
 
 /** Returns the value of an xattr of an inode that was requested with `xattrMask(name)`. */

@@ -7,6 +7,7 @@ import { MdsOp, mkdirArgs, snapPayloadCodec } from '@cephwire/messages/mds'
 import { isDirectory, isEncrypted } from '../core/constants.js'
 import { hasCode, ignoreCodes } from '../core/errors.js'
 import { entryAt, isEntryName, isInSnapshot, isSnapDir, isTooLong, SNAP_DIR_NAME } from '../mds/resolver.js'
+import { inherit } from './acl.js'
 import type { Call } from '../core/call.js'
 import type { CephFsError } from '../core/errors.js'
 import type { Parent, Resolved, Target } from '../mds/resolver.js'
@@ -48,9 +49,6 @@ export async function refusalToCreate(
   const refusal = refusalToChange(call, dir)
   if (refusal !== undefined) return refusal
   if (isEncrypted(dir.inode)) return encryptedDirectory(call)
-  if (kind !== 'link' && (dir.inode.xattrs?.get('system.posix_acl_default')?.length ?? 0) > 0) {
-    return call.error('ENOTSUP', 'the directory has a default ACL, which this client cannot apply to new entries')
-  }
   if (kind === 'file' && client.ranks.map.inlineDataEnabled) {
     return call.error('ENOTSUP', 'files with inline data are not supported, and the file system has inline_data set')
   }
@@ -74,8 +72,8 @@ export async function mkdir(client: Client, call: Call, path: string, mode: numb
     return changeSnapshot(client, call, parent.dir, parent.name, MdsOp.Mksnap)
   await checkCreation(client, call, parent, 'directory')
   // As on Linux, a new directory gets neither setuid nor setgid from its mode.
-  const args = encode(mkdirArgs, { mode: mode & 0o1777 & ~client.umask })
-  await client.mds.request(call, { op: MdsOp.Mkdir, path: parent.at, args })
+  const { data, ...args } = inherit(call, parent.dir.inode, mode & 0o1777, client.umask, true)
+  await client.mds.request(call, { op: MdsOp.Mkdir, path: parent.at, args: encode(mkdirArgs, args), data })
 }
 
 /** Creates a directory and its missing ancestors. Returns the path of the first directory that it has created. */

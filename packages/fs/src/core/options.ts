@@ -28,7 +28,7 @@ export interface WriteDataOptions extends CallOptions {
 
 /** Options of `writeFile()` and `appendFile()`. */
 export interface WriteFileOptions extends WriteDataOptions {
-  /** Permissions of a new file, before the umask. Default: 0o666. */
+  /** Permissions of a new file, before the umask or a default ACL. Default: 0o666. */
   readonly mode?: Mode | undefined
   /** Default: `'w'`, or `'a'` for `appendFile()`. */
   readonly flag?: OpenFlags | undefined
@@ -74,7 +74,7 @@ export interface StatOptions extends CallOptions {
 export interface MkdirOptions extends CallOptions {
   /** Whether missing ancestors are created, and an existing directory is not an error. Default: false. */
   readonly recursive?: boolean | undefined
-  /** Permissions, before the umask. Default: 0o777. */
+  /** Permissions, before the umask or a default ACL. Default: 0o777. */
   readonly mode?: Mode | undefined
 }
 
@@ -165,7 +165,7 @@ export interface WebStreamOptions extends CallOptions {
 export interface ReadStreamOptions extends StreamOptions, RangeOptions {
   /** Default: `'r'`. */
   readonly flags?: OpenFlags | undefined
-  /** Permissions of a new file, before the umask. Default: 0o666. */
+  /** Permissions of a new file, before the umask or a default ACL. Default: 0o666. */
   readonly mode?: Mode | undefined
 }
 
@@ -173,7 +173,7 @@ export interface ReadStreamOptions extends StreamOptions, RangeOptions {
 export interface WriteStreamOptions extends Omit<HandleWriteStreamOptions, 'autoClose'> {
   /** Default: `'w'`. */
   readonly flags?: OpenFlags | undefined
-  /** Permissions of a new file, before the umask. Default: 0o666. */
+  /** Permissions of a new file, before the umask or a default ACL. Default: 0o666. */
   readonly mode?: Mode | undefined
 }
 

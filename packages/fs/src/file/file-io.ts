@@ -4,7 +4,7 @@
 */
 import { forEachConcurrent, mapConcurrent, ReadAhead, withoutZeroBlocks } from '@cephwire/internal'
 import { Cap, STAT_RSTAT } from '@cephwire/messages/mds'
-import { setAttributes } from '../client/attributes.js'
+import { sendSetattr, setAttributes } from '../client/attributes.js'
 import { constants, isDirectory, PERMISSION_BITS } from '../core/constants.js'
 import { hasCode } from '../core/errors.js'
 import { STAT_MASK } from '../mds/resolver.js'
@@ -315,7 +315,7 @@ export class FileIo implements Target {
   async #dropPrivileges(call: Call, { mode }: FileState): Promise<void> {
     const privileges = mode & (S_ISUID | ((mode & constants.S_IXGRP) === 0 ? 0 : S_ISGID))
     if (privileges === 0 || this.#client.identity.uid === 0) return
-    await setAttributes(this.#client, call, this, { mode: mode & PERMISSION_BITS & ~privileges })
+    await sendSetattr(this.#client, call, this, { mode: mode & PERMISSION_BITS & ~privileges })
   }
 
   /** @param nextSize size that is written next. If that is too large, the file is not truncated; otherwise no quota refuses it */

@@ -4,6 +4,7 @@
 import { encode } from '@cephwire/codec'
 import { Cap, INLINE_NONE, MdsOp, openArgs } from '@cephwire/messages/mds'
 import { NO_SNAP } from '@cephwire/messages/osd-ops'
+import { inherit } from '../client/acl.js'
 import { accessFlags } from '../client/client.js'
 import { refusalToCreate } from '../client/entries.js'
 import { constants, isDirectory, isEncrypted, isFile, isSymlink } from '../core/constants.js'
@@ -12,6 +13,7 @@ import { isEntryName, isInSnapshot, isTooLong, MAX_LINKS, SNAP_DIR_NAME, targetO
 import { FileIo } from './file-io.js'
 import type { Filepath, InodeStat } from '@cephwire/messages/mds'
 import type { OpenFile } from '../caps/open-file.js'
+import type { NewInode } from '../client/acl.js'
 import type { Client } from '../client/client.js'
 import type { Call } from '../core/call.js'
 import type { Access } from '../mds/held-cap.js'
@@ -63,7 +65,9 @@ class Opening {
       const refusal = await refusalToCreate(client, call, dir, 'file')
       let opened: FileIo
       try {
-        opened = await this.#request(refusal === undefined ? MdsOp.Create : MdsOp.Open, at, mode & ~client.umask)
+        opened = await (refusal === undefined
+          ? this.#request(MdsOp.Create, at, inherit(call, dir.inode, mode, client.umask))
+          : this.#request(MdsOp.Open, at))
       } catch (error) {
         throw refusal !== undefined && hasCode(error, 'ENOENT') ? refusal : error
       }
@@ -79,7 +83,7 @@ class Opening {
   }
 
   /** Sends an Open or a Create. A regular file keeps the cap from the first reply on: the next message may revoke it. */
-  async #request(op: number, path: Filepath, mode = 0): Promise<FileIo> {
+  async #request(op: number, path: Filepath, { mode, data }: NewInode = { mode: 0 }): Promise<FileIo> {
     const access = this.#access
     const { caps, mds } = this.#client
     const claimed: { file?: OpenFile | undefined } = {}
@@ -95,7 +99,7 @@ class Opening {
     // An MDS of Ceph 20 crashes at the retry of a Create that has found an existing file.
     const isIdempotent = op === MdsOp.Create && (flags & O_EXCL) === 0
     try {
-      const { inode, isCreated } = await mds.request(this.#call, { op, path, args, claim, isIdempotent })
+      const { inode, isCreated } = await mds.request(this.#call, { op, path, args, data, claim, isIdempotent })
       const at = inode!.snapid === NO_SNAP ? { ino: inode!.ino, path: '' } : path
       return this.#result(inode!, at, claimed.file, isCreated)
     } catch (error) {

@@ -148,7 +148,7 @@ describe('sessions', () => {
     const scene = await start()
     const handle = await scene.fs.open('/file')
     scene.mds.autoReply.requests = false
-    const calls = [track(handle.chmod(0o600)), track(scene.fs.stat('/'))]
+    const calls = [track(handle.chown(1, 1)), track(scene.fs.stat('/'))]
     await scene.settle()
     scene.mds.destroy(reset())
     await scene.settle()
@@ -207,7 +207,7 @@ describe('sessions', () => {
     const [root, other] = scene.connections
     const handle = await scene.fs.open('/file')
     root!.autoReply.requests = other!.autoReply.requests = false
-    const call = track(handle.chmod(0o600))
+    const call = track(handle.chown(1, 1))
     await scene.settle()
     const forward = encodeMessage(clientRequestForward, { destMds: 1, numFwd: 1, clientMustResend: true })
     root!.push({ ...forward, tid: root!.requests.pop()!.tid })
@@ -222,7 +222,7 @@ describe('sessions', () => {
     const handle = await scene.fs.open('/file')
     scene.onConnect = mds => (mds.autoReply.requests = false)
     scene.onConnect(scene.mds)
-    const call = track(handle.chmod(0o600))
+    const call = track(handle.chown(1, 1))
     await scene.settle()
     scene.mds.destroy(reset())
     await scene.settle()
@@ -235,7 +235,7 @@ describe('sessions', () => {
     const scene = await start()
     const handle = await scene.fs.open('/file')
     scene.mds.autoReply.requests = false
-    const call = track(handle.chmod(0o600))
+    const call = track(handle.chown(1, 1))
     await scene.settle()
     // An MDS ignores the renewal of a session that it does not have.
     scene.onConnect = mds => (mds.autoReply.sessions = false)
@@ -251,7 +251,7 @@ describe('sessions', () => {
     const scene = await start()
     const handle = await scene.fs.open('/file')
     scene.mds.autoReply.requests = false
-    const call = track(handle.chmod(0o600))
+    const call = track(handle.chown(1, 1))
     await scene.settle()
     scene.onConnect = mds => (mds.autoReply.sessions = scene.connections.length > 1)
     await scene.setMap([2, MdsState.RECONNECT])

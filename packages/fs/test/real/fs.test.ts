@@ -1,4 +1,5 @@
 import { describeWithCeph, releasesUnderTest } from '@cephwire/tools/ceph'
+import { describeAcls } from './acls.js'
 import { describeEdges } from './edges.js'
 import { describeFeatures } from './features.js'
 import { describeHandles } from './handles.js'
@@ -27,6 +28,7 @@ for (const release of releasesUnderTest()) {
       describeFeatures(testbed)
       describeEdges(testbed)
       describeLibcephfs(testbed)
+      describeAcls(testbed)
       describeSettings(testbed)
       describeReadme(testbed)
       describeRefusals(testbed)

@@ -7,9 +7,6 @@ import { expect } from 'chai'
 import { errorOf } from './support/testbed.js'
 import type { Testbed } from './support/testbed.js'
 
-/** Value of `system.posix_acl_default` for `u::rwx,g::r-x,o::---`: version 2, then a tag, permissions and no id for each. */
-const DEFAULT_ACL = Buffer.from('02000000' + '01000700ffffffff' + '04000500ffffffff' + '20000000ffffffff', 'hex')
-
 async function expectRefusal(call: Promise<unknown>, reason: RegExp, code = 'ENOTSUP'): Promise<void> {
   const error = await errorOf(call)
   expect(error.code, error.stack).to.equal(code)
@@ -118,20 +115,6 @@ export function describeRefusals(testbed: Testbed): void {
         return error?.includes('required_client_features of the file system include reclaim_client, which') === true
       }
       await until('the MDS refuses the client', isRefused, { interval: 100, timeout: 20_000 })
-    })
-
-    it('nothing is created below a default ACL, and the files that exist there are written', async () => {
-      const { fs, dir } = await testbed.begin()
-      await fs.writeFile(`${dir}/old`, 'before')
-      await testbed.libcephfs.call('setXattr', dir, 'system.posix_acl_default', DEFAULT_ACL)
-
-      await expectRefusal(fs.writeFile(`${dir}/file`, 'x'), /ACL/)
-      await expectRefusal(fs.mkdir(`${dir}/directory`), /ACL/)
-      await expectRefusal(fs.mkdir(`${dir}/a/b`, { recursive: true }), /ACL/)
-      await expectRefusal(fs.copyFile(`${dir}/old`, `${dir}/copy`), /ACL/)
-      await fs.writeFile(`${dir}/old`, 'after')
-      expect(await testbed.libcephfs.call('readdir', dir)).to.deep.equal(['old'])
-      expect(String(await testbed.libcephfs.call<Buffer>('readFile', `${dir}/old`))).to.equal('after')
     })
 
     it('a FIFO is listed and not opened', async () => {

@@ -65,17 +65,18 @@ const replyCap = record({
 })
 export type ReplyCap = Value<typeof replyCap>
 
-const xattrMap = map(byteString, blob, { max: 1_048_576, noun: 'xattrs' })
+/** Codec for the xattrs of an inode. It is also the data section of a request that creates an inode with xattrs. */
+export const xattrMapCodec = map(byteString, blob, { max: 1_048_576, noun: 'xattrs' })
 
 /** The xattrs in a bufferlist, which is empty if the MDS leaves them out. */
 const xattrs: WireType<ReadonlyMap<string, Bytes> | undefined, Readonly<Record<string, string>> | undefined> = {
-  decode: r => (r.skipIfEmpty() ? undefined : r.nested(xattrMap.decode)),
+  decode: r => (r.skipIfEmpty() ? undefined : r.nested(xattrMapCodec.decode)),
   encode(w, value, features) {
     w.nested(w => {
-      if (value !== undefined) xattrMap.encode(w, value, features)
+      if (value !== undefined) xattrMapCodec.encode(w, value, features)
     })
   },
-  json: value => (value === undefined ? undefined : xattrMap.json(value)),
+  json: value => (value === undefined ? undefined : xattrMapCodec.json(value)),
   min: 4,
   zero: undefined
 }

@@ -194,7 +194,10 @@ const none: Readonly<Record<string, Rows>> = {
     ['rbd_default_map_options', 'Images are not mapped through the kernel.']
   ],
   fs: [
-    ['client_permissions client_acl_type', 'Modes and ACLs are never checked. The caps of the key decide.'],
+    [
+      'client_permissions client_acl_type',
+      'ACLs are always inherited. Neither they nor modes are checked: the key decides.'
+    ],
     [
       `client_cache_* client_oc* client_readahead_* client_caps_release_delay client_force_lazyio client_max_inline_size`,
       'There is no cache, and no inline data.'
