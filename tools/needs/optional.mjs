@@ -37,6 +37,7 @@ export const debianPackages = {
   python3: 'python3',
   'qemu-img': 'qemu-utils',
   'qemu-io': 'qemu-utils',
+  setfacl: 'acl',
   setpriv: 'util-linux',
   tmux: 'tmux',
   tshark: 'tshark',

@@ -19,6 +19,7 @@ export const cephfsTool = {
     version: ['--version'],
     long: ['-l', '--long'],
     recursive: ['-r', '--recursive'],
+    archive: ['-a', '--archive'],
     parents: ['-p', '--parents'],
     force: ['--force'],
     delete: ['--delete'],

@@ -15,12 +15,14 @@ export interface Command extends ToolCommand<keyof CephfsFlags> {
 /** Flags that select the file system, the root and the caller. Every subcommand takes them. */
 const common = ['fs', 'root', 'subvolume', 'uid', 'gid'] as const
 const treeFlags = ['recursive', 'verbose', 'noProgress', ...common] as const
-const syncFlags = ['delete', 'dryRun', 'verbose', 'noProgress', 'format', ...common] as const
+const copyFlags = ['archive', ...treeFlags] as const
+const syncFlags = ['archive', 'delete', 'dryRun', 'verbose', 'noProgress', 'format', ...common] as const
 
 const COPY_NOTE =
-  'A file is written under a temporary name and then renamed. It keeps its mtime, its holes and its permissions, ' +
-  'without the bits of the umask, setuid and setgid. Symbolic links within a tree are copied as links, and never followed. Special files are errors.'
-const SYNC_NOTE = `Copies the files whose size or mtime differs, and creates the destination if it is missing. ${COPY_NOTE}`
+  'A file is written under a temporary name and then renamed. It keeps its mtime and its holes. Symbolic links within a ' +
+  'tree are copied as links, and never followed. Without --archive, a new file has the permissions of its source less the umask, ' +
+  'a replaced file keeps its owner and its permissions, and special files are errors.'
+const SYNC_NOTE = `Copies the files whose size or mtime differs, and creates the destination if it is missing. ${COPY_NOTE} A chmod of the source reaches the copy, but gives r or w to the group and to others only with --archive.`
 
 /** The `cephfs` subcommands, grouped by their heading in the help. */
 export const groups: Readonly<Record<string, Readonly<Record<string, Command>>>> = {
@@ -70,14 +72,14 @@ export const groups: Readonly<Record<string, Readonly<Record<string, Command>>>>
       args: 'PATH... LOCAL',
       summary: 'Copy files from CephFS to the local disk',
       details: `If LOCAL is a directory, the files are copied into it; - is stdout. ${COPY_NOTE}`,
-      flags: treeFlags,
+      flags: copyFlags,
       run: get
     },
     put: {
       args: 'LOCAL... PATH',
       summary: 'Copy files from the local disk to CephFS',
       details: `If PATH is a directory, the files are copied into it. A single LOCAL can be - for stdin. ${COPY_NOTE}`,
-      flags: treeFlags,
+      flags: copyFlags,
       run: put
     },
     'sync get': {

@@ -14,6 +14,7 @@ const flags: ToolFlagHelp<CephfsFlags> = {
   maxFiles: { value: 'N', help: 'Set the quota of files and directories; 0 removes it' },
   long: { help: 'Also show mode, links, uid, gid, size and mtime' },
   recursive: { help: 'Include directories with everything in them' },
+  archive: { help: 'Keep owners, all mode bits, times and hard links, and skip special files. Implies -r' },
   parents: { help: 'Create missing parents; an existing directory is not an error' },
   force: { help: 'Ignore a path that does not exist' },
   delete: { help: 'Delete entries that the source lacks, or has with another type' },

@@ -141,6 +141,9 @@ function checkFlags(name: string, command: Command, flags: CephfsFlags): void {
  * @throws UsageError
  */
 function checkArguments(name: string, command: Command, args: readonly string[], flags: CephfsFlags): void {
+  if (flags.archive === true && (name === 'get' ? args.at(-1) : name === 'put' && args[0]) === '-') {
+    throw new UsageError(`cephfs: ${name} --archive copies files, and does not take -`)
+  }
   const synopsis = flags.remove === true ? command.args.replace(' [VALUE]', '') : command.args
   const names = synopsis.endsWith('[VALUE]') ? args.slice(0, 2) : args
   const problem = argumentCountError(args, synopsis) ?? (names.includes('') ? 'has an empty argument' : undefined)

@@ -4,12 +4,15 @@
 import platformPath, { posix } from 'node:path'
 import { Errno } from '@cephwire/codec'
 import { blocksOf } from '../blocks.js'
-import { withSpinner } from '../terminal/progress.js'
+import { printStderr } from '../io.js'
+import { escapeLine } from '../terminal/escape.js'
+import { eraseSpinner, withSpinner } from '../terminal/progress.js'
 import { formatRate, withTransferProgress } from '../terminal/transfer.js'
 import { formatBytes } from '../terminal/units.js'
 import { ToolError } from '../tool/error.js'
 import { displayName, printResult, refuseSnapshotPath, startWalk } from './context.js'
 import { cat, needsRecursiveError } from './files.js'
+import { Attributes } from './tree/attributes.js'
 import { TreeCopy } from './tree/copy.js'
 import { ifExists, notDirectoryError, typeOf } from './tree/file-system.js'
 import { localFileSystem, READ_BYTES } from './tree/local.js'
@@ -18,7 +21,8 @@ import { replaceFile } from './tree/replace.js'
 import { measureTrees } from './tree/walk.js'
 import type { PlatformPath } from 'node:path'
 import type { CephfsContext } from './context.js'
-import type { Action, Source } from './tree/copy.js'
+import type { Warn } from './tree/attributes.js'
+import type { Action, CopyOptions, Source } from './tree/copy.js'
 import type { Extent, FileStats, FileSystem } from './tree/file-system.js'
 
 /** One end of a copy, with the syntax of its paths on the command line. */
@@ -66,7 +70,7 @@ export async function copy(context: CopyContext, verb: string, from: Side, to: S
   const isIntoDirectory = await isDirectory(to, destination)
   if (!isIntoDirectory && paths.length > 1) throw notDirectoryError(destination)
   const walk = startWalk(context)
-  const tree = new TreeCopy({ source: from.fs, destination: to.fs, walk, onChange: changePrinter(context) })
+  const tree = new TreeCopy({ source: from.fs, destination: to.fs, walk, ...copyOptionsOf(context) })
 
   const sources: Required<Source>[] = []
   await walk.forEach(
@@ -75,7 +79,7 @@ export async function copy(context: CopyContext, verb: string, from: Side, to: S
     async ({ path, i }) => {
       const stats = await statSource(from, path)
       const isDirectory = typeOf(stats) === 'directory'
-      if (isDirectory && flags.recursive !== true) throw needsRecursiveError(path)
+      if (isDirectory && flags.recursive !== true && flags.archive !== true) throw needsRecursiveError(path)
       sources[i] = { path, name: from.path.basename(path), isDirectory, stats }
     }
   )
@@ -141,10 +145,9 @@ export async function putStdin(context: CopyContext, to: Side): Promise<void> {
     }
   }
   const target = { fs: to.fs, directory: to.path.dirname(path), path }
-  // Stdin has no permissions of its own, and a private file must stay private.
-  const mode = (existing?.mode ?? 0o666) & 0o777
+  const attributes = new Attributes({ destination: to.fs, policy: 'copy', warn: warningPrinter(context) })
   const content = {
-    mode,
+    ...attributes.forFile(target, undefined, existing),
     extents: extents(),
     finish: () => Promise.resolve({ size }),
     replaces: existing !== undefined
@@ -168,16 +171,34 @@ export async function sync(context: CopyContext, from: Side, to: Side): Promise<
     skipUnchanged: true,
     delete: flags.delete === true,
     dryRun,
-    onChange: changePrinter(context)
+    ...copyOptionsOf(context)
   })
   const measure = (signal: AbortSignal): Promise<number> => measureTrees(from.fs, [source], signal)
   const verb = dryRun ? 'comparing' : 'syncing'
   await withCopyProgress(context, { verb, tree, measure }, tree.copyContent(source, destination))
-  const { files, bytes, directories, unchanged, deleted } = tree.totals
+  const { files, bytes, directories, updated, unchanged, deleted } = tree.totals
   const failed = failures.count
-  const text = `${files} copied (${formatBytes(bytes)}), ${unchanged} unchanged, ${deleted} deleted, ${failed} failed`
-  const json = { copied: files, bytes, directories, unchanged, deleted, failed, dry_run: dryRun }
+  const changes = `${files} copied (${formatBytes(bytes)})${updated === 0 ? '' : `, ${updated} updated`}`
+  const text = `${changes}, ${unchanged} unchanged, ${deleted} deleted, ${failed} failed`
+  const json = { copied: files, bytes, directories, updated, unchanged, deleted, failed, dry_run: dryRun }
   await printResult(context, json, `${dryRun ? 'dry run: ' : ''}${text}\n`)
+}
+
+const copyOptionsOf = (context: CopyContext): Pick<CopyOptions, 'archive' | 'warn' | 'onChange'> => ({
+  archive: context.flags.archive === true,
+  warn: warningPrinter(context),
+  onChange: changePrinter(context)
+})
+
+/** Returns a function that prints a warning for the first path of each kind. */
+function warningPrinter({ io }: CopyContext): Warn {
+  const printed = new Set<string>()
+  return async (what, path) => {
+    if (printed.has(what)) return
+    printed.add(what)
+    eraseSpinner(io)
+    await printStderr(io, escapeLine(`Warning: cannot keep ${what} (first: ${path})`))
+  }
 }
 
 /** Returns a function that prints one change if `--verbose` or `--dry-run` is given. */

@@ -16,6 +16,8 @@ describe('the command line of cephwire cephfs', () => {
     [['rm', '-r', '/a', '--root', '/b', '--root', '/c'], '--root is given twice'],
     [['rm', '-rf', '/a'], 'unknown flag -rf'],
     [['rm', '-f', '/a'], 'to ignore missing files, use --force'],
+    [['put', '-a', '-', '/a'], 'put --archive copies files, and does not take -'],
+    [['get', '-a', '/a', '-'], 'get --archive copies files, and does not take -'],
     [['ls', '-f', 'xml'], '--format takes plain, json or json-pretty'],
     [['ls', '--uid', '4294967295'], '--uid takes a number from 0 to 4294967294'],
     [['quota', '/a', '--max-bytes', '1.5G'], "Invalid value for --max-bytes: '1.5G'"]

@@ -104,6 +104,12 @@ describe('copying between two file systems', () => {
       expect(readTree(to)).to.deep.equal({ ...tree, from: tree })
     })
 
+    it('a link to a directory on the command line is followed, also into an existing destination', async () => {
+      writeTree(base, { from: { a: '1' }, link: '-> from', to: {} })
+      expect((await get([`${base}/link`, to])).exitCode).to.equal(0)
+      expect(readTree(to)).to.deep.equal({ link: { a: '1' } })
+    })
+
     it('a source that ends in . or .. is copied as its content, not to the parent of the destination', async () => {
       writeTree(base, { from: { a: '1', d: {} }, to: {} })
       expect((await get([`${from}/d/..`, to])).exitCode).to.equal(0)
@@ -259,6 +265,219 @@ describe('copying between two file systems', () => {
       const { stderr } = await get([from, to], { io, source: { open } })
       expect(stderr.endsWith('\r\x1b[K')).to.equal(true)
     })
+  })
+
+  const modeOf = (path: string): string => (fs.lstatSync(path).mode & 0o7777).toString(8)
+  const chmodAll = (directory: string, modes: Readonly<Record<string, number>>): void => {
+    for (const [name, mode] of Object.entries(modes)) fs.chmodSync(`${directory}/${name}`, mode)
+  }
+  const refuse = (): Promise<never> => Promise.reject(errorOf('EPERM'))
+  /** Returns a file system in which all entries seem to belong to another user and group. */
+  const foreign: Partial<FileSystem> = {
+    lstat: async path => Object.assign(await disk.lstat(path), { uid: 1234, gid: 5678 }),
+    async open(path) {
+      const file = await disk.open(path)
+      return { ...file, stat: async () => Object.assign(await file.stat(), { uid: 1234, gid: 5678 }) }
+    }
+  }
+  /** A destination in which no owner can be changed, as for a user other than root. */
+  const unprivileged: Partial<FileSystem> = {
+    chown: refuse,
+    create: async (path, mode) => ({ ...(await disk.create(path, mode)), chown: refuse })
+  }
+
+  describe('replacing a file', () => {
+    beforeEach(() => writeTree(base, { from: { a: 'newer' }, to: { a: 'old' } }))
+
+    for (const mode of [0o600, 0o666, 0o440]) {
+      it(`a file with mode ${mode.toString(8)} keeps it through get and stdin, and its temporary file is private`, async () => {
+        fs.chmodSync(`${to}/a`, mode)
+        const seen: string[] = []
+        const create: FileSystem['create'] = async (path, mode) => {
+          const file = await disk.create(path, mode)
+          return { ...file, write: extent => file.write(extent).then(() => void seen.push(modeOf(path))) }
+        }
+        await get([`${from}/a`, to], { destination: { create } })
+        await execute('stdin', ['-', `${to}/a`], { destination: { create }, io: fakeIo({ stdin: Buffer.from('x') }) })
+        expect([seen, modeOf(`${to}/a`)]).to.deep.equal([['600', '600'], mode.toString(8)])
+      })
+    }
+
+    it('a replaced file gets the owner of the old one before its mode', async () => {
+      const calls: unknown[] = []
+      const create: FileSystem['create'] = async (path, mode) => ({
+        ...(await disk.create(path, mode)),
+        chown: (...ids) => Promise.resolve(void calls.push(ids)),
+        chmod: mode => Promise.resolve(void calls.push(mode))
+      })
+      fs.chmodSync(`${to}/a`, 0o4750)
+      await get([`${from}/a`, to], { destination: { ...foreign, create } })
+      expect(calls).to.deep.equal([[1234, 5678], 0o750])
+    })
+
+    it('if the group of a replaced file cannot be kept, neither the old nor the new group gains a permission', async () => {
+      for (const [before, after] of [
+        [0o660, '600'],
+        [0o604, '600'],
+        [0o664, '644']
+      ] as const) {
+        fs.chmodSync(`${to}/a`, before)
+        const { exitCode, stderr } = await get([`${from}/a`, to], { destination: { ...foreign, ...unprivileged } })
+        expect([exitCode, stderr]).to.deep.equal([0, `Warning: cannot keep owners (first: ${to}/a)\n`])
+        expect(modeOf(`${to}/a`)).to.equal(after)
+      }
+    })
+
+    itWith(
+      'a replaced file keeps its ACL, and does not get the default ACL of its directory',
+      ['setfacl'],
+      async () => {
+        writeTree(base, { from: { b: 'newer' }, to: { b: 'old' } })
+        chmodAll(to, { a: 0o600, b: 0o640 })
+        execFileSync('setfacl', ['-m', 'u:1234:rw', `${to}/a`])
+        const acls = (): string => execFileSync('getfacl', ['-n', 'a', 'b'], { cwd: to, encoding: 'utf8' })
+        const before = acls()
+        for (const change of [[], ['-d', '-m', 'g:4000:rwx', to]]) {
+          if (change.length > 0) execFileSync('setfacl', change)
+          expect(await get([`${from}/.`, to], { destination: localFileSystem() })).to.include({
+            exitCode: 0,
+            stderr: ''
+          })
+          expect([acls(), readTree(to)]).to.deep.equal([before, { a: 'newer', b: 'newer' }])
+        }
+      }
+    )
+
+    it('a replaced file whose ACL cannot be copied becomes private', async () => {
+      const destination = { hasXattrs: () => Promise.resolve(true), copyAcl: () => Promise.resolve(false) }
+      expect((await get([`${from}/a`, to], { destination })).stderr).to.include(
+        'cannot keep the ACLs of replaced files'
+      )
+      expect(modeOf(`${to}/a`)).to.equal('600')
+    })
+
+    it('sync follows a chmod of the source without a copy, but opens a file or a directory to nobody new', async () => {
+      writeTree(from, { script: '1', private: '1', d: {}, e: {} })
+      chmodAll(from, { a: 0o644, script: 0o640, private: 0o600, d: 0o755, e: 0o700 })
+      await syncTree()
+      chmodAll(from, { '.': 0o700, a: 0o600, script: 0o755, private: 0o666, d: 0o700, e: 0o755 })
+      fs.chmodSync(to, 0o1777)
+      const dry = await syncTree({ flags: { dryRun: true } })
+      expect([modeOf(`${to}/a`), dry.stdout.includes(`update ${to}/a\n`)]).to.deep.equal(['644', true])
+      expect((await syncTree()).stdout).to.equal('0 copied (0 B), 3 updated, 1 unchanged, 0 deleted, 0 failed\n')
+      const modes = (): string[] => ['a', 'script', 'private', 'd', 'e', '.'].map(name => modeOf(`${to}/${name}`))
+      expect(modes()).to.deep.equal(['600', '750', '600', '700', '700', '1777'])
+      writeTree(from, { private: 'changed', script: 'changed' })
+      fs.chmodSync(`${from}/script`, 0o700)
+      expect((await syncTree()).stdout).to.match(/^2 copied \(14 B\), 1 unchanged/)
+      expect(modes()).to.deep.equal(['600', '700', '600', '700', '700', '1777'])
+    })
+
+    it('sync compares no modes with Windows, which has none', async () => {
+      await syncTree()
+      fs.chmodSync(`${from}/a`, 0o400)
+      for (const side of ['source', 'destination']) {
+        expect((await syncTree({ [side]: localFileSystem('win32') })).stdout).to.match(/^0 copied \(0 B\), 1 unchanged/)
+      }
+    })
+  })
+
+  describe('--archive', () => {
+    const flags = { archive: true } as const
+    const names = ['.', 'program', 'twin', 'link', 'shared', 'shared/third', 'tmp', 'sealed', 'sealed/file']
+    const attributesOf = (directory: string): unknown[] =>
+      names.map(name => {
+        const { nlink, mtimeMs } = fs.lstatSync(`${directory}/${name}`)
+        return [name, modeOf(`${directory}/${name}`), nlink, mtimeMs]
+      })
+    const inodesOf = (...paths: string[]): number => new Set(paths.map(path => fs.lstatSync(`${to}/${path}`).ino)).size
+
+    beforeEach(() => {
+      writeTree(from, { program: 'x', link: '-> program', shared: {}, tmp: {}, sealed: { file: 'y' } })
+      for (const name of ['twin', 'shared/third']) fs.linkSync(`${from}/program`, `${from}/${name}`)
+      chmodAll(from, { '.': 0o750, program: 0o6777, shared: 0o2775, tmp: 0o1777, sealed: 0o555, 'sealed/file': 0o400 })
+      for (const [i, name] of names.entries()) fs.lutimesSync(`${from}/${name}`, 2e9, 1000.25 + i)
+    })
+    afterEach(() => {
+      for (const path of [`${from}/sealed`, `${to}/sealed`]) if (fs.existsSync(path)) fs.chmodSync(path, 0o755)
+    })
+
+    it('an archive copy keeps all mode bits, the times and the hard links, and a sync then changes nothing', async () => {
+      expect(await get([from, to], { flags })).to.deep.equal({ exitCode: 0, stdout: '', stderr: '' })
+      expect(attributesOf(to)).to.deep.equal(attributesOf(from))
+      expect(names.map(name => fs.lstatSync(`${to}/${name}`).atimeMs)).to.deep.equal(names.map(() => 2e12))
+      expect((await syncTree({ flags })).stdout).to.equal('0 copied (0 B), 5 unchanged, 0 deleted, 0 failed\n')
+      expect(attributesOf(to)).to.deep.equal(attributesOf(from))
+    })
+
+    it('sync --archive completes a plain copy, after a dry run that changes nothing and prints the same', async () => {
+      await syncTree()
+      const before = attributesOf(to)
+      const dry = await syncTree({ flags: { ...flags, dryRun: true } })
+      expect(attributesOf(to)).to.deep.equal(before)
+      const real = await syncTree({ flags })
+      expect(real.stdout).to.equal('2 copied (0 B), 5 updated, 1 unchanged, 0 deleted, 0 failed\n')
+      expect(dry.stdout).to.include(`dry run: ${real.stdout}`)
+      expect(attributesOf(to)).to.deep.equal(attributesOf(from))
+    })
+
+    it('sync --archive copies a changed file once for all its links, and splits what the source has split', async () => {
+      await syncTree({ flags })
+      fs.writeFileSync(`${from}/program`, 'new')
+      fs.utimesSync(`${from}/program`, 5, 5)
+      expect((await syncTree({ flags })).stdout).to.match(/^3 copied \(3 B\)/)
+      expect([inodesOf('program', 'twin', 'shared/third'), readTree(to)]).to.deep.equal([1, readTree(from)])
+      fs.rmSync(`${from}/twin`)
+      fs.cpSync(`${from}/program`, `${from}/twin`, { preserveTimestamps: true })
+      await syncTree({ flags })
+      expect([inodesOf('program', 'twin'), inodesOf('program', 'shared/third')]).to.deep.equal([2, 1])
+    })
+
+    it('sync --archive makes a read-only directory writable while it changes or deletes it', async () => {
+      await syncTree({ flags })
+      const seen: string[] = []
+      const unlink: FileSystem['unlink'] = path => disk.unlink(path).then(() => void seen.push(modeOf(`${to}/sealed`)))
+      const setup = { flags: { ...flags, delete: true }, destination: { unlink } } as const
+      fs.chmodSync(`${from}/sealed`, 0o755)
+      fs.renameSync(`${from}/sealed/file`, `${from}/sealed/other`)
+      fs.chmodSync(`${from}/sealed`, 0o555)
+      await syncTree(setup)
+      expect(modeOf(`${to}/sealed`)).to.equal('555')
+      fs.chmodSync(`${from}/sealed`, 0o755)
+      fs.rmSync(`${from}/sealed`, { recursive: true })
+      await syncTree(setup)
+      expect(seen).to.deep.equal(['755', '755'])
+    })
+
+    it('owners that cannot be kept cause one warning, lose setuid and setgid, and are no change for the next sync', async () => {
+      const setup = { flags, source: foreign, destination: unprivileged }
+      const { exitCode, stderr } = await syncTree(setup)
+      expect([exitCode, stderr.replace(/ \(.*/, '')]).to.deep.equal([0, 'Warning: cannot keep owners\n'])
+      expect(['program', 'shared', 'tmp'].map(name => modeOf(`${to}/${name}`))).to.deep.equal(['777', '775', '1777'])
+      expect((await syncTree(setup)).stdout).to.match(/^0 copied \(0 B\), 5 unchanged/)
+    })
+
+    it('on a disk without hard links, each path becomes a file of its own, with one warning', async () => {
+      const { exitCode, stderr } = await syncTree({ flags, destination: { link: refuse } })
+      expect([exitCode, stderr.replace(/ \(.*/, '')]).to.deep.equal([0, 'Warning: cannot keep hard links\n'])
+      expect([inodesOf('program', 'twin', 'shared/third'), readTree(to)]).to.deep.equal([3, readTree(from)])
+    })
+
+    itWith(
+      'FIFOs and ACLs cause one warning each, and do not fail an archive copy',
+      ['mkfifo', 'setfacl'],
+      async () => {
+        execFileSync('mkfifo', ['one', 'two'], { cwd: from })
+        execFileSync('setfacl', ['-m', 'u:1234:r', 'tmp', 'program'], { cwd: from })
+        const { exitCode, stderr } = await syncTree({ flags })
+        expect(exitCode).to.equal(0)
+        expect(stderr.replace(/ \(.*/g, '').split('\n')).to.have.members([
+          'Warning: cannot keep ACLs and extended attributes',
+          'Warning: cannot keep fifos, which are skipped',
+          ''
+        ])
+      }
+    )
   })
 
   describe('a hostile source', () => {
@@ -458,7 +677,16 @@ describe('copying between two file systems', () => {
 
     it('sync with --format json prints its totals as JSON', async () => {
       writeTree(from, { a: '123' })
-      const totals = { copied: 1, bytes: 3, directories: 1, unchanged: 0, deleted: 0, failed: 0, dry_run: false }
+      const totals = {
+        copied: 1,
+        bytes: 3,
+        directories: 1,
+        updated: 0,
+        unchanged: 0,
+        deleted: 0,
+        failed: 0,
+        dry_run: false
+      }
       expect(JSON.parse((await syncTree({ flags: { format: 'json' } })).stdout)).to.deep.equal(totals)
     })
 

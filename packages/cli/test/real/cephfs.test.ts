@@ -87,6 +87,59 @@ fs.shutdown()`)
       expect(await text(stdout)).to.equal(`b'file 1' ${large.length}\n`)
     })
 
+    it('owners, modes, times and hard links survive sync put --archive and get --archive', async () => {
+      writeTree(local('db'), { data: 'x', link: '-> data', shared: {}, tmp: {} })
+      fs.linkSync(local('db/data'), local('db/shared/twin'))
+      const modes = { '.': 0o700, data: 0o4750, link: 0, 'shared/twin': 0o4750, shared: 0o2775, tmp: 0o1777 }
+      for (const [name, mode] of Object.entries(modes)) {
+        if (process.getuid!() === 0) fs.lchownSync(local(`db/${name}`), 999, 4000)
+        if (name !== 'link') fs.chmodSync(local(`db/${name}`), mode)
+        fs.lutimesSync(local(`db/${name}`), 2e9, 1000.25)
+      }
+      const attributesOf = (top: string): unknown[] =>
+        Object.keys(modes).map(name => {
+          const { uid, gid, mode, nlink, mtimeMs } = fs.lstatSync(local(`${top}/${name}`))
+          return { name, uid, gid, mode, nlink, mtimeMs }
+        })
+      const put = `sync put -a --uid 1 --gid 1 ${local('db')} /db`
+      await cephfs(put)
+      expect(await cephfs(put)).to.match(/^0 copied \(0 B\), 3 unchanged/)
+      fs.chmodSync(local('db/data'), 0o2755)
+      expect(await cephfs(put)).to.match(/^0 copied \(0 B\), 1 updated, 2 unchanged/)
+      await cephfs('setfattr /db/data user.a b')
+      const io = fakeIo()
+      await cephfs(`get --archive /db ${local('restored')}`, 0, io)
+      expect(attributesOf('restored')).to.deep.equal(attributesOf('db'))
+      expect(io.stderr.text()).to.match(/^Warning: cannot keep ACLs and extended attributes \(first: \/db\/\S+\)\n$/)
+    })
+
+    it('in a shared folder a new file inherits the default ACL, and a replaced file keeps its owner, mode and ACL', async () => {
+      const client = await connect({ conf: cluster.conf })
+      try {
+        const aclOf = (entries: string): Buffer => Buffer.from(`02000000${entries.replaceAll(' ', '')}`, 'hex')
+        const acl = (id: string): Buffer =>
+          aclOf(`01000600ffffffff 04000000ffffffff 08000600${id} 10000600ffffffff 20000000ffffffff`)
+        await client.mkdir('/shared')
+        for (const name of ['plain', 'own']) await client.writeFile(`/shared/${name}`, 'old', { mode: 0o640 })
+        await client.chown('/shared/plain', 999, 4000)
+        await client.setXattr('/shared/own', 'system.posix_acl_access', acl('01000000'))
+        await client.setXattr('/shared', 'system.posix_acl_default', acl('02000000'))
+        const permissionsOf = async (name: string): Promise<unknown[]> => {
+          const { uid, gid, mode } = await client.stat(`/shared/${name}`)
+          return [uid, gid, mode, await client.getXattrs(`/shared/${name}`)]
+        }
+        const before = await Promise.all(['plain', 'own'].map(permissionsOf))
+        writeTree(local('upload'), { plain: 'new', own: 'new', new: 'new' })
+        fs.chmodSync(local('upload/new'), 0o666)
+        await cephfs(`put -r ${local('upload')}/. /shared`)
+        expect(await cephfs('cat /shared/plain /shared/own')).to.equal('newnew')
+        expect(await Promise.all(['plain', 'own'].map(permissionsOf))).to.deep.equal(before)
+        expect(await client.getXattr('/shared/new', 'system.posix_acl_access')).to.deep.equal(acl('02000000'))
+      } finally {
+        await client.close()
+      }
+    })
+
     it('mkdir, mv, ls, stat, cat, du and rm work on files, and report each path that fails', async () => {
       await cephfs('mkdir -p /files/d /files/e')
       await write('/files/a', 'hello')

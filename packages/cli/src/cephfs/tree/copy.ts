@@ -9,24 +9,22 @@
 import { Errno } from '@cephwire/codec'
 import { forEachConcurrent, RwLock } from '@cephwire/internal'
 import { ToolError } from '../../tool/error.js'
+import { Attributes, isAllowed, plainMode, S_IRWXU } from './attributes.js'
 import { changedError, childPath, ifExists, joinPath, notDirectoryError, typeOf } from './file-system.js'
 import { READ_BYTES, SMALL_FILE_BYTES } from './local.js'
 import { replaceFile, replaceWith } from './replace.js'
-import { concernsOneFile, FILE_CONCURRENCY, removeTree, Semaphore } from './walk.js'
+import { concernsOneFile, FILE_CONCURRENCY, removeTree, Semaphore, unlockDirectory } from './walk.js'
+import type { Warn } from './attributes.js'
 import type { Entry, Extent, FileStats, FileSystem, SourceFile } from './file-system.js'
-import type { Target } from './replace.js'
+import type { Content, Target } from './replace.js'
 import type { Walk } from './walk.js'
 
 /** Number of files larger than one read that are copied at a time. Each has several reads and writes in memory. */
 const LARGE_FILE_CONCURRENCY = 4
 /** Number of medium-sized files that are copied at a time. Each may be in memory as a whole. */
 const MEDIUM_FILE_CONCURRENCY = 32
-/** Mtimes that differ by less than this count as equal, because file systems round them differently. */
-const MTIME_TOLERANCE_MS = 1
-/** Bits of the mode that are copied. Setuid, setgid and sticky are not among them. */
-const PERMISSION_BITS = 0o777
 
-export type Action = 'copy' | 'mkdir' | 'delete'
+export type Action = 'copy' | 'mkdir' | 'link' | 'update' | 'delete'
 
 export interface CopyOptions {
   readonly source: FileSystem
@@ -34,6 +32,10 @@ export interface CopyOptions {
   readonly walk: Walk
   /** Whether to skip files with the same size and mtime, and symbolic links with the same target. */
   readonly skipUnchanged?: boolean
+  /** Whether to keep owners, modes, times and hard links, and to skip special files. */
+  readonly archive?: boolean
+  /** Called for each entry of which something cannot be kept. */
+  readonly warn?: Warn
   /** Whether to delete the entries of the destination that the source lacks, or has with another type. */
   readonly delete?: boolean
   /** Whether only to report the changes. */
@@ -57,6 +59,24 @@ interface Directories {
   readonly realPath: string | undefined
 }
 
+/** A file or a symbolic link of the source, and its place in the destination. */
+interface Leaf {
+  readonly from: string
+  readonly to: string
+  readonly stats: FileStats
+  readonly existing: FileStats | undefined
+  readonly parent: Directories
+}
+
+/** The copy of the first path of a file with hard links. Its inode is undefined if a dry run would have replaced it. */
+interface FirstLink {
+  readonly path: string
+  readonly inode: string | undefined
+}
+
+/** Returns a key that the hard links of a file share. A file that has changed meanwhile gets another key. */
+const inodeOf = ({ dev, ino, size, mtimeMs }: FileStats): string => `${dev} ${ino} ${size} ${mtimeMs}`
+
 const refusal = (message: string, exitCode: number): ToolError => new ToolError(message, { exitCode })
 
 /** Code points that HFS+ ignores in names. */
@@ -78,9 +98,15 @@ const isCopyable = (stats: FileStats): boolean => ['file', 'directory', 'symlink
 
 /** One copy of files and trees. Errors of single files go to the Walk, and the methods throw the others. */
 export class TreeCopy {
-  /** Running totals. `files` counts the copied files and symbolic links, and `bytes` includes holes. */
-  readonly totals = { files: 0, bytes: 0, directories: 0, unchanged: 0, unchangedBytes: 0, deleted: 0 }
+  /** Running totals. `files` counts the copied files and links, and `bytes` includes holes. Of the `updated` entries, only attributes have changed. */
+  readonly totals = { files: 0, bytes: 0, directories: 0, updated: 0, unchanged: 0, unchangedBytes: 0, deleted: 0 }
   readonly #options: CopyOptions
+  readonly #attributes: Attributes
+  readonly #warn: Warn
+  /** Copies of the files with hard links, by their inode in the source; undefined if the copy has failed. */
+  readonly #firstLinks = new Map<string, Promise<FirstLink | undefined>>()
+  /** Inodes with hard links in the destination that are the copy of a source, and so cannot be that of another. */
+  readonly #claimed = new Set<string>()
   readonly #mediumFiles = new Semaphore(MEDIUM_FILE_CONCURRENCY)
   readonly #largeFiles = new Semaphore(LARGE_FILE_CONCURRENCY)
   /** Lock that a file takes exclusively if the destination has no space for the temporary files of several. */
@@ -90,7 +116,11 @@ export class TreeCopy {
   #addedBytes = 0
 
   constructor(options: CopyOptions) {
+    const { source, destination, archive = false, skipUnchanged = false } = options
     this.#options = options
+    this.#warn = options.warn ?? (() => Promise.resolve())
+    const policy = archive ? 'archive' : skipUnchanged ? 'sync' : 'copy'
+    this.#attributes = new Attributes({ source, destination, policy, warn: this.#warn })
   }
 
   /** Copies files and directories into an existing directory. */
@@ -110,20 +140,56 @@ export class TreeCopy {
     const existing = await ifExists(destination.stat(to))
     if (existing !== undefined && typeOf(existing) !== 'directory') throw notDirectoryError(to)
     const realPath = existing && (await destination.realpath?.(to))
-    await this.#copyDirectory({ from, to, isNew: existing === undefined, realPath }, stats)
+    await this.#copyDirectory({ from, to, isNew: existing === undefined, realPath }, stats, existing, true)
   }
 
-  async #copyDirectory(directories: Directories, stats: FileStats): Promise<void> {
-    const { source, destination, dryRun = false } = this.#options
+  /** @param isTop whether the directory is the destination itself, whose attributes only an archive copy changes */
+  async #copyDirectory(
+    directories: Directories,
+    stats: FileStats,
+    existing: FileStats | undefined,
+    isTop = false
+  ): Promise<void> {
+    const { source, destination, archive = false, dryRun = false } = this.#options
     const { from, to, isNew } = directories
-    if (isNew) {
-      // The owner must be able to fill the directory, also in a later sync.
-      if (!dryRun) await destination.mkdir(to, (stats.mode & PERMISSION_BITS) | 0o700)
+    // The top may be a symbolic link.
+    const path = isTop ? joinPath(to, '.') : to
+    if (existing === undefined) {
+      if (!dryRun) await destination.mkdir(to, archive && source.hasPermissions ? S_IRWXU : plainMode(stats))
       this.totals.directories++
       await this.#options.onChange?.('mkdir', to)
-    } else if (this.#options.delete === true) await this.#deleteExtraneous(directories, stats)
+    } else {
+      if (archive && !dryRun) await unlockDirectory(destination, to, existing)
+      // New files must not appear in a directory that is wider than its source.
+      if (!archive && !isTop) await this.#update(to, stats, existing, directories)
+      if (this.#options.delete === true) await this.#deleteExtraneous(directories, stats)
+    }
+    await this.#attributes.checkSource(from, stats)
     await this.#copyEntries(source.list(from), directories, false)
-    if (isNew && !dryRun) await destination.setMtime(to, stats.mtimeMs)
+    if (!archive) {
+      if (isNew && !dryRun) await destination.setTimes(to, { mtimeMs: stats.mtimeMs })
+      return
+    }
+    // The copy has changed the mtime, and the owner and the mode may forbid further changes.
+    await this.#checkInPlace(directories)
+    if (!dryRun) await this.#attributes.update(path, stats, await destination.lstat(path), { name: to, isNew })
+    if (existing === undefined || !this.#attributes.differ(stats, existing)) return
+    // An owner that cannot be set is no change.
+    if (dryRun || this.#attributes.differ(await destination.lstat(path), existing)) await this.#countUpdate(to)
+  }
+
+  /** Changes the attributes of an entry whose content stays. Returns whether any has changed. */
+  async #update(path: string, stats: FileStats, existing: FileStats, directories: Directories): Promise<boolean> {
+    if (!this.#attributes.differ(stats, existing)) return false
+    await this.#checkInPlace(directories)
+    const hasChanged = this.#options.dryRun === true || (await this.#attributes.update(path, stats, existing))
+    if (hasChanged) await this.#countUpdate(path)
+    return hasChanged
+  }
+
+  async #countUpdate(path: string): Promise<void> {
+    this.totals.updated++
+    await this.#options.onChange?.('update', path)
   }
 
   /** @param mayRepeat whether the same name may occur twice, which it cannot in a listing */
@@ -151,10 +217,13 @@ export class TreeCopy {
   }
 
   async #copyEntry(entry: Source, from: string, to: string, parent: Directories): Promise<void> {
-    const { source, destination, dryRun = false } = this.#options
+    const { source, destination, archive = false, dryRun = false } = this.#options
     // A listing can lag behind a chmod of another client. A file is examined again when it is open.
-    const stats = (entry.isDirectory ? undefined : entry.stats) ?? (await source.lstat(from))
+    const listed = entry.isDirectory || archive ? undefined : entry.stats
+    const examine = (): Promise<FileStats> => (entry.path === undefined ? source.lstat(from) : source.stat(from))
+    let stats = listed ?? (await examine())
     const type = typeOf(stats)
+    if (!isCopyable(stats) && archive) return this.#warn(`${type}s, which are skipped`, from)
     if (!isCopyable(stats)) throw refusal(`it is a ${type}`, Errno.EOPNOTSUPP)
     if ((type === 'directory') !== entry.isDirectory) throw changedError()
     let existing = parent.isNew ? undefined : await ifExists(destination.lstat(to))
@@ -167,23 +236,80 @@ export class TreeCopy {
     }
     if (type === 'directory') {
       const realPath = existing && parent.realPath && joinPath(parent.realPath, entry.name)
-      await this.#copyDirectory({ from, to, isNew: existing === undefined, realPath }, stats)
+      await this.#copyDirectory({ from, to, isNew: existing === undefined, realPath }, stats, existing)
       // The paths below the directory would have followed a symbolic link that has taken its place.
       if (entry.path === undefined && typeOf(await source.lstat(from)) !== 'directory') throw changedError()
       return
     }
-    if (existing !== undefined && (await this.#isUnchanged(entry, from, stats, to, existing))) {
+    // A listing lacks the writes of a client that still has the file open.
+    if (listed !== undefined && existing !== undefined && this.#looksUnchanged(stats, existing)) stats = await examine()
+    if (typeOf(stats) !== type) throw changedError()
+    const leaf = { from, to, stats, existing, parent }
+    await (archive && type === 'file' && stats.nlink > 1 ? this.#copyHardLink(leaf) : this.#copyLeaf(leaf))
+  }
+
+  /** Copies a file or a symbolic link, or updates its attributes. Returns whether it was copied. */
+  async #copyLeaf({ from, to, stats, existing, parent }: Leaf): Promise<boolean> {
+    const { source, destination, archive = false, dryRun = false } = this.#options
+    const isFile = typeOf(stats) === 'file'
+    if (existing !== undefined && (await this.#isUnchanged(from, stats, to, existing))) {
+      if (!(await this.#update(to, stats, existing, parent))) this.totals.unchanged++
+      if (isFile) this.totals.unchangedBytes += stats.size
+      return false
+    }
+    if (existing !== undefined) await this.#checkInPlace(parent)
+    await this.#attributes.checkSource(from, stats)
+    const target = { fs: destination, directory: parent.to, path: to }
+    if (dryRun) this.totals.bytes += isFile ? stats.size : 0
+    else if (isFile) await this.#copyFile(from, stats, target, existing)
+    else {
+      await replaceWith(target, async temporary => {
+        await destination.symlink(await source.readlink(from), temporary)
+        if (archive)
+          await this.#attributes.update(temporary, stats, await destination.lstat(temporary), { name: to, isNew: true })
+      })
+    }
+    this.totals.files++
+    await this.#options.onChange?.('copy', to)
+    return true
+  }
+
+  /** Copies the first path of a file with hard links, and links each further path to that copy. */
+  async #copyHardLink(leaf: Leaf): Promise<void> {
+    const { destination, dryRun = false } = this.#options
+    const { from, to, stats, existing, parent } = leaf
+    const copying = this.#firstLinks.get(inodeOf(stats))
+    // Different inodes above 2^53 can have the same number.
+    if (copying === undefined && Number.isSafeInteger(stats.ino)) {
+      const copy = this.#copyLeaf(leaf).then(async isCopied => {
+        return { path: to, inode: isCopied && dryRun ? undefined : inodeOf(await destination.lstat(to)) }
+      })
+      this.#firstLinks.set(
+        inodeOf(stats),
+        copy.catch(() => undefined)
+      )
+      return void (await copy)
+    }
+    const first = await copying
+    if (existing !== undefined && first?.inode === inodeOf(existing)) {
       this.totals.unchanged++
-      if (type === 'file') this.totals.unchangedBytes += stats.size
+      this.totals.unchangedBytes += stats.size
       return
     }
     if (existing !== undefined) await this.#checkInPlace(parent)
+    const link = async (temporary: string): Promise<void> => {
+      await destination.link(first!.path, temporary)
+      // The first path may be in a directory that belongs to another user by now.
+      if (inodeOf(await destination.lstat(temporary)) !== first!.inode) throw changedError()
+    }
     const target = { fs: destination, directory: parent.to, path: to }
-    if (dryRun) this.totals.bytes += type === 'file' ? stats.size : 0
-    else if (type === 'file') await this.#copyFile(from, stats, target, existing)
-    else await replaceWith(target, async temporary => destination.symlink(await source.readlink(from), temporary))
+    if (first === undefined || !(dryRun || (await isAllowed(replaceWith(target, link))))) {
+      await this.#warn('hard links', from)
+      return void (await this.#copyLeaf(leaf))
+    }
     this.totals.files++
-    await this.#options.onChange?.('copy', to)
+    this.totals.unchangedBytes += stats.size
+    await this.#options.onChange?.('link', to)
   }
 
   /** Throws if another client has moved a directory of the destination away, and has left a link in its place. */
@@ -192,15 +318,22 @@ export class TreeCopy {
     throw refusal(`${to} was moved`, Errno.ESTALE)
   }
 
-  async #isUnchanged(entry: Entry, from: string, stats: FileStats, to: string, existing: FileStats): Promise<boolean> {
-    const { source, destination, skipUnchanged = false } = this.#options
-    if (!skipUnchanged || typeOf(stats) !== typeOf(existing)) return false
+  /** Returns whether a sync has to examine an entry further before it copies it. */
+  #looksUnchanged(stats: FileStats, existing: FileStats): boolean {
+    if (this.#options.skipUnchanged !== true || typeOf(stats) !== typeOf(existing)) return false
+    return (
+      typeOf(stats) === 'symlink' || (stats.size === existing.size && this.#attributes.hasSameMtime(stats, existing))
+    )
+  }
+
+  async #isUnchanged(from: string, stats: FileStats, to: string, existing: FileStats): Promise<boolean> {
+    const { source, destination, archive = false } = this.#options
+    if (!this.#looksUnchanged(stats, existing)) return false
     if (typeOf(stats) === 'symlink') return (await source.readlink(from)) === (await destination.readlink(to))
-    const matches = ({ size, mtimeMs }: FileStats): boolean =>
-      size === existing.size &&
-      Math.abs((destination.storedMtime?.(mtimeMs) ?? mtimeMs) - existing.mtimeMs) < MTIME_TOLERANCE_MS
-    // A listing lacks the writes of a client that still has the file open.
-    return matches(stats) && (entry.stats === undefined || matches(await source.lstat(from)))
+    if (!archive || existing.nlink === 1 || !Number.isSafeInteger(existing.ino)) return true
+    const isClaimed = this.#claimed.has(inodeOf(existing))
+    this.#claimed.add(inodeOf(existing))
+    return !isClaimed
   }
 
   async #copyFile(from: string, listed: FileStats, target: Target, existing: FileStats | undefined): Promise<void> {
@@ -225,7 +358,7 @@ export class TreeCopy {
   }
 
   async #copyData(from: string, listed: FileStats, target: Target, existing: FileStats | undefined): Promise<void> {
-    const { source, walk } = this.#options
+    const { source, walk, archive = false } = this.#options
     const isSmall = listed.size <= SMALL_FILE_BYTES
     walk.signal.throwIfAborted()
     let counted = 0
@@ -243,13 +376,14 @@ export class TreeCopy {
       // open() would have followed a symbolic link that has taken the place of the file.
       if (before.ino !== listed.ino && before.ino !== (await source.lstat(from)).ino) throw changedError()
       const isRead = content !== undefined && isSameVersion(before, listed)
-      const finish = async (): Promise<FileStats> => {
+      const finish: Content['finish'] = async () => {
         if (!isRead && !isSameVersion(await file.stat(), before)) throw changedError()
-        return before
+        // Reading may have changed the atime.
+        return { size: before.size, times: { mtimeMs: before.mtimeMs, ...(archive && { atimeMs: listed.atimeMs }) } }
       }
       const extents = withProgress(isRead ? content : file.read(before.size), before.size, count)
-      const mode = before.mode & PERMISSION_BITS
-      await replaceFile(target, { mode, extents, finish, replaces: existing !== undefined }, walk.signal)
+      const permissions = this.#attributes.forFile(target, before, existing)
+      await replaceFile(target, { ...permissions, extents, finish, replaces: existing !== undefined }, walk.signal)
     } catch (error) {
       count(0)
       throw error
@@ -264,7 +398,7 @@ export class TreeCopy {
    */
   async #deleteExtraneous(directories: Directories, directory: FileStats): Promise<void> {
     const { from, to } = directories
-    const { source, destination, walk, dryRun = false } = this.#options
+    const { source, destination, walk, archive = false, dryRun = false } = this.#options
     const onRemoved = async (path: string): Promise<void> => {
       this.totals.deleted++
       await this.#options.onChange?.('delete', path)
@@ -282,7 +416,7 @@ export class TreeCopy {
         await (listing ??= readToEnd(source.list(from), walk.signal))
         if ((await source.stat(from)).ino !== directory.ino) throw refusal(`${from} was replaced`, Errno.ESTALE)
         await this.#checkInPlace(directories)
-        await removeTree({ fs: destination, walk, dryRun, onRemoved }, path, entry)
+        await removeTree({ fs: destination, walk, dryRun, unlocks: archive, onRemoved }, path, entry)
       }
     )
   }

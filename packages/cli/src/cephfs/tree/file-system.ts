@@ -6,11 +6,19 @@ import { ToolError } from '../../tool/error.js'
 
 /** The subset of `fs.Stats` that the tree operations read. */
 export interface FileStats {
+  readonly dev: number
   readonly ino: number
   readonly mode: number
+  readonly nlink: number
+  readonly uid: number
+  readonly gid: number
   readonly size: number
+  readonly atimeMs: number
   readonly mtimeMs: number
 }
+
+/** Times in milliseconds since 1970. The default of `atimeMs` is the current time. */
+export type Times = Pick<FileStats, 'mtimeMs'> & Partial<Pick<FileStats, 'atimeMs'>>
 
 export interface Entry {
   readonly name: string
@@ -36,12 +44,17 @@ export interface NewFile {
   /** Writes all bytes of an extent. Several writes may be in flight. */
   write(extent: Extent): Promise<void>
   truncate(size: number): Promise<void>
+  stat(): Promise<FileStats>
+  chown(uid: number, gid: number): Promise<void>
+  chmod(mode: number): Promise<void>
   sync(): Promise<void>
   close(): Promise<void>
 }
 
 /** The local disk or CephFS. Paths and names are byte strings, as `decodeByteString()` returns them. */
 export interface FileSystem {
+  /** Whether files have owners and modes, which they lack on Windows. */
+  readonly hasPermissions: boolean
   /** Returns the reason why an entry cannot have this name, or undefined if it can. */
   refuseName(name: string): string | undefined
   /**
@@ -60,8 +73,17 @@ export interface FileSystem {
   create(path: string, mode: number): Promise<NewFile>
   symlink(target: string, path: string): Promise<void>
   mkdir(path: string, mode: number): Promise<void>
-  setMtime(path: string, mtimeMs: number): Promise<void>
-  /** Returns the mtime that `setMtime()` stores for a time. Default: that time. */
+  link(existingPath: string, path: string): Promise<void>
+  /** Sets the owner, without following a symbolic link. */
+  chown(path: string, uid: number, gid: number): Promise<void>
+  chmod(path: string, mode: number): Promise<void>
+  /** Returns whether an entry is known to have an ACL or another extended attribute. */
+  hasXattrs(path: string): Promise<boolean>
+  /** Gives a file the access ACL of another, or none. A chmod has to follow. Returns false if it cannot. */
+  copyAcl(from: string, to: string): Promise<boolean>
+  /** Sets the times, without following a symbolic link. */
+  setTimes(path: string, times: Times): Promise<void>
+  /** Returns the mtime that `setTimes()` stores for a time. Default: that time. */
   storedMtime?(mtimeMs: number): number
   /** Returns the number of bytes that a quota or the capacity leaves in a directory. Default: no limit. */
   freeBytes?(directory: string): Promise<number>

@@ -1,8 +1,10 @@
 import { randomBytes } from 'node:crypto'
 import { constants, promises as fs } from 'node:fs'
+import { posix } from 'node:path'
 import { decodeByteString, encodeByteString } from '@cephwire/codec'
 import { toBuffer } from '@cephwire/internal'
 import { changedError, ifExists, joinPath } from './file-system.js'
+import { copyAcl, findAcls } from './local-acl.js'
 import type { FileHandle } from 'node:fs/promises'
 import type { Extent, FileSystem, NewFile } from './file-system.js'
 
@@ -10,6 +12,8 @@ import type { Extent, FileSystem, NewFile } from './file-system.js'
 export const READ_BYTES: number = 4 * 1024 * 1024
 /** Size in bytes up to which the requests for a file take longer than its data. */
 export const SMALL_FILE_BYTES: number = 128 * 1024
+/** Number of directories whose entries with ACLs are remembered. */
+const MAX_ACL_DIRECTORIES = 256
 
 // eslint-disable-next-line no-control-regex -- Windows forbids control characters
 const WINDOWS_FORBIDDEN = /[\0-\x1f\\:*?"<>|]|[. ]$|\p{Cs}/u
@@ -24,7 +28,9 @@ const raw = (path: string): Buffer => toBuffer(encodeByteString(path))
  */
 export function localFileSystem(platform: NodeJS.Platform = process.platform): FileSystem {
   const foldsByDevice = new Map<number, Promise<boolean>>()
+  const aclsByDirectory = new Map<string, Promise<Set<bigint>>>()
   return {
+    hasPermissions: platform !== 'win32',
     refuseName(name) {
       const isForbidden = platform === 'win32' && (WINDOWS_FORBIDDEN.test(name) || WINDOWS_DEVICE.test(name))
       return isForbidden ? 'Windows does not allow it' : undefined
@@ -56,8 +62,22 @@ export function localFileSystem(platform: NodeJS.Platform = process.platform): F
     // Without a type, Node on Windows visits the target, which may be a share on another host.
     symlink: (target, path) => fs.symlink(raw(target), raw(path), 'file'),
     mkdir: (path, mode) => fs.mkdir(raw(path), mode),
+    link: (existingPath, path) => fs.link(raw(existingPath), raw(path)),
+    chown: (path, uid, gid) => fs.lchown(raw(path), uid, gid),
+    chmod: (path, mode) => fs.chmod(raw(path), mode),
+    async hasXattrs(path) {
+      if (platform !== 'linux') return false
+      const directory = posix.dirname(path)
+      const finding = aclsByDirectory.get(directory) ?? findAcls(raw(directory))
+      if (aclsByDirectory.size >= MAX_ACL_DIRECTORIES) aclsByDirectory.clear()
+      aclsByDirectory.set(directory, finding)
+      const acls = await finding
+      return acls.size > 0 && acls.has((await fs.lstat(raw(path), { bigint: true })).ino)
+    },
+    copyAcl: (from, to) => copyAcl(raw(from), raw(to)),
     // Node interprets a negative number, but not a negative string, as the current time.
-    setMtime: (path, mtimeMs) => fs.utimes(raw(path), new Date(), String(mtimeMs / 1000)),
+    setTimes: (path, { atimeMs = Date.now(), mtimeMs }) =>
+      fs.lutimes(raw(path), String(atimeMs / 1000), String(mtimeMs / 1000)),
     rename: (from, to) => fs.rename(raw(from), raw(to)),
     unlink: path => fs.unlink(raw(path)),
     rmdir: path => fs.rmdir(raw(path))
@@ -106,6 +126,9 @@ export function newFile(handle: WritableHandle): NewFile {
       }
     },
     truncate: size => handle.truncate(size),
+    stat: () => handle.stat(),
+    chown: (uid, gid) => handle.chown(uid, gid),
+    chmod: mode => handle.chmod(mode),
     sync: () => handle.sync(),
     close: () => handle.close()
   }

@@ -5,12 +5,15 @@ import type { FileSystem } from './file-system.js'
 export const SNAPSHOT_DIRECTORY = '.snap'
 /** The times of CephFS reach from 1970 to this second of 2106. */
 const MAX_SECONDS = 2 ** 32 - 1
+const ACCESS_ACL = 'system.posix_acl_access'
 
 const storedMtime = (mtimeMs: number): number => Math.min(Math.max(0, mtimeMs), MAX_SECONDS * 1000)
 
 /** Returns CephFS as a FileSystem. */
 export function remoteFileSystem(fs: CephFs): FileSystem {
+  const xattrsOf = (path: string): Promise<Map<string, Buffer>> => fs.getXattrs(path, { follow: false })
   return {
+    hasPermissions: true,
     // Creating and removing directories below this name would create and remove snapshots.
     refuseName: name => (name === SNAPSHOT_DIRECTORY ? 'CephFS reserves it for snapshots' : undefined),
     // The client refuses changes in directories that ignore case.
@@ -41,7 +44,20 @@ export function remoteFileSystem(fs: CephFs): FileSystem {
     async mkdir(path, mode) {
       await fs.mkdir(path, { mode })
     },
-    setMtime: (path, mtimeMs) => fs.utimes(path, new Date(), storedMtime(mtimeMs) / 1000),
+    link: (existingPath, path) => fs.link(existingPath, path),
+    chown: (path, uid, gid) => fs.lchown(path, uid, gid),
+    chmod: (path, mode) => fs.lchmod(path, mode),
+    hasXattrs: async path => (await xattrsOf(path)).size > 0,
+    async copyAcl(from, to) {
+      // An empty value removes an inherited ACL.
+      const acl = (await xattrsOf(from)).get(ACCESS_ACL) ?? Buffer.alloc(0)
+      // The last two entries are the mask and the others. Without their permissions, the file stays private until the chmod.
+      if (acl.length > 16) acl[acl.length - 14] = acl[acl.length - 6] = 0
+      await fs.setXattr(to, ACCESS_ACL, acl, { follow: false })
+      return true
+    },
+    setTimes: (path, { atimeMs = Date.now(), mtimeMs }) =>
+      fs.lutimes(path, storedMtime(atimeMs) / 1000, storedMtime(mtimeMs) / 1000),
     storedMtime,
     async freeBytes(directory) {
       const { bavail, bsize } = await fs.statfs(directory)

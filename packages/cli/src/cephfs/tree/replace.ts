@@ -5,7 +5,7 @@ import { randomBytes } from 'node:crypto'
 import { isError } from '@cephwire/codec'
 import { forEachConcurrent, toBuffer, withoutZeroBlocks } from '@cephwire/internal'
 import { joinPath } from './file-system.js'
-import type { Extent, FileSystem } from './file-system.js'
+import type { Extent, FileSystem, NewFile, Times } from './file-system.js'
 
 /** Number of writes in flight for one file. */
 const WRITE_CONCURRENCY = 4
@@ -20,9 +20,11 @@ export interface Target {
 export interface Content {
   /** Permission bits, before the umask. */
   readonly mode: number
+  /** Sets the owner and the permissions of the complete file, which still has its temporary path. */
+  readonly protect?: (file: NewFile, temporary: string) => Promise<void>
   readonly extents: AsyncIterable<Extent>
-  /** Called after the last extent. Returns the size and mtime of the file, or throws to discard it. */
-  readonly finish: () => Promise<{ readonly size: number; readonly mtimeMs?: number }>
+  /** Called after the last extent. Returns the size and the times of the file, or throws to discard it. */
+  readonly finish: () => Promise<{ readonly size: number; readonly times?: Times }>
   /** Whether an old file is replaced, in which case the new file is flushed to disk first. */
   readonly replaces: boolean
 }
@@ -32,7 +34,7 @@ export function replaceFile(target: Target, content: Content, signal: AbortSigna
   const { fs } = target
   return replaceWith(target, async temporary => {
     const file = await fs.create(temporary, content.mode)
-    let mtimeMs: number | undefined
+    let times: Times | undefined
     try {
       let end = 0
       const write = (extent: Extent): Promise<void> => {
@@ -43,8 +45,9 @@ export function replaceFile(target: Target, content: Content, signal: AbortSigna
       // An interrupted stdin looks like one that has ended.
       signal.throwIfAborted()
       const result = await content.finish()
-      mtimeMs = result.mtimeMs
+      times = result.times
       if (end < result.size) await file.truncate(result.size)
+      await content.protect?.(file, temporary)
       if (content.replaces) await file.sync()
     } catch (error) {
       await file.close().catch(() => undefined)
@@ -52,7 +55,7 @@ export function replaceFile(target: Target, content: Content, signal: AbortSigna
     }
     await file.close()
     // Closing may write, so the time is set afterwards.
-    if (mtimeMs !== undefined) await fs.setMtime(temporary, mtimeMs)
+    if (times !== undefined) await fs.setTimes(temporary, times)
   })
 }
 

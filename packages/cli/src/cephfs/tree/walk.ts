@@ -2,8 +2,9 @@
   Concurrency and error handling of the operations on a tree
 */
 import { ToolError } from '../../tool/error.js'
+import { isAllowed, MODE_BITS, S_IRWXU } from './attributes.js'
 import { childPath, joinPath, typeOf } from './file-system.js'
-import type { FileSystem } from './file-system.js'
+import type { FileStats, FileSystem } from './file-system.js'
 
 /** Number of files that are worked on at a time. Their changes share the journal flushes of the MDS. */
 export const FILE_CONCURRENCY = 128
@@ -122,7 +123,14 @@ export interface Removal {
   readonly walk: Walk
   /** Whether only to report what would be removed. */
   readonly dryRun: boolean
+  /** Whether read-only directories are made writable first. Default: false. */
+  readonly unlocks?: boolean
   readonly onRemoved: (path: string) => Promise<void> | void
+}
+
+/** Lets the owner change the entries of a directory. */
+export async function unlockDirectory(fs: FileSystem, path: string, { mode }: FileStats): Promise<void> {
+  if (fs.hasPermissions && (mode & S_IRWXU) !== S_IRWXU) await isAllowed(fs.chmod(path, (mode & MODE_BITS) | S_IRWXU))
 }
 
 /** Removes a file, or a directory with everything in it. Symbolic links are not followed. */
@@ -132,8 +140,10 @@ export async function removeTree(removal: Removal, path: string, entry: { isDire
     return fs.removeRecursive(path, { signal: walk.signal, onRemoved })
   }
   // A listing may be old, and list() would follow a symbolic link that has taken the place of the directory.
-  const isDirectory = entry.isDirectory && typeOf(await fs.lstat(path)) === 'directory'
+  const stats = entry.isDirectory ? await fs.lstat(path) : undefined
+  const isDirectory = stats !== undefined && typeOf(stats) === 'directory'
   if (isDirectory) {
+    if (removal.unlocks === true && !dryRun) await unlockDirectory(fs, path, stats)
     await walk.forEach(
       fs.list(path),
       ({ name }) => `cannot remove ${joinPath(path, name)}`,

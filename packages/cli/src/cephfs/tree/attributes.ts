@@ -1,0 +1,182 @@
+/*
+  The owner, the mode and the times that a copy gives to an entry
+
+               new entry                    existing entry
+    copy       mode of the source, umask    keeps its owner and its mode
+    sync       mode of the source, umask    keeps its owner; its mode follows the source, but opens it to nobody new
+    archive    all as in the source         all as in the source
+
+  A file that replaces another also takes over its ACL. It is private until it has its owner and that ACL.
+*/
+import { joinPath, typeOf } from './file-system.js'
+import type { FileStats, FileSystem, NewFile } from './file-system.js'
+import type { Content, Target } from './replace.js'
+
+export type Policy = 'copy' | 'sync' | 'archive'
+/** Reports a kind of thing that a copy cannot keep, such as `owners`, with a path that has it. */
+export type Warn = (what: string, path: string) => Promise<void>
+
+type Owner = Pick<FileStats, 'uid' | 'gid'>
+type Permissions = Pick<FileStats, 'uid' | 'gid' | 'mode'>
+/** An open file, or an entry that is addressed by its path. */
+type Inode = Pick<NewFile, 'chown' | 'chmod'>
+
+const S_ISUID = 0o4000
+const S_ISGID = 0o2000
+export const S_IRWXU = 0o700
+/** The permission bits with setuid, setgid and sticky. */
+export const MODE_BITS = 0o7777
+/** Mtimes that differ by less than this count as equal, because file systems round them differently. */
+const MTIME_TOLERANCE_MS = 1
+/** Errors of a change that the caller may not make, or that the file system cannot store. */
+const REFUSALS: readonly string[] = ['EPERM', 'EACCES', 'EINVAL', 'ENOTSUP', 'ENOSYS', 'EXDEV', 'EMLINK']
+
+/** Awaits a change, and returns false if it is refused. */
+export async function isAllowed(change: Promise<void>): Promise<boolean> {
+  try {
+    await change
+    return true
+  } catch (error) {
+    if (REFUSALS.includes((error as NodeJS.ErrnoException).code ?? '')) return false
+    throw error
+  }
+}
+
+const isSameOwner = (a: Owner, b: Owner): boolean => a.uid === b.uid && a.gid === b.gid
+
+/** Returns the mode of a new entry before the umask. The owner must be able to fill a directory, also in a later sync. */
+export const plainMode = (source: Pick<FileStats, 'mode'>): number =>
+  (source.mode & 0o777) | (typeOf(source) === 'directory' ? S_IRWXU : 0)
+
+export interface AttributesInit {
+  /** Undefined for stdin. */
+  readonly source?: FileSystem
+  readonly destination: FileSystem
+  readonly policy: Policy
+  readonly warn: Warn
+}
+
+/** Sets the attributes of the entries of one copy, by its policy. */
+export class Attributes {
+  readonly #source: FileSystem | undefined
+  readonly #fs: FileSystem
+  readonly #policy: Policy
+  readonly #warn: Warn
+  readonly #hasPermissions: boolean
+  #hasFoundXattrs = false
+
+  constructor({ source, destination, policy, warn }: AttributesInit) {
+    this.#source = source
+    this.#fs = destination
+    this.#policy = policy
+    this.#warn = warn
+    this.#hasPermissions = source?.hasPermissions === true && destination.hasPermissions
+  }
+
+  /** Returns the permissions that the policy gives to the copy of `source`, if `existing` is there now. */
+  #wanted(source: FileStats, existing: FileStats): Permissions {
+    const kept = { uid: existing.uid, gid: existing.gid, mode: existing.mode & MODE_BITS }
+    if (this.#policy === 'copy' || !this.#hasPermissions) return kept
+    const isLink = typeOf(source) === 'symlink'
+    if (this.#policy === 'archive')
+      return { uid: source.uid, gid: source.gid, mode: isLink ? kept.mode : source.mode & MODE_BITS }
+    if (isLink) return kept
+    // The owner of a file may gain anything, and its readers x. The x of a directory would open the files below it.
+    const harmless = typeOf(source) === 'file' ? S_IRWXU | ((kept.mode & 0o044) >> 2) : 0
+    return { ...kept, mode: (kept.mode | harmless) & (plainMode(source) | 0o7000) }
+  }
+
+  hasSameMtime({ mtimeMs }: FileStats, existing: FileStats): boolean {
+    return Math.abs((this.#fs.storedMtime?.(mtimeMs) ?? mtimeMs) - existing.mtimeMs) < MTIME_TOLERANCE_MS
+  }
+
+  /** Returns whether `update()` has anything to change. */
+  differ(source: FileStats, existing: FileStats): boolean {
+    const wanted = this.#wanted(source, existing)
+    if (wanted.mode !== (existing.mode & MODE_BITS) || !isSameOwner(wanted, existing)) return true
+    return this.#policy === 'archive' && !this.hasSameMtime(source, existing)
+  }
+
+  /** Changes an entry in its place, which warnings call `name`. Returns whether anything has changed. */
+  async update(
+    path: string,
+    source: FileStats,
+    existing: FileStats,
+    { name = path, isNew = false } = {}
+  ): Promise<boolean> {
+    const fs = this.#fs
+    let hasNewTimes = this.#policy === 'archive' && (isNew || !this.hasSameMtime(source, existing))
+    hasNewTimes &&= await this.#attempt('times', name, fs.setTimes(path, source))
+    const inode: Inode = { chown: (uid, gid) => fs.chown(path, uid, gid), chmod: mode => fs.chmod(path, mode) }
+    const wanted = this.#wanted(source, existing)
+    const owner = await this.#setOwner(inode, name, existing, wanted)
+    const hasNewOwner = !isSameOwner(owner, existing)
+    const mode = withoutForeignIds(wanted, owner)
+    // A change of the owner clears setuid and setgid.
+    const needsMode = mode !== (existing.mode & MODE_BITS) || (hasNewOwner && mode > 0o777)
+    return (needsMode && (await this.#attempt('modes', name, inode.chmod(mode)))) || hasNewOwner || hasNewTimes
+  }
+
+  /** Returns how a file is created and protected. `source` is undefined for stdin. */
+  forFile(
+    target: Target,
+    source: FileStats | undefined,
+    existing: FileStats | undefined
+  ): Pick<Content, 'mode' | 'protect'> {
+    const old = existing !== undefined && typeOf(existing) === 'file' ? existing : undefined
+    const isExact = this.#policy === 'archive' && this.#hasPermissions
+    if (!isExact && (old === undefined || !this.#fs.hasPermissions))
+      return { mode: plainMode(source ?? { mode: 0o666 }) }
+    const protect = async (file: NewFile, temporary: string): Promise<void> => {
+      const { path, directory } = target
+      const [created, ...found] = await Promise.all([
+        file.stat(),
+        ...(old === undefined ? [] : [path, joinPath(directory, '.')].map(each => this.#fs.hasXattrs(each)))
+      ])
+      const wanted = this.#wanted(source ?? created, old ?? created)
+      const owner = await this.#setOwner(file, path, created, wanted)
+      let mode = isExact ? withoutForeignIds(wanted, owner) : wanted.mode & 0o777
+      const losesGroup = !isExact && owner.gid !== wanted.gid
+      // Members of the old group become others, and others become members.
+      if (losesGroup) mode &= S_IRWXU | ((mode & (mode >> 3) & 7) * 0o11)
+      if (found.includes(true) && (losesGroup || !(await this.#fs.copyAcl(path, temporary)))) {
+        await this.#warn('the ACLs of replaced files, which become private', path)
+        mode &= S_IRWXU
+      }
+      await this.#attempt('modes', path, file.chmod(mode))
+    }
+    return { mode: 0o600, protect }
+  }
+
+  /** Warns of the attributes of a source that an archive copy loses. */
+  async checkSource(path: string, source: FileStats): Promise<void> {
+    if (this.#policy !== 'archive') return
+    if (!this.#hasPermissions) await this.#warn('owners and modes on Windows', path)
+    const { mtimeMs } = source
+    if ((this.#fs.storedMtime?.(mtimeMs) ?? mtimeMs) !== mtimeMs)
+      await this.#warn('times before 1970 or after 2106', path)
+    const type = typeOf(source)
+    if (this.#hasFoundXattrs || type === 'symlink') return
+    if (!(await this.#source!.hasXattrs(type === 'directory' ? joinPath(path, '.') : path))) return
+    this.#hasFoundXattrs = true
+    await this.#warn('ACLs and extended attributes', path)
+  }
+
+  /** Sets the owner, or else the group alone. Returns the owner that the inode then has. */
+  async #setOwner(inode: Inode, path: string, current: Owner, wanted: Owner): Promise<Owner> {
+    const { uid, gid } = wanted
+    if (isSameOwner(current, wanted) || (await this.#attempt('owners', path, inode.chown(uid, gid)))) return wanted
+    const setsGroup = uid !== current.uid && gid !== current.gid && (await isAllowed(inode.chown(-1, gid)))
+    return { uid: current.uid, gid: setsGroup ? gid : current.gid }
+  }
+
+  async #attempt(what: string, path: string, change: Promise<void>): Promise<boolean> {
+    const isDone = await isAllowed(change)
+    if (!isDone) await this.#warn(what, path)
+    return isDone
+  }
+}
+
+/** Returns a mode without the setuid and the setgid that would now stand for another user or group. */
+const withoutForeignIds = ({ mode, uid, gid }: Permissions, owner: Owner): number =>
+  mode & ~(uid === owner.uid ? 0 : S_ISUID) & ~(gid === owner.gid ? 0 : S_ISGID)

@@ -1,0 +1,46 @@
+/*
+  POSIX ACLs on a local disk of Linux. Node has no calls for them, so `ls` finds them and `cp` copies them. Both get file
+  descriptors, since an argument cannot hold a name that is not valid UTF-8.
+*/
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { promises as fs } from 'node:fs'
+import { createInterface } from 'node:readline'
+import type { FileHandle } from 'node:fs/promises'
+
+/** O_PATH of Linux, which opens a file without the permission to read it. */
+const O_PATH = 0o10000000
+/** A line of `ls -il` whose mode ends in the mark of an ACL. */
+const LINE_WITH_ACL = /^ *(\d+) \S{10}\+/
+
+/** Runs a program that has the files as /dev/fd/3 and up. Returns false if it is missing or fails. */
+async function run(command: string, paths: readonly Buffer[], onLine?: (line: string) => void): Promise<boolean> {
+  const [program = '', ...args] = command.split(' ')
+  const files: FileHandle[] = []
+  try {
+    for (const path of paths) files.push(await fs.open(path, O_PATH))
+    const env = { PATH: process.env['PATH'], LC_ALL: 'C' }
+    const child = spawn(program, args, { env, stdio: ['ignore', 'pipe', 'ignore', ...files.map(({ fd }) => fd)] })
+    if (onLine !== undefined && child.stdout) createInterface({ input: child.stdout }).on('line', onLine)
+    return await once(child, 'close').then(
+      ([code]) => code === 0,
+      () => false
+    )
+  } finally {
+    await Promise.all(files.map(file => file.close()))
+  }
+}
+
+/** Returns the inode numbers of those entries of a directory that have an ACL, including `.`. */
+export async function findAcls(directory: Buffer): Promise<Set<bigint>> {
+  const found = new Set<bigint>()
+  await run('ls -f -ilnq /dev/fd/3/', [directory], line => {
+    const ino = LINE_WITH_ACL.exec(line)?.[1]
+    if (ino !== undefined) found.add(BigInt(ino))
+  })
+  return found
+}
+
+/** Gives a file the ACL of another, or none, and its mode. Returns false if that fails. */
+export const copyAcl = (from: Buffer, to: Buffer): Promise<boolean> =>
+  run('cp --attributes-only --preserve=mode /dev/fd/3 /dev/fd/4', [from, to])
