@@ -194,11 +194,10 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
   /** Adds a sparse read, which returns the allocated extents of a range with their data. */
   sparseRead(options: SparseReadOptions): Kinds<[...Results, readonly DataExtent[]]>[Kind] {
     checkOptions(options, sparseReadKinds, 'op.sparseRead')
-    const { offset = 0, length, into } = options
-    if (into !== undefined)
-      return this.#withResultStep(steps.sparseReadInto(steps.bufferOf(into).subarray(0, length), offset))
+    const into = options.into === undefined ? undefined : steps.bufferOf(options.into).subarray(0, options.length)
+    const length = into?.length ?? options.length
     if (length === undefined) throw invalidType('op.sparseRead(): option length or into is required')
-    return this.#withResultStep(steps.sparseRead(offset, length))
+    return this.#withResultStep(steps.sparseRead(options.offset ?? 0, length, into))
   }
 
   /**

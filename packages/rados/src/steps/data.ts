@@ -111,25 +111,22 @@ export const mapExtents = (offset: number, length: number): Step<readonly Extent
     ? emptyRange(offset)
     : stepWithOutput(OsdOpCode.MapExt, extent(offset, length), EMPTY, output => extentsOf(decode(mapExtOutput, output)))
 
-/** Creates a SPARSE_READ step, which returns the allocated extents of a range with their data. */
-export const sparseRead = (offset: number, length: number): Step<readonly DataExtent[]> =>
-  length === 0 ? emptyRange(offset) : stepWithOutput(OsdOpCode.SparseRead, extent(offset, length), EMPTY, dataExtentsOf)
-
 /**
- * Creates a SPARSE_READ step that copies each extent to its offset in the caller's buffer, whose size is the length
- * read.
+ * Creates a SPARSE_READ step, which returns the allocated extents of a range with their data. With `into`, each extent
+ * is copied to its offset in that buffer.
  */
-export function sparseReadInto(into: Buffer, start: number): Step<readonly DataExtent[]> {
-  const copy = ({ offset, data }: DataExtent): DataExtent => {
+export function sparseRead(start: number, length: number, into?: Buffer): Step<readonly DataExtent[]> {
+  if (length === 0) return emptyRange(start)
+  const place = ({ offset, data }: DataExtent): DataExtent => {
     const at = offset - start
-    if (at < 0 || at + data.length > into.length) {
-      throw new CodecError(`Received ${data.length} bytes at ${offset}, but requested ${into.length} at ${start}`)
+    if (at < 0 || at + data.length > length) {
+      throw new CodecError(`Received ${data.length} bytes at ${offset}, but requested ${length} at ${start}`)
     }
-    into.set(data, at)
-    return { offset, data: into.subarray(at, at + data.length) }
+    into?.set(data, at)
+    return { offset, data: into?.subarray(at, at + data.length) ?? data }
   }
-  const read = (output: Uint8Array): readonly DataExtent[] => (into.length === 0 ? [] : dataExtentsOf(output).map(copy))
-  return { copiesOutput: true, ...stepWithOutput(OsdOpCode.SparseRead, extent(start, into.length), EMPTY, read) }
+  const read = (output: Uint8Array): readonly DataExtent[] => dataExtentsOf(output).map(place)
+  return { copiesOutput: into !== undefined, ...stepWithOutput(OsdOpCode.SparseRead, extent(start, length), EMPTY, read) }
 }
 
 function dataExtentsOf(output: Uint8Array): readonly DataExtent[] {

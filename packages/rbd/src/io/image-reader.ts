@@ -9,7 +9,7 @@
 */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { toObjects } from '@cephwire/rados/layout'
-import { mapConcurrent, optionError, ReadAhead, settleAll, systemClock } from '@cephwire/internal'
+import { mapConcurrent, optionError, ReadAhead, releaseBuffer, settleAll, systemClock, toBuffer } from '@cephwire/internal'
 import { ignoreErrno } from '@cephwire/rados'
 import * as cls from '../cls/rbd.js'
 import { DEFAULT_CONCURRENCY } from '../core/bulk.js'
@@ -26,15 +26,13 @@ import type { ReadOptions } from '../core/image-types.js'
 /** A run of image content: a buffer of data, or the length of a hole. */
 export type Piece = Uint8Array | number
 
-/** A range of the image to read, with its destination buffer. */
+/** A range of the image to read. */
 interface ReadRange {
   readonly imageOffset: number
-  /** Destination buffer, whose size is the length of the range. */
-  readonly into: Uint8Array
-  /**
-   * List to which the read appends each allocated extent that it copied into the destination buffer. The extents have
-   * image offsets and are in no particular order.
-   */
+  readonly length: number
+  /** Destination buffer of `length` bytes. Without it, the data stays in the buffers in which it was received. */
+  readonly into: Uint8Array | undefined
+  /** List to which the read appends each allocated extent. The extents have image offsets and are in no particular order. */
   readonly stored: DataExtent[]
 }
 
@@ -111,7 +109,11 @@ export class ImageReader {
 
   /** Reads a range of the image into a buffer, and zeroes the parts of the buffer that are holes. */
   async read(offset: number, into: Uint8Array): Promise<void> {
-    await this.#readWithHoles(offset, into)
+    let at = 0
+    for (const piece of await this.#readPieces(offset, into.length, into)) {
+      if (typeof piece === 'number') into.fill(0, at, (at += piece))
+      else at += piece.length
+    }
     await this.#verifyExists()
   }
 
@@ -119,28 +121,27 @@ export class ImageReader {
   async *stream(range: Omit<ReadAheadInit, 'read'>): AsyncGenerator<Buffer, void, undefined> {
     this.#mayExist = await existingObjects(this.#image, this.#options)
     const read = async (offset: number, length: number): Promise<Buffer> => {
-      const into = Buffer.allocUnsafe(length)
       // A hole needs no I/O, and would otherwise block the event loop.
-      await Promise.all([this.#readWithHoles(offset, into), nextTurn()])
-      return into
+      const [pieces] = await Promise.all([this.#readPieces(offset, length), nextTurn()])
+      if (pieces.length === 1 && typeof pieces[0] === 'object') return toBuffer(pieces[0])
+      const data = Buffer.allocUnsafe(length)
+      copyPieces(pieces, 0, data)
+      releasePieces(pieces)
+      return data
     }
     yield* new ReadAhead({ ...range, read, concurrency: range.concurrency ?? DEFAULT_CONCURRENCY })
     await this.#verifyExists()
   }
 
-  async #readWithHoles(offset: number, into: Uint8Array): Promise<void> {
-    const range = { imageOffset: offset, into, stored: [] }
+  async #readPieces(imageOffset: number, length: number, into?: Uint8Array): Promise<readonly Piece[]> {
+    const range = { imageOffset, length, into, stored: [] }
     await this.#fill([range])
-    let at = 0
-    for (const piece of piecesOf(range)) {
-      if (typeof piece === 'number') into.fill(0, at, (at += piece))
-      else at += piece.length
-    }
+    return piecesOf(range)
   }
 
   /**
-   * Reads extents in batches with read-ahead, and yields the batches in order. Each batch's buffer is recycled when the
-   * consumer requests the next batch.
+   * Reads extents in batches with read-ahead, and yields the batches in order. The data of a batch returns to the buffer
+   * pool when the consumer requests the next batch.
    *
    * @param options.useObjectMap whether to use the object map to skip nonexistent objects (snapshots only)
    * @param options.concurrency maximum number of batches to read ahead
@@ -153,42 +154,37 @@ export class ImageReader {
     }: { readonly useObjectMap?: boolean; readonly concurrency?: number | undefined } = {}
   ): AsyncGenerator<readonly ReadPart<Whole>[], void, undefined> {
     if (useObjectMap) this.#mayExist = await existingObjects(this.#image, this.#options)
-    const bufferPool: Uint8Array[] = []
-    const read = async (batch: readonly Part<Whole>[]): Promise<readonly [Uint8Array, ReadPart<Whole>[]]> => {
-      const buffer = bufferPool.pop() ?? new Uint8Array(MAX_BATCH.bytes)
-      let used = 0
-      const ranges = batch.map(({ offset, length }): ReadRange => {
-        return { imageOffset: offset, into: buffer.subarray(used, (used += length)), stored: [] }
-      })
+    const read = async (batch: readonly Part<Whole>[]): Promise<ReadPart<Whole>[]> => {
+      const ranges = batch.map(({ offset, length }) => ({ imageOffset: offset, length, into: undefined, stored: [] }))
       await this.#fill(ranges)
-      return [buffer, batch.map((part, i) => ({ pieces: piecesOf(ranges[i]!), ...part }))]
+      return batch.map((part, i) => ({ pieces: piecesOf(ranges[i]!), ...part }))
     }
     let batches = 0
     let window = 1
-    for await (const [buffer, parts] of mapConcurrent(batchesOf(extents), read, () => window)) {
+    for await (const parts of mapConcurrent(batchesOf(extents), read, () => window)) {
       const yieldedAt = systemClock.now()
       yield parts
+      for (const { pieces } of parts) releasePieces(pieces)
       const keepsUp = systemClock.now() - yieldedAt < SLOW_CONSUMER_MS
       window = Math.min(concurrency, keepsUp ? 2 * window : Math.max(2, window >> 1))
       if (++batches % BATCHES_PER_TURN === 0) await nextTurn()
       this.#options.signal?.throwIfAborted()
-      if (bufferPool.length < window) bufferPool.push(buffer)
     }
     await this.#verifyExists()
   }
 
   /**
-   * Reads ranges of the image into their `into` buffers, reading all affected objects concurrently. The extents that
+   * Reads ranges of the image, from all affected objects concurrently. The extents that
    * contain data are appended to each range's `stored` list. All remaining bytes are holes.
    */
   async #fill(ranges: readonly ReadRange[]): Promise<void> {
     const byObject = new Map<number, ObjectReadRange[]>()
-    for (const { imageOffset: start, into, stored } of ranges) {
-      const extent = { offset: start, length: into.length }
+    for (const { imageOffset: start, length: total, into, stored } of ranges) {
+      const extent = { offset: start, length: total }
       for (const { object, offset, length, logicalOffset } of toObjects(this.#image.header.layout, extent)) {
-        const slice = into.subarray(logicalOffset - start, logicalOffset - start + length)
+        const slice = into?.subarray(logicalOffset - start, logicalOffset - start + length)
         if (!byObject.has(object)) byObject.set(object, [])
-        byObject.get(object)!.push({ objectOffset: offset, imageOffset: logicalOffset, into: slice, stored })
+        byObject.get(object)!.push({ objectOffset: offset, imageOffset: logicalOffset, length, into: slice, stored })
       }
     }
     const reads: Promise<void>[] = []
@@ -205,7 +201,7 @@ export class ImageReader {
     const { data: dataPool, header, view } = this.#image
     const pool = view.id === cls.HEAD ? dataPool : dataPool.with({ snapshot: view.id })
     let op: SparseReads = pool.readOp(objectName(header, object))
-    for (const { objectOffset, into } of parts) op = op.sparseRead({ offset: objectOffset, into })
+    for (const { objectOffset, length, into } of parts) op = op.sparseRead({ offset: objectOffset, length, into })
     const done = await ignoreErrno('ENOENT', op.run(this.#options))
     if (done === undefined) {
       this.#sawMissingObject = true
@@ -222,7 +218,10 @@ export class ImageReader {
     const { overlap } = this.#image.view
     const withinOverlap = parts
       .filter(({ imageOffset }) => imageOffset < overlap)
-      .map(({ imageOffset, into, stored }) => ({ imageOffset, into: into.subarray(0, overlap - imageOffset), stored }))
+      .map(({ imageOffset, length: wanted, into, stored }) => {
+        const length = Math.min(wanted, overlap - imageOffset)
+        return { imageOffset, length, into: into?.subarray(0, length), stored }
+      })
     if (withinOverlap.length === 0) return
     const parent = await (this.#parent ??= this.#openParent())
     await parent.#fill(withinOverlap)
@@ -254,7 +253,7 @@ export class ImageReader {
  * grows with each added step.
  */
 interface SparseReads {
-  sparseRead(options: { readonly offset: number; readonly into: Uint8Array }): SparseReads
+  sparseRead(options: Extent & { readonly into: Uint8Array | undefined }): SparseReads
   run(options: OpOptions): Promise<{ readonly results: readonly (readonly DataExtent[])[] }>
 }
 
@@ -283,14 +282,19 @@ async function* batchesOf<Whole extends Extent>(
 }
 
 /** Converts an image range that has been read into a list of data buffers and hole lengths, in offset order. */
-function piecesOf({ imageOffset, into, stored }: ReadRange): readonly Piece[] {
+function piecesOf({ imageOffset, length, stored }: ReadRange): readonly Piece[] {
   const pieces: Piece[] = []
   let done = imageOffset
   for (const { offset, data } of stored.sort((a, b) => a.offset - b.offset)) {
     pieces.push(offset - done, data)
     done = offset + data.length
   }
-  return [...pieces, imageOffset + into.length - done].filter(piece => piece !== 0)
+  return [...pieces, imageOffset + length - done].filter(piece => piece !== 0)
+}
+
+/** Returns the receive buffers of pieces to the buffer pool. No view of the pieces may be used afterwards. */
+function releasePieces(pieces: readonly Piece[]): void {
+  for (const piece of pieces) if (typeof piece !== 'number') releaseBuffer(piece)
 }
 
 /** Copies a sequence of data buffers and holes into `into`, starting at byte offset `start` within the sequence. */
