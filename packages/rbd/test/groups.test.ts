@@ -160,6 +160,12 @@ describe('rbd.groups', () => {
     expect([await snapshotNames(), await countSnapshots()]).to.deep.equal([[], [0, 0]])
   })
 
+  it('the snapshot of a group without images has no image snapshot name', async () => {
+    await f.rbd.groups.create('rbd/empty')
+    await f.rbd.groups.createSnapshot('rbd/empty', 's')
+    expect((await f.rbd.groups.listSnapshots('rbd/empty'))[0]).to.deep.include({ imageSnapshotName: '', images: [] })
+  })
+
   it('group snapshots are listed in creation order and must have unique names', async () => {
     const { groups } = f.rbd
     for (const name of ['d', 'c', 'b', 'a']) await groups.createSnapshot(GROUP, name)

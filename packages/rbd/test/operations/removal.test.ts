@@ -348,6 +348,16 @@ describe('removal, renaming and the trash', () => {
     expect(await trashed()).to.deep.equal(['pinned user'])
   })
 
+  it('trash.purge() goes on past several images that it cannot remove', async () => {
+    for (const name of ['a', 'b', 'c', 'd', 'e']) {
+      const image = await create(name)
+      if ('ace'.includes(name)) await image.createSnapshot('s')
+      await f.rbd.trash.move(`rbd/${name}`)
+    }
+    expect(await rejectionOf(f.rbd.trash.purge('rbd'))).to.include({ code: 'ENOTEMPTY' })
+    expect(await trashed()).to.deep.equal(['a user', 'c user', 'e user'])
+  })
+
   it('removeNamespace() succeeds only if the namespace contains no images, including trashed ones', async () => {
     await f.rbd.createNamespace('rbd', 'n')
     await f.rbd.create('rbd/n/a', OBJECT)

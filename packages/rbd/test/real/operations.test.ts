@@ -587,6 +587,16 @@ for (const release of releasesUnderTest()) {
         })
       }
 
+      it('trash.restore() leaves a journaled image in the trash if its pool would mirror it', async () => {
+        await script('create other/mirrored --size 1 --image-feature exclusive-lock,journaling')
+        const { id } = await rbd.open('other/mirrored')
+        await script('trash mv other/mirrored', 'mirror pool enable other pool')
+        await expectRefusal(rbd.trash.restore({ pool: 'other', id }), 'mirrors all journaled images')
+        await script('mirror pool disable other')
+        await rbd.trash.restore({ pool: 'other', id })
+        await script('rm --no-progress other/mirrored')
+      })
+
       it('images in a live migration cannot be read, and modifying the source fails with ENOTSUP', async () => {
         const id = await expectNoChanges('moving', 'migrating', () => script('migration prepare moving other/moved'))
         await expectRefusal((await rbd.open({ pool: 'rbd', id })).read(), 'migrated')
