@@ -126,7 +126,10 @@ export function sparseRead(start: number, length: number, into?: Buffer): Step<r
     return { offset, data: into?.subarray(at, at + data.length) ?? data }
   }
   const read = (output: Uint8Array): readonly DataExtent[] => dataExtentsOf(output).map(place)
-  return { copiesOutput: into !== undefined, ...stepWithOutput(OsdOpCode.SparseRead, extent(start, length), EMPTY, read) }
+  return {
+    copiesOutput: into !== undefined,
+    ...stepWithOutput(OsdOpCode.SparseRead, extent(start, length), EMPTY, read)
+  }
 }
 
 function dataExtentsOf(output: Uint8Array): readonly DataExtent[] {

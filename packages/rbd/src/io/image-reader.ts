@@ -9,7 +9,15 @@
 */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { toObjects } from '@cephwire/rados/layout'
-import { mapConcurrent, optionError, ReadAhead, releaseBuffer, settleAll, systemClock, toBuffer } from '@cephwire/internal'
+import {
+  mapConcurrent,
+  optionError,
+  ReadAhead,
+  releaseBuffer,
+  settleAll,
+  systemClock,
+  toBuffer
+} from '@cephwire/internal'
 import { ignoreErrno } from '@cephwire/rados'
 import * as cls from '../cls/rbd.js'
 import { DEFAULT_CONCURRENCY } from '../core/bulk.js'

@@ -240,7 +240,7 @@ export class ObjectWriter {
     startNext: () => void
   ): Promise<void> {
     const { copiedUp } = this.#context
-    const mayExist = this.mayExist(object)
+    const mayHaveExisted = this.mayExist(object)
     const marked = this.#map.mark(object, ObjectState.Exists)
     if (marked !== undefined) await marked
     const op = this.#data.writeOp(this.#oid(object))
@@ -257,9 +257,10 @@ export class ObjectWriter {
     const hidesParent = replacesAll && this.header.snapshots.length === 0
     if (hidesParent) await addSteps(op).run(UNLIMITED)
     else {
-      const existed =
-        mayExist && (await ignoreErrno('ENOENT', addSteps(op.assertExists()).run(UNLIMITED))) !== undefined
-      if (!existed) await this.#copyUpAndChange(object, addSteps)
+      const changeIfExists = async (): Promise<boolean> =>
+        (await ignoreErrno('ENOENT', addSteps(op.assertExists()).run(UNLIMITED))) !== undefined
+      const isChanged = mayHaveExisted ? await changeIfExists() : false
+      if (!isChanged) await this.#copyUpAndChange(object, addSteps)
     }
     if (copiedUp.size >= MAX_COPIED_UP) copiedUp.clear()
     copiedUp.add(object)

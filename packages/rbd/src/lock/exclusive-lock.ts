@@ -86,7 +86,7 @@ export class ExclusiveLock implements LocalOwner {
   /** Numbers of the modified data objects, once a caller has assigned a set. Reset to undefined if the set is full. */
   modifiedObjects: Set<number> | undefined
   /** Number of times that the lock has been released. An operation compares it to detect a handover. */
-  releases = 0
+  releaseCount = 0
   readonly #id: string
   /** Pool of the image header, for background ops that are not part of any API call. */
   readonly #control: Pool
@@ -213,12 +213,16 @@ export class ExclusiveLock implements LocalOwner {
 
   /**
    * Runs one step of a long operation between the writes.
-   * @returns false, without running the step, if the lock has been released since `releases` had the given value
+   * @returns false, without running the step, if the lock has been released since `releaseCount` had the given value
    */
-  step(operation: LockHolder, releases: number, work: (writer: ObjectWriter) => Promise<unknown>): Promise<boolean> {
+  step(
+    operation: LockHolder,
+    releaseCount: number,
+    work: (writer: ObjectWriter) => Promise<unknown>
+  ): Promise<boolean> {
     const caller = { rados: operation.image.rados, timeout: operation.options.timeout, isAbandoned: () => false }
     return this.#rwLock.shared(async () => {
-      if (this.releases !== releases) return false
+      if (this.releaseCount !== releaseCount) return false
       await this.#withContext(caller, context => work(this.#writerFor(operation, context)))
       return true
     })
@@ -323,15 +327,15 @@ export class ExclusiveLock implements LocalOwner {
   async beginOperation(options: OpOptions, { blocksWrites = true } = {}): Promise<Admission> {
     const givenUp = new AbortController()
     const { signal } = givenUp
-    const releases: (() => void)[] = []
-    const end = (): void => releases.splice(0).forEach(release => release())
+    const cleanups: (() => void)[] = []
+    const end = (): void => cleanups.splice(0).forEach(cleanup => cleanup())
     const begin = async (): Promise<Admission> => {
-      releases.push(await this.#operations.acquire('exclusive', signal))
+      cleanups.push(await this.#operations.acquire('exclusive', signal))
       if (!blocksWrites && this.#isLockReady) return { end, blocksWrites }
-      releases.push(await this.#rwLock.acquire('exclusive', signal))
+      cleanups.push(await this.#rwLock.acquire('exclusive', signal))
       await raceSignal(Promise.allSettled(this.#inFlight), signal)
       // The operation may change the object map, or stop waiting for its data ops.
-      releases.unshift(() => (this.#context = undefined))
+      cleanups.unshift(() => (this.#context = undefined))
       return { end, blocksWrites: true }
     }
     const begun = begin()
@@ -471,7 +475,7 @@ export class ExclusiveLock implements LocalOwner {
   async release({ timeout }: OpOptions): Promise<void> {
     if (!this.locks.mayBeHeld) return
     await Promise.allSettled(this.#updates)
-    this.releases++
+    this.releaseCount++
     this.#context = undefined
     this.#isLockReady = this.#isManual = false
     if (!(await this.locks.release({ timeout }))) return

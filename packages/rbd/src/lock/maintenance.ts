@@ -21,7 +21,7 @@ import { nameOf } from './managed-lock.js'
 import { ForwardedRequest } from './owner-requests.js'
 import { NOTIFY_TIMEOUT_MS, notifyMessage, NotifyOp } from './watch-notify.js'
 import type { Locker, OpOptions, WriteOp } from '@cephwire/rados'
-import type { BulkOptions } from '../core/bulk.js'
+import type { BulkOptions, ObjectRange } from '../core/bulk.js'
 import type { Header } from '../core/header.js'
 import type { ImageCtx } from '../core/image-ctx.js'
 import type { ObjectWriter } from '../io/object-writer.js'
@@ -69,7 +69,7 @@ interface Cursor {
   /** Number of the first object that the last attempt has not visited. */
   next: number
   /** Whether the last owner has refused to run the operation, as the kernel client does. */
-  isRefused: boolean
+  ownerRefusedRequest: boolean
 }
 
 interface RunSettings {
@@ -92,7 +92,7 @@ export class Operation {
   /** Options for RADOS ops. They have no signal, because a short operation runs to completion once it has started. */
   readonly options: OpOptions
   readonly #lock: ExclusiveLock | undefined
-  /** Set if the operation may let writes and a handover through. */
+  /** Set if the operation can resume after a handover. */
   readonly #cursor: Cursor | undefined
   #admission: Admission | undefined
 
@@ -192,32 +192,33 @@ export class Operation {
   }
 
   /**
-   * Runs a task for each object, between the writes to the image. A nested operation keeps writes blocked. Otherwise other
-   * operations may run meanwhile, and the header is refreshed afterwards.
+   * Runs a task for each object. If the operation can resume after a handover, writes and other operations run meanwhile,
+   * and the header is refreshed afterwards. Otherwise writes stay blocked.
    */
   async forEachObject(walk: ObjectWalk, options: BulkOptions, task: ObjectTask): Promise<void> {
     const { start = 0, end, filter = () => true, revisits = false } = walk
     const { concurrency = DEFAULT_CONCURRENCY } = options
-    const cursor = this.#cursor
     const writer = await this.writer()
-    let from = revisits ? start : Math.max(start, cursor?.next ?? 0)
-    const objects = { start, end, filter: (object: number) => object >= from && filter(writer, object) }
-    if (cursor === undefined) return forEachObject(objects, options, object => task(writer, object))
-
-    if (cursor.isRefused) {
-      // Such an owner takes the lock back at once, so each attempt makes some progress first.
-      const batch: number[] = []
-      for (; from < end && batch.length < concurrency; from++) if (filter(writer, from)) batch.push(from)
-      await forEachConcurrent(batch, object => task(writer, object), concurrency)
-    }
-    if (from >= end) return options.progress?.(1)
-
     const visit: ObjectTask = async (writer, object) => filter(writer, object) && task(writer, object)
-    const step = this.#stepper(cursor, visit)
-    const firstPass = (): Promise<void> => forEachObject(objects, options, step)
-    // A handover lowers this to the first object that it has kept from being visited.
-    cursor.next = end
-    if (!revisits) return this.#unblocked(firstPass)
+    const visitBlocked = (object: number): Promise<unknown> => task(writer, object)
+    const objectsFrom = (first: number): ObjectRange => {
+      return { start, end, filter: object => object >= first && filter(writer, object) }
+    }
+    const cursor = this.#cursor
+    const canResume = cursor !== undefined
+    if (!canResume) return forEachObject(objectsFrom(start), options, visitBlocked)
+
+    const resumeAt = revisits ? start : Math.max(start, cursor.next)
+    // An owner that refuses requests (krbd) takes the lock back at once, so one batch is visited before writes are unblocked.
+    const batch = cursor.ownerRefusedRequest
+      ? takeBatch(objectsFrom(resumeAt), concurrency)
+      : { objects: [], next: resumeAt }
+    await forEachConcurrent(batch.objects, visitBlocked, concurrency)
+    if (batch.next >= end) return options.progress?.(1)
+
+    const step = this.#startSteps(cursor, end, visit)
+    const firstPass = (): Promise<void> => forEachObject(objectsFrom(batch.next), options, step)
+    if (!revisits) return this.#withWritesUnblocked(firstPass)
 
     const left = await this.#revisitModified(walk, concurrency, firstPass, step)
     if (left.length > concurrency && walk.onTooManyWrites !== undefined) return left.forEach(walk.onTooManyWrites)
@@ -226,12 +227,17 @@ export class Operation {
     await forEachConcurrent(left, object => visit(last, object), concurrency)
   }
 
-  /** Returns a function that visits an object between the writes, or throws HandedOver. */
-  #stepper(cursor: Cursor, visit: ObjectTask): (object: number) => Promise<void> {
+  /**
+   * Returns a function that visits an object between the writes, or throws HandedOver. The cursor ends up at the first
+   * object that a handover has kept from being visited, or else at `end`.
+   */
+  #startSteps(cursor: Cursor, end: number, visit: ObjectTask): (object: number) => Promise<void> {
     const lock = this.#lock!
-    const { releases } = lock
+    const { releaseCount } = lock
+    cursor.next = end
     return async object => {
-      if (await lock.step(this, releases, writer => visit(writer, object))) return
+      const isVisited = await lock.step(this, releaseCount, writer => visit(writer, object))
+      if (isVisited) return
       cursor.next = Math.min(cursor.next, object)
       throw new HandedOver()
     }
@@ -262,19 +268,31 @@ export class Operation {
     }
     const { modifyListeners } = this.#lock!
     modifyListeners.add(listener)
-    await this.#unblocked(passes).finally(() => modifyListeners.delete(listener))
+    await this.#withWritesUnblocked(passes).finally(() => modifyListeners.delete(listener))
     return [...modified]
   }
 
-  async #unblocked(work: () => Promise<unknown>): Promise<void> {
+  /** Ends the admission of the operation for the duration of `work`, then replaces it with a new one for `run()` to end. */
+  async #withWritesUnblocked(work: () => Promise<unknown>): Promise<void> {
     const lock = this.#lock!
-    const { releases } = lock
+    const { releaseCount } = lock
     this.#admission!.end()
     await work()
     this.#admission = await lock.beginOperation(this.options)
-    if (lock.releases !== releases) throw new HandedOver()
+    if (lock.releaseCount !== releaseCount) throw new HandedOver()
     await this.refresh()
   }
+}
+
+/** Returns the first `count` objects of a range, and the number of the object after them. */
+function takeBatch(
+  { start = 0, end, filter }: ObjectRange,
+  count: number
+): { readonly objects: number[]; readonly next: number } {
+  const objects: number[] = []
+  let next = start
+  for (; next < end && objects.length < count; next++) if (filter?.(next) !== false) objects.push(next)
+  return { objects, next }
 }
 
 /** Throws EROFS if the handle refers to a snapshot, as librbd does. */
@@ -346,7 +364,7 @@ export async function runMaintenance<T>(
 ): Promise<T | undefined> {
   if (given.operation !== undefined) return withExclusiveLock(given, options, steps)
   return withLock(given, options, async image => {
-    const cursor = { next: 0, isRefused: false }
+    const cursor = { next: 0, ownerRefusedRequest: false }
     const blocksWrites = !BESIDE_WRITES.includes(request.type)
     let forwarded: ForwardedRequest | undefined
     try {
@@ -354,7 +372,7 @@ export async function runMaintenance<T>(
         try {
           const settings = {
             signal: options.signal,
-            asksOwner: cursor.isRefused,
+            asksOwner: cursor.ownerRefusedRequest,
             isLongLived: given.lock !== undefined,
             blocksWrites
           }
@@ -364,14 +382,15 @@ export async function runMaintenance<T>(
           forwarded ??= new ForwardedRequest(image, image.lock.watch, request, options)
           const reply = await forwarded.send(outcome.owner)
           if (reply === 'done') break
-          cursor.isRefused = reply === 'unsupported'
+          cursor.ownerRefusedRequest = reply === 'unsupported'
         } catch (error) {
           if (forwarded?.isAlreadyDone(error) === true) break
           if (!(error instanceof HandedOver) || image.isForwarded === true) throw error
-          // The timeout goes on only while the lock moves back and forth without a new object being visited.
-          if (!cursor.isRefused || cursor.next > furthest) forwarded?.touch()
+          // A handover restarts the timeout, unless the owner refuses requests and this attempt has visited no new object.
+          const isStuck = cursor.ownerRefusedRequest && cursor.next <= furthest
+          if (!isStuck) forwarded?.touch()
           furthest = Math.max(furthest, cursor.next)
-          cursor.isRefused = false
+          cursor.ownerRefusedRequest = false
         }
       }
     } finally {

@@ -15,7 +15,8 @@ import { headerOid } from '../core/header.js'
 import { assertHead, runMaintenance } from '../lock/maintenance.js'
 import { detachChild, readParentLink } from './remove.js'
 import type { BulkOptions } from '../core/bulk.js'
-import type { OpenImage } from '../lock/maintenance.js'
+import type { OpenImage, Operation } from '../lock/maintenance.js'
+import type { ParentLink } from './remove.js'
 
 /**
  * Flattens a clone: copies up all data inherited from the parent, then detaches the clone from the parent.
@@ -23,7 +24,8 @@ import type { OpenImage } from '../lock/maintenance.js'
  */
 export async function flatten(image: OpenImage, options: BulkOptions): Promise<void> {
   assertHead(image)
-  const link = await runMaintenance(image, { type: 'Flatten' }, options, async operation => {
+  let linkToRemove: ParentLink | undefined
+  const steps = async (operation: Operation): Promise<void> => {
     const { pool, header } = operation.image
     const oid = headerOid(header.id)
     // The header references the parent as long as any snapshot needs it, and a clone's parent overlap can be 0.
@@ -36,8 +38,13 @@ export async function flatten(image: OpenImage, options: BulkOptions): Promise<v
     await ignoreErrno('ENOENT', cls.addUpdates(operation.headerOp(), detachParent).run(operation.options))
     // Without deep-flatten, the snapshots still reference the parent until the last one is removed. Only the OSD knows
     // whether there are any, since other clients can take one at any time if the image has no exclusive lock.
-    return (await readParentLink(operation.image, operation.options)) === undefined ? link : undefined
-  })
-  // This may remove the parent, for which no write should wait.
-  if (link !== undefined) await detachChild(image, link, options)
+    const isStillReferenced = (await readParentLink(operation.image, operation.options)) !== undefined
+    if (!isStillReferenced) linkToRemove = link
+  }
+  try {
+    await runMaintenance(image, { type: 'Flatten' }, options, steps)
+  } finally {
+    // Runs after writes are unblocked, because it may remove the parent image. A second flatten could not catch up on it.
+    if (linkToRemove !== undefined) await detachChild(image, linkToRemove, options)
+  }
 }

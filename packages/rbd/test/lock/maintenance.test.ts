@@ -5,7 +5,7 @@ import { RadosTimeoutError } from '@cephwire/rados'
 import { until } from '@cephwire/tools/ceph'
 import { stepTime } from '@cephwire/tools/own-time'
 import { expect } from 'chai'
-import { rejectionOf } from '../support/failures.js'
+import { failOnce, rejectionOf } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'
 import type { BulkOptions, Image } from '@cephwire/rbd'
 
@@ -62,6 +62,13 @@ describe('maintenance operations on an image that is in use', () => {
       'pp',
       'gp'
     ])
+  })
+
+  it('a flatten() whose unlock fails still removes the clone from the children of its parent', async () => {
+    const { image } = await createClone()
+    failOnce(f.cluster, 'lock.unlock')
+    expect(await rejectionOf(image.flatten())).to.include({ code: 'EIO' })
+    expect(await (await f.rbd.open('rbd/parent@s')).listChildren()).to.deep.equal([])
   })
 
   it('the writes and snapshots of a handle proceed during its own flatten()', async () => {
