@@ -1,15 +1,16 @@
 /*
   The public client: the methods of node:fs/promises, the streams of node:fs, and what only CephFS has
 */
-import { copyBytes, Errno } from '@cephwire/codec'
+import { copyBytes } from '@cephwire/codec'
 import { checkOptions, copyOptions, fromBytes } from '@cephwire/internal'
 import { Cap, MdsOp, STAT_RSTAT } from '@cephwire/messages/mds'
+import { createCallbacks, syncRefusal } from './callbacks.js'
 import * as attributes from './client/attributes.js'
 import { changeSnapshot } from './client/entries.js'
 import * as args from './core/arguments.js'
 import { isDirectory } from './core/constants.js'
-import { CephFsError } from './core/errors.js'
 import * as kinds from './core/options.js'
+import { FileHandle, handleOf, releaseFd } from './file-handle.js'
 import { openFile } from './file/open.js'
 import { endOf, ReadStream, sparseData, WriteStream } from './file/streams.js'
 import { bindMethods, FsPromises } from './fs-promises.js'
@@ -19,11 +20,13 @@ import { toDate } from './stats.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { MonClient } from '@cephwire/mon-client'
 import type { DataExtent } from '@cephwire/rados'
+import type { CallbackFs } from './callbacks.js'
 import type { FileLayout } from './client/attributes.js'
 import type { Client } from './client/client.js'
 import type { Kinds, PathLike, TimeLike } from './core/arguments.js'
 import type { Call, CallOptions } from './core/call.js'
 import type * as Options from './core/options.js'
+import type { HandleState } from './file/handle-state.js'
 import type { StreamSource } from './file/streams.js'
 import type { Resolved } from './mds/resolver.js'
 
@@ -93,6 +96,14 @@ function checkChanges(changes: unknown, known: Kinds, name: string, method: stri
   checkOptions(changes, known, method)
 }
 
+/** Returns the options of a stream that apply to a file that is already open. */
+const withoutFile = <T extends Options.StreamFileOptions>({
+  fd: _fd,
+  flags: _flags,
+  mode: _mode,
+  ...rest
+}: T): Omit<T, 'fd' | 'flags' | 'mode'> => rest
+
 /** A client of one CephFS file system: `ceph_mount_info` of libcephfs. Created by `connect()`. */
 export class CephFs extends FsPromises implements AsyncDisposable {
   /** The underlying monitor client. */
@@ -103,6 +114,11 @@ export class CephFs extends FsPromises implements AsyncDisposable {
   readonly root: string
   /** The methods of `node:fs/promises` alone, for libraries that take an `fs`. As in Node, they ignore unknown options. */
   readonly promises: FsPromises
+  /**
+   * A stand-in for the whole module `node:fs`, for libraries that take an `fs`: the functions with callbacks, file descriptors,
+   * streams and `promises`. They ignore unknown options. The `…Sync` functions and the watchers throw ENOTSUP.
+   */
+  readonly callbacks: CallbackFs
   readonly #client: Client
 
   /** @internal use connect() */
@@ -113,33 +129,63 @@ export class CephFs extends FsPromises implements AsyncDisposable {
     this.name = client.ranks.map.fsName
     this.root = `/${client.resolver.root.join('/')}`
     this.promises = new FsPromises(client, { ignoresUnknownOptions: true })
+    this.callbacks = createCallbacks({
+      promises: this.promises,
+      createReadStream: this.#createReadStream.bind(this, true),
+      createWriteStream: this.#createWriteStream.bind(this, true),
+      handleOf: (fd, syscall) => handleOf(client, fd, syscall)
+    })
     client.owner = this
     bindMethods(this, CephFs.prototype)
     for (const name of [...Object.keys(this.promises), 'exists'].filter(
       name => name !== 'constants' && name !== 'watch'
     )) {
-      const syscall = `${name}Sync`
-      const value = (): never => {
-        throw new CephFsError(Errno.ENOTSUP, { syscall }, { reason: 'there are no synchronous calls' })
-      }
-      Object.defineProperty(this, syscall, { value, writable: true, configurable: true })
+      Object.defineProperty(this, `${name}Sync`, {
+        value: syncRefusal(`${name}Sync`),
+        writable: true,
+        configurable: true
+      })
     }
   }
 
   /** Returns a stream of a file's data, from `start` to `end` inclusive. It reads ahead while its reader keeps up. */
-  createReadStream(path: PathLike, options?: Options.ReadStreamOptions | BufferEncoding): ReadStream {
-    const checked = args.parseOptions<Options.ReadStreamOptions>(options, kinds.readStreamKinds, 'fs.createReadStream')
-    return new ReadStream(this.#source('createReadStream', 'read', path, checked), checked)
+  createReadStream(path: PathLike | null, options?: Options.ReadStreamOptions | BufferEncoding): ReadStream {
+    return this.#createReadStream(false, path, options)
+  }
+
+  #createReadStream(
+    ignoresUnknown: boolean,
+    path: PathLike | null,
+    options?: Options.ReadStreamOptions | string
+  ): ReadStream {
+    const checked = args.parseOptions<Options.ReadStreamOptions>(
+      options,
+      kinds.readStreamKinds,
+      'fs.createReadStream',
+      ignoresUnknown
+    )
+    const ofHandle = this.#handleOf(checked, 'read')?.createReadStream(withoutFile(checked))
+    return ofHandle ?? new ReadStream(this.#source('createReadStream', 'read', path, checked), checked)
   }
 
   /** Returns a stream into a file. It writes four objects at a time, and emits `finish` when everything is durable. */
-  createWriteStream(path: PathLike, options?: Options.WriteStreamOptions | BufferEncoding): WriteStream {
+  createWriteStream(path: PathLike | null, options?: Options.WriteStreamOptions | BufferEncoding): WriteStream {
+    return this.#createWriteStream(false, path, options)
+  }
+
+  #createWriteStream(
+    ignoresUnknown: boolean,
+    path: PathLike | null,
+    options?: Options.WriteStreamOptions | string
+  ): WriteStream {
     const checked = args.parseOptions<Options.WriteStreamOptions>(
       options,
       kinds.writeStreamKinds,
-      'fs.createWriteStream'
+      'fs.createWriteStream',
+      ignoresUnknown
     )
-    return new WriteStream(this.#source('createWriteStream', 'write', path, checked), checked)
+    const ofHandle = this.#handleOf(checked, 'write')?.createWriteStream(withoutFile(checked))
+    return ofHandle ?? new WriteStream(this.#source('createWriteStream', 'write', path, checked), checked)
   }
 
   /**
@@ -356,10 +402,16 @@ export class CephFs extends FsPromises implements AsyncDisposable {
     })
   }
 
+  /** Returns the open file that the options of a stream name, if any. */
+  #handleOf({ fd }: Options.StreamFileOptions, syscall: string): FileHandle | undefined {
+    if (fd === undefined || fd === null) return undefined
+    return fd instanceof FileHandle ? fd : handleOf(this.#client, fd, syscall)
+  }
+
   #source(
     operation: string,
     syscall: 'read' | 'write',
-    given: PathLike,
+    given: PathLike | null,
     options: Options.ReadStreamOptions
   ): StreamSource {
     const client = this.#client
@@ -368,14 +420,25 @@ export class CephFs extends FsPromises implements AsyncDisposable {
     const mode = args.parseMode(options.mode, 0o666)
     // A write stream that exists when close() is called may finish.
     const continues = syscall === 'write' && !client.calls.isDraining
+    // The stream shares its position and its unwritten data with the calls on its file descriptor.
+    let shared: StreamSource | undefined
+    const share = (state: HandleState): void => void (shared = state.source(operation, syscall, options))
+    let fd = -1
     return {
       path,
+      autoDestroy: options.autoClose,
+      register: io => (fd = new FileHandle(client, io, path, { ignoresUnknownOptions: true, share }).fd),
+      get cursor() {
+        return shared?.cursor
+      },
+      onWriter: writer => shared?.onWriter?.(writer),
       open: () =>
         client.run({ operation, syscall: 'open', path, continues }, options, call =>
           openFile(client, call, path, flags, mode)
         ),
       run: work => client.run({ operation, syscall, path, continues }, options, work),
       release: io => {
+        releaseFd(client, fd)
         io.abandon()
         return client.ranks.sent()
       }

@@ -1,9 +1,10 @@
 /*
   readdir(), opendir() and Dir
 */
+import { callbackify } from 'node:util'
 import { Errno } from '@cephwire/codec'
 import { checkListable } from './client/entries.js'
-import { encodeName, refuseCallback } from './core/arguments.js'
+import { encodeName } from './core/arguments.js'
 import { isDirectory } from './core/constants.js'
 import { CephFsError, withNodeCode } from './core/errors.js'
 import { Listing } from './mds/listing.js'
@@ -103,18 +104,16 @@ export class Dir<Name extends string | Buffer = string> implements AsyncIterable
 
   /** Returns the next entry, or null at the end. `.`, `..` and `.snap` are not listed. Implements `ceph_readdirplus_r()`. */
   read(): Promise<Dirent<Name> | null>
-  read(...given: unknown[]): Promise<Dirent<Name> | null> {
-    refuseCallback('readdir', given)
-    return this.#read()
+  read(callback: (error: Error | null, entry: Dirent<Name> | null) => void): void
+  read(callback?: (error: Error | null, entry: Dirent<Name> | null) => void): unknown {
+    return callback === undefined ? this.#read() : callbackify(() => this.#read())(callback)
   }
 
   async #read(): Promise<Dirent<Name> | null> {
     const init = { operation: 'dir.read', syscall: 'readdir', path: this.path }
     for (;;) {
       const walker = this.#walker
-      if (walker === undefined) {
-        throw withNodeCode('ERR_DIR_CLOSED', new CephFsError(Errno.EBADF, init, { reason: 'the directory is closed' }))
-      }
+      if (walker === undefined) throw this.#closedError('readdir')
       this.#options.signal?.throwIfAborted()
       const next = walker.next()
       if (next !== undefined) return next.dirent as Dirent<Name>
@@ -125,12 +124,16 @@ export class Dir<Name extends string | Buffer = string> implements AsyncIterable
     }
   }
 
-  /** Drops the entries in memory. Idempotent. */
+  /**
+   * Drops the entries in memory.
+   * @throws CephFsError with the code ERR_DIR_CLOSED if the directory is closed already, as in Node
+   */
   close(): Promise<void>
-  close(...given: unknown[]): Promise<void> {
-    refuseCallback('closedir', given)
-    this.#walker = undefined
-    return Promise.resolve()
+  close(callback: (error: Error | null) => void): void
+  close(callback?: (error: Error | null) => void): unknown {
+    const closed =
+      this.#walker === undefined ? Promise.reject(this.#closedError('closedir')) : this[Symbol.asyncDispose]()
+    return callback === undefined ? closed : callbackify(() => closed)(callback)
   }
 
   /** Yields the remaining entries, and closes the directory when the loop ends. */
@@ -138,12 +141,18 @@ export class Dir<Name extends string | Buffer = string> implements AsyncIterable
     try {
       for (let entry; (entry = await this.read()) !== null;) yield entry
     } finally {
-      await this.close()
+      this.#walker = undefined
     }
   }
 
   [Symbol.asyncDispose](): Promise<void> {
-    return this.close()
+    this.#walker = undefined
+    return Promise.resolve()
+  }
+
+  #closedError(syscall: string): CephFsError {
+    const error = new CephFsError(Errno.EBADF, { syscall, path: this.path }, { reason: 'the directory is closed' })
+    return withNodeCode('ERR_DIR_CLOSED', error)
   }
 }
 

@@ -15,7 +15,7 @@ import type { ReadableStream } from 'node:stream/web'
 import type { BytesLike } from '@cephwire/codec'
 import type { DataExtent } from '@cephwire/rados'
 import type { Client } from './client/client.js'
-import type { FileBuffer, FileData, Mode, Position, TimeLike } from './core/arguments.js'
+import type { FileBuffer, FileData, Kinds, Mode, Position, TimeLike } from './core/arguments.js'
 import type { Call, CallOptions } from './core/call.js'
 import type {
   EncodingOptions,
@@ -36,6 +36,28 @@ type AsString = (EncodingOptions & { readonly encoding: BufferEncoding }) | Buff
 
 /** Size of the buffer that `read()` allocates if it gets none, as in Node. */
 const DEFAULT_READ_BYTES = 16_384
+/** Lowest file descriptor. No descriptor of the operating system is that high, so `node:fs` refuses these with EBADF. */
+const FIRST_FD = 2 ** 30
+
+let descriptorCount = 0
+/** The open handles of each client whose `fd` has been read. */
+const descriptors = new WeakMap<Client, Map<number, FileHandle>>()
+
+/** @throws CephFsError with EBADF unless `fd` is an open file descriptor of the client */
+export function handleOf(client: Client, fd: unknown, syscall: string): FileHandle {
+  const handle = descriptors.get(client)?.get(args.parseInteger(fd, 'fd', -1))
+  if (handle === undefined) throw new CephFsError(Errno.EBADF, { syscall })
+  return handle
+}
+
+/** Ends the use of a file descriptor. */
+export const releaseFd = (client: Client, fd: number): void => void descriptors.get(client)?.delete(fd)
+
+interface FileHandleInit {
+  readonly ignoresUnknownOptions: boolean
+  /** Receives the state of the handle, for a stream that has opened the file itself. */
+  readonly share?: (state: HandleState) => void
+}
 
 /**
  * An open file, as Node's `FileHandle`. Nothing is buffered: each read and write goes to the OSDs, and a write that has
@@ -45,22 +67,31 @@ const DEFAULT_READ_BYTES = 16_384
 export class FileHandle extends EventEmitter implements AsyncDisposable {
   readonly #client: Client
   readonly #io: FileIo
-  readonly #path: string
   readonly #state: HandleState
+  readonly #ignoresUnknownOptions: boolean
+  #fd: number | undefined
 
   /** @internal use open() */
-  constructor(client: Client, io: FileIo, path: string) {
+  constructor(client: Client, io: FileIo, path: string, { ignoresUnknownOptions, share }: FileHandleInit) {
     super()
     this.#client = client
     this.#io = io
-    this.#path = path
     this.#state = new HandleState(client, io, path, () => this.close())
+    share?.(this.#state)
+    this.#ignoresUnknownOptions = ignoresUnknownOptions
   }
 
-  /** @throws CephFsError with ENOTSUP, always: the functions of `node:fs` would take any number for a local file */
-  get fd(): never {
-    const reason = 'a CephFS file has no file descriptor: use the methods of the handle'
-    throw new CephFsError(Errno.ENOTSUP, { syscall: 'fd', path: this.#path }, { reason })
+  /** File descriptor for `callbacks` and the streams of this client, and not for `node:fs`; -1 once the handle is closed. */
+  get fd(): number {
+    if (!this.#state.isOpen) return -1
+    if (this.#fd === undefined) {
+      this.#fd = FIRST_FD + (descriptorCount++ % FIRST_FD)
+      descriptors.set(
+        this.#client,
+        (descriptors.get(this.#client) ?? new Map<number, FileHandle>()).set(this.#fd, this)
+      )
+    }
+    return this.#fd
   }
 
   /** Reads into a buffer. `bytesRead` is smaller than the length only at the end of the file. Implements `ceph_read()`. */
@@ -77,8 +108,8 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   ): Promise<{ bytesRead: number; buffer: T }>
   async read(first?: object, ...rest: unknown[]): Promise<{ bytesRead: number; buffer: unknown }> {
     const options: TransferOptions & { buffer?: unknown } = ArrayBuffer.isView(first)
-      ? { ...kinds.parseTransferOptions(rest, 'handle.read'), buffer: first }
-      : args.parseOptions(first, { buffer: 'any', ...kinds.transferKinds }, 'handle.read')
+      ? { ...kinds.parseTransferOptions(rest, 'handle.read', this.#ignoresUnknownOptions), buffer: first }
+      : this.#parse(first, { buffer: 'any', ...kinds.transferKinds }, 'handle.read')
     const { buffer = Buffer.alloc(DEFAULT_READ_BYTES) } = options
     const into = args.parseBuffer(buffer, options)
     return { bytesRead: await this.#read('read', into, args.parsePosition(options.position), options), buffer }
@@ -91,7 +122,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
     options?: CallOptions
   ): Promise<{ bytesRead: number; buffers: T }> {
     const views = args.parseBuffers(buffers)
-    const checked = args.parseOptions(options, args.callKinds, 'handle.readv')
+    const checked = this.#parse(options, args.callKinds, 'handle.readv')
     const all = Buffer.allocUnsafe(views.reduce((sum, { length }) => sum + length, 0))
     const bytesRead = await this.#read('readv', all, args.parsePosition(position), checked)
     let at = 0
@@ -116,7 +147,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   readFile(options: AsString): Promise<string>
   readFile(options?: EncodingOptions | BufferEncoding | null): Promise<string | Buffer>
   async readFile(options?: EncodingOptions | BufferEncoding | null): Promise<string | Buffer> {
-    const checked = args.parseOptions<EncodingOptions>(options, kinds.encodingKinds, 'handle.readFile')
+    const checked = this.#parse<EncodingOptions>(options, kinds.encodingKinds, 'handle.readFile')
     return this.#state.run('readFile', 'read', checked, call =>
       this.#state.sequentialRead(call, async () => {
         const data = await this.#io.readToEnd(call, this.#state.position)
@@ -128,7 +159,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
 
   /** Yields the parts of the file that are not holes, as `CephFs#readSparse()` does. */
   readSparse(options?: RangeOptions): AsyncGenerator<DataExtent, void, undefined> {
-    const checked = args.parseOptions(options, kinds.rangeKinds, 'handle.readSparse')
+    const checked = this.#parse(options, kinds.rangeKinds, 'handle.readSparse')
     const source = this.#state.source('readSparse', 'read', { ...checked, autoClose: false })
     return sparseData(source, checked.start ?? 0, endOf(checked))
   }
@@ -153,7 +184,11 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   ): Promise<{ bytesWritten: number; buffer: string }>
   async write(buffer: unknown, ...rest: unknown[]): Promise<{ bytesWritten: number; buffer: unknown }> {
     const isText = typeof buffer === 'string'
-    const options = kinds.parseTransferOptions(isText ? [0, undefined, rest[0], rest[2]] : rest, 'handle.write')
+    const options = kinds.parseTransferOptions(
+      isText ? [0, undefined, rest[0], rest[2]] : rest,
+      'handle.write',
+      this.#ignoresUnknownOptions
+    )
     const data = isText
       ? args.parseText(buffer, rest[1] as BufferEncoding | undefined)
       : args.parseBuffer(buffer, options)
@@ -168,7 +203,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
     options?: CallOptions
   ): Promise<{ bytesWritten: number; buffers: T }> {
     const data = Buffer.concat(args.parseBuffers(buffers))
-    const checked = args.parseOptions(options, args.callKinds, 'handle.writev')
+    const checked = this.#parse(options, args.callKinds, 'handle.writev')
     await this.#write('writev', data, args.parsePosition(position), checked)
     return { bytesWritten: data.length, buffers }
   }
@@ -195,7 +230,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   }
 
   async #writeFile(operation: string, data: FileData, options?: WriteDataOptions | string | null): Promise<void> {
-    const checked = args.parseOptions<WriteDataOptions>(options, kinds.writeDataKinds, `handle.${operation}`)
+    const checked = this.#parse<WriteDataOptions>(options, kinds.writeDataKinds, `handle.${operation}`)
     const { encoding, flush } = checked
     const source = args.parseFileData(data, encoding)
     return this.#state.run(operation, 'write', checked, call => {
@@ -214,7 +249,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   stat(options: StatOptions & { readonly bigint: true }): Promise<BigIntStats>
   stat(options?: StatOptions): Promise<Stats | BigIntStats>
   async stat(options?: StatOptions): Promise<Stats | BigIntStats> {
-    const checked = args.parseOptions(options, kinds.statKinds, 'handle.stat')
+    const checked = this.#parse(options, kinds.statKinds, 'handle.stat')
     return this.#state.run('stat', 'fstat', checked, async call => {
       await this.#state.flushWriters(call)
       return statsOf(withVisibleSize(await this.#io.stat(call), this.#client.settings), checked.bigint)
@@ -255,7 +290,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   getXattr(name: string, options?: AsBuffer): Promise<Buffer>
   getXattr(name: string, options: AsString): Promise<string>
   async getXattr(name: string, options?: AsBuffer | AsString): Promise<Buffer | string> {
-    const checked = args.parseOptions<EncodingOptions>(options, kinds.encodingKinds, 'handle.getXattr')
+    const checked = this.#parse<EncodingOptions>(options, kinds.encodingKinds, 'handle.getXattr')
     const key = args.parsePath(name, 'name')
     return this.#state.run('getXattr', 'getXattr', checked, async call => {
       const target = { at: this.#io.at, inode: await this.#client.resolver.refresh(call, this.#io, xattrMask(key)) }
@@ -267,7 +302,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   getXattrs(options?: AsBuffer): Promise<Map<string, Buffer>>
   getXattrs(options: AsString): Promise<Map<string, string>>
   async getXattrs(options?: AsBuffer | AsString): Promise<Map<string, unknown>> {
-    const checked = args.parseOptions<EncodingOptions>(options, kinds.encodingKinds, 'handle.getXattrs')
+    const checked = this.#parse<EncodingOptions>(options, kinds.encodingKinds, 'handle.getXattrs')
     return this.#state.run('getXattrs', 'getXattrs', checked, async call =>
       listXattrs(await this.#client.resolver.refresh(call, this.#io, xattrMask()), checked.encoding)
     )
@@ -275,7 +310,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
 
   /** Sets an xattr, as `CephFs#setXattr()` does. Implements `ceph_fsetxattr()`. */
   async setXattr(name: string, value: BytesLike, options?: HandleSetXattrOptions): Promise<void> {
-    const checked = args.parseOptions(options, kinds.handleSetXattrKinds, 'handle.setXattr')
+    const checked = this.#parse(options, kinds.handleSetXattrKinds, 'handle.setXattr')
     const [key, bytes] = [args.parsePath(name, 'name'), copyBytes(args.parseData(value, 'utf8', 'value'))]
     return this.#state.run('setXattr', 'setXattr', checked, async call => {
       // An ACL changes the mode, after which an MDS may refuse the flush of earlier writes.
@@ -305,7 +340,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   /** Returns a stream of the file's data. Unless `autoClose` is false, it closes the handle at its end. */
   createReadStream(options?: HandleReadStreamOptions | BufferEncoding): ReadStream {
     const method = 'handle.createReadStream'
-    const checked = args.parseOptions<HandleReadStreamOptions>(options, kinds.handleReadStreamKinds, method)
+    const checked = this.#parse<HandleReadStreamOptions>(options, kinds.handleReadStreamKinds, method)
     return this.#state.track(new ReadStream(this.#state.source('createReadStream', 'read', checked), checked))
   }
 
@@ -320,7 +355,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
 
   /** Returns a web stream of the bytes from the current position on. It does not read ahead. */
   readableWebStream(options?: WebStreamOptions): ReadableStream<Uint8Array> {
-    const { autoClose, signal, timeout } = args.parseOptions(options, kinds.webStreamKinds, 'handle.readableWebStream')
+    const { autoClose, signal, timeout } = this.#parse(options, kinds.webStreamKinds, 'handle.readableWebStream')
     return webStream(
       into => this.read(into, { signal, timeout }),
       () => (autoClose === true ? this.close() : undefined),
@@ -331,7 +366,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   /** Returns a stream into the file. Unless `autoClose` is false, it closes the handle at its end. */
   createWriteStream(options?: HandleWriteStreamOptions | BufferEncoding): WriteStream {
     const method = 'handle.createWriteStream'
-    const checked = args.parseOptions<HandleWriteStreamOptions>(options, kinds.handleWriteStreamKinds, method)
+    const checked = this.#parse<HandleWriteStreamOptions>(options, kinds.handleWriteStreamKinds, method)
     return this.#state.track(new WriteStream(this.#state.source('createWriteStream', 'write', checked), checked))
   }
 
@@ -341,9 +376,10 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
    * @throws CephFsError; the error of a write stream that it has waited for
    */
   async close(options?: CallOptions): Promise<void> {
-    const checked = args.parseOptions(options, args.callKinds, 'handle.close')
+    const checked = this.#parse(options, args.callKinds, 'handle.close')
     const wasOpen = this.#state.isOpen
     const closed = this.#state.close(checked)
+    if (this.#fd !== undefined) releaseFd(this.#client, this.#fd)
     if (wasOpen) this.emit('close')
     return closed
   }
@@ -352,13 +388,17 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
     return this.close()
   }
 
+  #parse<T extends object>(options: T | string | null | undefined, known: Kinds, method: string): Partial<T> {
+    return args.parseOptions(options, known, method, this.#ignoresUnknownOptions)
+  }
+
   async #change(
     operation: string,
     syscall: string,
     options: CallOptions | undefined,
     work: (call: Call) => Promise<void>
   ): Promise<void> {
-    const checked = args.parseOptions(options, args.callKinds, `handle.${operation}`)
+    const checked = this.#parse(options, args.callKinds, `handle.${operation}`)
     return this.#state.run(operation, syscall, checked, async call => {
       await this.#state.flushWriters(call)
       await work(call)

@@ -153,7 +153,8 @@ export class FsPromises {
   async open(path: PathLike, flags?: OpenFlags, mode?: Mode, options?: CallOptions): Promise<FileHandle> {
     const [bits, permissions] = [args.parseFlags(flags, 'r'), args.parseMode(mode, 0o666)]
     return this.#run('open', 'open', path, this.#parse('open', options), async (call, path) => {
-      return new FileHandle(this.#client, await openFile(this.#client, call, path, bits, permissions), path)
+      const io = await openFile(this.#client, call, path, bits, permissions)
+      return new FileHandle(this.#client, io, path, { ignoresUnknownOptions: this.#ignoresUnknownOptions })
     })
   }
 
@@ -300,7 +301,7 @@ export class FsPromises {
     options?: CallOptions
   ): Promise<void> {
     if (typeof type === 'string' && !['file', 'dir', 'junction'].includes(type)) {
-      throw args.invalidValue('type', "one of 'file', 'dir' and 'junction'")
+      throw args.invalidValue('type', "one of 'file', 'dir' and 'junction'", 'ERR_FS_INVALID_SYMLINK_TYPE')
     }
     const checked = this.#parse('symlink', typeof type === 'string' ? options : (type ?? options))
     return this.#runOnPaths('symlink', 'symlink', target, path, checked, entries.symlink)

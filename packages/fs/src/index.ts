@@ -4,6 +4,7 @@ export type { CephFsOptions } from './connect.js'
 export { CephFs } from './cephfs.js'
 export type { Quota, Snapshot, Usage } from './cephfs.js'
 export { FsPromises } from './fs-promises.js'
+export type { CallbackFs } from './callbacks.js'
 export { FileHandle } from './file-handle.js'
 export { Dir } from './dir.js'
 export { BigIntStats, Dirent, Stats } from './stats.js'
@@ -42,6 +43,7 @@ export type {
   RmOptions,
   SetXattrOptions,
   StatOptions,
+  StreamFileOptions,
   StreamOptions,
   TransferOptions,
   WebStreamOptions,

@@ -162,6 +162,11 @@ export class Dirent<Name extends string | Buffer = string> extends FileType {
     return (this.#stats ??= new Stats(this.#inode))
   }
 
+  /** The name that `parentPath` has in Node 20 and 22 too. */
+  get path(): string {
+    return this.parentPath
+  }
+
   /** Target of a symbolic link; undefined for other entries. */
   get target(): string | undefined {
     return this.isSymbolicLink() ? this.#inode.symlink : undefined

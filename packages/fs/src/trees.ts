@@ -182,10 +182,9 @@ export class Copy {
     if (this.#options.filter !== undefined && !(await this.#options.filter(from, to))) return
     const source = await this.#stat(from)
     if (isDirectory(source.inode)) {
-      if (this.#options.recursive !== true) {
-        throw withNodeCode('ERR_FS_EISDIR', call.error('EISDIR', 'the source is a directory: set recursive'))
-      }
       await this.#checkOutside(source, to)
+      // The copy is refused, by the checks in the order of Node, and so no parent is created.
+      if (this.#options.recursive !== true) return this.#copy(source, from, to, [])
     }
     const parent = posix.dirname(to)
     const created = await mkdirRecursive(this.#client, call.step('mkdir', parent), parent, 0o777, true)
@@ -244,6 +243,9 @@ export class Copy {
       }
     }
     if (isDirectory(inode)) {
+      if (this.#options.recursive !== true) {
+        throw withNodeCode('ERR_FS_EISDIR', call.error('EISDIR', 'the source is a directory: set recursive'))
+      }
       if (ancestors.some(each => isSameInode(each, inode))) throw call.error('ELOOP')
       if (this.#options.dereference === true) await this.#checkOutside(await this.#stat(from), to)
       return this.#copyDirectory(call, source, from, to, found, [...ancestors, inode])
@@ -308,7 +310,21 @@ export class Copy {
     const verbatim = targetOf(call, link)
     const isVerbatim = this.#options.verbatimSymlinks === true || verbatim.startsWith('/')
     const target = isVerbatim ? verbatim : posix.resolve('/', posix.dirname(from), verbatim)
-    if (existing !== undefined && isSymlink(existing)) await unlink(this.#client, call, to)
+    if (existing !== undefined && isSymlink(existing)) {
+      const resolve = (path: string, target: string): string =>
+        joinPath(posix.resolve('/', posix.dirname(path), target), '')
+      const [next, old] = [resolve(from, verbatim), resolve(to, targetOf(call, existing))]
+      // The target with a slash at its end resolves only to a directory.
+      const isNested = next !== old && (old.startsWith(next) || next.startsWith(old))
+      if (
+        isNested &&
+        (await ignoreCodes(this.#client.resolver.resolve(call, next), 'ENOENT', 'ENOTDIR')) !== undefined
+      ) {
+        const code = old.startsWith(next) ? 'ERR_FS_CP_EINVAL' : 'ERR_FS_CP_SYMLINK_TO_SUBDIRECTORY'
+        throw withNodeCode(code, call.error('EINVAL', 'one link points into the directory of the other'))
+      }
+      await unlink(this.#client, call, to)
+    }
     await symlink(this.#client, call, target, to)
   }
 }

@@ -61,6 +61,7 @@ describe('the API conventions in @cephwire/fs', () => {
       name: 'property',
       root: 'property',
       promises: 'property',
+      callbacks: 'property',
       constants: 'property',
       createReadStream: {
         call: (fs, o) => fs.createReadStream('/file', o),
@@ -126,7 +127,7 @@ describe('the API conventions in @cephwire/fs', () => {
         refused: ['ENOTSUP', handle => handle.setXattr('a', 'x')]
       },
       removeXattr: { call: (handle, o) => handle.removeXattr('user.a', o) },
-      fd: { exempt: 'it only throws ENOTSUP' },
+      fd: 'property',
       readLines: { exempt: 'it returns an Interface of node:readline over createReadStream()' },
       // The chunks of a web stream are Uint8Arrays.
       readableWebStream: { call: (handle, o) => handle.readableWebStream(o), wire: ['*'] },

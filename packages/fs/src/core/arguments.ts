@@ -136,7 +136,7 @@ export const parseOwner = (uid: unknown, gid: unknown): Record<'uid' | 'gid', nu
 export function parseFlags(flags: unknown, fallback: string): number {
   const given = flags ?? fallback
   if (typeof given === 'number') {
-    const isKnown = Number.isInteger(given) && (given & ~KNOWN_FLAGS) === 0 && (given & 3) !== 3
+    const isKnown = (parseInteger(given, 'flags', -(2 ** 31), 2 ** 31 - 1) & ~KNOWN_FLAGS) === 0 && (given & 3) !== 3
     if (!isKnown) throw invalidValue('flags', 'a combination of the O_* constants of @cephwire/fs')
     return given
   }
@@ -224,6 +224,6 @@ export function parseFileData(
 /** Throws ENOTSUP if the last argument is a callback. Its caller would never look at a rejected promise. */
 export function refuseCallback(syscall: string, given: readonly unknown[]): void {
   if (typeof given.at(-1) !== 'function') return
-  const reason = 'callbacks are not supported: await the result, or wrap the method with util.callbackify()'
+  const reason = 'this method takes no callback: await its result, or use fs.callbacks'
   throw new CephFsError(Errno.ENOTSUP, { syscall }, { reason })
 }

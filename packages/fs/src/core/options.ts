@@ -161,21 +161,23 @@ export interface WebStreamOptions extends CallOptions {
   readonly type?: 'bytes' | undefined
 }
 
-/** Options of `createReadStream()`. */
-export interface ReadStreamOptions extends StreamOptions, RangeOptions {
-  /** Default: `'r'`. */
+/** Options that select the file of a stream. */
+export interface StreamFileOptions {
+  /** Default: `'r'` for a read stream, `'w'` for a write stream. */
   readonly flags?: OpenFlags | undefined
   /** Permissions of a new file, before the umask or a default ACL. Default: 0o666. */
   readonly mode?: Mode | undefined
+  /** An open file of this client, as a FileHandle or its `fd`. The path, `flags` and `mode` then have no effect. */
+  readonly fd?: number | { readonly fd: number } | null | undefined
+  /** Whether the file is closed when the stream ends. Default: true. */
+  readonly autoClose?: boolean | undefined
 }
 
+/** Options of `createReadStream()`. */
+export interface ReadStreamOptions extends StreamOptions, RangeOptions, StreamFileOptions {}
+
 /** Options of `createWriteStream()`. */
-export interface WriteStreamOptions extends Omit<HandleWriteStreamOptions, 'autoClose'> {
-  /** Default: `'w'`. */
-  readonly flags?: OpenFlags | undefined
-  /** Permissions of a new file, before the umask or a default ACL. Default: 0o666. */
-  readonly mode?: Mode | undefined
-}
+export interface WriteStreamOptions extends Omit<HandleWriteStreamOptions, 'autoClose'>, StreamFileOptions {}
 
 /** Options of the calls on xattrs, and of `setBirthtime()`. */
 export interface XattrOptions extends CallOptions {
@@ -263,7 +265,7 @@ const streamKinds = {
   highWaterMark: 'size',
   emitClose: 'boolean'
 } as const satisfies OptionKinds<StreamOptions>
-const openKinds = { flags: 'any', mode: 'any' } as const
+const openKinds = { flags: 'any', mode: 'any', fd: 'any' } as const
 export const handleReadStreamKinds = {
   ...streamKinds,
   end: 'any',
@@ -280,13 +282,11 @@ export const webStreamKinds = {
   ...callKinds
 } as const satisfies OptionKinds<WebStreamOptions>
 export const readStreamKinds = {
-  ...streamKinds,
-  end: 'any',
+  ...handleReadStreamKinds,
   ...openKinds
 } as const satisfies OptionKinds<ReadStreamOptions>
 export const writeStreamKinds = {
-  ...streamKinds,
-  flush: 'boolean',
+  ...handleWriteStreamKinds,
   ...openKinds
 } as const satisfies OptionKinds<WriteStreamOptions>
 
@@ -305,9 +305,10 @@ export const createSnapshotKinds = {
 /** Returns the options of a read or write, which are given as an object or as three arguments. */
 export function parseTransferOptions(
   [offset, length, position, options]: readonly unknown[],
-  method: string
+  method: string,
+  ignoresUnknown: boolean
 ): TransferOptions {
-  if (typeof offset === 'object' && offset !== null) return parseOptions(offset, transferKinds, method)
-  const { signal, timeout } = parseOptions(options as CallOptions | undefined, callKinds, method)
+  if (typeof offset === 'object' && offset !== null) return parseOptions(offset, transferKinds, method, ignoresUnknown)
+  const { signal, timeout } = parseOptions(options as CallOptions | undefined, callKinds, method, ignoresUnknown)
   return { offset, length, position, signal, timeout } as TransferOptions
 }

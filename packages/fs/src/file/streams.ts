@@ -19,14 +19,20 @@ export interface StreamSource {
   readonly path: string
   open(): Promise<FileIo>
   readonly run: RunStep
+  /** Returns a file descriptor for a file that the stream has opened itself. */
+  register?(io: FileIo): number
+  /** Whether the stream is destroyed when it ends. Default: true. */
+  readonly autoDestroy?: boolean | undefined
   /** The position of a handle, which a stream without `start` shares with the handle's other calls and streams. */
-  readonly cursor?: {
-    /** Returns the position for a read, after the earlier calls. */
-    get(call: Call): Promise<number>
-    /** Returns the position after the earlier calls, and advances it by `length`. */
-    take(length: number): Promise<number>
-    set(position: number): void
-  }
+  readonly cursor?:
+    | {
+        /** Returns the position for a read, after the earlier calls. */
+        get(call: Call): Promise<number>
+        /** Returns the position after the earlier calls, and advances it by `length`. */
+        take(length: number): Promise<number>
+        set(position: number): void
+      }
+    | undefined
   /** Called with the writer of a write stream, which has data that the file does not have yet. */
   onWriter?(writer: ChunkWriter): void
   /** Writes the data of the handle's other streams that has to precede a write to a range. */
@@ -170,12 +176,25 @@ export function webStream(
   })
 }
 
-const baseOptions = ({ highWaterMark, emitClose = true }: StreamOptions): { emitClose: boolean } => ({
+const baseOptions = (
+  { autoDestroy = true }: StreamSource,
+  { highWaterMark, emitClose = true }: StreamOptions
+): object => ({
+  autoDestroy,
   emitClose,
   ...(highWaterMark !== undefined && { highWaterMark })
 })
 
 type Callback = (error?: Error | null) => void
+
+/** Ends the construction of a stream. As in Node, only a stream that has opened its file emits `open`. */
+function announce(stream: ReadStream | WriteStream, fd: number | undefined, callback: Callback): void {
+  stream.fd = fd ?? null
+  stream.pending = false
+  callback()
+  if (fd !== undefined) stream.emit('open', fd)
+  stream.emit('ready')
+}
 
 /** A stream of the data of a file, as Node's `fs.ReadStream`. Its chunks have `highWaterMark` bytes, if that is given. */
 export class ReadStream extends Readable {
@@ -184,6 +203,8 @@ export class ReadStream extends Readable {
   bytesRead = 0
   /** Whether the file is not open yet. The event `ready` follows. */
   pending = true
+  /** File descriptor of a file that the stream has opened itself, from the event `open` until `destroy()`. */
+  fd: number | null = null
   readonly #source: StreamSource
   readonly #options: StreamOptions
   readonly #end: number
@@ -193,7 +214,10 @@ export class ReadStream extends Readable {
   /** @internal use createReadStream() */
   constructor(source: StreamSource, options: StreamOptions & RangeOptions) {
     const end = endOf(options)
-    super({ ...baseOptions(options), ...(typeof options.encoding === 'string' && { encoding: options.encoding }) })
+    super({
+      ...baseOptions(source, options),
+      ...(typeof options.encoding === 'string' && { encoding: options.encoding })
+    })
     this.path = source.path
     this.#source = source
     this.#options = options
@@ -204,10 +228,9 @@ export class ReadStream extends Readable {
   override _construct(callback: Callback): void {
     this.#source.open().then(io => {
       this.#io = io
+      const fd = this.#source.register?.(io)
       this.#chunks = chunksOf(this.#source, io, this.#options, this.#end)
-      this.pending = false
-      callback()
-      this.emit('ready')
+      announce(this, fd, callback)
     }, callback)
   }
 
@@ -228,6 +251,7 @@ export class ReadStream extends Readable {
   }
 
   override _destroy(error: Error | null, callback: Callback): void {
+    this.fd = null
     void this.#chunks?.return()
     const released = this.#io && this.#source.release(this.#io, this.readableEnded)
     void Promise.resolve(released).then(() => callback(error))
@@ -242,6 +266,8 @@ export class WriteStream extends Writable {
   readonly path: string
   /** Whether the file is not open yet. The event `ready` follows. */
   pending = true
+  /** File descriptor of a file that the stream has opened itself, from the event `open` until `destroy()`. */
+  fd: number | null = null
   readonly #source: StreamSource
   readonly #start: number | undefined
   #io: FileIo | undefined
@@ -249,7 +275,7 @@ export class WriteStream extends Writable {
 
   /** @internal use createWriteStream() */
   constructor(source: StreamSource, options: StreamOptions) {
-    super({ ...baseOptions(options), defaultEncoding: options.encoding ?? 'utf8' })
+    super({ ...baseOptions(source, options), defaultEncoding: options.encoding ?? 'utf8' })
     this.path = source.path
     this.#source = source
     this.#start = options.start
@@ -275,10 +301,9 @@ export class WriteStream extends Writable {
         write: chainAppends(io, write),
         onError: error => this.destroy(error)
       })
+      const fd = source.register?.(io)
       source.onWriter?.(this.#writer)
-      this.pending = false
-      callback()
-      this.emit('ready')
+      announce(this, fd, callback)
     }, callback)
   }
 
@@ -317,6 +342,7 @@ export class WriteStream extends Writable {
   }
 
   override _destroy(error: Error | null, callback: Callback): void {
+    this.fd = null
     const release = async (): Promise<void> => {
       await this.#writer?.cancel()
       if (this.#io !== undefined) await this.#source.release(this.#io, this.writableFinished)

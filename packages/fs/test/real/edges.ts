@@ -94,15 +94,12 @@ export function describeEdges(testbed: Testbed): void {
       await handle.close()
     })
 
-    it('readLines() and readableWebStream() read the file, close is emitted once, and fd is refused', async () => {
+    it('readLines() and readableWebStream() read the file, and close is emitted once', async () => {
       const { fs, dir } = await testbed.begin()
       await fs.writeFile(`${dir}/file`, 'one\r\ntwo\n')
       const handle = await fs.open(`${dir}/file`)
       let closes = 0
       handle.on('close', () => closes++)
-      expect(() => handle.fd)
-        .to.throw('no file descriptor')
-        .with.property('code', 'ENOTSUP')
       const lines: string[] = []
       for await (const line of handle.readLines({ start: 0, autoClose: false })) lines.push(line)
       expect([lines, closes]).to.deep.equal([['one', 'two'], 0])

@@ -1,5 +1,6 @@
 import { describeWithCeph, releasesUnderTest } from '@cephwire/tools/ceph'
 import { describeAcls } from './acls.js'
+import { describeCallbacks } from './callbacks.js'
 import { describeEdges } from './edges.js'
 import { describeFeatures } from './features.js'
 import { describeHandles } from './handles.js'
@@ -25,6 +26,7 @@ for (const release of releasesUnderTest()) {
 
       describeNodeFs(testbed)
       describeHandles(testbed)
+      describeCallbacks(testbed)
       describeFeatures(testbed)
       describeEdges(testbed)
       describeLibcephfs(testbed)

@@ -31,7 +31,9 @@ export function describeReadme(testbed: Testbed): void {
         "[ 'hello.txt' ]\n",
         '42 bytes\n',
         'hello world\n',
-        '{"maxBytes":1048576,"maxFiles":0}\n' + "EDQUOT: disk quota exceeded, write '/notes/large'\n"
+        '{"maxBytes":1048576,"maxFiles":0}\n' + "EDQUOT: disk quota exceeded, write '/notes/large'\n",
+        "[ 'docs/index.md' ]\n",
+        "{ '/site/index.html': 'new' }\n"
       ])
     })
 

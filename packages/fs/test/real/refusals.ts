@@ -1,7 +1,7 @@
 /*
   What the client refuses, on files that libcephfs has made.
 */
-import { callbackify } from 'node:util'
+import { promisify } from 'node:util'
 import { until } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
 import { errorOf } from './support/testbed.js'
@@ -146,18 +146,15 @@ export function describeRefusals(testbed: Testbed): void {
       }
     })
 
-    it('a call with a callback throws ENOTSUP and changes nothing, and callbackify() makes it work', async () => {
+    it('a call with a callback throws ENOTSUP and changes nothing, and its error names fs.callbacks', async () => {
       const { fs, dir } = await testbed.begin()
       for (const methods of [fs, fs.promises]) {
         const mkdir = methods.mkdir.bind(undefined) as (...args: unknown[]) => unknown
         expect(() => mkdir(`${dir}/new`, { recursive: true }, () => undefined))
-          .to.throw('util.callbackify')
+          .to.throw('fs.callbacks')
           .that.includes({ code: 'ENOTSUP', syscall: 'mkdir' })
       }
-      const directory = (await fs.opendir(dir)) as unknown as Record<string, (callback: unknown) => unknown>
-      for (const name of ['read', 'close']) expect(() => directory[name]!(() => undefined)).to.throw('callbacks')
-      const readdir = callbackify(fs.promises.readdir.bind(undefined) as (path: string) => Promise<string[]>)
-      expect(await new Promise(resolve => readdir(dir, (_error, names) => resolve(names)))).to.deep.equal([])
+      expect(await promisify(fs.callbacks.readdir)(dir)).to.deep.equal([])
     })
 
     it('modes are not checked: another uid reads a file with mode 0600', async () => {
