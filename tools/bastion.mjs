@@ -5,101 +5,33 @@
  * a loopback interface of its own. The one way out is a Unix socket that leads to sshd, which ssh uses as its ProxyCommand.
  */
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { createConnection, createServer } from 'node:net'
-import { tmpdir, userInfo } from 'node:os'
+import { userInfo } from 'node:os'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream'
 import { releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { freePorts } from './ceph/ports.ts'
-import { killOnExit } from './ceph/process.ts'
+import { cleanups, isRoot, must, path, run, runTests, SSHD, start, startSshd } from './program-tests.mjs'
 import { root } from './workspace.mjs'
 
-const SSHD = '/usr/sbin/sshd'
 const PROXY = 'socks5://127.0.0.1:1080'
-const TIMEOUT_MS = 120_000
 
-const isRoot = process.getuid?.() === 0
 const unshare = ['unshare', '--net', ...(isRoot ? [] : ['--user', '--map-root-user'])]
 const cephwire = [process.execPath, join(root, 'packages/cephwire/bin/cephwire.cjs')]
-const baseEnv = { PATH: `${process.env.PATH}:/usr/sbin:/sbin` }
 
-const folder = mkdtempSync(join(tmpdir(), 'cephwire-bastion-'))
-const path = name => join(folder, name)
-/** Functions that stop what was started, in the order of starting. */
-const cleanups = [() => rmSync(folder, { recursive: true })]
-
-/** Runs a program to its end. `code` is null if it could not be started. */
-async function run([program, ...args], env = {}) {
-  const child = spawn(program, args, {
-    env: { ...baseEnv, ...env },
-    timeout: TIMEOUT_MS,
-    stdio: ['ignore', 'pipe', 'pipe']
-  })
-  const output = { stdout: '', stderr: '' }
-  for (const name of ['stdout', 'stderr']) child[name].setEncoding('utf8').on('data', text => (output[name] += text))
-  return once(child, 'close').then(
-    ([code]) => ({ code, ...output }),
-    error => ({ code: null, stdout: '', stderr: error.message })
-  )
+const needs = {
+  'the package openssh-server': ['test', '-x', SSHD],
+  'the package openssh-client': ['ssh', '-V'],
+  'the package iproute2': ['ip', '-V'],
+  'nsenter of util-linux': ['nsenter', '--version'],
+  'permission to create a network namespace': [...unshare, 'ip', 'link', 'set', 'lo', 'up']
 }
 
-/** Runs a program that must succeed, and returns its stdout. */
-async function must(command, env) {
-  const { code, stdout, stderr } = await run(command, env)
-  assert.equal(code, 0, `${command.join(' ')}: exit code ${code}: ${stderr}`)
-  return stdout
-}
-
-/** Starts a server process, and resolves when its stderr matches `ready`. */
-function start([program, ...args], ready) {
-  const child = spawn(program, args, { env: baseEnv, stdio: ['ignore', 'ignore', 'pipe'] })
-  killOnExit(child)
-  cleanups.push(() => child.kill())
-  return new Promise((resolve, reject) => {
-    let log = ''
-    const fail = () => reject(new Error(`${program} did not start: ${log}`))
-    setTimeout(fail, TIMEOUT_MS).unref()
-    child.on('error', reject).on('close', fail)
-    child.stderr.setEncoding('utf8').on('data', text => ready.test((log += text)) && resolve(child))
-  })
-}
-
-async function checkPrerequisites() {
-  const needs = {
-    'the package openssh-server': ['test', '-x', SSHD],
-    'the package openssh-client': ['ssh', '-V'],
-    'the package iproute2': ['ip', '-V'],
-    'nsenter of util-linux': ['nsenter', '--version'],
-    'permission to create a network namespace': [...unshare, 'ip', 'link', 'set', 'lo', 'up']
-  }
-  for (const [need, command] of Object.entries(needs)) {
-    const { code, stderr } = await run(command)
-    if (code !== 0) throw new Error(`This test needs ${need}. \`${command.join(' ')}\` failed. ${stderr}`)
-  }
-}
-
-/** Starts sshd on loopback with keys of its own, and the Unix socket that leads to it. */
+/** Starts sshd, and the Unix socket that leads to it. */
 async function startBastion() {
-  for (const key of ['host-key', 'user-key'])
-    await must(['ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', path(key)])
-  writeFileSync(path('known-hosts'), `bastion ${readFileSync(path('host-key.pub'), 'utf8')}`)
-  // The privilege separation directory, which the init system would create.
-  if (isRoot) mkdirSync('/run/sshd', { recursive: true })
-  const [port] = await freePorts(1)
-  const config = [
-    `ListenAddress 127.0.0.1:${port}`,
-    `HostKey ${path('host-key')}`,
-    `AuthorizedKeysFile ${path('user-key.pub')}`,
-    'AuthenticationMethods publickey',
-    'StrictModes no',
-    'PidFile none'
-  ]
-  writeFileSync(path('sshd_config'), `${config.join('\n')}\n`)
-  await start([SSHD, '-D', '-e', '-f', path('sshd_config')], /Server listening/)
+  const port = await startSshd()
   const link = createServer(socket => pipeline(socket, createConnection(port, '127.0.0.1'), socket, () => undefined))
   await once(link.listen(path('link')), 'listening')
   cleanups.push(() => link.close())
@@ -114,6 +46,7 @@ async function startSshInNamespace() {
     `IdentityFile ${path('user-key')}`,
     `UserKnownHostsFile ${path('known-hosts')}`,
     `ProxyCommand "${process.execPath}" "${path('link.cjs')}"`,
+    'HostKeyAlias test',
     'BatchMode yes',
     'ExitOnForwardFailure yes'
   ]
@@ -159,29 +92,11 @@ function testsOf(cluster, inside) {
   }
 }
 
-let [passed, failed] = [0, 0]
-try {
-  await checkPrerequisites()
+await runTests(needs, async () => {
   await startBastion()
   const inside = await startSshInNamespace()
   const cluster = await startCluster({ release: releasesUnderTest()[0], monitors: 1, osds: 1 })
   cleanups.push(() => cluster.stop())
   await cluster.ceph(['osd', 'pool', 'create', 'data', '4'])
-  for (const [title, test] of Object.entries(testsOf(cluster, inside))) {
-    try {
-      await test()
-      console.log(`ok: ${title}`)
-      passed++
-    } catch (error) {
-      console.log(`FAILED: ${title}\n${error.message}`)
-      failed++
-    }
-  }
-} catch (error) {
-  console.log(`FAILED: ${error.message}`)
-  failed++
-} finally {
-  for (const cleanup of cleanups.reverse()) await cleanup()
-}
-console.log(`${passed} passed, ${failed} failed`)
-process.exitCode = failed > 0 ? 1 : 0
+  return testsOf(cluster, inside)
+})

@@ -20,7 +20,8 @@ Needs Ceph, a C compiler and librados: apt install ceph-mon ceph-mgr ceph-osd ce
 The NBD rows also need: apt install qemu-utils qemu-block-extra libnbd-bin fio
 The rbd rows also need GNU time, and 8 GiB in the temporary directory: apt install time
 The cephfs rows also need 16 GiB there: apt install ceph-mds libcephfs-dev
-CEPHWIRE_SCALE=0.01 runs the cephfs rows at a hundredth of their sizes`
+The sftp rows need the same, GNU time and sftp: apt install time openssh-client
+CEPHWIRE_SCALE=0.01 runs the cephfs and sftp rows at a hundredth of their sizes`
 
 const { values } = parseArgs({
   options: {

@@ -93,6 +93,28 @@ const flatMemory = (name: string, work: string, size: number, input?: string): W
   prepare: input === undefined ? [] : [size, size / 20].map(each => `node cephfs-prepare.mjs ${input} ${scaled(each)}`)
 })
 
+/** Creates a workload that compares a transfer by `sftp` with one by `cephwire cephfs get` or `put`. */
+const sftp = (work: 'get' | 'put', requestKiB?: number): Workload => ({
+  rows: {
+    [`sftp: ${work} ${count(512)} MiB${requestKiB === undefined ? '' : `, requests of ${requestKiB} KiB`}`]: 'time'
+  },
+  ours: `node sftp.mjs sftp ${work} ${scaled(512)} ${requestKiB ?? 0}`,
+  other: `node sftp.mjs cephfs ${work} ${scaled(512)}`,
+  otherName: `cephfs ${work}`,
+  isOwnBaseline: true,
+  prepare: [`node sftp.mjs cephfs get ${scaled(512)}`]
+})
+
+/** Creates a workload that compares the peak memory of the SFTP server with that for a quarter of the size. */
+const sftpMemory = (work: 'get' | 'put'): Workload => ({
+  rows: { [`sftp: ${work} ${count(2048)} MiB, memory`]: 'memory' },
+  ours: `node sftp.mjs sftp ${work} ${scaled(2048)}`,
+  other: `node sftp.mjs sftp ${work} ${scaled(512)}`,
+  otherName: 'a quarter of the size',
+  isOwnBaseline: true,
+  runsOnce: true
+})
+
 export const groups: readonly Group[] = [
   {
     init: { monitors: 1 },
@@ -196,7 +218,13 @@ export const groups: readonly Group[] = [
       cephfs(`copy ${count(10_000)} files of 4 KiB out`, 'get', 10_000, 'tree'),
       cephfs(`list ${count(50_000)} entries`, 'list', 50_000, 'listing'),
       flatMemory(`list ${count(1_000_000)} entries`, 'list', 1_000_000, 'listing'),
-      flatMemory(`write and read a file of ${count(10_240)} MiB`, 'write-read', 10_240)
+      flatMemory(`write and read a file of ${count(10_240)} MiB`, 'write-read', 10_240),
+      sftp('get'),
+      sftp('put'),
+      sftp('get', 32),
+      sftp('put', 32),
+      sftpMemory('get'),
+      sftpMemory('put')
     ]
   }
 ]

@@ -2,7 +2,7 @@
   What the tests can do without. Plain JavaScript, so that scripts can import it without the TypeScript loader.
 */
 import { accessSync, constants, existsSync, statSync } from 'node:fs'
-import { delimiter, join } from 'node:path'
+import { delimiter, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 /** Ceph's programs that tests run. `tools/ceph/install.sh` installs them all. */
@@ -39,6 +39,8 @@ export const debianPackages = {
   'qemu-io': 'qemu-utils',
   setfacl: 'acl',
   setpriv: 'util-linux',
+  sftp: 'openssh-client',
+  '/usr/lib/openssh/sftp-server': 'openssh-sftp-server',
   tmux: 'tmux',
   tshark: 'tshark',
   zsh: 'zsh'
@@ -48,7 +50,7 @@ export const debianPackages = {
 export const otherPrograms = Object.keys(debianPackages)
 
 /**
- * Returns whether one of the directories has an executable file of this name.
+ * Returns whether one of the directories has an executable file of this name. An absolute path is taken as it is.
  *
  * @param {string} program
  * @param {readonly string[]} [directories] Default: those of PATH.
@@ -56,8 +58,8 @@ export const otherPrograms = Object.keys(debianPackages)
 export function hasProgram(program, directories = (process.env['PATH'] ?? '').split(delimiter)) {
   return directories.some(directory => {
     try {
-      accessSync(join(directory, program), constants.X_OK)
-      return statSync(join(directory, program)).isFile()
+      accessSync(resolve(directory, program), constants.X_OK)
+      return statSync(resolve(directory, program)).isFile()
     } catch {
       return false
     }

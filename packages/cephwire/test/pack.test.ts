@@ -52,6 +52,16 @@ describe('cephwire, packed and installed in an empty folder', function () {
     }
   })
 
+  it('the installed cephwire-sftp-server is `cephwire cephfs sftp-server`', async () => {
+    const { code, stdout } = await runToExit(
+      [join(folder, 'node_modules/.bin/cephwire-sftp-server'), '-h'],
+      folder,
+      env
+    )
+    expect([code, stdout]).to.deep.equal([0, (await run('cephfs', 'sftp-server', '-h')).stdout])
+    expect(stdout).to.include('--read-only')
+  })
+
   it('the installed cephwire lists decodable types and decodes an entity_addr_t', async () => {
     const list = await run('decode', '--list')
     expect(list.stdout.split('\n')).to.include.members(['MonMap', 'OSDMap', 'entity_addr_t'])

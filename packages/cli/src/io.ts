@@ -25,6 +25,8 @@ export interface Io {
   readonly env: Readonly<Record<string, string | undefined>>
   /** Makes SIGHUP abort `signal` too, for a command that has to clean up when its terminal is closed. */
   abortOnHangUp?(): void
+  /** Makes SIGINT do nothing, for a command whose parent process handles ^C and still needs it afterwards. */
+  ignoreInterrupts?(): void
   /** Signal that is aborted on SIGINT (^C) or SIGTERM. */
   readonly signal: AbortSignal
 }
@@ -46,6 +48,7 @@ export function withSignal(io: Io, signal: AbortSignal): Io {
     },
     env: io.env,
     abortOnHangUp: () => io.abortOnHangUp?.(),
+    ignoreInterrupts: () => io.ignoreInterrupts?.(),
     signal: AbortSignal.any([io.signal, signal])
   }
 }
@@ -78,6 +81,7 @@ export function withRedactedStderr(io: Io, argv: readonly string[]): Io {
     stderr,
     env: io.env,
     abortOnHangUp: () => io.abortOnHangUp?.(),
+    ignoreInterrupts: () => io.ignoreInterrupts?.(),
     signal: io.signal
   }
 }

@@ -13,6 +13,7 @@ const DUPLICATE_SIGNAL_MS = 250
 
 const stop = new AbortController()
 let stoppedAt = 0
+let ignoresInterrupts = false
 let stdin: Readable | undefined
 
 /** Handles SIGINT and SIGTERM. The first signal aborts the command gracefully, and the second exits the process. */
@@ -25,7 +26,7 @@ function onSignal(exitCode: number): void {
 }
 
 // By shell convention, the exit code is 128 plus the signal number.
-process.on('SIGINT', () => onSignal(128 + 2))
+process.on('SIGINT', () => ignoresInterrupts || onSignal(128 + 2))
 process.on('SIGTERM', () => onSignal(128 + 15))
 
 // Write errors reach the command through the callback of write(). Without a listener they would also crash the process.
@@ -68,6 +69,10 @@ class ProcessIo implements Io {
 
   abortOnHangUp(): void {
     process.on('SIGHUP', () => onSignal(128 + 1))
+  }
+
+  ignoreInterrupts(): void {
+    ignoresInterrupts = true
   }
 
   get stdin(): Readable {

@@ -1,5 +1,6 @@
 export { acquireBuffer, markReleasable, releaseBuffer } from './buffer-pool.js'
 export { fromBytes, isAllZero, toBuffer, withoutZeroBlocks } from './buffers.js'
+export { Channel, EndOfStream } from './channel.js'
 export { ChunkWriter, PREMATURE_CLOSE } from './chunk-writer.js'
 export type { ChunkWriterInit } from './chunk-writer.js'
 export {
@@ -18,6 +19,7 @@ export { forEachConcurrent, mapConcurrent, settleAll } from './concurrency.js'
 export { copyData, copyOptions, withDefaults } from './copy.js'
 export { argumentError, invalidType, invalidValue, outOfRange } from './errors.js'
 export type { ArgumentErrorCode } from './errors.js'
+export { formatMode } from './file-mode.js'
 export {
   checkInstance,
   checkOptions,

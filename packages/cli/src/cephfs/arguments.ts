@@ -25,6 +25,7 @@ export const cephfsTool = {
     delete: ['--delete'],
     dryRun: ['--dry-run'],
     remove: ['-x', '--remove'],
+    readOnly: ['--read-only'],
     verbose: ['--verbose'],
     noProgress: ['--no-progress']
   },

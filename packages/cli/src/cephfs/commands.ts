@@ -2,6 +2,7 @@ import { cephfsTool } from './arguments.js'
 import { createSnapshot, getAttributes, listSnapshots, quota, removeSnapshot, setAttribute } from './attributes.js'
 import { cat, makeDirectories, move, remove } from './files.js'
 import { diskUsage, list, stat } from './list.js'
+import { sftpServer } from './sftp-server.js'
 import { get, put, syncGet, syncPut } from './transfer.js'
 import type { CommandTable, ToolCommand } from '../tool/commands.js'
 import type { CephfsFlags } from './arguments.js'
@@ -137,6 +138,18 @@ export const groups: Readonly<Record<string, Readonly<Record<string, Command>>>>
       flags: ['remove', ...common],
       run: setAttribute
     }
+  },
+  Serving: {
+    'sftp-server': {
+      args: '',
+      summary: 'Serve SFTP on stdin and stdout, to sftp, rclone, restic or sshfs',
+      details:
+        'An SFTP client runs this command in place of ssh, or sshd runs it as a subsystem. It accepts the arguments ' +
+        'that such clients pass to ssh. The program cephwire-sftp-server is the same command without arguments, for ' +
+        'sftp -D and scp -D; it takes its flags from CEPH_ARGS.',
+      flags: ['readOnly', ...common],
+      run: sftpServer
+    }
   }
 }
 
@@ -144,5 +157,5 @@ export const cephfsTable: CommandTable<Command> = {
   tool: cephfsTool,
   commands: Object.fromEntries(Object.values(groups).flatMap(group => Object.entries(group))),
   aliases: { 'snap list': 'snap ls', 'snap remove': 'snap rm' },
-  synopsis: (name, { args }) => `cephfs ${name} ${args}`
+  synopsis: (name, { args }) => `cephfs ${name} ${args}`.trimEnd()
 }

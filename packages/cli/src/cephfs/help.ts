@@ -20,6 +20,7 @@ const flags: ToolFlagHelp<CephfsFlags> = {
   delete: { help: 'Delete entries that the source lacks, or has with another type' },
   dryRun: { help: 'Print the changes without making them' },
   remove: { help: 'Remove the attribute' },
+  readOnly: { help: 'Refuse every change' },
   verbose: { help: 'Print each change' },
   noProgress: { help: 'Show no progress' }
 }

@@ -1,13 +1,14 @@
 /*
   Commands that print metadata: ls, stat and du
 */
+import { formatMode } from '@cephwire/internal'
 import { escapeJson } from '../terminal/escape.js'
 import { textTable } from '../terminal/text-table.js'
 import { formatBytes } from '../terminal/units.js'
 import { formattedList } from '../tool/format.js'
 import { printUnlessClosed } from '../tool/output.js'
 import { displayName, forEachPath, jsonFormatOf, printResult } from './context.js'
-import { typeLetterOf, typeOf } from './tree/file-system.js'
+import { typeOf } from './tree/file-system.js'
 import type { Stats } from '@cephwire/fs'
 import type { Io } from '../io.js'
 import type { CephfsContext } from './context.js'
@@ -107,16 +108,6 @@ function longLines(io: Io, entries: readonly Listed[]): readonly string[] {
     const label = displayName(io, target === undefined ? name : `${name} -> ${target}`)
     return [formatMode(stats.mode), ...columns, formatMinute(stats.mtime), label].join(' ')
   })
-}
-
-/** Formats a mode like `ls -l`: `drwxr-sr-x`. */
-export function formatMode(mode: number): string {
-  const triple = (shift: number, specialBit: number, letter: string): string => {
-    const [read, write, execute] = [4, 2, 1].map(bit => ((mode >> shift) & bit) !== 0) as [boolean, boolean, boolean]
-    const [withExecute, without] = (mode & specialBit) === 0 ? ['x', '-'] : [letter, letter.toUpperCase()]
-    return `${read ? 'r' : '-'}${write ? 'w' : '-'}${execute ? withExecute : without}`
-  }
-  return typeLetterOf({ mode }) + triple(6, 0o4000, 's') + triple(3, 0o2000, 's') + triple(0, 0o1000, 't')
 }
 
 /** Formats a local time: `2026-12-24 21:29`. */

@@ -1,7 +1,6 @@
 import { run } from '@cephwire/cli'
 import { createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
-import { formatMode } from '../../src/cephfs/list.js'
 import { temporaryDirectory } from '../support/files.js'
 import { fakeIo } from '../support/io.js'
 
@@ -20,6 +19,9 @@ describe('the command line of cephwire cephfs', () => {
     [['get', '-a', '/a', '-'], 'get --archive copies files, and does not take -'],
     [['ls', '-f', 'xml'], '--format takes plain, json or json-pretty'],
     [['ls', '--uid', '4294967295'], '--uid takes a number from 0 to 4294967294'],
+    [['sftp-server', '-x', '--read-only', '-s', 'sftp'], 'unknown flag -s'],
+    [['sftp-server', '--', 'host', 'md5sum /a'], 'sftp-server does not accept the extra argument "host"'],
+    [['ls', '--', 'sftp-server', 'sftp'], 'ls does not accept the extra argument "sftp"'],
     [['quota', '/a', '--max-bytes', '1.5G'], "Invalid value for --max-bytes: '1.5G'"]
   ]
   for (const [args, message] of mistakes) {
@@ -44,12 +46,4 @@ describe('cephwire cephfs on a cluster without a file system', () => {
       await cluster.close()
     }
   }).timeout(5000)
-})
-
-describe('formatMode()', () => {
-  it('formatMode() prints the type, the permissions, setuid, setgid and sticky as `ls -l` does', () => {
-    const modes = [0o100644, 0o42755, 0o41777, 0o120777, 0o107000, 0o10600]
-    const texts = ['-rw-r--r--', 'drwxr-sr-x', 'drwxrwxrwt', 'lrwxrwxrwx', '---S--S--T', 'prw-------']
-    expect(modes.map(formatMode)).to.deep.equal(texts)
-  })
 })

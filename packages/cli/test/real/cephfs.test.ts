@@ -315,6 +315,60 @@ fs.shutdown()`)
       await cephfs('ls /', 0, closed())
     })
 
+    /** Encodes an SFTP packet of a type, 32-bit integers and strings. */
+    function sftpPacket(type: number, ...fields: (number | string)[]): Buffer {
+      const u32 = (value: number): Buffer => Buffer.from(value.toString(16).padStart(8, '0'), 'hex')
+      const parts = fields.flatMap(each =>
+        typeof each === 'number' ? u32(each) : [u32(each.length), Buffer.from(each)]
+      )
+      const body = Buffer.concat([Buffer.of(type), ...parts])
+      return Buffer.concat([u32(body.length), body])
+    }
+    /** INIT, and OPEN of a new file for writing. */
+    const sftpCreate = (path: string): Buffer => Buffer.concat([sftpPacket(1, 3), sftpPacket(3, 1, path, 10, 0)])
+
+    it("sftp-server accepts ssh's arguments from rclone, scp and sshfs, and still follows its own flags", async () => {
+      await cephfs('mkdir /served')
+      const lines = [
+        '-s sftp',
+        '-- host sftp',
+        '-x -a -oClearAllForwardings=yes -2 -s -- host sftp',
+        '-x -2 host -s sftp'
+      ]
+      for (const [i, line] of lines.entries()) {
+        await cephfs(`sftp-server --root /served ${line}`, 0, fakeIo({ stdin: sftpCreate(`/${i}`) }))
+      }
+      const io = fakeIo({ stdin: sftpCreate('/refused'), env: { CEPH_ARGS: '--read-only --root /served' } })
+      expect(await cephfs('sftp-server -s sftp', 0, io)).to.include('The server is read-only')
+      expect(await cephfs('ls /served')).to.equal('0\n1\n2\n3\n')
+    })
+
+    it('a malformed packet ends sftp-server with one error, and leaves no session', async () => {
+      const stdin = Buffer.concat([sftpCreate('/malformed'), Buffer.from('garbage')])
+      expect(await cephfs('sftp-server', 1, fakeIo({ stdin }))).to.match(/^cephfs: .*malformed packet.*\n$/)
+    })
+
+    it('sftp-server survives SIGINT, and leaves no session when its client dies with a file open', async () => {
+      const node = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', main]
+      const child = spawn(process.execPath, [...node, ...connection, 'cephfs', 'sftp-server'])
+      try {
+        const closed = once(child, 'close')
+        const exchange = (packet: Buffer): Promise<unknown> => {
+          child.stdin.write(packet)
+          return Promise.race([once(child.stdout, 'data'), closed])
+        }
+        await exchange(sftpPacket(1, 3))
+        child.kill('SIGINT')
+        await exchange(sftpPacket(3, 1, '/orphan', 10, 0))
+        expect(await sessions()).to.have.lengthOf(1)
+        child.stdout.destroy()
+        child.stdin.end(Buffer.concat([sftpPacket(17, 2, '/orphan'), sftpPacket(17, 3, '/orphan').subarray(0, 9)]))
+        expect(await closed).to.deep.equal([0, null])
+      } finally {
+        child.kill('SIGKILL')
+      }
+    })
+
     for (const signal of ['SIGINT', 'SIGHUP'] as const) {
       it(`${signal} during a put keeps the old file, and leaves neither a temporary file nor a session`, async () => {
         await cephfs('mkdir -p /interrupted')

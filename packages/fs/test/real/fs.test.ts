@@ -12,6 +12,8 @@ import { describeNodeFs } from './node-fs.js'
 import { describeReadme } from './readme.js'
 import { describeRefusals } from './refusals.js'
 import { describeSettings } from './settings.js'
+import { describeSftp } from './sftp.js'
+import { describeSftpBesideOpenSsh } from './sftp-openssh.js'
 import { Testbed } from './support/testbed.js'
 
 for (const release of releasesUnderTest()) {
@@ -32,6 +34,8 @@ for (const release of releasesUnderTest()) {
       describeLibcephfs(testbed)
       describeAcls(testbed)
       describeSettings(testbed)
+      describeSftp(testbed)
+      describeSftpBesideOpenSsh(testbed)
       describeReadme(testbed)
       describeRefusals(testbed)
       describeNeighbour(testbed)

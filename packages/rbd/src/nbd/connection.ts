@@ -1,8 +1,7 @@
 /*
   Lifecycle of an NBD connection: handshake, transmission, drain, close.
 */
-import { setTimer } from '@cephwire/internal'
-import { Channel, EndOfStream } from './channel.js'
+import { Channel, EndOfStream, setTimer } from '@cephwire/internal'
 import { handshake } from './handshake.js'
 import { NbdProtocolError } from './protocol.js'
 import { Transmission } from './transmission.js'

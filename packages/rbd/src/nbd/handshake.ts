@@ -20,7 +20,7 @@ import {
   TransmissionFlag
 } from './protocol.js'
 import type { MetaContext } from './block-status.js'
-import type { Channel } from './channel.js'
+import type { Channel } from '@cephwire/internal'
 import type { BlockDevice } from './device.js'
 
 /** The single export offered by an NBD server. It also serves as the default export, selected by the empty name. */

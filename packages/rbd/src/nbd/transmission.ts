@@ -20,8 +20,8 @@ import {
   REQUEST_HEADER_BYTES
 } from './protocol.js'
 import { ReadBuffers } from './read-buffers.js'
+import type { Channel } from '@cephwire/internal'
 import type { Extent } from '@cephwire/rados/layout'
-import type { Channel } from './channel.js'
 import type { Export, Negotiated } from './handshake.js'
 import type { Request } from './protocol.js'
 import type { WriteOrder } from './write-order.js'

@@ -100,25 +100,22 @@ export interface FileSystem {
   ): Promise<void>
 }
 
-/** File types by the S_IFMT bits of the mode, each with its letter in `ls -l`. */
+/** File types by the S_IFMT bits of the mode. */
 const fileTypes = {
-  0o010000: ['fifo', 'p'],
-  0o020000: ['character device', 'c'],
-  0o040000: ['directory', 'd'],
-  0o060000: ['block device', 'b'],
-  0o100000: ['file', '-'],
-  0o120000: ['symlink', 'l'],
-  0o140000: ['socket', 's']
+  0o010000: 'fifo',
+  0o020000: 'character device',
+  0o040000: 'directory',
+  0o060000: 'block device',
+  0o100000: 'file',
+  0o120000: 'symlink',
+  0o140000: 'socket'
 } as const
 const S_IFMT = 0o170000
 
-export type FileType = (typeof fileTypes)[keyof typeof fileTypes][0] | 'special file'
+export type FileType = (typeof fileTypes)[keyof typeof fileTypes] | 'special file'
 
-const lookUpType = ({ mode }: Pick<FileStats, 'mode'>): readonly [FileType, string] =>
-  (fileTypes as Readonly<Record<number, readonly [FileType, string]>>)[mode & S_IFMT] ?? ['special file', '?']
-
-export const typeOf = (stats: Pick<FileStats, 'mode'>): FileType => lookUpType(stats)[0]
-export const typeLetterOf = (stats: Pick<FileStats, 'mode'>): string => lookUpType(stats)[1]
+export const typeOf = ({ mode }: Pick<FileStats, 'mode'>): FileType =>
+  (fileTypes as Readonly<Record<number, FileType>>)[mode & S_IFMT] ?? 'special file'
 
 /** Appends a name to a path. Unlike `path.join()` it keeps `..`, whose meaning depends on symbolic links. */
 export const joinPath = (directory: string, name: string): string =>

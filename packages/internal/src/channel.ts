@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream'
 
 /**
- * Thrown when an NBD client closes, resets or half-closes its connection. Clients may disconnect at any time, so this
+ * Thrown when a client closes, resets or half-closes its connection. Clients may disconnect at any time, so this
  * is not treated as a failure.
  */
 export class EndOfStream extends Error {}
@@ -41,7 +41,7 @@ export class Channel {
   }
 
   /**
-   * Writes an NBD message to the socket. Resolves when the message's buffers can be reused, because they have been sent
+   * Writes a message to the socket. Resolves when the message's buffers can be reused, because they have been sent
    * or the socket has closed.
    */
   send(parts: readonly Uint8Array[]): Promise<void> {

@@ -1,0 +1,102 @@
+import { settleAll } from '@cephwire/internal'
+import { BulkIo } from './bulk-io.js'
+import { includes } from './order.js'
+import { PacketType, Refusal, Status } from './protocol.js'
+import type { Dir } from '../dir.js'
+import type { FileHandle } from '../file-handle.js'
+import type { Resource } from './order.js'
+import type { Reply } from './protocol.js'
+
+/** Maximum number of open files and directories of one session. */
+export const MAX_HANDLES = 1024
+
+export interface OpenFile {
+  readonly path: string
+  readonly handle: FileHandle
+  readonly io: BulkIo
+  /** The flags of `open()`. */
+  readonly flags: number
+}
+
+export interface OpenDir {
+  readonly path: string
+  readonly handle: Dir
+  /** Names that are listed before the entries of `handle`, and have not been sent yet. */
+  readonly dots: string[]
+}
+
+/** The files and directories that one SFTP client has open. No handle is issued twice. */
+export class Handles {
+  readonly #open = new Map<string, OpenFile | OpenDir>()
+  readonly #readingAhead = new Set<BulkIo>()
+  #opening = 0
+  #issued = 0
+
+  /** Opens a file, and returns the reply with its handle. */
+  addFile(path: string, flags: number, open: () => Promise<FileHandle>): Promise<Reply> {
+    return this.#add(async () => {
+      const handle = await open()
+      try {
+        return { path, flags, handle, io: new BulkIo(handle, await handle.stat({ bigint: true }), this.#readingAhead) }
+      } catch (error) {
+        await handle.close().catch(() => undefined)
+        throw error
+      }
+    })
+  }
+
+  /** Opens a directory, and returns the reply with its handle. */
+  addDir(open: () => Promise<Dir>): Promise<Reply> {
+    return this.#add(async () => {
+      const handle = await open()
+      return { path: handle.path, handle, dots: ['.', '..'] }
+    })
+  }
+
+  /** @throws Refusal with `status` unless the handle is that of an open file */
+  file(handle: Buffer, status: number = Status.Failure): OpenFile {
+    const found = this.#open.get(handle.toString('latin1'))
+    if (found === undefined || !('io' in found)) throw new Refusal(status, 'The handle is not that of an open file')
+    return found
+  }
+
+  /** @throws Refusal unless the handle is that of an open directory */
+  dir(handle: Buffer): OpenDir {
+    const found = this.#open.get(handle.toString('latin1'))
+    if (found === undefined || 'io' in found) {
+      throw new Refusal(Status.Failure, 'The handle is not that of an open directory')
+    }
+    return found
+  }
+
+  /** Makes a handle invalid, and returns what the caller has to close. */
+  remove(handle: Buffer): OpenFile | OpenDir {
+    const key = handle.toString('latin1')
+    const found = this.#open.get(key)
+    if (found === undefined) throw new Refusal(Status.NoSuchFile, 'The handle is not open')
+    this.#open.delete(key)
+    return found
+  }
+
+  /** Drops the data that was read ahead from a resource that is about to change. */
+  invalidate(resource: Resource): void {
+    for (const io of this.#readingAhead) if (includes(resource, io.ino)) io.invalidate()
+  }
+
+  /** Closes everything, and then throws the first error. */
+  closeAll(): Promise<void> {
+    for (const io of this.#readingAhead) io.invalidate()
+    return settleAll(Array.from(this.#open.values(), ({ handle }) => handle.close()))
+  }
+
+  async #add(open: () => Promise<OpenFile | OpenDir>): Promise<Reply> {
+    if (this.#open.size + this.#opening >= MAX_HANDLES) {
+      throw new Refusal(Status.Failure, `A session may have at most ${MAX_HANDLES} open files and directories`)
+    }
+    this.#opening++
+    const opened = await open().finally(() => this.#opening--)
+    const handle = String(this.#issued++)
+    this.#open.set(handle, opened)
+    return { type: PacketType.Handle, fields: [handle] }
+  }
+}

@@ -1,0 +1,3 @@
+/** An SFTP server that exposes CephFS to sftp, scp, rclone, restic and sshfs, without a mount and without SSH. */
+export { serveSftp } from './serve.js'
+export type { ServeSftpOptions } from './serve.js'

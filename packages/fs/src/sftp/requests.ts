@@ -1,0 +1,345 @@
+/*
+  The requests. Each is one function, which reads the fields of its packet and returns the work to do. Where the specification
+  leaves a choice, the replies are those of OpenSSH's sftp-server, against which clients are written.
+
+  No path leads above the root, because the CephFS client resolves them all.
+*/
+import { posix } from 'node:path'
+import { constants, PERMISSION_BITS } from '../core/constants.js'
+import { ignoreCodes } from '../core/errors.js'
+import { joinPath, MAX_LINKS } from '../mds/resolver.js'
+import { MAX_HANDLES } from './handles.js'
+import { ALL_FILES, reading, TREE, writing } from './order.js'
+import {
+  attrsReply,
+  dataReply,
+  entriesReply,
+  EOF,
+  MAX_PACKET_BYTES,
+  MAX_READ_BYTES,
+  OpenFlag,
+  PacketType,
+  pathReply,
+  Refusal,
+  Status
+} from './protocol.js'
+import type { FileHandle } from '../file-handle.js'
+import type { FsPromises } from '../fs-promises.js'
+import type { StatsFs } from '../statfs.js'
+import type { Handles } from './handles.js'
+import type { Claim } from './order.js'
+import type { Attrs, Entry, PacketReader, Reply } from './protocol.js'
+
+/** The state of a session that requests use. */
+export interface Context {
+  readonly fs: FsPromises
+  readonly handles: Handles
+  readonly readOnly: boolean
+}
+
+/** A request that has been decoded. */
+export interface Job {
+  readonly claims: readonly Claim[]
+  /** Executes the request. No reply stands for success. */
+  readonly run: () => Promise<Reply | void>
+}
+
+/** @throws SftpProtocolError; Refusal */
+type Request = (packet: PacketReader, context: Context) => Job
+
+const { O_RDONLY, O_WRONLY, O_RDWR, O_APPEND, O_CREAT, O_TRUNC, O_EXCL } = constants
+/** Codes for a path that leads to no file. */
+const MISSING = ['ENOENT', 'ENOTDIR', 'ELOOP'] as const
+const ENTRIES_PER_REPLY = 100
+/** Size of reads and writes that the server recommends. Unlike the maximum, it keeps the requests aligned with the objects. */
+const RECOMMENDED_IO_BYTES = 128 * 1024
+const MAX_NAME_BYTES = 255n
+/** The flag of statvfs for a read-only file system. */
+const ST_RDONLY = 1n
+
+const lookUp = (run: Job['run']): Job => ({ claims: [reading(TREE)], run })
+const inspect = (run: Job['run']): Job => ({ claims: [reading(TREE), reading(ALL_FILES)], run })
+const changeTree = (run: Job['run']): Job => ({ claims: [writing(TREE)], run })
+const changeFile = (run: Job['run']): Job => ({ claims: [writing(TREE), writing(ALL_FILES)], run })
+
+function checkWritable({ readOnly }: Context): void {
+  if (readOnly) throw new Refusal(Status.PermissionDenied, 'The server is read-only')
+}
+
+// Files
+
+function open(packet: PacketReader, context: Context): Job {
+  const [path, given, { mode = 0o666 }] = [packet.path(), packet.u32(), packet.attrs()]
+  const bitIf = (flag: number, bit: number): number => ((given & flag) === 0 ? 0 : bit)
+  const access = bitIf(OpenFlag.Write, bitIf(OpenFlag.Read, O_RDWR) || O_WRONLY)
+  const changes = bitIf(OpenFlag.Creat, O_CREAT) | bitIf(OpenFlag.Trunc, O_TRUNC)
+  if (access !== O_RDONLY || changes !== 0) checkWritable(context)
+  const flags = access | changes | bitIf(OpenFlag.Append, O_APPEND) | bitIf(OpenFlag.Excl, O_EXCL)
+  const mayTruncate = (flags & O_TRUNC) !== 0 && (~flags & (O_CREAT | O_EXCL)) !== 0
+  const kind = mayTruncate ? changeFile : changes === 0 ? lookUp : changeTree
+  return kind(() => context.handles.addFile(path, flags, () => context.fs.open(path, flags, mode)))
+}
+
+function close(packet: PacketReader, { handles }: Context): Job {
+  const opened = handles.remove(packet.bytes())
+  return { claims: [writing('io' in opened ? opened.io.ino : opened)], run: () => opened.handle.close() }
+}
+
+function read(packet: PacketReader, { handles }: Context): Job {
+  const [handle, offset, length] = [packet.bytes(), packet.u64(), Math.min(packet.u32(), MAX_READ_BYTES)]
+  const { io } = handles.file(handle)
+  const run = async (): Promise<Reply> => {
+    const data = Number.isSafeInteger(offset + length) ? await io.read(offset, length) : []
+    return data.length === 0 && length > 0 ? EOF : dataReply(data)
+  }
+  return { claims: [reading(io.ino)], run }
+}
+
+function write(packet: PacketReader, { handles }: Context): Job {
+  const [given, start, data] = [packet.bytes(), packet.u64(), packet.bytes()]
+  const { io, handle, flags } = handles.file(given)
+  if ((flags & O_APPEND) !== 0) return { claims: [writing(io.ino)], run: () => handle.writeFile(data) }
+  const end = start + data.length
+  if (!Number.isSafeInteger(end)) throw new Refusal(Status.Failure, 'The file would be too large')
+  return { claims: [{ ...writing(io.ino), range: { start, end } }], run: () => io.write(data, start) }
+}
+
+function fsync(packet: PacketReader, { handles }: Context): Job {
+  const { io, handle } = handles.file(packet.bytes(), Status.NoSuchFile)
+  return { claims: [reading(io.ino)], run: () => handle.sync() }
+}
+
+// Attributes
+
+function stat(packet: PacketReader, { fs }: Context): Job {
+  const path = packet.path()
+  return inspect(() => fs.stat(path, { bigint: true }).then(attrsReply))
+}
+
+function lstat(packet: PacketReader, { fs }: Context): Job {
+  const path = packet.path()
+  return inspect(() => fs.lstat(path, { bigint: true }).then(attrsReply))
+}
+
+function fstat(packet: PacketReader, { handles }: Context): Job {
+  const { io, handle } = handles.file(packet.bytes())
+  return { claims: [reading(io.ino)], run: () => handle.stat({ bigint: true }).then(attrsReply) }
+}
+
+/** Sets each attribute even if another fails, and throws the last error. The mode follows the owner, whose change drops setuid. */
+async function setAttrs(
+  target: Pick<FileHandle, 'truncate' | 'chown' | 'chmod' | 'utimes'>,
+  attrs: Attrs
+): Promise<void> {
+  const { size, owner, mode, times } = attrs
+  const errors: unknown[] = []
+  const keep = (error: unknown): void => void errors.push(error)
+  if (size !== undefined) await target.truncate(size).catch(keep)
+  if (owner !== undefined) await target.chown(...owner).catch(keep)
+  if (mode !== undefined) await target.chmod(mode & PERMISSION_BITS).catch(keep)
+  if (times !== undefined) await target.utimes(...times).catch(keep)
+  if (errors.length > 0) throw errors.at(-1)
+}
+
+function setstat(packet: PacketReader, { fs }: Context): Job {
+  const [path, attrs] = [packet.path(), packet.attrs()]
+  const target: Parameters<typeof setAttrs>[0] = {
+    truncate: size => fs.truncate(path, size),
+    chown: (uid, gid) => fs.chown(path, uid, gid),
+    chmod: mode => fs.chmod(path, mode),
+    utimes: (atime, mtime) => fs.utimes(path, atime, mtime)
+  }
+  return changeFile(() => setAttrs(target, attrs))
+}
+
+function lsetstat(packet: PacketReader, { fs }: Context): Job {
+  const [path, attrs] = [packet.path(), packet.attrs()]
+  if (attrs.size !== undefined) throw new Refusal(Status.BadMessage, 'lsetstat does not set the size')
+  const target: Parameters<typeof setAttrs>[0] = {
+    truncate: size => fs.truncate(path, size),
+    chown: (uid, gid) => fs.lchown(path, uid, gid),
+    chmod: async mode => {
+      if ((await fs.lstat(path)).isSymbolicLink()) throw new Refusal(Status.Failure, 'A symbolic link has no mode')
+      await fs.lchmod(path, mode)
+    },
+    utimes: (atime, mtime) => fs.lutimes(path, atime, mtime)
+  }
+  return changeFile(() => setAttrs(target, attrs))
+}
+
+function fsetstat(packet: PacketReader, { handles }: Context): Job {
+  const [given, attrs] = [packet.bytes(), packet.attrs()]
+  const { io, handle } = handles.file(given)
+  return { claims: [writing(io.ino)], run: () => setAttrs(handle, attrs) }
+}
+
+function statvfsReply({ bsize, blocks, bfree, bavail, files, ffree }: StatsFs<bigint>, readOnly: boolean): Reply {
+  const [fsid, flags] = [0n, readOnly ? ST_RDONLY : 0n]
+  const fields = [bsize, bsize, blocks, bfree, bavail, files + ffree, ffree, ffree, fsid, flags, MAX_NAME_BYTES]
+  return { type: PacketType.ExtendedReply, fields }
+}
+
+function statvfs(packet: PacketReader, { fs, readOnly }: Context): Job {
+  const path = packet.path()
+  return lookUp(async () => statvfsReply(await fs.statfs(path, { bigint: true }), readOnly))
+}
+
+/** A file that has left its path gets the capacity of the root. */
+function fstatvfs(packet: PacketReader, { fs, handles, readOnly }: Context): Job {
+  const { path } = handles.file(packet.bytes())
+  return lookUp(async () => {
+    const stats = await ignoreCodes(fs.statfs(path, { bigint: true }), ...MISSING)
+    return statvfsReply(stats ?? (await fs.statfs('/', { bigint: true })), readOnly)
+  })
+}
+
+function limits(): Job {
+  const fields = [MAX_PACKET_BYTES, RECOMMENDED_IO_BYTES, RECOMMENDED_IO_BYTES, MAX_HANDLES].map(BigInt)
+  return { claims: [], run: () => Promise.resolve({ type: PacketType.ExtendedReply, fields }) }
+}
+
+// Directories
+
+function opendir(packet: PacketReader, { fs, handles }: Context): Job {
+  const path = packet.path()
+  // Without links in the path, the MDS finds each entry in one request.
+  return lookUp(() => handles.addDir(async () => fs.opendir(await fs.realpath(path))))
+}
+
+function readdir(packet: PacketReader, { fs, handles }: Context): Job {
+  const dir = handles.dir(packet.bytes())
+  // A listing lacks the sizes and times that other clients have not flushed, and SFTP clients compare and cache them.
+  const entryOf = async (name: string): Promise<Entry[]> => {
+    const stats = await ignoreCodes(fs.lstat(joinPath(dir.path, name), { bigint: true }), 'ENOENT')
+    return stats === undefined ? [] : [[name, stats]]
+  }
+  const run = async (): Promise<Reply> => {
+    for (;;) {
+      const names = dir.dots.splice(0)
+      for (let next; names.length < ENTRIES_PER_REPLY && (next = await dir.handle.read()) !== null;)
+        names.push(next.name)
+      if (names.length === 0) return EOF
+      const entries = (await Promise.all(names.map(entryOf))).flat()
+      if (entries.length > 0) return entriesReply(entries)
+    }
+  }
+  return { claims: [writing(dir), reading(TREE), reading(ALL_FILES)], run }
+}
+
+function mkdir(packet: PacketReader, { fs }: Context): Job {
+  const [path, { mode = 0o777 }] = [packet.path(), packet.attrs()]
+  return changeTree(async () => void (await fs.mkdir(path, mode)))
+}
+
+function rmdir(packet: PacketReader, { fs }: Context): Job {
+  const path = packet.path()
+  return changeTree(() => fs.rmdir(path))
+}
+
+// Names
+
+function remove(packet: PacketReader, { fs }: Context): Job {
+  const path = packet.path()
+  return changeTree(() => fs.unlink(path))
+}
+
+/** Renames unless the new path exists. The MDS has no such request, so a file that another client creates meanwhile is replaced. */
+function rename(packet: PacketReader, { fs }: Context): Job {
+  const [oldPath, newPath] = [packet.path(), packet.path()]
+  return changeTree(async () => {
+    // As with OpenSSH, a dangling link is in the way only of a regular file.
+    const isFile = (await fs.lstat(oldPath)).isFile()
+    const existing = await ignoreCodes(isFile ? fs.lstat(newPath) : fs.stat(newPath), ...MISSING)
+    if (existing !== undefined) throw new Refusal(Status.Failure, 'The new path exists')
+    await fs.rename(oldPath, newPath)
+  })
+}
+
+function posixRename(packet: PacketReader, { fs }: Context): Job {
+  const [oldPath, newPath] = [packet.path(), packet.path()]
+  return changeTree(() => fs.rename(oldPath, newPath))
+}
+
+function hardlink(packet: PacketReader, { fs }: Context): Job {
+  const [existingPath, newPath] = [packet.path(), packet.path()]
+  return changeTree(() => fs.link(existingPath, newPath))
+}
+
+/** The target comes first, as OpenSSH and its clients have it. The specification has the reverse order. */
+function symlink(packet: PacketReader, { fs }: Context): Job {
+  const [target, path] = [packet.path(), packet.path()]
+  return changeTree(() => fs.symlink(target, path))
+}
+
+function readlink(packet: PacketReader, { fs }: Context): Job {
+  const path = packet.path()
+  return lookUp(() => fs.readlink(path).then(pathReply))
+}
+
+/** The last name need not exist: sftp and scp resolve the path of a directory before they create it. */
+function realpath(packet: PacketReader, { fs }: Context): Job {
+  const given = packet.path()
+  return lookUp(async () => {
+    for (let path = given === '' ? '.' : given, links = 0; links <= MAX_LINKS; links++) {
+      const resolved = await ignoreCodes(fs.realpath(path), 'ENOENT')
+      if (resolved !== undefined) return pathReply(resolved)
+      const dir = await fs.realpath(posix.dirname(path))
+      const missing = joinPath(dir, posix.basename(path))
+      const target = await ignoreCodes(fs.readlink(missing), 'ENOENT', 'EINVAL')
+      if (target === undefined) return pathReply(missing)
+      path = target.startsWith('/') ? target : joinPath(dir, target)
+    }
+    throw new Refusal(Status.NoSuchFile, 'The path has too many symbolic links')
+  })
+}
+
+/** Marks a request that a read-only server refuses. */
+const change =
+  (request: Request): Request =>
+  (packet, context) => {
+    checkWritable(context)
+    return request(packet, context)
+  }
+
+/** The extensions by name, each with the version that the server announces. */
+export const extensions: ReadonlyMap<string, readonly [version: string, request: Request]> = new Map([
+  ['posix-rename@openssh.com', ['1', change(posixRename)]],
+  ['statvfs@openssh.com', ['2', statvfs]],
+  ['fstatvfs@openssh.com', ['2', fstatvfs]],
+  ['hardlink@openssh.com', ['1', change(hardlink)]],
+  ['fsync@openssh.com', ['1', change(fsync)]],
+  ['lsetstat@openssh.com', ['1', change(lsetstat)]],
+  ['limits@openssh.com', ['1', limits]]
+])
+
+const requests: ReadonlyMap<number, Request> = new Map([
+  [PacketType.Open, open],
+  [PacketType.Close, close],
+  [PacketType.Read, read],
+  [PacketType.Write, change(write)],
+  [PacketType.Lstat, lstat],
+  [PacketType.Fstat, fstat],
+  [PacketType.Setstat, change(setstat)],
+  [PacketType.Fsetstat, change(fsetstat)],
+  [PacketType.Opendir, opendir],
+  [PacketType.Readdir, readdir],
+  [PacketType.Remove, change(remove)],
+  [PacketType.Mkdir, change(mkdir)],
+  [PacketType.Rmdir, change(rmdir)],
+  [PacketType.Realpath, realpath],
+  [PacketType.Stat, stat],
+  [PacketType.Rename, change(rename)],
+  [PacketType.Readlink, readlink],
+  [PacketType.Symlink, change(symlink)]
+])
+
+/**
+ * Decodes a request from the field after its id on.
+ * @throws SftpProtocolError; Refusal
+ */
+export function decodeRequest(type: number, packet: PacketReader, context: Context): Job {
+  const isExtended = type === PacketType.Extended
+  const request = isExtended ? extensions.get(packet.bytes().toString('latin1'))?.[1] : requests.get(type)
+  if (request === undefined) throw new Refusal(Status.OpUnsupported, 'The request is not supported')
+  return request(packet, context)
+}

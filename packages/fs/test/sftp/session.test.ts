@@ -1,0 +1,168 @@
+import { PassThrough } from 'node:stream'
+import { setImmediate } from 'node:timers/promises'
+import { createRandom } from '@cephwire/codec/testing'
+import { SEED, sized } from '@cephwire/tools/sweep'
+import { expect } from 'chai'
+import { MAX_HANDLES } from '../../src/sftp/handles.js'
+import { serveSftp } from '../../src/sftp/index.js'
+import { MAX_IN_FLIGHT_REQUESTS } from '../../src/sftp/session.js'
+import { errorOf, track, useScenes } from '../support/scripted.js'
+import { attrsOf, NO_ATTRS, packetOf, READ, serve, WRITE } from '../support/sftp-client.js'
+import type { ServeSftpOptions } from '../../src/sftp/index.js'
+import type { Scene } from '../support/scripted.js'
+import type { Served } from '../support/sftp-client.js'
+
+const KiB = 1024
+
+describe('serveSftp() with a scripted cluster', () => {
+  const start = useScenes()
+  const sessions: Served[] = []
+  afterEach(() => sessions.splice(0).forEach(({ stream }) => stream.destroy()))
+
+  /** Starts a session that has `/file` open. */
+  async function begin(options?: ServeSftpOptions): Promise<Served & { scene: Scene; handle: Buffer }> {
+    const scene = await start()
+    const served = serve(scene.fs, options)
+    sessions.push(served)
+    await served.client.init()
+    return { ...served, scene, handle: await served.client.open('/file', READ | WRITE) }
+  }
+
+  /** Lets the streams, the server and the scripted cluster do all that they can. */
+  async function settle(scene: Scene): Promise<void> {
+    for (let turn = 0; turn < 10; turn++) await scene.settle().then(() => setImmediate())
+  }
+
+  const malformed: Readonly<Record<string, Buffer>> = {
+    'a length of 4 GiB': Buffer.from('ffffffff', 'hex'),
+    'no type': Buffer.alloc(4),
+    'no id': packetOf(17),
+    'a string that is longer than the packet': packetOf(17, 1, 1000),
+    'attributes that lack their size': packetOf(9, 1, '/file', 1),
+    'four billion extended attributes': packetOf(9, 1, '/file', 0x8000_0000, 0xffff_ffff)
+  }
+  for (const [name, packet] of Object.entries(malformed)) {
+    it(`an SFTP packet with ${name} ends the session, closes its files, and no later request runs`, async () => {
+      const { client, scene, stream, ended } = await begin()
+      const requests = scene.mds.requests.length
+      client.output.write(Buffer.concat([packet, packetOf(13, 2, '/file')]))
+      expect(await ended).to.include({ code: 'ERR_CEPH_SFTP_PROTOCOL' })
+      expect([stream.destroyed, scene.client.caps.files.length]).to.deep.equal([true, 0])
+      expect(scene.mds.requests).to.have.lengthOf(requests)
+    })
+  }
+
+  it('an SFTP session that does not begin with INIT of version 3 or later ends with a protocol error', async () => {
+    const { fs } = await start()
+    for (const first of [packetOf(17, 1, '/'), packetOf(1, 2), Buffer.from('SSH-2.0-OpenSSH\r\n')]) {
+      const { client, ended } = serve(fs)
+      client.output.write(first)
+      expect(await ended).to.include({ code: 'ERR_CEPH_SFTP_PROTOCOL' })
+    }
+  })
+
+  it(`damaged SFTP requests end in replies or a protocol error, and leave no file open (seed ${SEED})`, async () => {
+    const random = createRandom(SEED)
+    for (let round = 0; round < sized(40, 2000); round++) {
+      const { client, scene, handle, ended } = await begin()
+      const attrs = attrsOf({ size: 1n, owner: [1, 1], mode: 0o600, times: [1, 1] })
+      const bytes = Buffer.concat([
+        packetOf(5, 1, handle, 0n, 4),
+        packetOf(10, 2, handle, attrs),
+        packetOf(3, 3, '/file', READ, attrs),
+        packetOf(200, 4, 'hardlink@openssh.com', '/file', '/b')
+      ])
+      for (let i = 0; i < 3; i++) bytes[random.below(bytes.length)] = random.below(256)
+      client.output.end(bytes)
+      const error = await ended
+      if (error !== undefined) expect(error).to.include({ code: 'ERR_CEPH_SFTP_PROTOCOL' })
+      expect(scene.client.caps.files).to.deep.equal([])
+    }
+  })
+
+  it('an unknown SFTP request, a bad path and a huge offset get a status, and the session goes on', async () => {
+    const { client, handle } = await begin()
+    expect((await client.exchange(packetOf(99, 7))).subarray(0, 9).toString('hex')).to.equal('650000000700000008')
+    expect(await client.status('unknown')).to.equal('unsupported')
+    expect(await client.status('stat', '/a\0b')).to.equal('bad message')
+    expect(await client.status('stat', 'a/../'.repeat(1000))).to.equal('bad message')
+    expect(await client.status('write', handle, 2n ** 63n, 'x')).to.equal('failure')
+    expect(await client.status('read', handle, 2n ** 63n, 1)).to.equal('eof')
+    expect(String((await client.call('read', handle, 0n, 0xffff_ffff)).data)).to.equal('data')
+  })
+
+  it('an SFTP client that ends its output still gets the replies to all its requests', async () => {
+    const { client, scene, handle, ended } = await begin()
+    const replies = [client.status('write', handle, 0n, 'x'), client.status('stat', '/missing')]
+    client.output.end()
+    expect(await Promise.all([...replies, ended])).to.deep.equal(['ok', 'no such file', undefined])
+    expect(scene.client.caps.files).to.deep.equal([])
+  })
+
+  it('an SFTP client that does not read is not read from either, and its death then closes its files', async () => {
+    const { client, scene, stream, ended } = await begin()
+    client.input.pause()
+    const sent = 20 * MAX_IN_FLIGHT_REQUESTS
+    // Each of these replies quotes its path, and fills the buffers of the streams.
+    for (let i = 0; i < sent; i++) void client.call('stat', `/${'a/'.repeat(2000)}missing`)
+    await settle(scene)
+    const started = scene.mds.requests.length
+    await settle(scene)
+    expect(scene.mds.requests).to.have.lengthOf(started)
+    expect(started).to.be.below(2 * MAX_IN_FLIGHT_REQUESTS)
+    stream.destroy()
+    expect([await ended, scene.client.caps.files]).to.deep.equal([undefined, []])
+  })
+
+  it('adjacent SFTP writes become few OSD ops, and none is acknowledged before the OSD has it', async () => {
+    const { client, scene, handle } = await begin()
+    scene.osds.holdsWrites = true
+    const data = Buffer.from(createRandom(1).bytes(64 * 32 * KiB))
+    const replies = Array.from({ length: 64 }, (_, i) =>
+      track(client.status('write', handle, BigInt(i * 32 * KiB), data.subarray(i * 32 * KiB, (i + 1) * 32 * KiB)))
+    )
+    await settle(scene)
+    expect(replies.filter(({ state }) => state !== 'pending')).to.deep.equal([])
+    expect(scene.osds.ops.length).to.be.within(2, 4)
+    expect(Buffer.concat(scene.osds.ops.map(op => op.data!)).equals(data)).to.equal(true)
+    for (const op of scene.osds.ops) op.complete()
+    await settle(scene)
+    expect(replies.filter(({ value }) => value === 'ok')).to.have.lengthOf(64)
+  })
+
+  it('an SFTP write waits for an earlier one that it overlaps, and is dropped if its client dies meanwhile', async () => {
+    const { client, scene, stream, handle, ended } = await begin()
+    scene.osds.holdsWrites = true
+    void client.call('write', handle, 0n, 'first')
+    void client.call('write', handle, 4n, 'second')
+    await settle(scene)
+    stream.destroy()
+    scene.osds.ops[0]!.complete()
+    expect(await ended).to.equal(undefined)
+    expect(scene.osds.ops.map(op => String(op.data))).to.deep.equal(['first'])
+  })
+
+  it('an SFTP session has a limited number of handles, and a closed one makes room', async () => {
+    const { client, handle } = await begin()
+    const opened = await Promise.all(Array.from({ length: MAX_HANDLES }, () => client.status('opendir', '/')))
+    expect(opened.filter(status => status === 'failure')).to.have.lengthOf(1)
+    await client.call('close', handle)
+    expect(await client.status('open', '/file', READ, NO_ATTRS)).to.equal('ok')
+  })
+
+  it('the signal of serveSftp() disconnects the client, closes its files, and gives its reason', async () => {
+    const [controller, reason] = [new AbortController(), new Error('stop')]
+    const { scene, stream, ended } = await begin({ signal: controller.signal })
+    controller.abort(reason)
+    expect([await ended, stream.destroyed, scene.client.caps.files]).to.deep.equal([reason, true, []])
+    expect(await serve(scene.fs, { signal: controller.signal }).ended).to.equal(reason)
+  })
+
+  it('serveSftp() rejects an unknown option, a missing stream and a promise in place of the client', async () => {
+    const { fs } = await start()
+    const stream = new PassThrough()
+    expect(String(await errorOf(serveSftp(fs, stream, { readonly: true } as never)))).to.include('readOnly')
+    expect(String(await errorOf(serveSftp(fs, undefined as never)))).to.include('expected a Duplex')
+    expect(String(await errorOf(serveSftp(Promise.resolve(fs) as never, stream)))).to.include('await it')
+  })
+})
