@@ -4,8 +4,8 @@
 
 /** Minimum size of a pooled buffer. Smaller buffers are cheaper to allocate than to pool. */
 const MIN_POOLED_BYTES = 64 * 1024
-/** Capacity of the buffer pool in bytes. */
-const MAX_POOLED_BYTES = 8 * 1024 * 1024
+/** Capacity of the buffer pool in bytes. An export returns most of its read-ahead at once. */
+const MAX_POOLED_BYTES = 32 * 1024 * 1024
 
 /** Buffers that hold a single message, and may therefore return to the pool. */
 const releasable = new WeakSet<ArrayBufferLike>()

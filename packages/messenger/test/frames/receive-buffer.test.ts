@@ -41,7 +41,7 @@ function receive(size: number, fill = 0): Uint8Array {
 describe('ReceiveBuffer', () => {
   // Empty the buffer pool: evict the buffers that other tests released, then acquire the replacements.
   beforeEach(() => {
-    const all = (): Uint8Array[] => Array.from({ length: 4 }, () => receive(2 * 1024 * 1024))
+    const all = (): Uint8Array[] => Array.from({ length: 16 }, () => receive(2 * 1024 * 1024))
     all().forEach(releaseBuffer)
     all()
   })
@@ -196,11 +196,13 @@ describe('ReceiveBuffer', () => {
     for (const [i, size] of sizes.entries()) expect(receive(size).buffer === first[i]!.buffer).to.equal(true)
   })
 
-  it('the buffer pool holds at most 8 MiB and evicts the oldest buffers', () => {
-    const pieces = Array.from({ length: 6 }, () => receive(1_900_000))
+  it('the buffer pool holds at most 32 MiB and evicts the oldest buffers', () => {
+    const pieces = Array.from({ length: 19 }, () => receive(1_900_000))
     pieces.forEach(releaseBuffer)
     const later = pieces.map(() => receive(1_900_000).buffer)
-    expect(pieces.map(({ buffer }) => later.includes(buffer))).to.deep.equal([false, false, true, true, true, true])
+    expect(pieces.filter(({ buffer }) => !later.includes(buffer)).map(piece => pieces.indexOf(piece))).to.deep.equal([
+      0, 1
+    ])
   })
 
   it('does not pool a view that shares its chunk with other data', () => {

@@ -3,6 +3,7 @@ import { encodeMessage, osdOp } from '@cephwire/messages'
 import { systemClock } from '@cephwire/internal'
 import { NO_SNAP, OsdFlag, OsdOpCode, OsdOpFlag } from '@cephwire/messages/osd-ops'
 import { errorForResult, RadosOutcomeUnknownError, RadosTimeoutError, withMayHaveExecuted } from '../errors.js'
+import { EMPTY } from '../steps/step.js'
 import { nextTid } from './ids.js'
 import type { PgId } from '@cephwire/codec'
 import type { MOSDOpReply } from '@cephwire/messages'
@@ -163,10 +164,16 @@ export function encodeOp(op: Op, features: bigint, globalId: bigint): OutgoingMe
   return { type, version, compatVersion, front, tid: op.tid, data }
 }
 
-/** Concatenates the inputs of several steps. A single non-empty input, which may be large, is not copied. */
+/** Concatenates the inputs of several steps. Inputs that follow each other in one buffer, which may be large, are not copied. */
 function joined(inputs: readonly Uint8Array[]): Uint8Array {
   const filled = inputs.filter(({ length }) => length > 0)
-  return filled.length === 1 ? filled[0]! : Buffer.concat(filled)
+  const [first = EMPTY] = filled
+  let length = 0
+  for (const input of filled) {
+    if (input.buffer !== first.buffer || input.byteOffset !== first.byteOffset + length) return Buffer.concat(filled)
+    length += input.length
+  }
+  return new Uint8Array(first.buffer, first.byteOffset, length)
 }
 
 /** Diagnoses why an op has not received a reply, for its RadosTimeoutError. */

@@ -16,7 +16,7 @@ import type { Readable } from 'node:stream'
 export type Source = string | URL | AsyncIterable<Uint8Array>
 
 /** Size in bytes of the buffer that an import uses for small reads from a file. Larger reads bypass this buffer. */
-const FILE_BUFFER_BYTES = 256 * 1024
+const FILE_BUFFER_BYTES = 1024 * 1024
 
 const NO_OBJECT = { pool: '', oid: '' }
 

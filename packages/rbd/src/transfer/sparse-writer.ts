@@ -57,8 +57,10 @@ export async function withSparseWriter<T>(
 /** The writes in flight to one aligned part of the image, which is at most as large as an object. */
 interface Chunk {
   index: number
-  /** Data of the writes, each at its offset in the chunk. Not allocated for a chunk that is only zeroed. */
+  /** Data of the writes, without gaps, so that an op sends it without a copy. Not allocated for a chunk that is only zeroed. */
   buffer?: Buffer
+  /** Number of bytes of `buffer` that are in use. */
+  used: number
   /** Extents that are not submitted yet, because the next range may share their op. */
   readonly pending: DataExtent[]
   readonly writes: Promise<void>[]
@@ -97,11 +99,10 @@ export class SparseWriter {
   async write(range: Extent, fill: (into: Buffer, offset: number) => Promise<number> | number): Promise<number> {
     let { offset } = range
     for (let isFull = true; isFull && offset < endOf(range);) {
-      const start = offset % this.#chunkBytes
-      const length = Math.min(endOf(range) - offset, this.#chunkBytes - start)
+      const length = Math.min(endOf(range) - offset, this.#chunkBytes - (offset % this.#chunkBytes))
       const chunk = await this.#admit({ offset, length })
       chunk.buffer ??= this.#spareBuffers.pop() ?? Buffer.allocUnsafeSlow(this.#chunkBytes)
-      const into = chunk.buffer.subarray(start, start + length)
+      const into = chunk.buffer.subarray(chunk.used, (chunk.used += length))
       const filled = await fill(into, offset)
       this.#addRuns(chunk, offset, into.subarray(0, filled))
       offset += filled
@@ -132,12 +133,12 @@ export class SparseWriter {
     const index = Math.floor(range.offset / this.#chunkBytes)
     const last = this.#window.at(-1)
     if (last !== undefined) {
-      if (last.writes.length + last.pending.length === 0) last.index = index
+      if (last.writes.length + last.pending.length === 0) Object.assign(last, { index, used: 0 })
       if (last.index === index && last.writes.length < MAX_CHUNK_OPS) return last
       this.#submit(last)
     }
     if (this.#window.length >= concurrency) await this.#retire(this.#window.shift()!)
-    const chunk = { index, pending: [], writes: [] }
+    const chunk = { index, used: 0, pending: [], writes: [] }
     this.#window.push(chunk)
     return chunk
   }
