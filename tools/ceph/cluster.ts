@@ -33,6 +33,11 @@ export interface ClusterInit {
   readonly settings?: Readonly<Record<string, string>>
   /** Whether to start a manager, `mgr.x`. */
   readonly mgr?: boolean
+  /**
+   * Python modules that the manager has to serve, such as `volumes` or `nfs`. Without this option the optional modules
+   * are disabled, and Debian's manager of Reef loads no module at all.
+   */
+  readonly mgrModules?: readonly string[]
   /** Number of OSDs. */
   readonly osds?: number
   /** Object store of the OSDs. Default: memstore, which starts faster and loses its data on SIGKILL. */
@@ -152,8 +157,12 @@ class RealCluster implements Cluster {
       ...((init.mds ?? 0) > 0 ? MDS_SETTINGS : {}),
       ...settings
     }
+    if (init.mgrModules !== undefined) home.allowManagerModules()
     writeFileSync(this.conf, clientConf({ ...conf, dir: home.host }))
-    writeFileSync(join(home.host, 'daemons.conf'), daemonConf({ ...conf, dir: home.inner, settings: forDaemons }))
+    writeFileSync(
+      join(home.host, 'daemons.conf'),
+      daemonConf({ ...conf, dir: home.inner, settings: forDaemons }, init.mgrModules)
+    )
   }
 
   get dir(): string {
@@ -166,9 +175,9 @@ class RealCluster implements Cluster {
     // Highest rank first: the monitor that calls the election then sees all others, so one round decides it.
     for (const monitor of [...this.monitors].reverse()) await monitor.start()
     await this.waitForQuorum()
-    const { mgr = false, osds = 0 } = init
+    const { mgr = false, mgrModules = [], osds = 0 } = init
     const mds = Array.from({ length: init.mds ?? 0 }, () => letter(this.#mdsCount++))
-    if (mgr || osds > 0 || mds.length > 0) await startDaemons(this, this.#home, { mgr, osds, mds })
+    if (mgr || osds > 0 || mds.length > 0) await startDaemons(this, this.#home, { mgr, mgrModules, osds, mds })
   }
 
   async ask(line: string): Promise<Record<string, unknown>> {

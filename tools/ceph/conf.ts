@@ -15,7 +15,7 @@ export function clientConf(init: ConfInit): string {
   return section(init, common(init))
 }
 
-/** Manager modules that no test needs: all optional modules of all releases, except iostat. */
+/** Manager modules that few tests need: all optional modules of all releases, except iostat. */
 const unusedModules = [
   ...['alerts', 'cephadm', 'cli_api', 'dashboard', 'diskprediction_local', 'feedback', 'hello', 'influx', 'insights'],
   ...['k8sevents', 'localpool', 'mds_autoscaler', 'mirroring', 'nfs', 'osd_perf_query', 'osd_support', 'prometheus'],
@@ -41,7 +41,7 @@ export const MDS_SETTINGS: Readonly<Record<string, string>> = {
 }
 
 /** Returns the ceph.conf for the daemons and Ceph's tools. Every path is inside the cluster directory. */
-export function daemonConf(init: ConfInit): string {
+export function daemonConf(init: ConfInit, mgrModules: readonly string[] = []): string {
   const { dir } = init
   const global = section(init, [
     ...common(init),
@@ -69,7 +69,7 @@ export function daemonConf(init: ConfInit): string {
     ['paxos_min_wait', '0.01'],
     // Loading modules takes most of a manager's start-up time. Set mgr_disabled_modules to '' to load all.
     ['mgr_initial_modules', 'iostat'],
-    ['mgr_disabled_modules', unusedModules.join(',')],
+    ['mgr_disabled_modules', unusedModules.filter(name => !mgrModules.includes(name)).join(',')],
     ['mgr_tick_period', '1'],
     // All daemons share one clock. Apparent skew is scheduling delay on a busy machine.
     ['mon_clock_drift_allowed', '10'],

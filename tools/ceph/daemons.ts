@@ -15,6 +15,7 @@ interface Owner {
 /** The daemons to start. `mds` has the ids of the MDS daemons. */
 interface Wanted {
   readonly mgr: boolean
+  readonly mgrModules: readonly string[]
   readonly osds: number
   readonly mds: readonly string[]
 }
@@ -27,7 +28,7 @@ export async function startDaemons(owner: Owner, home: Home, wanted: Wanted): Pr
       startOsds(owner, home, shell, wanted.osds),
       ...wanted.mds.map(id => startMds(owner, home, shell, id))
     ]
-    if (wanted.mgr) starts.push(startManager(owner, home, shell))
+    if (wanted.mgr) starts.push(startManager(owner, home, shell, wanted.mgrModules))
     // Wait for every start to settle: a daemon that starts after the cluster was stopped would leak.
     for (const result of await Promise.allSettled(starts)) if (result.status === 'rejected') throw result.reason
   } finally {
@@ -35,7 +36,9 @@ export async function startDaemons(owner: Owner, home: Home, wanted: Wanted): Pr
   }
 }
 
-async function startManager(owner: Owner, home: Home, shell: Shell): Promise<void> {
+async function startManager(owner: Owner, home: Home, shell: Shell, modules: readonly string[]): Promise<void> {
+  // Before the manager runs, since it would restart for each module.
+  for (const name of modules) await shell.ask(`mgr module enable ${name} --force`)
   const keyring = await makeKey(home, shell, 'mgr.x', "mon 'allow profile mgr' osd 'allow *' mds 'allow *'")
   start(owner, home, 'mgr.x', home.manager('-i', 'x', '--keyring', keyring))
   const active = async (): Promise<boolean> => (await shell.ask('mgr stat'))['available'] === true

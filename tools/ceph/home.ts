@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, mkdtempSync, readFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { askAdminSocket } from './admin-socket.js'
@@ -24,7 +24,7 @@ export class Home {
     this.host = mkdtempSync(join(temporary, 'cephwire-'))
     this.inner = root === '/' ? this.host : this.host.slice(root.length)
     rememberDirectory(this.host)
-    for (const name of ['run', 'log', 'crash']) mkdirSync(join(this.host, name))
+    for (const name of ['run', 'log', 'crash', 'python']) mkdirSync(join(this.host, name))
   }
 
   /** Returns the argv that runs a daemon or tool of this cluster. */
@@ -44,7 +44,16 @@ export class Home {
    */
   manager(...args: readonly string[]): string[] {
     const cache = this.release === 'pacific' ? HOST_BYTECODE_CACHE : '/var/cache/python-bytecode'
-    return ['env', 'PYTHONDONTWRITEBYTECODE=', `PYTHONPYCACHEPREFIX=${cache}`, ...this.command('ceph-mgr', ...args)]
+    const env = ['PYTHONDONTWRITEBYTECODE=', `PYTHONPYCACHEPREFIX=${cache}`, `PYTHONPATH=${this.inner}/python`]
+    return ['env', ...env, ...this.command('ceph-mgr', ...args)]
+  }
+
+  /**
+   * Lets the manager of Reef load its modules. Each imports bcrypt, whose Debian build refuses to run in a subinterpreter.
+   * Only passwords are hashed with bcrypt, so an empty module takes its place.
+   */
+  allowManagerModules(): void {
+    if (this.release === 'reef') writeFileSync(join(this.host, 'python/bcrypt.py'), '')
   }
 
   /** Sends a command to the admin socket of a daemon, such as `mon.a`. Returns its JSON output, if any. */
