@@ -15,8 +15,9 @@ export { InvalidCommandError } from './errors.js'
 export { commandPrefix, isReadOnly, matchBuiltinSignature } from './builtin-signatures.js'
 export type { BuiltinMatch } from './builtin-signatures.js'
 
-export type { FsDump, FsNames, MdsInfo, MdsMap, MdsStat } from './results/filesystems.js'
+export type { FsDump, FsInfo, FsNames, MdsInfo, MdsMap, MdsStat } from './results/filesystems.js'
 export type { Health, HealthCheck, HealthMute, HealthStatus } from './results/health.js'
+export type { AppliedNfsExport, CrashReport, CreatedNfsExport, NfsExport, RbdTask } from './results/modules.js'
 export type {
   MgrDump,
   MgrModule,
@@ -48,5 +49,17 @@ export type {
 export type { Address, AddressVector, CompatSet, HostMetadata } from './results/common.js'
 export type { ObjectCounts, PgDump, PgInfo, PgList, PgMap, PgMapping, PgStat } from './results/pgs.js'
 export type { PoolActivity, PoolDetail, PoolSettings } from './results/pools.js'
-export type { AuthList, ConfigEntry } from './results/settings.js'
+export type { AuthEntry, AuthKey, AuthList, ConfigEntry } from './results/settings.js'
 export type { Df, Features, OsdCounts, Status, Versions } from './results/status.js'
+export type {
+  CloneSource,
+  CloneStatus,
+  CompleteSubvolumeInfo,
+  NamedEntry,
+  ResizeResult,
+  RetainedSubvolumeInfo,
+  SubvolumeGroupInfo,
+  SubvolumeInfo,
+  SubvolumeSnapshotInfo,
+  VolumeInfo
+} from './results/volumes.js'

@@ -62,6 +62,6 @@ describe('matchBuiltinSignature()', () => {
   it('matchBuiltinSignature() defaults format to json only for commands with a result type', () => {
     expect(matched({ prefix: 'status' })).to.deep.equal({ prefix: 'status', format: 'json' })
     expect(matched({ prefix: 'status', format: 'plain' })).to.deep.equal({ prefix: 'status', format: 'plain' })
-    expect(matched({ prefix: 'auth get', entity: 'client.x' })).to.not.have.property('format')
+    expect(matched({ prefix: 'auth del', entity: 'client.x' })).to.not.have.property('format')
   })
 })

@@ -61,6 +61,9 @@ export function right(flag: 'osd set' | 'osd unset'): void {
   command({ prefix: 'fs new', fs_name: 'files', metadata: 'meta', data: 'data' })
   command({ prefix: 'fs ls' }).json()[0]!.data_pools satisfies string[]
   command({ prefix: 'fs subvolume create', vol_name: 'files', sub_name: 'x', size: 2 ** 30 })
+  const info = command({ prefix: 'fs subvolume info', vol_name: 'files', sub_name: 'x' }).json()
+  if (info.state === 'complete') info.bytes_used satisfies number
+  command({ prefix: 'auth get', entity: 'client.x' }).json()[0].key satisfies string
   command({ prefix: 'log', logtext: ['deployed'] })
   command({ prefix: 'coffee brew', cups: 2 }).json().ready satisfies string
 }
@@ -144,6 +147,10 @@ export function wrong(anything: string, fields: { prefix: string }): void {
   command({ prefix: 'status' }).json().pgmap.pgs
   // @ts-expect-error the output is an array of numbers
   command({ prefix: 'osd ls' }).json() satisfies string[]
+  // @ts-expect-error a subvolume of which only snapshots remain has no path
+  command({ prefix: 'fs subvolume info', vol_name: 'files', sub_name: 'x' }).json().path satisfies string
+  // @ts-expect-error the new size is a string
+  command({ prefix: 'fs subvolume resize', vol_name: 'files', sub_name: 'x', new_size: 2 ** 30 })
   // @ts-expect-error this command has no result type
   command({ prefix: 'osd pool create', pool: 'k8s' }).json().pool
 }

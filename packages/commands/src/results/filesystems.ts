@@ -18,7 +18,13 @@ export interface FsDump {
   compat: CompatSet
   feature_flags: { enable_multiple: boolean; ever_enabled_multiple: boolean }
   standbys: MdsInfo[]
-  filesystems: { mdsmap: MdsMap; id: number }[]
+  filesystems: FsInfo[]
+}
+
+/** JSON output of `ceph fs get`: one file system of the fsmap. */
+export interface FsInfo {
+  mdsmap: MdsMap
+  id: number
 }
 
 /** JSON output of `ceph mds stat`. */

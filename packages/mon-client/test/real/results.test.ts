@@ -5,12 +5,18 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { connect, custom } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
+import { moduleCalls, MODULES, prepareModules, SETTINGS } from './support/module-calls.js'
 import type { CommandResults } from '@cephwire/commands'
 import type { MonClient } from '@cephwire/mon-client'
 import type { Cluster } from '@cephwire/tools/ceph'
+import type { ModulePrefix } from './support/module-calls.js'
 
 /** Argument sets with which each command is run. */
-const calls: Readonly<Record<keyof CommandResults, readonly object[]>> = {
+const calls: Readonly<Record<Exclude<keyof CommandResults, ModulePrefix>, readonly object[]>> = {
+  'auth get': [{ entity: 'client.admin' }],
+  'auth get-key': [{ entity: 'client.admin' }],
+  'auth get-or-create': [{ entity: 'client.new', caps: ['mon', 'allow r'] }, { entity: 'client.new' }],
+  'auth get-or-create-key': [{ entity: 'client.other' }],
   'auth ls': [{}],
   'config dump': [{}],
   'config-key dump': [{}],
@@ -18,6 +24,7 @@ const calls: Readonly<Record<keyof CommandResults, readonly object[]>> = {
   df: [{}, { detail: 'detail' }],
   features: [{}],
   'fs dump': [{}],
+  'fs get': [{ fs_name: 'home' }],
   'fs ls': [{}],
   health: [{}, { detail: 'detail' }],
   'mds stat': [{}],
@@ -79,8 +86,10 @@ async function errorsIn(text: string): Promise<readonly string[]> {
     .map(({ messageText }) => ts.flattenDiagnosticMessageText(messageText, '\n'))
 }
 
+const programs = ['ceph-mgr', 'ceph-osd', 'ceph-mds', 'python3-rbd'] as const
+
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`command result types (${release})`, { release, programs: ['ceph-mgr', 'ceph-osd'] }, function () {
+  describeWithCeph(`command result types (${release})`, { release, programs }, function () {
     this.slow(120_000)
     let cluster: Cluster
     let mon: MonClient
@@ -92,7 +101,15 @@ for (const release of releasesUnderTest()) {
     }
 
     before(async () => {
-      cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 1 })
+      cluster = await startCluster({
+        release,
+        monitors: 1,
+        mgr: true,
+        mgrModules: MODULES,
+        osds: 1,
+        mds: 1,
+        settings: SETTINGS
+      })
       mon = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
       await mon.command('osd erasure-code-profile set small k=2 m=1 crush-failure-domain=osd')
       for (const line of ['data 4', 'meta 4', 'files 4']) await mon.command(`osd pool create ${line}`)
@@ -110,11 +127,14 @@ for (const release of releasesUnderTest()) {
       await cluster.stop()
     })
 
-    it(`the JSON replies of ${Object.keys(calls).length} commands match their TypeScript result types exactly`, async () => {
+    it('the JSON replies of all commands with a result type match that type exactly', async () => {
+      const ofModules = moduleCalls(release, await prepareModules(cluster, mon))
       const lines = ["import type { CommandResult } from '@cephwire/commands'"]
-      for (const [prefix, tries] of Object.entries(calls)) {
-        for (const args of tries) {
-          const json = JSON.stringify((await mon.command(custom({ prefix, ...args, format: 'json' }))).json())
+      for (const [prefix, tries] of Object.entries({ ...ofModules, ...calls })) {
+        for (const { input = '', ...args } of tries as readonly { input?: string }[]) {
+          const json = JSON.stringify(
+            (await mon.command(custom({ prefix, ...args, format: 'json' }), { input })).json()
+          )
           lines.push(`export const reply${lines.length}: CommandResult<'${prefix}'> = ${json}`)
         }
       }

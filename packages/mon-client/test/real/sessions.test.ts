@@ -171,7 +171,7 @@ for (const release of releasesUnderTest()) {
 
     describe('with only msgr1 addresses in mon_host', () => {
       const monHost = (): string => cluster.monitors.map(({ v1 }) => `v1:${v1.host}:${v1.port}`).join()
-      const getKey = { prefix: 'auth get-key', entity: 'client.admin' } as const
+      const getKey = { prefix: 'auth get-key', entity: 'client.admin', format: 'plain' } as const
 
       it('the client upgrades from msgr1 to encrypted msgr2 before the first command, and stays on msgr2 after a reconnect', async () => {
         const wire = tap()
