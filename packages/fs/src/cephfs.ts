@@ -106,7 +106,7 @@ const withoutFile = <T extends Options.StreamFileOptions>({
 
 /** A client of one CephFS file system: `ceph_mount_info` of libcephfs. Created by `connect()`. */
 export class CephFs extends FsPromises implements AsyncDisposable {
-  /** The underlying monitor client. */
+  /** The client's own monitor client, which is closed with it. */
   readonly mon: MonClient
   /** Name of the file system. */
   readonly name: string

@@ -1,6 +1,5 @@
-import { Errno } from '@cephwire/codec'
 import { checkOptions, copyOptions, createSystemClock, onAbort, optionError } from '@cephwire/internal'
-import { monClientOptionKinds, MonCommandError } from '@cephwire/mon-client'
+import { inheritOptions, MonClient, monClientOptionKinds, MonCommandError } from '@cephwire/mon-client'
 import { connect as connectToRados } from '@cephwire/rados'
 import { CephFs } from './cephfs.js'
 import { Client } from './client/client.js'
@@ -12,16 +11,19 @@ import { CephFsError, closedError, hasCode, ignoreCodes } from './core/errors.js
 import { namesOf } from './mds/resolver.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { FSMapUser } from '@cephwire/maps'
-import type { MonClient, WatchIterator } from '@cephwire/mon-client'
+import type { WatchIterator } from '@cephwire/mon-client'
 import type { Rados, RadosOptions } from '@cephwire/rados'
 import type { Identity } from './mds/request.js'
 
 /** Options of `connect()`, which extend the options of rados and mon-client. */
 export interface CephFsOptions extends RadosOptions {
   /**
-   * Name of the file system. A MonClient can serve one client of each file system. Default: client_fs, or else the
-   * cluster's default file system, or the only one that the key may see.
+   * MonClient whose connection options are the defaults, and whose key looks up `subvolume`. `name` and `key` select
+   * another key for the files. Any number of clients can be connected from one MonClient: each has a MonClient of its
+   * own, since an MDS has one session for each global_id and evicts a client by its address. Default: none.
    */
+  readonly mon?: MonClient | undefined
+  /** Name of the file system. Default: client_fs, or else the cluster's default file system, or the only one that the key may see. */
   readonly fs?: string | undefined
   /**
    * Directory that the client sees as `/`; with `subvolume`, a directory of that subvolume. A key that is limited to a
@@ -60,9 +62,6 @@ const optionKinds = {
 } as const satisfies OptionKinds<CephFsOptions>
 
 const DEFAULT_TIMEOUT_MS = 30_000
-
-/** IDs of the file systems that each MonClient serves. An MDS has one session for each global id. */
-const inUse = new WeakMap<MonClient, Set<number>>()
 
 const invalid = (option: string, message: string): Error =>
   optionError('connect', { option, message, code: 'ERR_INVALID_ARG_VALUE' })
@@ -130,7 +129,9 @@ export async function findSubvolume(
   } catch (cause) {
     if (!(cause instanceof MonCommandError)) throw cause
     const ifMissing = group === undefined ? `: if it is in a group, pass GROUP/NAME, such as csi/${subvolume}` : ''
-    const advice = cause.code === 'ENOENT' ? ifMissing : ': pass its path as the option root instead'
+    const ifRefused = ': pass its path as the option root instead'
+    const advice =
+      { ENOENT: ifMissing, EAGAIN: ': wait until `fs clone status` is complete' }[cause.code as string] ?? ifRefused
     const reason = `the manager has not found the subvolume ${subvolume} (${cause.message})${advice}`
     throw new CephFsError(cause.errno, call, { reason, cause })
   }
@@ -140,7 +141,7 @@ export async function findSubvolume(
  * Connects to a CephFS file system, and checks that the root directory exists. Implements `ceph_mount()`.
  *
  * @throws CephFsError with ENOENT for an unknown file system, subvolume or root; with EACCES if the key does not allow
- *   the root; with EBUSY if the MonClient already serves this file system
+ *   the root
  * @throws ConfigError for a Ceph option that this client cannot follow, such as another client_snapdir
  * @throws CephFsTimeoutError if no MDS is active; TypeError or RangeError for an invalid option; the errors of
  *   mon-client's `connect()`
@@ -160,9 +161,10 @@ export async function connect(options: CephFsOptions = {}): Promise<CephFs> {
     throw invalid('subvolume', 'expected NAME or GROUP/NAME')
   if (umask > 0o777)
     throw optionError('connect', { option: 'umask', message: 'expected at most 0o777', code: 'ERR_OUT_OF_RANGE' })
-  const { timeout, clock = createSystemClock({ ref: false }) } = options
+  const connection = withInherited(forRados)
+  const { timeout, clock = createSystemClock({ ref: false }) } = connection
 
-  const rados = await connectUntilAborted(forRados, signal)
+  const rados = await connectUntilAborted(connection, signal)
   const { mon } = rados
   const timeoutOf = (): number => timeout ?? mon.config.options.duration('rados_osd_op_timeout') ?? DEFAULT_TIMEOUT_MS
   const calls = new Calls(clock, timeoutOf())
@@ -175,17 +177,11 @@ export async function connect(options: CephFsOptions = {}): Promise<CephFs> {
       const fsmap = await listFileSystems(call, mon)
       const settings = readSettings(mon.config.options)
       const fscid = findFileSystem(call, fsmap, fs ?? settings.fs)
-      const served = inUse.get(mon) ?? new Set()
-      if (served.has(fscid))
-        throw new CephFsError(Errno.EBUSY, call, { reason: 'the MonClient already serves this file system' })
-      inUse.set(mon, served.add(fscid))
       const maps = mon.watch.mdsmap({ fscid, background: true })
-      cleanups.push(
-        () => served.delete(fscid),
-        () => maps[Symbol.asyncDispose]()
-      )
+      cleanups.push(() => maps[Symbol.asyncDispose]())
       const { map } = await nextOf(call, maps, 'mdsmap')
-      const above = subvolume === undefined ? [] : namesOf(await findSubvolume(call, mon, map.fsName, subvolume))
+      const above =
+        subvolume === undefined ? [] : namesOf(await findSubvolume(call, options.mon ?? mon, map.fsName, subvolume))
       client = new Client({
         rados,
         connect: (daemon, options) => mon.connectToMds(daemon, { ...options, timeout: 0, background: true }),
@@ -217,10 +213,17 @@ export async function connect(options: CephFsOptions = {}): Promise<CephFs> {
   }
 }
 
+/** Replaces the option `mon` with the options that it was connected with. */
+function withInherited({ mon, ...options }: RadosOptions): RadosOptions {
+  if (mon === undefined) return options
+  if (!(mon instanceof MonClient)) throw invalid('mon', 'expected a MonClient')
+  const forMonitors = Object.entries(options).filter(([name]) => Object.hasOwn(monClientOptionKinds, name))
+  return { ...options, ...inheritOptions(mon, Object.fromEntries(forMonitors)) }
+}
+
 /** Connects to rados. Afterwards the signal must not destroy the MonClient before the sessions are closed. */
 async function connectUntilAborted(options: RadosOptions, signal: AbortSignal | undefined): Promise<Rados> {
   signal?.throwIfAborted()
-  if (options.mon !== undefined) return connectToRados(options)
   const connecting = new AbortController()
   const unsubscribe = onAbort(signal, () => connecting.abort(signal?.reason))
   try {

@@ -191,6 +191,7 @@ describe('the API conventions in @cephwire/fs', () => {
       { root: '/a/../b' },
       { subvolume: 'a/b/c' },
       { groups: [-1] },
+      { mon: {} as never },
       { uid: 2 ** 32 },
       { umask: 0o1000 }
     ]

@@ -1,15 +1,19 @@
 import { ConMode, createSystemClock, createTcpDial } from '@cephwire/messenger'
-import { copyOptions, onAbort, ProcessHold } from '@cephwire/internal'
+import { copyOptions, onAbort, ProcessHold, readOptions, withDefaults } from '@cephwire/internal'
 import { withTimeout } from './abort.js'
 import { MonClient } from './client.js'
 import { loadCredentials, readCredentials, RenewedCredentials } from './config/credentials.js'
 import { resolveConfig } from './config/resolve-config.js'
 import { MON } from './config/values.js'
-import { ConfigError, MonHuntError, MonTimeoutError } from './errors.js'
+import { ConfigError, invalidArgument, MonHuntError, MonTimeoutError } from './errors.js'
+import { monClientOptionKinds } from './options.js'
 import { isAuthRejection } from './session/hunt.js'
 import type { Clock } from '@cephwire/messenger'
 import type { MonHuntAttempt } from './errors.js'
 import type { MonClientOptions } from './options.js'
+
+/** Options with which each client was connected. They may contain a key, so they are not a property of the client. */
+const givenOptions = new WeakMap<MonClient, MonClientOptions>()
 
 /**
  * Connects to a cluster and resolves with a client that has a monitor session and the monmap. Implements
@@ -37,7 +41,31 @@ export async function connect(options: MonClientOptions = {}): Promise<MonClient
   // The `signal` option destroys the client. If the client shuts down first, the listener is removed.
   const unsubscribe = onAbort(signal, () => void client.destroy())
   void client.closed.then(unsubscribe)
+  givenOptions.set(client, options)
   return client
+}
+
+/**
+ * Returns the options for another client of the same cluster: the options with which `client` was connected, except
+ * `signal` and `ref`, and the cluster's fsid. The new client reads ceph.conf and the keyring again, and has its own
+ * global_id and address, so that it can be closed or blocklisted alone.
+ * @param options replace the inherited options. `key`, `keyfile` and `keyring` replace each other, and `config`,
+ *   `hunting`, `keepalive` and `limits` are merged.
+ * @returns options for `connect()` of this package, rados or fs. They contain the secret key if it was given as `key`.
+ * @throws TypeError or RangeError for an invalid option, or if `client` is not the result of `connect()`
+ */
+export function inheritOptions(client: MonClient, options: MonClientOptions = {}): MonClientOptions {
+  const given = givenOptions.get(client)
+  if (given === undefined) throw invalidArgument('client', 'The client must be a MonClient from connect()')
+  options = readOptions(options, monClientOptionKinds, 'inheritOptions')
+  const keySources = ['key', 'keyfile', 'keyring'] as const
+  const dropped = ['signal', 'ref', ...(keySources.some(name => options[name] !== undefined) ? keySources : [])]
+  const inherited = Object.fromEntries(Object.entries(given).filter(([name]) => !dropped.includes(name)))
+  const merged = withDefaults<MonClientOptions>({ ...inherited, fsid: client.fsid }, options)
+  const nested = (['config', 'hunting', 'keepalive', 'limits'] as const)
+    .filter(name => merged[name] !== undefined)
+    .map(name => [name, withDefaults<object>(given[name] ?? {}, options[name])] as const)
+  return copyOptions({ ...merged, ...Object.fromEntries(nested) })
 }
 
 /** Opens the first session within the connect timeout, and destroys the client on failure. */

@@ -111,6 +111,15 @@ describe('the API conventions in @cephwire/mon-client', () => {
         call: ({ resolveConfig }, options) => resolveConfig({ ...connection, ...options }, {}),
         nested: { ...connectOptions, limits: { passedTo: 'connect()' } }
       },
+      inheritOptions: {
+        call: ({ inheritOptions }, options) => inheritOptions(client, options),
+        options: 'checked',
+        nested: {
+          hunting: { passedTo: 'connect()' },
+          keepalive: { passedTo: 'connect()' },
+          limits: { passedTo: 'connect()' }
+        }
+      },
       resolveMonitors: { call: ({ resolveMonitors }, options) => resolveMonitors(config, options) },
       resolveMonHost: { call: ({ resolveMonHost }, options) => resolveMonHost(api.parseMonHost('10.0.0.1'), options) },
       parseCephArgs: {

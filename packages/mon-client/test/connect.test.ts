@@ -2,7 +2,7 @@ import { createHook } from 'node:async_hooks'
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { writeFileSync } from 'node:fs'
 import { AuthMethodRejectedError } from '@cephwire/auth'
-import { connect } from '@cephwire/mon-client'
+import { connect, inheritOptions } from '@cephwire/mon-client'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
@@ -193,5 +193,61 @@ describe('Resource usage of connect()', () => {
     expect(requests).to.deep.equal(['TCPCONNECTWRAP'])
     await client.close()
     await cluster.destroy()
+  })
+})
+
+describe('inheritOptions()', () => {
+  const temporary = temporaryDirectory()
+  const lifetime = new AbortController()
+  let cluster: TestCluster
+  let client: MonClient
+
+  before(async () => {
+    cluster = await createTestCluster({ monitors: 1 })
+    const config = { no_config_file: 'true', rados_osd_op_timeout: '7' }
+    client = await connect({
+      monHost: cluster.monHost,
+      key: cluster.adminKey,
+      config,
+      hunting: { interval: 1000, parallel: 1 },
+      ref: true,
+      signal: lifetime.signal
+    })
+  })
+  after(async () => {
+    await client.close()
+    await cluster.close()
+  })
+
+  it('a client with inherited options has the same settings, and its own global_id, address and lifetime', async () => {
+    const options = inheritOptions(client, { name: undefined as never, config: { rados_mon_op_timeout: '5' } })
+    expect(options).to.include({ fsid: client.fsid }).and.not.to.have.any.keys('signal', 'ref', 'name')
+    const other = await connect(options)
+    await other.close()
+    expect(other.config.options.duration('rados_osd_op_timeout')).to.equal(7000)
+    expect(other.config.commandTimeout).to.equal(5000)
+    expect(other.globalId).not.to.equal(client.globalId)
+    expect(other.addr).not.to.equal(client.addr)
+    expect(client.state).to.equal('have_session')
+  })
+
+  it('a part of a nested option keeps the other inherited members', () => {
+    expect(inheritOptions(client, { hunting: { parallel: 2 } }).hunting).to.deep.equal({ interval: 1000, parallel: 2 })
+  })
+
+  it('a keyfile replaces an inherited key', async () => {
+    const name = 'client.tenant'
+    const [{ key }] = (
+      await client.command({ prefix: 'auth get-or-create', entity: name, caps: ['mon', 'allow r'] })
+    ).json()
+    const keyfile = temporary('tenant.key')
+    writeFileSync(keyfile, key)
+    const other = await connect(inheritOptions(client, { name, keyfile }))
+    await other.close()
+    expect(other.config.entity.name).to.equal(name)
+  })
+
+  it('another name without its key is rejected, and does not connect as the first client', async () => {
+    await rejection(connect(inheritOptions(client, { name: 'client.stranger' })), AuthMethodRejectedError)
   })
 })

@@ -49,8 +49,7 @@ export async function runCephfs({ flags, line }: CephfsLine, io: Io): Promise<nu
     }
     return failures.exitCode
   }
-  // Closing the MDS session after ^C needs the client.
-  return withClient(line, io, execute, { keepOpenOnInterrupt: true })
+  return withClient(line, io, execute)
 }
 
 /**

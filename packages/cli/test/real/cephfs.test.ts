@@ -16,6 +16,7 @@ import { temporaryDirectory } from '../support/files.js'
 import { brokenOutput, fakeIo } from '../support/io.js'
 import { readTree, writeTree } from '../support/trees.js'
 import { expectGitToAccept } from './cephfs-git.js'
+import { describeVolumes } from './cephfs-volumes.js'
 import type { Cluster } from '@cephwire/tools/ceph'
 import type { Entry } from '../../src/cephfs/tree/file-system.js'
 
@@ -39,6 +40,7 @@ for (const release of releasesUnderTest()) {
         release,
         monitors: 1,
         mgr: true,
+        mgrModules: ['volumes'],
         osds: 1,
         mds: 1,
         settings: { mds_tick_interval: '0.25' }
@@ -288,22 +290,15 @@ fs.shutdown()`)
       expect(await cephfs('ls --root /nowhere', 2)).to.include("create it, or correct --root, root '/nowhere'")
     })
 
-    // Debian's manager of Reef cannot load its Python modules.
-    if (release === 'reef') {
-      it('--subvolume names the failed command if the manager lacks the volumes module', async () => {
-        expect(await cephfs('ls --subvolume csi/volume', 22)).to.include('fs subvolume getpath')
-      })
-    } else {
-      it('--subvolume GROUP/NAME makes that subvolume the root, and NAME alone does not find it', async () => {
-        await cluster.ask('fs subvolumegroup create a csi')
-        await cluster.ask('fs subvolume create a volume --group_name csi')
-        await write('/file --subvolume csi/volume', 'inside')
-        expect(await cephfs('ls --subvolume csi/volume')).to.equal('file\n')
-        const uuid = /^[\da-f-]{36}$/m.exec(await cephfs('ls /volumes/csi/volume'))![0]
-        expect(await cephfs(`cat /volumes/csi/volume/${uuid}/file`)).to.equal('inside')
-        expect(await cephfs('ls --subvolume volume', 2)).to.include('GROUP/NAME, such as csi/volume')
-      })
-    }
+    it('--subvolume GROUP/NAME makes that subvolume the root, and NAME alone does not find it', async () => {
+      await cluster.ask('fs subvolumegroup create a csi')
+      await cluster.ask('fs subvolume create a volume --group_name csi')
+      await write('/file --subvolume csi/volume', 'inside')
+      expect(await cephfs('ls --subvolume csi/volume')).to.equal('file\n')
+      const uuid = /^[\da-f-]{36}$/m.exec(await cephfs('ls /volumes/csi/volume'))![0]
+      expect(await cephfs(`cat /volumes/csi/volume/${uuid}/file`)).to.equal('inside')
+      expect(await cephfs('ls --subvolume volume', 2)).to.include('GROUP/NAME, such as csi/volume')
+    })
 
     it('a closed pipe fails cat with EPIPE, ends ls quietly, and leaves no session', async () => {
       await write('/piped', 'data')
@@ -389,5 +384,7 @@ fs.shutdown()`)
         expect([await cephfs('ls /interrupted'), await cephfs('cat /interrupted/a')]).to.deep.equal(['a\n', 'old'])
       })
     }
+
+    describeVolumes(() => cluster)
   })
 }

@@ -63,9 +63,9 @@ for (const release of releasesUnderTest()) {
 
     it('every example program in docs/recipes.md has a test', () => {
       const all = programsOf(read('docs/recipes.md'))
-      // The webhook example has its own test below.
+      // The webhook example has its own test below, and cephfs-volumes.ts runs the provisioner.
       const ours = [...programs, ...servers].filter(([document]) => document === 'docs/recipes.md')
-      expect(all).to.have.length(ours.length + 1)
+      expect(all).to.have.length(ours.length + 2)
     })
 
     for (const [document, text, prints] of programs) {

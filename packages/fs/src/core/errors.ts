@@ -100,7 +100,7 @@ export class EvictedError extends CephFsError {
   override readonly code = 'ERR_CEPH_FS_EVICTED'
 
   constructor(call: CallRef) {
-    super(Errno.ESHUTDOWN, call, { reason: 'this client has been evicted: connect again, with a new MonClient' })
+    super(Errno.ESHUTDOWN, call, { reason: 'this client has been evicted: connect again' })
   }
 }
 
