@@ -115,6 +115,30 @@ const sftpMemory = (work: 'get' | 'put'): Workload => ({
   runsOnce: true
 })
 
+/** Creates a workload that compares `cephfs export` or `import` of small files with `get -r` or `put -r`. */
+function tar(work: 'export' | 'import', other: 'get' | 'put'): Workload {
+  const name = `cephfs tar: ${work} ${count(10_000)} files of 4 KiB`
+  const command = (work: string): string => `node tar.mjs ${work} files ${scaled(10_000)}`
+  return {
+    rows: { [name]: 'time', [`${name}, memory`]: 'memory' },
+    ours: command(work),
+    other: command(other),
+    otherName: `${other} -r`,
+    isOwnBaseline: true,
+    prepare: [command('export')]
+  }
+}
+
+/** Creates a workload that compares the peak memory of `cephfs export` or `import` with that for a quarter of the size. */
+const tarMemory = (work: 'export' | 'import', kind: 'files' | 'mebibytes', size: number): Workload => ({
+  rows: { [`cephfs tar: ${work} ${count(size)} ${kind === 'files' ? 'files' : 'MiB'}, memory`]: 'memory' },
+  ours: `node tar.mjs ${work} ${kind} ${scaled(size)}`,
+  other: `node tar.mjs ${work} ${kind} ${scaled(size / 4)}`,
+  otherName: 'a quarter of the size',
+  isOwnBaseline: true,
+  runsOnce: true
+})
+
 export const groups: readonly Group[] = [
   {
     init: { monitors: 1 },
@@ -217,6 +241,12 @@ export const groups: readonly Group[] = [
       cephfs(`copy ${count(10_000)} files of 4 KiB in`, 'put', 10_000, 'tree'),
       cephfs(`copy ${count(10_000)} files of 4 KiB out`, 'get', 10_000, 'tree'),
       cephfs(`list ${count(50_000)} entries`, 'list', 50_000, 'listing'),
+      tar('export', 'get'),
+      tar('import', 'put'),
+      tarMemory('export', 'files', 40_000),
+      tarMemory('import', 'files', 40_000),
+      tarMemory('export', 'mebibytes', 1024),
+      tarMemory('import', 'mebibytes', 1024),
       flatMemory(`list ${count(1_000_000)} entries`, 'list', 1_000_000, 'listing'),
       flatMemory(`write and read a file of ${count(10_240)} MiB`, 'write-read', 10_240),
       sftp('get'),

@@ -41,6 +41,12 @@ const conditions = {
       ? undefined
       : { what: 'Linux', remedy: 'git archive HEAD | docker run --rm -i -w /w node:22 sh -c "tar x && npm test"' },
 
+  // The tar of macOS and of BusyBox has other options.
+  'GNU tar': (): Missing | undefined =>
+    String(spawnSync('tar', ['--version']).stdout).includes('GNU tar')
+      ? undefined
+      : { what: 'GNU tar', remedy: 'sudo apt install tar' },
+
   'ceph-object-corpus': (): Missing | undefined =>
     findCorpus() === undefined ? { what: 'ceph-object-corpus', remedy: 'node tools/corpus.mjs' } : undefined,
 

@@ -99,8 +99,8 @@ export async function changeOwner(
   group: string | undefined
 ): Promise<void> {
   try {
-    const uid = user === undefined ? undefined : await idOf('user', '/etc/passwd', user)
-    const gid = group === undefined ? undefined : await idOf('group', '/etc/group', group)
+    const uid = user === undefined ? undefined : await idOf('user', user)
+    const gid = group === undefined ? undefined : await idOf('group', group)
     const now = await file.stat()
     await file.chown(uid ?? now.uid, gid ?? now.gid)
   } catch (cause) {
@@ -111,8 +111,12 @@ export async function changeOwner(
   }
 }
 
-/** Looks up a user's uid in /etc/passwd or a group's gid in /etc/group. In both files the id is the third field. */
-async function idOf(kind: string, table: string, name: string): Promise<number> {
+/**
+ * Looks up a user's uid in /etc/passwd or a group's gid in /etc/group. In both files the id is the third field.
+ * @throws FileError for an unknown name
+ */
+export async function idOf(kind: 'user' | 'group', name: string): Promise<number> {
+  const table = kind === 'user' ? '/etc/passwd' : '/etc/group'
   const lines = (await fs.readFile(table, 'utf8')).split('\n')
   const id = lines.map(line => line.split(':')).find(fields => fields[0] === name)?.[2]
   if (id === undefined || !/^\d+$/.test(id)) throw new FileError(`There is no ${kind} ${name} in ${table}`)

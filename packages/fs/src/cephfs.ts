@@ -104,6 +104,15 @@ const withoutFile = <T extends Options.StreamFileOptions>({
   ...rest
 }: T): Omit<T, 'fd' | 'flags' | 'mode'> => rest
 
+const clients = new WeakMap<CephFs, Client>()
+
+/** Returns the client behind a CephFs, for the other entry points of this package. */
+export function clientOf(fs: CephFs): Client {
+  const client = clients.get(fs)
+  if (client === undefined) throw args.invalidType('fs', 'a client that connect() has returned')
+  return client
+}
+
 /** A client of one CephFS file system: `ceph_mount_info` of libcephfs. Created by `connect()`. */
 export class CephFs extends FsPromises implements AsyncDisposable {
   /** The client's own monitor client, which is closed with it. */
@@ -136,6 +145,7 @@ export class CephFs extends FsPromises implements AsyncDisposable {
       handleOf: (fd, syscall) => handleOf(client, fd, syscall)
     })
     client.owner = this
+    clients.set(this, client)
     bindMethods(this, CephFs.prototype)
     for (const name of [...Object.keys(this.promises), 'exists'].filter(
       name => name !== 'constants' && name !== 'watch'

@@ -12,7 +12,7 @@ const DEFAULT_IO_BYTES = 4 * 1024 * 1024
 
 const toMillis = ({ sec, nsec }: Utime): number => sec * 1e3 + nsec / 1e6
 export const toDate = (time: Utime): Date => new Date(Math.round(toMillis(time)))
-const toNanos = ({ sec, nsec }: Utime): bigint => BigInt(sec) * 1_000_000_000n + BigInt(nsec)
+export const toNanos = ({ sec, nsec }: Utime): bigint => BigInt(sec) * 1_000_000_000n + BigInt(nsec)
 
 /** The methods of Stats and Dirent that test the type of a file. */
 export abstract class FileType {

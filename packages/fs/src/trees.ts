@@ -24,8 +24,11 @@ const { O_RDONLY, O_WRONLY, O_CREAT, O_EXCL, COPYFILE_EXCL, COPYFILE_FICLONE_FOR
 
 /** Number of entries that `rm()` and `cp()` work on at a time. They share journal flushes. */
 const ENTRIES_IN_FLIGHT = 32
-/** Time that a failed or aborted `cp()` waits for each reply while it removes a temporary file. */
-const CLEANUP_TIMEOUT_MS = 2000
+/** Time that a failed or aborted call waits for each reply while it removes an incomplete file. */
+export const CLEANUP_TIMEOUT_MS = 2000
+
+/** Returns a name for a file that is renamed when it is complete. */
+export const temporaryName = (): string => `.cephwire-${randomBytes(8).toString('hex')}.partial`
 
 const isSameInode = (a: InodeStat, b: InodeStat): boolean => a.ino === b.ino && a.snapid === b.snapid
 
@@ -151,7 +154,7 @@ export async function copyFile(client: Client, call: Call, from: string, to: str
 
 /** Copies a file under a temporary name and renames it, so that the old file survives a copy that fails. */
 async function replaceFile(client: Client, call: Call, from: string, to: string, flags: number): Promise<void> {
-  const temporary = joinPath(posix.dirname(to), `.cephwire-${randomBytes(8).toString('hex')}.partial`)
+  const temporary = joinPath(posix.dirname(to), temporaryName())
   try {
     await copyFile(client, call, from, temporary, flags | COPYFILE_EXCL)
     await rename(client, call, temporary, to)

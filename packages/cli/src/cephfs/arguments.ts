@@ -8,6 +8,7 @@ export const cephfsTool = {
     fs: ['--fs'],
     root: ['--root'],
     subvolume: ['--subvolume'],
+    snapshot: ['--snapshot'],
     uid: ['--uid'],
     gid: ['--gid'],
     format: ['-f', '--format'],
@@ -26,6 +27,7 @@ export const cephfsTool = {
     dryRun: ['--dry-run'],
     remove: ['-x', '--remove'],
     readOnly: ['--read-only'],
+    noSameOwner: ['--no-same-owner'],
     verbose: ['--verbose'],
     noProgress: ['--no-progress']
   },

@@ -3,6 +3,7 @@ import { createSnapshot, getAttributes, listSnapshots, quota, removeSnapshot, se
 import { cat, makeDirectories, move, remove } from './files.js'
 import { diskUsage, list, stat } from './list.js'
 import { sftpServer } from './sftp-server.js'
+import { exportArchive, importArchive } from './tar.js'
 import { get, put, syncGet, syncPut } from './transfer.js'
 import type { CommandTable, ToolCommand } from '../tool/commands.js'
 import type { CephfsFlags } from './arguments.js'
@@ -96,6 +97,25 @@ export const groups: Readonly<Record<string, Readonly<Record<string, Command>>>>
       details: `${SYNC_NOTE} An mtime before 1970 or after 2106 counts as the nearest time that CephFS can store.`,
       flags: syncFlags,
       run: syncPut
+    },
+    export: {
+      args: 'PATH FILE',
+      summary: 'Write a directory as a tar archive that keeps everything',
+      details:
+        'The archive has the POSIX pax format, with numeric owners, modes, times in nanoseconds, hard and symbolic links, ' +
+        'FIFOs, devices, xattrs, ACLs and holes. Sockets are skipped with a warning. An entry that changes or vanishes ' +
+        'meanwhile is an error, after which the export continues; export a snapshot to avoid that.',
+      flags: ['snapshot', 'verbose', 'noProgress', ...common],
+      run: exportArchive
+    },
+    import: {
+      args: 'FILE DIR',
+      summary: 'Extract a tar archive into a directory',
+      details:
+        'DIR is created if it is missing. Entries get the numeric owners, modes, times, xattrs and ACLs of the archive, and ' +
+        'replace existing files. The first error ends the import: a damaged archive, or an entry that would lead out of DIR.',
+      flags: ['noSameOwner', 'verbose', 'noProgress', ...common],
+      run: importArchive
     }
   },
   'Snapshots, quotas and attributes': {

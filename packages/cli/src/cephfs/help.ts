@@ -7,6 +7,7 @@ const flags: ToolFlagHelp<CephfsFlags> = {
   fs: { value: 'NAME', help: 'Name of the file system, if it is not the default' },
   root: { value: 'DIR', help: 'Directory that becomes /, such as the path that the key is limited to' },
   subvolume: { value: '[GROUP/]NAME', help: 'Subvolume that becomes /. Its path is looked up through the manager' },
+  snapshot: { value: 'NAME', help: 'Export the directory as it is in this snapshot, also one of its subvolume' },
   uid: { value: 'N', help: 'User id of the requests and of new files. Default: that of this process' },
   gid: { value: 'N', help: 'Group id of the requests and of new files. Default: that of this process' },
   format: sharedFlagHelp.format,
@@ -21,6 +22,7 @@ const flags: ToolFlagHelp<CephfsFlags> = {
   dryRun: { help: 'Print the changes without making them' },
   remove: { help: 'Remove the attribute' },
   readOnly: { help: 'Refuse every change' },
+  noSameOwner: { help: 'Give entries the uid and gid of the requests, and files no setuid or setgid' },
   verbose: { help: 'Print each change' },
   noProgress: { help: 'Show no progress' }
 }
@@ -37,6 +39,7 @@ export const cephfsHelp: ToolHelp = {
     PATH: 'Path in CephFS',
     DIR: 'Path of a directory in CephFS',
     DEST: 'New path in CephFS, or an existing directory',
+    FILE: 'Archive on this machine, or - for stdout or stdin',
     LOCAL: 'Path on this machine'
   },
   flags

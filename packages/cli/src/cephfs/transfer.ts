@@ -37,7 +37,7 @@ export interface Side {
 export type CopyContext = Pick<CephfsContext, 'args' | 'flags' | 'io' | 'failures'>
 
 const remote = ({ fs }: CephfsContext): Side => ({ fs: remoteFileSystem(fs), path: posix, location: 'in CephFS' })
-const local = (): Side => ({ fs: localFileSystem(), path: platformPath, location: 'on this machine' })
+export const local = (): Side => ({ fs: localFileSystem(), path: platformPath, location: 'on this machine' })
 
 /** Runs `cephfs get PATH... LOCAL`. */
 export function get(context: CephfsContext): Promise<void> {
@@ -125,7 +125,7 @@ async function isDirectory({ fs }: Side, path: string): Promise<boolean> {
  * @returns the attributes of the file, or undefined if it does not exist
  * @throws ToolError
  */
-async function checkFileTarget({ fs, path: { sep } }: Side, path: string): Promise<FileStats | undefined> {
+export async function checkFileTarget({ fs, path: { sep } }: Side, path: string): Promise<FileStats | undefined> {
   if (path.endsWith('/') || path.endsWith(sep)) throw notDirectoryError(path)
   const stats = await ifExists(fs.lstat(path))
   if (stats === undefined || typeOf(stats) === 'file') return stats

@@ -142,6 +142,51 @@ fs.shutdown()`)
       }
     })
 
+    it('export --snapshot writes a private archive, which import restores from a file and from stdin', async () => {
+      await cephfs('mkdir -p /backup/data')
+      await write('/backup/data/file', 'saved')
+      await cephfs('snap create /backup night')
+      await write('/backup/data/file', 'changed')
+      const archive = local('backup.tar')
+      await cephfs(`export --snapshot night /backup/data ${archive}`)
+      expect(fs.statSync(archive).mode & 0o777).to.equal(0o600)
+      const bytes = fs.readFileSync(archive)
+      expect(await cephfs('export --snapshot night /backup/data -')).to.equal(bytes.toString())
+      expect(await cephfs(`export --snapshot day /backup/data ${archive}`, 2)).to.include('has no snapshot day')
+      expect(await cephfs(`export /missing ${archive}`, 2)).to.include("export '/missing'")
+      expect(fs.readFileSync(archive)).to.deep.equal(bytes)
+      await cephfs('snap rm /backup night')
+
+      await cephfs(`import ${archive} /backup/restored`)
+      expect(await cephfs('cat /backup/restored/file')).to.equal('saved')
+      const io = fakeIo({ stdin: bytes })
+      await cephfs('import --verbose --no-same-owner --uid 5 - /backup/mine', 0, io)
+      expect(io.stderr.text()).to.equal('/backup/mine\n/backup/mine/file\n')
+      expect(await json('stat /backup/mine/file')).to.include({ uid: 5 })
+      const truncated = fakeIo({ stdin: bytes.subarray(0, -1) })
+      expect(await cephfs('import - /backup/mine', 74, truncated)).to.match(/^cephfs: EBADMSG: .* truncated.*\n$/)
+      expect(await cephfs(`import ${archive} /backup/.snap/new`, 30)).to.include('snapshots are read-only')
+    })
+
+    it('export reports a file that vanishes, exits with its errno, and keeps the previous archive', async () => {
+      const client = await connect({ conf: cluster.conf })
+      try {
+        await client.mkdir('/busy')
+        await client.writeFile('/busy/large', '')
+        await client.truncate('/busy/large', 5 * MIB)
+        fs.writeFileSync(local('busy.tar'), 'previous')
+        const io = fakeIo()
+        const write = io.stderr.write.bind(io.stderr)
+        // The first line of --verbose is the directory. A large file is opened after that line has been written.
+        io.stderr.write = (line, written) => client.rm('/busy/large', { force: true }).then(() => write(line, written))
+        const errors = await cephfs(`export --verbose /busy ${local('busy.tar')}`, 2, io)
+        expect(errors).to.include("ENOENT: no such file or directory, export '/busy/large'").and.include('not replaced')
+        expect(fs.readFileSync(local('busy.tar'), 'utf8')).to.equal('previous')
+      } finally {
+        await client.close()
+      }
+    })
+
     it('mkdir, mv, ls, stat, cat, du and rm work on files, and report each path that fails', async () => {
       await cephfs('mkdir -p /files/d /files/e')
       await write('/files/a', 'hello')
@@ -297,6 +342,7 @@ fs.shutdown()`)
       expect(await cephfs('ls --subvolume csi/volume')).to.equal('file\n')
       const uuid = /^[\da-f-]{36}$/m.exec(await cephfs('ls /volumes/csi/volume'))![0]
       expect(await cephfs(`cat /volumes/csi/volume/${uuid}/file`)).to.equal('inside')
+      expect(await cephfs('snap create / first --subvolume csi/volume', 1)).to.include('fs subvolume snapshot')
       expect(await cephfs('ls --subvolume volume', 2)).to.include('GROUP/NAME, such as csi/volume')
     })
 

@@ -15,7 +15,7 @@ export const ACCESS_ACL = 'system.posix_acl_access'
 export const DEFAULT_ACL = 'system.posix_acl_default'
 
 const ACL_VERSION = 2
-const AclTag = { UserObj: 1, User: 2, GroupObj: 4, Group: 8, Mask: 16, Other: 32 } as const
+export const AclTag = { UserObj: 1, User: 2, GroupObj: 4, Group: 8, Mask: 16, Other: 32 } as const
 /** The valid sequences of tags. Named users and groups need a mask. */
 const VALID_TAGS = /^(1,4,32|1,(2,)*4,(8,)*16,32|)$/
 

@@ -14,7 +14,7 @@ import type { Parent, Resolved, Target } from '../mds/resolver.js'
 import type { Client } from './client.js'
 
 /** Maximum size of the target of a link, as on Linux. */
-const MAX_TARGET_BYTES = 4095
+export const MAX_TARGET_BYTES = 4095
 const TEMP_LETTERS = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789'
 /** Number of names that `mkdtemp()` tries. */
 const MAX_TEMP_ATTEMPTS = 100

@@ -8,7 +8,7 @@ import { sendSetattr, setAttributes } from '../client/attributes.js'
 import { constants, isDirectory, PERMISSION_BITS } from '../core/constants.js'
 import { hasCode } from '../core/errors.js'
 import { STAT_MASK } from '../mds/resolver.js'
-import { CAP_LOST, readObjects, writeObjects } from './objects.js'
+import { CAP_LOST, mapObjects, readObjects, writeObjects } from './objects.js'
 import type { Filepath, InodeStat } from '@cephwire/messages/mds'
 import type { DataExtent, Extent } from '@cephwire/rados'
 import type { FileState } from '../caps/file-state.js'
@@ -40,7 +40,7 @@ export interface Chunk extends Extent {
 export type RunStep = <T>(work: (call: Call) => Promise<T>) => Promise<T>
 
 /** Splits a range into aligned chunks. */
-function* split(start: number, end: number): Generator<Extent, void, undefined> {
+export function* split(start: number, end: number): Generator<Extent, void, undefined> {
   for (let offset = start; offset < end;) {
     const length = Math.min(CHUNK_BYTES - (offset % CHUNK_BYTES), end - offset)
     yield { offset, length }
@@ -213,6 +213,20 @@ export class FileIo implements Target {
       const hasHoles = extents.reduce((sum, { data }) => sum + data.length, 0) < length
       if (hasHoles && this.#file === undefined) await this.#checkSnapshotExists(call)
       return { offset, length, extents, isShort }
+    }
+  }
+
+  /** Returns the parts of a range that may have data, without reading them. The rest consists of holes. */
+  async mapExtents(call: Call, range: Extent): Promise<Extent[]> {
+    for (;;) {
+      const ref = await this.#acquireRead(call)
+      try {
+        return await mapObjects(this.#client, call, this.inode, ref, range)
+      } catch (error) {
+        if (error !== CAP_LOST) throw error
+      } finally {
+        ref.release()
+      }
     }
   }
 

@@ -9,9 +9,9 @@ import { NO_SNAP } from '@cephwire/messages/osd-ops'
 import { ignoreErrno, RadosError } from '@cephwire/rados'
 import { objectTruncation, toObjects } from '@cephwire/rados/layout'
 import type { InodeStat } from '@cephwire/messages/mds'
-import type { DataExtent, Pool, PoolView } from '@cephwire/rados'
+import type { DataExtent, Extent, Pool, PoolView } from '@cephwire/rados'
 import type { Client } from '../client/client.js'
-import type { Call } from '../core/call.js'
+import type { Call, CallOptions } from '../core/call.js'
 import type { CapRef } from '../mds/held-cap.js'
 
 /** Error of an op whose session ended before the op was sent, or sent again. The caller repeats it with a new cap. */
@@ -64,6 +64,35 @@ export async function readObjects(
   // No read may outlive the call, since it writes into the caller's buffer.
   await settleAll(reads)
   return (await Promise.all(reads)).flat()
+}
+
+/**
+ * Returns the allocated extents of a range of a file, in order. They can include data that a truncation has yet to remove. An
+ * erasure-coded pool knows only the size of each object.
+ */
+export async function mapObjects(
+  client: Client,
+  call: Call,
+  file: FileId,
+  ref: CapRef,
+  range: Extent
+): Promise<Extent[]> {
+  const pool = await client.getPool(call, ref.data.layout.poolId)
+  const snapshot = file.snapid === NO_SNAP ? undefined : file.snapid
+  const view = pool.with({ snapshot, namespace: ref.data.poolNs, beforeSend: () => checkSession(client, ref) })
+  const maps = [...toObjects(ref.data.layout, range)].map(async ({ object, offset, length, logicalOffset }) => {
+    const name = objectName(file, object)
+    const map = async (options: CallOptions): Promise<readonly Extent[]> => {
+      const mapped = await ignoreErrno('ENOTSUP', view.readOp(name).mapExtents({ offset, length }).run(options))
+      return mapped?.results[0] ?? [{ offset: 0, length: (await view.stat(name, options)).size }]
+    }
+    const extents = (await client.request(call, options => ignoreErrno('ENOENT', map(options)))) ?? []
+    return extents.flatMap(extent => {
+      const [start, end] = [Math.max(offset, extent.offset), Math.min(offset + length, extent.offset + extent.length)]
+      return start < end ? { offset: logicalOffset + start - offset, length: end - start } : []
+    })
+  })
+  return (await Promise.all(maps)).flat()
 }
 
 /**

@@ -82,6 +82,19 @@ class Opening {
     throw call.error('ELOOP')
   }
 
+  /** Opens the regular file that a filepath names, or creates it. No link is followed. */
+  async entry(at: Filepath, created?: NewInode): Promise<FileIo> {
+    const io = await this.#request(created === undefined ? MdsOp.Open : MdsOp.Create, at, created)
+    try {
+      if (!isFile(io.inode)) throw this.#call.error('ESTALE', 'the file has been replaced')
+      this.check(io.inode)
+      return io
+    } catch (error) {
+      io.abandon()
+      throw error
+    }
+  }
+
   /** Sends an Open or a Create. A regular file keeps the cap from the first reply on: the next message may revoke it. */
   async #request(op: number, path: Filepath, { mode, data }: NewInode = { mode: 0 }): Promise<FileIo> {
     const access = this.#access
@@ -127,6 +140,14 @@ class Opening {
     if (inode.inlineVersion !== INLINE_NONE) throw call.error('ENOTSUP', 'files with inline data are not supported')
   }
 }
+
+/** Opens a regular file of a walk for reading. */
+export const openEntry = (client: Client, call: Call, at: Filepath): Promise<FileIo> =>
+  new Opening(client, call, O_RDONLY).entry(at)
+
+/** Creates a file with exactly this mode and these xattrs. The caller has checked `refusalToCreate()`. */
+export const createEntry = (client: Client, call: Call, at: Filepath, inode: NewInode): Promise<FileIo> =>
+  new Opening(client, call, O_WRONLY | O_CREAT | O_EXCL).entry(at, inode)
 
 /**
  * Opens a file or a directory as `open(2)` does.

@@ -112,6 +112,8 @@ export function explainRefusal(spec: RequestSpec, errno: number): string | undef
   if (errno === Errno.EACCES) return explainDenial(spec)
   if (errno === Errno.ENOTEMPTY && op === MdsOp.Rmdir) return 'directory not empty (it has entries, or snapshots)'
   if (errno === Errno.EEXIST && op === MdsOp.Mksnap) return `the snapshot ${path.path.slice(1)} already exists`
+  if (errno === Errno.EPERM && op === MdsOp.Mksnap)
+    return 'operation not permitted (in a subvolume, use ceph fs subvolume snapshot create; elsewhere, see allow_new_snaps of the file system)'
   if (errno === Errno.ENOENT && op === MdsOp.Rmsnap) return `there is no snapshot ${path.path.slice(1)}`
   if (errno === Errno.EINVAL && op === MdsOp.Mksnap && path.path.startsWith('/_'))
     return 'the name of a snapshot cannot begin with _'

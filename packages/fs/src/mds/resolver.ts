@@ -5,7 +5,7 @@
   these is resolved name by name. All paths begin at the root inode of the file system, also with a key for a subtree.
 */
 import { encode, encodeByteString } from '@cephwire/codec'
-import { Cap, getattrArgs, INO_ROOT, MdsOp, STAT_RSTAT } from '@cephwire/messages/mds'
+import { Cap, getattrArgs, INO_ROOT, MdsOp, readdirArgs, STAT_RSTAT } from '@cephwire/messages/mds'
 import { NO_SNAP, SNAP_DIR } from '@cephwire/messages/osd-ops'
 import { isDirectory, isEncrypted, isSymlink } from '../core/constants.js'
 import { hasCode, ignoreCodes } from '../core/errors.js'
@@ -182,8 +182,23 @@ export class Resolver {
     if (snap < 0) return { ...found, at: { ino, path: '' } }
     if (!isDirectory(found.inode)) throw call.error('ENOTDIR')
     if (below.length === 0) return { ...found, inode: snapDirOf(found.inode), at: { ino, path: '' } }
-    // An empty first name stands for `.snap`.
-    return this.#find(call, ino, ['', ...below], mask)
+    try {
+      // An empty first name stands for `.snap`.
+      return await this.#find(call, ino, ['', ...below], mask)
+    } catch (error) {
+      const inherited = hasCode(error, 'ENOENT') ? await this.#inheritedName(call, ino, below[0]!) : undefined
+      if (inherited === undefined) throw error
+      throw call.error('ENOENT', `the snapshot ${below[0]} is of an ancestor or a subvolume, and is named ${inherited}`)
+    }
+  }
+
+  /** Returns the name that a snapshot of an ancestor has in a directory without a snapshot of that name. */
+  async #inheritedName(call: Call, ino: bigint, name: string): Promise<string | undefined> {
+    if (name.startsWith('_')) return undefined
+    const spec = { op: MdsOp.Lssnap, path: { ino, path: '' }, args: encode(readdirArgs, readdirArgs.zero) }
+    const reply = await ignoreCodes(this.#mds.request(call, spec), 'EACCES', 'ENOENT', 'ESTALE')
+    const names = reply?.page?.entries.map(entry => entry.name) ?? []
+    return names.includes(name) ? undefined : names.find(each => each.replace(/_\d+$/, '') === `_${name}`)
   }
 
   /** Looks up names below an inode: as they are, and then as the charmaps of their directories spell them. */

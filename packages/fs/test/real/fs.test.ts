@@ -15,6 +15,7 @@ import { describeSettings } from './settings.js'
 import { describeSftp } from './sftp.js'
 import { describeSftpBesideOpenSsh } from './sftp-openssh.js'
 import { Testbed } from './support/testbed.js'
+import { describeTar } from './tar.js'
 
 for (const release of releasesUnderTest()) {
   describeWithCeph(
@@ -36,6 +37,7 @@ for (const release of releasesUnderTest()) {
       describeSettings(testbed)
       describeSftp(testbed)
       describeSftpBesideOpenSsh(testbed)
+      describeTar(testbed)
       describeReadme(testbed)
       describeRefusals(testbed)
       describeNeighbour(testbed)

@@ -32,6 +32,7 @@ export function describeReadme(testbed: Testbed): void {
         '42 bytes\n',
         'hello world\n',
         '{"maxBytes":1048576,"maxFiles":0}\n' + "EDQUOT: disk quota exceeded, write '/notes/large'\n",
+        '33\n',
         "[ 'docs/index.md' ]\n",
         "{ '/site/index.html': 'new' }\n"
       ])

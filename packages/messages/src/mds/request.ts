@@ -127,6 +127,9 @@ export const readdirArgs = record({
 /** Arguments of Mkdir. */
 export const mkdirArgs = record({ mode: u32 })
 
+/** Arguments of Mknod. The mode includes the type of the file. */
+export const mknodArgs = record({ mode: u32, rdev: u32 })
+
 /** Data section of Mksnap, which may also be empty (`SnapPayload`). */
 export const snapPayloadCodec = versioned(
   { v: 1, compat: 1 },

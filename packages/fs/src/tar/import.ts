@@ -1,0 +1,346 @@
+/*
+  Import of an untrusted archive: validation of its entries, and their order
+
+  Entries are created concurrently, in bounded memory. An entry waits for its directory, and for earlier entries with its path.
+  Directories get their modes and times last, since a new entry changes the mtime.
+*/
+import { Readable } from 'node:stream'
+import { isUint8Array } from 'node:util/types'
+import { encodeByteString } from '@cephwire/codec'
+import { forEachConcurrent, onAbort, raceSignal, setTimer } from '@cephwire/internal'
+import { clientOf } from '../cephfs.js'
+import * as acl from '../client/acl.js'
+import { checkWritable, sendSetattr } from '../client/attributes.js'
+import { MAX_TARGET_BYTES, mkdirRecursive } from '../client/entries.js'
+import * as args from '../core/arguments.js'
+import { isDirectory } from '../core/constants.js'
+import { ignoreCodes } from '../core/errors.js'
+import { CHUNK_BYTES } from '../file/file-io.js'
+import { isTooLong, joinPath, namesOf, SNAP_DIR_NAME } from '../mds/resolver.js'
+import { CLEANUP_TIMEOUT_MS } from '../trees.js'
+import { parseAcl } from './acl-text.js'
+import { Destination, updateDirectory } from './destination.js'
+import * as format from './format.js'
+import { TarReader } from './reader.js'
+import type { Utime } from '@cephwire/codec'
+import type { OptionKinds } from '@cephwire/internal'
+import type { DataExtent } from '@cephwire/rados'
+import type { CephFs } from '../cephfs.js'
+import type { Client } from '../client/client.js'
+import type { PathLike } from '../core/arguments.js'
+import type { Call } from '../core/call.js'
+import type { Resolved } from '../mds/resolver.js'
+import type { LookUpId } from './acl-text.js'
+import type { Metadata } from './destination.js'
+import type { TarEntry, TarOptions } from './format.js'
+
+/** Options of `importTar()`. */
+export interface ImportTarOptions extends TarOptions {
+  /**
+   * Whether entries get the uid and the gid that the archive has. If false, they belong to the client's user, and files lose
+   * setuid and setgid. Default: true.
+   */
+  readonly sameOwner?: boolean | undefined
+  /** Translates the names in ACLs, which GNU tar writes instead of IDs. Default: such a name is an error. */
+  readonly lookUpId?: LookUpId | undefined
+}
+
+const importKinds = {
+  ...format.tarKinds,
+  sameOwner: 'boolean',
+  lookUpId: 'function'
+} as const satisfies OptionKinds<ImportTarOptions>
+
+/** Number of directories that are remembered. An archive that returns to a directory after more changes its mtime. */
+const MAX_DIRECTORIES = 4096
+/** Maximum number of extents of a file that is buffered. */
+const MAX_BUFFERED_EXTENTS = 256
+/** Number of distinct warnings after which no more are given. */
+const MAX_WARNINGS = 100
+/** Last time that CephFS can store, in nanoseconds. */
+const MAX_TIME = 2n ** 32n * format.NANOS_PER_SECOND - 1n
+const SET_ID_BITS = 0o6000
+
+/** A directory of the destination, with the attributes that it has yet to get. */
+interface Directory {
+  readonly ready: Promise<Resolved>
+  readonly attributes?: Metadata['attributes']
+}
+
+/**
+ * Extracts an archive in the pax, ustar or GNU format into a directory, which is created if it is missing. Entries get exactly
+ * the owners, modes, times and ACLs of the archive, and its xattrs. An existing file is replaced only by a complete one.
+ *
+ * The first error ends the import. The entries before it stay, and no incomplete file does.
+ *
+ * @param source the bytes of the archive, such as a Readable, which is destroyed after an error
+ * @throws ArchiveError if the archive is truncated or damaged, or has an absolute path, `..`, `.snap`, a path through a
+ *   symbolic link, or an xattr that begins with `ceph.`
+ * @throws CephFsError, such as EDQUOT; errors of the source; the signal's reason
+ */
+export async function importTar(
+  fs: CephFs,
+  source: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  path: PathLike,
+  options?: ImportTarOptions
+): Promise<void> {
+  const client = clientOf(fs)
+  const checked = args.parseOptions<ImportTarOptions>(options, importKinds, 'importTar')
+  const init = { operation: 'importTar', syscall: 'import', path: args.parsePath(path) }
+  const chunks = (async function* () {
+    for await (const chunk of source) {
+      if (!isUint8Array(chunk)) throw args.invalidType('source', 'a stream or another iterable of Buffers')
+      yield chunk
+    }
+  })()
+  const { signal, timeout } = checked
+  const [failure, requests] = [new AbortController(), new AbortController()]
+  let cancelTimer: (() => void) | undefined
+  // Requests get time to end. A Create that is given up would leave an empty file, which may not be ours to remove.
+  const unsubscribe = onAbort(signal, () => {
+    failure.abort(signal?.reason)
+    cancelTimer = setTimer(client.calls.clock, CLEANUP_TIMEOUT_MS, () => requests.abort(signal?.reason))
+  })
+  try {
+    signal?.throwIfAborted()
+    const run = (call: Call): Promise<void> => new Import(client, call, chunks, failure, checked).run()
+    await client.run(init, { signal: requests.signal, timeout }, run)
+  } catch (error) {
+    // A source that has stalled would not end its iteration.
+    if (source instanceof Readable) source.on('error', () => undefined).destroy()
+    chunks.return().catch(() => undefined)
+    throw error
+  } finally {
+    unsubscribe()
+    cancelTimer?.()
+  }
+}
+
+class Import {
+  readonly #client: Client
+  readonly #call: Call
+  readonly #options: ImportTarOptions
+  readonly #reader: TarReader
+  /** Aborted with the first error. */
+  readonly #failure: AbortController
+  /** Directories by their path below the destination, which is itself ''. */
+  readonly #directories = new Map<string, Directory>()
+  readonly #tasks = new Set<Promise<void>>()
+  /** The last task in flight for each path. */
+  readonly #lastTasks = new Map<string, Promise<unknown>>()
+  readonly #warnings = new Set<string>()
+  #bufferedBytes = 0
+  #onTaskEnd: (() => void) | undefined
+
+  constructor(
+    client: Client,
+    call: Call,
+    chunks: AsyncIterator<Uint8Array, void>,
+    failure: AbortController,
+    options: ImportTarOptions
+  ) {
+    this.#failure = failure
+    this.#client = client
+    this.#call = call
+    this.#options = options
+    const nextChunk = async (): Promise<Uint8Array | undefined> =>
+      (await call.waitFor(raceSignal(chunks.next(), failure.signal))).value ?? undefined
+    this.#reader = new TarReader(call, nextChunk, keyword => this.#warn(`the pax keyword ${keyword} is ignored`))
+  }
+
+  async run(): Promise<void> {
+    const [client, call] = [this.#client, this.#call]
+    try {
+      // Input that is not an archive creates no directory.
+      let entry = await this.#reader.next()
+      await mkdirRecursive(client, call, call.path!, 0o777, true)
+      const root = await client.resolver.resolve(call, call.path!)
+      checkWritable(call, root)
+      this.#directories.set('', { ready: Promise.resolve(root) })
+      for (; entry !== undefined; entry = await this.#reader.next()) {
+        await this.#add(root, entry)
+        while (this.#tasks.size >= format.ENTRIES_IN_FLIGHT || this.#bufferedBytes >= format.BUFFERED_BYTES) {
+          await new Promise<void>(resolve => (this.#onTaskEnd = resolve))
+        }
+        this.#failure.signal.throwIfAborted()
+      }
+      await this.#finishDirectories(() => true)
+    } catch (error) {
+      this.#failure.abort(error)
+      await Promise.all(this.#tasks)
+      throw this.#failure.signal.reason
+    }
+  }
+
+  /** Starts to create an entry, and resolves when its data has been read. */
+  async #add(root: Resolved, entry: TarEntry): Promise<void> {
+    const [client, reader] = [this.#client, this.#reader]
+    const { type } = entry
+    const names = this.#namesOf(entry.path, 'the path')
+    const key = names.join('/')
+    const call = this.#step(key)
+    const metadata = await this.#metadataOf(entry)
+    if (this.#directories.size > MAX_DIRECTORIES) {
+      await this.#finishDirectories(other => other !== '' && !`${key}/`.startsWith(`${other}/`))
+    }
+    const known = this.#directories.get(key)
+    if (known !== undefined && type !== 'Directory') throw call.error('EISDIR', 'a file cannot replace a directory')
+    const parent = this.#directory(names.slice(0, -1))
+    const start = <T>(work: (destination: Destination) => Promise<T>, keys = [key]): Promise<T> =>
+      this.#start(keys, async () => {
+        const result = await work(new Destination(client, call, await parent, names.at(-1)!))
+        await this.#options.onEntry?.(call.path!)
+        return result
+      })
+
+    if (type === 'Directory') {
+      const ready = start(async destination => {
+        const dir = await known?.ready
+        if (dir !== undefined) await updateDirectory(client, call, dir, metadata)
+        return dir ?? destination.directory(metadata)
+      })
+      this.#directories.set(key, { ready, attributes: metadata.attributes })
+    } else if (type === 'Link') {
+      const target = this.#namesOf(entry.target, `the target of the hard link ${entry.path},`)
+      const refusal = reader.error(
+        `the hard link ${entry.path} leads to ${entry.target}, which is not an imported file`
+      )
+      const link = async (destination: Destination): Promise<void> => {
+        const lookup = client.resolver.lookUp(call, [...root.names, ...target])
+        const existing = await ignoreCodes(lookup, 'ENOENT', 'ENOTDIR')
+        if (existing === undefined || isDirectory(existing.inode)) throw refusal
+        await destination.link(existing)
+      }
+      void start(link, [key, target.join('/')])
+    } else if (type !== 'File') {
+      void start(destination => destination.node(entry, metadata))
+    } else if (format.totalLength(entry.extents) > CHUNK_BYTES || entry.extents.length > MAX_BUFFERED_EXTENTS) {
+      await start(destination => destination.file(entry.size, reader.data(entry), metadata))
+    } else {
+      const data: DataExtent[] = []
+      for await (const extent of reader.data(entry)) data.push(extent)
+      void start(destination => destination.file(entry.size, data, metadata))
+    }
+  }
+
+  /** Runs a task for the current entry after the earlier ones with these paths. Its error ends the import. */
+  #start<T>(keys: readonly string[], work: () => Promise<T>): Promise<T> {
+    const bytes = this.#reader.offset - this.#reader.entryOffset
+    const result = Promise.all(keys.flatMap(key => this.#lastTasks.get(key) ?? [])).then(work)
+    const task: Promise<void> = result
+      .catch((error: unknown) => this.#failure.abort(error))
+      .then(() => {
+        this.#tasks.delete(task)
+        this.#bufferedBytes -= bytes
+        for (const key of keys) if (this.#lastTasks.get(key) === result) this.#lastTasks.delete(key)
+        this.#onTaskEnd?.()
+      })
+    this.#tasks.add(task)
+    this.#bufferedBytes += bytes
+    for (const key of keys) this.#lastTasks.set(key, result)
+    return result
+  }
+
+  #step(key: string): Call {
+    const path = this.#call.path!
+    return this.#call.step('import', key === '' ? path : joinPath(path, key))
+  }
+
+  /** Returns a directory, and creates the missing ones on the way. */
+  #directory(names: readonly string[]): Promise<Resolved> {
+    const known = this.#directories.get(names.join('/'))
+    if (known !== undefined) return known.ready
+    let { ready } = this.#directories.get('')!
+    let path = ''
+    for (const name of names) {
+      const [parent, key] = [ready, (path += path === '' ? name : `/${name}`)]
+      const { entryOffset } = this.#reader
+      const create = async (): Promise<Resolved> => {
+        const found = await new Destination(this.#client, this.#step(key), await parent, name).directory()
+        if (isDirectory(found.inode)) return found
+        const problem = `a path leads through ${key}, which is a symbolic link or a file`
+        throw new format.ArchiveError(this.#call, problem, entryOffset)
+      }
+      if (!this.#directories.has(key)) this.#directories.set(key, { ready: this.#start([key], create) })
+      ready = this.#directories.get(key)!.ready
+    }
+    return ready
+  }
+
+  /** Waits for all tasks, and then sets the attributes of the selected directories and forgets them. */
+  async #finishDirectories(isSelected: (key: string) => boolean): Promise<void> {
+    await Promise.all(this.#tasks)
+    this.#failure.signal.throwIfAborted()
+    const finish = async ([key, { ready, attributes }]: [string, Directory]): Promise<void> => {
+      this.#directories.delete(key)
+      if (attributes !== undefined) await sendSetattr(this.#client, this.#step(key), await ready, attributes)
+    }
+    const selected = [...this.#directories].filter(([key]) => isSelected(key))
+    await forEachConcurrent(selected.reverse(), finish, format.ENTRIES_IN_FLIGHT)
+  }
+
+  /** Returns the names of a path below the destination. */
+  #namesOf(path: string, what: string): string[] {
+    const names = namesOf(path)
+    const refuse = (problem: string): Error => this.#reader.error(`${what} ${path.slice(0, 200)} ${problem}`)
+    if (path === '' || path.includes('\0')) throw refuse('is empty or has a null byte')
+    if (path.startsWith('/')) throw refuse('is absolute')
+    if (names.includes('..')) throw refuse('contains ..')
+    if (names.includes(SNAP_DIR_NAME)) throw refuse(`leads into ${SNAP_DIR_NAME}`)
+    if (names.some(isTooLong) || format.isPathTooLong(path)) throw refuse('is too long')
+    return names
+  }
+
+  async #metadataOf(entry: TarEntry): Promise<Metadata> {
+    const { type, path, target, uid, gid } = entry
+    const { sameOwner = true, lookUpId } = this.#options
+    const refuse = (problem: string): Error => this.#reader.error(`${path} has ${problem}`)
+    const isSymlink = type === 'SymbolicLink'
+    if (isSymlink && (!/^[^\0]+$/.test(target) || encodeByteString(target).length > MAX_TARGET_BYTES)) {
+      throw refuse('an invalid target')
+    }
+    const xattrs = new Map<string, Uint8Array>()
+    for (const [name, value] of entry.xattrs) {
+      // They would change quotas, layouts and pins.
+      if (name.startsWith('ceph.')) throw refuse(`the xattr ${name}, which an archive must not set`)
+      if (/^(user|trusted|security)\.[^\0]+$/.test(name)) xattrs.set(name, value)
+      else if (!acl.isAclName(name))
+        await this.#warn(`the xattr ${name} is skipped: CephFS does not have its namespace`)
+    }
+
+    let mode = isSymlink ? 0o777 : sameOwner || type === 'Directory' ? entry.mode : entry.mode & ~SET_ID_BITS
+    const acls = new Map<string, Uint8Array>()
+    for (const [name, text] of [
+      [acl.ACCESS_ACL, entry.acls.access],
+      [acl.DEFAULT_ACL, entry.acls.default]
+    ] as const) {
+      // The xattr has numeric IDs where the text has names.
+      const value = entry.xattrs.get(name)
+      if (value === undefined && text === undefined) continue
+      const parsed = value === undefined ? await parseAcl(text!, lookUpId) : (acl.decodeAcl(value) ?? 'an invalid ACL')
+      if (typeof parsed === 'string') throw refuse(parsed)
+      if (name === acl.ACCESS_ACL ? !acl.isExtended(parsed) : parsed.length === 0) continue
+      if (isSymlink || (name === acl.DEFAULT_ACL && type !== 'Directory'))
+        throw refuse('an ACL that its type cannot have')
+      if (name === acl.ACCESS_ACL) mode = (mode & ~0o777) | acl.modeOf(parsed)
+      acls.set(name, acl.encodeAcl(parsed))
+    }
+    const mtime = await this.#timeOf(entry.mtime)
+    const atime = entry.atime === undefined ? undefined : await this.#timeOf(entry.atime)
+    return { attributes: { mode, mtime, atime, ...(sameOwner && { uid, gid }) }, acls, xattrs }
+  }
+
+  async #timeOf(nanos: bigint): Promise<Utime> {
+    const nearest = nanos < 0n ? 0n : nanos > MAX_TIME ? MAX_TIME : nanos
+    if (nearest !== nanos)
+      await this.#warn('a time before 1970 or after 2106 becomes the nearest that CephFS can store')
+    return args.parseTime(nearest, 'time')
+  }
+
+  /** Gives each warning once. */
+  async #warn(message: string): Promise<void> {
+    if (this.#warnings.has(message) || this.#warnings.size >= MAX_WARNINGS) return
+    this.#warnings.add(message)
+    await this.#options.onWarning?.(message)
+  }
+}

@@ -1,0 +1,301 @@
+/*
+  Reading of an untrusted archive: pax, ustar, and GNU tar's own format. Every length is checked before bytes are buffered.
+
+  The package `tar` verifies and decodes the ustar block. It replaces bytes that are not UTF-8, and does not know the fields of
+  GNU tar's format, so names, device numbers and sparse maps are taken from the block here.
+*/
+import { decodeByteString } from '@cephwire/codec'
+import { isAllZero } from '@cephwire/internal'
+import { Header } from 'tar/header'
+import { PERMISSION_BITS } from '../core/constants.js'
+import { split } from '../file/file-io.js'
+import { ArchiveError, BLOCK_BYTES, makeDevice, MAX_EXTENTS, paddingOf, totalLength, XATTR_PREFIX } from './format.js'
+import type { DataExtent, Extent } from '@cephwire/rados'
+import type { CallRef } from '../core/errors.js'
+import type { EntryType, TarEntry } from './format.js'
+
+/** Maximum size of the extended headers of one entry, and of all global headers. */
+const MAX_HEADER_BYTES = 1024 * 1024
+/** Maximum size of the zeros that fill the last record. */
+const MAX_TRAILER_BYTES = 16 * 1024 * 1024
+
+/** Types by their type flag. A contiguous file and a sparse file of GNU tar are regular files. */
+const TYPES: Readonly<Record<string, EntryType>> = {
+  '\0': 'File',
+  '0': 'File',
+  '1': 'Link',
+  '2': 'SymbolicLink',
+  '3': 'CharacterDevice',
+  '4': 'BlockDevice',
+  '5': 'Directory',
+  '6': 'FIFO',
+  '7': 'File',
+  S: 'File'
+}
+/** First bytes of the output of compressors, in hex. */
+const COMPRESSORS = { gzip: '1f8b', bzip2: '425a68', xz: 'fd377a585a', zstd: '28b52ffd' }
+/** Keywords that are followed, or that describe nothing that an import can set. */
+const KNOWN_KEYWORD =
+  /^((link)?path|size|[ug](id|name)|[acm]time|comment|(hdr)?charset|(GNU\.sparse|(SCHILY|LIBARCHIVE)\.xattr)\.[^]*|SCHILY\.(acl\.(access|default)|dev|ino|nlink))$/
+
+type Records = Map<string, Buffer>
+
+/** Returns a field of a block, up to its first null byte. */
+function textAt(block: Buffer, start: number, length: number): string {
+  const field = block.subarray(start, start + length)
+  return decodeByteString(field.includes(0) ? field.subarray(0, field.indexOf(0)) : field)
+}
+
+/** Returns a field that is octal, or binary after a first byte of 0x80. */
+function numberAt(block: Buffer, start: number, length: number): number {
+  if (block[start] === 0x80) return Number(`0x${block.toString('hex', start + 1, start + length)}`)
+  return Number(`0o0${textAt(block, start, length).trim()}`)
+}
+
+const decimal = (text: string): number => (/^\d+$/.test(text) ? Number(text) : NaN)
+
+/** Reads the entries of an archive in order. */
+export class TarReader {
+  /** Number of bytes that have been read. */
+  offset = 0
+  /** Offset of the first header of the current entry. */
+  entryOffset = 0
+  readonly #call: CallRef
+  readonly #nextChunk: () => Promise<Uint8Array | undefined>
+  readonly #onUnknownKeyword: (keyword: string) => Promise<void>
+  readonly #globals: Records = new Map()
+  #globalBytes = 0
+  #chunk: Uint8Array = new Uint8Array(0)
+
+  /** @param nextChunk returns the next bytes of the archive, or undefined at its end */
+  constructor(
+    call: CallRef,
+    nextChunk: () => Promise<Uint8Array | undefined>,
+    onUnknownKeyword: (keyword: string) => Promise<void>
+  ) {
+    this.#call = call
+    this.#nextChunk = nextChunk
+    this.#onUnknownKeyword = onUnknownKeyword
+  }
+
+  /** Creates the error for the current entry. */
+  error(problem: string, cause?: unknown): ArchiveError {
+    return new ArchiveError(this.#call, problem, this.entryOffset, cause)
+  }
+
+  /**
+   * Returns the next entry, or undefined at the end of the archive. The data of the previous entry must have been read.
+   * @throws ArchiveError
+   */
+  async next(): Promise<TarEntry | undefined> {
+    await this.#read(paddingOf(this.offset))
+    this.entryOffset = this.offset
+    const records: Records = new Map()
+    for (;;) {
+      const block = await this.#read(BLOCK_BYTES)
+      if (isAllZero(block) && records.size === 0) return this.#readTrailer()
+      const header = this.#decodeBlock(block)
+      const flag = String.fromCharCode(block[156]!)
+      if (!'xgLK'.includes(flag)) return this.#readEntry(flag, block, header, new Map([...this.#globals, ...records]))
+      const size = this.#integer(header.size, 'size')
+      if (flag === 'g') this.#globalBytes += size
+      if (Math.max(this.#globalBytes, this.offset - this.entryOffset + size) > MAX_HEADER_BYTES) {
+        throw this.error('the extended headers exceed 1 MiB')
+      }
+      const body = (await this.#read(size + paddingOf(size))).subarray(0, size)
+      if (flag === 'x' || flag === 'g') await this.#decodeRecords(body, flag === 'g' ? this.#globals : records)
+      else records.set(flag === 'L' ? 'path' : 'linkpath', body.at(-1) === 0 ? body.subarray(0, -1) : body)
+    }
+  }
+
+  /** Yields the data of the current entry, in buffers that end at the boundaries of chunks. */
+  async *data({ extents }: TarEntry): AsyncGenerator<DataExtent, void, undefined> {
+    for (const extent of extents) {
+      for (const { offset, length } of split(extent.offset, extent.offset + extent.length)) {
+        yield { offset, data: await this.#read(length) }
+      }
+    }
+  }
+
+  /** Returns a copy of the next bytes, since the source may reuse its buffers. */
+  async #read(length: number): Promise<Buffer> {
+    const bytes = Buffer.allocUnsafe(length)
+    for (let at = 0; at < length;) {
+      if (this.#chunk.length === 0 && !(await this.#fill())) {
+        if (this.offset === 0) this.#refuseCompressed(bytes.subarray(0, at))
+        throw this.error(this.offset + at === 0 ? 'the archive is empty' : 'the archive is truncated')
+      }
+      const part = this.#chunk.subarray(0, length - at)
+      bytes.set(part, at)
+      at += part.length
+      this.#chunk = this.#chunk.subarray(part.length)
+    }
+    this.offset += length
+    return bytes
+  }
+
+  async #fill(): Promise<boolean> {
+    const chunk = await this.#nextChunk()
+    if (chunk !== undefined) this.#chunk = chunk
+    return chunk !== undefined
+  }
+
+  /** Reads the rest of the input. A header that was overwritten with zeros must not pass for the end of the archive. */
+  async #readTrailer(): Promise<undefined> {
+    const isEnd = isAllZero(await this.#read(BLOCK_BYTES))
+    for (let length = 0; isEnd && isAllZero(this.#chunk);) {
+      if ((length += this.#chunk.length) > MAX_TRAILER_BYTES) break
+      if (!(await this.#fill())) return undefined
+    }
+    throw this.error('the input continues after the end of the archive')
+  }
+
+  #refuseCompressed(start: Buffer): void {
+    for (const [program, magic] of Object.entries(COMPRESSORS)) {
+      if (start.toString('hex').startsWith(magic)) throw this.error(`the archive is compressed: use ${program} -dc`)
+    }
+  }
+
+  #decodeBlock(block: Buffer): Header {
+    let cause: unknown
+    try {
+      const header = new Header(block)
+      if (header.cksumValid) return header
+    } catch (error) {
+      cause = error
+    }
+    if (this.offset > BLOCK_BYTES) throw this.error('a header is damaged', cause)
+    this.#refuseCompressed(block)
+    throw this.error('the input is not a tar archive, or its first header is damaged', cause)
+  }
+
+  #integer(value: number | undefined, name: string, max = Number.MAX_SAFE_INTEGER): number {
+    if (value !== undefined && Number.isInteger(value) && value >= 0 && value <= max) return value
+    throw this.error(`a header has an invalid ${name}`)
+  }
+
+  #time(text: string | undefined): bigint | undefined {
+    if (text === undefined) return undefined
+    const [, sign, seconds, fraction = ''] = /^(-?)(\d{1,20})(?:\.(\d*))?$/.exec(text) ?? []
+    if (seconds === undefined) throw this.error('a header has an invalid time')
+    return BigInt(sign + seconds + fraction.padEnd(9, '0').slice(0, 9))
+  }
+
+  async #decodeRecords(body: Buffer, records: Records): Promise<void> {
+    for (let at = 0; at < body.length;) {
+      const digits = /^\d+ /.exec(body.toString('latin1', at, at + 20))?.[0] ?? ''
+      const [end, equals] = [at + Number(digits), body.indexOf('=', at)]
+      if (equals <= at + digits.length || equals >= end || body[end - 1] !== 0x0a) {
+        throw this.error('a pax record is damaged')
+      }
+      const keyword = decodeByteString(body.subarray(at + digits.length, equals))
+      if (KNOWN_KEYWORD.test(keyword)) records.set(keyword, body.subarray(equals + 1, end - 1))
+      else await this.#onUnknownKeyword(keyword)
+      at = end
+    }
+  }
+
+  async #readEntry(flag: string, block: Buffer, header: Header, records: Records): Promise<TarEntry> {
+    // An empty value removes a keyword.
+    const text = (keyword: string): string | undefined =>
+      (records.get(keyword)?.length ?? 0) === 0 ? undefined : decodeByteString(records.get(keyword)!)
+    const integer = (keyword: 'size' | 'uid' | 'gid', max?: number): number =>
+      this.#integer(text(keyword) === undefined ? header[keyword] : decimal(text(keyword)!), keyword, max)
+
+    const prefix = textAt(block, 257, 6) === 'ustar' ? textAt(block, 345, 155) : ''
+    const path = text('GNU.sparse.name') ?? text('path') ?? (prefix && `${prefix}/`) + textAt(block, 0, 100)
+    // Archives from before POSIX mark a directory by a slash.
+    const type = TYPES[flag] === 'File' && path.endsWith('/') ? 'Directory' : TYPES[flag]
+    if (type === undefined) throw this.error(`the entry type ${JSON.stringify(flag)} is not supported`)
+    const stored = integer('size')
+    // Programs disagree on whether data follows.
+    if (type !== 'File' && stored > 0) throw this.error('an entry that is not a file has data')
+    const device = (start: number, bits: number): number =>
+      this.#integer(numberAt(block, start, 8), 'device number', 2 ** bits - 1)
+    const xattrs = new Map<string, Buffer>()
+    for (const [keyword, value] of records) {
+      if (!keyword.startsWith(XATTR_PREFIX)) continue
+      xattrs.set(keyword.slice(XATTR_PREFIX.length).replace(/%25|%3D/g, decodeURIComponent), value)
+    }
+    const isSparse = flag === 'S' || [...records.keys()].some(keyword => keyword.startsWith('GNU.sparse.'))
+    const dense = { size: stored, extents: [{ offset: 0, length: stored }] }
+    return {
+      type,
+      path,
+      target: type.endsWith('Link') ? (text('linkpath') ?? textAt(block, 157, 100)) : '',
+      mode: this.#integer(header.mode, 'mode') & PERMISSION_BITS,
+      uid: integer('uid', 2 ** 32 - 2),
+      gid: integer('gid', 2 ** 32 - 2),
+      mtime: this.#time(text('mtime') ?? String(Number(header.mtime) / 1000))!,
+      atime: this.#time(text('atime')),
+      rdev: type.endsWith('Device') ? makeDevice(device(329, 12), device(337, 20)) : 0,
+      xattrs,
+      acls: { access: text('SCHILY.acl.access'), default: text('SCHILY.acl.default') },
+      ...(isSparse && type === 'File' ? await this.#readSparseMap(flag, block, text, stored) : dense)
+    }
+  }
+
+  /** Reads and validates the map of a sparse file, in GNU tar's own format or in its pax formats 0.1 and 1.0. */
+  async #readSparseMap(
+    flag: string,
+    block: Buffer,
+    text: (keyword: string) => string | undefined,
+    stored: number
+  ): Promise<Pick<TarEntry, 'size' | 'extents'>> {
+    let size = decimal(text('GNU.sparse.realsize') ?? text('GNU.sparse.size') ?? '')
+    let numbers = text('GNU.sparse.map')?.split(',').map(decimal)
+    if (flag === 'S') {
+      size = numberAt(block, 483, 12)
+      numbers = await this.#readGnuMap(block)
+    } else if (text('GNU.sparse.major') === '1' && text('GNU.sparse.minor') === '0') {
+      const start = this.offset
+      numbers = await this.#readTextMap(stored)
+      stored -= this.offset - start
+    }
+    if (numbers === undefined) throw this.error('the sparse format is not supported: use tar --sparse-version=1.0')
+    this.#integer(size, 'size')
+    const extents: Extent[] = []
+    for (let i = 0, end = 0; i < numbers.length; i += 2) {
+      const [offset, length] = [numbers[i]!, numbers[i + 1] ?? NaN]
+      if (!(offset >= end && offset + length <= size)) throw this.error('a sparse map is damaged')
+      end = offset + length
+      extents.push({ offset, length })
+    }
+    if (totalLength(extents) !== stored) throw this.error('a sparse map does not match the size of the data')
+    return { size, extents }
+  }
+
+  /** Reads offsets and lengths from the header, and from the blocks that continue it. */
+  async #readGnuMap(header: Buffer): Promise<number[]> {
+    const numbers: number[] = []
+    for (
+      let [block, start, end] = [header, 386, 482];
+      ;
+      [block, start, end] = [await this.#read(BLOCK_BYTES), 0, 504]
+    ) {
+      for (let at = start; at < end && block[at] !== 0; at += 12) numbers.push(numberAt(block, at, 12))
+      if (block[end] === 0) return numbers
+      if (block[end - 12] === 0) throw this.error('a sparse map is damaged')
+      this.#checkExtentCount(numbers.length / 2)
+    }
+  }
+
+  /** Reads the decimal lines at the start of the data: a count, and then offsets and lengths. */
+  async #readTextMap(stored: number): Promise<number[]> {
+    const numbers: number[] = []
+    for (let rest = '', length = BLOCK_BYTES; length <= stored && rest.length <= 20; length += BLOCK_BYTES) {
+      const lines = (rest + (await this.#read(BLOCK_BYTES)).toString('latin1')).split('\n')
+      rest = lines.pop()!
+      numbers.push(...lines.map(decimal))
+      const [count = NaN] = numbers
+      if (Number.isNaN(count)) break
+      this.#checkExtentCount(count)
+      if (numbers.length > 2 * count) return numbers.slice(1, 1 + 2 * count)
+    }
+    throw this.error('a sparse map is damaged')
+  }
+
+  #checkExtentCount(count: number): void {
+    if (count > MAX_EXTENTS) throw this.error(`a sparse file has more than ${MAX_EXTENTS} extents`)
+  }
+}
