@@ -3,6 +3,7 @@ import { SessionOp, clientSession } from '@cephwire/messages/mds'
 import { SessionResetError, dialTcp } from '@cephwire/messenger'
 import { TargetError, connect } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { scaleTimeout } from '@cephwire/tools/own-time'
 import { expect } from 'chai'
 import { rejection } from '../support/canary.js'
 import type { LosslessSession, Transport, TransportDial } from '@cephwire/messenger'
@@ -84,7 +85,12 @@ for (const release of releasesUnderTest()) {
     async function start(options: MonClientOptions = {}): Promise<void> {
       cutter = new Cutter()
       faults = []
-      client = await connect({ conf: cluster.conf, commandTimeout: 20_000, dial: cutter.dial, ...options })
+      client = await connect({
+        conf: cluster.conf,
+        commandTimeout: scaleTimeout(20_000),
+        dial: cutter.dial,
+        ...options
+      })
       for await (const { map } of client.watch.mdsmap()) {
         cutter.mds = map.mdsInfo.get(map.up.get(0)!)
         break

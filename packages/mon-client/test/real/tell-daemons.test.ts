@@ -3,6 +3,7 @@ import { command, commandReply, decodeFront, encodeMessage } from '@cephwire/mes
 import { ConMode } from '@cephwire/messenger'
 import { MonCommandError, TargetError, connect } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { scaleTimeout } from '@cephwire/tools/own-time'
 import { expect } from 'chai'
 import { rejection } from '../support/canary.js'
 import { ceph, cephWithRetry, endProcess, startMds, waitUntil } from './support/mds.js'
@@ -72,7 +73,7 @@ for (const release of releasesUnderTest()) {
     })
 
     const withClient = async (options: MonClientOptions, use: (client: MonClient) => Promise<void>): Promise<void> => {
-      const client = await connect({ conf: cluster.conf, commandTimeout: 20_000, ...options })
+      const client = await connect({ conf: cluster.conf, commandTimeout: scaleTimeout(20_000), ...options })
       try {
         await use(client)
       } finally {
@@ -265,7 +266,7 @@ for (const release of releasesUnderTest()) {
       const cluster = await startCluster({ release, monitors: 1, auth: 'none', mgr: true, osds: 1 })
       try {
         for (const msMode of ['legacy', 'crc', 'prefer-secure'] as const) {
-          const client = await connect({ conf: cluster.conf, msMode, commandTimeout: 20_000 })
+          const client = await connect({ conf: cluster.conf, msMode, commandTimeout: scaleTimeout(20_000) })
           try {
             for (const target of ['osd.0', 'mgr']) {
               expect((await client.tell(target, 'version')).json(), `${target} ${msMode}`).to.include({ release })
