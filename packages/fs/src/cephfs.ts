@@ -97,12 +97,8 @@ function checkChanges(changes: unknown, known: Kinds, name: string, method: stri
 }
 
 /** Returns the options of a stream that apply to a file that is already open. */
-const withoutFile = <T extends Options.StreamFileOptions>({
-  fd: _fd,
-  flags: _flags,
-  mode: _mode,
-  ...rest
-}: T): Omit<T, 'fd' | 'flags' | 'mode'> => rest
+const withoutFile = (options: object): object =>
+  Object.fromEntries(Object.entries(options).filter(([name]) => !['fd', 'flags', 'mode'].includes(name)))
 
 const clients = new WeakMap<CephFs, Client>()
 
@@ -432,12 +428,17 @@ export class CephFs extends FsPromises implements AsyncDisposable {
     const continues = syscall === 'write' && !client.calls.isDraining
     // The stream shares its position and its unwritten data with the calls on its file descriptor.
     let shared: StreamSource | undefined
-    const share = (state: HandleState): void => void (shared = state.source(operation, syscall, options))
     let fd = -1
     return {
       path,
       autoDestroy: options.autoClose,
-      register: io => (fd = new FileHandle(client, io, path, { ignoresUnknownOptions: true, share }).fd),
+      register: (io, stream) => {
+        const share = (state: HandleState): void => {
+          shared = state.source(operation, syscall, options)
+          state.track(stream)
+        }
+        return (fd = new FileHandle(client, io, path, { ignoresUnknownOptions: true, share }).fd)
+      },
       get cursor() {
         return shared?.cursor
       },

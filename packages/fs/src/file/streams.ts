@@ -19,8 +19,8 @@ export interface StreamSource {
   readonly path: string
   open(): Promise<FileIo>
   readonly run: RunStep
-  /** Returns a file descriptor for a file that the stream has opened itself. */
-  register?(io: FileIo): number
+  /** Returns a file descriptor for a file that the stream has opened itself. Closing the descriptor ends the stream. */
+  register?(io: FileIo, stream: Closable): number
   /** Whether the stream is destroyed when it ends. Default: true. */
   readonly autoDestroy?: boolean | undefined
   /** The position of a handle, which a stream without `start` shares with the handle's other calls and streams. */
@@ -228,7 +228,7 @@ export class ReadStream extends Readable {
   override _construct(callback: Callback): void {
     this.#source.open().then(io => {
       this.#io = io
-      const fd = this.#source.register?.(io)
+      const fd = this.#source.register?.(io, this)
       this.#chunks = chunksOf(this.#source, io, this.#options, this.#end)
       announce(this, fd, callback)
     }, callback)
@@ -301,7 +301,7 @@ export class WriteStream extends Writable {
         write: chainAppends(io, write),
         onError: error => this.destroy(error)
       })
-      const fd = source.register?.(io)
+      const fd = source.register?.(io, this)
       source.onWriter?.(this.#writer)
       announce(this, fd, callback)
     }, callback)

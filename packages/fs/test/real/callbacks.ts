@@ -19,8 +19,10 @@ const callerOf =
   (fs: CallbackFs): Call =>
   (name, ...args) =>
     new Promise(resolve => {
-      const callback = (error: NodeJS.ErrnoException | null, ...results: unknown[]): void =>
-        resolve(error ? [error.code] : results.filter(result => result !== undefined))
+      const callback = (error: NodeJS.ErrnoException | boolean | null, ...results: unknown[]): void =>
+        resolve(
+          typeof error === 'boolean' ? [error] : error ? [error.code] : results.filter(result => result !== undefined)
+        )
       Reflect.apply(fs[name] as () => void, undefined, [...args, callback])
     })
 
@@ -62,8 +64,8 @@ export function describeCallbacks(testbed: Testbed): void {
         await call('access', `${dir}/missing`),
         await call('readdir', dir),
         await call('rm', `${dir}/d`),
-        await new Promise(resolve => fs.exists(`${dir}/missing`, resolve)),
-        await promisify(fs.exists)(dir),
+        await call('exists', dir),
+        await call('exists', `${dir}/missing`),
         (await promisify(fs.realpath.native)(`${dir}/link`)).endsWith('/d/f'),
         (await promisify(fs.stat)(`${dir}/link`)) instanceof fs.Stats,
         await call('readFile', `${dir}/link`, 'utf8')
@@ -128,6 +130,16 @@ export function describeCallbacks(testbed: Testbed): void {
         return [size, synced, await call('fstat', fd), await call('fstat', inputFd), events, data]
       })
       expect(results.slice(-2)).to.deep.equal([['open', 'ready', 'finish', 'close'], 'wor'])
+    })
+
+    it('closing the file descriptor of a write stream keeps the data whose write has called back', async () => {
+      const results = await compare(async (fs, dir, call) => {
+        const output = fs.createWriteStream(`${dir}/f`, { autoClose: false })
+        const [fd] = (await once(output, 'open')) as [number]
+        await new Promise(resolve => output.write('data', resolve))
+        return [await call('close', fd), await call('readFile', `${dir}/f`, 'utf8')]
+      })
+      expect(results).to.deep.equal([[], ['data']])
     })
 
     it('a stream takes a file descriptor or a handle as fd, and a handle of fs.promises ignores unknown options', async () => {

@@ -288,7 +288,8 @@ export class TreeCopy {
         inodeOf(stats),
         copy.catch(() => undefined)
       )
-      return void (await copy)
+      await copy
+      return
     }
     const first = await copying
     if (existing !== undefined && first?.inode === inodeOf(existing)) {
@@ -305,7 +306,8 @@ export class TreeCopy {
     const target = { fs: destination, directory: parent.to, path: to }
     if (first === undefined || !(dryRun || (await isAllowed(replaceWith(target, link))))) {
       await this.#warn('hard links', from)
-      return void (await this.#copyLeaf(leaf))
+      await this.#copyLeaf(leaf)
+      return
     }
     this.totals.files++
     this.totals.unchangedBytes += stats.size
