@@ -231,6 +231,24 @@ describe('SessionKeeper', () => {
     expect(connections[1]!.state).to.equal('closed')
   })
 
+  for (const [pending, state] of [
+    [0, 'closed'],
+    [1, 'ready']
+  ] as const) {
+    it(`SessionKeeper.close() with ${pending} pending requests ${pending === 0 ? 'does not wait' : 'waits'} for the monitor to confirm`, async () => {
+      await keeper.open(never)
+      const connection = connections[0]!
+      // The monitor never confirms.
+      connection.close = () => Promise.resolve()
+      waiting = pending
+      const closed = keeper.close()
+      await clock.advance(0)
+      expect(connection.state).to.equal(state)
+      connection.destroy()
+      await closed
+    })
+  }
+
   it('SessionKeeper.close() resolves while mon_host is being resolved', async () => {
     await keeper.open(never)
     bootstrap = rejecting

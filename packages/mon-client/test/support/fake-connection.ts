@@ -53,6 +53,10 @@ export class FakeConnection {
     else read?.reject(cause)
   }
 
+  flushed(): Promise<void> {
+    return Promise.resolve()
+  }
+
   close(): Promise<void> {
     this.destroy()
     return Promise.resolve()
