@@ -1,4 +1,4 @@
-import { invalidType, invalidValue, outOfRange, withDefaults } from '@cephwire/internal'
+import { invalidType, invalidValue, mapConcurrent, outOfRange, withDefaults } from '@cephwire/internal'
 import { Errno, parsePgId } from '@cephwire/codec'
 import { osdMapObjectToPg } from '@cephwire/maps'
 import { compareHObjects, FIRST_HOBJECT, reverseBits } from '@cephwire/messages/osd-ops'
@@ -14,6 +14,8 @@ import type { ListedObject } from './steps.js'
 
 /** Maximum number of objects requested per PGNLS op. */
 const PAGE_SIZE = 1024
+/** Maximum number of PGs whose first page is in flight or unread. */
+const READ_AHEAD_PGS = 16
 /** Namespace value that selects all namespaces in a listing: LIBRADOS_ALL_NSPACES. */
 const ALL_NAMESPACES = '\x01'
 const HASH_COUNT = 2 ** 32
@@ -60,8 +62,8 @@ export function listPool(pool: bigint, options: ListOptions): (io: IoContext) =>
 }
 
 /**
- * Yields the objects of a hash range in bit-reversed hash order, in which each PG is contiguous. The cursor in each
- * reply therefore leads to the next PG, even if PGs split during the listing.
+ * Yields the objects of a hash range in bit-reversed hash order, in which each PG is contiguous. The first pages of several
+ * PGs are read ahead. The cursor in each reply leads to the next page, even if PGs split or merge during the listing.
  */
 async function* listObjects(
   io: IoContext,
@@ -75,21 +77,51 @@ async function* listObjects(
   const hashOf = ({ oid: name, locator: key, namespace }: ListedObject): number =>
     osdMapObjectToPg(map, { pool, name, key, namespace })!.hash
   const nspace = allNamespaces ? ALL_NAMESPACES : io.locator.nspace
-  const [from, end] = rangeOf(pgPool.pgNum)
-  const isBefore = (hash: number): boolean => reverseBits(hash) < end
-  let cursor: HObject = from === 0 ? FIRST_HOBJECT : { ...FIRST_HOBJECT, pool, hash: reverseBits(from) }
-  if (after !== undefined) cursor = cursorAfter(after, pool, hashOf(after))
-  while (!cursor.max && isBefore(cursor.hash)) {
+
+  async function readPage({ cursor, end }: Remainder): Promise<Page> {
     const locator = { pool, key: '', nspace, hash: BigInt(cursor.hash) }
-    const page = await io.getOfPg('list', locator, steps.listPg(cursor, 0, PAGE_SIZE), options)
-    const isWhole = end === HASH_COUNT || (!page.next.max && isBefore(page.next.hash))
-    yield* isWhole ? page.objects : page.objects.filter(object => isBefore(hashOf(object)))
-    if (compareHObjects(page.next, cursor) <= 0) {
+    const { objects, next } = await io.getOfPg('list', locator, steps.listPg(cursor, 0, PAGE_SIZE), options)
+    if (compareHObjects(next, cursor) <= 0) {
       throw new RadosError(Errno.EIO, io.refOf(''), 'The OSD returned a listing cursor that does not advance')
     }
-    cursor = page.next
+    const reached = next.max ? HASH_COUNT : reverseBits(next.hash)
+    if (reached < end) return { objects, rest: { cursor: next, end } }
+    return { objects: end === HASH_COUNT ? objects : objects.filter(object => reverseBits(hashOf(object)) < end) }
+  }
+
+  const [from, end] = rangeOf(pgPool.pgNum)
+  const cursor = after === undefined ? cursorAt(from, pool) : cursorAfter(after, pool, hashOf(after))
+  for await (let page of mapConcurrent(splitByPg({ cursor, end }, pool, pgPool.pgNum), readPage, READ_AHEAD_PGS)) {
+    yield* page.objects
+    while (page.rest !== undefined) yield* (page = await readPage(page.rest)).objects
   }
 }
+
+/** Part of a listing that has not been read: from a cursor up to a bit-reversed hash, which is exclusive. */
+interface Remainder {
+  readonly cursor: HObject
+  readonly end: number
+}
+
+interface Page {
+  readonly objects: readonly ListedObject[]
+  readonly rest?: Remainder
+}
+
+/** Splits a listing at the boundaries of the PGs. */
+function* splitByPg({ cursor, end }: Remainder, pool: bigint, pgNum: number): Generator<Remainder> {
+  const pgCount = 2 ** Math.ceil(Math.log2(pgNum))
+  for (let at = reverseBits(cursor.hash); at < end; cursor = cursorAt(at, pool)) {
+    // ceph_stable_mod(): the hashes of a PG that does not exist yet belong to its parent.
+    const seed = cursor.hash % pgCount
+    at = Math.min(end, rangeOfPg(seed < pgNum ? seed : seed - pgCount / 2, pgNum)[1])
+    yield { cursor, end: at }
+  }
+}
+
+/** Returns the listing cursor before all objects with a bit-reversed hash. */
+const cursorAt = (from: number, pool: bigint): HObject =>
+  from === 0 ? FIRST_HOBJECT : { ...FIRST_HOBJECT, pool, hash: reverseBits(from) }
 
 /** Half-open range of bit-reversed hashes. */
 type HashRange = readonly [from: number, end: number]

@@ -197,6 +197,14 @@ export class Rados implements AsyncDisposable {
     return this.#client.objecter.diagnose(filter)
   }
 
+  /**
+   * Starts to connect to all OSDs in the background if at most 8 are up, and does nothing in a larger cluster. Otherwise the
+   * first op on each OSD waits five round trips for its connection. A failed connection is retried by the first op that needs it.
+   */
+  preconnect(): void {
+    this.#client.objecter.preconnect().catch(() => undefined)
+  }
+
   /** Epoch of the client's current osdmap; 0 until the first osdmap has arrived. */
   get epoch(): number {
     return this.#client.objecter.osdmap.newest?.epoch ?? 0

@@ -1,4 +1,5 @@
-import { PoolNotFoundError, RadosClosedError, RadosTimeoutError } from '@cephwire/rados'
+import { connect, PoolNotFoundError, RadosClosedError, RadosTimeoutError } from '@cephwire/rados'
+import { createTestMonitor } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { rejectionOf } from './support/errors.js'
 import { useFixture } from './support/fixture.js'
@@ -45,6 +46,27 @@ describe('Rados and its osdmap', () => {
     expect(await rejectionOf(rados.openPool(99, { cached: true }))).to.be.instanceOf(PoolNotFoundError)
     expect(requests).to.equal(2)
   })
+
+  for (const [osds, expected] of [
+    [8, 8],
+    [9, 0]
+  ] as const) {
+    it(`preconnect() connects to ${expected} OSDs in a cluster of ${osds}`, async () => {
+      const cluster = await createTestMonitor({ osds })
+      const rados = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
+      const connectTo = rados.mon.connectTo.bind(rados.mon)
+      const dialled: unknown[] = []
+      rados.mon.connectTo = (...args) => {
+        dialled.push(args[0])
+        return connectTo(...args)
+      }
+      rados.preconnect()
+      await rados.listPools()
+      await rados.close()
+      await cluster.destroy()
+      expect(dialled).to.have.lengthOf(expected)
+    })
+  }
 
   it('pool.with() rejects a truncation that lacks a field or does not fit its wire type', async () => {
     const { pool } = await fixture.open()

@@ -71,6 +71,8 @@ export type WatchNotifyListener = (event: MWatchNotify, data: Uint8Array) => voi
 const RECONNECT_DELAY_MS = 200
 /** Maximum payload of an op in bytes, which is above the OSDs' limit on the object size. */
 const MAX_DATA_BYTES = 256 * 1024 * 1024
+/** Maximum number of OSDs in a cluster of which a few ops are likely to need any one. */
+const MAX_PRECONNECTED_OSDS = 8
 const REDIRECT_FLAGS = OsdFlag.Redirected | OsdFlag.IgnoreCache | OsdFlag.IgnoreOverlay
 
 /** MonClients whose address has been blocklisted. A new objecter on such a MonClient is fenced from the start. */
@@ -447,6 +449,12 @@ export class Objecter {
   }
 
   // Clients, watches and shutdown
+
+  /** Connects to the OSDs of a small cluster once the osdmap has arrived. */
+  async preconnect(): Promise<void> {
+    const map = await this.osdmap.waitForEpoch(1)
+    if (this.#stopped === undefined) this.#sessions.openAll(map, MAX_PRECONNECTED_OSDS)
+  }
 
   /** Diagnoses the oldest op in flight whose object passes the filter. */
   diagnose(filter: (ref: ObjectRef) => boolean): TimeoutCause | undefined {

@@ -165,6 +165,13 @@ export class OsdSessions<Op extends SessionOp> {
     return this.#sessions.get(osd)?.session ?? this.#open(osd, osdmap)
   }
 
+  /** Opens the sessions with all OSDs that are up, unless there are more than `limit`. */
+  openAll(osdmap: OSDMap, limit: number): void {
+    const up: number[] = []
+    for (let osd = 0; osd < osdmap.maxOsd && up.length <= limit; osd++) if (addrsOf(osdmap, osd) !== '') up.push(osd)
+    if (up.length <= limit) for (const osd of up) this.get(osd, osdmap)
+  }
+
   /** Closes the sessions with OSDs that are down or have a new address. A dead host may never reset its connection. */
   closeStale(osdmap: OSDMap): void {
     for (const [osd, { session, addrs }] of this.#sessions) {
