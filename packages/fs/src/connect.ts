@@ -10,7 +10,7 @@ import { isDirectory } from './core/constants.js'
 import { CephFsError, closedError, hasCode, ignoreCodes } from './core/errors.js'
 import { namesOf } from './mds/resolver.js'
 import type { OptionKinds } from '@cephwire/internal'
-import type { FSMapUser } from '@cephwire/maps'
+import type { FSMap, Filesystem } from '@cephwire/maps'
 import type { WatchIterator } from '@cephwire/mon-client'
 import type { Rados, RadosOptions } from '@cephwire/rados'
 import type { Identity } from './mds/request.js'
@@ -92,8 +92,8 @@ async function nextOf<T>(call: Call, updates: WatchIterator<T>, name: string): P
   return next.value
 }
 
-async function listFileSystems(call: Call, mon: MonClient): Promise<FSMapUser> {
-  const updates = mon.watch.fsmapUser()
+async function listFileSystems(call: Call, mon: MonClient): Promise<FSMap> {
+  const updates = mon.watch.fsmap({ onetime: true })
   try {
     return (await nextOf(call, updates, 'list of file systems')).map
   } finally {
@@ -101,13 +101,13 @@ async function listFileSystems(call: Call, mon: MonClient): Promise<FSMapUser> {
   }
 }
 
-function findFileSystem(call: Call, { filesystems, legacyClientFscid }: FSMapUser, name: string | undefined): number {
+function findFileSystem(call: Call, { filesystems, legacyClientFscid }: FSMap, name: string | undefined): Filesystem {
   const all = [...filesystems.values()]
   const byDefault = filesystems.get(legacyClientFscid) ?? (all.length === 1 ? all[0] : undefined)
-  const found = name === undefined ? byDefault : all.find(each => each.name === name)
-  if (found !== undefined) return found.cid
+  const found = name === undefined ? byDefault : all.find(each => each.mdsMap.fsName === name)
+  if (found !== undefined) return found
   if (all.length === 0) throw call.error('ENOENT', 'the cluster has no file system that this key may see')
-  const known = `set the option fs to one of ${all.map(each => each.name).join(', ')}`
+  const known = `set the option fs to one of ${all.map(each => each.mdsMap.fsName).join(', ')}`
   throw call.error(
     'ENOENT',
     `there is no ${name === undefined ? 'default file system' : `file system ${name}`}: ${known}`
@@ -176,10 +176,10 @@ export async function connect(options: CephFsOptions = {}): Promise<CephFs> {
       // A monitor sends the configuration database before any map.
       const fsmap = await listFileSystems(call, mon)
       const settings = readSettings(mon.config.options)
-      const fscid = findFileSystem(call, fsmap, fs ?? settings.fs)
+      // The fsmap contains the mdsmap, so the MDS is contacted while the watcher below opens its own session.
+      const { fscid, mdsMap: map } = findFileSystem(call, fsmap, fs ?? settings.fs)
       const maps = mon.watch.mdsmap({ fscid, background: true })
       cleanups.push(() => maps[Symbol.asyncDispose]())
-      const { map } = await nextOf(call, maps, 'mdsmap')
       const above =
         subvolume === undefined ? [] : namesOf(await findSubvolume(call, options.mon ?? mon, map.fsName, subvolume))
       client = new Client({
@@ -196,6 +196,7 @@ export async function connect(options: CephFsOptions = {}): Promise<CephFs> {
         onClosed
       })
       void client.follow(maps)
+      rados.preconnect()
       await checkRoot(client, call)
       client.sizeCheck.isConfined = await isConfined(client, call)
       const cephFs = new CephFs(client)

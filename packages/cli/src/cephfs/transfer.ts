@@ -90,7 +90,7 @@ export async function copy(context: CopyContext, verb: string, from: Side, to: S
     // The root, `.` and `..` have no name of their own, so their content is copied.
     const isContent = ({ name, isDirectory }: Source): boolean =>
       isDirectory && (!isIntoDirectory || /^\.{0,2}$/.test(name))
-    for (const { path } of found.filter(isContent)) await tree.copyContent(path, destination)
+    for (const { path, stats } of found.filter(isContent)) await tree.copyContent(path, destination, stats)
     const named = found.filter(source => !isContent(source))
     if (named.length === 0) return
     if (isIntoDirectory) return tree.copyInto(named, destination)

@@ -133,9 +133,9 @@ export class TreeCopy {
    * Copies the content of one directory into another, which is created if it is missing. The two paths themselves may be
    * symbolic links.
    */
-  async copyContent(from: string, to: string): Promise<void> {
+  async copyContent(from: string, to: string, known?: FileStats): Promise<void> {
     const { source, destination } = this.#options
-    const stats = await source.stat(from)
+    const stats = known ?? (await source.stat(from))
     if (typeOf(stats) !== 'directory') throw notDirectoryError(from)
     const existing = await ifExists(destination.stat(to))
     if (existing !== undefined && typeOf(existing) !== 'directory') throw notDirectoryError(to)
