@@ -89,8 +89,8 @@ import type { Extent } from '@cephwire/rados/layout'
 import type { OptionKinds } from '@cephwire/internal'
 import type { RbdOpTrace } from './call.js'
 import type { BulkOptions } from './core/bulk.js'
-import type { Feature, SnapshotState } from './core/header.js'
-import type { ImageCtx, RefreshSettings } from './core/image-ctx.js'
+import type { Feature, RefreshSettings, SnapshotState } from './core/header.js'
+import type { ImageCtx } from './core/image-ctx.js'
 import type {
   ListMetadataOptions,
   ParentSpec,

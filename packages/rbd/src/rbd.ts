@@ -6,7 +6,7 @@ import { Config } from './config.js'
 import { bulkKinds, readBulkOptions } from './core/bulk.js'
 import { DIRECTORY_OID, entriesOf, format1Names, idOf, listedName, openDirectory } from './core/directory.js'
 import { opKinds } from './core/header.js'
-import { atSnapshot, openImageCtx } from './core/image-ctx.js'
+import { atHead, atSnapshot, openImageCtx } from './core/image-ctx.js'
 import { findName } from './core/linked-images.js'
 import {
   checkName,
@@ -219,8 +219,11 @@ export class Rbd {
     const open = async (rados: Rados): Promise<Image> => {
       const directory = await openDirectory(rados, ref, options)
       const id = ref.isId ? ref.name : await idOf(directory, ref.name, options)
-      const name = ref.isId ? ((await findName(directory, id, options))?.name ?? id) : ref.name
-      const state = await openImageCtx(rados, { pool: directory.id, namespace: ref.namespace, id, name }, options)
+      const [found, unnamed] = await Promise.all([
+        ref.isId ? findName(directory, id, options) : ref,
+        openImageCtx(rados, { pool: directory.id, namespace: ref.namespace, id, name: id }, options)
+      ])
+      const state = atHead({ ...unnamed, name: found?.name ?? id })
       const selected = ref.snapshot === undefined ? state : atSnapshot(state, ref.snapshot)
       return openImage(this.#rados, selected, openOptions)
     }

@@ -9,7 +9,7 @@ import type { OpOptions } from '@cephwire/rados'
 
 /** Options for long-running operations. `timeout` limits the time without progress, and `signal` is checked between objects. */
 export interface BulkOptions extends OpOptions {
-  /** Maximum number of objects processed concurrently. Default: 10, like `rbd_concurrent_management_ops`. */
+  /** Maximum number of objects processed concurrently. Default: 10, like `rbd_concurrent_management_ops`; 32 for a rollback. */
   readonly concurrency?: number | undefined
   /** Progress callback, called with the completed fraction from 0 to 1. */
   readonly progress?: ((fraction: number) => void) | undefined

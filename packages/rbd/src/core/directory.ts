@@ -37,9 +37,9 @@ export const generateId = (rados: Rados): string =>
 /** Opens a pool and selects the given namespace. */
 export const openDirectory = async (
   rados: Rados,
-  { pool, namespace }: ParsedPool,
+  { pool, namespace, isOpen }: ParsedPool,
   { signal, timeout }: OpOptions
-): Promise<Pool> => (await rados.openPool(pool, { signal, timeout })).with({ namespace })
+): Promise<Pool> => (await rados.openPool(pool, { signal, timeout, cached: isOpen })).with({ namespace })
 
 /**
  * Yields the entries of a paged cls_rbd listing. If the RADOS object that stores the entries is missing, the listing is

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { utimeToMillis } from '@cephwire/codec'
+import { ignoreErrno } from '@cephwire/rados'
 import * as cls from '../cls/rbd.js'
 import { imageError, isMissing } from './errors.js'
 import type { OptionKinds } from '@cephwire/internal'
@@ -94,14 +95,28 @@ export const headerOid = (id: string): string => `rbd_header.${id}`
 export const objectName = ({ prefix }: Header, object: number): string =>
   `${prefix}.${object.toString(16).padStart(16, '0')}`
 
+/** Settings of a refresh. */
+export interface RefreshSettings {
+  /**
+   * Whether to return the earlier header itself if nothing that affects reads and writes has changed. It may then lack the
+   * new name or protection of a snapshot. Default: false.
+   */
+  readonly isQuick?: boolean
+}
+
 /**
  * Reads and decodes the header of an image, including its snapshots, in at most two round trips.
  *
- * @param known an earlier header, which is returned after one op if nothing that affects reads and writes has changed. It may
- *   then lack the new name or protection of a snapshot
+ * @param known an earlier header. One round trip then suffices if nothing that affects reads and writes has changed
  * @throws RadosError with ENOENT if the image does not exist; with ENOTSUP if it has unknown features
  */
-export async function readHeader(pool: Pool, id: string, options?: OpOptions, known?: Header): Promise<Header> {
+export async function readHeader(
+  pool: Pool,
+  id: string,
+  options?: OpOptions,
+  known?: Header,
+  { isQuick = false }: RefreshSettings = {}
+): Promise<Header> {
   const oid = headerOid(id)
   const queries = [
     cls.getSize(cls.HEAD),
@@ -113,12 +128,12 @@ export async function readHeader(pool: Pool, id: string, options?: OpOptions, kn
     cls.getParentOverlap(cls.HEAD)
   ] as const
   for (let attempt = 1; ; attempt++) {
-    const [{ order, size }, bits, prefix, { seq, snaps }, dataPool, parent, overlap] = await cls.read(
-      pool,
-      oid,
-      queries,
-      options
-    )
+    const knownIds = isQuick ? [] : (known?.snapshots.map(({ id }) => id) ?? [])
+    const [[{ order, size }, bits, prefix, { seq, snaps }, dataPool, parent, overlap], knownSnapshots] =
+      await Promise.all([
+        cls.read(pool, oid, queries, options),
+        ignoreErrno('ENOENT', readSnapshots(pool, oid, knownIds, options))
+      ])
     checkKnown(pool, id, bits.needed)
     const mutable = {
       featureBits: bits.all,
@@ -126,7 +141,8 @@ export async function readHeader(pool: Pool, id: string, options?: OpOptions, kn
       parent: parent.pool < 0n ? undefined : parent,
       head: { id: cls.HEAD, size: Number(size), overlap: Number(overlap ?? 0) }
     }
-    if (known?.snapshots.length === snaps.length && isDeepStrictEqual({ ...known, ...mutable }, known)) return known
+    const isAlike = known?.snapshots.length === snaps.length && isDeepStrictEqual({ ...known, ...mutable }, known)
+    if (isAlike && knownSnapshots !== undefined) return isQuick ? known : { ...known, snapshots: knownSnapshots }
     const features = namesOf(bits.all)
     try {
       const [[stripe], snapshots] = await Promise.all([

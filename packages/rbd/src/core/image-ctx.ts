@@ -9,12 +9,12 @@ import { headerOid, readHeader } from './header.js'
 import { Settings } from './settings.js'
 import { formatSpec } from './spec.js'
 import type { OpOptions, Pool, Rados, ReadPolicy, SnapshotRef } from '@cephwire/rados'
-import type { Header, SnapshotState, SnapshotView } from './header.js'
+import type { Header, RefreshSettings, SnapshotState, SnapshotView } from './header.js'
 
 /** Location of an image's header. */
 export interface ImageLocation {
-  /** Pool name or ID. */
-  readonly pool: string | bigint
+  /** Pool ID. */
+  readonly pool: bigint
   readonly namespace: string
   readonly id: string
   readonly name: string
@@ -59,9 +59,11 @@ const READ_POLICIES = new Map<string, ReadPolicy>([
 /** Reads the header of an image, and returns the state of its HEAD. */
 export async function openImageCtx(rados: Rados, location: ImageLocation, options?: OpOptions): Promise<ImageCtx> {
   const { namespace, id, name } = location
-  const pool = (await rados.openPool(location.pool, options)).with({ namespace })
+  // The ID of a pool is never reused, so any osdmap that has the pool will do.
+  const openPool = (id: bigint): Promise<Pool> => rados.openPool(id, { ...options, cached: true })
+  const pool = (await openPool(location.pool)).with({ namespace })
   const header = await readHeader(pool, id, options)
-  const found = header.dataPool < 0n ? pool : await ignoreMissingPool(rados.openPool(header.dataPool, options))
+  const found = header.dataPool < 0n ? pool : await ignoreMissingPool(openPool(header.dataPool))
   const readPolicy = READ_POLICIES.get(new Settings(rados).raw('rbd_read_from_replica_policy').value)
   const data = found?.with({ namespace, ...(readPolicy && { readPolicy }) }) ?? deletedDataPool(pool, header)
   const spec = formatSpec(pool.name, namespace, name)
@@ -102,12 +104,6 @@ export function checkReadable({ pool, header, hasDataPool }: ImageCtx): void {
   throw imageError('ENOTSUP', pool, headerOid(header.id), `The image cannot be read: ${reason}`)
 }
 
-/** Settings of a refresh. */
-export interface RefreshSettings {
-  /** Whether one op suffices if nothing has changed that affects reads and writes: see `readHeader()`. Default: false. */
-  readonly isQuick?: boolean
-}
-
 /**
  * Reads the headers of an image and of its opened ancestors again, all at once: librbd's `RefreshRequest`.
  *
@@ -121,7 +117,7 @@ export async function refreshImageCtx<T extends ImageCtx>(
 ): Promise<T> {
   const { pool, header: known } = image
   const [header] = await Promise.all([
-    readHeader(pool, known.id, options, settings.isQuick === true ? known : undefined),
+    readHeader(pool, known.id, options, known, settings),
     refreshParents(image, options, settings)
   ])
   return withHeader(image, header)

@@ -139,8 +139,9 @@ export async function loadMaps(
 /** Throws a RadosError with EINVAL if HEAD's object map is missing or too short without being flagged invalid. */
 export async function verifyObjectMap(image: Pick<ImageCtx, 'pool' | 'header'>, options: OpOptions): Promise<void> {
   const { pool, header } = image
+  if ((await loadMaps(image, [header.head], options)) !== undefined) return
   const [flags] = await cls.read(pool, headerOid(header.id), [cls.getFlags(cls.HEAD)], options)
-  if (flags !== 0n || (await loadMaps(image, [header.head], options)) !== undefined) return
+  if (flags !== 0n) return
   throw imageError('EINVAL', pool, objectMapOid(header.id), 'The object map is damaged: run rbd object-map rebuild')
 }
 

@@ -40,6 +40,8 @@ export interface ParsedPool {
   readonly pool: string | bigint
   /** Pool label for messages and traces: its name if known, otherwise its ID. */
   readonly poolLabel: string
+  /** Whether the caller has passed a `Pool`, which need not be looked up again. */
+  readonly isOpen?: true
   readonly namespace: string
 }
 
@@ -68,7 +70,7 @@ const isId = (value: unknown): boolean => typeof value === 'bigint' || Number.is
  */
 export function parsePoolRef(rados: Rados, pool: PoolRef, namespace: string | undefined, method: string): ParsedPool {
   if (pool instanceof Pool) {
-    return { pool: rados.bind(pool).id, poolLabel: pool.name, namespace: namespace ?? pool.namespace }
+    return { pool: rados.bind(pool).id, poolLabel: pool.name, namespace: namespace ?? pool.namespace, isOpen: true }
   }
   if (typeof pool !== 'string' && !isId(pool))
     throw invalidValue(`${method}(): expected a Pool, a pool name or a pool id`)

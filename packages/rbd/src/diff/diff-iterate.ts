@@ -4,7 +4,7 @@
   Each image in a clone chain is scanned once, one object set at a time. Object maps determine which sets can be skipped.
 */
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { mapConcurrent } from '@cephwire/internal'
+import { mapConcurrent, settleAll } from '@cephwire/internal'
 import { ignoreErrno } from '@cephwire/rados'
 import { periodOf, toImage, toObjects } from '@cephwire/rados/layout'
 import { HEAD } from '../cls/rbd.js'
@@ -153,9 +153,10 @@ async function* compare(
   }
   if (from === image.view.id) return
   for await (const extents of changesIn(image, range, comparison)) for (const extent of extents) yield extent
-  await verifyExists(image, image.view.id, options)
-  if (from !== 0n) await verifyExists(image, from, options)
-  else if (includeParent) await verifyParentsExist(image, options)
+  const checks = [verifyExists(image, image.view.id, options)]
+  if (from !== 0n) checks.push(verifyExists(image, from, options))
+  else if (includeParent) checks.push(verifyParentsExist(image, options))
+  await settleAll(checks)
 }
 
 /**

@@ -348,9 +348,9 @@ export class ExclusiveLock implements LocalOwner {
     }
   }
 
-  async #whileBlocked(options: OpOptions, work: () => Promise<void>): Promise<void> {
+  async #whileBlocked<T>(options: OpOptions, work: () => Promise<T>): Promise<T> {
     const { end } = await this.beginOperation(options)
-    await work().finally(end)
+    return work().finally(end)
   }
 
   /** Re-reads the header, and locks the object map if the feature `object-map` is now enabled. Writes must be blocked. */
@@ -435,6 +435,20 @@ export class ExclusiveLock implements LocalOwner {
   }
 
   /**
+   * Waits for the writes in flight, acquires the lock, and returns the image with its current header.
+   * @throws the errors of `acquire()`
+   */
+  acquireAfterWrites(rados: Rados, options: OpOptions): Promise<ImageCtx> {
+    return this.#whileBlocked(options, async () => {
+      const wasReady = this.#isLockReady
+      await this.acquire(rados, options)
+      // Taking the lock reads the header.
+      if (wasReady || !this.#isLockReady) await this.lease.refresh(options)
+      return bindImageCtx(this.lease.image, rados)
+    })
+  }
+
+  /**
    * Acquires the lock, and refuses all requests for it until `releaseManually()`.
    * @throws the errors of `acquire()`; RadosError with EINVAL if the image does not have the feature `exclusive-lock`
    */
@@ -472,17 +486,25 @@ export class ExclusiveLock implements LocalOwner {
   }
 
   /** Releases the lock if it is held. Writes must be blocked. */
-  async release({ timeout }: OpOptions): Promise<void> {
-    if (!this.locks.mayBeHeld) return
+  async release(options: OpOptions): Promise<void> {
+    if (await this.#unlock(options)) await this.#announceRelease(options)
+  }
+
+  /** Releases the lock without announcing it. Returns whether it was released. */
+  async #unlock({ timeout }: OpOptions): Promise<boolean> {
+    if (!this.locks.mayBeHeld) return false
     await Promise.allSettled(this.#updates)
     this.releaseCount++
     this.#context = undefined
     this.#isLockReady = this.#isManual = false
-    if (!(await this.locks.release({ timeout }))) return
-    await this.#announce(this.#control, NotifyOp.ReleasedLock, { timeout }).catch(() => undefined)
+    return this.locks.release({ timeout })
   }
 
   // Notifications
+
+  #announceRelease({ timeout }: OpOptions): Promise<void> {
+    return this.#announce(this.#control, NotifyOp.ReleasedLock, { timeout }).catch(() => undefined)
+  }
 
   #announce(pool: Pool, op: number, options: OpOptions): Promise<void> {
     const owner = { client: this.lease.image.rados.mon.globalId, watch: this.watch.cookie }
@@ -577,13 +599,15 @@ export class ExclusiveLock implements LocalOwner {
   #close(options: OpOptions): Promise<void> {
     const close = async (): Promise<void> => {
       const closed = new RadosError(Errno.EBADF, this.lease.ref, 'The image handle is closed')
+      let isReleased = false
       try {
         await this.#server?.stop()
         this.#closing.abort(closed)
-        await this.#whileBlocked({ timeout: 0 }, () => this.release(options))
+        isReleased = await this.#whileBlocked({ timeout: 0 }, () => this.#unlock(options))
       } finally {
         this.lease.end(closed)
-        await this.watch.close()
+        // In this order, the announcement does not wait for the reply of this client's own watch.
+        await Promise.all([this.watch.close(), isReleased && this.#announceRelease(options)])
         await this.watch.ended
       }
     }

@@ -195,25 +195,25 @@ export class Lease {
   }
 
   /**
-   * Verifies that the watch on the image header is registered, then checks the exclusive lock and the header. The watch
-   * is checked first so that no later header change can be missed.
+   * Verifies that the watch on the image header is registered, and checks the exclusive lock and the header. The primary
+   * executes these ops in order. The watch is checked first so that no later header change can be missed.
    */
   async #check(options: OpOptions): Promise<void> {
     const { control, watch, verifyLock } = this.#host
     const startedAt = now()
     const invalidations = this.#invalidations
     const { rados, header: known } = this.image
-    const watchers = await control.listWatchers(this.ref.oid, options)
+    const isQuick = invalidations === this.#covered
+    const [watchers, header] = await Promise.all([
+      control.listWatchers(this.ref.oid, options),
+      readHeader(control.with({ readPolicy: 'primary' }), known.id, options, known, { isQuick }),
+      verifyLock(options)
+    ])
     if (!watchers.some(({ client, cookie }) => client === rados.mon.globalId && cookie === watch.cookie)) {
       // The watch is re-registered on its next ping.
       this.invalidate()
-      await verifyLock(options)
       return systemClock.sleep(WATCH_POLL_MS, { signal: this.ended })
     }
-    const [header] = await Promise.all([
-      readHeader(control, known.id, options, invalidations === this.#covered ? known : undefined),
-      verifyLock(options)
-    ])
     this.image = withHeader(this.image, header)
     this.#covered = invalidations
     this.#renewedAt = startedAt

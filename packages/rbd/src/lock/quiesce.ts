@@ -33,6 +33,9 @@ export const defaultQuiesceMode = async (
 const EXPIRY_MS = 2 * NOTIFY_TIMEOUT_MS
 const RENEWAL_INTERVAL_MS = 2000
 
+/** An image to quiesce, with the cookie of the caller's own watch on its header, which has no hook. */
+type QuiescedImage = ImageRef & { readonly ownWatch?: bigint | undefined }
+
 /**
  * Quiesces an image's watchers, runs `work`, and then unquiesces them, even if `work` fails.
  *
@@ -40,7 +43,7 @@ const RENEWAL_INTERVAL_MS = 2000
  * @throws RadosError in `required` mode: with the errno of a failed hook, or ETIMEDOUT if a watcher does not reply
  */
 export async function whileQuiesced<T>(
-  image: ImageRef,
+  image: QuiescedImage,
   mode: QuiesceMode,
   options: OpOptions,
   work: (assertQuiesced: () => void) => Promise<T>
@@ -69,16 +72,17 @@ class QuiesceRequest {
   readonly #pool: Pool
   readonly #oid: string
   readonly #timeout: number | undefined
-  readonly #image: ImageRef
+  readonly #image: QuiescedImage
   readonly #id: { readonly client: bigint; readonly watch: bigint; readonly request: bigint }
-  /** Earliest `performance.now()` time at which a watcher may time out and unquiesce. */
+  /** Earliest `performance.now()` time at which a watcher may time out and unquiesce; Infinity if there is no watcher. */
   #expiresAt = 0
 
-  constructor({ rados, pool, id }: ImageRef, timeout: number | undefined) {
+  constructor(image: QuiescedImage, timeout: number | undefined) {
+    const { rados, pool, id } = image
     this.#pool = pool
     this.#oid = headerOid(id)
     this.#timeout = timeout
-    this.#image = { rados, pool, id }
+    this.#image = image
     this.#id = { client: rados.mon.globalId, watch: 0n, request: randomBytes(8).readBigUInt64LE() }
   }
 
@@ -87,7 +91,8 @@ class QuiesceRequest {
     for (let attempt = 1; ; attempt++) {
       const sentAt = performance.now()
       const { replies, timedOut } = await this.#notify(NotifyOp.Quiesce, signal)
-      this.#expiresAt = replies.length === 0 ? Infinity : sentAt + EXPIRY_MS
+      const isAlone = timedOut.length === 0 && replies.every(reply => this.#isOwn(reply))
+      this.#expiresAt = isAlone ? Infinity : sentAt + EXPIRY_MS
       const [late] = timedOut
       if (late === undefined) return this.#failureIn(replies)
       const settings = await readSettings(this.#image, { signal, timeout: this.#timeout })
@@ -123,7 +128,12 @@ class QuiesceRequest {
 
   /** Sends the unquiesce notification. Never rejects, since a watcher that misses it unquiesces after a timeout. */
   async unquiesce(): Promise<void> {
+    if (this.#expiresAt === Infinity) return
     await this.#notify(NotifyOp.Unquiesce, undefined).catch(() => undefined)
+  }
+
+  #isOwn({ client, cookie }: NotifyResult['replies'][number]): boolean {
+    return client === this.#id.client && cookie === this.#image.ownWatch
   }
 
   #notify(op: number, signal: AbortSignal | undefined): Promise<NotifyResult> {

@@ -61,7 +61,7 @@ export async function cloneImage(image: ImageCtx, child: ParsedImage, given: Clo
   if (snapshot === cls.HEAD) {
     throw imageError('EINVAL', pool, oid, 'Only a snapshot can be cloned: use image.at(snapshot).clone()')
   }
-  const header = await readHeader(pool, id, options)
+  const header = await readHeader(pool, id, options, image.header)
   checkReadable({ ...image, header })
   checkWritable(pool, header)
   const found = header.snapshots.find(({ id }) => id === snapshot)

@@ -3,6 +3,7 @@
 
   Each is a single op, or a sequence of ops that can be interrupted at any point without losing data.
 */
+import { settleAll } from '@cephwire/internal'
 import { ignoreErrno, isErrno, RadosError } from '@cephwire/rados'
 import { addSnapshotTo } from '../cls/io.js'
 import { Protection } from '../cls/lifecycle.js'
@@ -55,13 +56,16 @@ export async function createSnapshot(
   const { rados, pool } = image
   const { id } = image.header
   // Checked first, so that no file system is frozen for a snapshot that would fail.
-  const header = await readHeader(pool, id, options)
+  const [header, quiesce] = await Promise.all([
+    readHeader(pool, id, options, image.header),
+    mode ?? defaultQuiesceMode({ rados, pool, id }, options)
+  ])
   checkWritable(pool, header)
   if (await finishSnapshot(image, header, name, options)) {
     throw imageError('EEXIST', pool, headerOid(id), `Snapshot ${name} already exists`)
   }
-  const quiesce = mode ?? (await defaultQuiesceMode({ rados, pool, id }, options))
-  const taken = await whileQuiesced({ rados, pool, id }, quiesce, options, assertQuiesced => {
+  const watched = { rados, pool, id, ownWatch: image.lock?.watch.cookie }
+  const taken = await whileQuiesced(watched, quiesce, options, assertQuiesced => {
     const request = {
       type: 'SnapCreate',
       name,
@@ -117,25 +121,33 @@ export async function takeSnapshot(
   namespace: cls.RawNamespace = cls.USER_NAMESPACE,
   assertQuiesced?: () => void
 ): Promise<SnapshotState> {
-  const { image, options } = operation
-  const { pool } = image
-  const { id, features } = image.header
+  const { image, header, options } = operation
   let snapshot: bigint | undefined
   while (snapshot === undefined) {
     assertQuiesced?.()
     snapshot = await addSnapshot(operation, name, namespace)
   }
-  if (features.has('object-map')) {
-    // If this is interrupted, the snapshot is read without a map, or HEAD's map overstates the changes, until
-    // finishSnapshot() runs. Saving the map before the snapshot exists would leave an object that nothing removes.
-    const oid = objectMapOid(id, snapshot)
-    const map = await pool.read(objectMapOid(id), options)
-    await pool.writeOp(oid).writeFull(map).setXattr(UNFINISHED_XATTR, '').run(options)
-    if (features.has('fast-diff')) await cls.addUpdates(operation.objectMapOp(), cls.addSnapshotToMap({})).run(options)
-    // Without fast-diff, another client can remove the snapshot without the lock.
-    await ignoreErrno('ENOENT', pool.removeXattr(oid, UNFINISHED_XATTR, options))
-  }
-  return (await readSnapshots(pool, headerOid(id), [snapshot], options))[0]!
+  const added = readSnapshots(image.pool, headerOid(header.id), [snapshot], options)
+  await settleAll([added, saveObjectMap(operation, snapshot)])
+  return (await added)[0]!
+}
+
+/**
+ * Copies HEAD's object map for a new snapshot, and marks the objects of HEAD as clean. If this is interrupted, the snapshot
+ * is read without a map, or HEAD's map overstates the changes, until `finishSnapshot()` runs. Saving the map before the
+ * snapshot exists would leave an object that nothing removes.
+ */
+async function saveObjectMap(operation: Operation, snapshot: bigint): Promise<void> {
+  const { image, options } = operation
+  const { pool } = image
+  const { id, features } = image.header
+  if (!features.has('object-map')) return
+  const oid = objectMapOid(id, snapshot)
+  const map = await pool.read(objectMapOid(id), options)
+  await pool.writeOp(oid).writeFull(map).setXattr(UNFINISHED_XATTR, '').run(options)
+  if (features.has('fast-diff')) await cls.addUpdates(operation.objectMapOp(), cls.addSnapshotToMap({})).run(options)
+  // Without fast-diff, another client can remove the snapshot without the lock.
+  await ignoreErrno('ENOENT', pool.removeXattr(oid, UNFINISHED_XATTR, options))
 }
 
 /**

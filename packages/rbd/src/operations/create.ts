@@ -146,10 +146,13 @@ export async function createImage(
   if (stripeUnit !== objectSize || stripeCount !== 1) features.add('striping')
   const dataPool = dataRef ?? settings.get('rbd_default_data_pool')
   const store = dataPool === '' ? pool : await rados.openPool(dataPool, options)
-  if (settings.isEnabled('rbd_validate_pool')) await validatePool(rados, store, options)
+  const [, isTaken] = await Promise.all([
+    settings.isEnabled('rbd_validate_pool') && validatePool(rados, store, options),
+    hasFormat1(pool, name, options)
+  ])
+  if (isTaken) throw imageError('EEXIST', pool, name, 'The image already exists')
   const data = store.id === pool.id ? undefined : store.id
   if (data !== undefined) features.add('data-pool')
-  if (await hasFormat1(pool, name, options)) throw imageError('EEXIST', pool, name, 'The image already exists')
 
   const id = generateId(rados)
   const image = { rados, pool, id, name }

@@ -38,20 +38,19 @@ const named = (bits: bigint, names: readonly string[]): readonly string[] =>
 export async function infoOf({ rados, pool, header, view }: ImageCtx, options: OpOptions): Promise<ImageInfo> {
   const { id, features, snapshots } = header
   const oid = headerOid(id)
-  const [created, accessed, modified, flags, limit, group] = await cls.read(
-    pool,
-    oid,
-    [
-      cls.getCreateTimestamp(),
-      cls.getAccessTimestamp(),
-      cls.getModifyTimestamp(),
-      cls.getFlags(view.id),
-      cls.getSnapshotLimit(),
-      cls.getGroup()
-    ],
-    options
-  )
-  const [operations = 0n] = features.has('operations') ? await cls.read(pool, oid, [cls.getOpFeatures()], options) : []
+  const queries = [
+    cls.getCreateTimestamp(),
+    cls.getAccessTimestamp(),
+    cls.getModifyTimestamp(),
+    cls.getFlags(view.id),
+    cls.getSnapshotLimit(),
+    cls.getGroup()
+  ] as const
+  const [[created, accessed, modified, flags, limit, group], [operations = 0n], mirroring] = await Promise.all([
+    cls.read(pool, oid, queries, options),
+    features.has('operations') ? cls.read(pool, oid, [cls.getOpFeatures()], options) : [],
+    mirroringOf(pool, id, options)
+  ])
   return {
     createTime: new Date(utimeToMillis(created)),
     accessTime: new Date(utimeToMillis(accessed)),
@@ -61,7 +60,7 @@ export async function infoOf({ rados, pool, header, view }: ImageCtx, options: O
     snapshotCount: snapshots.length,
     snapshotLimit: limit === NO_LIMIT ? undefined : Number(limit),
     group: group.pool < 0n ? undefined : await groupOf(rados, pool.namespace, group, options),
-    mirroring: await mirroringOf(pool, id, options)
+    mirroring
   }
 }
 

@@ -7,7 +7,7 @@
 
   The two depend on each other: the removal of a clone releases its parent's snapshot, which may release the parent.
 */
-import { forEachConcurrent } from '@cephwire/internal'
+import { forEachConcurrent, settleAll } from '@cephwire/internal'
 import { ignoreErrno, isErrno } from '@cephwire/rados'
 import { countObjects } from '@cephwire/rados/layout'
 import { decodeNamespace } from '../cls/admin.js'
@@ -57,7 +57,7 @@ const freeing = <T extends { readonly pool: Pool }>(image: T): T => ({
  */
 export async function removeSnapshot(given: OpenImage, snapshot: SnapshotRef, options: OpOptions): Promise<void> {
   const { signal, timeout } = options
-  const image = { ...given, header: await readHeader(given.pool, given.header.id, { signal, timeout }) }
+  const image = { ...given, header: await readHeader(given.pool, given.header.id, { signal, timeout }, given.header) }
   const interrupted =
     typeof snapshot === 'string'
       ? findInterrupted(image.header, { name: snapshot, kind: cls.SnapshotKind.User })
@@ -270,6 +270,14 @@ export async function assertNotInGroup({ image, header, options }: Operation): P
   if (group.pool >= 0n) throw imageError('EMLINK', image.pool, headerOid(header.id), 'The image belongs to a group')
 }
 
+/** Throws a RadosError with EBUSY if an image has another watcher than the operation. */
+async function assertNotOpen({ image: { rados, pool }, header, options, watchCookie }: Operation): Promise<void> {
+  const oid = headerOid(header.id)
+  const watchers = await pool.listWatchers(oid, options)
+  const other = watchers.find(({ client, cookie }) => client !== rados.mon.globalId || cookie !== watchCookie)
+  if (other !== undefined) throw imageError('EBUSY', pool, oid, `The image is open on client.${other.client}`)
+}
+
 /**
  * Checks that an image can be removed, and deletes its trashed snapshots. Returns false if any of them still has
  * clones.
@@ -277,19 +285,11 @@ export async function assertNotInGroup({ image, header, options }: Operation): P
  *   if it belongs to a group
  */
 async function prepareRemoval(operation: Operation): Promise<boolean> {
-  const {
-    image: { rados, pool },
-    header,
-    options
-  } = operation
-  const oid = headerOid(header.id)
+  const { image, header } = operation
   if (header.snapshots.some(({ kind }) => kind !== cls.SnapshotKind.Trash)) {
-    throw imageError('ENOTEMPTY', pool, oid, 'The image has snapshots')
+    throw imageError('ENOTEMPTY', image.pool, headerOid(header.id), 'The image has snapshots')
   }
-  const watchers = await pool.listWatchers(oid, options)
-  const other = watchers.find(({ client, cookie }) => client !== rados.mon.globalId || cookie !== operation.watchCookie)
-  if (other !== undefined) throw imageError('EBUSY', pool, oid, `The image is open on client.${other.client}`)
-  await assertNotInGroup(operation)
+  await settleAll([assertNotOpen(operation), assertNotInGroup(operation)])
   for (const snapshot of header.snapshots) if (await deleteSnapshot(operation, snapshot)) await operation.refresh()
   return operation.header.snapshots.length === 0
 }

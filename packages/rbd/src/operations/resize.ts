@@ -6,6 +6,7 @@
 
   An interrupted resize is completed by running it again.
 */
+import { Reader } from '@cephwire/codec'
 import { isErrno } from '@cephwire/rados'
 import { countObjects } from '@cephwire/rados/layout'
 import * as cls from '../cls/rbd.js'
@@ -67,10 +68,10 @@ export async function resizeLocked(operation: Operation, size: number, options: 
 async function setSize(operation: Operation, oldSize: number, size: number): Promise<boolean> {
   const { pool, header } = operation.image
   const oid = headerOid(header.id)
+  const { method, input, output } = cls.getSize(cls.HEAD)
   for (;;) {
-    const { version } = await pool.stat(oid, operation.options)
-    const [now] = await cls.read(pool, oid, [cls.getSize(cls.HEAD)], operation.options)
-    if (Number(now.size) !== oldSize) return false
+    const { version, results } = await pool.readOp(oid).exec('rbd', method, input).run(operation.options)
+    if (Number(output.decode(new Reader(results[0])).size) !== oldSize) return false
     try {
       await cls
         .addUpdates(operation.headerOp().assertVersion(version), cls.setSize(BigInt(size)))

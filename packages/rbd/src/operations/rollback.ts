@@ -15,6 +15,9 @@ import type { SnapshotRef } from '@cephwire/rados'
 import type { BulkOptions } from '../core/bulk.js'
 import type { OpenImage } from '../lock/maintenance.js'
 
+/** Default number of objects in flight. An object takes three ops in turn, and none of them carries data. */
+const DEFAULT_CONCURRENCY = 32
+
 /**
  * Rolls back an image's size and data to a snapshot.
  * @throws RadosError with ENOENT; with EROFS if another client owns the exclusive lock
@@ -38,7 +41,8 @@ export async function rollback(image: OpenImage, snapshot: SnapshotRef, options:
     const end = countObjects(operation.header.layout, view.size)
     // Without fast-diff, other clients remove snapshots without the lock.
     const beforeChange = operation.header.features.has('fast-diff') ? undefined : verify
-    await forEachObject({ end, filter }, options, object => writer.rollback(object, view.id, beforeChange))
+    const bulk = { ...options, concurrency: concurrency ?? DEFAULT_CONCURRENCY }
+    await forEachObject({ end, filter }, bulk, object => writer.rollback(object, view.id, beforeChange))
     await verify()
   })
 }

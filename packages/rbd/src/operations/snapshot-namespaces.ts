@@ -56,7 +56,7 @@ export interface NamespacedSnapshot extends Snapshot {
  */
 export async function listAllSnapshots(image: ImageCtx, options: OpOptions): Promise<readonly NamespacedSnapshot[]> {
   const { pool, header } = image
-  const { snapshots } = await readHeader(pool, header.id, options)
+  const { snapshots } = await readHeader(pool, header.id, options, header)
   return Promise.all(
     snapshots.map(async ({ id, name, size, time, protected: isProtected, namespace: raw }) => {
       const namespace = await describe(image, admin.decodeNamespace(raw), options)

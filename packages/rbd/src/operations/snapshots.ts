@@ -10,7 +10,7 @@ import { imageError, withSubject } from '../core/errors.js'
 import { headerOid } from '../core/header.js'
 import { findSnapshot, openImageCtx, refreshImageCtx } from '../core/image-ctx.js'
 import { CHILDREN_OID, childrenOf, format1Children, isStaleChild, poolOf } from '../core/linked-images.js'
-import { withoutLock } from '../lock/maintenance.js'
+import { withLock, withoutLock } from '../lock/maintenance.js'
 import { flatten } from './flatten.js'
 import { removeFoundSnapshot, removeSnapshot } from './remove.js'
 import type { OpOptions, SnapshotRef } from '@cephwire/rados'
@@ -159,10 +159,15 @@ export async function purgeSnapshots(
   const doomed = header.snapshots.filter(({ kind, clones, protected: isProtected }) =>
     kind === cls.SnapshotKind.User ? !isProtected : kind === cls.SnapshotKind.Trash && clones === 0
   )
-  for (const [i, snapshot] of doomed.entries()) {
-    signal?.throwIfAborted()
-    await removeFoundSnapshot(image, snapshot, options)
-    progress?.((i + 1) / (doomed.length + kept.length))
+  const removeAll = async (image: OpenImage): Promise<void> => {
+    for (const [i, snapshot] of doomed.entries()) {
+      signal?.throwIfAborted()
+      await removeFoundSnapshot(image, snapshot, options)
+      progress?.((i + 1) / (doomed.length + kept.length))
+    }
   }
+  // The removals share the lock, which a client that asks for it still gets between two of them.
+  const sharesLock = doomed.length > 1 && header.features.has('fast-diff')
+  await (sharesLock ? withLock(image, options, removeAll) : removeAll(image))
   return kept
 }

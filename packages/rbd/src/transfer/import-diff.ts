@@ -9,7 +9,7 @@ import { imageError } from '../core/errors.js'
 import { endOf } from '../core/extents.js'
 import { headerOid } from '../core/header.js'
 import { refreshImageCtx } from '../core/image-ctx.js'
-import { assertHead, asSoleWriter, withExclusiveLock } from '../lock/maintenance.js'
+import { assertHead, asSoleWriter } from '../lock/maintenance.js'
 import { createSnapshot, finishSnapshot, protectSnapshot } from '../operations/create-snapshot.js'
 import { resize } from '../operations/resize.js'
 import { verifyBase } from './diff-base.js'
@@ -53,18 +53,17 @@ export async function importDiff(image: OpenImage, input: Input, options: Import
     const from = checkSnapshots(head, diff)
     return force ? undefined : verifyBase(head, from, diff, { ...op, concurrency }, earlier)
   }
-  const before = await refreshImageCtx(image, op)
+  const [before, watchers] = await Promise.all([
+    refreshImageCtx(image, op),
+    image.pool.listWatchers(headerOid(image.header.id), op)
+  ])
   if (diff.to !== undefined) await finishSnapshot(before, before.header, diff.to, op)
   checkSnapshots(before, diff)
   // A diff that is refused must not take the lock from a client that uses the image.
-  const watchers = await image.pool.listWatchers(headerOid(image.header.id), op)
   const checked = watchers.some(({ cookie }) => cookie !== image.lock?.watch.cookie) ? await check(before) : undefined
   await asSoleWriter(image, op, async owned => {
     // The previous owner of the lock flushes its writes before it releases the lock.
-    const consumed = await check(
-      await withExclusiveLock(owned, op, operation => Promise.resolve(operation.image)),
-      checked
-    )
+    const consumed = await check(await owned.lock.acquireAfterWrites(owned.rados, op), checked)
     await applyRecords(owned, diff, options, consumed)
     await checkEnd(input)
     if (diff.to === undefined) return

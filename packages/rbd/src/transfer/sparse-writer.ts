@@ -54,12 +54,11 @@ export async function withSparseWriter<T>(
   return result
 }
 
-/** The writes in flight to one aligned part of the image, which is at most as large as an object. */
+/** Consecutive writes in flight that share a buffer, which is at most as large as an object. */
 interface Chunk {
-  index: number
-  /** Data of the writes, without gaps, so that an op sends it without a copy. Not allocated for a chunk that is only zeroed. */
+  /** Data of the writes, without gaps, so that an op sends it without a copy. Not allocated if the chunk only zeroes. */
   buffer?: Buffer
-  /** Number of bytes of `buffer` that are in use. */
+  /** Number of bytes of the buffer that are in use. */
   used: number
   /** Extents that are not submitted yet, because the next range may share their op. */
   readonly pending: DataExtent[]
@@ -69,7 +68,8 @@ interface Chunk {
 /**
  * Writer for imports and copies that leaves all-zero blocks unallocated. It writes in a sliding window of `concurrency`
  * chunks. The window limits memory use, and limits how much data an interrupted import can leave missing. Small writes
- * to one object share a chunk and an op, because each op costs the OSD a transaction.
+ * share a chunk, so that they fill the window as large ones do. Those to one object also share an op, because each op
+ * costs the OSD a transaction.
  */
 export class SparseWriter {
   readonly #image: WritableImage
@@ -100,9 +100,9 @@ export class SparseWriter {
     let { offset } = range
     for (let isFull = true; isFull && offset < endOf(range);) {
       const length = Math.min(endOf(range) - offset, this.#chunkBytes - (offset % this.#chunkBytes))
-      const chunk = await this.#admit({ offset, length })
+      const chunk = await this.#admit({ offset, length }, length)
       chunk.buffer ??= this.#spareBuffers.pop() ?? Buffer.allocUnsafeSlow(this.#chunkBytes)
-      const into = chunk.buffer.subarray(chunk.used, (chunk.used += length))
+      const into = chunk.buffer.subarray(chunk.used, chunk.used + length)
       const filled = await fill(into, offset)
       this.#addRuns(chunk, offset, into.subarray(0, filled))
       offset += filled
@@ -114,7 +114,7 @@ export class SparseWriter {
   /** Submits a request to zero a range of the image, without waiting for it to complete. */
   async zero(range: Extent): Promise<void> {
     if (this.#options.isEmpty === true) return
-    const chunk = await this.#admit(range)
+    const chunk = await this.#admit(range, 0)
     addWrite(chunk, zeroImage(this.#image, range, this.#opOptions))
   }
 
@@ -123,22 +123,25 @@ export class SparseWriter {
     return settleAll(this.#window.splice(0).map(chunk => this.#retire(chunk)))
   }
 
-  /** Waits until the window has capacity for a range, and returns the chunk that takes its writes. */
-  async #admit(range: Extent): Promise<Chunk> {
+  /** Waits until the window has capacity for a range with `bytes` of data, and returns the chunk that takes its writes. */
+  async #admit(range: Extent, bytes: number): Promise<Chunk> {
     const { signal, concurrency = DEFAULT_CONCURRENCY } = this.#options
     signal?.throwIfAborted()
     // A range that may overlap an earlier one must land after it.
     if (range.offset < this.#end) await this.drain()
+    const indexOf = (offset: number): number => Math.floor(offset / this.#chunkBytes)
+    const isSameObject = indexOf(range.offset) === indexOf(this.#end - 1)
     this.#end = endOf(range)
-    const index = Math.floor(range.offset / this.#chunkBytes)
     const last = this.#window.at(-1)
     if (last !== undefined) {
-      if (last.writes.length + last.pending.length === 0) Object.assign(last, { index, used: 0 })
-      if (last.index === index && last.writes.length < MAX_CHUNK_OPS) return last
-      this.#submit(last)
+      // The copy-up of an object takes as much memory as a chunk, however small the write is.
+      const mayCopyUp = !isSameObject && range.offset < this.#image.header.head.overlap
+      const fits = !mayCopyUp && last.used + bytes <= this.#chunkBytes && last.writes.length < MAX_CHUNK_OPS
+      if (!fits || !isSameObject) this.#submit(last)
+      if (fits) return last
     }
     if (this.#window.length >= concurrency) await this.#retire(this.#window.shift()!)
-    const chunk = { index, used: 0, pending: [], writes: [] }
+    const chunk = { used: 0, pending: [], writes: [] }
     this.#window.push(chunk)
     return chunk
   }
@@ -162,6 +165,8 @@ export class SparseWriter {
     const blockEnd = (at: number): number => Math.min(data.length, at + sparseSize - ((offset + at) % sparseSize))
     const isZeroAt = (at: number): boolean => data[at] === 0 && isZero(data.subarray(at, blockEnd(at)))
     const isAllZero = isZero(data)
+    if (isAllZero && isEmpty) return
+    chunk.used += data.length
     for (let start = 0, end; start < data.length; start = end) {
       const isHole = isAllZero || isZeroAt(start)
       end = isAllZero ? data.length : blockEnd(start)
