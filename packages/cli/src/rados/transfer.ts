@@ -2,6 +2,7 @@ import { createReadStream, createWriteStream } from 'node:fs'
 import { once } from 'node:events'
 import { stat } from 'node:fs/promises'
 import { pipeline } from 'node:stream/promises'
+import { mapConcurrent } from '@cephwire/internal'
 import { blocksOf } from '../blocks.js'
 import { withTransferProgress } from '../terminal/transfer.js'
 import { withErrorPrefix } from '../tool/error.js'
@@ -12,6 +13,8 @@ import type { PoolContext } from './context.js'
 
 /** Default size of one read or write request, in bytes. */
 const DEFAULT_BLOCK_BYTES = 4 * 1024 * 1024
+/** Number of writes that `rados put` keeps in flight for a file. The OSD executes them in order. */
+const PUT_CONCURRENCY = 4
 
 /**
  * Returns the size in bytes of each read or write request. It is `--block-size`, rounded up to the write alignment if
@@ -77,38 +80,44 @@ async function receive(context: PoolContext, source: Readable): Promise<void> {
  */
 export async function put(context: PoolContext): Promise<void> {
   const { objects, flags, op } = context
-  const [oid = ''] = context.args
+  const [oid = '', path = ''] = context.args
   const start = parseSize('offset', flags.offset, 0)
-  await uploadBlocks(context, 'putting', async (block, position) => {
-    if (block.length === 0) {
-      // As with Ceph's `rados put`, empty input discards the old content even with --offset: the object becomes `start`
-      // zero bytes.
-      await objects.writeFull(oid, block, op)
-      if (start > 0) await objects.truncate(oid, start, op)
-    } else if (position === 0 && flags.offset === undefined) {
-      await objects.writeFull(oid, block, op)
-    } else {
-      await objects.write(oid, block, { offset: start + position, ...op })
+  // A failed write would go unnoticed while a pipe stalls, and the writes to a striped object are not ordered.
+  const isPipelined = flags.striper !== true && (await fileSize(path).catch(() => undefined)) !== undefined
+  await uploadBlocks(
+    context,
+    { verb: 'putting', concurrency: isPipelined ? PUT_CONCURRENCY : 1 },
+    async (block, position) => {
+      if (block.length === 0) {
+        // As with Ceph's `rados put`, empty input discards the old content even with --offset: the object becomes `start`
+        // zero bytes.
+        await objects.writeFull(oid, block, op)
+        if (start > 0) await objects.truncate(oid, start, op)
+      } else if (position === 0 && flags.offset === undefined) {
+        await objects.writeFull(oid, block, op)
+      } else {
+        await objects.write(oid, block, { offset: start + position, ...op })
+      }
     }
-  })
+  )
 }
 
 /** Runs `rados append OBJECT FILE`, which appends a file or stdin to an object. */
 export async function append(context: PoolContext): Promise<void> {
   const { objects, op } = context
   const [oid = ''] = context.args
-  await uploadBlocks(context, 'appending', block => objects.append(oid, block, op))
+  await uploadBlocks(context, { verb: 'appending', concurrency: 1 }, block => objects.append(oid, block, op))
 }
 
 /**
- * Reads the input file of `rados put` or `rados append` in blocks. Calls `writeBlock` sequentially with each block and
- * its offset in the file.
+ * Reads the input file of `rados put` or `rados append` in blocks. Calls `writeBlock` with each block and its offset
+ * in the file. The first block is written alone, so that the object is unchanged if that write fails.
  *
- * @param verb the activity, such as `putting`, for the progress line and error messages
+ * @param settings.verb the activity, such as `putting`, for the progress line and error messages
  */
 async function uploadBlocks(
   context: PoolContext,
-  verb: string,
+  { verb, concurrency }: { readonly verb: string; readonly concurrency: number },
   writeBlock: (block: Uint8Array, position: number) => Promise<unknown>
 ): Promise<void> {
   const { pool, io } = context
@@ -117,13 +126,19 @@ async function uploadBlocks(
   const input = path === '-' ? io.stdin : createReadStream(path, { highWaterMark: size, signal: io.signal })
   const blocks = blocksOf(input, size)
   let position = 0
-  const upload = async (): Promise<void> => {
-    for (;;) {
+  async function* located(): AsyncGenerator<readonly [Uint8Array, number]> {
+    for (let offset = 0; ;) {
       const next = await withErrorPrefix(`error reading input file ${path}`, blocks.next())
       if (next.done === true) return
-      await withErrorPrefix(`error ${verb} ${pool.name}/${oid}`, writeBlock(next.value, position))
-      position += next.value.length
+      yield [next.value, offset]
+      offset += next.value.length
     }
+  }
+  const write = ([block, offset]: readonly [Uint8Array, number]): Promise<number> =>
+    withErrorPrefix(`error ${verb} ${pool.name}/${oid}`, writeBlock(block, offset)).then(() => block.length)
+  const upload = async (): Promise<void> => {
+    for await (const bytes of mapConcurrent(located(), write, () => (position === 0 ? 1 : concurrency)))
+      position += bytes
   }
   await withTransferProgress(
     { label: `${verb} ${oid}`, bytes: () => position, total: () => fileSize(path) },

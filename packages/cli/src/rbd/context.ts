@@ -48,10 +48,10 @@ export const isMissing = (error: unknown): boolean => isErrno(error, 'ENOENT')
  */
 export async function openHead(context: RbdContext, options: Parameters<Rbd['open']>[1] = {}): Promise<Image> {
   const { rbd, target, op } = context
-  const { pool, namespace, image: name = '', imageId: id } = target
-  await openPool(context)
+  const { image: name = '', imageId: id } = target
+  const pool = await openPool(context)
   const what = id === undefined ? `image ${name}` : `image with id ${id}`
-  const spec = id === undefined ? { pool, namespace, name } : { pool, namespace, id }
+  const spec = id === undefined ? { pool, name } : { pool, id }
   return withRbdErrorPrefix(`rbd: error opening ${what}`, rbd.open(spec, { ...op, ...options }))
 }
 

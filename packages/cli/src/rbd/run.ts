@@ -53,6 +53,8 @@ export async function runRbd({ flags, line }: RbdLine, io: Io): Promise<number> 
   const execute = async (mon: MonClient): Promise<number> => {
     const rados = await connect({ mon })
     try {
+      // The name, the header and the object map of an image are read in turn, each from another OSD.
+      rados.preconnect()
       const rbd = new Rbd(rados)
       const defaultPool = (): Promise<string> =>
         withRbdErrorPrefix('rbd: error reading rbd_default_pool', rbd.config.resolve('rbd_default_pool', op))

@@ -5,8 +5,11 @@ import { printResult, withSummaryLine, notFoundError, openHead, openPool, withRb
 import { forEachImage } from './list.js'
 import { invalidArgumentError } from '../target.js'
 import { textTable } from '../../terminal/text-table.js'
-import type { Image, ListedImage } from '@cephwire/rbd'
+import type { Image, ListedImage, Snapshot } from '@cephwire/rbd'
 import type { RbdContext } from '../context.js'
+
+/** Number of diffs in flight. Each holds up to two object maps in memory. */
+const DIFF_CONCURRENCY = 32
 
 interface Usage {
   readonly name: string
@@ -25,12 +28,12 @@ export async function diskUsage(context: RbdContext): Promise<void> {
   const { rbd, target, flags, op } = context
   if (flags.fromSnap !== undefined && target.image === undefined)
     throw invalidArgumentError('image name was not specified')
-  await openPool(context)
+  const pool = await openPool(context)
   const rows = await withSummaryLine(
     'rbd: du failed',
     (async () => {
       const images: ListedImage[] = []
-      for await (const image of rbd.list(target.pool, { ...op, namespace: target.namespace })) {
+      for await (const image of rbd.list(pool, op)) {
         if (target.image === undefined || image.name === target.image) images.push(image)
       }
       if (target.image !== undefined && images.length === 0) {
@@ -39,7 +42,7 @@ export async function diskUsage(context: RbdContext): Promise<void> {
       if (target.image !== undefined) return usageOfAll(context, [await openHead(context)])
       // An empty read fails for an image that cannot be read, which is then reported and left out.
       const ifReadable = (image: Image): Promise<Image> => image.read({ ...op, length: 0 }).then(() => image)
-      return usageOfAll(context, await forEachImage(context, images, ifReadable))
+      return usageOfAll(context, await forEachImage(context, pool, images, ifReadable))
     })()
   )
   const used = rows.reduce((sum, row) => sum + row.used_size, 0)
@@ -64,35 +67,46 @@ async function usageOfAll(context: RbdContext, images: readonly Image[]): Promis
   for (const { name } of images.filter(({ features }) => !features.has('fast-diff'))) {
     await printStderr(context.io, `warning: fast-diff map is not enabled for ${name}. operation may be slow.`)
   }
-  const found = new Map<Image, readonly Usage[]>()
-  await forEachConcurrent(images, async image => found.set(image, await usageOf(context, image)))
-  return images.flatMap(image => found.get(image)!)
+  const versions = images.flatMap(image => versionsOf(context, image))
+  const rows: Usage[] = []
+  await forEachConcurrent(
+    versions.entries(),
+    async ([i, version]) => (rows[i] = await usageOf(context, version)),
+    DIFF_CONCURRENCY
+  )
+  return rows
 }
 
-async function usageOf({ target, flags, op }: RbdContext, image: Image): Promise<readonly Usage[]> {
-  const { name, id } = image
+/** A snapshot or the HEAD of an image, with the snapshot that precedes it. */
+interface Version {
+  readonly image: Image
+  readonly snap: Snapshot | undefined
+  readonly previous: Snapshot | undefined
+}
+
+/** Returns the versions of an image that the command line selects. */
+function versionsOf({ target, flags }: RbdContext, image: Image): readonly Version[] {
+  const { snapshots } = image
   const indexOf = (snap: string): number => {
-    const at = image.snapshots.findIndex(({ name }) => name === snap)
+    const at = snapshots.findIndex(({ name }) => name === snap)
     if (at < 0) throw notFoundError('specified snapshot is not found.')
     return at
   }
   const first = flags.fromSnap === undefined ? 0 : indexOf(flags.fromSnap) + 1
-  const versions = [...image.snapshots, undefined]
-  const end = target.snap === undefined ? versions.length : indexOf(target.snap) + 1
-  const rows: Usage[] = []
-  for (let i = first; i < end; i++) {
-    const snap = versions[i]
-    const view = snap === undefined ? image : image.at(snap.id)
-    const wholeObject = flags.exact !== true
-    const options = { from: versions[i - 1]?.name, wholeObject, fastDiff: wholeObject, includeParent: false }
-    const counted = (async () => {
-      let used = 0
-      for await (const { length, exists } of view.diff({ ...op, ...options })) if (exists) used += length
-      return used
-    })()
-    const used = await withRbdErrorPrefix('rbd: failed to iterate diffs', counted)
-    const identity = { name, id, snapshot: snap?.name, snapshot_id: snap?.id }
-    rows.push({ ...identity, provisioned_size: view.size, used_size: used })
-  }
-  return rows
+  const end = target.snap === undefined ? undefined : indexOf(target.snap) + 1
+  return [...snapshots, undefined].map((snap, i) => ({ image, snap, previous: snapshots[i - 1] })).slice(first, end)
+}
+
+async function usageOf({ flags, op }: RbdContext, { image, snap, previous }: Version): Promise<Usage> {
+  const view = snap === undefined ? image : image.at(snap.id)
+  const wholeObject = flags.exact !== true
+  const options = { from: previous?.name, wholeObject, fastDiff: wholeObject, includeParent: false }
+  const counted = (async () => {
+    let used = 0
+    for await (const { length, exists } of view.diff({ ...op, ...options })) if (exists) used += length
+    return used
+  })()
+  const used = await withRbdErrorPrefix('rbd: failed to iterate diffs', counted)
+  const identity = { name: image.name, id: image.id, snapshot: snap?.name, snapshot_id: snap?.id }
+  return { ...identity, provisioned_size: view.size, used_size: used }
 }

@@ -17,11 +17,11 @@ export async function importImage(context: RbdContext): Promise<void> {
   const { rbd, target, flags, path, op } = context
   const format = flags.exportFormat === undefined ? undefined : flags.exportFormat === '2' ? 2 : 1
   const options = { ...layoutOf(flags), sparseSize: sparseSizeOf(flags), format, ...op } as const
-  await openPool(context)
+  const spec = { ...imageSpecOf(target), pool: await openPool(context) }
   const prefix = 'rbd: import failed'
   const { source, size } = await sourceOf(context, path, prefix)
   const { show, until } = progressOf(context, 'Importing image', size)
-  const importing = rbd.import(imageSpecOf(target), source, { ...options, progress: show })
+  const importing = rbd.import(spec, source, { ...options, progress: show })
   await until(withRbdErrorPrefix(prefix, importing.catch(withTruncationAsEdom)))
 }
 

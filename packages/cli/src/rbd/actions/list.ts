@@ -5,8 +5,12 @@ import { formatBytes } from '../../terminal/units.js'
 import { ToolError } from '../../tool/error.js'
 import { isMissing, openPool, printResult, withRbdErrorPrefix, withSummaryLine } from '../context.js'
 import { formatTime } from '../dates.js'
+import type { Pool } from '@cephwire/rados'
 import type { Image, ListedImage, TrashedImage } from '@cephwire/rbd'
 import type { RbdContext } from '../context.js'
+
+/** Number of images that are inspected at a time. Each takes a few small reads. */
+const IMAGE_CONCURRENCY = 64
 
 async function all<T>(items: AsyncIterable<T>): Promise<readonly T[]> {
   const found: T[] = []
@@ -19,10 +23,10 @@ export const list = (context: RbdContext): Promise<void> =>
   withSummaryLine('rbd: listing images failed', listImages(context))
 
 async function listImages(context: RbdContext): Promise<void> {
-  const { rbd, target, flags, op } = context
-  await openPool(context)
-  const images = await all(rbd.list(target.pool, { ...op, namespace: target.namespace }))
-  if (flags.long === true) return listLong(context, images)
+  const { rbd, flags, op } = context
+  const pool = await openPool(context)
+  const images = await all(rbd.list(pool, op))
+  if (flags.long === true) return listLong(context, pool, images)
   const names = images.map(({ name }) => name)
   await printResult(
     context,
@@ -41,8 +45,8 @@ interface Row {
   readonly lock?: 'exclusive' | 'shared' | undefined
 }
 
-async function listLong(context: RbdContext, images: readonly ListedImage[]): Promise<void> {
-  const rows = (await forEachImage(context, images, image => rowsOf(image, context.op))).flat()
+async function listLong(context: RbdContext, pool: Pool, images: readonly ListedImage[]): Promise<void> {
+  const rows = (await forEachImage(context, pool, images, image => rowsOf(image, context.op))).flat()
   const json = rows.map(({ name, snap, id, size, parent, lock }) => ({
     image: name,
     id,
@@ -109,25 +113,27 @@ export const specOf = (image: { readonly pool: string; readonly namespace: strin
  */
 export async function forEachImage<T>(
   context: RbdContext,
+  pool: Pool,
   images: readonly ListedImage[],
   visit: (image: Image) => Promise<T>
 ): Promise<readonly T[]> {
   const results: (T | undefined)[] = images.map(() => undefined)
-  await forEachConcurrent(images.entries(), async ([i, listed]) => {
-    results[i] = await withListed(context, listed, visit)
-  })
+  const visitListed = async ([i, listed]: [number, ListedImage]): Promise<void> => {
+    results[i] = await withListed(context, pool, listed, visit)
+  }
+  await forEachConcurrent(images.entries(), visitListed, IMAGE_CONCURRENCY)
   return results.filter(result => result !== undefined)
 }
 
 async function withListed<T>(
-  { rbd, target, io, op }: RbdContext,
+  { rbd, io, op }: RbdContext,
+  pool: Pool,
   { id, name }: ListedImage,
   visit: (image: Image) => Promise<T>
 ): Promise<T | undefined> {
-  const { pool, namespace } = target
   try {
     // Inspecting a clone opens its parent, which may also fail.
-    const visiting = rbd.open(id === '' ? { pool, namespace, name } : { pool, namespace, id }, op).then(visit)
+    const visiting = rbd.open(id === '' ? { pool, name } : { pool, id }, op).then(visit)
     return await withRbdErrorPrefix(`rbd: error opening ${name}`, visiting)
   } catch (error) {
     if (!(error instanceof ToolError)) throw error
@@ -138,9 +144,9 @@ async function withListed<T>(
 
 /** Runs `rbd trash ls [POOL[/NAMESPACE]]`, which lists the images in the trash. */
 export async function listTrash(context: RbdContext): Promise<void> {
-  const { rbd, target, flags, op } = context
-  await openPool(context)
-  const listed = all(rbd.trash.list(target.pool, { ...op, namespace: target.namespace }))
+  const { rbd, flags, op } = context
+  const pool = await openPool(context)
+  const listed = all(rbd.trash.list(pool, op))
   const trashed = await withRbdErrorPrefix('rbd: trash list', listed)
   const images = trashed.filter(
     ({ source }) => (flags.all === true && source !== 'removing') || source.startsWith('user')
@@ -153,7 +159,7 @@ export async function listTrash(context: RbdContext): Promise<void> {
     )
   }
   const byId = new Map(images.map(image => [image.id, image]))
-  const rows = await forEachImage(context, images, async image => {
+  const rows = await forEachImage(context, pool, images, async image => {
     const { id, name, source, deletionTime: deleted, defermentEndTime: until } = byId.get(image.id)!
     const status = `${until > new Date() ? 'protected until' : 'expired at'} ${formatTime(until)}`
     const texts = { id, name, source: sourceText(source), deleted_at: formatTime(deleted), status }

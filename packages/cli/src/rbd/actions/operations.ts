@@ -11,13 +11,10 @@ import type { RbdContext } from '../context.js'
 /** Runs `rbd create IMAGE --size SIZE`, which creates a format 2 image. */
 export async function create(context: RbdContext): Promise<void> {
   const { rbd, target, flags, op } = context
-  const { pool, namespace, image = '' } = target
+  const { image: name = '' } = target
   const [size, layout] = [sizeOf(flags), layoutOf(flags)]
-  await openPool(context)
-  await withRbdErrorPrefix(
-    'rbd: create error',
-    rbd.create({ pool, namespace, name: image }, size, { ...layout, ...op })
-  )
+  const pool = await openPool(context)
+  await withRbdErrorPrefix('rbd: create error', rbd.create({ pool, name }, size, { ...layout, ...op }))
   if (flags.thickProvision === true)
     await withWatchedImage(context, { writable: true }, image => allocate(context, image))
 }

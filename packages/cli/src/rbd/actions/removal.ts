@@ -25,8 +25,7 @@ const inGroup = (group = ''): string =>
 /** Runs `rbd rm IMAGE`, which removes an image. */
 export async function remove(context: RbdContext): Promise<void> {
   const { rbd, target, op } = context
-  const spec = imageSpecOf(target)
-  await openPool(context)
+  const spec = { ...imageSpecOf(target), pool: await openPool(context) }
   const { show, until } = progressOf(context, 'Removing image')
   const messages = { ENOTEMPTY: HAS_SNAPSHOTS, EBUSY: HAS_WATCHERS, EMLINK: inGroup() }
   const removing = rbd.remove(spec, { ...op, progress: show }).catch(async (error: unknown) => {

@@ -116,15 +116,15 @@ function findSnapshot(image: Image, snapshot: string | bigint): Image | undefine
 export async function clone(context: RbdContext): Promise<void> {
   const { rbd, target, destination, flags, op } = context
   const [snapshot, layout] = [snapshotRefOf(context)!, layoutOf(flags)]
-  await openPool(context)
-  await openPool({ ...context, target: destination })
-  const parent = findSnapshot(await withRbdErrorPrefix('rbd: clone error', rbd.open(imageSpecOf(target), op)), snapshot)
+  const source = { ...imageSpecOf(target), pool: await openPool(context) }
+  const child = { ...imageSpecOf(destination), pool: await openPool({ ...context, target: destination }) }
+  const parent = findSnapshot(await withRbdErrorPrefix('rbd: clone error', rbd.open(source, op)), snapshot)
   if (parent === undefined) {
     const reason = '(2) No such file or directory'
     throw notFoundError(`cephwire: failed to open parent image: ${reason}\nrbd: clone error: ${reason}`)
   }
   const messages = { EXDEV: 'rbd: clone v2 required for cross-namespace clones.' }
-  await withMessages('rbd: clone error', messages, parent.clone(imageSpecOf(destination), { ...layout, ...op }))
+  await withMessages('rbd: clone error', messages, parent.clone(child, { ...layout, ...op }))
 }
 
 /** Runs `rbd children IMAGE[@SNAP]`, which lists clones. Clones in the trash are listed only with `--all`. */
