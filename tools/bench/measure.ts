@@ -6,7 +6,9 @@ import { promisify } from 'node:util'
 import blankTypes from 'ts-blank-space'
 import { startCluster } from '../ceph/index.js'
 import { compare } from './report.js'
+import { startSlowLink } from './slow-link.js'
 import type { Figure, Result } from './report.js'
+import type { SlowLink } from './slow-link.js'
 import type { Group, Workload } from './workloads.js'
 
 type Figures = Readonly<Partial<Record<Figure, number>>>
@@ -44,14 +46,15 @@ async function compile(library: string, directory: string): Promise<void> {
  * @param beside Directory of a second checkout, whose programs replace the baseline programs.
  */
 export async function measure(
-  { init, prepare, hasFileSystem, works }: Group,
+  { init, prepare, hasFileSystem, isDistant, works }: Group,
   rounds: number,
   directory: string,
   beside?: string
 ): Promise<Result[]> {
   if (hasFileSystem) await compile('cephfs', directory)
   const cluster = await startCluster(init)
-  const env = { ...process.env, CEPH_CONF: cluster.conf }
+  let link: SlowLink | undefined
+  const env: NodeJS.ProcessEnv = { ...process.env, CEPH_CONF: cluster.conf }
 
   /** Writes back what earlier programs have left in the journal of the MDS and in the page cache. */
   async function settle(): Promise<void> {
@@ -83,6 +86,10 @@ export async function measure(
   try {
     if (prepare !== undefined) await cluster.ceph(prepare.split(' '))
     if (hasFileSystem) await cluster.createFileSystem('bench')
+    if (isDistant) {
+      link = await startSlowLink(cluster, directory)
+      env['SLOW_LINK'] = link.library
+    }
     const results: Result[] = []
     for (const work of works) {
       const rows = Object.entries(work.rows)
@@ -109,6 +116,7 @@ export async function measure(
     }
     return results
   } finally {
+    link?.close()
     await cluster.stop()
   }
 }

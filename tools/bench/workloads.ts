@@ -1,3 +1,4 @@
+import { ROUND_TRIP_MS } from './slow-link.js'
 import type { ClusterInit } from '../ceph/index.js'
 import type { Figure } from './report.js'
 
@@ -25,6 +26,8 @@ export interface Group {
   readonly prepare?: string
   /** Whether the cluster gets a file system, and the workloads the program `libcephfs`. */
   readonly hasFileSystem?: true
+  /** Whether the workloads get SLOW_LINK: the library with which a program reaches the cluster over a slow link. */
+  readonly isDistant?: true
   readonly works: readonly Workload[]
 }
 
@@ -63,6 +66,14 @@ const rbd = (work: string, rows: Workload['rows']): Workload => ({
 })
 
 const transfer = (work: string, name: string): Workload => rbd(work, { [name]: 'time', [`${name}, memory`]: 'memory' })
+
+/** Creates a workload for a command of `cephwire` and of Ceph's programs over a slow link. */
+const distant = (work: string, name: string): Workload => ({
+  rows: { [`round trip of ${ROUND_TRIP_MS} ms: ${name}`]: 'time' },
+  ours: `node distant.mjs cephwire ${work}`,
+  other: `node distant.mjs ceph ${work}`,
+  otherName: 'Ceph'
+})
 
 /** Factor for the sizes of the cephfs rows, for a quick trial. */
 const SCALE = Number(process.env['CEPHWIRE_SCALE'] ?? 1)
@@ -222,6 +233,20 @@ export const groups: readonly Group[] = [
       transfer('import', '`rbd import` of 1 GiB'),
       transfer('import-full-diff', '`rbd import-diff` of 1 GiB'),
       transfer('import-diff', '`rbd import-diff` of 4,096 writes of 64 KiB')
+    ]
+  },
+  {
+    init: { monitors: 1, osds: 1 },
+    prepare: 'osd pool create bench 32',
+    isDistant: true,
+    works: [
+      distant('status', '`status`'),
+      distant('ls', '`rados ls` of 32 PGs'),
+      distant('info', '`rbd info`'),
+      distant('du', '`rbd du` of 20 snapshots'),
+      distant('snapshot', '`rbd snap create`'),
+      distant('rollback', '`rbd snap rollback` of 64 objects'),
+      distant('import-diff', '`rbd import-diff` of 1,000 writes of 8 KiB')
     ]
   },
   {

@@ -1,0 +1,54 @@
+/*
+  A slow link to a cluster on 127.0.0.1, for Cephwire and for Ceph's programs alike. It needs no privileges: each port of the
+  cluster has a relay on 127.0.0.2, and slow-link.c redirects the connections of a program there. Bandwidth is not limited.
+*/
+import { execFile } from 'node:child_process'
+import { once } from 'node:events'
+import { connect, createServer } from 'node:net'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import type { Socket } from 'node:net'
+import type { Cluster } from '../ceph/index.js'
+
+export const ROUND_TRIP_MS = 40
+
+/** The running relays of a cluster. */
+export interface SlowLink {
+  /** Path of the library that a program needs in LD_PRELOAD. */
+  readonly library: string
+  close(): void
+}
+
+const SOCKET_OPTIONS = { noDelay: true, allowHalfOpen: true }
+
+/** Starts a relay for each port of the monitors and the OSDs, and compiles the library into `directory`. */
+export async function startSlowLink(cluster: Cluster, directory: string): Promise<SlowLink> {
+  const library = join(directory, 'slow-link.so')
+  await promisify(execFile)('cc', ['-shared', '-fPIC', '-o', library, join(import.meta.dirname, 'slow-link.c')])
+  const maps = JSON.stringify([await cluster.ask('mon dump'), await cluster.ask('osd dump')])
+  const ports = new Set(maps.match(/(?<=127\.0\.0\.1:)[1-9]\d*/g)?.map(Number))
+  const servers = [...ports].map(port =>
+    createServer(SOCKET_OPTIONS, client => relay(client, port)).listen(port, '127.0.0.2')
+  )
+  await Promise.all(servers.map(server => once(server, 'listening')))
+  return { library, close: () => servers.forEach(server => server.close()) }
+}
+
+function relay(client: Socket, port: number): void {
+  client.on('error', () => undefined)
+  // The TCP handshake takes a round trip.
+  setTimeout(() => {
+    if (client.destroyed) return
+    const daemon = connect({ host: '127.0.0.1', port, ...SOCKET_OPTIONS })
+    delay(client, daemon)
+    delay(daemon, client)
+  }, ROUND_TRIP_MS)
+}
+
+/** Passes on the bytes and the end of a socket after half a round trip. */
+function delay(source: Socket, destination: Socket): void {
+  const afterDelay = (action: () => unknown): void => void setTimeout(action, ROUND_TRIP_MS / 2)
+  source.on('data', chunk => afterDelay(() => destination.write(chunk)))
+  source.on('end', () => afterDelay(() => destination.end()))
+  source.on('error', () => afterDelay(() => destination.destroy()))
+}
