@@ -20,7 +20,7 @@ Needs Ceph, a C compiler and librados: apt install ceph-mon ceph-mgr ceph-osd ce
 The NBD rows also need: apt install qemu-utils qemu-block-extra libnbd-bin fio
 The rbd rows also need GNU time, and 8 GiB in the temporary directory: apt install time
 The cephfs rows also need 16 GiB there: apt install ceph-mds libcephfs-dev
-The sftp rows need the same, GNU time and sftp: apt install time openssh-client
+The sftp rows need as much space, and no compiler: apt install ceph-mds time openssh-client
 CEPHWIRE_SCALE=0.01 runs the cephfs and sftp rows at a hundredth of their sizes`
 
 const { values } = parseArgs({
@@ -50,8 +50,8 @@ const before = values.compare === undefined ? undefined : (JSON.parse(readFileSy
 // Exit handlers stop the clusters and remove the directory.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(1))
 
-const directory = await makeDirectory(values.checkout)
-const beside = values.beside === undefined ? undefined : await makeDirectory(values.beside)
+const directory = makeDirectory(values.checkout)
+const beside = values.beside === undefined ? undefined : makeDirectory(values.beside)
 const results: Result[] = []
 for (const group of wanted) results.push(...(await measure(group, Number(values.rounds), directory, beside)))
 const report: Report = { date: new Date().toISOString().slice(0, 10), machine: describeMachine(), results }

@@ -22,7 +22,7 @@ const PROCESSES = 5
  * Creates a temporary directory with the benchmark programs, linked to the built packages of `checkout`. The directory
  * is removed when this process exits.
  */
-export async function makeDirectory(checkout: string): Promise<string> {
+export function makeDirectory(checkout: string): string {
   const directory = mkdtempSync(join(tmpdir(), 'cephwire-bench-'))
   process.once('exit', () => rmSync(directory, { recursive: true, force: true }))
   symlinkSync(resolve(checkout, 'node_modules'), join(directory, 'node_modules'))
@@ -31,7 +31,6 @@ export async function makeDirectory(checkout: string): Promise<string> {
   for (const name of readdirSync(programs).map(file => basename(file, '.mts'))) {
     writeFileSync(join(directory, `${name}.mjs`), blankTypes(readFileSync(join(programs, `${name}.mts`), 'utf8')))
   }
-  await compile('rados', directory)
   return directory
 }
 
@@ -51,7 +50,9 @@ export async function measure(
   directory: string,
   beside?: string
 ): Promise<Result[]> {
-  if (hasFileSystem) await compile('cephfs', directory)
+  for (const library of ['rados', 'cephfs']) {
+    if (works.some(({ other }) => other.startsWith(`./lib${library} `))) await compile(library, directory)
+  }
   const cluster = await startCluster(init)
   let link: SlowLink | undefined
   const env: NodeJS.ProcessEnv = { ...process.env, CEPH_CONF: cluster.conf }

@@ -15,6 +15,8 @@ export interface Output {
   readonly columns?: number | undefined
   readonly rows?: number
   write(bytes: string | Uint8Array, written: (error?: Error | null) => void): unknown
+  cork?(): void
+  uncork?(): void
 }
 
 /** Standard streams, environment and abort signal of a command. Tests substitute their own. */

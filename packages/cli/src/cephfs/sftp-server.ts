@@ -1,7 +1,7 @@
-import { Duplex, Readable, Writable } from 'node:stream'
-import { ToolError } from '../tool/error.js'
+import { Duplex } from 'node:stream'
 import { printStderr } from '../io.js'
 import { escapeLine } from '../terminal/escape.js'
+import { ToolError } from '../tool/error.js'
 import type { Io } from '../io.js'
 import type { CephfsContext } from './context.js'
 
@@ -23,12 +23,20 @@ export async function sftpServer({ fs, flags, io, op }: CephfsContext): Promise<
 }
 
 function stdioOf({ stdin, stdout }: Io): Duplex {
-  const writable = new Writable({
+  const input = stdin[Symbol.asyncIterator]()
+  return new Duplex({
+    read() {
+      input.next().then(
+        next => this.push(next.done === true ? null : next.value),
+        (error: unknown) => this.destroy(error as Error)
+      )
+    },
     writev(chunks, written) {
+      stdout.cork?.()
       for (const [i, { chunk }] of chunks.entries()) {
         stdout.write(chunk as Buffer, i === chunks.length - 1 ? written : () => undefined)
       }
+      stdout.uncork?.()
     }
   })
-  return Duplex.from({ readable: Readable.from(stdin, { objectMode: false }), writable })
 }

@@ -6,11 +6,12 @@
   ignores the reply to Close.
 */
 import { ChunkWriter, settleAll } from '@cephwire/internal'
+import { CHUNK_BYTES } from '../file/file-io.js'
 import type { Readable } from 'node:stream'
 import type { FileHandle } from '../file-handle.js'
 
-/** Size of a coalesced write. Two fit into the 64 requests of 32 KiB that most clients keep in flight. */
-const WRITE_CHUNK_BYTES = 1024 * 1024
+/** Number of requests that most clients keep in flight. */
+const CLIENT_WINDOW = 64
 /** Time after which data that was read ahead is dropped unless the client has gone on. Another client may have changed it. */
 const READ_AHEAD_LIFETIME_MS = 1000
 /** Maximum number of files of one session that are read ahead. */
@@ -30,10 +31,11 @@ class WriteBatch {
   readonly #unsent: UnsentWrite[] = []
   readonly #writer: ChunkWriter
 
-  constructor(handle: FileHandle) {
+  constructor(handle: FileHandle, requestBytes: number) {
     this.#writer = new ChunkWriter({
       position: 0,
-      chunkBytes: WRITE_CHUNK_BYTES,
+      // The client has to fill one chunk while the OSDs write another.
+      chunkBytes: CLIENT_WINDOW * requestBytes >= 2 * CHUNK_BYTES ? CHUNK_BYTES : CHUNK_BYTES / 4,
       // The session limits the requests in flight.
       concurrency: Infinity,
       write: (data, position) => this.#assign(data.length, handle.write(data, { position })),
@@ -167,7 +169,8 @@ export class BulkIo {
   /** Resolves when the data is durable. */
   async write(data: Buffer, position: number): Promise<void> {
     if (data.length === 0) return
-    const batch = this.#batch === undefined || this.#batch.isOver ? new WriteBatch(this.#handle) : this.#batch
+    const batch =
+      this.#batch === undefined || this.#batch.isOver ? new WriteBatch(this.#handle, data.length) : this.#batch
     this.#batch = batch
     try {
       await batch.write(data, position)

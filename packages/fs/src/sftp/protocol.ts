@@ -10,8 +10,8 @@ import type { BigIntStats } from '../stats.js'
 export const VERSION = 3
 /** Maximum size in bytes of a packet without its length field. OpenSSH has the same limit. */
 export const MAX_PACKET_BYTES = 256 * 1024
-/** Maximum number of bytes that one read returns. Its reply has to fit into a packet. */
-export const MAX_READ_BYTES = MAX_PACKET_BYTES - 1024
+/** Maximum size in bytes of the data of a read, and the size that is announced for writes. Both fit into a packet. */
+export const MAX_DATA_BYTES = MAX_PACKET_BYTES - 1024
 /** Maximum size in bytes of a path, as on Linux. Each name of a path may cost a round trip. */
 const MAX_PATH_BYTES = 4095
 

@@ -16,7 +16,8 @@ import {
   entriesReply,
   EOF,
   MAX_PACKET_BYTES,
-  MAX_READ_BYTES,
+  MAX_DATA_BYTES,
+  OK,
   OpenFlag,
   PacketType,
   pathReply,
@@ -41,7 +42,7 @@ export interface Context {
 export interface Job {
   readonly claims: readonly Claim[]
   /** Executes the request. No reply stands for success. */
-  readonly run: () => Promise<Reply | void>
+  readonly run: () => Promise<Reply> | Promise<void>
 }
 
 /** @throws SftpProtocolError; Refusal */
@@ -51,8 +52,6 @@ const { O_RDONLY, O_WRONLY, O_RDWR, O_APPEND, O_CREAT, O_TRUNC, O_EXCL } = const
 /** Codes for a path that leads to no file. */
 const MISSING = ['ENOENT', 'ENOTDIR', 'ELOOP'] as const
 const ENTRIES_PER_REPLY = 100
-/** Size of reads and writes that the server recommends. Unlike the maximum, it keeps the requests aligned with the objects. */
-const RECOMMENDED_IO_BYTES = 128 * 1024
 const MAX_NAME_BYTES = 255n
 /** The flag of statvfs for a read-only file system. */
 const ST_RDONLY = 1n
@@ -86,7 +85,7 @@ function close(packet: PacketReader, { handles }: Context): Job {
 }
 
 function read(packet: PacketReader, { handles }: Context): Job {
-  const [handle, offset, length] = [packet.bytes(), packet.u64(), Math.min(packet.u32(), MAX_READ_BYTES)]
+  const [handle, offset, length] = [packet.bytes(), packet.u64(), Math.min(packet.u32(), MAX_DATA_BYTES)]
   const { io } = handles.file(handle)
   const run = async (): Promise<Reply> => {
     const data = Number.isSafeInteger(offset + length) ? await io.read(offset, length) : []
@@ -194,7 +193,7 @@ function fstatvfs(packet: PacketReader, { fs, handles, readOnly }: Context): Job
 }
 
 function limits(): Job {
-  const fields = [MAX_PACKET_BYTES, RECOMMENDED_IO_BYTES, RECOMMENDED_IO_BYTES, MAX_HANDLES].map(BigInt)
+  const fields = [MAX_PACKET_BYTES, MAX_DATA_BYTES, MAX_DATA_BYTES, MAX_HANDLES].map(BigInt)
   return { claims: [], run: () => Promise.resolve({ type: PacketType.ExtendedReply, fields }) }
 }
 
@@ -228,7 +227,7 @@ function readdir(packet: PacketReader, { fs, handles }: Context): Job {
 
 function mkdir(packet: PacketReader, { fs }: Context): Job {
   const [path, { mode = 0o777 }] = [packet.path(), packet.attrs()]
-  return changeTree(async () => void (await fs.mkdir(path, mode)))
+  return changeTree(() => fs.mkdir(path, mode).then(() => OK))
 }
 
 function rmdir(packet: PacketReader, { fs }: Context): Job {

@@ -126,7 +126,7 @@ export class Session {
   #start(packet: PacketReader): void {
     const [type, id] = [packet.u8(), packet.u32()]
     const reply = this.#execute(type, packet)
-      .then(reply => encodeReply(id, reply ?? OK))
+      .then(reply => encodeReply(id, reply))
       .catch((error: unknown) => encodeReply(id, this.#errorReply(error)))
     this.#inFlight++
     this.#replied = Promise.all([reply, this.#replied]).then(([parts]) => {
@@ -138,7 +138,7 @@ export class Session {
   }
 
   /** @throws SftpProtocolError at once, so that no later request starts */
-  #execute(type: number, packet: PacketReader): ReturnType<Job['run']> {
+  #execute(type: number, packet: PacketReader): Promise<Reply> {
     let job: Job
     try {
       job = decodeRequest(type, packet, this.#context)
@@ -148,9 +148,10 @@ export class Session {
     }
     return this.#order.run(job.claims, async () => {
       // The client of a request that has waited may be gone, and a new session may have changed the files since.
-      if (this.#init.stream.destroyed && type !== PacketType.Close) return
+      if (this.#init.stream.destroyed && type !== PacketType.Close)
+        throw new Refusal(Status.Failure, 'The session has ended')
       for (const { resource, writes } of job.claims) if (writes) this.#context.handles.invalidate(resource)
-      return job.run()
+      return (await job.run()) ?? OK
     })
   }
 

@@ -58,7 +58,7 @@ class Generator {
   }
 
   next(): Request[] {
-    const { below } = this.#random
+    const below = (bound: number): number => this.#random.below(bound)
     const path = (likely = ALL_NAMES): string => this.#path(likely)
     const plain = (likely = ALL_NAMES): string => `${this.#root}/${this.#names(likely)}`
     const kind = this.#pick([FILE_NAMES, FILE_NAMES, DIR_NAMES, ALL_NAMES])
@@ -98,7 +98,7 @@ class Generator {
   }
 
   #attrs(): Value {
-    const { below } = this.#random
+    const below = (bound: number): number => this.#random.below(bound)
     const all: Attrs = {
       // File systems differ in whether a truncation to the same size is a modification.
       size: BigInt(1 + below(100_000)),

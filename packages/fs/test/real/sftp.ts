@@ -41,7 +41,7 @@ export function describeSftp(testbed: Testbed): void {
     async function begin(root: string, options?: ServeSftpOptions): Promise<Served & { served: CephFs }> {
       const served = await testbed.connect({ root })
       const session = serve(served, options)
-      testbed.defer(() => session.stream.destroy() && session.ended)
+      testbed.defer(() => Promise.all([session.stream.destroy(), session.ended]))
       await session.client.init()
       return { ...session, served }
     }
@@ -184,13 +184,11 @@ export function describeSftp(testbed: Testbed): void {
 
     it('an SFTP session whose CephFS client is evicted ends with that error', async () => {
       const { dir } = await testbed.begin()
-      const { client, served, ended } = await begin(dir)
+      const { client, served, stream, ended } = await begin(dir)
       const handle = await client.open('/file', WRITE | CREAT)
       await testbed.evict(served.mon.globalId)
-      let hasEnded = false
-      const result = ended.finally(() => (hasEnded = true))
-      while (!hasEnded) await Promise.race([client.call('write', handle, 0n, 'x'), result])
-      expect(await result).to.include({ code: 'ERR_CEPH_FS_EVICTED' })
+      while (!stream.destroyed) await Promise.race([client.call('write', handle, 0n, 'x'), ended])
+      expect(await ended).to.include({ code: 'ERR_CEPH_FS_EVICTED' })
     })
   })
 }
