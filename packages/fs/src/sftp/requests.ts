@@ -42,7 +42,8 @@ export interface Context {
 export interface Job {
   readonly claims: readonly Claim[]
   /** Executes the request. No reply stands for success. */
-  readonly run: () => Promise<Reply> | Promise<void>
+  // eslint-disable-next-line @typescript-eslint/no-invalid-void-type -- most calls of the client resolve to void
+  readonly run: () => Promise<Reply | void>
 }
 
 /** @throws SftpProtocolError; Refusal */

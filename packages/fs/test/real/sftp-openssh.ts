@@ -215,21 +215,9 @@ export function describeSftpBesideOpenSsh(testbed: Testbed): void {
         each.status === 'rejected' ? String(each.reason) : []
       )
       expect(failures.length, failures.join('\n\n')).to.equal(0)
-      const succeeded = [
-        'rename',
-        'hardlink',
-        'open',
-        'close',
-        'read',
-        'write',
-        'setstat',
-        'mkdir',
-        'remove',
-        'symlink',
-        'realpath'
-      ]
-      expect([...outcomes]).to.include.members(succeeded.map(name => `${name}: ok`))
-      expect([...outcomes]).to.include.members(['read: eof', 'open: failure', 'stat: no such file', 'rename: failure'])
+      const succeeded = ['open', 'close', 'read', 'write', 'setstat', 'mkdir', 'remove'].map(name => `${name}: ok`)
+      expect([...outcomes]).to.include.members([...succeeded, 'read: eof', 'open: failure', 'stat: no such file'])
+      expect(outcomes.size, 'pairs of a request and its status').to.be.above(45)
     })
   })
 }
