@@ -240,13 +240,14 @@ export class ObjectWriter {
     startNext: () => void
   ): Promise<void> {
     const { copiedUp } = this.#context
+    // After mark(), every object may exist.
     const mayHaveExisted = this.mayExist(object)
     const marked = this.#map.mark(object, ObjectState.Exists)
     if (marked !== undefined) await marked
     const op = this.#data.writeOp(this.#oid(object))
 
-    const isIndependent = !this.isBacked(object) || copiedUp.has(object)
-    if (isIndependent) {
+    const needsNoCopyUp = !this.isBacked(object) || copiedUp.has(object)
+    if (needsNoCopyUp) {
       const sent = addSteps(op).run(UNLIMITED)
       startNext()
       await (allowsMissing === true ? ignoreErrno('ENOENT', sent) : sent)
@@ -270,9 +271,9 @@ export class ObjectWriter {
   async #copyUpAndChange(object: number, addSteps: Change['addSteps']): Promise<void> {
     const op = this.#data.writeOp(this.#oid(object))
     const inherited = await this.#readParent(object)
-    const isShared = this.header.snapshots.length > 0 && inherited.length > 0
-    if (isShared) await this.#copyUpIntoSnapshots(object, inherited)
-    await addSteps(isShared ? op : cls.addUpdates(op, sparseCopyup(inherited))).run(UNLIMITED)
+    const snapshotsNeedData = this.header.snapshots.length > 0 && inherited.length > 0
+    if (snapshotsNeedData) await this.#copyUpIntoSnapshots(object, inherited)
+    await addSteps(snapshotsNeedData ? op : cls.addUpdates(op, sparseCopyup(inherited))).run(UNLIMITED)
   }
 
   async #copyUpIfMissing(object: number): Promise<void> {

@@ -92,8 +92,9 @@ export class ExclusiveLock implements LocalOwner {
   readonly #control: Pool
   readonly #followsHeader: boolean
   readonly #server: RequestServer | undefined
-  readonly #rwLock = new RwLock()
-  /** Mutex that admits one operation, handover or close() at a time. It is acquired before `#rwLock`. */
+  /** Held in shared mode by each write and each step, and in exclusive mode to block them. */
+  readonly #ioLock = new RwLock()
+  /** Mutex that admits one operation, handover or close() at a time. It is acquired before `#ioLock`. */
   readonly #operations = new RwLock()
   /** Controller that `close()` aborts, to cancel a lock acquisition that no caller is waiting for. */
   readonly #closing = new AbortController()
@@ -207,25 +208,34 @@ export class ExclusiveLock implements LocalOwner {
     }
     return track(
       this.#requests,
-      this.#rwLock.shared(() => this.#withContext(caller, write))
+      this.#ioLock.shared(() => this.#withContext(caller, write))
     )
   }
 
   /**
    * Runs one step of a long operation between the writes.
-   * @returns false, without running the step, if the lock has been released since `releaseCount` had the given value
+   * @returns false, without running the step, if the lock has been released since it had the given `releaseCount`
    */
-  step(
+  async step(
     operation: LockHolder,
-    releaseCount: number,
+    { releaseCount, signal }: { readonly releaseCount: number; readonly signal: AbortSignal | undefined },
     work: (writer: ObjectWriter) => Promise<unknown>
   ): Promise<boolean> {
-    const caller = { rados: operation.image.rados, timeout: operation.options.timeout, isAbandoned: () => false }
-    return this.#rwLock.shared(async () => {
+    const { image, options } = operation
+    const caller = { rados: image.rados, timeout: options.timeout, isAbandoned: () => false }
+    // A handover that is ahead in the queue may be waiting for a write that is stuck.
+    const acquired = this.#ioLock.acquire('shared')
+    const release = await waitFor(acquired, image, { ...options, signal }).catch((error: unknown) => {
+      void acquired.then(release => release())
+      throw error
+    })
+    try {
       if (this.releaseCount !== releaseCount) return false
       await this.#withContext(caller, context => work(this.#writerFor(operation, context)))
       return true
-    })
+    } finally {
+      release()
+    }
   }
 
   /** Waits for all write requests submitted so far, and throws the first error among them. */
@@ -332,7 +342,7 @@ export class ExclusiveLock implements LocalOwner {
     const begin = async (): Promise<Admission> => {
       cleanups.push(await this.#operations.acquire('exclusive', signal))
       if (!blocksWrites && this.#isLockReady) return { end, blocksWrites }
-      cleanups.push(await this.#rwLock.acquire('exclusive', signal))
+      cleanups.push(await this.#ioLock.acquire('exclusive', signal))
       await raceSignal(Promise.allSettled(this.#inFlight), signal)
       // The operation may change the object map, or stop waiting for its data ops.
       cleanups.unshift(() => (this.#context = undefined))

@@ -1,9 +1,9 @@
 /*
   Common flow of all operations that modify an existing image        src/librbd/Operations.cc
 
-    watch → lock, or a request to the lock owner → read the header → the steps → notify HEADER_UPDATE → unlock, unwatch
+    watch → lock, or a request to the lock owner → read the header → the body → notify HEADER_UPDATE → unlock, unwatch
 
-  A writable handle is already watching the header, and keeps the lock afterwards. The steps run while writes are blocked,
+  A writable handle is already watching the header, and keeps the lock afterwards. The body runs while writes are blocked,
   except in `Operation#forEachObject()`. There the lock is handed over on request, and the operation starts again as a request
   to the new owner.
 */
@@ -61,15 +61,27 @@ export interface ObjectWalk {
 
 type ObjectTask = (writer: ObjectWriter, object: number) => Promise<unknown>
 
-/** Thrown through the steps of an operation when the lock has been handed over. */
+/** Thrown through the body of an operation when the lock has been handed over. */
 class HandedOver extends Error {}
 
-/** Position of a long operation, which outlasts a handover. */
-interface Cursor {
-  /** Number of the first object that the last attempt has not visited. */
-  next: number
-  /** Whether the last owner has refused to run the operation, as the kernel client does. */
-  ownerRefusedRequest: boolean
+/** The state of a long operation that outlasts a handover. */
+class Cursor {
+  /** Number of the object at which the next attempt resumes. */
+  next = 0
+  /** Whether the last owner has refused to run the operation, as krbd does. The next attempt then requests the lock. */
+  ownerRefusedRequest = false
+  #furthest = 0
+
+  /**
+   * Ends an attempt that a handover has interrupted, and returns whether the operation is making progress. Beside an owner
+   * that refuses requests, only a newly visited object is progress.
+   */
+  recordHandover(): boolean {
+    const hasProgressed = !this.ownerRefusedRequest || this.next > this.#furthest
+    this.#furthest = Math.max(this.#furthest, this.next)
+    this.ownerRefusedRequest = false
+    return hasProgressed
+  }
 }
 
 interface RunSettings {
@@ -78,7 +90,7 @@ interface RunSettings {
   readonly asksOwner: boolean
   /** Whether the lock is that of a writable handle, and so outlives the operation. */
   readonly isLongLived: boolean
-  /** Whether the steps conflict with writes. Default: true. */
+  /** Whether the body conflicts with writes. Default: true. */
   readonly blocksWrites?: boolean
 }
 
@@ -94,6 +106,7 @@ export class Operation {
   readonly #lock: ExclusiveLock | undefined
   /** Set if the operation can resume after a handover. */
   readonly #cursor: Cursor | undefined
+  /** The current admission of `run()`. `forEachObject()` may end it and begin another. */
   #admission: Admission | undefined
 
   constructor(image: OpenImage, { timeout }: OpOptions, lock?: ExclusiveLock, cursor?: Cursor) {
@@ -146,12 +159,12 @@ export class Operation {
   }
 
   /**
-   * Runs the steps under the lock, and notifies the watchers.
-   * @returns the result of the steps; the live owner of the lock, if it was not asked
+   * Runs the body under the lock, and notifies the watchers.
+   * @returns the result of the body; the live owner of the lock, if it was not asked
    */
   async run<T>(
     { signal, asksOwner, isLongLived, blocksWrites = true }: RunSettings,
-    steps: (operation: Operation) => Promise<T>
+    body: (operation: Operation) => Promise<T>
   ): Promise<{ readonly result: T } | { readonly owner: Locker }> {
     const lock = this.#lock!
     const { rados, isForwarded } = this.image
@@ -167,7 +180,7 @@ export class Operation {
       if (owner !== undefined) return { owner }
       this.#followLease()
       try {
-        result = await steps(this)
+        result = await body(this)
       } finally {
         // Even after a failure: a writer with a stale snapshot context would modify a snapshot.
         notified = lock.releaseAfter(notifyHeaderUpdate(this.image, this.options))
@@ -185,7 +198,7 @@ export class Operation {
     return { result }
   }
 
-  /** Takes or releases the locks that go with the features, which the steps may have changed. */
+  /** Takes or releases the locks that go with the features, which the body may have changed. */
   async #applyFeatures(): Promise<void> {
     await this.refresh()
     if (!this.header.features.has('exclusive-lock')) await this.#lock!.release(this.options)
@@ -196,28 +209,32 @@ export class Operation {
    * and the header is refreshed afterwards. Otherwise writes stay blocked.
    */
   async forEachObject(walk: ObjectWalk, options: BulkOptions, task: ObjectTask): Promise<void> {
-    const { start = 0, end, filter = () => true, revisits = false } = walk
-    const { concurrency = DEFAULT_CONCURRENCY } = options
     const writer = await this.writer()
-    const visit: ObjectTask = async (writer, object) => filter(writer, object) && task(writer, object)
-    const visitBlocked = (object: number): Promise<unknown> => task(writer, object)
-    const objectsFrom = (first: number): ObjectRange => {
-      return { start, end, filter: object => object >= first && filter(writer, object) }
-    }
-    const cursor = this.#cursor
-    const canResume = cursor !== undefined
-    if (!canResume) return forEachObject(objectsFrom(start), options, visitBlocked)
+    const canResume = this.#cursor !== undefined
+    if (canResume) return this.#walkBetweenWrites(walk, writer, options, task)
+    return forEachObject(objectsOf(walk, writer), options, object => task(writer, object))
+  }
 
-    const resumeAt = revisits ? start : Math.max(start, cursor.next)
-    // An owner that refuses requests (krbd) takes the lock back at once, so one batch is visited before writes are unblocked.
-    const batch = cursor.ownerRefusedRequest
-      ? takeBatch(objectsFrom(resumeAt), concurrency)
-      : { objects: [], next: resumeAt }
-    await forEachConcurrent(batch.objects, visitBlocked, concurrency)
+  async #walkBetweenWrites(
+    walk: ObjectWalk,
+    writer: ObjectWriter,
+    options: BulkOptions,
+    task: ObjectTask
+  ): Promise<void> {
+    const { end, filter, revisits = false } = walk
+    const { concurrency = DEFAULT_CONCURRENCY } = options
+    const cursor = this.#cursor!
+
+    // An owner that refuses requests takes the lock back at once, so one batch is visited before writes are unblocked.
+    const batchSize = cursor.ownerRefusedRequest ? concurrency : 0
+    const batch = takeBatch(objectsOf(walk, writer, revisits ? 0 : cursor.next), batchSize)
+    await forEachConcurrent(batch.objects, object => task(writer, object), concurrency)
     if (batch.next >= end) return options.progress?.(1)
 
-    const step = this.#startSteps(cursor, end, visit)
-    const firstPass = (): Promise<void> => forEachObject(objectsFrom(batch.next), options, step)
+    // Once writes run, the writer changes, and the filter has to be applied again.
+    const visit: ObjectTask = async (writer, object) => filter?.(writer, object) !== false && task(writer, object)
+    const step = this.#startSteps(end, options.signal, visit)
+    const firstPass = (): Promise<void> => forEachObject(objectsOf(walk, writer, batch.next), options, step)
     if (!revisits) return this.#withWritesUnblocked(firstPass)
 
     const left = await this.#revisitModified(walk, concurrency, firstPass, step)
@@ -227,16 +244,14 @@ export class Operation {
     await forEachConcurrent(left, object => visit(last, object), concurrency)
   }
 
-  /**
-   * Returns a function that visits an object between the writes, or throws HandedOver. The cursor ends up at the first
-   * object that a handover has kept from being visited, or else at `end`.
-   */
-  #startSteps(cursor: Cursor, end: number, visit: ObjectTask): (object: number) => Promise<void> {
-    const lock = this.#lock!
+  /** Returns a function that visits an object between the writes, or throws HandedOver. */
+  #startSteps(end: number, signal: AbortSignal | undefined, visit: ObjectTask): (object: number) => Promise<void> {
+    const [lock, cursor] = [this.#lock!, this.#cursor!]
     const { releaseCount } = lock
+    // Nothing is left to resume, unless a handover rejects steps. The first of those is then next.
     cursor.next = end
     return async object => {
-      const isVisited = await lock.step(this, releaseCount, writer => visit(writer, object))
+      const isVisited = await lock.step(this, { releaseCount, signal }, writer => visit(writer, object))
       if (isVisited) return
       cursor.next = Math.min(cursor.next, object)
       throw new HandedOver()
@@ -284,14 +299,29 @@ export class Operation {
   }
 }
 
-/** Returns the first `count` objects of a range, and the number of the object after them. */
+/** The objects of a walk from `first` on. Progress counts from `start`. */
+interface RemainingObjects extends ObjectRange {
+  readonly first: number
+  readonly filter: (object: number) => boolean
+}
+
+function objectsOf({ start = 0, end, filter }: ObjectWalk, writer: ObjectWriter, first = 0): RemainingObjects {
+  return {
+    start,
+    end,
+    first: Math.max(start, first),
+    filter: object => object >= first && filter?.(writer, object) !== false
+  }
+}
+
+/** Returns the next `count` objects, and the number of the object after them. */
 function takeBatch(
-  { start = 0, end, filter }: ObjectRange,
+  { first, end, filter }: RemainingObjects,
   count: number
 ): { readonly objects: number[]; readonly next: number } {
   const objects: number[] = []
-  let next = start
-  for (; next < end && objects.length < count; next++) if (filter?.(next) !== false) objects.push(next)
+  let next = first
+  for (; next < end && objects.length < count; next++) if (filter(next)) objects.push(next)
   return { objects, next }
 }
 
@@ -353,22 +383,22 @@ export const asSoleWriter = <T>(
  * operation, forwards the operation to that client.
  *
  * @param options.beforeForward called before each attempt to forward the operation
- * @returns the result of `steps`, or undefined if the lock owner performed the operation
+ * @returns the result of `body`, or undefined if the lock owner performed the operation
  * @throws RadosError with the errno returned by the lock owner; the same errors as `withExclusiveLock()`
  */
 export async function runMaintenance<T>(
   given: OpenImage,
   request: OwnerRequest,
   options: BulkOptions & { readonly beforeForward?: () => void },
-  steps: (operation: Operation) => Promise<T>
+  body: (operation: Operation) => Promise<T>
 ): Promise<T | undefined> {
-  if (given.operation !== undefined) return withExclusiveLock(given, options, steps)
+  if (given.operation !== undefined) return withExclusiveLock(given, options, body)
   return withLock(given, options, async image => {
-    const cursor = { next: 0, ownerRefusedRequest: false }
+    const cursor = new Cursor()
     const blocksWrites = !BESIDE_WRITES.includes(request.type)
     let forwarded: ForwardedRequest | undefined
     try {
-      for (let furthest = 0; ;) {
+      for (;;) {
         try {
           const settings = {
             signal: options.signal,
@@ -376,7 +406,7 @@ export async function runMaintenance<T>(
             isLongLived: given.lock !== undefined,
             blocksWrites
           }
-          const outcome = await new Operation(image, options, image.lock, cursor).run(settings, steps)
+          const outcome = await new Operation(image, options, image.lock, cursor).run(settings, body)
           if ('result' in outcome) return outcome.result
           options.beforeForward?.()
           forwarded ??= new ForwardedRequest(image, image.lock.watch, request, options)
@@ -386,11 +416,7 @@ export async function runMaintenance<T>(
         } catch (error) {
           if (forwarded?.isAlreadyDone(error) === true) break
           if (!(error instanceof HandedOver) || image.isForwarded === true) throw error
-          // A handover restarts the timeout, unless the owner refuses requests and this attempt has visited no new object.
-          const isStuck = cursor.ownerRefusedRequest && cursor.next <= furthest
-          if (!isStuck) forwarded?.touch()
-          furthest = Math.max(furthest, cursor.next)
-          cursor.ownerRefusedRequest = false
+          if (cursor.recordHandover()) forwarded?.touch()
         }
       }
     } finally {
@@ -406,23 +432,21 @@ export async function runMaintenance<T>(
  *
  * @param options.tryOnly whether to fail with EROFS if a live client owns the lock
  * @throws RadosError with EROFS if the owner refuses to release the lock; with EBUSY if it does not release it in time;
- *   with ENOTSUP for an image that only librbd can modify; any error thrown by `steps`
+ *   with ENOTSUP for an image that only librbd can modify; any error thrown by `body`
  */
 export async function withExclusiveLock<T>(
   given: OpenImage,
   options: OpOptions & { readonly tryOnly?: boolean | undefined },
-  steps: (operation: Operation) => Promise<T>
+  body: (operation: Operation) => Promise<T>
 ): Promise<T> {
   const { operation } = given
-  if (operation !== undefined) return operation.refresh().then(() => steps(operation))
+  if (operation !== undefined) return operation.refresh().then(() => body(operation))
   const settings = {
     signal: options.signal,
     asksOwner: options.tryOnly !== true,
     isLongLived: given.lock !== undefined
   }
-  const outcome = await withLock(given, options, image =>
-    new Operation(image, options, image.lock).run(settings, steps)
-  )
+  const outcome = await withLock(given, options, image => new Operation(image, options, image.lock).run(settings, body))
   if ('result' in outcome) return outcome.result
   const why = `${nameOf(outcome.owner)} has the image open and owns its exclusive lock`
   throw imageError('EROFS', given.pool, headerOid(given.header.id), why)
@@ -431,17 +455,17 @@ export async function withExclusiveLock<T>(
 /**
  * Runs an operation that librbd performs without the exclusive lock, such as protecting a snapshot.
  *
- * @throws RadosError with ENOTSUP for an image that only librbd can modify; any error thrown by `steps`
+ * @throws RadosError with ENOTSUP for an image that only librbd can modify; any error thrown by `body`
  */
 export async function withoutLock<T>(
   image: OpenImage,
   { signal, timeout }: OpOptions,
-  steps: (operation: Operation) => Promise<T>
+  body: (operation: Operation) => Promise<T>
 ): Promise<T> {
-  if (image.operation !== undefined) return withExclusiveLock(image, { signal, timeout }, steps)
+  if (image.operation !== undefined) return withExclusiveLock(image, { signal, timeout }, body)
   const operation = new Operation(await refreshImageCtx(atHead(image), { signal, timeout }), { timeout })
   checkWritable(image.pool, operation.header)
-  const result = await steps(operation).catch(async (error: unknown) => {
+  const result = await body(operation).catch(async (error: unknown) => {
     await notifyHeaderUpdate(image, { timeout }).catch(() => undefined)
     throw error
   })

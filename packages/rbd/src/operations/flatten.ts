@@ -25,7 +25,7 @@ import type { ParentLink } from './remove.js'
 export async function flatten(image: OpenImage, options: BulkOptions): Promise<void> {
   assertHead(image)
   let linkToRemove: ParentLink | undefined
-  const steps = async (operation: Operation): Promise<void> => {
+  const body = async (operation: Operation): Promise<void> => {
     const { pool, header } = operation.image
     const oid = headerOid(header.id)
     // The header references the parent as long as any snapshot needs it, and a clone's parent overlap can be 0.
@@ -42,9 +42,10 @@ export async function flatten(image: OpenImage, options: BulkOptions): Promise<v
     if (!isStillReferenced) linkToRemove = link
   }
   try {
-    await runMaintenance(image, { type: 'Flatten' }, options, steps)
+    await runMaintenance(image, { type: 'Flatten' }, options, body)
   } finally {
-    // Runs after writes are unblocked, because it may remove the parent image. A second flatten could not catch up on it.
+    // This may remove the parent image, so it runs after writes are unblocked. It also runs after an error, because a
+    // second flatten would fail with EINVAL and leave the child record.
     if (linkToRemove !== undefined) await detachChild(image, linkToRemove, options)
   }
 }

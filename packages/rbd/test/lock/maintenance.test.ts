@@ -3,7 +3,7 @@ import { encode } from '@cephwire/codec'
 import { s32, versioned } from '@cephwire/codec/struct'
 import { RadosTimeoutError } from '@cephwire/rados'
 import { until } from '@cephwire/tools/ceph'
-import { stepTime } from '@cephwire/tools/own-time'
+import { scaleTimeout, stepTime } from '@cephwire/tools/own-time'
 import { expect } from 'chai'
 import { failOnce, rejectionOf } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'
@@ -244,6 +244,27 @@ describe('maintenance operations on an image that is in use', () => {
     const diff = Buffer.concat(await image.exportDiff({ from: 'a' }).toArray())
     await guest.write('g')
     expect(await rejectionOf(image.importDiff(Readable.from([diff])))).to.include({ code: 'ESTALE' })
+    expect(await guest.isExclusiveLockOwner()).to.equal(true)
+  })
+
+  it('a flatten() times out while a handover waits for a write to a full pool', async () => {
+    // The parent is empty, so the flatten itself writes no data.
+    const parent = await f.rbd.create('rbd/parent', 2 ** 16 * 4 * KiB, { objectSize: 4 * KiB })
+    await parent.createSnapshot('s')
+    const { dataPoolId } = await parent.at('s').clone('rbd/disk', { format: 2, dataPool: 'data' })
+    const { rbd, rados } = await f.connect()
+    const owner = await rbd.open('rbd/disk', { writable: true })
+    const guest = await f.rbd.open('rbd/disk', { writable: true })
+    f.cluster.state.osdmap.updatePool(Number(dataPoolId), { flags: new Set(['hashpspool', 'full'] as const) })
+    await rados.listPools()
+    let others: Promise<unknown> | undefined
+    const progress = (): void => {
+      others ??= Promise.allSettled([owner.write('w', { timeout: 0 }), guest.acquireExclusiveLock({ timeout: 0 })])
+    }
+    const error = await rejectionOf(owner.flatten({ progress, concurrency: 1, timeout: scaleTimeout(300) }))
+    expect(error).to.be.instanceOf(RadosTimeoutError).and.include({ reason: 'pool-full' })
+    f.cluster.state.osdmap.updatePool(Number(dataPoolId), { flags: new Set(['hashpspool'] as const) })
+    await others
     expect(await guest.isExclusiveLockOwner()).to.equal(true)
   })
 
