@@ -215,7 +215,7 @@ class Export {
       }
     } catch (error) {
       if (!concernsOneEntry(error)) throw error
-      finish = () => Promise.reject(error as Error)
+      finish = () => Promise.resolve(this.#failure(error))
     }
     yield { bytes: 0, run: finish }
   }
@@ -301,7 +301,10 @@ class Export {
   async *#encode(item: Item, { inode, extents, data }: Content): AsyncGenerator<Buffer, void, undefined> {
     const { onEntry, onWarning } = this.#options
     const entry = this.#entryOf(item, inode, extents)
-    if (entry === undefined) return void (await onWarning?.(`${item.path}: the socket is skipped`))
+    if (entry === undefined) {
+      await onWarning?.(`${item.path}: the socket is skipped`)
+      return
+    }
     this.#isInEntry = true
     yield format.encodeHeaders(entry)
     if (entry.type === 'File') yield* data

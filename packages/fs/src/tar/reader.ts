@@ -176,7 +176,7 @@ export class TarReader {
 
   #time(text: string | undefined): bigint | undefined {
     if (text === undefined) return undefined
-    const [, sign, seconds, fraction = ''] = /^(-?)(\d{1,20})(?:\.(\d*))?$/.exec(text) ?? []
+    const [, sign = '', seconds, fraction = ''] = /^(-?)(\d{1,20})(?:\.(\d*))?$/.exec(text) ?? []
     if (seconds === undefined) throw this.error('a header has an invalid time')
     return BigInt(sign + seconds + fraction.padEnd(9, '0').slice(0, 9))
   }
