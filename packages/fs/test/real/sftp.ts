@@ -41,7 +41,10 @@ export function describeSftp(testbed: Testbed): void {
     async function begin(root: string, options?: ServeSftpOptions): Promise<Served & { served: CephFs }> {
       const served = await testbed.connect({ root })
       const session = serve(served, options)
-      testbed.defer(() => Promise.all([session.stream.destroy(), session.ended]))
+      testbed.defer(() => {
+        session.stream.destroy()
+        return session.ended
+      })
       await session.client.init()
       return { ...session, served }
     }
