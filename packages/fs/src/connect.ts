@@ -23,6 +23,11 @@ export interface CephFsOptions extends RadosOptions {
    * own, since an MDS has one session for each global_id and evicts a client by its address. Default: none.
    */
   readonly mon?: MonClient | undefined
+  /**
+   * Whether to use the session of `mon` instead of a new one, which saves six round trips. Only one client at a time can do
+   * so, `mon` has to outlive it, and its eviction blocklists `mon`. Default: false.
+   */
+  readonly reuseMon?: boolean | undefined
   /** Name of the file system. Default: client_fs, or else the cluster's default file system, or the only one that the key may see. */
   readonly fs?: string | undefined
   /**
@@ -47,6 +52,7 @@ export interface CephFsOptions extends RadosOptions {
 const optionKinds = {
   ...monClientOptionKinds,
   mon: 'object',
+  reuseMon: 'boolean',
   timeout: 'number',
   readPolicy: 'string',
   crushLocation: 'string',
@@ -62,6 +68,9 @@ const optionKinds = {
 } as const satisfies OptionKinds<CephFsOptions>
 
 const DEFAULT_TIMEOUT_MS = 30_000
+
+/** MonClients whose session a client is using. An MDS has one session for each global_id. */
+const inUse = new WeakSet<MonClient>()
 
 const invalid = (option: string, message: string): Error =>
   optionError('connect', { option, message, code: 'ERR_INVALID_ARG_VALUE' })
@@ -149,7 +158,7 @@ export async function findSubvolume(
 export async function connect(options: CephFsOptions = {}): Promise<CephFs> {
   checkOptions(options, optionKinds, 'connect')
   options = copyOptions(options)
-  const { fs, root, subvolume, uid, gid, groups, umask = 0o022, signal, ...forRados } = options
+  const { reuseMon = false, fs, root, subvolume, uid, gid, groups, umask = 0o022, signal, ...forRados } = options
   checkIdentity({ uid, gid, groups })
   const givenGroups = groups?.slice()
   const rootNames = namesOf(parsePath(root ?? '/', 'root'))
@@ -161,7 +170,8 @@ export async function connect(options: CephFsOptions = {}): Promise<CephFs> {
     throw invalid('subvolume', 'expected NAME or GROUP/NAME')
   if (umask > 0o777)
     throw optionError('connect', { option: 'umask', message: 'expected at most 0o777', code: 'ERR_OUT_OF_RANGE' })
-  const connection = withInherited(forRados)
+  if (reuseMon && !(options.mon instanceof MonClient)) throw invalid('reuseMon', 'needs a MonClient as the option mon')
+  const connection = reuseMon ? forRados : withInherited(forRados)
   const { timeout, clock = createSystemClock({ ref: false }) } = connection
 
   const rados = await connectUntilAborted(connection, signal)
@@ -173,6 +183,9 @@ export async function connect(options: CephFsOptions = {}): Promise<CephFs> {
   let client: Client | undefined
   try {
     return await calls.run(new Call(calls, { syscall: 'mount', path: root ?? '/' }, { signal }), async call => {
+      if (inUse.has(mon)) throw call.error('EBUSY', 'another client is using the session of this MonClient')
+      inUse.add(mon)
+      cleanups.push(() => inUse.delete(mon))
       // A monitor sends the configuration database before any map.
       const fsmap = await listFileSystems(call, mon)
       const settings = readSettings(mon.config.options)
@@ -225,6 +238,7 @@ function withInherited({ mon, ...options }: RadosOptions): RadosOptions {
 /** Connects to rados. Afterwards the signal must not destroy the MonClient before the sessions are closed. */
 async function connectUntilAborted(options: RadosOptions, signal: AbortSignal | undefined): Promise<Rados> {
   signal?.throwIfAborted()
+  if (options.mon !== undefined) return connectToRados(options)
   const connecting = new AbortController()
   const unsubscribe = onAbort(signal, () => connecting.abort(signal?.reason))
   try {

@@ -190,6 +190,7 @@ describe('the API conventions in @cephwire/fs', () => {
       { rooot: '/' },
       { root: '/a/../b' },
       { subvolume: 'a/b/c' },
+      { reuseMon: true },
       { groups: [-1] },
       { mon: {} as never },
       { uid: 2 ** 32 },

@@ -42,14 +42,17 @@ export async function runCephfs({ flags, line }: CephfsLine, io: Io): Promise<nu
 
   const execute = async (mon: MonClient): Promise<number> => {
     try {
-      await withFileSystem({ ...options, mon }, io, fs => command.run({ fs, args, flags, io, op, failures }))
+      await withFileSystem({ ...options, mon, reuseMon: true }, io, fs =>
+        command.run({ fs, args, flags, io, op, failures })
+      )
     } catch (error) {
       io.signal.throwIfAborted()
       await failures.report('', error)
     }
     return failures.exitCode
   }
-  return withClient(line, io, execute)
+  // Closing the MDS session after ^C needs the client.
+  return withClient(line, io, execute, { keepOpenOnInterrupt: true })
 }
 
 /**
