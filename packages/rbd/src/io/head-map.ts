@@ -39,8 +39,7 @@ export class HeadMap {
   readonly #map: ObjectMap | undefined
   readonly #isTrusted: boolean
   readonly #mapOp: () => WriteOp
-  #queued: Mark[] = []
-  #isFlushing = false
+  readonly #queued: Mark[] = []
 
   /** Loads HEAD's object map. Like librbd, flags a corrupt map as invalid so that the image remains writable. */
   static async load(
@@ -94,25 +93,15 @@ export class HeadMap {
   mark(object: number, state: number): Promise<void> | undefined {
     if (this.#map === undefined || stateOf(this.#map, object) === state) return undefined
     return new Promise((resolve, reject) => {
-      this.#queued.push({ object, state, resolve, reject })
-      if (!this.#isFlushing) void this.#flush()
+      // Wait one event loop turn, so that all objects of a request, and all requests issued together, share a batch.
+      if (this.#queued.push({ object, state, resolve, reject }) === 1) setImmediate(() => this.#flush())
     })
   }
 
-  /**
-   * Sends the queued object map updates to the OSD, coalescing adjacent objects into one op. Updates that are queued
-   * during the send go into the next batch.
-   */
-  async #flush(): Promise<void> {
-    this.#isFlushing = true
-    while (this.#queued.length > 0) {
-      // Wait one event loop turn, so that all objects of a request, and all requests issued together, share a batch.
-      await new Promise(resolve => setImmediate(resolve))
-      const marks = this.#queued.sort((a, b) => a.object - b.object)
-      this.#queued = []
-      await Promise.all(runsOf(marks).map(run => this.#store(run)))
-    }
-    this.#isFlushing = false
+  /** Sends the queued object map updates to the OSD, coalescing adjacent objects into one op. */
+  #flush(): void {
+    const marks = this.#queued.splice(0).sort((a, b) => a.object - b.object)
+    for (const run of runsOf(marks)) void this.#store(run)
   }
 
   async #store(run: readonly Mark[]): Promise<void> {
