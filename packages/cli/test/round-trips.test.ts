@@ -59,7 +59,7 @@ describe('the number of sequential round trips', () => {
   }
 
   async function drain(items: AsyncIterable<unknown>): Promise<void> {
-    for await (const _ of items);
+    await Readable.from(items).toArray()
   }
 
   const realNow = { system: systemClock.now.bind(systemClock), wall: Date.now }
