@@ -102,10 +102,11 @@ async function testsOf(cluster, fileSystem) {
         cp photos/film mountpoint/mounted; cmp photos/film mountpoint/mounted`)
       await sh('cephwire cephfs get -r /clone clone; git -C clone fsck --full --strict; diff -r -x .git origin clone')
     },
-    'an exceeded quota fails sftp and cp on an sshfs mount, and the server names it': async () => {
+    'an exceeded quota fails sftp, scp and cp on an sshfs mount, and the server names it': async () => {
       await sh('cephwire cephfs mkdir /small; cephwire cephfs quota /small --max-bytes 5M')
       const { code, stderr } = await run(bash(`${sftp} <<<'put photos/film /small'`), env)
       assert.deepEqual([code, /EDQUOT/.test(stderr)], [1, true], stderr)
+      assert.equal((await run(bash('scp -D cephwire-sftp-server photos/film ceph:/small/copied'), env)).code, 1)
       await sh(`${documented('sshfs ')} >/dev/null 2>&1; trap 'fusermount3 -uz mountpoint' EXIT
         if cp photos/film mountpoint/small/mounted; then exit 1; fi`)
     },

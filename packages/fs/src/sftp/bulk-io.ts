@@ -143,6 +143,9 @@ export class BulkIo {
   readonly #size: number
   readonly #readingAhead: Set<BulkIo>
   #batch: WriteBatch | undefined
+  #lastWrite: Promise<void> | undefined
+  /** The failed write with the lowest offset. */
+  #gap: { readonly position: number; readonly error: unknown } | undefined
   #reader: SequentialReader | undefined
   /** Offset after the last read. */
   #readEnd: number | undefined
@@ -166,9 +169,25 @@ export class BulkIo {
     return bytesRead === 0 ? [] : [buffer.subarray(0, bytesRead)]
   }
 
-  /** Resolves when the data is durable. */
+  /**
+   * Resolves when the data is durable, and after all earlier writes. Once a write has failed, those beyond it fail too, until
+   * the client goes back to its offset: scp heeds only the last reply, and would take a file with a gap for complete.
+   */
   async write(data: Buffer, position: number): Promise<void> {
     if (data.length === 0) return
+    if (this.#gap !== undefined && position > this.#gap.position) throw this.#gap.error
+    this.#gap = undefined
+    const outcomes = Promise.allSettled([this.#lastWrite, this.#writeInBatch(data, position)])
+    this.#lastWrite = outcomes.then(([, own]) => {
+      if (this.#gap !== undefined && position > this.#gap.position) throw this.#gap.error
+      if (own.status === 'fulfilled') return
+      this.#gap = { position, error: own.reason }
+      throw own.reason
+    })
+    return this.#lastWrite
+  }
+
+  async #writeInBatch(data: Buffer, position: number): Promise<void> {
     const batch =
       this.#batch === undefined || this.#batch.isOver ? new WriteBatch(this.#handle, data.length) : this.#batch
     this.#batch = batch

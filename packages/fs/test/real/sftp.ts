@@ -185,6 +185,17 @@ export function describeSftp(testbed: Testbed): void {
       expect((await upload(client, handle, data)).filter(({ status }) => status !== 'ok')).to.deep.equal([])
     })
 
+    it('after a failed SFTP write, those beyond it fail until the client repeats it, so that scp sees the failure', async () => {
+      const { fs, dir } = await testbed.begin()
+      await fs.setQuota(dir, { maxBytes: MiB })
+      const { client } = await begin(dir)
+      const handle = await client.open('/file', WRITE | CREAT)
+      const write = async (at: number): Promise<unknown> => (await client.call('write', handle, BigInt(at), 'x')).status
+      expect(await write(2 * MiB)).to.equal('failure')
+      await fs.setQuota(dir, { maxBytes: 0 })
+      expect([await write(3 * MiB), await write(2 * MiB), await write(3 * MiB)]).to.deep.equal(['failure', 'ok', 'ok'])
+    })
+
     it('an SFTP session whose CephFS client is evicted ends with that error', async () => {
       const { dir } = await testbed.begin()
       const { client, served, stream, ended } = await begin(dir)
