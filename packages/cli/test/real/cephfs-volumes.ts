@@ -47,7 +47,7 @@ export function describeVolumes(getCluster: () => Cluster): void {
 
     it('the provisioner in docs/recipes.md runs with the documented key, and leaves no subvolume and no key', async () => {
       const cluster = getCluster()
-      const caps = /client\.provisioner (mgr '.*?') \\\n *(mon '.*?') >/.exec(recipes)!.slice(1).join(' ')
+      const caps = /client\.provisioner (mgr '.*?') \\\n *(mon '.*?') -o/.exec(recipes)!.slice(1).join(' ')
       const [{ key }] = (await cluster.ask(`auth get-or-create client.provisioner ${caps}`)) as unknown as [
         { key: string }
       ]
