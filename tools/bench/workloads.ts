@@ -237,7 +237,12 @@ export const groups: readonly Group[] = [
   },
   {
     // The relays need the same ports on another address.
-    init: { monitors: 1, osds: 1, settings: { public_addr: '127.0.0.1', cluster_addr: '127.0.0.1' } },
+    init: {
+      monitors: 1,
+      osds: 1,
+      objectstore: 'bluestore',
+      settings: { public_addr: '127.0.0.1', cluster_addr: '127.0.0.1' }
+    },
     prepare: 'osd pool create bench 32',
     isDistant: true,
     works: [
