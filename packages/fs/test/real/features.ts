@@ -180,7 +180,8 @@ export function describeFeatures(testbed: Testbed): void {
         return socket
       }
       const { fs, dir } = await testbed.begin({ msMode: 'legacy', dial })
-      const mds = sockets.at(-1)!
+      const fsmap = (await fs.mon.command({ prefix: 'fs dump', format: 'json' })).text()
+      const mds = sockets.findLast(({ port }) => fsmap.includes(`"127.0.0.1:${port}"`))!
       await (await fs.open(`${dir}/file`, 'w')).write('acknowledged')
       isRefused = port => port === mds.port && sockets.filter(each => each.port === port).length >= 2
       mds.socket.resetAndDestroy()
