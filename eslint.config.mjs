@@ -79,7 +79,7 @@ const boundaries = extra => [
 const codecLibraries = (allowed = []) => [
   'error',
   {
-    paths: ['buffer-layout', 'binary-parser']
+    paths: ['buffer-layout', 'binary-parser', 'tar']
       .filter(name => !allowed.includes(name))
       .map(name => ({
         name,
@@ -217,8 +217,8 @@ export default defineConfig(
         'error',
         {
           ignoredFiles: ['{projectRoot}/test/**/*', '{projectRoot}/eslint.config.*'],
-          // The last two are bundled into the published file.
-          ignoredDependencies: ['@cephwire/tools', 'buffer-layout', 'binary-parser']
+          // The last three are bundled into the published files.
+          ignoredDependencies: ['@cephwire/tools', 'buffer-layout', 'binary-parser', 'tar']
         }
       ]
     }
