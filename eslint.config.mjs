@@ -79,7 +79,7 @@ const boundaries = extra => [
 const codecLibraries = (allowed = []) => [
   'error',
   {
-    paths: ['buffer-layout', 'binary-parser', 'tar']
+    paths: ['buffer-layout', 'binary-parser']
       .filter(name => !allowed.includes(name))
       .map(name => ({
         name,
