@@ -1,4 +1,4 @@
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest, startCluster, until } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
 import { Assistant } from '../support/mcp.js'
 import type { Cluster } from '@cephwire/tools/ceph'
@@ -45,8 +45,11 @@ for (const release of releasesUnderTest()) {
     it('the MCP tools `cluster_changes` and `cluster_state` stay current after the manager is killed', async () => {
       await cluster.daemons.get('mgr.x')!.end('SIGKILL')
       await cluster.ask('osd set noout')
-      const { text } = await assistant.call('cluster_changes', { wait: 10, contains: 'noout' })
-      expect(text).to.match(/osdmap e\d+: .*noout/)
+      // The option `wait` would not wait, since there are earlier changes.
+      await until('the change is reported', async () => {
+        const { text } = await assistant.call('cluster_changes', { contains: 'noout' })
+        return /osdmap e\d+: .*noout/.test(text)
+      })
       const state = await assistant.call('cluster_state')
       expect(state.text).to.include('flags noout').and.include('quorum a')
     })
