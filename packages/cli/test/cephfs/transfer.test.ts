@@ -356,7 +356,7 @@ describe('copying between two file systems', () => {
       expect(modeOf(`${to}/a`)).to.equal('600')
     })
 
-    it('sync follows a chmod of the source without a copy, but opens a file or a directory to nobody new', async () => {
+    it('sync follows a chmod of the source without a copy, unless that widens access to a file or a directory', async () => {
       writeTree(from, { script: '1', private: '1', d: {}, e: {} })
       chmodAll(from, { a: 0o644, script: 0o640, private: 0o600, d: 0o755, e: 0o700 })
       await syncTree()

@@ -246,7 +246,7 @@ class Import {
     return this.#call.step('import', key === '' ? path : joinPath(path, key))
   }
 
-  /** Returns a directory, and creates the missing ones on the way. */
+  /** Returns a directory, creating it and its ancestors if they are missing. */
   #directory(names: readonly string[]): Promise<Resolved> {
     const known = this.#directories.get(names.join('/'))
     if (known !== undefined) return known.ready

@@ -3,7 +3,7 @@
 
                new entry                    existing entry
     copy       mode of the source, umask    keeps its owner and its mode
-    sync       mode of the source, umask    keeps its owner; its mode follows the source, but opens it to nobody new
+    sync       mode of the source, umask    keeps its owner; its mode follows the source unless that widens access
     archive    all as in the source         all as in the source
 
   A file that replaces another also takes over its ACL. It is private until it has its owner and that ACL.
