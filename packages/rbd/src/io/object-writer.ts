@@ -329,8 +329,9 @@ export class ObjectWriter {
     const { layout, head } = this.header
     const extents = upTo([...toImage(layout, object, { offset: 0, length: layout.objectSize })], head.overlap)
     const parent = await openParent(image, UNLIMITED)
-    // The parent cannot be removed while this object has not been copied up.
-    const reader = new ImageReader(parent, UNLIMITED, () => true)
+    // A parent cannot be removed while a clone needs it, so the reader need not verify that it still exists.
+    const isParentCurrent = (): boolean => true
+    const reader = new ImageReader(parent, UNLIMITED, isParentCurrent)
     const found: DataExtent[] = []
     let offset = 0
     for await (const parts of reader.readAll(extents)) {

@@ -406,31 +406,33 @@ export class ExclusiveLock implements LocalOwner {
     const image = { rados, pool: evenIfFull(rados.bind(this.lease.image.pool)), id: this.#id }
     const limit = timeoutOf(rados, options)
     await drainEndedOwners(this, options)
-    for (const since = performance.now(); ;) {
-      await this.lease.ensure(options)
-      const { header } = this.lease.image
-      // Checked before the lock is requested, so that the owner of an unsupported image keeps its lock.
-      checkWritable(image.pool, header)
-      if (this.locks.isHeld && !this.#isLockReady) await this.#finishAcquire(rados, options)
-      else if (this.locks.isHeld || !header.features.has('exclusive-lock')) return undefined
-      else {
-        const events = this.watch.subscribe()
-        try {
-          const owner = await this.locks.tryAcquire(image, locker => fenceLocalOwner(this, locker, options), options)
-          if (owner !== undefined && !asksOwner) return owner
-          this.#askedOwner = owner
-          if (owner === undefined) continue
-          if (limit > 0 && performance.now() - since >= limit) throw this.busyError(limit)!
-          await locking.requestLock(image, owner, this.watch.cookie, options)
-          // An owner that is writing reacquires the lock within milliseconds, so retry as soon as it announces the release.
-          await untilOp(events, NotifyOp.ReleasedLock, RETRY_DELAY_MS, signal)
-        } catch (error) {
-          this.#askedOwner = undefined
-          throw error
-        } finally {
-          events.close()
+    try {
+      for (const since = performance.now(); ;) {
+        await this.lease.ensure(options)
+        const { header } = this.lease.image
+        // Checked before the lock is requested, so that the owner of an unsupported image keeps its lock.
+        checkWritable(image.pool, header)
+        if (this.locks.isHeld && !this.#isLockReady) await this.#finishAcquire(rados, options)
+        else if (this.locks.isHeld || !header.features.has('exclusive-lock')) return undefined
+        else {
+          const events = this.watch.subscribe()
+          try {
+            const owner = await this.locks.tryAcquire(image, locker => fenceLocalOwner(this, locker, options), options)
+            if (owner !== undefined && !asksOwner) return owner
+            this.#askedOwner = owner
+            const isAcquired = owner === undefined
+            if (isAcquired) continue // with #finishAcquire()
+            if (limit > 0 && performance.now() - since >= limit) throw this.busyError(limit)!
+            await locking.requestLock(image, owner, this.watch.cookie, options)
+            // An owner that is writing reacquires the lock within milliseconds, so retry as soon as it announces the release.
+            await untilOp(events, NotifyOp.ReleasedLock, RETRY_DELAY_MS, signal)
+          } finally {
+            events.close()
+          }
         }
       }
+    } finally {
+      this.#askedOwner = undefined
     }
   }
 
@@ -531,7 +533,7 @@ export class ExclusiveLock implements LocalOwner {
     const isForOwner = op === NotifyOp.RequestLock || op > NotifyOp.AsyncComplete
     if (!isForOwner || this.lease.ended.aborted) return undefined
     if (!this.locks.isHeld) {
-      // No reply has a result, because the real owner may be another client.
+      // Acknowledge without a result code, which only the owner may send.
       if (this.locks.mayBeHeld) this.#handOver()
       return undefined
     }

@@ -8,7 +8,7 @@
   The lease is renewed on demand, so an idle handle costs only the pings of its watch.
 */
 import { Errno } from '@cephwire/codec'
-import { systemClock } from '@cephwire/internal'
+import { raceSignal, systemClock } from '@cephwire/internal'
 import { RadosError, RadosTimeoutError } from '@cephwire/rados'
 import { bitsOf, headerOid, readHeader } from '../core/header.js'
 import { atHead, withHeader } from '../core/image-ctx.js'
@@ -43,6 +43,10 @@ interface Instant {
 const now = (): Instant => ({ monotonic: systemClock.now(), wall: Date.now() })
 const elapsedSince = ({ monotonic, wall }: Instant): number =>
   Math.max(systemClock.now() - monotonic, Date.now() - wall)
+
+function ignoreTimeout(error: unknown): void {
+  if (!(error instanceof RadosTimeoutError)) throw error
+}
 
 /** Returns whether a write that was prepared for one version of an image header is still valid for another version. */
 export const writesAlike = (a: Header, b: Header): boolean =>
@@ -146,13 +150,11 @@ export class Lease {
     while (!this.isValid) {
       this.ended.throwIfAborted()
       const { done, timeout } = this.#renew(options.timeout)
-      const isOurTimeout = timeout === options.timeout
-      await waitFor(done, this.image, isOurTimeout ? { signal: options.signal, timeout: 0 } : options).catch(
-        (error: unknown) => {
-          const isOthers = !isOurTimeout && error instanceof RadosTimeoutError && this.#renewal?.done !== done
-          if (!isOthers) throw error
-        }
-      )
+      if (timeout === options.timeout) await raceSignal(done, options.signal)
+      else {
+        // Another caller has started the renewal. If its timeout ends it, the next iteration starts a new one.
+        await waitFor(done.catch(ignoreTimeout), this.image, options)
+      }
     }
     this.#renewEarly()
   }

@@ -68,19 +68,22 @@ class HandedOver extends Error {}
 class Cursor {
   /** Number of the object at which the next attempt resumes. */
   next = 0
-  /** Whether the last owner has refused to run the operation, as krbd does. The next attempt then requests the lock. */
-  ownerRefusedRequest = false
+  /**
+   * Whether the attempt takes turns with a client that cannot run the operation, such as krbd. It requests the lock from that
+   * client, which will request it back for its next write.
+   */
+  takesTurns = false
   #furthest = 0
 
   /**
-   * Ends an attempt that a handover has interrupted, and returns whether the operation is making progress. Beside an owner
-   * that refuses requests, only a newly visited object is progress.
+   * Ends an attempt that a handover has interrupted.
+   * @returns whether the timeout restarts: always, except after a turn that has visited no new object
    */
   recordHandover(): boolean {
-    const hasProgressed = !this.ownerRefusedRequest || this.next > this.#furthest
+    const restartsTimeout = !this.takesTurns || this.next > this.#furthest
     this.#furthest = Math.max(this.#furthest, this.next)
-    this.ownerRefusedRequest = false
-    return hasProgressed
+    this.takesTurns = false
+    return restartsTimeout
   }
 }
 
@@ -225,8 +228,8 @@ export class Operation {
     const { concurrency = DEFAULT_CONCURRENCY } = options
     const cursor = this.#cursor!
 
-    // An owner that refuses requests takes the lock back at once, so one batch is visited before writes are unblocked.
-    const batchSize = cursor.ownerRefusedRequest ? concurrency : 0
+    // A turn ends at the first handover, so it visits one batch before it allows any. Otherwise it might make no progress.
+    const batchSize = cursor.takesTurns ? concurrency : 0
     const batch = takeBatch(objectsOf(walk, writer, revisits ? 0 : cursor.next), batchSize)
     await forEachConcurrent(batch.objects, object => task(writer, object), concurrency)
     if (batch.next >= end) return options.progress?.(1)
@@ -248,7 +251,7 @@ export class Operation {
   #startSteps(end: number, signal: AbortSignal | undefined, visit: ObjectTask): (object: number) => Promise<void> {
     const [lock, cursor] = [this.#lock!, this.#cursor!]
     const { releaseCount } = lock
-    // Nothing is left to resume, unless a handover rejects steps. The first of those is then next.
+    // The cursor starts at the end. Each step that a handover rejects lowers it to the object of that step.
     cursor.next = end
     return async object => {
       const isVisited = await lock.step(this, { releaseCount, signal }, writer => visit(writer, object))
@@ -402,7 +405,7 @@ export async function runMaintenance<T>(
         try {
           const settings = {
             signal: options.signal,
-            asksOwner: cursor.ownerRefusedRequest,
+            asksOwner: cursor.takesTurns,
             isLongLived: given.lock !== undefined,
             blocksWrites
           }
@@ -412,11 +415,11 @@ export async function runMaintenance<T>(
           forwarded ??= new ForwardedRequest(image, image.lock.watch, request, options)
           const reply = await forwarded.send(outcome.owner)
           if (reply === 'done') break
-          cursor.ownerRefusedRequest = reply === 'unsupported'
+          cursor.takesTurns = reply === 'unsupported'
         } catch (error) {
           if (forwarded?.isAlreadyDone(error) === true) break
           if (!(error instanceof HandedOver) || image.isForwarded === true) throw error
-          if (cursor.recordHandover()) forwarded?.touch()
+          if (cursor.recordHandover()) forwarded?.restartTimeout()
         }
       }
     } finally {

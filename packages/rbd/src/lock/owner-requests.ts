@@ -95,8 +95,7 @@ export class ForwardedRequest {
     this.#id = this.#newId()
   }
 
-  /** Restarts the timeout. */
-  touch(): void {
+  restartTimeout(): void {
     this.#progressAt = performance.now()
   }
 
@@ -177,7 +176,7 @@ export class ForwardedRequest {
     if (op === 'gap') this.#id = this.#newId()
     const report = op === NotifyOp.AsyncProgress ? tryDecode(progressMessage, payload) : undefined
     if (report !== undefined && this.#sent.has(keyOf(report.id))) {
-      this.touch()
+      this.restartTimeout()
       if (report.total > 0n) this.#options.progress?.(Math.min(1, Number(report.done) / Number(report.total)))
     }
     const complete = op === NotifyOp.AsyncComplete ? tryDecode(completeMessage, payload) : undefined

@@ -27,10 +27,8 @@ export async function flatten(image: OpenImage, options: BulkOptions): Promise<v
   let linkToRemove: ParentLink | undefined
   const body = async (operation: Operation): Promise<void> => {
     const { pool, header } = operation.image
-    const oid = headerOid(header.id)
-    // The header references the parent as long as any snapshot needs it, and a clone's parent overlap can be 0.
-    const [overlap] = await cls.read(pool, oid, [cls.getParentOverlap(cls.HEAD)], operation.options)
-    if (overlap === undefined) throw imageError('EINVAL', pool, oid, 'The image has no parent')
+    if (!(await headHasParent(operation)))
+      throw imageError('EINVAL', pool, headerOid(header.id), 'The image has no parent')
     const end = countObjects(header.layout, header.head.overlap)
     await operation.forEachObject({ end }, options, (writer, object) => writer.copyUp(object))
     const link = await readParentLink(operation.image, operation.options)
@@ -48,4 +46,13 @@ export async function flatten(image: OpenImage, options: BulkOptions): Promise<v
     // second flatten would fail with EINVAL and leave the child record.
     if (linkToRemove !== undefined) await detachChild(image, linkToRemove, options)
   }
+}
+
+/**
+ * Asks the OSD whether HEAD has a parent. The cached header cannot tell: it names the parent while any snapshot needs it, and
+ * the overlap of a clone can be 0.
+ */
+async function headHasParent({ image, options }: Operation): Promise<boolean> {
+  const [overlap] = await cls.read(image.pool, headerOid(image.header.id), [cls.getParentOverlap(cls.HEAD)], options)
+  return overlap !== undefined
 }

@@ -5,7 +5,11 @@ import { LockLostError, RadosTimeoutError } from '@cephwire/rados'
 import { until } from '@cephwire/tools/ceph'
 import { stepTime } from '@cephwire/tools/own-time'
 import { expect } from 'chai'
+import { setFeatures } from '../../src/cls/admin.js'
+import { addUpdates } from '../../src/cls/rbd.js'
+import { bitsOf } from '../../src/core/header.js'
 import { callOn } from '../../src/image.js'
+import { notifyHeaderUpdate } from '../../src/lock/maintenance.js'
 import { rejectionOf } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'
 import type { CreateOptions, Image } from '@cephwire/rbd'
@@ -271,6 +275,21 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
     const { image, header, other } = await create()
     await ownLock(other, header, op => (op === 2 ? 0 : -95))
     expect(await rejectionOf(image.resize(128 * KiB, { timeout: 1000 }))).to.include({ code: 'EBUSY' })
+  })
+
+  it('a timeout does not blame an earlier lock owner after that owner has disabled the feature exclusive-lock', async () => {
+    restoreTime = stepTime()
+    const { image, header, other } = await create({ features: ['layering', 'exclusive-lock'] })
+    const ops = await ownLock(other, header, () => 0)
+    const written = image.write('first')
+    await until('the lock is requested', () => ops.length > 0)
+    await addUpdates(other.pool.writeOp(header), setFeatures({ features: 0n, mask: bitsOf(['exclusive-lock']) })).run()
+    await notifyHeaderUpdate({ pool: other.pool, header: image }, {})
+    await written
+    f.cluster.osds[0]!.faults = { silent: true }
+    const error = await rejectionOf(image.write('later', { timeout: 200 }))
+    f.cluster.osds[0]!.faults = {}
+    expect(error).to.be.instanceOf(RadosTimeoutError).and.include({ mayHaveExecuted: true })
   })
 
   it('rollback() rejects with EROFS instead of taking the exclusive lock from an active writer', async () => {
