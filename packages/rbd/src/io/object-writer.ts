@@ -295,6 +295,7 @@ export class ObjectWriter {
   async #copyUpIntoSnapshots(object: number, inherited: readonly DataExtent[]): Promise<void> {
     const { features, snapshots, layout } = this.header
     const mapped = features.has('object-map') ? snapshots.filter(({ size }) => object < countObjects(layout, size)) : []
+    // For fast-diff, the data is new in the oldest snapshot and unchanged in the later ones.
     await settleAll(
       mapped.map(({ id }, i) => this.#markInSnapshot(id, object, i === 0 ? ObjectState.Exists : this.#cleanState))
     )

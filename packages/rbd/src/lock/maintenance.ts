@@ -21,7 +21,7 @@ import { nameOf } from './managed-lock.js'
 import { ForwardedRequest } from './owner-requests.js'
 import { NOTIFY_TIMEOUT_MS, notifyMessage, NotifyOp } from './watch-notify.js'
 import type { Locker, OpOptions, WriteOp } from '@cephwire/rados'
-import type { BulkOptions, ObjectRange } from '../core/bulk.js'
+import type { BulkOptions } from '../core/bulk.js'
 import type { Header } from '../core/header.js'
 import type { ImageCtx } from '../core/image-ctx.js'
 import type { ObjectWriter } from '../io/object-writer.js'
@@ -57,6 +57,13 @@ export interface ObjectWalk {
   readonly revisits?: boolean
   /** Replaces the last visit, which blocks writes, if the writes have been faster than the visits. */
   readonly onTooManyWrites?: (object: number) => void
+}
+
+/** A range of object numbers, of which only those that pass the filter are visited. */
+interface FilteredRange {
+  readonly start: number
+  readonly end: number
+  readonly filter: (object: number) => boolean
 }
 
 type ObjectTask = (writer: ObjectWriter, object: number) => Promise<unknown>
@@ -212,32 +219,35 @@ export class Operation {
    * and the header is refreshed afterwards. Otherwise writes stay blocked.
    */
   async forEachObject(walk: ObjectWalk, options: BulkOptions, task: ObjectTask): Promise<void> {
-    const writer = await this.writer()
     const canResume = this.#cursor !== undefined
-    if (canResume) return this.#walkBetweenWrites(walk, writer, options, task)
-    return forEachObject(objectsOf(walk, writer), options, object => task(writer, object))
+    if (canResume) return this.#walkBetweenWrites(walk, options, task)
+    const writer = await this.writer()
+    return forEachObject(await this.#objectsOf(walk), options, object => task(writer, object))
   }
 
-  async #walkBetweenWrites(
-    walk: ObjectWalk,
-    writer: ObjectWriter,
-    options: BulkOptions,
-    task: ObjectTask
-  ): Promise<void> {
-    const { end, filter, revisits = false } = walk
+  /** Returns the objects of a walk, filtered by the object map as it is now. Writes must be blocked. */
+  async #objectsOf({ start = 0, end, filter }: ObjectWalk): Promise<FilteredRange> {
+    if (filter === undefined) return { start, end, filter: () => true }
+    const writer = await this.writer()
+    return { start, end, filter: object => filter(writer, object) }
+  }
+
+  async #walkBetweenWrites(walk: ObjectWalk, options: BulkOptions, task: ObjectTask): Promise<void> {
+    const { end, revisits = false } = walk
     const { concurrency = DEFAULT_CONCURRENCY } = options
     const cursor = this.#cursor!
-
+    const objects = await this.#objectsOf(walk)
+    let first = revisits ? objects.start : Math.max(objects.start, cursor.next)
     // A turn ends at the first handover, so it visits one batch before it allows any. Otherwise it might make no progress.
-    const batchSize = cursor.takesTurns ? concurrency : 0
-    const batch = takeBatch(objectsOf(walk, writer, revisits ? 0 : cursor.next), batchSize)
-    await forEachConcurrent(batch.objects, object => task(writer, object), concurrency)
-    if (batch.next >= end) return options.progress?.(1)
+    if (cursor.takesTurns) first = await this.#visitBatch({ ...objects, start: first }, concurrency, task)
+    if (first >= end) return options.progress?.(1)
 
-    // Once writes run, the writer changes, and the filter has to be applied again.
-    const visit: ObjectTask = async (writer, object) => filter?.(writer, object) !== false && task(writer, object)
+    // Writes may change the object map before an object has its step, so each step applies the filter again.
+    const visit: ObjectTask = async (writer, object) => walk.filter?.(writer, object) !== false && task(writer, object)
     const step = this.#startSteps(end, options.signal, visit)
-    const firstPass = (): Promise<void> => forEachObject(objectsOf(walk, writer, batch.next), options, step)
+    // The range keeps its start, from which progress counts.
+    const remaining = { ...objects, filter: (object: number) => object >= first && objects.filter(object) }
+    const firstPass = (): Promise<void> => forEachObject(remaining, options, step)
     if (!revisits) return this.#withWritesUnblocked(firstPass)
 
     const left = await this.#revisitModified(walk, concurrency, firstPass, step)
@@ -245,6 +255,16 @@ export class Operation {
     if (left.length === 0) return
     const last = await this.writer()
     await forEachConcurrent(left, object => visit(last, object), concurrency)
+  }
+
+  /** Visits the first `count` objects of a range while writes are blocked, and returns the number of the next object. */
+  async #visitBatch({ start, end, filter }: FilteredRange, count: number, task: ObjectTask): Promise<number> {
+    const batch: number[] = []
+    let next = start
+    for (; next < end && batch.length < count; next++) if (filter(next)) batch.push(next)
+    const writer = await this.writer()
+    await forEachConcurrent(batch, object => task(writer, object), count)
+    return next
   }
 
   /** Returns a function that visits an object between the writes, or throws HandedOver. */
@@ -300,32 +320,6 @@ export class Operation {
     if (lock.releaseCount !== releaseCount) throw new HandedOver()
     await this.refresh()
   }
-}
-
-/** The objects of a walk from `first` on. Progress counts from `start`. */
-interface RemainingObjects extends ObjectRange {
-  readonly first: number
-  readonly filter: (object: number) => boolean
-}
-
-function objectsOf({ start = 0, end, filter }: ObjectWalk, writer: ObjectWriter, first = 0): RemainingObjects {
-  return {
-    start,
-    end,
-    first: Math.max(start, first),
-    filter: object => object >= first && filter?.(writer, object) !== false
-  }
-}
-
-/** Returns the next `count` objects, and the number of the object after them. */
-function takeBatch(
-  { first, end, filter }: RemainingObjects,
-  count: number
-): { readonly objects: number[]; readonly next: number } {
-  const objects: number[] = []
-  let next = first
-  for (; next < end && objects.length < count; next++) if (filter(next)) objects.push(next)
-  return { objects, next }
 }
 
 /** Throws EROFS if the handle refers to a snapshot, as librbd does. */

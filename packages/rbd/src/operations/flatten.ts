@@ -42,8 +42,8 @@ export async function flatten(image: OpenImage, options: BulkOptions): Promise<v
   try {
     await runMaintenance(image, { type: 'Flatten' }, options, body)
   } finally {
-    // This may remove the parent image, so it runs after writes are unblocked. It also runs after an error, because a
-    // second flatten would fail with EINVAL and leave the child record.
+    // This may remove the parent image, so it runs after writes are unblocked. It also runs if the notification or
+    // the unlock has failed, because a second flatten would fail with EINVAL and leave the child record.
     if (linkToRemove !== undefined) await detachChild(image, linkToRemove, options)
   }
 }
