@@ -146,13 +146,13 @@ describe('the number of sequential round trips', () => {
       remove: await roundTripsOf(() => rbd.remove('rbd/disk'))
     }).to.deep.equal({
       create: 8,
-      createSnapshot: 22,
-      removeSnapshot: 21,
-      rollback: 22,
+      createSnapshot: 21,
+      removeSnapshot: 20,
+      rollback: 21,
       clone: 12,
-      flatten: 45,
-      purgeSnapshots: 33,
-      remove: 36
+      flatten: 43,
+      purgeSnapshots: 32,
+      remove: 35
     })
   })
 
@@ -164,7 +164,7 @@ describe('the number of sequential round trips', () => {
     expect({
       full: await roundTripsOf(() => copy.importDiff(Readable.from([full]))),
       incremental: await roundTripsOf(() => copy.importDiff(Readable.from([incremental])))
-    }).to.deep.equal({ full: 39, incremental: 35 })
+    }).to.deep.equal({ full: 38, incremental: 34 })
   })
 
   it('a diff is imported into a clone 10 objects at a time, since each copy-up holds an object in memory', async () => {
@@ -172,6 +172,6 @@ describe('the number of sequential round trips', () => {
     const diff = await run(buffer(image.at('b').exportDiff({ from: 'a' })))
     const clone = await run(image.at('a').clone('rbd/clone', { format: 2 }))
     await run(clone.createSnapshot('a'))
-    expect(await roundTripsOf(() => clone.importDiff(Readable.from([diff])))).to.equal(69)
+    expect(await roundTripsOf(() => clone.importDiff(Readable.from([diff])))).to.equal(68)
   })
 })

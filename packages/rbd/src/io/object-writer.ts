@@ -64,6 +64,12 @@ const NO_SNAPSHOTS = { seq: 0n, snaps: [] }
  */
 const MAX_COPIED_UP = 2 ** 18
 
+/** An extent of a write. */
+export interface WriteExtent extends DataExtent {
+  /** Whether `data` is all zeros, and its range is deallocated instead of written. Default: false. */
+  readonly isHole?: boolean | undefined
+}
+
 /** A modification of one data object. */
 interface Change {
   readonly addSteps: (op: WriteOp) => WriteOp
@@ -75,6 +81,9 @@ interface Change {
    */
   readonly allowsMissing?: boolean
 }
+
+const addExtent = (op: WriteOp, { offset, data, isHole }: WriteExtent): WriteOp =>
+  isHole === true ? op.zero({ offset, length: data.length }) : op.write(data, { offset })
 
 /**
  * Modifies an image's data objects on behalf of one API call. Modifications of the same object execute in submission
@@ -121,7 +130,7 @@ export class ObjectWriter {
   }
 
   /** Writes extents, which do not overlap, into an object with one op. */
-  write(object: number, extents: readonly DataExtent[]): Promise<void> {
+  write(object: number, extents: readonly WriteExtent[]): Promise<void> {
     const { objectSize } = this.header.layout
     const replacesAll = extents[0]!.data.length === objectSize
     return this.#enqueue(object, startNext => {
@@ -129,7 +138,7 @@ export class ObjectWriter {
       const addSteps = (op: WriteOp): WriteOp => {
         const hinted = mayBeNew ? op.setAllocHint({ objectSize, writeSize: objectSize }) : op
         if (replacesAll) return hinted.writeFull(extents[0]!.data)
-        return extents.reduce((longer, { offset, data }) => longer.write(data, { offset }), hinted)
+        return extents.reduce(addExtent, hinted)
       }
       return this.#change(object, { addSteps, replacesAll }, startNext)
     })

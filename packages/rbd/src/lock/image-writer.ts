@@ -12,10 +12,10 @@ import { headerOid, opKinds } from '../core/header.js'
 import { streamKinds } from '../core/image-types.js'
 import { waitFor } from '../core/wait.js'
 import type { OptionKinds } from '@cephwire/internal'
-import type { DataExtent, OpOptions } from '@cephwire/rados'
+import type { OpOptions } from '@cephwire/rados'
 import type { Extent, Layout } from '@cephwire/rados/layout'
 import type { StreamOptions } from '../core/image-types.js'
-import type { ObjectWriter } from '../io/object-writer.js'
+import type { ObjectWriter, WriteExtent } from '../io/object-writer.js'
 import type { WritableImage } from './maintenance.js'
 
 /** Options of `Image#write()`. */
@@ -50,10 +50,10 @@ const MAX_CONCURRENT_DISCARDS = 32
  * @param extents at least one; in ascending order, without overlaps
  * @throws RadosError with EINVAL if an extent exceeds the image
  */
-export function writeImage(image: WritableImage, extents: readonly DataExtent[], options: OpOptions): Promise<void> {
+export function writeImage(image: WritableImage, extents: readonly WriteExtent[], options: OpOptions): Promise<void> {
   const [{ offset: start }, last] = [extents[0]!, extents.at(-1)!]
   return submit(image, { offset: start, length: last.offset + last.data.length - start }, options, writer => {
-    const byObject = new Map<number, DataExtent[]>()
+    const byObject = new Map<number, WriteExtent[]>()
     for (const extent of extents) {
       for (const [object, part] of splitByObject(writer.header.layout, extent)) {
         if (!byObject.has(object)) byObject.set(object, [])
@@ -66,7 +66,10 @@ export function writeImage(image: WritableImage, extents: readonly DataExtent[],
 }
 
 /** Returns the objects that an image extent maps to, each with its part of the data and the offset in the object. */
-function splitByObject(layout: Layout, { offset, data }: DataExtent): readonly (readonly [number, DataExtent])[] {
+function splitByObject(
+  layout: Layout,
+  { offset, data, isHole }: WriteExtent
+): readonly (readonly [number, WriteExtent])[] {
   // The pieces of a contiguous image extent that map to the same object are contiguous within that object.
   const byObject = new Map<number, { readonly offset: number; readonly pieces: Buffer[] }>()
   for (const part of toObjects(layout, { offset, length: data.length })) {
@@ -76,7 +79,7 @@ function splitByObject(layout: Layout, { offset, data }: DataExtent): readonly (
   }
   return [...byObject].map(([object, { offset, pieces }]) => [
     object,
-    { offset, data: pieces.length === 1 ? pieces[0]! : Buffer.concat(pieces) }
+    { offset, data: pieces.length === 1 ? pieces[0]! : Buffer.concat(pieces), isHole }
   ])
 }
 

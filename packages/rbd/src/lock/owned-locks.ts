@@ -1,6 +1,7 @@
 /*
   The locks that an open image holds: the exclusive lock on its header, and the lock on HEAD's object map
 */
+import { settleAll } from '@cephwire/internal'
 import { ignoreErrno } from '@cephwire/rados'
 import { headerOid } from '../core/header.js'
 import { objectMapOid } from '../core/object-map.js'
@@ -100,7 +101,8 @@ export class OwnedLocks {
       lock === undefined
         ? locking.unlockByCookie(this.#image, this.#watch, { timeout })
         : ignoreErrno('ENOLCK', lock.release({ timeout }))
-    await this.unlockMap({ timeout }).finally(() => this.#recordOutcome(unlock()))
+    // Their order does not matter: the next owner breaks a lock that is still on the object map.
+    await settleAll([this.unlockMap({ timeout }), this.#recordOutcome(unlock())])
     return true
   }
 

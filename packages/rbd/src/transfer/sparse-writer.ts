@@ -6,9 +6,10 @@ import { DEFAULT_CONCURRENCY } from '../core/bulk.js'
 import { endOf } from '../core/extents.js'
 import { writeImage, zeroImage } from '../lock/image-writer.js'
 import { isZero } from './output.js'
-import type { DataExtent, OpOptions } from '@cephwire/rados'
+import type { OpOptions } from '@cephwire/rados'
 import type { Extent } from '@cephwire/rados/layout'
 import type { BulkOptions } from '../core/bulk.js'
+import type { WriteExtent } from '../io/object-writer.js'
 import type { WritableImage } from '../lock/maintenance.js'
 
 /** Options shared by imports and copies. */
@@ -61,7 +62,7 @@ interface Chunk {
   /** Number of bytes of the buffer that are in use. */
   used: number
   /** Extents that are not submitted yet, because the next range may share their op. */
-  readonly pending: DataExtent[]
+  readonly pending: WriteExtent[]
   readonly writes: Promise<void>[]
 }
 
@@ -171,9 +172,11 @@ export class SparseWriter {
       const isHole = isAllZero || isZeroAt(start)
       end = isAllZero ? data.length : blockEnd(start)
       while (end < data.length && isZeroAt(end) === isHole) end = blockEnd(end)
-      if (!isHole) chunk.pending.push({ offset: offset + start, data: data.subarray(start, end) })
-      else if (!isEmpty)
-        addWrite(chunk, zeroImage(this.#image, { offset: offset + start, length: end - start }, this.#opOptions))
+      if (isHole && isEmpty) continue
+      // A hole shares the op of the data after it. With striping, it may lie in other objects, which the op would create.
+      const sharesOp = !isHole || (end < data.length && this.#image.header.layout.stripeCount === 1)
+      if (sharesOp) chunk.pending.push({ offset: offset + start, data: data.subarray(start, end), isHole })
+      else addWrite(chunk, zeroImage(this.#image, { offset: offset + start, length: end - start }, this.#opOptions))
       if (chunk.pending.length === MAX_EXTENTS_PER_OP) this.#submit(chunk)
     }
   }

@@ -26,6 +26,19 @@ const assemble = (...parts: (string | number | bigint | Buffer)[]): Buffer =>
     )
   )
 
+/** Imports a diff without verifying its base, and returns the number of ops on data objects. */
+async function countDataOps(image: Image, diff: Buffer): Promise<number> {
+  const oids: string[] = []
+  const onStart = (trace: unknown): number => oids.push((trace as { oid: string }).oid)
+  subscribe('tracing:ceph:rados:op:start', onStart)
+  try {
+    await image.importDiff(streamOf(diff), { force: true })
+  } finally {
+    unsubscribe('tracing:ceph:rados:op:start', onStart)
+  }
+  return oids.filter(oid => oid.startsWith('rbd_data.')).length
+}
+
 describe('Image#importDiff()', () => {
   const f = useFixture()
   const pathOf = useDirectory()
@@ -62,18 +75,19 @@ describe('Image#importDiff()', () => {
         expected.fill(1 + (i % 255), offset, offset + 4)
         return ['w', offset, 4, expected.subarray(offset, offset + 4)]
       })
-      const oids: string[] = []
-      const onStart = (trace: unknown): number => oids.push((trace as { oid: string }).oid)
-      subscribe('tracing:ceph:rados:op:start', onStart)
-      try {
-        await image.importDiff(streamOf(assemble('s', image.size, ...records.flat(), 'e')), { force: true })
-      } finally {
-        unsubscribe('tracing:ceph:rados:op:start', onStart)
-      }
-      expect(oids.filter(oid => oid.startsWith('rbd_data.'))).to.have.lengthOf(5 * opsPerObject)
+      expect(await countDataOps(image, assemble('s', image.size, ...records.flat(), 'e'))).to.equal(5 * opsPerObject)
       expect((await image.read()).equals(expected)).to.equal(true)
     })
   }
+
+  it('the blocks of zeros within a record are zeroed by the op that writes its data', async () => {
+    const image = await f.rbd.create('rbd/holes', 64 * KiB, { objectSize: 64 * KiB })
+    await fill(f.rbd, 'rbd/holes', [0, 64 * KiB, 1])
+    const data = Buffer.alloc(48 * KiB)
+    for (const block of [2, 5, 11]) data.fill(block, block * 4 * KiB, (block + 1) * 4 * KiB)
+    expect(await countDataOps(image, assemble('s', image.size, 'w', 0, data.length, data, 'e'))).to.equal(1)
+    expect((await image.read()).equals(Buffer.concat([data, Buffer.alloc(16 * KiB, 1)]))).to.equal(true)
+  })
 
   it('importDiff() restores snapshots and size changes from a file or from a stream of one-byte chunks', async () => {
     await target.importDiff(streamOf(diff, 1))
