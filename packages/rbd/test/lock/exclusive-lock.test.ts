@@ -282,7 +282,7 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
     const { image, header, other } = await create({ features: ['layering', 'exclusive-lock'] })
     const ops = await ownLock(other, header, () => 0)
     const written = image.write('first')
-    await until('the lock is requested', () => ops.length > 0)
+    await until('the lock is requested', () => Promise.resolve(ops.length > 0))
     await addUpdates(other.pool.writeOp(header), setFeatures({ features: 0n, mask: bitsOf(['exclusive-lock']) })).run()
     await notifyHeaderUpdate({ pool: other.pool, header: image }, {})
     await written
