@@ -85,6 +85,8 @@ function createCachingLoader(cacheDirectory, crc32) {
     const module = {}
     script.runInThisContext()(module)
     const isCached = cachedData !== undefined && !script.cachedDataRejected
+    // V8 discards the code of functions that have not run lately, so a long command would cache none of its start-up.
+    if (!isCached) setV8Flag('--no-flush-bytecode')
     return { file, chunks: module.exports, script, cachePath, isCached }
   }
 
@@ -121,13 +123,20 @@ function createCachingLoader(cacheDirectory, crc32) {
   process.on('exit', exitCode => {
     // A file counts as used if its first chunk has run. Its other chunks are shared with other commands.
     const used = [...files.values()].filter(({ file, chunks }) => modules.has(`./${file}#${Object.keys(chunks)[0]}`))
-    if (exitCode === 0 && used.some(({ isCached }) => !isCached)) used.forEach(writeCache)
+    if (exitCode !== 0 || used.every(({ isCached }) => isCached)) return
+    // V8 accepts cached code only under the flags with which it was serialized.
+    setV8Flag('--flush-bytecode')
+    used.forEach(writeCache)
   })
 
   return file => {
     if (!files.has(file)) files.set(file, evaluate(file))
     return files.get(file).chunks
   }
+}
+
+function setV8Flag(flag) {
+  if (process.versions.bun === undefined) require('node:v8').setFlagsFromString(flag)
 }
 
 load('./main.cjs#main.js')

@@ -50,6 +50,19 @@ describe('the compile cache of cephwire', () => {
     expect(inodes()).to.deep.equal(first)
   })
 
+  it('a command that runs through many garbage collections caches as much code as a short one', async () => {
+    const preload = join(root, 'collect.cjs')
+    fs.writeFileSync(preload, "process.on('exit', () => process.env.COLLECT && gc())")
+    const cachedBytes = async (env: NodeJS.ProcessEnv): Promise<number> => {
+      fs.rmSync(cache, { recursive: true, force: true })
+      // With the second flag, one collection discards as much code as many do.
+      const node = [process.execPath, '--expose-gc', '--stress-flush-code', '--require', preload]
+      expect(await runToExit([...node, 'bin/cephwire.cjs', '--version'], root, env)).to.include({ code: 0 })
+      return filesIn(cache).reduce((sum, path) => sum + fs.statSync(path).size, 0)
+    }
+    expect(await cachedBytes({ COLLECT: '1' })).to.be.above(0.95 * (await cachedBytes({})))
+  })
+
   for (const [damage, apply] of Object.entries<(bytes: Buffer) => Buffer>({
     'is partly zeroed': bytes => bytes.fill(0, 1024, bytes.length - 1024),
     'is truncated': bytes => bytes.subarray(0, bytes.length >> 1),
