@@ -198,7 +198,7 @@ export async function openImage(
     checkReadable(image)
     checkLockPolicy(image)
   }
-  const lock = await openLock({ ...image, execute: executeRequest }, { signal, timeout }, { followsHeader: true })
+  const lock = await openLock({ ...image, executeRequest }, { signal, timeout }, { isLongLived: true })
   return new Image(client, image, access, lock)
 }
 
@@ -492,8 +492,8 @@ export class Image implements AsyncDisposable {
 
   /**
    * Waits for all in-flight writes, including those that timed out or were aborted. There is no write-back cache, so a
-   * completed write is durable without a flush. A write that was not yet sent when it timed out or was aborted is
-   * dropped, so repeat such a write after the flush. Implements `rbd_flush()`.
+   * completed write is durable without a flush. A write that timed out or was aborted may have been dropped instead,
+   * so repeat such a write after the flush. Implements `rbd_flush()`.
    *
    * @throws the first error from the in-flight writes
    */
@@ -1259,7 +1259,7 @@ export class Image implements AsyncDisposable {
   #bind(image: ImageCtx, rados: Rados): OpenImage {
     if (this.#closed !== undefined)
       throw imageError('EBADF', image.pool, headerOid(image.header.id), 'The image handle is closed')
-    return { ...bindImageCtx(image, rados), lock: this.writable ? this.#lock : undefined, execute: executeRequest }
+    return { ...bindImageCtx(image, rados), lock: this.writable ? this.#lock : undefined, executeRequest }
   }
 
   #trace(operation: string, range: Extent | undefined): () => RbdOpTrace {

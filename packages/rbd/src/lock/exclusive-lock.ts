@@ -48,8 +48,11 @@ const MAX_MODIFIED_OBJECTS = 2 ** 20
 
 /** Settings of an ExclusiveLock. */
 export interface LockSettings {
-  /** Whether the header is read on every update, instead of before the next I/O. */
-  readonly followsHeader: boolean
+  /**
+   * Whether the lock belongs to an open handle rather than to one operation. Such a lock reads the header on every update,
+   * instead of before the next I/O.
+   */
+  readonly isLongLived: boolean
   /** Runs a request of another client, as `RequestHost#execute` does. Without it, requesters take the lock instead. */
   readonly execute?:
     ((lock: ExclusiveLock, rados: Rados, request: OwnerRequest, options: BulkOptions) => Promise<boolean>) | undefined
@@ -83,14 +86,17 @@ export class ExclusiveLock implements LocalOwner {
   readonly watch: HeaderWatch
   readonly locks: OwnedLocks
   readonly modifyListeners = new Set<ModifyListener>()
-  /** Numbers of the modified data objects, once a caller has assigned a set. Reset to undefined if the set is full. */
+  /**
+   * Numbers of the modified data objects. An import assigns a set, so that it knows which objects to remove if it fails.
+   * Reset to undefined if the set is full.
+   */
   modifiedObjects: Set<number> | undefined
   /** Number of times that the lock has been released. An operation compares it to detect a handover. */
   releaseCount = 0
   readonly #id: string
   /** Pool of the image header, for background ops that are not part of any API call. */
   readonly #control: Pool
-  readonly #followsHeader: boolean
+  readonly #isLongLived: boolean
   readonly #server: RequestServer | undefined
   /** Held in shared mode by each write and each step, and in exclusive mode to block them. */
   readonly #ioLock = new RwLock()
@@ -145,18 +151,13 @@ export class ExclusiveLock implements LocalOwner {
     }
   }
 
-  private constructor(
-    image: ImageCtx,
-    watch: Watch,
-    { followsHeader, execute }: LockSettings,
-    mtimeIntervalMs: number
-  ) {
+  private constructor(image: ImageCtx, watch: Watch, { isLongLived, execute }: LockSettings, mtimeIntervalMs: number) {
     this.#mtimeIntervalMs = mtimeIntervalMs
     this.#id = image.header.id
     this.#control = evenIfFull(image.pool).with({ background: true })
-    this.#followsHeader = followsHeader
+    this.#isLongLived = isLongLived
     const locked = { rados: image.rados, pool: this.#control, id: this.#id }
-    this.locks = new OwnedLocks(locked, watch.cookie, { isLongLived: followsHeader })
+    this.locks = new OwnedLocks(locked, watch.cookie, { isLongLived })
     this.lease = new Lease(image, { control: this.#control, watch, verifyLock: options => this.#verifyLock(options) })
     this.watch = new HeaderWatch(headerOid(this.#id), watch, {
       onEvent: event => this.#handleEvent(event),
@@ -203,7 +204,9 @@ export class ExclusiveLock implements LocalOwner {
   write(caller: WriteCaller, work: (writer: ObjectWriter) => Promise<void>): Promise<void> {
     const { rados } = caller
     const write = (context: WriteContext): Promise<void> => {
-      const writer = new ObjectWriter(context, rados, (modification, object) => this.#track(modification, object))
+      const writer = new ObjectWriter(context, rados, (modification, object) =>
+        this.#trackModification(modification, object)
+      )
       return settleAll([work(writer), this.#updateMtime(rados)])
     }
     return track(
@@ -272,7 +275,10 @@ export class ExclusiveLock implements LocalOwner {
       await this.acquire(rados, options)
       await this.#loadContext(rados, options)
     }
-    if (this.#preparing === undefined) return (this.#preparing = prepare().finally(() => (this.#preparing = undefined)))
+    if (this.#preparing === undefined) {
+      this.#preparing = prepare().finally(() => (this.#preparing = undefined))
+      return this.#preparing
+    }
     await this.#preparing.catch((error: unknown) => {
       // Another write's timeout does not apply to this one, which then starts its own attempt.
       if (!(error instanceof RadosTimeoutError || isErrno(error, 'EBUSY'))) throw error
@@ -297,21 +303,26 @@ export class ExclusiveLock implements LocalOwner {
     return (this.#context = { image, data, map, queue: new ObjectQueue(), copiedUp: new Set() })
   }
 
-  #track(modification: Promise<void>, object: number, operation?: LockHolder): Promise<void> {
+  /** Records a modification as in flight, and reports its end to the listeners. */
+  #trackModification(modification: Promise<void>, object: number, operation?: LockHolder): Promise<void> {
     if (this.modifiedObjects?.add(object).size === MAX_MODIFIED_OBJECTS) this.modifiedObjects = undefined
     const onEnd = (): void => this.modifyListeners.forEach(listener => listener(object, operation))
     modification.then(onEnd, (error: unknown) => {
       onEnd()
       // After ESTALE the write is retried, and a write rejected because the pool is full never executes later.
       const isKnown = isErrno(error, 'ESTALE') || error instanceof PoolFullError
-      if (isKnown || !(error instanceof RadosError && error.mayHaveExecuted)) return
-      this.#hasUnknownOutcome = true
-      this.locks.abandon()
-      this.lease.end(error)
-      // Once the watch is gone, the next client that needs the lock will blocklist this one.
-      void this.watch.close()
+      if (!isKnown && error instanceof RadosError && error.mayHaveExecuted) this.#abandonLock(error)
     })
     return track(this.#inFlight, modification)
+  }
+
+  /** Stops writing without releasing the lock, because a failed op may still execute. */
+  #abandonLock(cause: RadosError): void {
+    this.#hasUnknownOutcome = true
+    this.locks.abandon()
+    this.lease.end(cause)
+    // Once the watch is gone, the next client that needs the lock will blocklist this one.
+    void this.watch.close()
   }
 
   /**
@@ -381,7 +392,7 @@ export class ExclusiveLock implements LocalOwner {
   #writerFor(operation: LockHolder, context: WriteContext): ObjectWriter {
     const { image, options } = operation
     return new ObjectWriter(context, image.rados, (modification, object) =>
-      waitFor(this.#track(modification, object, operation), image, options, { writes: true })
+      waitFor(this.#trackModification(modification, object, operation), image, options, { writes: true })
     )
   }
 
@@ -551,7 +562,7 @@ export class ExclusiveLock implements LocalOwner {
     // If we do not hold the lock, the notifier may have taken a snapshot that writes with the old snap context would
     // modify.
     const oldWrites = this.locks.isHeld ? [] : [...this.#inFlight]
-    const refreshed = this.#followsHeader ? [this.lease.ensure({})] : []
+    const refreshed = this.#isLongLived ? [this.lease.ensure({})] : []
     // Other notifications are queued behind this one, and the notifier times out after this long anyway.
     const limit = { signal: this.lease.ended, timeout: NOTIFY_TIMEOUT_MS }
     await waitFor(Promise.allSettled([...oldWrites, ...refreshed]), this.lease.image, limit).catch(() => undefined)

@@ -35,7 +35,8 @@ export interface OpenImage extends ImageCtx {
   /** The operation that holds the lock, so that nested operations do not acquire it again. */
   readonly operation?: Operation | undefined
   /** Runs the requests of other clients while this call owns the lock. */
-  readonly execute?: ((image: OpenImage, request: OwnerRequest, options: BulkOptions) => Promise<unknown>) | undefined
+  readonly executeRequest?:
+    ((image: OpenImage, request: OwnerRequest, options: BulkOptions) => Promise<unknown>) | undefined
   /** Whether the call is a request of another client, which is never passed on. */
   readonly isForwarded?: boolean | undefined
 }
@@ -82,15 +83,15 @@ class Cursor {
   takesTurns = false
   #furthest = 0
 
-  /**
-   * Ends an attempt that a handover has interrupted.
-   * @returns whether the timeout restarts: always, except after a turn that has visited no new object
-   */
-  recordHandover(): boolean {
-    const restartsTimeout = !this.takesTurns || this.next > this.#furthest
+  /** Whether the attempt was a turn that has visited no new object. */
+  get isStalled(): boolean {
+    return this.takesTurns && this.next <= this.#furthest
+  }
+
+  /** Ends an attempt that a handover has interrupted. The new owner may be able to run the operation. */
+  endAttempt(): void {
     this.#furthest = Math.max(this.#furthest, this.next)
     this.takesTurns = false
-    return restartsTimeout
   }
 }
 
@@ -98,8 +99,8 @@ interface RunSettings {
   readonly signal: AbortSignal | undefined
   /** Whether to request the lock from a live owner. */
   readonly asksOwner: boolean
-  /** Whether the lock is that of a writable handle, and so outlives the operation. */
-  readonly isLongLived: boolean
+  /** Whether the lock was open before the operation, and so outlives it. */
+  readonly isBorrowed: boolean
   /** Whether the body conflicts with writes. Default: true. */
   readonly blocksWrites?: boolean
 }
@@ -173,7 +174,7 @@ export class Operation {
    * @returns the result of the body; the live owner of the lock, if it was not asked
    */
   async run<T>(
-    { signal, asksOwner, isLongLived, blocksWrites = true }: RunSettings,
+    { signal, asksOwner, isBorrowed, blocksWrites = true }: RunSettings,
     body: (operation: Operation) => Promise<T>
   ): Promise<{ readonly result: T } | { readonly owner: Locker }> {
     const lock = this.#lock!
@@ -185,7 +186,7 @@ export class Operation {
     try {
       if (isForwarded === true && !lock.locks.isHeld) throw new HandedOver()
       // Some changes are made without the lock, and their notification may still be in flight.
-      if (isLongLived) await this.#refreshLock(options)
+      if (isBorrowed) await this.#refreshLock(options)
       const owner = await lock.acquire(rados, options, { asksOwner })
       if (owner !== undefined) return { owner }
       this.#followLease()
@@ -195,9 +196,10 @@ export class Operation {
         // Even after a failure: a writer with a stale snapshot context would modify a snapshot.
         notified = lock.releaseAfter(notifyHeaderUpdate(this.image, this.options))
       }
-      if (isLongLived && this.#admission.blocksWrites) await this.#applyFeatures()
+      if (isBorrowed && this.#admission.blocksWrites) await this.#applyFeatures()
     } catch (error) {
       lock.lease.invalidate()
+      // Writes need not wait for the notification.
       this.#admission.end()
       await notified?.catch(() => undefined)
       throw error
@@ -249,12 +251,16 @@ export class Operation {
     const remaining = { ...objects, filter: (object: number) => object >= first && objects.filter(object) }
     const firstPass = (): Promise<void> => forEachObject(remaining, options, step)
     if (!revisits) return this.#withWritesUnblocked(firstPass)
-
     const left = await this.#revisitModified(walk, concurrency, firstPass, step)
+    return this.#visitLast(walk, left, concurrency, visit)
+  }
+
+  /** Visits the objects that `#revisitModified()` has left, while writes are blocked. */
+  async #visitLast(walk: ObjectWalk, left: readonly number[], concurrency: number, visit: ObjectTask): Promise<void> {
     if (left.length > concurrency && walk.onTooManyWrites !== undefined) return left.forEach(walk.onTooManyWrites)
     if (left.length === 0) return
-    const last = await this.writer()
-    await forEachConcurrent(left, object => visit(last, object), concurrency)
+    const writer = await this.writer()
+    await forEachConcurrent(left, object => visit(writer, object), concurrency)
   }
 
   /** Visits the first `count` objects of a range while writes are blocked, and returns the number of the next object. */
@@ -271,7 +277,8 @@ export class Operation {
   #startSteps(end: number, signal: AbortSignal | undefined, visit: ObjectTask): (object: number) => Promise<void> {
     const [lock, cursor] = [this.#lock!, this.#cursor!]
     const { releaseCount } = lock
-    // The cursor starts at the end. Each step that a handover rejects lowers it to the object of that step.
+    // Steps start in ascending order, and a handover waits for the running ones. The walk therefore resumes at the lowest
+    // object whose step is rejected, or at the end if there is none.
     cursor.next = end
     return async object => {
       const isVisited = await lock.step(this, { releaseCount, signal }, writer => visit(writer, object))
@@ -331,19 +338,20 @@ export function assertHead({ pool, header, view }: ImageCtx): void {
 export function openLock(
   image: OpenImage,
   options: OpOptions,
-  { followsHeader }: LockSettings
+  { isLongLived }: Pick<LockSettings, 'isLongLived'>
 ): Promise<ExclusiveLock> {
-  const { execute } = image
-  const executeForwarded: LockSettings['execute'] = async (lock, rados, request, options) => {
+  const { executeRequest } = image
+  if (executeRequest === undefined) return ExclusiveLock.open(image, options, { isLongLived })
+  const execute: LockSettings['execute'] = async (lock, rados, request, options) => {
     try {
-      await execute!({ ...bindImageCtx(lock.lease.image, rados), lock, isForwarded: true }, request, options)
+      await executeRequest({ ...bindImageCtx(lock.lease.image, rados), lock, isForwarded: true }, request, options)
       return true
     } catch (error) {
       if (error instanceof HandedOver) return false
       throw error
     }
   }
-  return ExclusiveLock.open(image, options, { followsHeader, execute: execute && executeForwarded })
+  return ExclusiveLock.open(image, options, { isLongLived, execute })
 }
 
 /** Runs `work` with the lock of a writable handle, or else with a temporary one that is closed afterwards. */
@@ -353,7 +361,7 @@ export async function withLock<T>(
   work: (image: WritableImage) => Promise<T>
 ): Promise<T> {
   if (image.lock !== undefined) return work(image as WritableImage)
-  const lock = await openLock(image, { signal, timeout }, { followsHeader: false })
+  const lock = await openLock(image, { signal, timeout }, { isLongLived: false })
   let result: T
   try {
     result = await work({ ...image, lock })
@@ -397,10 +405,11 @@ export async function runMaintenance<T>(
     try {
       for (;;) {
         try {
+          // The operation is forwarded to a live owner. Only if that owner does not support it is the lock requested.
           const settings = {
             signal: options.signal,
             asksOwner: cursor.takesTurns,
-            isLongLived: given.lock !== undefined,
+            isBorrowed: given.lock !== undefined,
             blocksWrites
           }
           const outcome = await new Operation(image, options, image.lock, cursor).run(settings, body)
@@ -413,7 +422,8 @@ export async function runMaintenance<T>(
         } catch (error) {
           if (forwarded?.isAlreadyDone(error) === true) break
           if (!(error instanceof HandedOver) || image.isForwarded === true) throw error
-          if (cursor.recordHandover()) forwarded?.restartTimeout()
+          if (!cursor.isStalled) forwarded?.restartTimeout()
+          cursor.endAttempt()
         }
       }
     } finally {
@@ -441,7 +451,7 @@ export async function withExclusiveLock<T>(
   const settings = {
     signal: options.signal,
     asksOwner: options.tryOnly !== true,
-    isLongLived: given.lock !== undefined
+    isBorrowed: given.lock !== undefined
   }
   const outcome = await withLock(given, options, image => new Operation(image, options, image.lock).run(settings, body))
   if ('result' in outcome) return outcome.result

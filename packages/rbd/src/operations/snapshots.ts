@@ -132,11 +132,12 @@ export async function forceRemoveSnapshot(given: OpenImage, snapshot: SnapshotRe
   }
   for (const [i, clone] of clones.entries()) {
     const share = (fraction: number): void => progress?.((i + fraction) / clones.length)
-    await flatten({ ...clone, execute: given.execute }, { ...options, concurrency, progress: share }).catch(
-      (error: unknown) => {
-        throw withSubject(error, clone.spec)
-      }
-    )
+    await flatten(
+      { ...clone, executeRequest: given.executeRequest },
+      { ...options, concurrency, progress: share }
+    ).catch((error: unknown) => {
+      throw withSubject(error, clone.spec)
+    })
   }
   if (found.protected) await unprotectSnapshot(image, found.id, options)
   // A snapshot in the trash is removed together with its last clone.
