@@ -46,12 +46,15 @@ class Pair {
   }
 }
 
-/** Returns the log lines from the `begin` marker to the `end` marker, inclusive. */
+/**
+ * Returns the log lines from the last `begin` marker to the first `end` marker, inclusive. A watcher of all channels prints
+ * each marker once per channel, and may have missed the first `begin` or not yet have printed the last `end`.
+ */
 function between(text: string, begin: string, end: string): readonly string[] {
   const lines = text.split('\n')
   return lines.slice(
-    lines.findIndex(line => line.endsWith(` ${begin}`)),
-    lines.findLastIndex(line => line.endsWith(` ${end}`)) + 1
+    lines.findLastIndex(line => line.endsWith(` ${begin}`)),
+    lines.findIndex(line => line.endsWith(` ${end}`)) + 1
   )
 }
 
