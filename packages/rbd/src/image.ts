@@ -1198,7 +1198,7 @@ export class Image implements AsyncDisposable {
   #write(method: string, work: (image: WritableImage) => Promise<void>, range?: Extent): Promise<void> {
     const write = async (image: OpenImage): Promise<void> => {
       assertHead(image)
-      if (image.lock === undefined) throw readOnlyError(image)
+      if (!this.writable) throw readOnlyError(image)
       return work(image as WritableImage)
     }
     return this.#call(method, write, range)

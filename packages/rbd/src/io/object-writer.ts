@@ -264,8 +264,8 @@ export class ObjectWriter {
     }
 
     // The next modification waits for these ops: if they fail, the object is still missing.
-    const hidesParent = replacesAll && this.header.snapshots.length === 0
-    if (hidesParent) await addSteps(op).run(UNLIMITED)
+    const skipsCopyUp = replacesAll && this.header.snapshots.length === 0
+    if (skipsCopyUp) await addSteps(op).run(UNLIMITED)
     else {
       const changeIfExists = async (): Promise<boolean> =>
         (await ignoreErrno('ENOENT', addSteps(op.assertExists()).run(UNLIMITED))) !== undefined

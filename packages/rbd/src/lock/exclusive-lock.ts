@@ -20,7 +20,7 @@ import { HeadMap } from '../io/head-map.js'
 import { ObjectQueue } from '../io/object-queue.js'
 import { dataPoolFor, ObjectWriter } from '../io/object-writer.js'
 import { HeaderWatch } from './header-watch.js'
-import { Lease, writesAlike } from './lease.js'
+import { Lease, isSameForWrites } from './lease.js'
 import { drainEndedOwners, fenceLocalOwner, registerOwner } from './local-owners.js'
 import * as locking from './managed-lock.js'
 import { OwnedLocks } from './owned-locks.js'
@@ -257,7 +257,8 @@ export class ExclusiveLock implements LocalOwner {
         await work(context)
         return
       } catch (error) {
-        if (!isErrno(error, 'ESTALE') || writesAlike(context.image.header, this.lease.image.header)) throw error
+        const isOutdated = isErrno(error, 'ESTALE') && !isSameForWrites(context.image.header, this.lease.image.header)
+        if (!isOutdated) throw error
       }
     }
   }
@@ -291,7 +292,7 @@ export class ExclusiveLock implements LocalOwner {
     const beforeSend = this.lease.guardFor(image.header)
     const data = dataPoolFor(image, beforeSend)
     const known = this.#context
-    if (known !== undefined && writesAlike(known.image.header, image.header))
+    if (known !== undefined && isSameForWrites(known.image.header, image.header))
       return (this.#context = { ...known, image, data })
     // Writes from a timed-out operation may still be in flight, and would not be ordered with those of a new context.
     await waitFor(Promise.allSettled(this.#inFlight), image, options)
@@ -418,13 +419,15 @@ export class ExclusiveLock implements LocalOwner {
     const limit = timeoutOf(rados, options)
     await drainEndedOwners(this, options)
     try {
+      // Each pass advances by at most one state: not held → held → ready.
       for (const since = performance.now(); ;) {
         await this.lease.ensure(options)
         const { header } = this.lease.image
         // Checked before the lock is requested, so that the owner of an unsupported image keeps its lock.
         checkWritable(image.pool, header)
-        if (this.locks.isHeld && !this.#isLockReady) await this.#finishAcquire(rados, options)
-        else if (this.locks.isHeld || !header.features.has('exclusive-lock')) return undefined
+        const isReady = this.locks.isHeld ? this.#isLockReady : !header.features.has('exclusive-lock')
+        if (isReady) return undefined
+        if (this.locks.isHeld) await this.#finishAcquire(rados, options)
         else {
           const events = this.watch.subscribe()
           try {
@@ -432,7 +435,7 @@ export class ExclusiveLock implements LocalOwner {
             if (owner !== undefined && !asksOwner) return owner
             this.#askedOwner = owner
             const isAcquired = owner === undefined
-            if (isAcquired) continue // with #finishAcquire()
+            if (isAcquired) continue
             if (limit > 0 && performance.now() - since >= limit) throw this.busyError(limit)!
             await locking.requestLock(image, owner, this.watch.cookie, options)
             // An owner that is writing reacquires the lock within milliseconds, so retry as soon as it announces the release.
@@ -544,8 +547,9 @@ export class ExclusiveLock implements LocalOwner {
     const isForOwner = op === NotifyOp.RequestLock || op > NotifyOp.AsyncComplete
     if (!isForOwner || this.lease.ended.aborted) return undefined
     if (!this.locks.isHeld) {
-      // Acknowledge without a result code, which only the owner may send.
+      // A lock or unlock op that has failed may have left the lock with this client.
       if (this.locks.mayBeHeld) this.#handOver()
+      // Only the owner may reply with a result code.
       return undefined
     }
     if (op === NotifyOp.RequestLock) {

@@ -49,7 +49,7 @@ function ignoreTimeout(error: unknown): void {
 }
 
 /** Returns whether a write that was prepared for one version of an image header is still valid for another version. */
-export const writesAlike = (a: Header, b: Header): boolean =>
+export const isSameForWrites = (a: Header, b: Header): boolean =>
   a === b ||
   (a.snapSeq === b.snapSeq &&
     a.head.size === b.head.size &&
@@ -169,7 +169,7 @@ export class Lease {
       this.ended.throwIfAborted()
       if (!this.isValid) return (this.#hold ??= this.ensure({ timeout: 0 }).finally(() => (this.#hold = undefined)))
       this.#renewEarly()
-      if (writesAlike(header, this.image.header)) return undefined
+      if (isSameForWrites(header, this.image.header)) return undefined
       throw new RadosError(Errno.ESTALE, this.ref, 'Another client has changed the image meanwhile')
     }
   }
@@ -219,9 +219,9 @@ export class Lease {
     this.image = withHeader(this.image, header)
     this.#covered = invalidations
     this.#renewedAt = startedAt
-    this.#duration = this.#nextDuration
+    const took = elapsedSince(startedAt)
+    this.#duration = took < LEASE_MS / 2 ? LEASE_MS : this.#nextDuration
     // A slow renewal lengthens only the next lease, since the process may have been suspended during this one.
-    this.#nextDuration = Math.min(MAX_LEASE_MS, Math.max(LEASE_MS, 2 * elapsedSince(startedAt)))
-    if (elapsedSince(startedAt) < LEASE_MS / 2) this.#duration = LEASE_MS
+    this.#nextDuration = Math.min(MAX_LEASE_MS, Math.max(LEASE_MS, 2 * took))
   }
 }

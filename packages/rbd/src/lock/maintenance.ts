@@ -38,7 +38,7 @@ export interface OpenImage extends ImageCtx {
   readonly executeRequest?:
     ((image: OpenImage, request: OwnerRequest, options: BulkOptions) => Promise<unknown>) | undefined
   /** Whether the call is a request of another client, which is never passed on. */
-  readonly isForwarded?: boolean | undefined
+  readonly isRemoteRequest?: boolean | undefined
 }
 
 /** An OpenImage that has its lock, and therefore accepts writes. */
@@ -72,27 +72,15 @@ type ObjectTask = (writer: ObjectWriter, object: number) => Promise<unknown>
 /** Thrown through the body of an operation when the lock has been handed over. */
 class HandedOver extends Error {}
 
-/** The state of a long operation that outlasts a handover. */
-class Cursor {
+/** Position of a long operation, which outlasts a handover. */
+interface Cursor {
   /** Number of the object at which the next attempt resumes. */
-  next = 0
+  next: number
   /**
-   * Whether the attempt takes turns with a client that cannot run the operation, such as krbd. It requests the lock from that
-   * client, which will request it back for its next write.
+   * Whether the attempt visits one batch of objects before it allows a handover. It has taken the lock from a client that
+   * requests it back for its next write, and would otherwise make no progress.
    */
-  takesTurns = false
-  #furthest = 0
-
-  /** Whether the attempt was a turn that has visited no new object. */
-  get isStalled(): boolean {
-    return this.takesTurns && this.next <= this.#furthest
-  }
-
-  /** Ends an attempt that a handover has interrupted. The new owner may be able to run the operation. */
-  endAttempt(): void {
-    this.#furthest = Math.max(this.#furthest, this.next)
-    this.takesTurns = false
-  }
+  startsWithBatch: boolean
 }
 
 interface RunSettings {
@@ -178,13 +166,13 @@ export class Operation {
     body: (operation: Operation) => Promise<T>
   ): Promise<{ readonly result: T } | { readonly owner: Locker }> {
     const lock = this.#lock!
-    const { rados, isForwarded } = this.image
+    const { rados, isRemoteRequest } = this.image
     const options = { ...this.options, signal }
     let notified: Promise<void> | undefined
     let result: T
     this.#admission = await lock.beginOperation(options, { blocksWrites })
     try {
-      if (isForwarded === true && !lock.locks.isHeld) throw new HandedOver()
+      if (isRemoteRequest === true && !lock.locks.isHeld) throw new HandedOver()
       // Some changes are made without the lock, and their notification may still be in flight.
       if (isBorrowed) await this.#refreshLock(options)
       const owner = await lock.acquire(rados, options, { asksOwner })
@@ -193,13 +181,13 @@ export class Operation {
       try {
         result = await body(this)
       } finally {
-        // Even after a failure: a writer with a stale snapshot context would modify a snapshot.
+        // Even after a failure or a handover: a writer with a stale snapshot context would modify a snapshot.
         notified = lock.releaseAfter(notifyHeaderUpdate(this.image, this.options))
       }
       if (isBorrowed && this.#admission.blocksWrites) await this.#applyFeatures()
     } catch (error) {
       lock.lease.invalidate()
-      // Writes need not wait for the notification.
+      // Writes need not wait for the notification. After a handover they are unblocked already.
       this.#admission.end()
       await notified?.catch(() => undefined)
       throw error
@@ -240,8 +228,7 @@ export class Operation {
     const cursor = this.#cursor!
     const objects = await this.#objectsOf(walk)
     let first = revisits ? objects.start : Math.max(objects.start, cursor.next)
-    // A turn ends at the first handover, so it visits one batch before it allows any. Otherwise it might make no progress.
-    if (cursor.takesTurns) first = await this.#visitBatch({ ...objects, start: first }, concurrency, task)
+    if (cursor.startsWithBatch) first = await this.#visitBatch({ ...objects, start: first }, concurrency, task)
     if (first >= end) return options.progress?.(1)
 
     // Writes may change the object map before an object has its step, so each step applies the filter again.
@@ -344,7 +331,7 @@ export function openLock(
   if (executeRequest === undefined) return ExclusiveLock.open(image, options, { isLongLived })
   const execute: LockSettings['execute'] = async (lock, rados, request, options) => {
     try {
-      await executeRequest({ ...bindImageCtx(lock.lease.image, rados), lock, isForwarded: true }, request, options)
+      await executeRequest({ ...bindImageCtx(lock.lease.image, rados), lock, isRemoteRequest: true }, request, options)
       return true
     } catch (error) {
       if (error instanceof HandedOver) return false
@@ -388,42 +375,49 @@ export const asSoleWriter = <T>(
  * operation, forwards the operation to that client.
  *
  * @param options.beforeForward called before each attempt to forward the operation
+ * @param options.confirmDone checks whether an earlier attempt has succeeded, if a later one fails as it then would
  * @returns the result of `body`, or undefined if the lock owner performed the operation
  * @throws RadosError with the errno returned by the lock owner; the same errors as `withExclusiveLock()`
  */
 export async function runMaintenance<T>(
   given: OpenImage,
   request: OwnerRequest,
-  options: BulkOptions & { readonly beforeForward?: () => void },
+  options: BulkOptions & { readonly beforeForward?: () => void; readonly confirmDone?: () => Promise<boolean> },
   body: (operation: Operation) => Promise<T>
 ): Promise<T | undefined> {
   if (given.operation !== undefined) return withExclusiveLock(given, options, body)
   return withLock(given, options, async image => {
-    const cursor = new Cursor()
-    const blocksWrites = !BESIDE_WRITES.includes(request.type)
+    const { signal, beforeForward, confirmDone } = options
+    const settings = {
+      signal,
+      isBorrowed: given.lock !== undefined,
+      blocksWrites: !BESIDE_WRITES.includes(request.type)
+    }
+    const cursor: Cursor = { next: 0, startsWithBatch: false }
+    // Set when the owner replies EOPNOTSUPP, as krbd does. The next attempt then requests the lock instead of forwarding.
+    let asksOwner = false
+    let furthest = 0
     let forwarded: ForwardedRequest | undefined
     try {
       for (;;) {
+        cursor.startsWithBatch = asksOwner
         try {
-          // The operation is forwarded to a live owner. Only if that owner does not support it is the lock requested.
-          const settings = {
-            signal: options.signal,
-            asksOwner: cursor.takesTurns,
-            isBorrowed: given.lock !== undefined,
-            blocksWrites
-          }
-          const outcome = await new Operation(image, options, image.lock, cursor).run(settings, body)
+          const outcome = await new Operation(image, options, image.lock, cursor).run({ ...settings, asksOwner }, body)
           if ('result' in outcome) return outcome.result
-          options.beforeForward?.()
+          beforeForward?.()
           forwarded ??= new ForwardedRequest(image, image.lock.watch, request, options)
           const reply = await forwarded.send(outcome.owner)
           if (reply === 'done') break
-          cursor.takesTurns = reply === 'unsupported'
+          asksOwner = reply === 'unsupported'
         } catch (error) {
-          if (forwarded?.isAlreadyDone(error) === true) break
-          if (!(error instanceof HandedOver) || image.isForwarded === true) throw error
-          if (!cursor.isStalled) forwarded?.restartTimeout()
-          cursor.endAttempt()
+          if (forwarded?.isAlreadyDone(error) === true && (await confirmDone?.()) !== false) break
+          if (!(error instanceof HandedOver) || image.isRemoteRequest === true) throw error
+          // Passing the lock back and forth without visiting a new object is no progress.
+          const isStalled = asksOwner && cursor.next <= furthest
+          if (!isStalled) forwarded?.restartTimeout()
+          furthest = Math.max(furthest, cursor.next)
+          // The new owner may support the request.
+          asksOwner = false
         }
       }
     } finally {

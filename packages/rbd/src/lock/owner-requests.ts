@@ -112,23 +112,7 @@ export class ForwardedRequest {
    * @throws RadosError with the errno of the owner; with EBUSY if there has been no progress within the timeout
    */
   async send(owner: Locker): Promise<'done' | 'unsupported' | 'retry'> {
-    const { signal, timeout } = this.#options
-    let result = await this.#takeQueuedResult()
-    if (result === undefined) {
-      this.#throwIfTimedOut(owner)
-      const { type } = this.#request
-      const message = encode(MESSAGES[type] as Codec<unknown>, { ...this.#request, op: NotifyOp[type], id: this.#id })
-      this.#sent.add(keyOf(this.#id))
-      const limits = { signal, timeout, replyTimeout: NOTIFY_TIMEOUT_MS }
-      const { replies, timedOut } = await this.#image.pool.notify(this.#watch.oid, message, limits)
-      const reply = replies.find(({ payload }) => payload.length > 0)
-      result = reply && resultOf(reply.payload)
-      if (result === undefined || result >= 0) {
-        const isAccepted = result !== undefined
-        result = await this.#waitForResult({ isAccepted })
-        if (result === undefined && (isAccepted || timedOut.length > 0)) this.#mayHaveRun = true
-      }
-    }
+    const result = (await this.#takeQueuedResult()) ?? (await this.#attempt(owner))
     if (result === undefined) return 'retry'
     if (result >= 0) return 'done'
     if (result === NOT_SUPPORTED) return 'unsupported'
@@ -140,6 +124,24 @@ export class ForwardedRequest {
 
   close(): void {
     this.#events.close()
+  }
+
+  /** Notifies the owner, and returns the result of the operation if it arrives before the request has to be sent again. */
+  async #attempt(owner: Locker): Promise<number | undefined> {
+    this.#throwIfTimedOut(owner)
+    const { signal, timeout } = this.#options
+    const { type } = this.#request
+    const message = encode(MESSAGES[type] as Codec<unknown>, { ...this.#request, op: NotifyOp[type], id: this.#id })
+    this.#sent.add(keyOf(this.#id))
+    const limits = { signal, timeout, replyTimeout: NOTIFY_TIMEOUT_MS }
+    const { replies, timedOut } = await this.#image.pool.notify(this.#watch.oid, message, limits)
+    const reply = replies.find(({ payload }) => payload.length > 0)
+    const ack = reply && resultOf(reply.payload)
+    if (ack !== undefined && ack < 0) return ack
+    const isAccepted = ack !== undefined
+    const result = await this.#waitForResult({ isAccepted })
+    if (result === undefined && (isAccepted || timedOut.length > 0)) this.#mayHaveRun = true
+    return result
   }
 
   async #takeQueuedResult(): Promise<number | undefined> {

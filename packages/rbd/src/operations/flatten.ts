@@ -14,6 +14,7 @@ import { imageError } from '../core/errors.js'
 import { headerOid } from '../core/header.js'
 import { assertHead, runMaintenance } from '../lock/maintenance.js'
 import { detachChild, readParentLink } from './remove.js'
+import type { OpOptions } from '@cephwire/rados'
 import type { BulkOptions } from '../core/bulk.js'
 import type { OpenImage, Operation } from '../lock/maintenance.js'
 import type { ParentLink } from './remove.js'
@@ -27,7 +28,7 @@ export async function flatten(image: OpenImage, options: BulkOptions): Promise<v
   let linkToRemove: ParentLink | undefined
   const body = async (operation: Operation): Promise<void> => {
     const { pool, header } = operation.image
-    if (!(await headHasParent(operation)))
+    if (!(await headHasParent(operation.image, operation.options)))
       throw imageError('EINVAL', pool, headerOid(header.id), 'The image has no parent')
     const end = countObjects(header.layout, header.head.overlap)
     await operation.forEachObject({ end }, options, (writer, object) => writer.copyUp(object))
@@ -39,8 +40,10 @@ export async function flatten(image: OpenImage, options: BulkOptions): Promise<v
     const isStillReferenced = (await readParentLink(operation.image, operation.options)) !== undefined
     if (!isStillReferenced) linkToRemove = link
   }
+  // EINVAL has other causes than a missing parent.
+  const confirmDone = async (): Promise<boolean> => !(await headHasParent(image, options))
   try {
-    await runMaintenance(image, { type: 'Flatten' }, options, body)
+    await runMaintenance(image, { type: 'Flatten' }, { ...options, confirmDone }, body)
   } finally {
     // This may remove the parent image, so it runs after writes are unblocked. It also runs if the notification or
     // the unlock has failed, because a second flatten would fail with EINVAL and leave the child record.
@@ -52,7 +55,7 @@ export async function flatten(image: OpenImage, options: BulkOptions): Promise<v
  * Asks the OSD whether HEAD has a parent. The cached header cannot tell: it names the parent while any snapshot needs it, and
  * the overlap of a clone can be 0.
  */
-async function headHasParent({ image, options }: Operation): Promise<boolean> {
-  const [overlap] = await cls.read(image.pool, headerOid(image.header.id), [cls.getParentOverlap(cls.HEAD)], options)
+async function headHasParent({ pool, header }: OpenImage, { signal, timeout }: OpOptions): Promise<boolean> {
+  const [overlap] = await cls.read(pool, headerOid(header.id), [cls.getParentOverlap(cls.HEAD)], { signal, timeout })
   return overlap !== undefined
 }

@@ -178,8 +178,8 @@ export interface ParentLink {
 }
 
 /**
- * Reads the parent spec and clone format of a clone. Returns undefined if the image is not a clone. Must be called
- * before the cls method `parent_detach` erases the parent spec.
+ * Reads the parent spec and clone format of a clone. Returns undefined if the image is not a clone, which is also the
+ * case after `parent_detach` unless snapshots still reference the parent.
  */
 export async function readParentLink(
   { pool, header }: ImageCtx,

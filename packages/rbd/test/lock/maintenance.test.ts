@@ -12,6 +12,7 @@ import type { BulkOptions, Image } from '@cephwire/rbd'
 const OBJECTS = 96
 const SIZE = OBJECTS * 4 * KiB
 const NOTIFY = { requestLock: 2, acquiredLock: 0, complete: 5 }
+const RESPONSE = versioned({ v: 1, compat: 1 }, { result: s32 })
 
 describe('maintenance operations on an image that is in use', () => {
   const f = useFixture()
@@ -156,30 +157,53 @@ describe('maintenance operations on an image that is in use', () => {
     expect(await rejectionOf(image.acquireExclusiveLock())).to.include({ code: 'EINVAL' })
   })
 
-  it('the result of a forwarded request is not missed if it follows a late announcement of the owner', async () => {
-    const { id } = await f.rbd.create('rbd/disk', SIZE)
+  type Notify = (op: number, ...fields: Buffer[]) => Promise<unknown>
+
+  /** Takes the lock of an image for a client that passes each forwarded request to `onRequest`. */
+  async function startOwner(
+    { id }: Image,
+    onRequest: (request: { id: Buffer; reply: (result: number) => Promise<void> }, notify: Notify) => Promise<void>
+  ): Promise<void> {
     const [oid, { pool }] = [`rbd_header.${id}`, await f.connect()]
     const watch = pool.watch(oid)
     await watch.ready()
     await pool.lock(oid, 'rbd_lock', { cookie: `auto ${watch.cookie}`, tag: 'internal', duration: 0 })
-    const notify = (op: number, ...fields: Buffer[]): Promise<unknown> => {
+    const notify: Notify = (op, ...fields) => {
       const body = Buffer.concat([Buffer.of(op, 0, 0, 0), ...fields])
       return pool.notify(oid, Buffer.concat([Buffer.of(7, 1, body.length, 0, 0, 0), body]))
     }
-    // As librbd does, this owner announces the result once, and accepts the same request again.
     const serve = async (): Promise<void> => {
-      let announced: Promise<unknown> | undefined
       for await (const event of watch) {
         if (event.kind !== 'notify' || event.payload.readUInt32LE(6) <= NOTIFY.complete) continue
-        await event.reply(encode(versioned({ v: 1, compat: 1 }, { result: s32 }), { result: 0 }))
-        announced ??= Promise.allSettled([
-          notify(NOTIFY.acquiredLock, Buffer.alloc(16)),
-          notify(NOTIFY.complete, event.payload.subarray(18, 42), Buffer.alloc(4))
-        ])
+        const reply = (result: number): Promise<void> => event.reply(encode(RESPONSE, { result }))
+        await onRequest({ id: event.payload.subarray(18, 42), reply }, notify)
       }
     }
     serve().catch(() => undefined)
-    await (await f.rbd.open('rbd/disk')).resize(2 * SIZE, { timeout: 20_000 })
+  }
+
+  it('the result of a forwarded request is not missed if it follows a late announcement of the owner', async () => {
+    const image = await f.rbd.create('rbd/disk', SIZE)
+    // As librbd does, this owner announces the result once, and accepts the same request again.
+    let announced: Promise<unknown> | undefined
+    await startOwner(image, async ({ id, reply }, notify) => {
+      await reply(0)
+      announced ??= Promise.allSettled([
+        notify(NOTIFY.acquiredLock, Buffer.alloc(16)),
+        notify(NOTIFY.complete, id, Buffer.alloc(4))
+      ])
+    })
+    await image.resize(2 * SIZE, { timeout: 20_000 })
+  })
+
+  it('a repeated flatten request that fails with EINVAL counts as done only if the parent is gone', async () => {
+    const { image } = await createClone()
+    let announced: Promise<unknown> | undefined
+    await startOwner(image, async ({ reply }, notify) => {
+      await reply(announced === undefined ? 0 : -22)
+      announced ??= Promise.allSettled([notify(NOTIFY.acquiredLock, Buffer.alloc(16))])
+    })
+    expect(await rejectionOf(image.flatten())).to.include({ code: 'EINVAL' })
   })
 
   it('flatten() ends beside an owner that runs no requests and takes the lock back at once, as the kernel client does', async () => {
@@ -206,9 +230,7 @@ describe('maintenance operations on an image that is in use', () => {
             notify(NOTIFY.acquiredLock)
           }
         } else if (op === NOTIFY.requestLock || op > NOTIFY.complete) {
-          await event.reply(
-            encode(versioned({ v: 1, compat: 1 }, { result: s32 }), { result: op === NOTIFY.requestLock ? 0 : -95 })
-          )
+          await event.reply(encode(RESPONSE, { result: op === NOTIFY.requestLock ? 0 : -95 }))
           if (op !== NOTIFY.requestLock) continue
           await lock.release()
           lock = undefined
