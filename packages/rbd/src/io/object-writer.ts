@@ -249,7 +249,7 @@ export class ObjectWriter {
     startNext: () => void
   ): Promise<void> {
     const { copiedUp } = this.#context
-    // After mark(), every object may exist.
+    // Read before mark(), which makes mayExist() true.
     const mayHaveExisted = this.mayExist(object)
     const marked = this.#map.mark(object, ObjectState.Exists)
     if (marked !== undefined) await marked
@@ -264,8 +264,8 @@ export class ObjectWriter {
     }
 
     // The next modification waits for these ops: if they fail, the object is still missing.
-    const skipsCopyUp = replacesAll && this.header.snapshots.length === 0
-    if (skipsCopyUp) await addSteps(op).run(UNLIMITED)
+    const overwritesParentData = replacesAll && this.header.snapshots.length === 0
+    if (overwritesParentData) await addSteps(op).run(UNLIMITED)
     else {
       const changeIfExists = async (): Promise<boolean> =>
         (await ignoreErrno('ENOENT', addSteps(op.assertExists()).run(UNLIMITED))) !== undefined
@@ -339,7 +339,7 @@ export class ObjectWriter {
     const { layout, head } = this.header
     const extents = upTo([...toImage(layout, object, { offset: 0, length: layout.objectSize })], head.overlap)
     const parent = await openParent(image, UNLIMITED)
-    // A parent cannot be removed while a clone needs it, so the reader need not verify that it still exists.
+    // A parent cannot be removed while a clone needs it, so its header counts as current.
     const isParentCurrent = (): boolean => true
     const reader = new ImageReader(parent, UNLIMITED, isParentCurrent)
     const found: DataExtent[] = []

@@ -68,10 +68,10 @@ export interface WriteCaller {
 }
 
 /** The result of `ExclusiveLock#beginOperation()`. */
-export interface Admission {
+export interface OperationGuard {
   readonly blocksWrites: boolean
   /** Admits the next operation and unblocks writes. Idempotent. */
-  readonly end: () => void
+  readonly release: () => void
 }
 
 /** Callback for a data object whose modification has ended, with the operation that has made it, if any. */
@@ -346,33 +346,33 @@ export class ExclusiveLock implements LocalOwner {
    *
    * @param settings.blocksWrites whether to block writes even if this client has the lock. Default: true
    */
-  async beginOperation(options: OpOptions, { blocksWrites = true } = {}): Promise<Admission> {
+  async beginOperation(options: OpOptions, { blocksWrites = true } = {}): Promise<OperationGuard> {
     const givenUp = new AbortController()
     const { signal } = givenUp
     const cleanups: (() => void)[] = []
-    const end = (): void => cleanups.splice(0).forEach(cleanup => cleanup())
-    const begin = async (): Promise<Admission> => {
+    const release = (): void => cleanups.splice(0).forEach(cleanup => cleanup())
+    const begin = async (): Promise<OperationGuard> => {
       cleanups.push(await this.#operations.acquire('exclusive', signal))
-      if (!blocksWrites && this.#isLockReady) return { end, blocksWrites }
+      if (!blocksWrites && this.#isLockReady) return { release, blocksWrites }
       cleanups.push(await this.#ioLock.acquire('exclusive', signal))
       await raceSignal(Promise.allSettled(this.#inFlight), signal)
-      // The operation may change the object map, or stop waiting for its data ops.
+      // Drop the write context before writes resume: the operation may change the object map, or stop waiting for its data ops.
       cleanups.unshift(() => (this.#context = undefined))
-      return { end, blocksWrites: true }
+      return { release, blocksWrites: true }
     }
     const begun = begin()
     try {
       return await waitFor(begun, this.lease.image, options, { onTimeout: timeout => this.busyError(timeout) })
     } catch (error) {
       givenUp.abort(error)
-      begun.then(end, end)
+      begun.then(release, release)
       throw error
     }
   }
 
   async #whileBlocked<T>(options: OpOptions, work: () => Promise<T>): Promise<T> {
-    const { end } = await this.beginOperation(options)
-    return work().finally(end)
+    const { release } = await this.beginOperation(options)
+    return work().finally(release)
   }
 
   /** Re-reads the header, and locks the object map if the feature `object-map` is now enabled. Writes must be blocked. */
@@ -408,12 +408,16 @@ export class ExclusiveLock implements LocalOwner {
    * Acquires the lock if the feature `exclusive-lock` is enabled. On return, the cached header has been verified recently
    * enough to write. Must be called by a write, or while writes are blocked.
    *
-   * @param settings.asksOwner whether to request the lock from a live owner. Default: true
-   * @returns the live owner, if it was not asked
+   * @param settings.requestsLock whether to request the lock from a live owner. Default: true
+   * @returns the live owner, unless `requestsLock` is set
    * @throws RadosError with EBUSY if the owner does not release the lock in time; with EROFS if it refuses to; with
    *   ENOTSUP for an image that only librbd can modify
    */
-  async acquire(rados: Rados, { signal, timeout }: OpOptions, { asksOwner = true } = {}): Promise<Locker | undefined> {
+  async acquire(
+    rados: Rados,
+    { signal, timeout }: OpOptions,
+    { requestsLock = true } = {}
+  ): Promise<Locker | undefined> {
     const options = { signal, timeout }
     const image = { rados, pool: evenIfFull(rados.bind(this.lease.image.pool)), id: this.#id }
     const limit = timeoutOf(rados, options)
@@ -425,6 +429,7 @@ export class ExclusiveLock implements LocalOwner {
         const { header } = this.lease.image
         // Checked before the lock is requested, so that the owner of an unsupported image keeps its lock.
         checkWritable(image.pool, header)
+        // Ready: held and initialized, or the image needs no lock.
         const isReady = this.locks.isHeld ? this.#isLockReady : !header.features.has('exclusive-lock')
         if (isReady) return undefined
         if (this.locks.isHeld) await this.#finishAcquire(rados, options)
@@ -432,7 +437,7 @@ export class ExclusiveLock implements LocalOwner {
           const events = this.watch.subscribe()
           try {
             const owner = await this.locks.tryAcquire(image, locker => fenceLocalOwner(this, locker, options), options)
-            if (owner !== undefined && !asksOwner) return owner
+            if (owner !== undefined && !requestsLock) return owner
             this.#askedOwner = owner
             const isAcquired = owner === undefined
             if (isAcquired) continue

@@ -25,7 +25,7 @@ import type { BulkOptions } from '../core/bulk.js'
 import type { Header } from '../core/header.js'
 import type { ImageCtx } from '../core/image-ctx.js'
 import type { ObjectWriter } from '../io/object-writer.js'
-import type { Admission, LockSettings, ModifyListener } from './exclusive-lock.js'
+import type { OperationGuard, LockSettings, ModifyListener } from './exclusive-lock.js'
 import type { OwnerRequest } from './owner-requests.js'
 
 /** Image context of one API call, with the lock that the call uses. */
@@ -75,7 +75,7 @@ class HandedOver extends Error {}
 /** Position of a long operation, which outlasts a handover. */
 interface Cursor {
   /** Number of the object at which the next attempt resumes. */
-  next: number
+  resumeAt: number
   /**
    * Whether the attempt visits one batch of objects before it allows a handover. It has taken the lock from a client that
    * requests it back for its next write, and would otherwise make no progress.
@@ -86,7 +86,7 @@ interface Cursor {
 interface RunSettings {
   readonly signal: AbortSignal | undefined
   /** Whether to request the lock from a live owner. */
-  readonly asksOwner: boolean
+  readonly requestsLock: boolean
   /** Whether the lock was open before the operation, and so outlives it. */
   readonly isBorrowed: boolean
   /** Whether the body conflicts with writes. Default: true. */
@@ -105,8 +105,8 @@ export class Operation {
   readonly #lock: ExclusiveLock | undefined
   /** Set if the operation can resume after a handover. */
   readonly #cursor: Cursor | undefined
-  /** The current admission of `run()`. `forEachObject()` may end it and begin another. */
-  #admission: Admission | undefined
+  /** Held during `run()`, except while `forEachObject()` lets writes proceed. */
+  #guard: OperationGuard | undefined
 
   constructor(image: OpenImage, { timeout }: OpOptions, lock?: ExclusiveLock, cursor?: Cursor) {
     this.image = image
@@ -144,7 +144,7 @@ export class Operation {
 
   #refreshLock(options: OpOptions): Promise<unknown> {
     const lock = this.#lock!
-    return this.#admission!.blocksWrites ? lock.refresh(this.image.rados, options) : lock.lease.refresh(options)
+    return this.#guard!.blocksWrites ? lock.refresh(this.image.rados, options) : lock.lease.refresh(options)
   }
 
   #followLease(): void {
@@ -159,10 +159,10 @@ export class Operation {
 
   /**
    * Runs the body under the lock, and notifies the watchers.
-   * @returns the result of the body; the live owner of the lock, if it was not asked
+   * @returns the result of the body; the live owner of the lock, unless `requestsLock` is set
    */
   async run<T>(
-    { signal, asksOwner, isBorrowed, blocksWrites = true }: RunSettings,
+    { signal, requestsLock, isBorrowed, blocksWrites = true }: RunSettings,
     body: (operation: Operation) => Promise<T>
   ): Promise<{ readonly result: T } | { readonly owner: Locker }> {
     const lock = this.#lock!
@@ -170,12 +170,12 @@ export class Operation {
     const options = { ...this.options, signal }
     let notified: Promise<void> | undefined
     let result: T
-    this.#admission = await lock.beginOperation(options, { blocksWrites })
+    this.#guard = await lock.beginOperation(options, { blocksWrites })
     try {
       if (isRemoteRequest === true && !lock.locks.isHeld) throw new HandedOver()
       // Some changes are made without the lock, and their notification may still be in flight.
       if (isBorrowed) await this.#refreshLock(options)
-      const owner = await lock.acquire(rados, options, { asksOwner })
+      const owner = await lock.acquire(rados, options, { requestsLock })
       if (owner !== undefined) return { owner }
       this.#followLease()
       try {
@@ -184,15 +184,15 @@ export class Operation {
         // Even after a failure or a handover: a writer with a stale snapshot context would modify a snapshot.
         notified = lock.releaseAfter(notifyHeaderUpdate(this.image, this.options))
       }
-      if (isBorrowed && this.#admission.blocksWrites) await this.#applyFeatures()
+      if (isBorrowed && this.#guard.blocksWrites) await this.#applyFeatures()
     } catch (error) {
       lock.lease.invalidate()
       // Writes need not wait for the notification. After a handover they are unblocked already.
-      this.#admission.end()
+      this.#guard.release()
       await notified?.catch(() => undefined)
       throw error
     } finally {
-      this.#admission.end()
+      this.#guard.release()
     }
     await notified
     return { result }
@@ -227,13 +227,13 @@ export class Operation {
     const { concurrency = DEFAULT_CONCURRENCY } = options
     const cursor = this.#cursor!
     const objects = await this.#objectsOf(walk)
-    let first = revisits ? objects.start : Math.max(objects.start, cursor.next)
+    let first = revisits ? objects.start : Math.max(objects.start, cursor.resumeAt)
     if (cursor.startsWithBatch) first = await this.#visitBatch({ ...objects, start: first }, concurrency, task)
     if (first >= end) return options.progress?.(1)
 
     // Writes may change the object map before an object has its step, so each step applies the filter again.
     const visit: ObjectTask = async (writer, object) => walk.filter?.(writer, object) !== false && task(writer, object)
-    const step = this.#startSteps(end, options.signal, visit)
+    const step = this.#createStepRunner(end, options.signal, visit)
     // The range keeps its start, from which progress counts.
     const remaining = { ...objects, filter: (object: number) => object >= first && objects.filter(object) }
     const firstPass = (): Promise<void> => forEachObject(remaining, options, step)
@@ -261,16 +261,20 @@ export class Operation {
   }
 
   /** Returns a function that visits an object between the writes, or throws HandedOver. */
-  #startSteps(end: number, signal: AbortSignal | undefined, visit: ObjectTask): (object: number) => Promise<void> {
+  #createStepRunner(
+    end: number,
+    signal: AbortSignal | undefined,
+    visit: ObjectTask
+  ): (object: number) => Promise<void> {
     const [lock, cursor] = [this.#lock!, this.#cursor!]
     const { releaseCount } = lock
     // Steps start in ascending order, and a handover waits for the running ones. The walk therefore resumes at the lowest
     // object whose step is rejected, or at the end if there is none.
-    cursor.next = end
+    cursor.resumeAt = end
     return async object => {
       const isVisited = await lock.step(this, { releaseCount, signal }, writer => visit(writer, object))
       if (isVisited) return
-      cursor.next = Math.min(cursor.next, object)
+      cursor.resumeAt = Math.min(cursor.resumeAt, object)
       throw new HandedOver()
     }
   }
@@ -304,13 +308,13 @@ export class Operation {
     return [...modified]
   }
 
-  /** Ends the admission of the operation for the duration of `work`, then replaces it with a new one for `run()` to end. */
+  /** Releases the guard for the duration of `work`, then takes a new one, which `run()` releases. */
   async #withWritesUnblocked(work: () => Promise<unknown>): Promise<void> {
     const lock = this.#lock!
     const { releaseCount } = lock
-    this.#admission!.end()
+    this.#guard!.release()
     await work()
-    this.#admission = await lock.beginOperation(this.options)
+    this.#guard = await lock.beginOperation(this.options)
     if (lock.releaseCount !== releaseCount) throw new HandedOver()
     await this.refresh()
   }
@@ -375,7 +379,8 @@ export const asSoleWriter = <T>(
  * operation, forwards the operation to that client.
  *
  * @param options.beforeForward called before each attempt to forward the operation
- * @param options.confirmDone checks whether an earlier attempt has succeeded, if a later one fails as it then would
+ * @param options.confirmDone called when a repeated request fails with the errno of an operation that is already done, such as
+ *   EINVAL for a flatten. Returns whether the operation has taken effect. Default: returns true
  * @returns the result of `body`, or undefined if the lock owner performed the operation
  * @throws RadosError with the errno returned by the lock owner; the same errors as `withExclusiveLock()`
  */
@@ -387,37 +392,40 @@ export async function runMaintenance<T>(
 ): Promise<T | undefined> {
   if (given.operation !== undefined) return withExclusiveLock(given, options, body)
   return withLock(given, options, async image => {
-    const { signal, beforeForward, confirmDone } = options
+    const { signal, beforeForward, confirmDone = () => Promise.resolve(true) } = options
     const settings = {
       signal,
       isBorrowed: given.lock !== undefined,
       blocksWrites: !BESIDE_WRITES.includes(request.type)
     }
-    const cursor: Cursor = { next: 0, startsWithBatch: false }
+    const cursor: Cursor = { resumeAt: 0, startsWithBatch: false }
     // Set when the owner replies EOPNOTSUPP, as krbd does. The next attempt then requests the lock instead of forwarding.
-    let asksOwner = false
+    let requestsLock = false
     let furthest = 0
     let forwarded: ForwardedRequest | undefined
     try {
       for (;;) {
-        cursor.startsWithBatch = asksOwner
+        cursor.startsWithBatch = requestsLock
         try {
-          const outcome = await new Operation(image, options, image.lock, cursor).run({ ...settings, asksOwner }, body)
+          const outcome = await new Operation(image, options, image.lock, cursor).run(
+            { ...settings, requestsLock },
+            body
+          )
           if ('result' in outcome) return outcome.result
           beforeForward?.()
           forwarded ??= new ForwardedRequest(image, image.lock.watch, request, options)
           const reply = await forwarded.send(outcome.owner)
           if (reply === 'done') break
-          asksOwner = reply === 'unsupported'
+          requestsLock = reply === 'unsupported'
         } catch (error) {
-          if (forwarded?.isAlreadyDone(error) === true && (await confirmDone?.()) !== false) break
+          if (forwarded?.isAlreadyDone(error) === true && (await confirmDone())) break
           if (!(error instanceof HandedOver) || image.isRemoteRequest === true) throw error
           // Passing the lock back and forth without visiting a new object is no progress.
-          const isStalled = asksOwner && cursor.next <= furthest
+          const isStalled = requestsLock && cursor.resumeAt <= furthest
           if (!isStalled) forwarded?.restartTimeout()
-          furthest = Math.max(furthest, cursor.next)
+          furthest = Math.max(furthest, cursor.resumeAt)
           // The new owner may support the request.
-          asksOwner = false
+          requestsLock = false
         }
       }
     } finally {
@@ -444,7 +452,7 @@ export async function withExclusiveLock<T>(
   if (operation !== undefined) return operation.refresh().then(() => body(operation))
   const settings = {
     signal: options.signal,
-    asksOwner: options.tryOnly !== true,
+    requestsLock: options.tryOnly !== true,
     isBorrowed: given.lock !== undefined
   }
   const outcome = await withLock(given, options, image => new Operation(image, options, image.lock).run(settings, body))
