@@ -222,7 +222,8 @@ export const groups: readonly Group[] = [
       monitors: 1,
       mgr: true,
       osds: 1,
-      settings: { osd_objectstore: 'bluestore', bluestore_block_size: String(2 ** 33) }
+      // With pauses between the trims, the snapshots that each round removes would fill the OSD.
+      settings: { osd_objectstore: 'bluestore', bluestore_block_size: String(2 ** 33), osd_snap_trim_sleep_hdd: '0' }
     },
     prepare: 'osd pool create bench 16',
     works: [
