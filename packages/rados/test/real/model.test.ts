@@ -51,10 +51,10 @@ for (const release of releasesUnderTest()) {
     })
     after(() => cluster.stop())
 
-    /** Thrashes the OSDs and splits PGs for the duration of the test. */
-    async function thrash(): Promise<void> {
+    /** Thrashes the OSDs and splits PGs for the duration of the test, and then until `isEnough()`. */
+    async function thrash(isEnough = (): boolean => true): Promise<void> {
       const end = performance.now() + SECONDS * 1000
-      for (let round = 0; performance.now() < end; round++) {
+      for (let round = 0; performance.now() < end || !isEnough(); round++) {
         const osd = round % 3
         await cluster.ask(`osd down ${osd}`)
         await sleep(500)
@@ -85,18 +85,16 @@ for (const release of releasesUnderTest()) {
 
     it(`${SECONDS} s of appends are executed exactly once and in order while OSDs are thrashed`, async () => {
       let over = false
-      const trouble = thrash().finally(() => (over = true))
-      const names = Array.from({ length: 12 }, (_, i) => `log${i}`)
-      const counts = names.map(async name => {
-        let count = 0
-        while (!over) await Promise.all([1, 2, 3].map(() => pool.append(name, Buffer.from(`${count++},`))))
-        return count
+      const logs = Array.from({ length: 12 }, (_, i) => ({ name: `log${i}`, count: 0 }))
+      // After a change of its primary, a PG may hold all ops for 16 s, until the read lease of the old one has expired.
+      const trouble = thrash(() => over || logs.every(({ count }) => count > 9)).finally(() => (over = true))
+      const writers = logs.map(async log => {
+        while (!over) await Promise.all([1, 2, 3].map(() => pool.append(log.name, Buffer.from(`${log.count++},`))))
       })
-      await trouble
-      for (const [i, count] of (await Promise.all(counts)).entries()) {
+      await Promise.all([trouble, Promise.all(writers).finally(() => (over = true))])
+      for (const { name, count } of logs) {
         const expected = Array.from({ length: count }, (_, n) => `${n},`).join('')
-        expect(Buffer.from(await pool.read(names[i]!)).toString(), names[i]).to.equal(expected)
-        expect(count).to.be.greaterThan(9)
+        expect(Buffer.from(await pool.read(name)).toString(), name).to.equal(expected)
       }
     })
   })
