@@ -77,10 +77,10 @@ interface Cursor {
   /** Number of the object at which the next attempt resumes. */
   resumeAt: number
   /**
-   * Whether the attempt visits one batch of objects before it allows a handover. It has taken the lock from a client that
-   * requests it back for its next write, and would otherwise make no progress.
+   * Whether the next attempt requests the lock, because the owner has replied EOPNOTSUPP, as krbd does. Such an owner requests
+   * it back for its next write, so the attempt visits one batch of objects before it allows a handover.
    */
-  startsWithBatch: boolean
+  requestsLock: boolean
 }
 
 interface RunSettings {
@@ -228,7 +228,7 @@ export class Operation {
     const cursor = this.#cursor!
     const objects = await this.#objectsOf(walk)
     let first = revisits ? objects.start : Math.max(objects.start, cursor.resumeAt)
-    if (cursor.startsWithBatch) first = await this.#visitBatch({ ...objects, start: first }, concurrency, task)
+    if (cursor.requestsLock) first = await this.#visitBatch({ ...objects, start: first }, concurrency, task)
     if (first >= end) return options.progress?.(1)
 
     // Writes may change the object map before an object has its step, so each step applies the filter again.
@@ -380,7 +380,7 @@ export const asSoleWriter = <T>(
  *
  * @param options.beforeForward called before each attempt to forward the operation
  * @param options.confirmDone called when a repeated request fails with the errno of an operation that is already done, such as
- *   EINVAL for a flatten. Returns whether the operation has taken effect. Default: returns true
+ *   EINVAL for a flatten. Returns whether the operation has taken effect. Omitted where the errno has no other cause
  * @returns the result of `body`, or undefined if the lock owner performed the operation
  * @throws RadosError with the errno returned by the lock owner; the same errors as `withExclusiveLock()`
  */
@@ -398,14 +398,12 @@ export async function runMaintenance<T>(
       isBorrowed: given.lock !== undefined,
       blocksWrites: !BESIDE_WRITES.includes(request.type)
     }
-    const cursor: Cursor = { resumeAt: 0, startsWithBatch: false }
-    // Set when the owner replies EOPNOTSUPP, as krbd does. The next attempt then requests the lock instead of forwarding.
-    let requestsLock = false
+    const cursor: Cursor = { resumeAt: 0, requestsLock: false }
     let furthest = 0
     let forwarded: ForwardedRequest | undefined
     try {
       for (;;) {
-        cursor.startsWithBatch = requestsLock
+        const { requestsLock } = cursor
         try {
           const outcome = await new Operation(image, options, image.lock, cursor).run(
             { ...settings, requestsLock },
@@ -416,7 +414,7 @@ export async function runMaintenance<T>(
           forwarded ??= new ForwardedRequest(image, image.lock.watch, request, options)
           const reply = await forwarded.send(outcome.owner)
           if (reply === 'done') break
-          requestsLock = reply === 'unsupported'
+          cursor.requestsLock = reply === 'unsupported'
         } catch (error) {
           if (forwarded?.isAlreadyDone(error) === true && (await confirmDone())) break
           if (!(error instanceof HandedOver) || image.isRemoteRequest === true) throw error
@@ -425,7 +423,7 @@ export async function runMaintenance<T>(
           if (!isStalled) forwarded?.restartTimeout()
           furthest = Math.max(furthest, cursor.resumeAt)
           // The new owner may support the request.
-          requestsLock = false
+          cursor.requestsLock = false
         }
       }
     } finally {

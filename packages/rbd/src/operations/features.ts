@@ -66,10 +66,14 @@ export async function updateFeatures(
   const { pool } = image
   // Validate here, because librbd as the lock owner does not validate forwarded requests.
   const checked = changesOf(pool, await readHeader(pool, image.header.id, options), requested, enable)
+  const confirmDone = async (): Promise<boolean> => {
+    const { features } = await readHeader(pool, image.header.id, options)
+    return checked.every(feature => features.has(feature) === enable)
+  }
   await runMaintenance(
     image,
     { type: 'UpdateFeatures', features: bitsOf(checked), enable },
-    options,
+    { ...options, confirmDone },
     async operation => {
       const changes = changesOf(pool, operation.header, requested, enable)
       if (changes.includes('object-map')) await (enable ? createMaps(operation) : removeMaps(operation))

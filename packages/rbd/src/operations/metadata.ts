@@ -51,7 +51,9 @@ export async function updateMetadata(
   options: OpOptions
 ): Promise<void> {
   const update = value === undefined ? admin.removeMetadata(key) : cls.setMetadata(new Map([[key, value]]))
-  await runMaintenance(image, { type: 'MetadataUpdate', key, value }, options, operation =>
+  // When a key is set, ENOENT means that the image is gone.
+  const confirmDone = (): Promise<boolean> => Promise.resolve(value === undefined)
+  await runMaintenance(image, { type: 'MetadataUpdate', key, value }, { ...options, confirmDone }, operation =>
     cls.addUpdates(operation.headerOp(), update).run(operation.options)
   )
 }

@@ -49,7 +49,8 @@ export async function renameImage(
   if (taken === id) await removeIdObject(after, options)
   const image =
     opened ?? (await openImageCtx(rados, { pool: pool.id, namespace: pool.namespace, id, name: from }, options))
-  await runMaintenance(image, { type: 'Rename', name: to }, options, async ({ options }) => {
+  const confirmDone = async (): Promise<boolean> => (await listedName(pool, id, options)) === to
+  await runMaintenance(image, { type: 'Rename', name: to }, { ...options, confirmDone }, async ({ options }) => {
     await createIdObject(after, options)
     try {
       await lifecycle.call(pool, DIRECTORY_OID, lifecycle.renameImage({ from, to, id }), options)

@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream'
-import { encode } from '@cephwire/codec'
+import { encode, Errno } from '@cephwire/codec'
 import { s32, versioned } from '@cephwire/codec/struct'
 import { RadosTimeoutError } from '@cephwire/rados'
 import { until } from '@cephwire/tools/ceph'
@@ -196,15 +196,23 @@ describe('maintenance operations on an image that is in use', () => {
     await image.resize(2 * SIZE, { timeout: 20_000 })
   })
 
-  it('a repeated flatten request that fails with EINVAL counts as done only if the parent is gone', async () => {
-    const { image } = await createClone()
-    let announced: Promise<unknown> | undefined
-    await startOwner(image, async ({ reply }, notify) => {
-      await reply(announced === undefined ? 0 : -22)
-      announced ??= Promise.allSettled([notify(NOTIFY.acquiredLock, Buffer.alloc(16))])
+  const REPEATED = [
+    ['flatten', 'EINVAL', (image: Image) => image.flatten()],
+    ['disableFeatures', 'EINVAL', (image: Image) => image.disableFeatures(['deep-flatten'])],
+    ['setMetadata', 'ENOENT', (image: Image) => image.setMetadata('key', 'value')],
+    ['rename', 'EEXIST', () => f.rbd.rename('rbd/disk', 'other')]
+  ] as const
+  for (const [method, code, call] of REPEATED) {
+    it(`${method}() rejects if its repeated request fails with ${code} and the first has had no effect`, async () => {
+      const { image } = await createClone()
+      let announced: Promise<unknown> | undefined
+      await startOwner(image, async ({ reply }, notify) => {
+        await reply(announced === undefined ? 0 : -Errno[code])
+        announced ??= Promise.allSettled([notify(NOTIFY.acquiredLock, Buffer.alloc(16))])
+      })
+      expect(await rejectionOf(call(image))).to.include({ code })
     })
-    expect(await rejectionOf(image.flatten())).to.include({ code: 'EINVAL' })
-  })
+  }
 
   it('flatten() ends beside an owner that runs no requests and takes the lock back at once, as the kernel client does', async () => {
     const { image } = await createClone()
