@@ -17,6 +17,8 @@ const runFile = promisify(execFile)
 
 /** Number of runs of a short-lived process per round. A single run is too noisy. */
 const PROCESSES = 5
+/** Time limit of a program in milliseconds. Ceph's programs wait for ever if an OSD has crashed. */
+const TIMEOUT_MS = 600_000
 
 /**
  * Creates a temporary directory with the benchmark programs, linked to the built packages of `checkout`. The directory
@@ -68,7 +70,7 @@ export async function measure(
     const [program, ...args] = command.split(' ')
     if (hasFileSystem) await settle()
     const start = performance.now()
-    const { stdout } = await runFile(program!, args, { cwd, env })
+    const { stdout } = await runFile(program!, args, { cwd, env, timeout: TIMEOUT_MS })
     const wall = (performance.now() - start) * 1000
     return { wall, ...(stdout.startsWith('{') && (JSON.parse(stdout) as Figures)) }
   }
