@@ -6,7 +6,7 @@ import { promisify } from 'node:util'
 import { expect } from 'chai'
 import { dialTcp } from '@cephwire/messenger'
 import { MonOutcomeUnknownError, MonTimeoutError, connect } from '@cephwire/mon-client'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest, startCluster, until } from '@cephwire/tools/ceph'
 import { rejection } from '../support/canary.js'
 import type { Dial } from '@cephwire/messenger'
 import type { Cluster, Monitor } from '@cephwire/tools/ceph'
@@ -139,6 +139,7 @@ for (const release of releasesUnderTest()) {
           hint,
           mayHaveExecuted: true
         })
+        await until('the monitor to drop the session', () => Promise.resolve(client.session === undefined))
         const later = client.getVersion('osdmap', { timeout: 4000 })
         await expectExplained(later, {
           reason: 'no-quorum',

@@ -320,6 +320,8 @@ for (const release of releasesUnderTest()) {
       await small.remove('a')
       await cluster.ask('config set mon mon_allow_pool_delete true')
       await cluster.ask('osd pool delete small small --yes-i-really-really-mean-it')
+      // Until the client or the OSD has the new osdmap, a read still succeeds.
+      await rados!.waitForEpoch(Number((await rados!.mon.getVersion('osdmap')).newest))
       expect((await failure(small.read('b'))).message).to.include('No such pool')
     })
 
