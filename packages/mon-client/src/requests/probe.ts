@@ -56,11 +56,13 @@ export class MonitorProbe implements TimeoutExplainer {
 
   /**
    * Discards the last ping result when a session ends. A result that shows a lost quorum is kept, because it may
-   * explain why the session ended.
+   * explain why the session ended. Without such a result, a probe that is under way continues with all monitors.
    */
   sessionEnded(): void {
+    const isProbing = this.#pingedSession && this.#init.clock.now() - this.#probedAt < PROBE_TIMEOUT_MS
     this.#pingedSession = false
     if (this.#status !== undefined && isInQuorum(this.#status)) this.#status = undefined
+    if (isProbing && this.#status === undefined) void this.#pingAll()
   }
 
   /** Aborts the pings in flight when the client shuts down. */

@@ -87,6 +87,22 @@ describe('MonitorProbe', () => {
     }
   })
 
+  it('MonitorProbe pings all monitors if the session ends before the reply to its ping', async () => {
+    harness.replies = [pingReply('a', 'probing')]
+    harness.explainer.probe()
+    harness.now = 100
+    harness.explainer.sessionEnded()
+    await turn()
+    expect(harness.explain(undefined)).to.deep.equal(noQuorum('a', 'probing'))
+  })
+
+  it('MonitorProbe pings no monitor if the session ends after the probe has timed out', () => {
+    harness.explainer.probe()
+    harness.now = 1000
+    harness.explainer.sessionEnded()
+    expect(harness.pings).to.deep.equal(['ping'])
+  })
+
   it('MonitorProbe.probe() pings all monitors when there is no session', async () => {
     harness.hasSession = false
     harness.replies = [new Error('refused'), null, pingReply('b', 'probing')]
