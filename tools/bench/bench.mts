@@ -1,11 +1,12 @@
 /** `npm run bench`: compares the speed of Cephwire with librados and Ceph's command line tools. */
-import { readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { makeDirectory, measure } from './measure.js'
 import { describeMachine, formatTable } from './report.js'
-import { groups } from './workloads.js'
+import { filterWorkloads, groups, programOf } from './workloads.js'
 import type { Report, Result } from './report.js'
+import type { Workload } from './workloads.js'
 
 const usage = `npm run bench -- [options]
 
@@ -19,7 +20,7 @@ const usage = `npm run bench -- [options]
 Needs Ceph, a C compiler and librados: apt install ceph-mon ceph-mgr ceph-osd ceph-common gcc librados-dev
 The NBD rows also need: apt install qemu-utils qemu-block-extra libnbd-bin fio
 The rbd rows also need GNU time, and 8 GiB in the temporary directory: apt install time
-The cephfs rows also need 16 GiB there: apt install ceph-mds libcephfs-dev
+The cephfs rows also need 16 GiB there, or 40 GiB with --beside: apt install ceph-mds libcephfs-dev
 The sftp rows need as much space, and no compiler: apt install ceph-mds time openssh-client
 CEPHWIRE_SCALE=0.01 runs the cephfs and sftp rows at a hundredth of their sizes`
 
@@ -38,22 +39,43 @@ if (values.help === true) {
   console.log(usage)
   process.exit()
 }
-const wanted = groups
-  .map(group => ({
-    ...group,
-    works: group.works.filter(({ rows }) =>
-      values.only.some(text => Object.keys(rows).some(name => name.includes(text)))
-    )
-  }))
-  .filter(({ works }) => works.length > 0)
+const rounds = Number(values.rounds)
+if (!Number.isInteger(rounds) || rounds < 1) fail(`--rounds: expected a positive integer, got '${values.rounds}'`)
+const hasRow = ({ rows }: Workload, text: string): boolean => Object.keys(rows).some(name => name.includes(text))
+for (const text of values.only) {
+  if (filterWorkloads(groups, work => hasRow(work, text)).length === 0) fail(`--only: no row contains '${text}'`)
+}
 const before = values.compare === undefined ? undefined : (JSON.parse(readFileSync(values.compare, 'utf8')) as Report)
 // Exit handlers stop the clusters and remove the directory.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(1))
 
 const directory = makeDirectory(values.checkout)
 const beside = values.beside === undefined ? undefined : makeDirectory(values.beside)
+const wanted = filterWorkloads(groups, work => values.only.some(text => hasRow(work, text)) && isRunnable(work))
+if (wanted.length === 0) fail('No row is left to measure')
+
 const results: Result[] = []
-for (const group of wanted) results.push(...(await measure(group, Number(values.rounds), directory, beside)))
-const report: Report = { date: new Date().toISOString().slice(0, 10), machine: describeMachine(), results }
-console.log(`${formatTable(results, before?.results)}\n\n${report.date}, ${report.machine}`)
-if (values.json !== undefined) writeFileSync(values.json, `${JSON.stringify(report, null, 2)}\n`)
+try {
+  for (const group of wanted) for await (const result of measure(group, rounds, directory, beside)) results.push(result)
+} finally {
+  // A program that fails must not discard the rows before it.
+  const report: Report = { date: new Date().toISOString().slice(0, 10), machine: describeMachine(), results }
+  console.log(`${formatTable(results, before?.results)}\n\n${report.date}, ${report.machine}`)
+  if (values.json !== undefined && results.length > 0)
+    writeFileSync(values.json, `${JSON.stringify(report, null, 2)}\n`)
+}
+
+/** Returns whether each checkout has the program of a workload, and reports its rows if not. */
+function isRunnable(work: Workload): boolean {
+  const program = programOf(work)
+  const lacks = (directory?: string): boolean => directory !== undefined && !existsSync(join(directory, program))
+  const checkout = lacks(directory) ? values.checkout : lacks(beside) ? values.beside : undefined
+  if (checkout === undefined) return true
+  for (const name of Object.keys(work.rows)) console.error(`${name}: skipped, ${checkout} lacks the program ${program}`)
+  return false
+}
+
+function fail(message: string): never {
+  console.error(message)
+  process.exit(2)
+}

@@ -43,15 +43,15 @@ async function compile(library: string, directory: string): Promise<void> {
 }
 
 /**
- * Runs the workloads of a group on a new cluster.
+ * Runs the workloads of a group on a new cluster, and yields each row when it is complete.
  * @param beside Directory of a second checkout, whose programs replace the baseline programs.
  */
-export async function measure(
+export async function* measure(
   { init, prepare, hasFileSystem, isDistant, works }: Group,
   rounds: number,
   directory: string,
   beside?: string
-): Promise<Result[]> {
+): AsyncGenerator<Result, void, undefined> {
   for (const library of ['rados', 'cephfs']) {
     if (works.some(({ other }) => other.startsWith(`./lib${library} `))) await compile(library, directory)
   }
@@ -76,11 +76,8 @@ export async function measure(
   }
 
   /** Runs both programs, alternating which one goes first. */
-  async function runBoth(
-    { ours, other, isOwnBaseline }: Workload,
-    turn: number
-  ): Promise<readonly [ours: Figures, theirs: Figures]> {
-    const runOther = (): Promise<Figures> => (beside === undefined || isOwnBaseline ? run(other) : run(ours, beside))
+  async function runBoth({ ours, other }: Workload, turn: number): Promise<readonly [ours: Figures, theirs: Figures]> {
+    const runOther = (): Promise<Figures> => (beside === undefined ? run(other) : run(ours, beside))
     if (turn % 2 === 0) return [await run(ours), await runOther()]
     const theirs = await runOther()
     return [await run(ours), theirs]
@@ -93,7 +90,6 @@ export async function measure(
       link = await startSlowLink(cluster, directory)
       env['SLOW_LINK'] = link.library
     }
-    const results: Result[] = []
     for (const work of works) {
       const rows = Object.entries(work.rows)
       const times = work.runsOnce ? 1 : rows.some(([, figure]) => figure === 'wall') ? rounds * PROCESSES : rounds
@@ -110,14 +106,11 @@ export async function measure(
           figures.map(([ours, theirs]) => [ours[figure]!, theirs[figure]!])
         )
         const other =
-          beside === undefined || work.isOwnBaseline
-            ? (work.otherName ?? work.other.replace(/^\.\/(\S+).*/, '$1'))
-            : 'other checkout'
-        results.push({ name, figure, other, ...compared })
+          beside === undefined ? (work.otherName ?? work.other.replace(/^\.\/(\S+).*/, '$1')) : 'other checkout'
+        yield { name, figure, other, ...compared }
         console.error(`${name}: ${compared.ratio[0].toFixed(2)}`)
       }
     }
-    return results
   } finally {
     link?.close()
     await cluster.stop()

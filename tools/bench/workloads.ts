@@ -11,8 +11,6 @@ export interface Workload {
   readonly other: string
   /** Name of the baseline in the table. Default: its command line. */
   readonly otherName?: string
-  /** Whether `other` is a variant of our program, which stays the baseline when two checkouts are compared. */
-  readonly isOwnBaseline?: true
   /** Command lines that run once, before the first round. */
   readonly prepare?: readonly string[]
   /** Whether one round is enough, because the work takes minutes and its figure hardly varies. */
@@ -45,8 +43,7 @@ const objects = (options: string, name: string): Workload =>
 const traced = (options: string, name: string): Workload => ({
   rows: { [`${name}, traced`]: 'rate', [`${name}, traced, CPU time per op`]: 'cpu' },
   ours: `node client.mjs ${options} --traced`,
-  other: `node client.mjs ${options}`,
-  isOwnBaseline: true
+  other: `node client.mjs ${options}`
 })
 
 /** Creates a workload for an NBD client, served by `cephwire rbd serve` and by qemu-nbd with librbd. */
@@ -99,7 +96,6 @@ const flatMemory = (name: string, work: string, size: number, input?: string): W
   ours: `node cephfs.mjs ${work} ${scaled(size)}`,
   other: `node cephfs.mjs ${work} ${scaled(size / 20)}`,
   otherName: 'a 20th of the size',
-  isOwnBaseline: true,
   runsOnce: true,
   prepare: input === undefined ? [] : [size, size / 20].map(each => `node cephfs-prepare.mjs ${input} ${scaled(each)}`)
 })
@@ -112,7 +108,6 @@ const sftp = (work: 'get' | 'put', requestKiB?: number): Workload => ({
   ours: `node sftp.mjs sftp ${work} ${scaled(512)} ${requestKiB ?? 0}`,
   other: `node sftp.mjs cephfs ${work} ${scaled(512)}`,
   otherName: `cephfs ${work}`,
-  isOwnBaseline: true,
   prepare: [`node sftp.mjs cephfs get ${scaled(512)}`]
 })
 
@@ -122,7 +117,6 @@ const sftpMemory = (work: 'get' | 'put'): Workload => ({
   ours: `node sftp.mjs sftp ${work} ${scaled(2048)}`,
   other: `node sftp.mjs sftp ${work} ${scaled(512)}`,
   otherName: 'a quarter of the size',
-  isOwnBaseline: true,
   runsOnce: true
 })
 
@@ -135,7 +129,6 @@ function tar(work: 'export' | 'import', other: 'get' | 'put'): Workload {
     ours: command(work),
     other: command(other),
     otherName: `${other} -r`,
-    isOwnBaseline: true,
     prepare: [command('export')]
   }
 }
@@ -146,7 +139,6 @@ const tarMemory = (work: 'export' | 'import', kind: 'files' | 'mebibytes', size:
   ours: `node tar.mjs ${work} ${kind} ${scaled(size)}`,
   other: `node tar.mjs ${work} ${kind} ${scaled(size / 4)}`,
   otherName: 'a quarter of the size',
-  isOwnBaseline: true,
   runsOnce: true
 })
 
@@ -263,7 +255,7 @@ export const groups: readonly Group[] = [
       mds: 1,
       objectstore: 'bluestore',
       // The MDS counts no entries in the fragments that cephfs-prepare.mts writes, and would merge them.
-      settings: { bluestore_block_size: String(2 ** 35), mds_bal_merge_size: '0' }
+      settings: { bluestore_block_size: String(2 ** 36), mds_bal_merge_size: '0' }
     },
     hasFileSystem: true,
     works: [
@@ -290,3 +282,10 @@ export const groups: readonly Group[] = [
     ]
   }
 ]
+
+/** Returns the groups with only the workloads that pass `filter`, and without the groups that are then empty. */
+export const filterWorkloads = (groups: readonly Group[], filter: (work: Workload) => boolean): Group[] =>
+  groups.map(group => ({ ...group, works: group.works.filter(filter) })).filter(({ works }) => works.length > 0)
+
+/** Returns the script that Node runs for a workload, relative to the directory of makeDirectory(). */
+export const programOf = ({ ours }: Workload): string => ours.split(' ')[1]!

@@ -1,3 +1,7 @@
+import { spawnSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { expect } from 'chai'
 import { compare, formatFigure, formatTable } from '../bench/report.js'
 import { groups } from '../bench/workloads.js'
@@ -41,5 +45,37 @@ describe('the benchmark report', () => {
   it('every benchmark row has a unique name', () => {
     const names = groups.flatMap(({ works }) => works.flatMap(({ rows }) => Object.keys(rows)))
     expect([...new Set(names)]).to.deep.equal(names)
+  })
+})
+
+describe('the benchmark command', () => {
+  function bench(...args: string[]): { status: number | null; lines: string[] } {
+    const argv = ['--import', '@cephwire/tools/typescript', '../bench/bench.mts', ...args]
+    const { status, stderr } = spawnSync(process.execPath, argv, { cwd: import.meta.dirname, encoding: 'utf8' })
+    return { status, lines: stderr.trimEnd().split('\n') }
+  }
+
+  it('the benchmark refuses an --only that matches no row, and an invalid number of rounds', () => {
+    expect(bench('--only', 'fsid', '--only', 'tape')).to.deep.equal({
+      status: 2,
+      lines: ["--only: no row contains 'tape'"]
+    })
+    expect(bench('--rounds', '0')).to.deep.equal({
+      status: 2,
+      lines: ["--rounds: expected a positive integer, got '0'"]
+    })
+  })
+
+  it('the benchmark names the rows whose program the other checkout lacks, before it starts a cluster', () => {
+    const older = mkdtempSync(join(tmpdir(), 'cephwire-older-'))
+    try {
+      mkdirSync(join(older, 'tools/programs/bench'), { recursive: true })
+      expect(bench('--beside', older, '--only', 'nbdcopy')).to.deep.equal({
+        status: 2,
+        lines: [`NBD: nbdcopy of 512 MiB: skipped, ${older} lacks the program nbd.mjs`, 'No row is left to measure']
+      })
+    } finally {
+      rmSync(older, { recursive: true })
+    }
   })
 })
