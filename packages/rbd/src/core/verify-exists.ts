@@ -22,29 +22,46 @@ const REMOVING = 2
  * @param snapshot snapshot ID, or HEAD
  * @throws RadosError with ENOENT
  */
-export async function verifyExists(
-  { pool, data, header, spec }: ImageCtx,
-  snapshot: bigint,
-  options: OpOptions
-): Promise<void> {
-  // The header outlives a deleted data pool, and the object map may have skipped every read that would have failed.
-  if (data.isDeleted) throw new PoolDeletedError({ pool: data.name, oid: '' })
-  const oid = headerOid(header.id)
-  const read = async <T>(oid: string, query: cls.Query<T>): Promise<T | undefined> =>
-    (await ignoreErrno('ENOENT', cls.read(pool, oid, [query], options)))?.[0]
-  const removed = (what: string): unknown => withSubject(imageError('ENOENT', pool, oid, what), spec)
+export async function verifyExists(image: ImageCtx, snapshot: bigint, options: OpOptions): Promise<void> {
+  const { pool, header } = image
+  const read = async <T>(query: cls.Query<T>): Promise<T | undefined> =>
+    (await ignoreErrno('ENOENT', cls.read(pool, headerOid(header.id), [query], options)))?.[0]
   if (snapshot === cls.HEAD) {
     // librbd removes the trash entry after the header, so the trash is checked first.
-    const trashed = await read('rbd_trash', cls.getTrashed(header.id))
-    if (trashed?.state !== REMOVING && (await read(oid, cls.getSize(cls.HEAD))) !== undefined) return
-    throw removed('The image was removed after it was opened')
+    await verifyNotRemoving(image, options)
+    if ((await read(cls.getSize(cls.HEAD))) !== undefined) return
+    throw removedError(image)
   }
-  const current = await read(oid, cls.getSnapshot(snapshot))
+  checkDataPool(image)
+  const current = await read(cls.getSnapshot(snapshot))
   // A snapshot in the trash keeps its data for as long as it has clones.
   if (current !== undefined && (current.kind.kind !== cls.SnapshotKind.Trash || current.clones > 0)) return
   const name = header.snapshots.find(({ id }) => id === snapshot)?.name ?? snapshot
-  throw removed(`Snapshot ${name} was removed after the image was opened`)
+  throw removedError(image, `Snapshot ${name} was removed after the image was opened`)
 }
+
+/**
+ * Verifies that no removal of an image is running or was interrupted. A finished removal is not detected, so the caller's
+ * next op must fail without the header.
+ *
+ * @throws RadosError with ENOENT
+ */
+export async function verifyNotRemoving(image: ImageCtx, options: OpOptions): Promise<void> {
+  checkDataPool(image)
+  const trashed = await ignoreErrno(
+    'ENOENT',
+    cls.read(image.pool, 'rbd_trash', [cls.getTrashed(image.header.id)], options)
+  )
+  if (trashed?.[0].state === REMOVING) throw removedError(image)
+}
+
+function checkDataPool({ data }: ImageCtx): void {
+  // The header outlives a deleted data pool, and the object map may have skipped every read that would have failed.
+  if (data.isDeleted) throw new PoolDeletedError({ pool: data.name, oid: '' })
+}
+
+const removedError = ({ pool, header, spec }: ImageCtx, what = 'The image was removed after it was opened'): unknown =>
+  withSubject(imageError('ENOENT', pool, headerOid(header.id), what), spec)
 
 /**
  * Verifies that HEAD still reaches to offset `end`. An export or a copy needs this check after its last read, because the

@@ -44,9 +44,8 @@ export async function loadMapDiff(
   const between = isFromStart ? [] : header.snapshots.filter(({ id }) => id >= from && id < view.id)
   const maps = await loadMaps(image, [...between, view], options, objects)
   if (maps === undefined) return undefined
-  if (!isFromStart && view.id === cls.HEAD) {
-    // If a snapshot was created since the image was opened, HEAD's map no longer records the changes before that
-    // snapshot.
+  if (fastDiff && !isFromStart && view.id === cls.HEAD) {
+    // A snapshot that was created since the header was read has marked the changed objects of HEAD as clean.
     const [{ snaps }] = await cls.read(pool, headerOid(header.id), [cls.getSnapContext()], options)
     if (snaps[0] !== header.snapshots.at(-1)?.id) return undefined
   }

@@ -12,7 +12,7 @@ import { imageError } from '../core/errors.js'
 import { checkWritable, headerOid, opKinds, readHeader, readSnapshots } from '../core/header.js'
 import { findSnapshot } from '../core/image-ctx.js'
 import { objectMapOid } from '../core/object-map.js'
-import { verifyExists } from '../core/verify-exists.js'
+import { verifyNotRemoving } from '../core/verify-exists.js'
 import { assertHead, notifyHeaderUpdate, runMaintenance, withoutLock } from '../lock/maintenance.js'
 import { SnapCreateFlag } from '../lock/owner-requests.js'
 import { defaultQuiesceMode, quiesceModes, whileQuiesced } from '../lock/quiesce.js'
@@ -74,7 +74,7 @@ export async function createSnapshot(
     } as const
     return runMaintenance(image, request, { ...options, beforeForward: assertQuiesced }, async operation => {
       // An interrupted removal leaves the header. A snapshot would present the deleted objects as holes.
-      await verifyExists(operation.image, cls.HEAD, operation.options)
+      await verifyNotRemoving(operation.image, operation.options)
       return takeSnapshot(operation, name, cls.USER_NAMESPACE, assertQuiesced)
     })
   })
@@ -122,14 +122,19 @@ export async function takeSnapshot(
   assertQuiesced?: () => void
 ): Promise<SnapshotState> {
   const { image, header, options } = operation
-  let snapshot: bigint | undefined
-  while (snapshot === undefined) {
-    assertQuiesced?.()
-    snapshot = await addSnapshot(operation, name, namespace)
-  }
+  const adding = addSnapshot(operation, name, namespace, assertQuiesced)
+  // Writes are blocked, so the map is the same before and after the snapshot.
+  const reading = readObjectMap(operation)
+  await settleAll([adding, reading])
+  const [snapshot, map] = await Promise.all([adding, reading])
   const added = readSnapshots(image.pool, headerOid(header.id), [snapshot], options)
-  await settleAll([added, saveObjectMap(operation, snapshot)])
+  await settleAll([added, saveObjectMap(operation, snapshot, map)])
   return (await added)[0]!
+}
+
+/** Returns the encoded object map of HEAD, or undefined without the feature `object-map`. */
+async function readObjectMap({ image, header, options }: Operation): Promise<Buffer | undefined> {
+  return header.features.has('object-map') ? image.pool.read(objectMapOid(header.id), options) : undefined
 }
 
 /**
@@ -137,29 +142,26 @@ export async function takeSnapshot(
  * is read without a map, or HEAD's map overstates the changes, until `finishSnapshot()` runs. Saving the map before the
  * snapshot exists would leave an object that nothing removes.
  */
-async function saveObjectMap(operation: Operation, snapshot: bigint): Promise<void> {
+async function saveObjectMap(operation: Operation, snapshot: bigint, map: Buffer | undefined): Promise<void> {
+  if (map === undefined) return
   const { image, options } = operation
   const { pool } = image
   const { id, features } = image.header
-  if (!features.has('object-map')) return
   const oid = objectMapOid(id, snapshot)
-  const map = await pool.read(objectMapOid(id), options)
   await pool.writeOp(oid).writeFull(map).setXattr(UNFINISHED_XATTR, '').run(options)
   if (features.has('fast-diff')) await cls.addUpdates(operation.objectMapOp(), cls.addSnapshotToMap({})).run(options)
   // Without fast-diff, another client can remove the snapshot without the lock.
   await ignoreErrno('ENOENT', pool.removeXattr(oid, UNFINISHED_XATTR, options))
 }
 
-/**
- * Allocates a self-managed snapshot ID, and adds the snapshot to the header.
- *
- * @returns the ID; undefined if another client has added a higher ID first (ESTALE), so the caller must retry
- */
+/** Allocates a self-managed snapshot ID, adds the snapshot to the header, and returns the ID. */
 async function addSnapshot(
   operation: Operation,
   name: string,
-  namespace: cls.RawNamespace
-): Promise<bigint | undefined> {
+  namespace: cls.RawNamespace,
+  assertQuiesced?: () => void
+): Promise<bigint> {
+  assertQuiesced?.()
   const { options } = operation
   const { rados, data } = operation.image
   const { signal, timeout } = options
@@ -171,7 +173,8 @@ async function addSnapshot(
     // Release the ID only if the OSD has rejected the op. After any other error, the snapshot may exist.
     if (!(error instanceof RadosError && error.constructor === RadosError)) throw error
     await rados.mon.pools.removeSelfManagedSnapshot(data.id, id, { signal, timeout })
-    if (isErrno(error, 'ESTALE')) return undefined
+    // Another client has added a higher ID first.
+    if (isErrno(error, 'ESTALE')) return addSnapshot(operation, name, namespace, assertQuiesced)
     throw error
   }
 }

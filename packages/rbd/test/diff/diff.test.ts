@@ -1,5 +1,7 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { expect } from 'chai'
+import { openImageCtx } from '../../src/core/image-ctx.js'
+import { diffSince } from '../../src/diff/diff-iterate.js'
 import { rejectionOf } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'
 import { collect, fill } from '../support/transfer.js'
@@ -46,6 +48,20 @@ describe('Image#diff() and Image#listExtents()', () => {
     expect(await dataOpsOf(listing)).to.have.lengthOf(3)
     expect(await dataOpsOf(() => rangesOf(clone, { wholeObject: true }))).to.deep.equal([])
   })
+
+  for (const fastDiff of [false, true]) {
+    it(`a diff of HEAD with fastDiff: ${fastDiff} has the changes that precede a snapshot taken after the header was read`, async () => {
+      const image = await f.rbd.create('rbd/disk', 3 * OBJECT, { objectSize: OBJECT })
+      await fill(f.rbd, image.spec, [0, 3 * OBJECT, 1])
+      const from = await image.createSnapshot('monday')
+      await fill(f.rbd, image.spec, [OBJECT, 100, 2])
+      const stale = await openImageCtx(f.rados, { pool: f.pool.id, namespace: '', id: image.id, name: 'disk' })
+      await image.createSnapshot('tuesday')
+      expect(await collect(diffSince(stale, from.id, { wholeObject: true, fastDiff }))).to.deep.equal([
+        { offset: OBJECT, length: OBJECT, exists: true }
+      ])
+    })
+  }
 
   it('diffing a small range of a snapshot does not load the whole object map', async () => {
     const clone = await hugeClone()
