@@ -19,15 +19,15 @@ export function ownTime(): () => number {
 }
 
 /**
- * Lets setTimeout() and the system clock advance by at most one millisecond in each turn of the event loop, so that no
+ * Lets setTimeout() and the system clock advance by at most `stepMs` milliseconds in each turn of the event loop, so that no
  * timeout expires because the process was preempted. For clients without a clock option whose servers are in this
  * process.
  *
  * @returns A function that restores real time. Timers that are still pending then never fire.
  */
-export function stepTime(): () => void {
+export function stepTime(stepMs = 1): () => void {
   const clock = install({ toFake: ['setTimeout', 'clearTimeout', 'hrtime'], shouldClearNativeTimers: true })
-  const steps = setInterval(() => clock.tick(1), 1)
+  const steps = setInterval(() => clock.tick(stepMs), 1)
   return () => {
     clearInterval(steps)
     clock.uninstall()

@@ -54,6 +54,7 @@ const optionKinds = {
   mon: 'object',
   reuseMon: 'boolean',
   timeout: 'number',
+  onStall: 'function',
   readPolicy: 'string',
   crushLocation: 'string',
   maxInflightOps: 'size',

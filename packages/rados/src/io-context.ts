@@ -168,7 +168,7 @@ export class IoContext {
     oid: string,
     opSteps: readonly Step<unknown>[],
     resultOf: (outcome: Outcome) => T,
-    { signal, timeout = this.client.timeout, mtime, ordered = false, readPolicy }: ReadOpOptions & WriteOpOptions,
+    { signal, timeout, mtime, ordered = false, readPolicy }: ReadOpOptions & WriteOpOptions,
     overrides: Overrides,
     trace?: RadosOpTrace
   ): Promise<T> {
@@ -196,7 +196,8 @@ export class IoContext {
         mtime,
         chooseReplica: needsPrimary ? undefined : client.selectorFor(readPolicy ?? view.readPolicy),
         signal,
-        timeout,
+        timeout: timeout ?? client.timeout,
+        onStall: client.stallListenerFor(timeout),
         since: overrides.since,
         linger: overrides.linger,
         flags: (overrides.flags ?? 0) | fullFlag | (ordered && !writes ? ORDERED : 0)

@@ -42,7 +42,9 @@ export function notifyObject(
   options?: NotifyOptions
 ): Promise<NotifyResult> {
   const bytes = copyBytes(toBytes(payload, 'The payload'))
-  const { replyTimeout = settingsOf(io.client.mon).replyTimeout, timeout = io.client.timeout } = options ?? {}
+  const { replyTimeout = settingsOf(io.client.mon).replyTimeout } = options ?? {}
+  // An op that waits out a stall has no fixed deadline. The OSD limits the wait for the replies.
+  const timeout = options?.timeout ?? (io.client.stallListenerFor(undefined) ? undefined : io.client.timeout)
   const limits = { ...options, replyTimeout, timeout }
   return io.trace('notify', oid, bytes.length, () => io.keepOpen(io => notify(lingerHost(io, oid), bytes, limits)))
 }
@@ -54,11 +56,10 @@ export function notifyObject(
 export async function notify(
   host: LingerHost,
   payload: BytesLike,
-  { replyTimeout, signal, timeout = 0 }: NotifyOptions & { readonly replyTimeout: number }
+  { replyTimeout, signal, timeout }: NotifyOptions & { readonly replyTimeout: number }
 ): Promise<NotifyResult> {
   const { ref } = host
   const since = systemClock.now()
-  const deadline = since + timeout
   const seconds = Math.max(1, Math.ceil(replyTimeout / 1000))
   for (let wasSent = false; ; wasSent = true) {
     const linger = new AbortController()
@@ -76,9 +77,9 @@ export async function notify(
       result ??= await abortable<Uint8Array>(signal, (resolve, reject) => {
         completed = resolve
         cancels.push(onAbort(linger.signal, () => reject(linger.signal.reason as Error)))
-        if (timeout > 0) {
+        if (timeout !== undefined && timeout > 0) {
           const timeoutError = new RadosTimeoutError(ref, timeout, timeoutCauseOf(seconds), true)
-          cancels.push(setTimer(systemClock, deadline - systemClock.now(), () => reject(timeoutError)))
+          cancels.push(setTimer(systemClock, since + timeout - systemClock.now(), () => reject(timeoutError)))
         }
         return () => undefined
       })

@@ -379,7 +379,7 @@ export class Pool {
     options = readOptions(options, schemas.opKinds, 'pool.watch')
     const { client } = this.#io
     const host = lingerHost(this.#io.through(client.background()), oid)
-    return new Watch(host, { signal: options?.signal, timeout: options?.timeout ?? client.timeout })
+    return new Watch(host, { signal: options?.signal, timeout: options?.timeout })
   }
 
   /** Notifies the watchers of an object and waits for their replies, or rejects with ENOENT. Implements `rados_notify2()`. */

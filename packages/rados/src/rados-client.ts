@@ -51,7 +51,7 @@ export function readPolicy(mon: MonClient, defaultPolicy: ReadPolicy | undefined
   return (read = defaultPolicy ?? readPolicies[mon.config.replicaReadPolicy]) => selectors[read]
 }
 
-type Shared = Pick<RadosClient, 'mon' | 'objecter' | 'lifecycle' | 'givenTimeout' | 'selectorFor' | 'rados'>
+type Shared = Pick<RadosClient, 'mon' | 'objecter' | 'lifecycle' | 'givenTimeout' | 'onStall' | 'selectorFor' | 'rados'>
 
 /** Sends a pool op to the monitors, and resolves to the epoch of an osdmap that contains the change. */
 export type ChangePools = (pools: MonClient['pools'], options: OpOptions) => Promise<{ readonly epoch: number }>
@@ -77,17 +77,22 @@ export class RadosClient {
   readonly lifecycle: Lifecycle
   /** The option `timeout` of `connect()`. */
   readonly givenTimeout: number | undefined
+  readonly onStall: Request['onStall']
   readonly selectorFor: SelectorByPolicy
   /** Returns the public Rados object, which traces report as their client. */
   readonly rados: () => object
   readonly #call: Call | undefined
   readonly #isBackground: boolean
 
-  constructor({ mon, objecter, lifecycle, givenTimeout, selectorFor, rados }: Shared, call?: Call | 'background') {
+  constructor(
+    { mon, objecter, lifecycle, givenTimeout, onStall, selectorFor, rados }: Shared,
+    call?: Call | 'background'
+  ) {
     this.mon = mon
     this.objecter = objecter
     this.lifecycle = lifecycle
     this.givenTimeout = givenTimeout
+    this.onStall = onStall
     this.selectorFor = selectorFor
     this.rados = rados
     this.#isBackground = call === 'background'
@@ -97,6 +102,16 @@ export class RadosClient {
   /** Default timeout of an op in milliseconds. */
   get timeout(): number {
     return this.givenTimeout ?? settingsOf(this.mon).timeout
+  }
+
+  /** Timeout in milliseconds that the user has configured, if any. */
+  get configuredTimeout(): number | undefined {
+    return this.givenTimeout ?? this.mon.config.options.duration('rados_osd_op_timeout')
+  }
+
+  /** Returns `onStall` for an op with the given option `timeout`, unless the user has limited its wait. */
+  stallListenerFor(timeout: number | undefined): Request['onStall'] {
+    return this.onStall !== undefined && (timeout ?? this.configuredTimeout ?? 0) === 0 ? this.onStall : undefined
   }
 
   /** Default timeout in milliseconds of a call that waits for the monitors. */

@@ -1,4 +1,4 @@
-import { invalidType, invalidValue, optionError, readOptions } from '@cephwire/internal'
+import { invalidType, invalidValue, optionError, readOptions, systemClock } from '@cephwire/internal'
 import { connect as connectToMonitors, MonClient, monClientOptionKinds } from '@cephwire/mon-client'
 import { PoolDeletedError } from './errors.js'
 import { checkName, checkPoolRef, findPool, lookUpPool } from './io-context.js'
@@ -27,6 +27,12 @@ export interface RadosOptions extends MonClientOptions, Partial<ThrottleLimits> 
   readonly mon?: MonClient | undefined
   /** Default timeout of a call in milliseconds; 0 for no limit. Default: rados_osd_op_timeout, or else 30 000. */
   readonly timeout?: number | undefined
+  /**
+   * Makes ops wait out a stall, as a mount does: a full or paused pool, or an inactive PG. Called several times a second
+   * while the stall lasts, and must not throw. As long as it returns true, the default timeout does not run. A `timeout` or a
+   * rados_osd_op_timeout that is set still applies.
+   */
+  readonly onStall?: ((cause: TimeoutCause) => boolean) | undefined
   /** Replica read policy. Default: rados_replica_read_policy, or else `primary`. */
   readonly readPolicy?: ReadPolicy | undefined
   /**
@@ -61,6 +67,7 @@ export const optionKinds = {
   ...monClientOptionKinds,
   mon: 'object',
   timeout: 'number',
+  onStall: 'function',
   readPolicy: readPolicies,
   crushLocation: 'string',
   maxInflightOps: 'size',
@@ -86,7 +93,7 @@ const invalidOption = (option: string, message: string): Error =>
 export async function connect(options: RadosOptions = {}): Promise<Rados> {
   if (options instanceof MonClient) throw invalidOption('mon', 'a MonClient is an option: write connect({ mon })')
   options = readOptions(options, optionKinds, 'connect')
-  const { mon, timeout, maxInflightOps, maxInflightBytes, readPolicy: policy, ...forMonitors } = options
+  const { mon, timeout, onStall, maxInflightOps, maxInflightBytes, readPolicy: policy, ...forMonitors } = options
   const [ignored] = Object.entries<unknown>(forMonitors).find(([, value]) => value !== undefined) ?? []
   if (mon !== undefined && ignored !== undefined) throw invalidOption(ignored, 'has no effect together with mon')
   const session = mon ?? (await connectToMonitors(withLocation(forMonitors)))
@@ -100,7 +107,15 @@ export async function connect(options: RadosOptions = {}): Promise<Rados> {
   const lifecycle = new Lifecycle(objecter, mon === undefined ? session : undefined)
   const selectorFor = readPolicy(session, policy)
   const rados: Rados = new Rados(
-    new RadosClient({ mon: session, objecter, lifecycle, givenTimeout: timeout, selectorFor, rados: () => rados })
+    new RadosClient({
+      mon: session,
+      objecter,
+      lifecycle,
+      givenTimeout: timeout,
+      onStall,
+      selectorFor,
+      rados: () => rados
+    })
   )
   return rados
 }
@@ -183,7 +198,16 @@ export class Rados implements AsyncDisposable {
 
   /** Configured timeout in milliseconds: the option `timeout`, or else rados_osd_op_timeout. Undefined if neither is set. */
   get timeout(): number | undefined {
-    return this.#client.givenTimeout ?? this.mon.config.options.duration('rados_osd_op_timeout')
+    return this.#client.configuredTimeout
+  }
+
+  /**
+   * Milliseconds since `onStall` has last chosen to wait; Infinity if it never has. A caller with a timer of its own
+   * restarts that timer if this is less than its timeout.
+   */
+  get sinceStall(): number {
+    const { onStall, objecter } = this.#client
+    return onStall === undefined ? Infinity : systemClock.now() - objecter.stalls.waitedAt
   }
 
   /**

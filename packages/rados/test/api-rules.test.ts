@@ -112,6 +112,7 @@ describe('the API conventions in @cephwire/rados', () => {
       },
       epoch: 'property',
       timeout: 'property',
+      sinceStall: 'property',
       preconnect: { options: 'none', call: rados => rados.preconnect() },
       diagnose: { options: 'none', call: rados => rados.diagnose() },
       waitForEpoch: { call: (_, options) => rados.waitForEpoch(1, options) },

@@ -6,6 +6,7 @@ import { printStderr } from '../io.js'
 import { argumentCountError, findCommand, refusedFlag } from '../tool/commands.js'
 import { ToolError, withErrorPrefix } from '../tool/error.js'
 import { closeRados } from '../tool/run.js'
+import { waitOutStalls } from '../tool/stalls.js'
 import { parseSize } from '../tool/values.js'
 import { radosTool } from './arguments.js'
 import { contentOf } from './attributes.js'
@@ -38,7 +39,7 @@ export async function runRados({ flags, line }: RadosLine, io: Io): Promise<numb
     line,
     io,
     async mon => {
-      const rados = await connectRados({ mon })
+      const rados = await connectRados({ mon, onStall: waitOutStalls('rados', io) })
       try {
         await execute(command, { rados, args, flags, io, op: { signal: io.signal } })
         return ExitCode.Ok

@@ -8,6 +8,7 @@ import { findCommand, refusedFlag } from '../tool/commands.js'
 import { ToolError } from '../tool/error.js'
 import { notImplemented, unavailableCommand } from '../tool/line.js'
 import { closeRados, printToolHelp } from '../tool/run.js'
+import { waitOutStalls } from '../tool/stalls.js'
 import { rbdTool } from './arguments.js'
 import { rbdTable } from './commands.js'
 import { withRbdErrorPrefix } from './context.js'
@@ -51,7 +52,7 @@ export async function runRbd({ flags, line }: RbdLine, io: Io): Promise<number> 
     return ExitCode.Ok
   }
   const execute = async (mon: MonClient): Promise<number> => {
-    const rados = await connect({ mon })
+    const rados = await connect({ mon, onStall: waitOutStalls('rbd', io) })
     try {
       // The name, the header and the object map of an image are read in turn, each from another OSD.
       rados.preconnect()

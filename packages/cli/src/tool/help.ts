@@ -14,7 +14,7 @@ export const sharedFlagHelp = {
 } as const
 
 const TIMEOUT_NOTE =
-  'An op times out after 30 seconds; --rados-osd-op-timeout SECONDS changes that, and 0 waits forever.'
+  'A full or paused pool is waited for. Other ops time out after 30 s; --rados-osd-op-timeout SECONDS limits both.'
 
 /** Help texts of a tool that are not specific to one subcommand. */
 export interface ToolHelp {

@@ -49,6 +49,7 @@ import { OpDeadlines } from './op-deadlines.js'
 import { GET_VERSION_TIMEOUT_MS, OsdSessions } from './osd-session.js'
 import { OSDMapTracker } from './osdmap-tracker.js'
 import { PendingWrites } from './pending-writes.js'
+import { Stalls } from './stalls.js'
 import { calcTarget } from './target.js'
 import { Throttle } from './throttle.js'
 import type { OSDMap } from '@cephwire/maps'
@@ -82,6 +83,7 @@ const fenced = new WeakSet<MonClient>()
 export class Objecter {
   readonly osdmap: OSDMapTracker
   readonly limits: ThrottleLimits
+  readonly stalls: Stalls = new Stalls()
   readonly #mon: MonClient
   readonly #throttle: Throttle
   readonly #sessions: OsdSessions<Op>
@@ -91,7 +93,11 @@ export class Objecter {
   readonly #admitted = new PendingMap<bigint, Op>()
   /** First blocked op of each object, by object key. */
   readonly #blockers = new Map<string, Op>()
-  readonly #deadlines = new OpDeadlines<Op>(this.#ops, op => this.#fail(op, timeoutError(op)))
+  readonly #deadlines = new OpDeadlines<Op>(
+    this.#ops,
+    op => this.#fail(op, timeoutError(op)),
+    now => this.stalls.check(this.#ops.values(), now)
+  )
   readonly #held = new HeldOps(
     ops => this.#redispatch(ops),
     (op, error) => this.#fail(op, sendError(op, error))

@@ -28,6 +28,7 @@ interface Pending<T> {
 export class OpDeadlines<T extends Timed> {
   readonly #pending: Pending<T>
   readonly #onTimeout: (pending: T) => void
+  readonly #beforeCheck: ((now: number) => void) | undefined
   /** Time at which the next deadline check is due. */
   #nextCheckAt = Infinity
   #timer: NodeJS.Timeout | undefined
@@ -39,10 +40,12 @@ export class OpDeadlines<T extends Timed> {
   /**
    * @param pending the in-flight ops
    * @param onTimeout called for each op that has timed out; must remove it from `pending`
+   * @param beforeCheck called before each deadline check; may postpone deadlines
    */
-  constructor(pending: Pending<T>, onTimeout: (pending: T) => void) {
+  constructor(pending: Pending<T>, onTimeout: (pending: T) => void, beforeCheck?: (now: number) => void) {
     this.#pending = pending
     this.#onTimeout = onTimeout
+    this.#beforeCheck = beforeCheck
   }
 
   /** Returns whether the running deadline check is timing this op out, possibly before its callback has been called. */
@@ -83,6 +86,7 @@ export class OpDeadlines<T extends Timed> {
     this.#lastCheckAt = now
     this.#nextCheckAt = Infinity
     this.#timer = undefined
+    this.#beforeCheck?.(now)
     this.#checkTime = due
     for (const pending of [...this.#pending.values()]) {
       if (pending.deadline <= due) this.#onTimeout(pending)

@@ -53,6 +53,8 @@ export interface Request extends TargetSpec {
   readonly signal?: AbortSignal | undefined
   /** Timeout in milliseconds; 0 for no limit. */
   readonly timeout: number
+  /** Set if the op waits out a stall, during which its timeout does not run. */
+  readonly onStall?: ((cause: TimeoutCause) => boolean) | undefined
   /** Start time of the timeout, on the system clock. Default: now. */
   readonly since?: number | undefined
   /**

@@ -21,6 +21,10 @@ const NO_OP_IN_FLIGHT: TimeoutCause = {
 export const timeoutOf = (rados: Rados, { timeout }: OpOptions): number =>
   timeout ?? rados.timeout ?? DEFAULT_TIMEOUT_MS
 
+/** Returns whether the client has waited out a stall of the cluster within the default timeout, which then starts again. */
+export const wasStalled = (rados: Rados, { timeout }: OpOptions): boolean =>
+  (timeout ?? rados.timeout) === undefined && rados.sinceStall < DEFAULT_TIMEOUT_MS
+
 /** Settings of `waitFor()`. */
 interface WaitSettings {
   /** Whether the work may change the image after the wait has ended. Default: false. */
@@ -46,7 +50,7 @@ export function waitFor<T>(
   if (timeout === 0) return waited
   return new Promise((resolve, reject) => {
     const expire = (): void => {
-      const verdict = onTimeout?.(timeout)
+      const verdict = wasStalled(rados, options) ? 'progress' : onTimeout?.(timeout)
       if (verdict === 'progress') return void (cancel = setTimer(systemClock, timeout, expire))
       const cause = rados.diagnose(({ oid }) => oid.includes(header.id) || oid.startsWith(header.prefix))
       const ref = { pool: pool.name, oid: headerOid(header.id) }
