@@ -4,7 +4,7 @@ import { defineConfig, globalIgnores } from 'eslint/config'
 import * as jsonc from 'jsonc-eslint-parser'
 import mocha from 'eslint-plugin-mocha'
 import tseslint from 'typescript-eslint'
-import { noImportCycle } from './tools/no-import-cycle.mjs'
+import { folderOrder, noImportCycle } from './tools/import-rules.mjs'
 
 /** Workspace packages that each layer may import, besides itself. */
 const layers = {
@@ -55,6 +55,37 @@ const layers = {
     'cli',
     'tools'
   ]
+}
+
+/** Folders of each package, from the ground up. A folder imports only those before it. */
+export const folders = {
+  'packages/auth/src': ['cephx'],
+  'packages/cli/src': [
+    ...['argparse', 'terminal', 'help', 'tool', 'pcap', 'decode', 'doctor', 'watch', 'top'],
+    ...['rados', 'rbd', 'cephfs', 'mcp', 'completion', 'commands']
+  ],
+  'packages/cli/src/cephfs': ['tree'],
+  'packages/cli/src/rbd': ['actions', 'table'],
+  'packages/codec/src': ['struct', 'types', 'testing'],
+  'packages/commands/src': ['generated', 'results', 'argparse'],
+  'packages/fs/src': ['core', 'mds', 'caps', 'client', 'file', 'sftp', 'tar'],
+  'packages/maps/src': ['crush', 'fsmap', 'pgmap', 'osdmap'],
+  'packages/maps/src/osdmap': ['pool', 'incremental'],
+  'packages/messages/src': ['mds'],
+  'packages/messenger/src': [
+    'frames',
+    'onwire',
+    'dial',
+    'handshake',
+    'v1',
+    'lossless',
+    'accept',
+    'recorded',
+    'testing'
+  ],
+  'packages/rados/src': ['steps', 'objecter', 'striper'],
+  'packages/rbd/src': ['cls', 'core', 'io', 'lock', 'diff', 'operations', 'transfer', 'nbd'],
+  'packages/test-monitor/src': ['caps', 'faults', 'state', 'command', 'services', 'connection', 'osd']
 }
 
 /** Additional layers that tests may import. No package depends on tests, so this creates no cycle. */
@@ -120,8 +151,8 @@ export default defineConfig(
   { files: ['**/*.{ts,mts,mjs,cjs,js}'], extends: [js.configs.recommended] },
   {
     files: ['**/*.{ts,mts,mjs}'],
-    plugins: { cephwire: { rules: { 'no-import-cycle': noImportCycle } } },
-    rules: { 'cephwire/no-import-cycle': 'error' }
+    plugins: { cephwire: { rules: { 'no-import-cycle': noImportCycle, 'folder-order': folderOrder } } },
+    rules: { 'cephwire/no-import-cycle': 'error', 'cephwire/folder-order': ['error', folders] }
   },
   {
     files: ['**/*.{mjs,cjs,js}'],

@@ -1,6 +1,6 @@
 /*
   Names of the built-in commands: the commands that cephwire implements itself instead of sending them to the cluster.
-  command-table.ts has their flags and help, and command-loaders.ts their code.
+  help/command-table.ts has their flags and help, and command-loaders.ts their code.
 */
 
 /**

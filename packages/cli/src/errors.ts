@@ -1,5 +1,5 @@
 import { CephError, Errno, errnoNumber, errnoText, isError } from '@cephwire/codec'
-import { escapeLine } from './terminal/escape.js'
+import { escapeLine } from './escape.js'
 
 /** `ERR_CEPH_CLI_USAGE`: the command line is invalid. */
 export class UsageError extends CephError {

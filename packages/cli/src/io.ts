@@ -1,7 +1,7 @@
 import { Errno } from '@cephwire/codec'
 import { OutputError } from './errors.js'
 import { redactorFor } from './redact.js'
-import { escapeText } from './terminal/escape.js'
+import { escapeText } from './escape.js'
 
 /** The subset of `process.stdin` that commands use. */
 export interface Input extends AsyncIterable<Uint8Array> {

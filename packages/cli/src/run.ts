@@ -112,7 +112,7 @@ function runOwnCommand(
   command: () => Promise<number>
 ): Promise<number> {
   return reportingErrors(name, io, async () => {
-    const { checkGlobalFlags } = await import('./argparse/builtin-flags.js')
+    const { checkGlobalFlags } = await import('./builtin-flags.js')
     checkGlobalFlags(name, argv, flags.format)
     return command()
   })

@@ -1,8 +1,8 @@
 import { decode, fromHex } from '@cephwire/codec'
-import { enumeration, record, s64, string, u32, union, versioned } from '@cephwire/codec/struct'
+import { openEnumeration, record, s64, string, u32, union, versioned } from '@cephwire/codec/struct'
 
 // cls::rbd::SnapshotNamespace, without its variant for mirroring
-const namespaceType = enumeration(u32, { user: 0, group: 1, trash: 2 })
+const namespaceType = openEnumeration(u32, { user: 0, group: 1, trash: 2 })
 const snapshotNamespace = versioned(
   { v: 1, compat: 1 },
   {

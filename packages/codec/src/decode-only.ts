@@ -4,7 +4,7 @@
 */
 import { Parser } from 'binary-parser/dist/binary_parser.js'
 import { copyBytes } from './bytes.js'
-import { TrailingBytesError, TruncatedError } from './errors.js'
+import { TruncatedError } from './errors.js'
 import { isIntegerKind, spanOf } from './packed-fields.js'
 import type { IntegerKind, Packed, PackedFields } from './packed-fields.js'
 
@@ -64,42 +64,5 @@ export function createParser<const F extends PackedFields>(fields: F): StructPar
       }
       return parser.parse(offset === 0 ? bytes : bytes.subarray(offset)) as Packed<F>
     }
-  }
-}
-
-/** A decoded field and its position. */
-export interface FieldView {
-  readonly name: string
-  /** Byte offset from the start of the struct. */
-  readonly offset: number
-  /** Size of the field in bytes. */
-  readonly length: number
-  readonly value: number | bigint | Uint8Array
-}
-
-/** Function that decodes a buffer containing exactly one fixed-size struct, and returns the fields in wire order. */
-export type View = (bytes: Uint8Array) => readonly FieldView[]
-
-/**
- * Creates a decoder for a fixed-size struct that returns the offset, length and value of each field. Field names may be
- * any strings.
- *
- * @param fields Field names and types, in wire order.
- * @returns The decoder. It throws {@link TruncatedError} if its input is shorter than the struct, and {@link
- *   TrailingBytesError} if its input is longer.
- */
-export function createView(fields: PackedFields): View {
-  const entries = Object.entries(fields)
-  const parser = createParser(Object.fromEntries(entries.map(([, kind], i) => [`field${i}`, kind])))
-  const { span } = parser
-  return bytes => {
-    if (bytes.length > span) throw new TrailingBytesError(`${bytes.length - span} bytes left over`, { offset: span })
-    const values = parser.decodeAt(bytes)
-    let end = 0
-    return entries.map(([name, kind], i) => {
-      const offset = end
-      end += spanOf(kind)
-      return { name, offset, length: end - offset, value: values[`field${i}`]! }
-    })
   }
 }

@@ -7,7 +7,7 @@ import type { Codec } from '@cephwire/codec'
 const { u8, u32, string } = struct
 const HEAD = { v: 1, compat: 1 }
 const fields = { id: u32, name: string }
-const kind = struct.enumeration(u8, { user: 0 })
+const kind = struct.openEnumeration(u8, { user: 0 })
 
 const isCodec = (entry: [string, unknown]): entry is [string, Codec<never>] =>
   typeof entry[1] === 'object' && entry[1] !== null && 'encode' in entry[1] && 'decode' in entry[1]
@@ -30,10 +30,8 @@ const codecs = Object.entries<unknown>({
   like: struct.like(struct.record(fields), { check: () => undefined }),
   convert: struct.convert(u32, BigInt, Number),
   printed: struct.printed(struct.record(fields)),
-  enumeration: kind,
   openEnumeration: struct.openEnumeration(u8, { user: 0 }),
   union: struct.union(kind, { user: u32 }),
-  fromCodec: struct.fromCodec({ encode: w => void w.u8(0), decode: r => r.u8() }, { zero: 0 }),
   packed: packed({ id: 'u32' })
 }).filter(isCodec)
 

@@ -1,9 +1,9 @@
 import { SEED } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import fc from 'fast-check'
-import { TrailingBytesError, TruncatedError } from '@cephwire/codec'
+import { TruncatedError } from '@cephwire/codec'
 import { packed } from '@cephwire/codec/packed'
-import { createParser, createView } from '@cephwire/codec/decode-only'
+import { createParser } from '@cephwire/codec/decode-only'
 import { fromHex } from '@cephwire/codec/testing'
 import type { PackedFields, PackedKind } from '@cephwire/codec/decode-only'
 
@@ -31,43 +31,8 @@ describe('createParser()', () => {
     }
     expect(() => createParser({ a: 'bytes:1; process.exit()' as PackedKind })).to.throw(TypeError, 'Unknown field type')
   })
-})
 
-describe('createView()', () => {
-  const view = createView({ tag: 'u8', length: 'u32', align: 'u16', port: 'u16be', raw: 'bytes:2', id: 'u64' })
-  const bytes = fromHex('01 02000000 0300 0cE4 aabb ffffffffffffffff')
-
-  it('createView() returns the name, offset, length and value of each field', () => {
-    expect(view(bytes)).to.deep.equal([
-      { name: 'tag', offset: 0, length: 1, value: 1 },
-      { name: 'length', offset: 1, length: 4, value: 2 },
-      { name: 'align', offset: 5, length: 2, value: 3 },
-      { name: 'port', offset: 7, length: 2, value: 3300 },
-      { name: 'raw', offset: 9, length: 2, value: fromHex('aa bb') },
-      { name: 'id', offset: 11, length: 8, value: 0xffffffffffffffffn }
-    ])
-  })
-
-  it('createView() rejects input that is shorter or longer than the struct', () => {
-    expect(() => view(bytes.subarray(0, 18))).to.throw(TruncatedError)
-    expect(() => view(new Uint8Array(20)))
-      .to.throw(TrailingBytesError)
-      .that.includes({ offset: 19 })
-  })
-
-  it('createView() reads from a subarray of a larger buffer, and copies byte fields', () => {
-    const outer = Uint8Array.from([9, ...bytes, 9])
-    const raw = view(outer.subarray(1, 20)).find(field => field.name === 'raw')
-    outer.fill(0)
-    expect(raw?.value).to.deep.equal(fromHex('aa bb'))
-  })
-
-  it('createView() accepts field names such as __proto__ and constructor', () => {
-    const fields = JSON.parse('{"__proto__": "u8", "constructor": "u8"}') as Record<string, PackedKind>
-    expect(createView(fields)(fromHex('01 02')).map(field => field.name)).to.deep.equal(['__proto__', 'constructor'])
-  })
-
-  it(`createView() and packed() decode random structs identically (seed ${SEED})`, () => {
+  it(`createParser() and packed() decode random structs identically (seed ${SEED})`, () => {
     const kinds: readonly PackedKind[] = [
       'u8',
       'u16',
@@ -91,9 +56,7 @@ describe('createView()', () => {
       const fields = Object.fromEntries(list.map((kind, i) => [`f${i}`, kind])) satisfies PackedFields
       const codec = packed(fields)
       const slice = random.subarray(0, codec.span)
-      const seen = createView(fields)(slice)
-      expect(Object.fromEntries(seen.map(field => [field.name, field.value]))).to.deep.equal(codec.decodeAt(slice))
-      for (const { name, offset } of seen) expect(codec.offsetOf(name)).to.equal(offset)
+      expect(createParser(fields).decodeAt(slice)).to.deep.equal(codec.decodeAt(slice))
       expect(codec.toBytes(codec.decodeAt(slice))).to.deep.equal(slice)
     })
     fc.assert(property, { seed: SEED, numRuns: 150 })

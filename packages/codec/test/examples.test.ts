@@ -22,14 +22,7 @@ describeExamples(
       '01000000'
     ],
     '07-diagnose-invalid-input.ts': ['entity_addr_t of unknown type at offset 51 ([1])', 'ERR_CEPH_CODEC', 51, ['[1]']],
-    '09-a-packed-struct-and-its-crc.node.ts': [
-      [
-        { name: 'tag', offset: 0, length: 1, value: 17 },
-        { name: 'flags', offset: 1, length: 1, value: 0 },
-        { name: 'tid', offset: 2, length: 8, value: 1n },
-        { name: 'crc', offset: 10, length: 4, value: 266326174 }
-      ]
-    ],
+    '09-a-packed-struct-and-its-crc.node.ts': [{ tag: 17, flags: 0, tid: 1n, crc: 266326174 }],
     '02-a-wire-table.ts': [
       4096n,
       '{"fsid":"01234567-89ab-cdef-0123-456789abcdef","name":"rbd","pg_bytes":{"7":4096},"pg_temp":[{"pg":"1.1f","osds":[2,0]}]}',

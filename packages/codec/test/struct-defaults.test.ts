@@ -1,13 +1,12 @@
 import * as api from '@cephwire/codec'
 import { decode, fromHex } from '@cephwire/codec'
-import { createParser, createView } from '@cephwire/codec/decode-only'
+import { createParser } from '@cephwire/codec/decode-only'
 import * as types from '@cephwire/codec/struct'
 import { itReadsArgumentsAtTheCall, sharedMutable } from '@cephwire/tools/api-rules'
 import { expect } from 'chai'
 import type { WireType } from '@cephwire/codec/struct'
 
-const { blob, convert, fromCodec, hashMap, hashSet, like, list, map, record, set, since, trailing, u8, versioned } =
-  types
+const { blob, convert, hashMap, hashSet, like, list, map, record, set, since, trailing, u8, versioned } = types
 const VERSION_1 = fromHex('01 01 00000000')
 
 describe('default values', () => {
@@ -23,7 +22,6 @@ describe('default values', () => {
       items => items
     ),
     'a list with a default of its own': like(list(list(u8)), { zero: [[1]] }),
-    'a hand-written codec': fromCodec(map(u8, list(u8)), { zero: new Map([[1, [2]]]) }),
     'a struct with bytes': record({ key: like(blob, { zero: Uint8Array.of(1) }) })
   } as Readonly<Record<string, object>> as Readonly<Record<string, WireType<unknown>>>
 
@@ -61,7 +59,6 @@ describe('default values', () => {
 
   itReadsArgumentsAtTheCall(['codec', 'codec-struct', 'codec-packed', 'codec-decode-only'], {
     createParser: watch => watch(createParser)({ a: 'u8' }).decodeAt(Uint8Array.of(1)),
-    createView: watch => watch(createView)({ a: 'u8' })(Uint8Array.of(1)),
     struct: watch => decode(watch(types.struct)({ v: 2, compat: 1 }, { added: since(2, u8) }), VERSION_1)
   })
 })

@@ -1,7 +1,6 @@
 /* Compile-time tests of the public types. This file is never executed. */
 import { CodecError, EntityType, Reader, Writer, decode, encode, entityAddrvecCodec } from '@cephwire/codec'
 import { packed } from '@cephwire/codec/packed'
-import { createView } from '@cephwire/codec/decode-only'
 import { createRandom } from '@cephwire/codec/testing'
 import type {
   CephError,
@@ -14,7 +13,6 @@ import type {
   ReaderLimits,
   Utime
 } from '@cephwire/codec'
-import type { FieldView } from '@cephwire/codec/decode-only'
 import type { Packed } from '@cephwire/codec/packed'
 
 // The wire type determines the JavaScript type.
@@ -74,5 +72,4 @@ EntityType.Mon satisfies 1
 EntityType.Osd satisfies EntityType
 new CodecError('x') satisfies CephError
 new CodecError('x').code satisfies `ERR_CEPH_${string}`
-createView({ tag: 'u8' })(new Uint8Array(1)) satisfies readonly FieldView[]
 createRandom(1).bytes(2) satisfies Uint8Array

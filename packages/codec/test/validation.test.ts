@@ -2,7 +2,7 @@ import { decode, explain, fromHex } from '@cephwire/codec'
 import { packed } from '@cephwire/codec/packed'
 import {
   blob,
-  enumeration,
+  openEnumeration,
   list,
   map,
   optional,
@@ -27,7 +27,7 @@ describe('invalid declarations', () => {
     [() => record({ a: untyped(undefined) }), 'The field "a" must be a wire type'],
     [
       () => record({ a: untyped(packed({ b: 'u8' })) }),
-      'The field "a" is a Codec, not a wire type. Wrap it in fromCodec()'
+      'The field "a" is a Codec, not a wire type. Add json, min and zero'
     ],
     [() => record({ b: u32, 1: u32 }), 'The field name "1" must not be an integer'],
     [() => list(untyped(undefined)), 'The element of a list must be a wire type'],
@@ -38,10 +38,10 @@ describe('invalid declarations', () => {
     [() => versioned(untyped({ v: 1 }), {}), 'The first argument must be { v, compat }'],
     [() => versioned({ v: 1, compat: 2 }, {}), 'compat 2 is greater than v 1'],
     [() => versioned(head, { a: since(2, u32) }), 'The field "a" exists since version 2, but v is 1'],
-    [() => enumeration(untyped(u64), { a: 0 }), 'The integer of an enum must have at most 32 bits'],
-    [() => enumeration(u32, untyped(['a'])), 'The members of an enum must map names to integers'],
-    [() => union(u32, {}), 'The tag of a union must be an enumeration()'],
-    [() => union(enumeration(u32, { a: 0 }), { a: untyped({}) }), 'The variant "a" must be a wire type'],
+    [() => openEnumeration(untyped(u64), { a: 0 }), 'The integer of an enum must have at most 32 bits'],
+    [() => openEnumeration(u32, untyped(['a'])), 'The members of an enum must map names to integers'],
+    [() => union(u32, {}), 'The tag of a union must be an openEnumeration()'],
+    [() => union(openEnumeration(u32, { a: 0 }), { a: untyped({}) }), 'The variant "a" must be a wire type'],
     [() => packed({ a: untyped(u32) }), 'The field types of a packed struct are strings']
   ]
 

@@ -6,7 +6,7 @@ import { checkOptions, copyOptions, onAbort, optionError, setTimer, withDefaults
 import { CommandTable } from './command/command-table.js'
 import { parseSignature } from './command/signature.js'
 import { formatConf, writeConfFiles } from './conf.js'
-import { InFlight } from './connection/in-flight.js'
+import { InFlight } from './in-flight.js'
 import { TestMonitorError } from './errors.js'
 import {
   authMethods,
@@ -31,7 +31,7 @@ import { tellCommands } from './services/requests.js'
 import { ClusterState } from './state/cluster-state.js'
 import { TestManager } from './test-manager.js'
 import { TestMonitor } from './test-monitor.js'
-import type { ClusterContext } from './connection/mon-session.js'
+import type { ClusterContext } from './services/mon-session.js'
 import type { CloseOptions, ConfOptions, TestClusterOptions, TestMonitorInit } from './options.js'
 import type { ClassMethod } from './osd/classes/class-method.js'
 import type { OsdContext } from './osd/test-osd.js'

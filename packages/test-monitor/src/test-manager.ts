@@ -11,7 +11,7 @@ import type { MgrStandbyInfo } from '@cephwire/maps'
 import type { Connection, Message } from '@cephwire/messenger'
 import type { CommandCaller } from './command/command-table.js'
 import type { ClientTicket, DaemonContext } from './connection/daemon-port.js'
-import type { ClusterContext } from './connection/mon-session.js'
+import type { ClusterContext } from './services/mon-session.js'
 
 /** State and settings that all managers of a cluster share. */
 export interface ManagerContext extends DaemonContext, Pick<ClusterContext, 'commands' | 'limits' | 'monitors'> {

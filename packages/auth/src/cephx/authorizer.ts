@@ -15,7 +15,7 @@ import {
   cephXServiceTicketInfoCodec
 } from './structs.js'
 import type { RandomBytes } from '../crypto.js'
-import type { Ticket } from '../ticket.js'
+import type { Ticket } from './ticket.js'
 import type { ServiceSecrets } from './key-server.js'
 import type { CephXAuthorize, CephXServiceTicketInfo, CephXTicketBlob } from './structs.js'
 

@@ -26,7 +26,7 @@ import {
 import { ciphers, randomU64, systemRandom } from '../crypto.js'
 import { AuthError, AuthMethodRejectedError, TicketExpiredError } from '../errors.js'
 import { SECURE, checkConMode, checkConnectionSecret, hiddenSecrets } from '../secrets.js'
-import { TicketStore } from '../ticket.js'
+import { TicketStore } from './ticket.js'
 import { buildAuthorizer } from './authorizer.js'
 import { calcClientServerChallenge, decodeDecrypt } from './encryption.js'
 import { openTickets } from './service-tickets.js'
@@ -45,7 +45,7 @@ import type { MonAuthenticator } from '../auth-request.js'
 import type { CryptoKey } from '../crypto-key.js'
 import type { RandomBytes } from '../crypto.js'
 import type { AuthRefusal } from '../errors.js'
-import type { Ticket } from '../ticket.js'
+import type { Ticket } from './ticket.js'
 
 export interface CephxInit {
   readonly entity: AuthEntity

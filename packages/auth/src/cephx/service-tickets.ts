@@ -6,7 +6,7 @@ import { blob, string } from '@cephwire/codec/struct'
 import { ALL_SERVICES, CephxKeyUsage, ServiceId, isServiceId } from '../constants.js'
 import { CryptoKey } from '../crypto-key.js'
 import { ServerProofError } from '../errors.js'
-import { Ticket } from '../ticket.js'
+import { Ticket } from './ticket.js'
 import { decodeDecryptEncBl, encodeEncryptEncBl } from './encryption.js'
 import {
   cephXServiceTicketCodec,

@@ -2,7 +2,7 @@
   Commands that print metadata: ls, stat and du
 */
 import { formatMode } from '@cephwire/internal'
-import { escapeJson } from '../terminal/escape.js'
+import { escapeJson } from '../escape.js'
 import { textTable } from '../terminal/text-table.js'
 import { formatBytes } from '../terminal/units.js'
 import { formattedList } from '../tool/format.js'

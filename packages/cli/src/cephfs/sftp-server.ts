@@ -1,6 +1,6 @@
 import { Duplex } from 'node:stream'
 import { printStderr } from '../io.js'
-import { escapeLine } from '../terminal/escape.js'
+import { escapeLine } from '../escape.js'
 import { ToolError } from '../tool/error.js'
 import type { Io } from '../io.js'
 import type { CephfsContext } from './context.js'

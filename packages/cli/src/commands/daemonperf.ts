@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ExitCode, UsageError, messageOf } from '../errors.js'
 import { printStderr, write, writeData } from '../io.js'
-import { escapeLine } from '../terminal/escape.js'
+import { escapeLine } from '../escape.js'
 import { terminalSize } from '../terminal/screen.js'
 import { forbidsColour, sgr, wantsColour } from '../terminal/span.js'
 import { boxed } from '../terminal/table.js'

@@ -1,7 +1,7 @@
 import { withClient } from '../client.js'
 import { inputOf, openSink } from '../files.js'
 import { reportTypo } from '../help/typos.js'
-import { monitors, printStatus } from './endpoint.js'
+import { monitors, printStatus } from '../endpoint.js'
 import { runCommand } from './run-command.js'
 import type { CommandLine } from '../client.js'
 import type { Io } from '../io.js'

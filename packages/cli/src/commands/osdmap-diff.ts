@@ -1,10 +1,10 @@
 import { CephError, entityAddrToJson, toJson } from '@cephwire/codec'
 import { decodeOsdMap, diffOsdMaps } from '@cephwire/maps'
-import { parseOwnFlags } from '../argparse/builtin-flags.js'
+import { parseOwnFlags } from '../builtin-flags.js'
 import { ExitCode, FileError, UsageError } from '../errors.js'
 import { readInput } from '../files.js'
 import { printStderr, write } from '../io.js'
-import { escapeLine, stringify } from '../terminal/escape.js'
+import { escapeLine, stringify } from '../escape.js'
 import type { Json } from '@cephwire/codec'
 import type { Io } from '../io.js'
 

@@ -1,5 +1,5 @@
 import { fields, number, text } from '@cephwire/observe/json'
-import { escapeLine } from '../terminal/escape.js'
+import { escapeLine } from '../escape.js'
 
 /** A daemon's performance counter, as defined in src/common/perf_counters.h. */
 export interface Counter {

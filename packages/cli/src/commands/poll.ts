@@ -3,11 +3,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { commandToJson } from '@cephwire/commands/argparse'
 import { isJson } from '../argparse/flags.js'
 import { printStderr, write, writeData } from '../io.js'
-import { forTerminal } from '../terminal/escape.js'
+import { forTerminal } from '../escape.js'
 import { terminalSize } from '../terminal/screen.js'
 import type { CommandObject } from '@cephwire/commands/argparse'
 import type { Io } from '../io.js'
-import type { CommandRequest, CommandResult, Endpoint } from './endpoint.js'
+import type { CommandRequest, CommandResult, Endpoint } from '../endpoint.js'
 
 /**
  * Number of terminal rows to reserve for the column headings of a polling command such as `iostat`, and for the shell

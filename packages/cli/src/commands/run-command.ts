@@ -1,9 +1,9 @@
 import { UsageError } from '../errors.js'
 import { printStderr } from '../io.js'
-import { GET_DESCRIPTIONS, withProgress } from './endpoint.js'
+import { GET_DESCRIPTIONS, withProgress } from '../endpoint.js'
 import type { FoundCommand } from '@cephwire/commands/argparse'
 import type { Io } from '../io.js'
-import type { CommandRequest, CommandResult, Endpoint } from './endpoint.js'
+import type { CommandRequest, CommandResult, Endpoint } from '../endpoint.js'
 
 /**
  * Validates a command against the endpoint's command descriptions and sends it. If no description matches, prints

@@ -2,14 +2,14 @@ import { withClient } from '../client.js'
 import { ExitCode, UsageError, kindOf } from '../errors.js'
 import { inputOf, openSink } from '../files.js'
 import { printStderr } from '../io.js'
-import { GET_DESCRIPTIONS, printStatus, withProgress } from './endpoint.js'
+import { GET_DESCRIPTIONS, printStatus, withProgress } from '../endpoint.js'
 import { writeCommands } from './help.js'
 import { runCommand } from './run-command.js'
-import { endpointsOf, tryTarget } from './target.js'
+import { endpointsOf, tryTarget } from '../target.js'
 import type { CommandLine } from '../client.js'
 import type { Sink } from '../files.js'
 import type { Io } from '../io.js'
-import type { CommandResult, CommandRequest, Endpoint } from './endpoint.js'
+import type { CommandResult, CommandRequest, Endpoint } from '../endpoint.js'
 
 /**
  * Runs `tell TARGET COMMAND…` or `pg PGID COMMAND…`, which send a command to one daemon or to all daemons of a type.

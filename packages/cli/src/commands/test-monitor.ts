@@ -1,5 +1,5 @@
 import { runTestMonitor } from '@cephwire/test-monitor'
-import { parseOwnFlags } from '../argparse/builtin-flags.js'
+import { parseOwnFlags } from '../builtin-flags.js'
 import { listenAddress } from '../argparse/listen.js'
 import { ExitCode, UsageError } from '../errors.js'
 import { writeData } from '../io.js'

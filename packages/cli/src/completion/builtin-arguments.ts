@@ -1,5 +1,5 @@
 import { flagNames, formats, logLevels, msModes, spellings, takesValue } from '../argparse/flags.js'
-import { builtinCommand } from '../command-table.js'
+import { builtinCommand } from '../help/command-table.js'
 import { spellingsOf } from '../help/own-pages.js'
 import { lookUpCommand } from '../tool/commands.js'
 import { flagValuesOf } from '../tool/line.js'

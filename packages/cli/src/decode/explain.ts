@@ -1,5 +1,5 @@
 import { toJson } from '@cephwire/codec'
-import { cut, escapeLine, stringify } from '../terminal/escape.js'
+import { cut, escapeLine, stringify } from '../escape.js'
 import { plainText } from '../terminal/span.js'
 import { table } from '../terminal/table.js'
 import type { ExplainedField } from '@cephwire/codec'

@@ -1,6 +1,6 @@
 import { CommandFlag, UNLISTED_FLAGS } from '@cephwire/commands/argparse'
 import { fields, list, number, text } from '@cephwire/observe/json'
-import { cut } from '../terminal/escape.js'
+import { cut } from '../escape.js'
 import { failed, formatCount, formatList, ok, skipped, warning } from './check.js'
 import { detailsOf, healthCheck } from './health.js'
 import type { Check, Problem } from './check.js'

@@ -1,5 +1,5 @@
 import { checksOf, fields } from '@cephwire/observe/json'
-import { cut } from '../terminal/escape.js'
+import { cut } from '../escape.js'
 import { failed, formatList, ok, skipped, warning } from './check.js'
 import type { HealthCheck } from '@cephwire/observe/json'
 import type { QueryResult, QueryResults } from './queries.js'

@@ -1,6 +1,6 @@
 import { parseEntityAddr } from '@cephwire/codec'
 import { fields, list } from '@cephwire/observe/json'
-import { cut } from '../terminal/escape.js'
+import { cut } from '../escape.js'
 import { address } from './check.js'
 import type { EntityAddrvec } from '@cephwire/codec'
 import type { MonMap } from '@cephwire/maps'

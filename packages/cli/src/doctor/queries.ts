@@ -1,7 +1,7 @@
 import { MonCommandError, connect, custom } from '@cephwire/mon-client'
 import { messageOf } from '../errors.js'
 import { fields, list } from '@cephwire/observe/json'
-import { cut } from '../terminal/escape.js'
+import { cut } from '../escape.js'
 import { failed, ok, quoted, shellWord, skipped, warning } from './check.js'
 import type { MonClient, MonClientOptions } from '@cephwire/mon-client'
 import type { Check } from './check.js'

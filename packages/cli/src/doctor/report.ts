@@ -1,4 +1,4 @@
-import { escapeLine } from '../terminal/escape.js'
+import { escapeLine } from '../escape.js'
 import { paint, span, widthOf } from '../terminal/span.js'
 import { formatCount, formatList } from './check.js'
 import type { Style } from '../terminal/span.js'

@@ -1,4 +1,4 @@
-import { builtinCommand, commandTable, toolSummaries } from '../command-table.js'
+import { builtinCommand, commandTable, toolSummaries } from './command-table.js'
 import {
   commandFlagRows,
   commandFlags,
@@ -8,7 +8,7 @@ import {
   globalFlagRow
 } from './global-flags.js'
 import { flagRow, formatUsage } from './page.js'
-import type { BuiltinCommand } from '../command-table.js'
+import type { BuiltinCommand } from './command-table.js'
 import type { Page, Row } from './page.js'
 
 const GENERAL_USAGE = '[FLAGS] COMMAND...'

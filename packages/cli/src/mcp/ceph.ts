@@ -9,8 +9,8 @@ import {
   validateCommand
 } from '@cephwire/commands/argparse'
 import { MonTimeoutError } from '@cephwire/mon-client'
-import { GET_DESCRIPTIONS } from '../commands/endpoint.js'
-import { cut } from '../terminal/escape.js'
+import { GET_DESCRIPTIONS } from '../endpoint.js'
+import { cut } from '../escape.js'
 import { isPermitted, permit, settingsCommands } from './allowlist.js'
 import { settings } from './settings.js'
 import { errorResult, toolResult } from './tool-result.js'

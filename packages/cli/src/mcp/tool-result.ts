@@ -1,6 +1,6 @@
 import { failureOf, kindOf, withoutErrnoText } from '../errors.js'
 import { redactSecrets } from '../redact.js'
-import { cut, escapeText } from '../terminal/escape.js'
+import { cut, escapeText } from '../escape.js'
 import type { Stage } from '../errors.js'
 
 /** Result of an MCP tool call, in the shape of the protocol's `CallToolResult`. */

@@ -1,6 +1,6 @@
 import { CephError, EntityType } from '@cephwire/codec'
 import { messageTypeName } from '@cephwire/messages'
-import { escapeLine, stringify, cut } from '../terminal/escape.js'
+import { escapeLine, stringify, cut } from '../escape.js'
 import { frameText } from './frame-text.js'
 import { messageText } from './message-text.js'
 import type { RecordedFrame } from '@cephwire/messenger/recorded'

@@ -1,4 +1,4 @@
-import { escapeLine } from './escape.js'
+import { escapeLine } from '../escape.js'
 import type { Io } from '../io.js'
 
 export interface SpinnerTiming {

@@ -1,6 +1,6 @@
 import { encodeByteString } from '@cephwire/codec'
 import { writeData, writeUnlessClosed } from '../io.js'
-import { forTerminal } from '../terminal/escape.js'
+import { forTerminal } from '../escape.js'
 import type { Io, Output } from '../io.js'
 
 /** Prints cluster output on stdout, ignoring EPIPE. Control characters are escaped only if stdout is a terminal. */

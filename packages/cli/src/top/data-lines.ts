@@ -1,4 +1,4 @@
-import { escapeLine } from '../terminal/escape.js'
+import { escapeLine } from '../escape.js'
 import { span, pad } from '../terminal/span.js'
 import { flow, table } from '../terminal/table.js'
 import { formatBytes, formatCount, formatTimespan } from '../terminal/units.js'

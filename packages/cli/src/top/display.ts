@@ -1,7 +1,7 @@
 import { utimeFromMillis } from '@cephwire/codec'
 import { isUsageCurrent, staleReason } from '@cephwire/observe'
 import { printStderr, writeData } from '../io.js'
-import { escapeLine } from '../terminal/escape.js'
+import { escapeLine } from '../escape.js'
 import { Canvas, Throttle, Terminal } from '../terminal/screen.js'
 import { wantsColour } from '../terminal/span.js'
 import { formatLocal, formatBytes } from '../terminal/units.js'

@@ -1,4 +1,4 @@
-import { escapeLine } from '../terminal/escape.js'
+import { escapeLine } from '../escape.js'
 import { clipLine, span } from '../terminal/span.js'
 import type { Line, Span, Style } from '../terminal/span.js'
 

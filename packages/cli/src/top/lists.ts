@@ -1,5 +1,5 @@
 import { fields, list, number } from '@cephwire/observe/json'
-import { escapeLine } from '../terminal/escape.js'
+import { escapeLine } from '../escape.js'
 import { formatBytes } from '../terminal/units.js'
 import { byActivity, poolColumns } from './data-lines.js'
 import type { ClusterModel, OsdTree, PoolView, TreeNode } from '@cephwire/observe'

@@ -13,7 +13,7 @@ import {
   serviceDaemonToJson
 } from '@cephwire/maps'
 import { fields, list, text } from '@cephwire/observe/json'
-import { stringify } from '../terminal/escape.js'
+import { stringify } from '../escape.js'
 import type { Json } from '@cephwire/codec'
 import type { FSMap, MdsInfo, MgrMap, MonMap, OSDMap, OSDMapDiff, ServiceDaemon, ServiceMap } from '@cephwire/maps'
 

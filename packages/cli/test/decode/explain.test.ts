@@ -11,7 +11,6 @@ import {
   entityAuthCodec
 } from '@cephwire/auth'
 import { TrailingBytesError, decode, encode, entityAddrvecCodec, parseEntityAddrvec, pgIdCodec } from '@cephwire/codec'
-import { createView } from '@cephwire/codec/decode-only'
 import { fromHex } from '@cephwire/codec/testing'
 import * as maps from '@cephwire/maps'
 import { monCommand, objectLocatorCodec, osdBackoff, osdOp, osdOpReply } from '@cephwire/messages'
@@ -75,20 +74,13 @@ describe('cephwire decode --explain', () => {
     expect(of('cmd')[0]).to.match(/ {2}\["\{\\"prefix\\":\\"x+…$/)
   })
 
-  it('`cephwire decode --explain` reports the same offsets and values as an independent decoder', async () => {
+  it('`cephwire decode --explain` reports the offset, the bytes and the value of each field', async () => {
     const bytes = fromHex('0100 f3ffffff')
-    const view = createView({ request_type: 'u16', status: 's32' })(bytes)
     const lines = (await explained('CephXResponseHeader', bytes)).split('\n').slice(2, -1)
-    expect(lines.map(line => line.trim().split(/ {2,}/))).to.deep.equal(
-      view.map(({ name, offset, length, value }) => [
-        String(offset),
-        Buffer.from(bytes.subarray(offset, offset + length))
-          .toString('hex')
-          .replace(/..\B/g, '$& '),
-        name,
-        String(value)
-      ])
-    )
+    expect(lines.map(line => line.trim().split(/ {2,}/))).to.deep.equal([
+      ['0', '01 00', 'request_type', '1'],
+      ['2', 'f3 ff ff ff', 'status', '-13']
+    ])
   })
 
   const secret = Uint8Array.from({ length: 16 }, (_, i) => 0xa0 + i)

@@ -4,7 +4,7 @@ import { fromHex } from '@cephwire/codec/testing'
 import * as maps from '@cephwire/maps'
 import { expect } from 'chai'
 import { decodableTypes } from '../../src/decode/types.js'
-import { stringify } from '../../src/terminal/escape.js'
+import { stringify } from '../../src/escape.js'
 import type { Codec } from '@cephwire/codec'
 
 const print = <T>(name: string, codec: Codec<T>, value: T): unknown =>

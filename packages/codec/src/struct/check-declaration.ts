@@ -11,7 +11,7 @@
 export function checkWireType(name: string, type: unknown): void {
   const { decode, json } = (type ?? {}) as { readonly decode?: unknown; readonly json?: unknown }
   if (typeof decode !== 'function') throw new TypeError(`${name} must be a wire type, such as u32 or list(string)`)
-  if (typeof json !== 'function') throw new TypeError(`${name} is a Codec, not a wire type. Wrap it in fromCodec()`)
+  if (typeof json !== 'function') throw new TypeError(`${name} is a Codec, not a wire type. Add json, min and zero`)
 }
 
 /**

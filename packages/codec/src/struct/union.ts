@@ -13,39 +13,11 @@ import type { Bytes, Json, Value, WireType } from './wire-types.js'
 export type EnumMembers = Readonly<Record<string, number>>
 
 /**
- * Declares an enum that decodes to the names of its members. Decoding an unknown number throws `CodecError`. The first
- * member is the default value, which is used when an older struct version lacks the field.
+ * Declares an enum. A known number decodes to the name of its member. An unknown number, which a later Ceph release may
+ * have added, decodes to that number. The first member is the default for struct versions that lack the field.
  *
  * @param type Integer type on the wire, such as `u8` or `u32`.
  * @throws TypeError if there are no members, or if two members have the same number.
- */
-export function enumeration<M extends EnumMembers>(
-  type: WireType<number>,
-  members: M
-): WireType<keyof M & string, keyof M & string> {
-  const open = openEnumeration(type, members)
-  const expected = `expected one of ${Object.entries(members)
-    .map(([name, number]) => `${number} (${name})`)
-    .join(', ')}`
-  return {
-    decode(r) {
-      const value = open.decode(r)
-      return typeof value === 'number' ? r.fail(`Unknown enum value ${value}, ${expected}`) : value
-    },
-    encode(w, value, features) {
-      checkWriter(w)
-      if (typeof value !== 'string') throw notAMember(members)
-      open.encode(w, value, features)
-    },
-    json: value => value,
-    min: type.min,
-    zero: open.zero as keyof M & string
-  }
-}
-
-/**
- * Declares an enum to which a later Ceph release may add members. A known number decodes to the member's name, as with
- * {@link enumeration}. An unknown number decodes to that number.
  */
 export function openEnumeration<M extends EnumMembers>(
   type: WireType<number>,
@@ -102,11 +74,11 @@ export type UnionJson<Tag, V extends Variants<Tag>> =
  * Declares a tagged union: a tag, followed by the variant that the tag selects. Values have the shape `{ type, value
  * }`.
  *
- * If the tag is an {@link openEnumeration}, unknown variants are accepted. Their `type` is the tag's number, and their
- * `value` holds all bytes up to the end of the enclosing struct. Such a union must therefore be the last field of a
+ * The `type` of an unknown variant is the tag's number, and its
+ * `value` holds all bytes up to the end of the enclosing struct. A union must therefore be the last field of a
  * length-prefixed struct.
  *
- * @param tag An {@link enumeration} or {@link openEnumeration}.
+ * @param tag An {@link openEnumeration}.
  * @param variants The codec for each member of the tag. Use `record({})` for a variant without content.
  */
 export function union<Tag extends string | number, V extends Variants<Tag>>(
@@ -115,7 +87,7 @@ export function union<Tag extends string | number, V extends Variants<Tag>>(
 ): WireType<UnionValue<Tag, V>, UnionJson<Tag, V>> {
   const byName = new Map<unknown, WireType<unknown>>(Object.entries<WireType<unknown>>(variants))
   checkWireType('The tag of a union', tag)
-  if (typeof tag.zero !== 'string') throw new TypeError('The tag of a union must be an enumeration()')
+  if (typeof tag.zero !== 'string') throw new TypeError('The tag of a union must be an openEnumeration()')
   for (const [name, variant] of byName) checkWireType(`The variant "${String(name)}"`, variant)
   const variantOf = (type: Tag): WireType<unknown> => {
     const variant = typeof type === 'number' ? (rest as WireType<unknown>) : byName.get(type)

@@ -1,6 +1,6 @@
 import { concatBytes } from '../bytes.js'
 import { Reader } from '../reader.js'
-import type { LegacyHeader } from '../struct/versioned.js'
+import type { LegacyHeader } from '../versioned.js'
 
 /** Position of a length-prefixed struct or bufferlist within an encoded value. */
 interface Span {

@@ -1,57 +1,37 @@
 import { CodecError, decode, encode, explain, fromHex } from '@cephwire/codec'
 import { acceptedTruncations } from '@cephwire/codec/testing'
-import {
-  enumeration,
-  list,
-  openEnumeration,
-  record,
-  since,
-  string,
-  u32,
-  u8,
-  union,
-  versioned
-} from '@cephwire/codec/struct'
+import { list, openEnumeration, record, since, string, u32, u8, union, versioned } from '@cephwire/codec/struct'
 import { expect } from 'chai'
 import type { Value } from '@cephwire/codec/struct'
 
 const members = { user: 0, trash: 2 }
 const variants = { user: record({}), trash: record({ originalName: string }) }
 
-describe('enumeration()', () => {
-  const type = enumeration(u32, members)
+describe('openEnumeration()', () => {
+  const type = openEnumeration(u32, members)
 
-  it('enumeration() maps between wire numbers and member names', () => {
-    expect(decode(type, fromHex('02000000')) satisfies 'user' | 'trash').to.equal('trash')
+  it('openEnumeration() maps between wire numbers and member names', () => {
+    expect(decode(type, fromHex('02000000')) satisfies 'user' | 'trash' | number).to.equal('trash')
     expect(encode(type, 'trash')).to.deep.equal(fromHex('02000000'))
     expect(list(type).json(['trash'])).to.deep.equal(['trash'])
   })
 
-  it('enumeration() rejects an unknown number, and lists the members in the error', () => {
-    expect(() => decode(type, fromHex('01000000'))).to.throw(
-      CodecError,
-      'Unknown enum value 1, expected one of 0 (user), 2 (trash)'
-    )
-  })
-
-  it('enumeration() throws when encoding anything but a member name', () => {
-    for (const value of ['group', 'toString', 2, undefined]) {
+  it('openEnumeration() throws when encoding anything but a member name or a number', () => {
+    for (const value of ['group', 'toString', undefined]) {
       expect(() => encode(type, value as never)).to.throw(CodecError, 'expected one of user, trash')
     }
   })
 
-  it('an enumeration() field defaults to the first enum member when an older struct version lacks the field', () => {
+  it('an openEnumeration() field defaults to the first enum member when an older struct version lacks the field', () => {
     const codec = versioned({ v: 2, compat: 1 }, { type: since(2, type) })
     expect(decode(codec, fromHex('01 01 00000000'))).to.deep.equal({ type: 'user' })
   })
 
-  it('enumeration() rejects a declaration without members or with a duplicate number', () => {
-    expect(() => enumeration(u8, {})).to.throw(TypeError, 'at least one member')
-    expect(() => enumeration(u8, { a: 1, b: 1 })).to.throw(TypeError, 'distinct numbers')
+  it('openEnumeration() rejects a declaration without members or with a duplicate number', () => {
+    expect(() => openEnumeration(u8, {})).to.throw(TypeError, 'at least one member')
+    expect(() => openEnumeration(u8, { a: 1, b: 1 })).to.throw(TypeError, 'distinct numbers')
   })
-})
 
-describe('openEnumeration()', () => {
   it('openEnumeration() round-trips an unknown value as a number', () => {
     const types = list(openEnumeration(u8, members))
     expect(decode(types, fromHex('02000000 02 09'))).to.deep.equal(['trash', 9])
@@ -60,7 +40,7 @@ describe('openEnumeration()', () => {
 })
 
 describe('union()', () => {
-  const namespace = union(enumeration(u32, members), variants)
+  const namespace = union(openEnumeration(u32, members), variants)
   const trash: Value<typeof namespace> = { type: 'trash', value: { originalName: 'a' } }
   const bytes = fromHex('02000000 01000000 61')
 
@@ -75,7 +55,7 @@ describe('union()', () => {
     const decoded = decode(namespace, bytes)
     expect(decoded.type === 'trash' && (decoded.value.originalName satisfies string)).to.equal('a')
     // @ts-expect-error each member of the tag needs a variant
-    union(enumeration(u32, members), { user: u8 })
+    union(openEnumeration(u32, members), { user: u8 })
   })
 
   it('a union() codec has a JSON form and a default value, and explain() lists its fields', () => {
@@ -86,13 +66,13 @@ describe('union()', () => {
   })
 
   it('union() errors name the tag or the failing field of the variant', () => {
-    expect(() => decode(namespace, fromHex('07000000'))).to.throw(CodecError, '(type)')
+    expect(() => decode(namespace, fromHex('0700'))).to.throw(CodecError, '(type)')
     expect(() => encode(namespace, { type: 'group' } as never)).to.throw(CodecError, '(type)')
     expect(() => encode(namespace, { type: 'trash', value: {} } as never)).to.throw(CodecError, '(value.original_name)')
     expect(() => encode(namespace, null as never)).to.throw(CodecError, 'null is not a union')
   })
 
-  it('union() round-trips an unknown variant as raw bytes if its tag is an openEnumeration()', () => {
+  it('union() round-trips an unknown variant as raw bytes', () => {
     const open = versioned({ v: 1, compat: 1 }, { namespace: union(openEnumeration(u32, members), variants) })
     const codec = record({ open, next: u8 })
     const input = fromHex('01 01 06000000 09000000 aabb  05')

@@ -1,6 +1,6 @@
 /** Parser for `ceph` command lines, driven by the command descriptions of a cluster or daemon. */
-export { resolveCommand } from '../resolve-command.js'
-export type { ResolvedCommand } from '../resolve-command.js'
+export { resolveCommand } from './resolve-command.js'
+export type { ResolvedCommand } from './resolve-command.js'
 export type { CommandInput } from '../command.js'
 export { ArgumentError, commandToJson } from './arg-type.js'
 export type { ArgType, ArgValue, CommandObject } from './arg-type.js'

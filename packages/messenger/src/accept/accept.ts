@@ -1,7 +1,7 @@
 import { CEPH_FEATURES_ALL, CephFeature } from '@cephwire/codec'
 import { copyOptions } from '@cephwire/internal'
 import { FrameStream } from '../frames/frame-stream.js'
-import { establish } from '../handshake/establish.js'
+import { establish } from '../establish.js'
 import { acceptV2 } from './server.js'
 import { acceptV1 } from './server-v1.js'
 import type { EntityAddr, EntityAddrType } from '@cephwire/codec'

@@ -1,13 +1,13 @@
 import { randomBytes } from 'node:crypto'
 import { CEPH_FEATURES_ALL, CephFeature, EntityType } from '@cephwire/codec'
 import { ConMode } from '../constants.js'
-import { nextGlobalSeq } from '../lossless/session-state.js'
+import { nextGlobalSeq } from '../session-state.js'
 import type { EntityAddr, Features } from '@cephwire/codec'
 import type { Clock } from '@cephwire/internal'
 import type { ClientAuthenticator } from '../authenticator.js'
 import type { Keepalive2Timing } from '../keepalive.js'
 import type { MessengerLimits } from '../limits.js'
-import type { SessionState } from '../lossless/session-state.js'
+import type { SessionState } from '../session-state.js'
 import type { Dial } from '../transport.js'
 
 /** Options that `connect` and `accept` share. */

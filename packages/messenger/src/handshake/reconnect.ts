@@ -9,11 +9,11 @@
 */
 import { Tag } from '../constants.js'
 import { ConnectionFaultError, SessionResetError, UnexpectedFrameError } from '../errors.js'
-import { nextGlobalSeq } from '../lossless/session-state.js'
+import { nextGlobalSeq } from '../session-state.js'
 import type { ErrorContext } from '../errors.js'
 import type { ServerIdent } from '../frames/control.js'
 import type { FrameStream } from '../frames/frame-stream.js'
-import type { SessionState } from '../lossless/session-state.js'
+import type { SessionState } from '../session-state.js'
 import type { HandshakeInit } from './init.js'
 
 /** Maximum number of SESSION_RETRY and SESSION_RETRY_GLOBAL replies per connection. */

@@ -9,13 +9,13 @@ import { abortable, checkOptions, copyOptions, onAbort, systemClock } from '@cep
 import { ConnectionClosedError, MAX_LISTED_ENTRIES, SessionFullError, SessionResetError } from '../errors.js'
 import { encodeMessageV2 } from '../frames/message.js'
 import { bytesOf } from '../receive-queue.js'
-import { SessionState } from './session-state.js'
+import { SessionState } from '../session-state.js'
 import type { Clock, OptionKinds } from '@cephwire/internal'
 import type { Connection } from '../connection.js'
 import type { ErrorContext } from '../errors.js'
 import type { Message, OutgoingMessage } from '../frames/message.js'
 import type { Peer } from '../wire.js'
-import type { RetainedMessage } from './session-state.js'
+import type { RetainedMessage } from '../session-state.js'
 
 /** Arguments of one connection attempt of a lossless session. Both are options of `connect()`. */
 export interface SessionAttempt {

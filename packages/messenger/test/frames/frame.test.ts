@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { createView } from '@cephwire/codec/decode-only'
+import { createParser } from '@cephwire/codec/decode-only'
 import { createRandom } from '@cephwire/codec/testing'
 import {
   FrameIntegrityError,
@@ -14,7 +14,7 @@ import { vector } from '../support/vectors.js'
 import { checkPreamble, decodePreamble } from '../../src/frames/frame.js'
 
 /** Independent decoder of the preamble, built with a different codec library. */
-const view = createView({
+const parser = createParser({
   tag: 'u8',
   numSegments: 'u8',
   length0: 'u32',
@@ -30,8 +30,7 @@ const view = createView({
   crc: 'u32'
 })
 
-const fields = (bytes: Uint8Array): Record<string, unknown> =>
-  Object.fromEntries(view(bytes).map(({ name, value }) => [name, value]))
+const fields = (bytes: Uint8Array): Record<string, unknown> => parser.decodeAt(bytes)
 
 describe('preamble', () => {
   it('a frame preamble is 32 bytes long', () => {

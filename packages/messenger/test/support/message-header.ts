@@ -1,6 +1,6 @@
-import { createView } from '@cephwire/codec/decode-only'
+import { createParser } from '@cephwire/codec/decode-only'
 
-const view = createView({
+const parser = createParser({
   seq: 'u64',
   tid: 'u64',
   type: 'u16',
@@ -15,5 +15,4 @@ const view = createView({
 })
 
 /** Decodes a ceph_msg_header2 with an independent codec library. */
-export const messageHeader = (bytes: Uint8Array): Readonly<Record<string, unknown>> =>
-  Object.fromEntries(view(bytes).map(({ name, value }) => [name, value]))
+export const messageHeader = (bytes: Uint8Array): Readonly<Record<string, unknown>> => parser.decodeAt(bytes)

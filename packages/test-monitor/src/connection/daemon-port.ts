@@ -7,8 +7,8 @@ import type { ServiceId } from '@cephwire/auth'
 import type { EntityAddr } from '@cephwire/codec'
 import type { ConMode, Connection, Message, Transport } from '@cephwire/messenger'
 import type { ClusterState } from '../state/cluster-state.js'
-import type { Listen, ListeningPort } from './listener.js'
-import type { InFlight } from './in-flight.js'
+import type { Listen, ListeningPort } from '../listener.js'
+import type { InFlight } from '../in-flight.js'
 
 /** Cluster resources that OSDs and managers share. */
 export interface DaemonContext {

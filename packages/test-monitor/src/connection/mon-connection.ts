@@ -1,14 +1,14 @@
 import { accept } from '@cephwire/messenger/accept'
 import { CodecError, EntityType } from '@cephwire/codec'
 import { MessageType } from '@cephwire/messages'
-import { MonSession } from './mon-session.js'
+import { MonSession } from '../services/mon-session.js'
 import { ConnectionFaults } from '../faults/faults.js'
 import { FaultyOutput, faultyAuthenticator, faultyTransport, faultyWire } from '../faults/fault-injection.js'
 import { messageHandlers, subscriptionKinds } from '../services/index.js'
 import type { AuthSession } from '@cephwire/auth/server'
 import type { Connection, Message, Transport } from '@cephwire/messenger'
 import type { FaultSet } from '../faults/faults.js'
-import type { MonitorContext } from './mon-session.js'
+import type { MonitorContext } from '../services/mon-session.js'
 
 interface MonConnectionInit {
   readonly monitor: MonitorContext

@@ -4,7 +4,7 @@ import { CommandFlag, commandsOf } from '../command/command-table.js'
 import { fail } from '../errors.js'
 import { jsonLine } from '../format.js'
 import type { CommandHandler } from '../command/command-table.js'
-import type { CheckSub } from '../connection/mon-session.js'
+import type { CheckSub } from './mon-session.js'
 import type { Service } from './service.js'
 
 /** Maximum size of a config-key value (`mon_config_key_max_entry_size`). */

@@ -15,7 +15,7 @@ import { dfService } from './df.js'
 import { osdDfCommand } from './osd/osd-df.js'
 import { pgStatCommand } from './pg-summary.js'
 import type { CommandInit } from '../command/command-table.js'
-import type { SubscriptionKind } from '../connection/mon-session.js'
+import type { SubscriptionKind } from './mon-session.js'
 import type { MessageHandler, Service } from './service.js'
 
 const services: readonly Service[] = [

@@ -6,7 +6,7 @@ import { fail } from '../errors.js'
 import { onMessage } from './service.js'
 import type { LogEntry } from '@cephwire/messages'
 import type { CommandHandler } from '../command/command-table.js'
-import type { CheckSub } from '../connection/mon-session.js'
+import type { CheckSub } from './mon-session.js'
 import type { JsonValue } from '../format.js'
 import type { Service } from './service.js'
 

@@ -17,7 +17,7 @@ import { HOSTNAME, managerNames, osdsByHost, versionCounts, versionMetadata } fr
 import { countOsds } from './osd/osd.js'
 import type { MonInfo, MonMap } from '@cephwire/maps'
 import type { CommandContext, CommandHandler, CommandMonitor } from '../command/command-table.js'
-import type { MonSession } from '../connection/mon-session.js'
+import type { MonSession } from './mon-session.js'
 import type { JsonValue } from '../format.js'
 import type { ClusterState } from '../state/cluster-state.js'
 import type { Service } from './service.js'

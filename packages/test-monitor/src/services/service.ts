@@ -4,7 +4,7 @@ import { fail } from '../errors.js'
 import type { Message } from '@cephwire/messenger'
 import type { MessageCodec } from '@cephwire/messages'
 import type { CommandInit } from '../command/command-table.js'
-import type { MonSession, SubscriptionKind } from '../connection/mon-session.js'
+import type { MonSession, SubscriptionKind } from './mon-session.js'
 
 /** The commands, messages and subscriptions that one monitor service handles. Its state lives in ClusterState. */
 export interface Service {

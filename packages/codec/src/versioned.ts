@@ -16,9 +16,9 @@
   DECODE_START_LEGACY_COMPAT_LEN_16
     as above, but struct_v was a u16 before compatv, so its high byte is skipped
 */
-import { IncompatibleVersionError } from '../errors.js'
-import type { CodecErrorContext } from '../errors.js'
-import type { Writer } from '../writer.js'
+import { IncompatibleVersionError } from './errors.js'
+import type { CodecErrorContext } from './errors.js'
+import type { Writer } from './writer.js'
 
 /**
  * The versions in which struct_compat and the length were added to an old struct's header. These are the arguments of

@@ -1,9 +1,9 @@
-import { ArgumentError, commandToJson } from './argparse/arg-type.js'
-import { prefixOf } from './argparse/descriptions.js'
-import { validateCommand } from './argparse/find-command.js'
-import { shellWords } from './argparse/shell-words.js'
-import { InvalidCommandError } from './errors.js'
-import type { CommandDescription } from './argparse/descriptions.js'
+import { ArgumentError, commandToJson } from './arg-type.js'
+import { prefixOf } from './descriptions.js'
+import { validateCommand } from './find-command.js'
+import { shellWords } from './shell-words.js'
+import { InvalidCommandError } from '../errors.js'
+import type { CommandDescription } from './descriptions.js'
 
 /**
  * Parses a command line into the JSON command that `ceph` would send.

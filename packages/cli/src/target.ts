@@ -1,10 +1,10 @@
 import { CephError } from '@cephwire/codec'
 import { ArgumentError, cephName } from '@cephwire/commands/argparse'
-import { printStderr } from '../io.js'
-import { withSpinner } from '../terminal/progress.js'
+import { printStderr } from './io.js'
+import { withSpinner } from './terminal/progress.js'
 import { daemon, monitors } from './endpoint.js'
 import type { MonClient } from '@cephwire/mon-client'
-import type { Io } from '../io.js'
+import type { Io } from './io.js'
 import type { Endpoint } from './endpoint.js'
 
 /** Recipient of a command: the monitors, one daemon, or all daemons of a type. */

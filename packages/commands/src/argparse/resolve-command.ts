@@ -1,13 +1,13 @@
-import { ArgumentError } from './argparse/arg-type.js'
-import { argumentsByName, CommandFlag, prefixOf } from './argparse/descriptions.js'
-import { usageOf } from './argparse/usage.js'
-import { commonArguments, prefixOfText, withFormat } from './builtin-signatures.js'
-import { asFloat, CephFloat } from './ceph-float.js'
-import { CustomCommand } from './command.js'
-import { InvalidCommandError } from './errors.js'
+import { ArgumentError } from './arg-type.js'
+import { argumentsByName, CommandFlag, prefixOf } from './descriptions.js'
+import { usageOf } from './usage.js'
+import { commonArguments, prefixOfText, withFormat } from '../builtin-signatures.js'
+import { asFloat, CephFloat } from '../ceph-float.js'
+import { CustomCommand } from '../command.js'
+import { InvalidCommandError } from '../errors.js'
 import { commandOfLine } from './line.js'
-import type { ArgDesc, CommandDescription } from './argparse/descriptions.js'
-import type { CommandFields, CommandInput } from './command.js'
+import type { ArgDesc, CommandDescription } from './descriptions.js'
+import type { CommandFields, CommandInput } from '../command.js'
 
 /** Validated command that is ready to send, with its destination. */
 export interface ResolvedCommand {

@@ -1,6 +1,6 @@
 import { ownTime } from '@cephwire/tools/own-time'
 import { expect } from 'chai'
-import { escapeLine, escapeText, forTerminal, stringify } from '../../src/terminal/escape.js'
+import { escapeLine, escapeText, forTerminal, stringify } from '../src/escape.js'
 
 describe('escapeText()', () => {
   it('escapeText() keeps printable text, newlines and tabs', () => {

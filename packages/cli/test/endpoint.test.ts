@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { GET_DESCRIPTIONS, withCachedDescriptions } from '../../src/commands/endpoint.js'
-import { completeLine } from '../../src/completion/completion.js'
-import type { CommandResult } from '../../src/commands/endpoint.js'
+import { GET_DESCRIPTIONS, withCachedDescriptions } from '../src/endpoint.js'
+import { completeLine } from '../src/completion/completion.js'
+import type { CommandResult } from '../src/endpoint.js'
 
 const { signal } = new AbortController()
 const success = (output: string): CommandResult => ({

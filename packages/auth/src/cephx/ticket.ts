@@ -1,9 +1,9 @@
 import { inspect } from 'node:util'
 import { copyBytes, utimeToMillis } from '@cephwire/codec'
-import { ServiceId } from './constants.js'
+import { ServiceId } from '../constants.js'
 import type { Utime } from '@cephwire/codec'
-import type { CephXTicketBlob } from './cephx/structs.js'
-import type { CryptoKey } from './crypto-key.js'
+import type { CephXTicketBlob } from './structs.js'
+import type { CryptoKey } from '../crypto-key.js'
 
 /** Constructor options of {@link Ticket}. */
 export interface TicketInit {

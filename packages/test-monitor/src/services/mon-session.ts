@@ -14,7 +14,7 @@ import type { ConnectionFaults } from '../faults/faults.js'
 import type { TestMonitorLimits } from '../options.js'
 import type { Topic } from '../state/change-feed.js'
 import type { ClusterState } from '../state/cluster-state.js'
-import type { InFlight } from './in-flight.js'
+import type { InFlight } from '../in-flight.js'
 
 /** State and settings that all monitors of a cluster share. */
 export interface ClusterContext {

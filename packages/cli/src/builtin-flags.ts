@@ -1,12 +1,12 @@
 import { parseArgs } from 'node:util'
 import { containsKey } from '@cephwire/codec'
-import { builtinCommand, commandTable } from '../command-table.js'
-import { messageOf, UsageError } from '../errors.js'
-import { commandFlags } from '../help/global-flags.js'
-import { alternatives } from '../help/page.js'
-import { givenFlags, spellings } from './flags.js'
-import type { FlagHelp } from '../help/page.js'
-import type { FlagName, Format } from './flags.js'
+import { builtinCommand, commandTable } from './help/command-table.js'
+import { messageOf, UsageError } from './errors.js'
+import { commandFlags } from './help/global-flags.js'
+import { alternatives } from './help/page.js'
+import { givenFlags, spellings } from './argparse/flags.js'
+import type { FlagHelp } from './help/page.js'
+import type { FlagName, Format } from './argparse/flags.js'
 
 type Table = typeof commandTable
 type ValueOf<Flag> = Flag extends { readonly value: readonly (infer Choice)[] }

@@ -1,0 +1,27 @@
+/** Standalone msgr2 frame encoders and decoders, for tools and tests. */
+export { decodeBannerPayload, encodeBanner } from './handshake/banner.js'
+export type { Banner } from './handshake/banner.js'
+export { FrameDecoder } from './frames/frame-stream.js'
+export type { FrameDecoderInit } from './frames/frame-stream.js'
+export { PREAMBLE_BYTES, describeFrame, encodePreamble } from './frames/frame.js'
+export type { Frame, Open, Preamble, Revision, Seal } from './frames/frame.js'
+export { decodeMessageV2, encodeMessageV2 } from './frames/message.js'
+export { crcOpen, crcSeal } from './onwire/crc.js'
+export type { CrcOptions } from './onwire/crc.js'
+export { NonceExhaustedError, secureOpen, secureSeal } from './onwire/secure.js'
+export type { Side } from './onwire/secure.js'
+export {
+  authBadMethodCodec,
+  authDoneCodec,
+  authMoreCodec,
+  authRequestCodec,
+  authSignatureCodec,
+  clientIdentCodec,
+  helloCodec,
+  identMissingFeaturesCodec,
+  seqCodec,
+  serverIdentCodec,
+  sessionReconnectCodec,
+  sessionResetCodec
+} from './frames/control.js'
+export type { AuthDone, AuthRequest, ClientIdent, Hello, ServerIdent } from './frames/control.js'
