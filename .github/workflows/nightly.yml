@@ -25,5 +25,6 @@ jobs:
       - uses: actions/checkout@v5
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: tools/needs/install.sh
+      - run: tools/kernel/install.sh 6.1
       - run: node tools/corpus.mjs
       - run: npm run ${{ matrix.script }}

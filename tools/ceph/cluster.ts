@@ -27,6 +27,8 @@ export interface ClusterInit {
   readonly auth?: 'cephx' | 'none'
   /** Type of all keys in the keyring; `aes256k` requires Tentacle. Default: the release's default. */
   readonly keyType?: 'aes' | 'aes256k'
+  /** Whether a kernel can connect. On Tentacle, that takes keys of the type `aes` and monitors that accept them. */
+  readonly forKernel?: boolean
   /** Whether the monitors also listen on msgr2. Default: true. */
   readonly msgr2?: boolean
   /** Additional [global] options for the daemons and the clients. */
@@ -104,6 +106,13 @@ export interface Cluster {
 /** Starts a real cluster on 127.0.0.1 and resolves when all its monitors are in quorum. */
 export async function startCluster(init: ClusterInit = {}): Promise<Cluster> {
   const release = init.release ?? 'pacific'
+  if (init.forKernel === true && release === 'tentacle') {
+    init = {
+      ...init,
+      keyType: 'aes',
+      settings: { mon_auth_emergency_allowed_ciphers: 'aes,aes256k', ...init.settings }
+    }
+  }
   const programs: Program[] = ['ceph-mon', 'ceph']
   if (init.mgr === true) programs.push('ceph-mgr')
   if ((init.osds ?? 0) > 0) programs.push('ceph-osd')

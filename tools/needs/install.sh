@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs every optional program of the tests that is missing: Ceph, and those of optional.mjs. Needs root on Debian.
+# Installs every optional program of the tests that is missing: Ceph, those of optional.mjs, and a kernel. Needs root on Debian.
 set -euo pipefail
 cd "$(dirname "$0")"
 
@@ -7,6 +7,8 @@ cd "$(dirname "$0")"
 missing=$(node --input-type=module --eval "
   import { debianPackages, hasProgram, otherPrograms } from './optional.mjs'
   console.log(otherPrograms.filter(name => !hasProgram(name)).map(name => debianPackages[name]).join(' '))")
-[ -n "$missing" ] || exit 0
-apt-get update
-DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends $missing
+if [ -n "$missing" ]; then
+  apt-get update
+  DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends $missing
+fi
+../kernel/install.sh 6.12

@@ -25,6 +25,7 @@ export const cephPrograms = /** @type {const} */ ([
 /** The Debian package of each other optional program. */
 export const debianPackages = {
   bash: 'bash',
+  bsdtar: 'libarchive-tools',
   chromium: 'chromium',
   dumpcap: 'wireshark-common',
   fio: 'fio',
@@ -37,6 +38,7 @@ export const debianPackages = {
   python3: 'python3',
   'qemu-img': 'qemu-utils',
   'qemu-io': 'qemu-utils',
+  'qemu-system-x86_64': 'qemu-system-x86',
   setfacl: 'acl',
   setpriv: 'util-linux',
   sftp: 'openssh-client',
