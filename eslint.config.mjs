@@ -83,6 +83,7 @@ export const folders = {
     'recorded',
     'testing'
   ],
+  'packages/mon-client/src': ['config', 'session', 'requests', 'subscriptions', 'daemons', 'operations'],
   'packages/rados/src': ['steps', 'objecter', 'striper'],
   'packages/rbd/src': ['cls', 'core', 'io', 'lock', 'diff', 'operations', 'transfer', 'nbd'],
   'packages/test-monitor/src': ['caps', 'faults', 'state', 'command', 'services', 'connection', 'osd']

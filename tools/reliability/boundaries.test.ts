@@ -1,7 +1,7 @@
-import { rmSync, writeFileSync } from 'node:fs'
+import { readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { copyRepository, nx, run, succeed } from './repository-copy.js'
+import { copyRepository, nx, root, run, succeed } from './repository-copy.js'
 
 interface Linted {
   readonly filePath: string
@@ -10,6 +10,14 @@ interface Linted {
 
 /** Import that the test adds to each package. */
 const planted = { codec: '@cephwire/messenger', maps: '@cephwire/messages', messages: '@cephwire/codec' } as const
+
+const foldersOf = (name: string): string[] =>
+  readdirSync(join(root, 'packages', name, 'src'), { withFileTypes: true }).flatMap(each =>
+    each.isDirectory() ? [each.name] : []
+  )
+const withFolders = readdirSync(join(root, 'packages'))
+  .filter(name => name !== 'cephwire' && foldersOf(name).length > 0)
+  .map(name => [name, foldersOf(name)] as const)
 
 describe('module boundaries', function () {
   this.slow(60_000)
@@ -28,6 +36,16 @@ describe('module boundaries', function () {
     writeFileSync(join(copy, 'packages/commands/src/a.ts'), "export type { B as A } from './b.js'\n")
     writeFileSync(join(copy, 'packages/commands/src/b.ts'), "export type B = import('./a.js').A[]\n")
     files.push('packages/commands/src/a.ts')
+    for (const [name, folders] of withFolders) {
+      const upward = `packages/${name}/src/${folders[0]!}/upward.ts`
+      writeFileSync(
+        join(copy, `packages/${name}/src/top.ts`),
+        folders.map(each => `export type * from './${each}/sample.js'\n`).join('')
+      )
+      for (const each of folders) writeFileSync(join(copy, `packages/${name}/src/${each}/sample.ts`), 'export {}\n')
+      writeFileSync(join(copy, upward), "export type * from '../top.js'\n")
+      files.push(upward)
+    }
     const { output } = await run(copy, process.execPath, 'node_modules/eslint/bin/eslint.js', '--format=json', ...files)
     linted = JSON.parse(output) as readonly Linted[]
   })
@@ -37,7 +55,9 @@ describe('module boundaries', function () {
   })
 
   const errorsIn = (name: keyof typeof planted | 'commands'): readonly string[] =>
-    linted.find(({ filePath }) => filePath.includes(`/${name}/`))!.messages.map(({ message }) => message)
+    linted
+      .find(({ filePath }) => filePath.includes(`/${name}/`) && !filePath.endsWith('upward.ts'))!
+      .messages.map(({ message }) => message)
 
   it('lint accepts an import from a lower layer', () => {
     expect(errorsIn('messages')).to.deep.equal([])
@@ -46,6 +66,15 @@ describe('module boundaries', function () {
   it('lint reports an import cycle, even if only types are imported', () => {
     expect(errorsIn('commands')).to.deep.equal(['Import cycle: a.ts → b.ts → a.ts'])
   })
+
+  for (const [name] of withFolders) {
+    it(`lint reports an import that runs upwards between the folders of ${name}, even if only types are imported`, () => {
+      const { messages } = linted.find(
+        ({ filePath }) => filePath.includes(`/${name}/`) && filePath.endsWith('upward.ts')
+      )!
+      expect(messages.map(({ message }) => message).join()).to.match(/^Upward import: top\.ts → /)
+    })
+  }
 
   it('lint reports an import from a higher or a sibling layer', () => {
     const [up, ...others] = errorsIn('codec')

@@ -15,14 +15,15 @@ const bug = (what: string, file: string, code: string, instead: string): Mutant 
 })
 
 const REQUESTS = 'mon-client/src/requests/requests.ts'
+const LIVENESS = 'mon-client/src/session/liveness.ts'
 
 /** One mutation for each class of bug. */
 const bugs: readonly Mutant[] = [
   bug(
     'a new session does not resend pending requests',
     REQUESTS,
-    'pending.retransmitAt = Infinity\n    }\n    this.#flush()',
-    'pending.retransmitAt = Infinity\n    }'
+    'this.#queue.sessionOpened({ hadConnectionFaults })',
+    'void hadConnectionFaults'
   ),
   bug('resend: false is ignored', REQUESTS, 'if (resend === false)', 'if (false)'),
   bug(
@@ -32,32 +33,32 @@ const bugs: readonly Mutant[] = [
     'const pending = this.#pending.get(tid) ?? [...this.#pending.values()][0]\n    if (pending?.request.replyType'
   ),
   bug('an abort listener leaks', REQUESTS, 'pending.unsubscribe?.()', 'void 0'),
-  bug('a deadline fires late', REQUESTS, 'timeout > 0 ? started + timeout', 'timeout > 0 ? started + timeout + 20'),
   bug(
-    'a deadline uses the wall clock',
-    REQUESTS,
-    'const started = request.since ?? this.#clock.now()',
-    'const started = this.#clock.now() + (Date.now() - this.#clock.now()) % 10_000'
+    'a deadline fires late',
+    'mon-client/src/requests/timers.ts',
+    'expireAt = started + timeout',
+    'expireAt = started + timeout + 20'
   ),
+  bug('a deadline uses the wall clock', REQUESTS, 'started: since', 'started: since + (Date.now() - since) % 10_000'),
   bug(
     'destroy() does not reject the requests in flight',
     REQUESTS,
-    'for (const pending of [...this.#pending.values()]) this.#fail(pending, () => errorOf(pending))',
+    'for (const pending of [...this.#pending.values()]) this.#cancel(pending, () => errorOf(pending))',
     'void errorOf'
   ),
   bug(
     'an unresponsive connection is kept',
-    'messenger/src/keepalive.ts',
-    'if (idleMs >= timeout && last < sentAt)',
+    LIVENESS,
+    'if (this.#lastActivity < sentAt && now - this.#lastActivity >= limit)',
     'if (false)'
   ),
   bug(
     'a silent monitor is left early while a change is in flight',
-    'mon-client/src/session/keeper.ts',
-    'return !this.#owner.requests.hasChangeInFlight',
-    'return true'
+    LIVENESS,
+    'facts.hasOtherMonitor && !hasChange',
+    'facts.hasOtherMonitor'
   ),
-  bug('a change that has timed out counts as recalled', REQUESTS, 'this.#abandonedChanges > 0 ||', ''),
+  bug('a change that has timed out counts as recalled', LIVENESS, '|| this.hasAbandonedChange', ''),
   bug(
     'an abandoned connection is closed without a reset',
     'messenger/src/connection.ts',
@@ -66,7 +67,7 @@ const bugs: readonly Mutant[] = [
   ),
   bug(
     'subscriptions are not renewed on a new session',
-    'mon-client/src/watch/shared.ts',
+    'mon-client/src/subscriptions/shared.ts',
     '    this.#active = undefined\n    this.#probeStart = undefined',
     '    this.#probeStart = undefined'
   ),

@@ -57,7 +57,8 @@ export const guarantees = {
   'flat-memory': [of('mon-client', ['test/leaks.test.ts'], 'Memory leaks of a client')],
   'continuous-updates': [
     of('mon-client', [
-      'test/watch/*.test.ts',
+      'test/subscriptions/*.test.ts',
+      'test/operations/watch.test.ts',
       'test/kernel-parity/subscriptions.test.ts',
       'test/real/watch-model.test.ts'
     ])

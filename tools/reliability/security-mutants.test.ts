@@ -123,9 +123,9 @@ const checks: readonly Mutant[] = [
   ),
   check(
     'the tid of a tell reply',
-    'mon-client/src/daemons/tell-daemon.ts',
+    'mon-client/src/operations/tell-daemon.ts',
     ['tid === TID && (', 'tid !== undefined && ('],
-    ['test/daemons/tell-daemon.test.ts', 'ignores command replies with a different tid']
+    ['test/operations/tell-daemon.test.ts', 'ignores command replies with a different tid']
   ),
   check(
     'the caps of a command',

@@ -62,6 +62,32 @@ export function setTimer(clock: Clock, millis: number, callback: () => void): ()
   return () => cancel.abort(CANCELLED)
 }
 
+/** Timer lag above which the process counts as having been suspended or blocked. */
+const MAX_TIMER_LAG_MS = 50
+
+/**
+ * Sets a timer that judges a peer's silence. If it fires late, the process was suspended or blocked, and the reply may be waiting
+ * unread. The callback is then postponed once, by the lag or by `graceMs` if that is less.
+ *
+ * @param callback receives the clock time up to which input has been read, and the lag; 0 if the timer was on time
+ * @returns a function that cancels the timer
+ */
+export function setDeadline(
+  clock: Clock,
+  millis: number,
+  callback: (readUntil: number, lag: number) => void,
+  graceMs = 1
+): () => void {
+  const due = clock.now() + Math.max(millis, 0)
+  let cancel = setTimer(clock, millis, () => {
+    const now = clock.now()
+    const lag = now - due
+    if (lag <= MAX_TIMER_LAG_MS) callback(now, 0)
+    else cancel = setTimer(clock, Math.min(lag, graceMs), () => callback(now, lag))
+  })
+  return () => cancel()
+}
+
 /** The abort callbacks of a signal. They share one event listener, because Node warns about more than ten. */
 interface AbortCallbacks {
   readonly callbacks: Set<() => void>
@@ -163,7 +189,7 @@ export async function withDeadline<T>(
   const unsubscribe = signals.map(signal => onAbort(signal, () => controller.abort(signal?.reason)))
   let cancelTimer: (() => void) | undefined
   const startTimer = (timeout: number): void => {
-    cancelTimer = setTimer(clock, timeout, () => {
+    cancelTimer = setDeadline(clock, timeout, () => {
       const error = onTimeout()
       if (error === undefined) startTimer(timeout)
       else controller.abort(error)

@@ -10,6 +10,7 @@ export {
   destroyOnAbort,
   onAbort,
   raceSignal,
+  setDeadline,
   setTimer,
   systemClock,
   withDeadline

@@ -1,6 +1,14 @@
 import { getEventListeners } from 'node:events'
 import { expect } from 'chai'
-import { abortable, createSystemClock, systemClock, onAbort, setTimer, withDeadline } from '@cephwire/internal'
+import {
+  abortable,
+  createSystemClock,
+  systemClock,
+  onAbort,
+  setDeadline,
+  setTimer,
+  withDeadline
+} from '@cephwire/internal'
 import { createFakeClock } from '@cephwire/internal/testing'
 import { failure } from './failure.js'
 
@@ -200,5 +208,39 @@ describe('withDeadline()', () => {
     const run = (): never => expect.fail('it ran')
     const signals = [AbortSignal.abort(reason)]
     expect(await failure(withDeadline({ clock: createFakeClock(), onTimeout, signals }, run))).to.equal(reason)
+  })
+})
+
+describe('setDeadline()', () => {
+  /** Fires a deadline of 100 ms with the given lag, and returns the calls of its callback and the delays of its timers. */
+  function fire(lag: number, graceMs?: number): { calls: number[][]; delays: number[] } {
+    let now = 0
+    const [calls, delays, timers]: [number[][], number[], (() => void)[]] = [[], [], []]
+    const setTimer = (millis: number, callback: () => void): (() => void) => {
+      delays.push(millis)
+      timers.push(callback)
+      return () => undefined
+    }
+    setDeadline({ ...systemClock, now: () => now, setTimer }, 100, (...args) => calls.push(args), graceMs)
+    for (const timer of timers) {
+      now += delays.at(-1)! + lag
+      timer()
+    }
+    return { calls, delays }
+  }
+
+  it('setDeadline() calls back at once if its timer is on time', () => {
+    expect(fire(50)).to.deep.equal({ calls: [[150, 0]], delays: [100] })
+  })
+
+  it('setDeadline() lets input be read once if its timer is late, even if the next timer is late too', () => {
+    expect(fire(400)).to.deep.equal({ calls: [[500, 400]], delays: [100, 1] })
+  })
+
+  it('setDeadline() waits for the lag again, up to the grace period', () => {
+    expect([fire(400, 750).delays, fire(4000, 750).delays]).to.deep.equal([
+      [100, 400],
+      [100, 750]
+    ])
   })
 })

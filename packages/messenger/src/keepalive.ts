@@ -3,7 +3,7 @@
   startKeepalive2 sends the frames periodically and detects an unresponsive peer.
 */
 import { utimeFromMillis } from '@cephwire/codec'
-import { abortable, setTimer, withDefaults } from '@cephwire/internal'
+import { abortable, setDeadline, withDefaults } from '@cephwire/internal'
 import { ConnectionFaultError } from './errors.js'
 import type { Utime } from '@cephwire/codec'
 import type { Clock } from '@cephwire/internal'
@@ -106,17 +106,9 @@ export function startKeepalive2(owner: Keepalive2Owner, clock: Clock, options: K
     withDefaults(DEFAULT_TIMING, typeof options === 'function' ? options() : options)
   let stopped = false
   let cancel = (): void => undefined
-  const after = (millis: number, next: () => void): void => {
-    // A callback may have stopped the keepalive in the meantime.
-    if (!stopped) cancel = setTimer(clock, millis, () => stopped || next())
-  }
   const wait = (millis: number, next: () => void): void => {
-    const due = clock.now() + millis
-    after(millis, () => {
-      // A late timer means that the process was suspended or blocked, and has not yet read pending input.
-      if (clock.now() - due > millis) after(SUSPEND_GRACE_MS, next)
-      else next()
-    })
+    // A callback may have stopped the keepalive in the meantime.
+    if (!stopped) cancel = setDeadline(clock, millis, () => stopped || next(), SUSPEND_GRACE_MS)
   }
   const ping = (): void => {
     const { interval, timeout: limit } = timing()

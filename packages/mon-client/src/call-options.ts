@@ -1,11 +1,23 @@
 import { readOptions } from '@cephwire/internal'
 import { invalidArgument } from './errors.js'
 import type { OptionKinds } from '@cephwire/internal'
-import type { RequestOptions, WaitOptions } from './requests/request.js'
 
-/*
-  Validation of the arguments of the client's methods, for callers without types
-*/
+/** Options of a single request to the monitors. */
+export interface RequestOptions {
+  /** Aborts the request, which rejects with the signal's reason. The session stays open. */
+  readonly signal?: AbortSignal | undefined
+  /** Timeout in milliseconds; 0 for no limit. Default: the client's `commandTimeout`. */
+  readonly timeout?: number | undefined
+  /**
+   * Whether to resend the request if the session is lost before the reply. If true, the request is executed at least
+   * once, possibly twice. If false, it is executed at most once, and a lost session rejects it with
+   * MonOutcomeUnknownError. Default: true.
+   */
+  readonly resend?: boolean | undefined
+}
+
+/** The timeout and the abort signal of a call. */
+export type WaitOptions = Pick<RequestOptions, 'signal' | 'timeout'>
 
 /**
  * Returns a validated copy of the options of a call.

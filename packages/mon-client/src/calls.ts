@@ -1,13 +1,33 @@
+import { withTimeout } from './abort.js'
 import { MonClientClosedError } from './errors.js'
+import type { ProcessHold } from '@cephwire/internal'
+import type { Clock } from '@cephwire/messenger'
+import type { WaitOptions } from './call-options.js'
+import type { MonTimeoutInit } from './errors.js'
 
 /**
- * Counts the public calls in flight, so that `close()` can wait for them. A call such as pool creation consists of
- * several requests. Once the call has started, its remaining requests are sent even if the client is closing.
+ * The public calls in flight, for which `close()` waits. A call such as pool creation consists of several requests under one
+ * deadline. Once the call has started, its remaining requests are sent even if the client is closing.
  */
 export class Calls {
+  readonly #clock: Clock
+  readonly #config: { readonly commandTimeout: number }
+  readonly #hold: ProcessHold
+  readonly #closing = new AbortController()
   #inFlight = 0
   #drained: Promise<void> | undefined
   #resolveDrained = (): void => undefined
+
+  constructor(clock: Clock, config: { readonly commandTimeout: number }, hold: ProcessHold) {
+    this.#clock = clock
+    this.#config = config
+    this.#hold = hold
+  }
+
+  /** Signal that aborts when the client is destroyed. */
+  get closing(): AbortSignal {
+    return this.#closing.signal
+  }
 
   /** Number of calls in flight. */
   get size(): number {
@@ -41,6 +61,28 @@ export class Calls {
   /** Marks a call that was counted by `begin()` as settled. */
   end(): void {
     if (--this.#inFlight === 0) this.#resolveDrained()
+  }
+
+  /**
+   * Runs the steps of a call under a single deadline, and keeps the process alive meanwhile.
+   *
+   * @param details called on timeout, returns details for the error, or `wait` to restart the timeout
+   * @throws MonClientClosedError; MonTimeoutError; the signal's reason
+   */
+  async withTimeout<T>(
+    operation: string,
+    { signal, timeout = this.#config.commandTimeout }: WaitOptions,
+    run: (signal: AbortSignal) => Promise<T>,
+    details?: () => Partial<MonTimeoutInit> | 'wait' | undefined
+  ): Promise<T> {
+    const deadline = { signal, timeout, closing: this.closing }
+    return this.#hold.during(() => withTimeout(operation, deadline, this.#clock, run, details))
+  }
+
+  /** Rejects new calls, and aborts the calls in flight. */
+  abort(reason: MonClientClosedError): void {
+    void this.drain()
+    this.#closing.abort(reason)
   }
 
   /** Rejects new calls from now on, and resolves when the calls in flight have settled. */

@@ -1,3 +1,4 @@
+import type { ProcessHold } from '@cephwire/internal'
 import type { Clock } from '@cephwire/messenger'
 import type { Calls } from './calls.js'
 import type { ResolvedConfig } from './config/resolve-config.js'
@@ -7,8 +8,8 @@ import type { SessionKeeper } from './session/keeper.js'
 import type { MonSessionInit } from './session/mon-connection.js'
 import type { MonMapKeeper } from './session/monmap.js'
 import type { TicketRenewal } from './session/tickets.js'
-import type { CapsCheck } from './watch/caps.js'
-import type { Subscriptions } from './watch/subscriptions.js'
+import type { CapsCheck } from './subscriptions/caps.js'
+import type { Subscriptions } from './subscriptions/subscriptions.js'
 
 /**
  * The internal components that the operations of a MonClient may use. `Core` implements this interface, and each module
@@ -20,13 +21,12 @@ export interface ClientContext {
   readonly clock: Clock
   /** Settings shared by all connections of the client: credentials, connection mode, nonce and limits. */
   readonly sessionInit: MonSessionInit
-  readonly calls: Pick<Calls, 'run'>
+  readonly calls: Pick<Calls, 'run' | 'withTimeout' | 'closing'>
+  /** Keeps the process alive while a caller waits, if the client's sockets and timers do not. */
+  readonly hold: ProcessHold
   readonly monmaps: Pick<MonMapKeeper, 'monmap' | 'addresses' | 'find'>
   readonly keeper: Pick<SessionKeeper, 'session' | 'monitor' | 'globalId' | 'tickets' | 'hasTickets' | 'send'>
-  readonly requests: Pick<
-    Requests,
-    'run' | 'release' | 'withTimeout' | 'keepProcessAlive' | 'fork' | 'closing' | 'throwIfClosed'
-  >
+  readonly requests: Pick<Requests, 'run' | 'waitFor' | 'retransmitEarly' | 'fork'>
   readonly explainer: TimeoutExplainer
   readonly subscriptions: Pick<Subscriptions, 'open' | 'have' | 'resets'>
   readonly capsCheck: Pick<CapsCheck, 'checkNow'>
@@ -39,4 +39,6 @@ export interface ClientContext {
    * @throws the signal's reason
    */
   loadMonConfig(signal: AbortSignal): Promise<void>
+  /** Asks the monitors for the epoch of their newest osdmap. Only the signal limits the wait. */
+  newestOsdMapEpoch(signal: AbortSignal): Promise<bigint>
 }

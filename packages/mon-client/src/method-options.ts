@@ -6,12 +6,12 @@ import { monClientOptionKinds } from './options.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { ConnectToOptions } from './daemons/connection.js'
 import type { ConnectToMdsOptions } from './daemons/mds.js'
-import type { BlocklistAddOptions } from './requests/blocklist.js'
-import type { CommandOptions, TellOptions } from './requests/command.js'
-import type { GetConfigOptions } from './requests/get-config.js'
-import type { ClusterLogOptions } from './requests/log.js'
-import type { GetOsdMapsOptions } from './requests/osd-maps.js'
-import type { StatfsOptions } from './requests/stats.js'
+import type { BlocklistAddOptions } from './operations/blocklist.js'
+import type { CommandOptions, TellOptions } from './operations/command.js'
+import type { GetConfigOptions } from './operations/get-config.js'
+import type { ClusterLogOptions } from './operations/log.js'
+import type { GetOsdMapsOptions } from './operations/osd-maps.js'
+import type { StatfsOptions } from './operations/stats.js'
 
 export { requestOptions, waitOptions }
 export const signalOption = { signal: 'signal' } as const

@@ -1,7 +1,7 @@
 import { MonClient, MonClientClosedError, MonTimeoutError, custom } from '@cephwire/mon-client'
 import { expect } from 'chai'
-import { loadWords } from '../src/requests/command-router.js'
-import { loadDaemons } from '../src/requests/tell.js'
+import { loadWords } from '../src/operations/command-router.js'
+import { loadDaemons } from '../src/operations/tell.js'
 import { rejection } from './support/canary.js'
 import { NOTHING, SmallWorld } from './support/small-world.js'
 

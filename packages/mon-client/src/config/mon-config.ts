@@ -1,6 +1,5 @@
 import { resolveSettings } from './settings.js'
 import { MON } from './values.js'
-import type { Update, WatchBuffer } from '../watch/watcher.js'
 import type { ResolvedConfig } from './resolve-config.js'
 import type { MonClientSettings } from './settings.js'
 
@@ -24,11 +23,9 @@ const runtimeGroups = ['hunting', 'keepalive', 'integrity'] as const satisfies r
  * `config` and its nested groups are updated in place. Components read each value when they need it, so no change
  * listeners are required.
  */
-export class MonConfig implements WatchBuffer<Options, never> {
+export class MonConfig {
   readonly config: ResolvedConfig
   readonly #local: ResolvedConfig
-  /** Whether an update is waiting to be read. Always false, because MonConfig applies each update immediately. */
-  readonly waiting = false
   /** Whether the configuration database has been applied. True from the start with `no_mon_config`. */
   isLoaded: boolean
 
@@ -52,7 +49,7 @@ export class MonConfig implements WatchBuffer<Options, never> {
   /**
    * Applies the full set of options from the configuration database. An option that is absent reverts to its default.
    */
-  put({ value: options }: Update<Options>): boolean {
+  apply(options: Options): void {
     this.isLoaded = true
     const { settings, sources } = resolveSettings(
       {},
@@ -71,7 +68,6 @@ export class MonConfig implements WatchBuffer<Options, never> {
       this.#merge(`${group}.`, names, [this.config[group], this.#local[group], settings[group]], sources)
     }
     Object.assign(this.config, { options: this.#local.options.withDatabase(options) })
-    return true
   }
 
   #merge(
@@ -89,10 +85,6 @@ export class MonConfig implements WatchBuffer<Options, never> {
       ;(config as Settings)[name] = ((usesDatabase ? database : local) as Settings)[name]
       ;(this.config.sources as Settings)[path] = usesDatabase ? MON : source
     }
-  }
-
-  take(): undefined {
-    return undefined
   }
 }
 

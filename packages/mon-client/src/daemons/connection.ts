@@ -11,15 +11,28 @@ import type { Clock, Connection, Keepalive2Options, MessengerLimits, SessionStat
 import type { ResolvedConfig } from '../config/resolve-config.js'
 import type { ClientContext } from '../context.js'
 import type { MsMode } from '../options.js'
-import type { WaitOptions } from '../requests/request.js'
+import type { WaitOptions } from '../call-options.js'
 import type { CommonSessionInit, MonSessionInit } from '../session/mon-connection.js'
 import type { Daemon } from './locate.js'
-import type { DaemonCredentials, TellOwner } from './tell-daemon.js'
 
 export type DaemonContext = Pick<
   ClientContext,
-  'config' | 'clock' | 'sessionInit' | 'keeper' | 'tickets' | 'requests' | 'subscriptions'
+  'config' | 'clock' | 'sessionInit' | 'keeper' | 'tickets' | 'calls' | 'subscriptions' | 'newestOsdMapEpoch'
 >
+
+/** The global_id and tickets, issued by the monitors, that authenticate this client to a daemon. */
+export interface DaemonCredentials {
+  readonly globalId: bigint
+  /** Ticket store that contains a valid ticket for the daemon. Undefined without cephx. */
+  readonly tickets: TicketStore | undefined
+}
+
+/** The client methods that a command to a daemon depends on. */
+export interface TellOwner {
+  readonly clock: Clock
+  credentials(service: ServiceId, rejected: Ticket | undefined, signal: AbortSignal): Promise<DaemonCredentials>
+  connect(daemon: Daemon, credentials: DaemonCredentials, signal: AbortSignal): Promise<Connection>
+}
 
 /** Locates managers, OSDs and MDS daemons and opens authenticated connections to them. */
 export class Daemons implements TellOwner {
@@ -63,31 +76,42 @@ export class Daemons implements TellOwner {
   }
 
   /**
-   * Connects to a daemon from the client's own address, unless `session` has another nonce. Retries once with a new
-   * ticket if the daemon rejects the current ticket, or if that ticket expires before the handshake.
+   * Connects to a daemon from the client's own address, unless `session` has another nonce.
    *
    * @throws the errors of connectToDaemon()
    */
-  async connectAsClient(
+  connectAsClient(
     daemon: Daemon,
     options: DaemonConnectOptions,
     signal: AbortSignal,
     session = this.#context.sessionInit
   ): Promise<Connection> {
-    let rejected: Ticket | undefined
-    for (;;) {
-      const credentials = await this.credentials(daemon.service, rejected, signal)
-      try {
-        const mode = daemonMode(this.#context.config, daemon.service)
-        return await connectToDaemon(daemon, session, mode, credentials, signal, options)
-      } catch (error) {
-        // A daemon that was down may lack the rotating secret for an old ticket, and a ticket can expire during the dial.
-        const needsTicket = error instanceof AuthMethodRejectedError || error instanceof TicketExpiredError
-        const ticket = credentials.tickets?.get(daemon.service)
-        if (!needsTicket || ticket === undefined || rejected !== undefined) throw error
-        rejected = ticket
-      }
-    }
+    return withTicket(
+      daemon,
+      rejected => this.credentials(daemon.service, rejected, signal),
+      credentials =>
+        connectToDaemon(daemon, session, daemonMode(this.#context.config, daemon.service), credentials, signal, options)
+    )
+  }
+}
+
+/**
+ * Connects to a daemon, and retries once with a new ticket. A daemon that was down may lack the rotating secret for an old
+ * ticket, and a ticket can expire during the dial.
+ */
+export async function withTicket(
+  { service }: Daemon,
+  authorize: (rejected: Ticket | undefined) => Promise<DaemonCredentials>,
+  connect: (credentials: DaemonCredentials) => Promise<Connection>
+): Promise<Connection> {
+  const credentials = await authorize(undefined)
+  try {
+    return await connect(credentials)
+  } catch (error) {
+    const ticket = credentials.tickets?.get(service)
+    if (ticket === undefined || !(error instanceof AuthMethodRejectedError || error instanceof TicketExpiredError))
+      throw error
+    return await connect(await authorize(ticket))
   }
 }
 

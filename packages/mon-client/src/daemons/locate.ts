@@ -4,6 +4,7 @@ import { osdMapPgToOsds, OsdState } from '@cephwire/maps'
 import { onAbort } from '@cephwire/internal'
 import { Waiters } from '../abort.js'
 import { MonClientClosedError, MonSessionError, printable, TargetError } from '../errors.js'
+import type { TellProgress } from './progress.js'
 import type { EntityAddrvec } from '@cephwire/codec'
 import type { Filesystem, FSMap, MdsInfo, MgrMap, OSDMap } from '@cephwire/maps'
 
@@ -168,6 +169,20 @@ export class ActiveMgr {
   async replaced(signal: AbortSignal): Promise<void> {
     const gid = this.#located?.activeGid
     while (this.#map?.activeGid === gid) await this.#nextMap(signal)
+  }
+
+  /** Waits for an active manager, and calls `run` with a signal that aborts when that manager is replaced. */
+  async whileActive(
+    progress: TellProgress,
+    signal: AbortSignal,
+    run: (daemon: Daemon, signal: AbortSignal) => Promise<void>
+  ): Promise<void> {
+    progress.stage = 'locating'
+    const daemon = await this.locate(signal)
+    progress.daemon = daemon.name
+    progress.stage = 'connecting'
+    const replaced = (signal: AbortSignal): Promise<void> => this.replaced(signal)
+    await untilReplaced(daemon, replaced, signal, signal => run(daemon, signal))
   }
 
   async #nextMap(signal: AbortSignal): Promise<void> {

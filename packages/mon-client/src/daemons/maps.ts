@@ -1,17 +1,16 @@
 import { raceSignal } from '@cephwire/internal'
 import { decode } from '@cephwire/codec'
 import { fsMapCodec, mgrMapCodec } from '@cephwire/maps'
-import { versionRequest } from '../requests/map-versions.js'
-import { LatestBuffer } from '../watch/buffers.js'
-import { OSDMapTracker } from '../watch/decoded-maps.js'
-import { fsMapFeed, mgrMapFeed, osdMapFeed } from '../watch/maps.js'
-import { nextOf } from '../watch/watcher.js'
+import { LatestBuffer } from '../subscriptions/buffers.js'
+import { OSDMapTracker } from '../subscriptions/decoded-maps.js'
+import { fsMapFeed, mgrMapFeed, osdMapFeed } from '../subscriptions/maps.js'
+import { nextOf } from '../subscriptions/watcher.js'
 import type { FSMap, MgrMap, OSDMap } from '@cephwire/maps'
 import type { ClientContext } from '../context.js'
-import type { EncodedMap } from '../watch/maps.js'
-import type { Watcher, WatchOptions } from '../watch/watcher.js'
+import type { EncodedMap } from '../subscriptions/maps.js'
+import type { Watcher, WatchOptions } from '../subscriptions/watcher.js'
 
-type MapsContext = Pick<ClientContext, 'subscriptions' | 'requests'>
+type MapsContext = Pick<ClientContext, 'subscriptions' | 'newestOsdMapEpoch'>
 
 /** Fetches the osdmap, fsmap and mgrmap on demand, to look up daemon addresses. */
 export class DaemonMaps {
@@ -32,7 +31,7 @@ export class DaemonMaps {
    * @throws CodecError, MonClientClosedError or the signal's reason
    */
   async osdMap(signal: AbortSignal): Promise<OSDMap> {
-    const { newest } = await this.#context.requests.run({ ...versionRequest('osdmap'), signal, timeout: 0 })
+    const newest = await this.#context.newestOsdMapEpoch(signal)
     // After a cluster reset, the same epoch may denote a different map.
     const isNewest = newest === BigInt(this.#osdMap?.epoch ?? -1) && this.#resets === this.#context.subscriptions.resets
     if (this.#osdMap !== undefined && isNewest) return this.#osdMap

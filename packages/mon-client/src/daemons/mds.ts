@@ -11,14 +11,13 @@ import { openLosslessSession } from '@cephwire/messenger'
 import { invalidArgument, MonSessionError, printable, TargetError } from '../errors.js'
 import { openConnection, withFreshNonce } from '../session/mon-connection.js'
 import { daemonsOf } from './connection.js'
-import { TellProgress } from './tell-daemon.js'
+import { TellProgress } from './progress.js'
 import type { MdsInfo } from '@cephwire/maps'
 import type { LosslessSession } from '@cephwire/messenger'
 import type { ClientContext } from '../context.js'
 import type { TimeoutCause } from '../requests/timeout-cause.js'
-import type { ConnectToOptions, DaemonContext } from './connection.js'
+import type { ConnectToOptions, DaemonContext, DaemonCredentials, TellOwner } from './connection.js'
 import type { Daemon } from './locate.js'
-import type { DaemonCredentials, TellOwner } from './tell-daemon.js'
 
 type MdsContext = DaemonContext & Pick<ClientContext, 'explainer' | 'loadMonConfig'>
 
@@ -68,7 +67,7 @@ export async function connectToMds(
   try {
     const session = await openSession(context, daemon, options)
     claim.isActive = () => session.state !== 'closed'
-    const { closing } = context.requests
+    const { closing } = context.calls
     const end = (): void => session.destroy(closing.reason as Error)
     if (closing.aborted) end()
     void session.closed.then(onAbort(closing.aborted ? undefined : closing, end)).then(release)
@@ -106,7 +105,7 @@ function openSession(context: MdsContext, daemon: Daemon, options: ConnectToMdsO
       signal
     })
   }
-  return context.requests.withTimeout(operation, options, run, () => progress.timeoutDetails(explain))
+  return context.calls.withTimeout(operation, options, run, () => progress.timeoutDetails(explain))
 }
 
 /** Returns the owner for commands to an MDS. Each attempt authenticates again, to get a global_id of its own. */

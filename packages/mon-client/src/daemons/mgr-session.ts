@@ -1,23 +1,21 @@
-import { CephFeature, haveFeature, NIL_UUID, toBytes } from '@cephwire/codec'
-import { command, commandReply, decodeFront, encodeMessage, mgrCommand, mgrCommandReply } from '@cephwire/messages'
+import { commandReply, mgrCommandReply } from '@cephwire/messages'
 import { onAbort, setTimer } from '@cephwire/internal'
 import { destroyOnAbort } from '../abort.js'
 import { MonClientClosedError, MonSessionError } from '../errors.js'
-import { commandReplyOf, commandRequest, prepareCommand } from '../requests/command.js'
-import { untilReceived, withFreshNonce } from '../session/mon-connection.js'
+import { withFreshNonce } from '../session/mon-connection.js'
 import { daemonsOf, forCommands } from './connection.js'
-import { untilReplaced, withActiveMgr } from './locate.js'
-import { isRetryable, NO_MGR, TellProgress } from './tell-daemon.js'
+import { withActiveMgr } from './locate.js'
+import { isRetryable, NO_MGR, TellProgress } from './progress.js'
+import type { Features } from '@cephwire/codec'
 import type { Connection, OutgoingMessage } from '@cephwire/messenger'
 import type { ClientContext } from '../context.js'
-import type { DaemonContext } from './connection.js'
-import type { CommandOptions, CommandReply, MonCommand } from '../requests/command.js'
 import type { Request } from '../requests/request.js'
 import type { Requests } from '../requests/requests.js'
 import type { RequestFacts, TimeoutCause } from '../requests/timeout-cause.js'
+import type { DaemonContext } from './connection.js'
 import type { ActiveMgr } from './locate.js'
 
-export type MgrContext = DaemonContext & Pick<ClientContext, 'monmaps' | 'explainer' | 'capsCheck'>
+export type MgrContext = DaemonContext & Pick<ClientContext, 'requests' | 'explainer' | 'capsCheck'>
 
 /** Interval between connection attempts to the manager (mgr_connect_retry_interval). */
 const RETRY_INTERVAL_MS = 1000
@@ -36,36 +34,39 @@ class MgrSession {
   /** Aborts the manager lookup and the connection. Undefined while the session is idle. */
   #running: AbortController | undefined
   #cancelIdle = (): void => undefined
+  /** Whether a command on this connection has timed out or was aborted, and may still be in transit. */
+  #hasAbandoned = false
   /** The monitor session in which access to the mgrmap was denied, and the resulting error. */
   #mgrMapDenied: { readonly session: unknown; readonly error: unknown } | undefined
 
   constructor(context: MgrContext) {
     this.#context = context
     this.#requests = context.requests.fork(
-      { send: message => this.#send(message), received: () => untilReceived(this.#connection) },
+      { send: message => this.#send(message), abandoned: () => (this.#hasAbandoned = true) },
       { probe: () => context.explainer.probe(), explain: facts => this.#explain(facts) }
     )
-    onAbort(context.requests.closing, () => {
-      this.#requests.end(new MonClientClosedError())
+    onAbort(context.calls.closing, () => {
+      this.#requests.rejectAll(new MonClientClosedError())
       this.#end()
     })
   }
 
+  /** Features of the active manager; 0 before the mgrmap has arrived. */
+  get features(): Features {
+    return this.#mgr?.map?.activeMgrFeatures ?? 0n
+  }
+
   /**
-   * Sends a command to the active manager and returns its reply.
+   * Sends a request to the active manager and returns its reply.
    *
-   * @param since clock time at which the caller started waiting; the timeout counts from then
-   * @throws the errors of MonClient.command()
+   * @param throughMonitors sends the same request by way of the monitors, for a client that may not read the mgrmap
+   * @throws the errors of Requests#run()
    */
-  async run(cmd: MonCommand, options: CommandOptions, since = this.#context.clock.now()): Promise<CommandReply> {
-    const { keeper, requests, monmaps } = this.#context
-    requests.throwIfClosed()
-    // Monitors forward commands to the manager if the client's caps allow it.
-    const throughMonitors = (): Promise<CommandReply> =>
-      requests.run({ ...commandRequest(monmaps.monmap.fsid, cmd, options), since })
+  async run<T>(request: Request<T>, throughMonitors: () => Promise<T>): Promise<T> {
+    const { keeper } = this.#context
     if (this.#mgrMapDenied !== undefined && this.#mgrMapDenied.session === keeper.session) return throughMonitors()
     try {
-      const reply = this.#requests.run({ ...this.#requestOf(cmd, options), since })
+      const reply = this.#requests.run(request)
       this.#cancelIdle()
       if (this.#requests.size > 0 && this.#running === undefined) {
         this.#running = new AbortController()
@@ -80,31 +81,20 @@ class MgrSession {
     }
   }
 
-  /** Starts the idle timeout. A command that has timed out keeps the connection, so that later commands cannot overtake it. */
+  /** Starts the idle timeout. The connection stays until the manager has read an abandoned command, so that no later one overtakes it. */
   #endIfIdle(): void {
     this.#cancelIdle()
     if (this.#running === undefined || this.#requests.size > 0) return
-    this.#cancelIdle = setTimer(this.#context.clock, IDLE_TIMEOUT_MS, () =>
-      this.#requests.hasChangeInFlight ? this.#endIfIdle() : this.#end()
-    )
-  }
-
-  #requestOf(cmd: MonCommand, options: CommandOptions): Request<CommandReply> {
-    const { json, prefix, line } = prepareCommand(cmd, options.input)
-    const input = options.input === undefined ? undefined : toBytes(options.input)
-    return {
-      ...options,
-      operation: `mgr command ${prefix}`,
-      inputBytes: input?.length ?? 0,
-      encode: tid => {
-        // A nil fsid marks a cluster command rather than a "tell". Managers before Octopus support only MCommand.
-        const isNew = haveFeature(this.#mgr?.map?.activeMgrFeatures ?? 0n, CephFeature.SERVER_OCTOPUS)
-        const message = { ...encodeMessage(isNew ? mgrCommand : command, { fsid: NIL_UUID, cmd: [json] }), tid }
-        return input === undefined ? message : { ...message, data: input }
-      },
-      replyType: mgrCommandReply.type,
-      timeoutHints: {},
-      decode: reply => commandReplyOf(decodeFront(mgrCommandReply, reply), reply.data, prefix, line)
+    let isIdle = true
+    const cancelTimer = setTimer(this.#context.clock, IDLE_TIMEOUT_MS, () => {
+      const read = this.#hasAbandoned ? this.#connection?.keepalive2() : undefined
+      const end = (): void => (isIdle ? this.#end() : undefined)
+      if (read === undefined) end()
+      else read.then(end, end)
+    })
+    this.#cancelIdle = () => {
+      isIdle = false
+      cancelTimer()
     }
   }
 
@@ -152,12 +142,7 @@ class MgrSession {
 
   /** Connects to the active manager and serves requests until the connection closes. Rejects if connecting fails. */
   async #connect(mgr: ActiveMgr, signal: AbortSignal): Promise<void> {
-    this.#progress.stage = 'locating'
-    const daemon = await mgr.locate(signal)
-    this.#progress.daemon = daemon.name
-    this.#progress.stage = 'connecting'
-    const replaced = (signal: AbortSignal): Promise<void> => mgr.replaced(signal)
-    await untilReplaced(daemon, replaced, signal, async signal => {
+    await mgr.whileActive(this.#progress, signal, async (daemon, signal) => {
       const init = withFreshNonce(this.#context.sessionInit)
       const connection = await daemonsOf(this.#context).connectAsClient(daemon, forCommands(init), signal, init)
       this.#progress.stage = 'sent'
@@ -172,6 +157,7 @@ class MgrSession {
 
   async #runSession(connection: Connection): Promise<never> {
     this.#connection = connection
+    this.#hasAbandoned = false
     this.#requests.sessionOpened()
     for await (const message of connection) {
       const { type, tid } = message

@@ -7,15 +7,15 @@ import { checkCall, checkString, waitOptions } from '../call-options.js'
 import { invalidArgument, MonClientClosedError, MonCommandError, printable } from '../errors.js'
 import { daemonsOf } from './connection.js'
 import { untilReplaced, withActiveMgr } from './locate.js'
-import { NO_MGR, TellProgress } from './tell-daemon.js'
+import { NO_MGR, TellProgress } from './progress.js'
 import type { Connection, OutgoingMessage } from '@cephwire/messenger'
 import type { ClientContext } from '../context.js'
-import type { WaitOptions } from '../requests/request.js'
+import type { WaitOptions } from '../call-options.js'
 import type { TimeoutCause } from '../requests/timeout-cause.js'
 import type { DaemonContext } from './connection.js'
 import type { ActiveMgr } from './locate.js'
 
-type ServiceContext = DaemonContext & Pick<ClientContext, 'explainer' | 'service'>
+type ServiceContext = DaemonContext & Pick<ClientContext, 'explainer' | 'service' | 'hold'>
 
 /** Identity and metadata of a service daemon, such as a gateway. The arguments of rados_service_register(). */
 export interface ServiceInit {
@@ -74,7 +74,7 @@ const NO_COUNTERS = Uint8Array.of(1, 1, 0, 0, 0, 0)
  * @throws MonCommandError with EEXIST if the client has already registered a service, as in librados
  */
 export function registerService(context: ServiceContext, init: ServiceInit): RegisteredService {
-  context.requests.throwIfClosed()
+  context.calls.closing.throwIfAborted()
   checkOptions(
     init,
     { service: 'string', daemon: 'string', metadata: 'object', status: 'object' },
@@ -150,11 +150,11 @@ class Registration implements RegisteredService {
         await this.#changes.next(signal)
       }
     }
-    return this.#context.requests.withTimeout(operation, options, run, () => this.#progress.timeoutDetails(explain))
+    return this.#context.calls.withTimeout(operation, options, run, () => this.#progress.timeoutDetails(explain))
   }
 
   close(): Promise<void> {
-    return (this.#closed ??= this.#context.requests.keepProcessAlive(() => this.#close()))
+    return (this.#closed ??= this.#context.hold.during(() => this.#close()))
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -202,12 +202,7 @@ class Registration implements RegisteredService {
 
   async #register(mgr: ActiveMgr, signal: AbortSignal): Promise<void> {
     this.#mgr = mgr
-    this.#progress.stage = 'locating'
-    const daemon = await mgr.locate(signal)
-    this.#progress.daemon = daemon.name
-    this.#progress.stage = 'connecting'
-    const replaced = (signal: AbortSignal): Promise<void> => mgr.replaced(signal)
-    await untilReplaced(daemon, replaced, signal, async signal => {
+    await mgr.whileActive(this.#progress, signal, async (daemon, signal) => {
       const connection = await daemonsOf(this.#context).connectAsClient(daemon, {}, signal)
       await destroyOnAbort(signal, connection, () => this.#runSession(connection))
       await connection.close()

@@ -1,8 +1,8 @@
 import { isError } from '@cephwire/codec'
 import { FsidMismatchError, MonSessionError, seemsWithoutQuorum } from '../errors.js'
 import { PACKETS_LOST, isHalfAuthenticated, isAuthRejection } from '../session/hunt.js'
-import type { MonHuntAttempt } from '../errors.js'
-import type { TimeoutHints, TimeoutReason } from './request.js'
+import type { MonHuntAttempt, TimeoutReason } from '../errors.js'
+import type { TimeoutHints } from './request.js'
 
 /** The details of a timed-out request that help to explain the timeout. */
 export interface RequestFacts {

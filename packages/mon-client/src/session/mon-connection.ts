@@ -14,7 +14,8 @@ import type {
   Dial,
   Keepalive2Options,
   Message,
-  MessengerLimits
+  MessengerLimits,
+  OutgoingMessage
 } from '@cephwire/messenger'
 import type { Credentials } from '../config/credentials.js'
 import type { AuthMethod } from '../config/resolve-config.js'
@@ -27,6 +28,8 @@ export interface MonSessionInit {
   readonly credentials: Credentials
   readonly msMode: MsMode
   readonly keepalive: Readonly<Required<KeepaliveOptions>>
+  /** Whether the caller sends and checks the keepalives, instead of the messenger. Default: false. */
+  readonly ownsKeepalive?: boolean
   /** Checks of incoming messages. Default: all. */
   readonly integrity?: MonClientSettings['integrity']
   readonly clock: Clock
@@ -204,17 +207,17 @@ const MAX_REPLY_BYTES = 256 * 1024 * 1024
 /** The settings that connections to monitors and to other daemons share. */
 export type CommonSessionInit = Pick<
   MonSessionInit,
-  'keepalive' | 'integrity' | 'clock' | 'nonce' | 'learnedHost' | 'dial' | 'features' | 'limits'
+  'keepalive' | 'ownsKeepalive' | 'integrity' | 'clock' | 'nonce' | 'learnedHost' | 'dial' | 'features' | 'limits'
 >
 
 /** Returns the messenger options shared by all of a client's connections, to monitors and to other daemons. */
 export function commonInit(
-  { keepalive, integrity, clock, nonce, learnedHost, dial, features, limits }: CommonSessionInit,
+  { keepalive, ownsKeepalive, integrity, clock, nonce, learnedHost, dial, features, limits }: CommonSessionInit,
   signal: AbortSignal
 ): Omit<ConnectInit, 'addr' | 'peerType' | 'authenticator' | 'preferredModes'> {
   return {
     // The configuration database can change the timing of an open connection.
-    keepalive2: () => keepalive,
+    ...(ownsKeepalive !== true && { keepalive2: () => keepalive }),
     clock,
     signal,
     limits: withDefaults<Partial<MessengerLimits>>({ maxDataBytes: MAX_REPLY_BYTES }, limits),
@@ -258,24 +261,21 @@ function withoutSecure(msMode: MsMode, option: string): readonly ConMode[] {
   })
 }
 
-/** Resolves when the peer's messenger has read all messages sent so far, or when the connection has closed. */
-export async function untilReceived(connection: Pick<Connection, 'keepalive2'> | undefined): Promise<void> {
-  await connection?.keepalive2().catch(() => undefined)
-}
-
-/**
- * Reads messages until one matches the predicate, and returns that reply.
- *
- * @throws MonSessionError if the connection closes first
- */
-export async function readReply(
-  messages: AsyncIterator<Message>,
+/** Sends a message on a connection that exists for it alone, reads the reply, and closes the connection. */
+export async function exchange(
+  { connection, messages }: DedicatedConnection,
+  request: OutgoingMessage,
   isReply: (message: Message) => boolean,
+  signal: AbortSignal,
   peer = 'The monitor'
 ): Promise<Message> {
-  for (;;) {
-    const next = await messages.next()
-    if (next.done === true) throw new MonSessionError(`${peer} closed the connection without replying`)
-    if (isReply(next.value)) return next.value
-  }
+  const reply = await destroyOnAbort(signal, connection, async () => {
+    connection.send(request)
+    for (let next = await messages.next(); next.done !== true; next = await messages.next()) {
+      if (isReply(next.value)) return next.value
+    }
+    throw new MonSessionError(`${peer} closed the connection without replying`)
+  })
+  await connection.close()
+  return reply
 }

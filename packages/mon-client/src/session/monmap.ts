@@ -1,26 +1,24 @@
 import { formatEntityAddrvec, msgr2Addr, sameEntityAddr } from '@cephwire/codec'
 import { resolveMonitors } from '../config/resolve-monitors.js'
 import { ConfigError, FsidMismatchError, MonSessionError, TargetError } from '../errors.js'
-import { monMapFeed } from '../watch/maps.js'
+import { decodeMonMap } from './mon-session.js'
 import { monitorsOfMonMap, nameInMonMap, targetsOf } from './targets.js'
 import type { Utime } from '@cephwire/codec'
 import type { MonMap } from '@cephwire/maps'
 import type { Message } from '@cephwire/messenger'
 import type { ResolvedConfig } from '../config/resolve-config.js'
-import type { MonMapUpdate } from '../watch/maps.js'
-import type { Update } from '../watch/watcher.js'
 import type { MonTarget } from './targets.js'
 
 /** Offset that sorts a monitor after every priority that a monmap can contain. */
 const LOWEST_PRIORITY_OFFSET = 0x1_0000
 
-/**
- * Decodes an MMonMap message into a watch update.
- *
- * @throws CodecError if the message is malformed
- */
-function readUpdate(message: Message): Update<MonMapUpdate> {
-  return { message, ...monMapFeed.read(message, 'monmap')! }
+/** A new monmap, with the message that carried it. */
+export interface MonMapChange {
+  readonly message: Message
+  readonly map: MonMap
+  readonly before: MonMap | undefined
+  /** Set if the cluster was restored from a backup or rebuilt since `before`. */
+  readonly reset?: true
 }
 
 type MonMapConfig = Pick<ResolvedConfig, 'msMode' | 'targetRank' | 'monitorSource' | 'sources'>
@@ -28,7 +26,7 @@ type MonMapConfig = Pick<ResolvedConfig, 'msMode' | 'targetRank' | 'monitorSourc
 /** Tracks the latest monmap and uses it to decide which monitors are eligible for a session. */
 export class MonMapKeeper {
   readonly #config: MonMapConfig
-  readonly #changed: (update: Update<MonMapUpdate>, before: MonMap | undefined) => void
+  readonly #changed: (change: MonMapChange) => void
   #monmap: MonMap | undefined
   /** Whether the session's monitor sent a monmap older than the client's. */
   #isOlder = false
@@ -37,9 +35,9 @@ export class MonMapKeeper {
 
   /**
    * Creates a tracker that has no monmap yet.
-   * @param changed callback that receives each new monmap and the previous monmap
+   * @param changed callback that receives each new monmap
    */
-  constructor(config: MonMapConfig, changed: (update: Update<MonMapUpdate>, before: MonMap | undefined) => void) {
+  constructor(config: MonMapConfig, changed: (change: MonMapChange) => void) {
     this.#config = config
     this.#changed = changed
   }
@@ -163,7 +161,7 @@ export class MonMapKeeper {
    */
   sessionOpened(message: Message): void {
     this.#isResetSuspected = false
-    this.#apply(readUpdate(message))
+    this.#apply(message)
   }
 
   /** Whether the session's monitor has an older monmap, because it lags or the cluster was reset. */
@@ -185,10 +183,9 @@ export class MonMapKeeper {
    */
   follow(message: Message, target: MonTarget | undefined): Error | undefined {
     const before = this.monmap
-    const update = readUpdate(message)
-    const { map } = update.value
+    const map = decodeMonMap(message)
     if (map.fsid !== before.fsid) return new FsidMismatchError(before.fsid, map.fsid)
-    if (!this.#apply(update) || target === undefined) return undefined
+    if (!this.#apply(message) || target === undefined) return undefined
     const has = (map: MonMap): boolean => this.#targetsOf(map).some(({ addr }) => sameEntityAddr(addr, target.addr))
     // An address that no monmap ever listed may be a forwarded port, so its absence means nothing.
     if (!has(before) || has(map)) return undefined
@@ -205,8 +202,8 @@ export class MonMapKeeper {
   }
 
   /** Stores the monmap if it is newer or follows a cluster reset, and returns whether it was stored. */
-  #apply(update: Update<MonMapUpdate>): boolean {
-    const { map } = update.value
+  #apply(message: Message): boolean {
+    const map = decodeMonMap(message)
     const isOlder = map.epoch < this.epoch
     const reset = (isOlder && this.#isResetSuspected) || (this.#monmap !== undefined && isRecreated(map, this.#monmap))
     this.#isOlder = isOlder && !reset
@@ -214,7 +211,7 @@ export class MonMapKeeper {
     this.#isResetSuspected = false
     const before = this.#monmap
     this.#monmap = map
-    this.#changed(reset ? { ...update, reset } : update, before)
+    this.#changed({ message, map, before, ...(reset && { reset }) })
     return true
   }
 }

@@ -1,6 +1,6 @@
 import { onAbort } from '@cephwire/internal'
 import { publishState } from '../diagnostics.js'
-import { Queue } from '../queue.js'
+import { Backlog, Reader } from '../reader.js'
 import type { ProcessHold, Transitions } from '@cephwire/internal'
 import type { MonClientStatus } from '../diagnostics.js'
 
@@ -19,7 +19,7 @@ const MAX_QUEUED_CHANGES = 256
 /** Broadcasts the client's state changes to every reader, in order. */
 export class StatusStream {
   readonly #client: object
-  readonly #readers = new Set<Queue<MonClientStatus>>()
+  readonly #readers = new Set<(status: MonClientStatus) => void>()
   #last: MonClientStatus = { state: 'hunting' }
 
   /**
@@ -33,7 +33,7 @@ export class StatusStream {
   publish(status: MonClientStatus): void {
     this.#last = status
     publishState(this.#client, status)
-    for (const reader of this.#readers) deliver(reader, status)
+    for (const deliver of this.#readers) deliver(status)
   }
 
   /**
@@ -43,20 +43,21 @@ export class StatusStream {
    */
   async *read(signal?: AbortSignal, hold?: ProcessHold): AsyncGenerator<MonClientStatus, void, undefined> {
     signal?.throwIfAborted()
-    const reader = new Queue<MonClientStatus>(MAX_QUEUED_CHANGES, { hold })
+    const backlog = new Backlog<MonClientStatus>(MAX_QUEUED_CHANGES)
+    const reader = new Reader({ take: () => backlog.take()?.value }, { hold })
+    const deliver = (status: MonClientStatus): void => {
+      backlog.put(status)
+      reader.serve()
+      if (status.state === 'closed') reader.end()
+    }
     const unsubscribe = onAbort(signal, () => reader.abort(signal!.reason))
-    this.#readers.add(reader)
-    deliver(reader, this.#last)
+    this.#readers.add(deliver)
+    deliver(this.#last)
     try {
       yield* reader
     } finally {
       unsubscribe()
-      this.#readers.delete(reader)
+      this.#readers.delete(deliver)
     }
   }
-}
-
-function deliver(reader: Queue<MonClientStatus>, status: MonClientStatus): void {
-  reader.put(status)
-  if (status.state === 'closed') reader.end()
 }

@@ -10,7 +10,7 @@ async function configOf(
   ...pushed: readonly Readonly<Record<string, string>>[]
 ): Promise<ResolvedConfig> {
   const monConfig = new MonConfig(await resolveConfig({ monHost: 'a', ...options }, { CEPH_ARGS: '--no-config-file' }))
-  for (const options of pushed) monConfig.put({ version: undefined, value: new Map(Object.entries(options)) })
+  for (const options of pushed) monConfig.apply(new Map(Object.entries(options)))
   return monConfig.config
 }
 

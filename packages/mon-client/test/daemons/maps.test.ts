@@ -19,7 +19,7 @@ describe('DaemonMaps', () => {
       return { next: () => next.promise, end: () => undefined }
     }
     maps = new DaemonMaps({
-      requests: { run: () => Promise.resolve({ newest, oldest: 1n }) },
+      newestOsdMapEpoch: () => Promise.resolve(newest),
       subscriptions: { open }
     } as never)
   })

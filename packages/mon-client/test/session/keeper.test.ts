@@ -403,6 +403,23 @@ describe('SessionKeeper', () => {
     expect(after).not.to.equal(before)
   })
 
+  it('SessionKeeper reads a pending ack before it judges the monitor, if the process was suspended', async () => {
+    known = ['a', 'b'].map(name => target(name))
+    await keeper.open(never)
+    const [first] = connections
+    first!.alive = false
+    waiting = 1
+    keeper.send({ type: 50, front: new Uint8Array(0) })
+    await clock.advance(800)
+    const now = clock.now.bind(clock)
+    clock.now = () => now() + 5000
+    await clock.advance(750)
+    first!.alive = true
+    first!.lastActivity = clock.now()
+    await clock.advance(3000)
+    expect(opened).to.have.lengthOf(1)
+  })
+
   it('SessionKeeper keeps an unresponsive session when there is no other monitor', async () => {
     known = [target('a')]
     await keeper.open(never)

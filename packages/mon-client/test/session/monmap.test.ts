@@ -38,7 +38,7 @@ describe('MonMapKeeper', () => {
   })
 
   const keeperOf = (msMode: MsMode = 'prefer-secure', targetRank?: number): MonMapKeeper =>
-    new MonMapKeeper(configOf(msMode, targetRank), ({ value }) => epochs.push(value.epoch))
+    new MonMapKeeper(configOf(msMode, targetRank), ({ map }) => epochs.push(map.epoch))
   const names = (targets: readonly MonTarget[]): string[] => targets.map(({ name }) => name)
   /** Applies two monmaps in turn and returns the reason to leave the first monitor, if any. */
   const after = (keeper: MonMapKeeper, before: MonMap, then: MonMap): string | undefined => {

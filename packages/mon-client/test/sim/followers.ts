@@ -1,6 +1,6 @@
 import type { MonClient } from '../../src/index.js'
-import type { LogLevel } from '../../src/watch/log.js'
-import type { WatchOptions } from '../../src/watch/watcher.js'
+import type { LogLevel } from '../../src/subscriptions/log.js'
+import type { WatchOptions } from '../../src/subscriptions/watcher.js'
 import type { SimCluster } from './cluster.js'
 import type { FollowerKind } from './schedule.js'
 

@@ -1,7 +1,7 @@
 import { getEventListeners } from 'node:events'
 import { CephError } from '@cephwire/codec'
 import { MonClientClosedError, MonCommandError, MonOutcomeUnknownError, MonTimeoutError } from '../../src/errors.js'
-import { MAX_SESSIONS_ENDED } from '../../src/requests/poison.js'
+import { MAX_SESSIONS_ENDED } from '../../src/requests/send-queue.js'
 import type { MonClient } from '../../src/index.js'
 import type { SimProcess } from './process.js'
 

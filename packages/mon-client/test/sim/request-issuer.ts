@@ -23,7 +23,7 @@ export type RequestCall = Exclude<ClientCall, { kind: 'close' | 'watch' }>
 const REPLY_LIMIT_MS = 100
 /**
  * Allowance for poison request isolation, which delays requests after repeated session losses. See
- * src/requests/poison.ts.
+ * src/requests/send-queue.ts.
  */
 const ISOLATION_DELAY_MS = 3000
 /** Maximum time to close a connection. */

@@ -1,7 +1,7 @@
 import type { NetworkFault } from '@cephwire/messenger/testing'
 import type { Faults } from '@cephwire/test-monitor'
-import type { VersionedMap } from '../../src/requests/map-versions.js'
-import type { LogLevel } from '../../src/watch/log.js'
+import type { VersionedMap } from '../../src/operations/map-versions.js'
+import type { LogLevel } from '../../src/subscriptions/log.js'
 import type { Random } from './random.js'
 
 /** The subscriptions that the simulation can watch. */

@@ -1,5 +1,5 @@
 import { decodeFront, monGetMap, monSubscribe, SubscribeFlag } from '@cephwire/messages'
-import { Subscriptions } from '../../src/watch/subscriptions.js'
+import { Subscriptions } from '../../src/subscriptions/subscriptions.js'
 import { received } from './monmaps.js'
 import type { Clock, OutgoingMessage } from '@cephwire/messenger'
 

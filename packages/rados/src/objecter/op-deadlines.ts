@@ -1,11 +1,10 @@
-import { systemClock } from '@cephwire/internal'
+import { setDeadline, systemClock } from '@cephwire/internal'
+import type { Clock } from '@cephwire/internal'
 
 /** Minimum interval between deadline checks in milliseconds, so that timeouts are handled in batches. */
 const MIN_CHECK_INTERVAL_MS = 5
 /** Maximum interval between deadline checks in milliseconds. */
 const MAX_CHECK_INTERVAL_MS = 200
-/** Timer lag in milliseconds above which the event loop is considered to have been blocked. */
-const BLOCKED_LAG_MS = 50
 
 /** An op with a deadline on the system clock; Infinity for no timeout. */
 export interface Timed {
@@ -23,7 +22,7 @@ interface Pending<T> {
 /**
  * Enforces the timeouts of all in-flight ops with a single timer. Ops that complete in time cost almost nothing.
  *
- * Uses a Node timer rather than a Clock, so that it can be unref'ed while no op is in flight.
+ * The timer is unref'ed while no op is in flight.
  */
 export class OpDeadlines<T extends Timed> {
   readonly #pending: Pending<T>
@@ -32,8 +31,15 @@ export class OpDeadlines<T extends Timed> {
   /** Time at which the next deadline check is due. */
   #nextCheckAt = Infinity
   #timer: NodeJS.Timeout | undefined
-  /** Time of the last deadline check. The event loop has read the replies that had arrived by then. */
-  #lastCheckAt = -Infinity
+  /** The system clock, with timers that `#timer` refers to. */
+  readonly #clock: Clock = {
+    ...systemClock,
+    now: () => systemClock.now(),
+    setTimer: (millis, callback) => {
+      this.#timer = setTimeout(callback, millis)
+      return () => this.close()
+    }
+  }
   /** Latest deadline that the running check is timing out; -Infinity between checks. */
   #checkTime = -Infinity
 
@@ -74,24 +80,16 @@ export class OpDeadlines<T extends Timed> {
     clearTimeout(this.#timer)
     const now = systemClock.now()
     this.#nextCheckAt = Math.min(Math.max(at, now), now + MAX_CHECK_INTERVAL_MS)
-    this.#timer = setTimeout(this.#check, this.#nextCheckAt - now)
+    setDeadline(this.#clock, this.#nextCheckAt - now, this.#check)
   }
 
-  readonly #check = (): void => {
-    const now = systemClock.now()
-    const lag = now - this.#nextCheckAt
-    const wasBlocked = lag > BLOCKED_LAG_MS
-    // After a blocked event loop, replies may be unread. What has become due since the last check waits for the next.
-    const due = wasBlocked ? this.#lastCheckAt : now
-    this.#lastCheckAt = now
+  readonly #check = (now: number, lag: number): void => {
     this.#nextCheckAt = Infinity
     this.#timer = undefined
     this.#beforeCheck?.(now)
-    this.#checkTime = due
-    for (const pending of [...this.#pending.values()]) {
-      if (pending.deadline <= due) this.#onTimeout(pending)
-      else if (wasBlocked) extendDeadline(pending, lag)
-    }
+    if (lag > 0) for (const pending of this.#pending.values()) extendDeadline(pending, lag)
+    this.#checkTime = now
+    for (const pending of [...this.#pending.values()]) if (pending.deadline <= now) this.#onTimeout(pending)
     this.#checkTime = -Infinity
     let next = Infinity
     for (const { deadline } of this.#pending.values()) next = Math.min(next, deadline)

@@ -1,0 +1,146 @@
+import { InvalidCommandError, matchBuiltinSignature } from '@cephwire/commands'
+import { Waiters } from '../abort.js'
+import { commandRequest, isCommandLine, prepareCommand } from './command.js'
+import { loadDaemons } from './tell.js'
+import type * as Words from '@cephwire/commands/argparse'
+import type { CommandInput, ResolvedCommand } from '@cephwire/commands/argparse'
+import type { TellContext } from './daemon-commands.js'
+import type { CommandOptions, CommandReply, MonCommand } from './command.js'
+import type { CommandTrace } from './command-trace.js'
+import type { Request } from '../requests/request.js'
+
+const DESCRIBE: MonCommand = 'get_command_descriptions'
+/** Matches a command line that starts with the word `ceph`, as when it was pasted from a shell. */
+const LEADING_CEPH = /^\s*ceph(\s|$)/
+let words: Promise<typeof Words> | undefined
+
+/** Lazily loads the module that parses command descriptions and command lines. */
+export const loadWords = (): Promise<typeof Words> => (words ??= import('@cephwire/commands/argparse'))
+
+/**
+ * Validates commands and sends them to the monitors or to the manager, in the order of the calls.
+ *
+ * A command that matches a built-in signature is sent immediately. Any other is validated against the cluster's command
+ * descriptions. The descriptions are fetched once per session for all waiting commands, and again before a command is
+ * rejected, since a manager module may have added it.
+ */
+export class CommandRouter {
+  readonly #context: TellContext
+  /** Validates a command against the descriptions of the last fetch, or throws the error of that fetch. */
+  #describe: ((given: CommandInput) => ResolvedCommand) | undefined
+  /** The session for which those descriptions are valid; undefined if the fetch has failed. */
+  #cachedFor: object | undefined
+  /** The request for the command descriptions that all waiting commands share; undefined once its reply has been parsed. */
+  #fetching: Request<CommandReply> | undefined
+  readonly #fetched = new Waiters()
+  /**
+   * Number of commands that are waiting for the cluster's command descriptions. Later commands queue behind them to
+   * preserve the order.
+   */
+  #queued = 0
+
+  constructor(context: TellContext) {
+    this.#context = context
+  }
+
+  /**
+   * Validates and sends a command. The wait for the command descriptions counts towards its timeout.
+   * @param trace updated with the prefix and the target once the descriptions have determined them
+   * @throws as MonClient.command()
+   */
+  run(given: CommandInput, options: CommandOptions, trace?: CommandTrace): Promise<CommandReply> {
+    const match = matchBuiltinSignature(given)
+    // Every command line with arguments, such as 'osd pool create k8s 128', needs the descriptions to be parsed.
+    if (match.kind === 'needs-descriptions') return this.#runDescribed(given, undefined, options, trace)
+    // A malformed command takes the same path as a matched one: prepareCommand() throws the error for it.
+    const builtIn = match.command as MonCommand
+    // Queue behind the commands that wait for descriptions, to keep the call order.
+    if (this.#queued > 0) return this.#runDescribed(given, prepareCommand(builtIn, options.input).json, options)
+    return this.#context.requests.run(commandRequest(this.#context.monmaps.monmap.fsid, builtIn, options))
+  }
+
+  /**
+   * Sends a command once the cluster's command descriptions are available.
+   * @param builtIn the command's JSON, if it already matches a built-in signature and waits only to preserve the order
+   *   of the calls
+   */
+  async #runDescribed(
+    given: CommandInput,
+    builtIn: string | undefined,
+    options: CommandOptions,
+    trace?: CommandTrace
+  ): Promise<CommandReply> {
+    if (typeof given === 'string' && LEADING_CEPH.test(given)) {
+      throw new InvalidCommandError(`Leave out the leading "ceph": for example, command('health') runs "ceph health"`)
+    }
+    const { requests, monmaps, clock } = this.#context
+    const since = clock.now()
+    let described = this.#queued > 0 ? undefined : this.#fromCache(given)
+    if (described === undefined) {
+      this.#queued++
+      try {
+        await this.#untilFetched(options)
+        described = builtIn === undefined ? this.#describe!(given) : { command: builtIn, isMgrCommand: false }
+      } finally {
+        this.#queued--
+      }
+    }
+    const { command: resolved, isMgrCommand } = described
+    // Errors and diagnostics shorten a plain string, since it may contain secrets. A validated string is a bare prefix,
+    // so it is passed as an object, which they show in full.
+    const command = isCommandLine(resolved) ? { prefix: resolved } : resolved
+    if (trace !== undefined) {
+      trace.operation = prepareCommand(command, undefined).prefix
+      trace.target = isMgrCommand ? 'mgr' : 'mon'
+    }
+    if (isMgrCommand) return await (await loadDaemons()).commandMgr(this.#context, command, options, since)
+    return await requests.run({ ...commandRequest(monmaps.monmap.fsid, command, options), since })
+  }
+
+  /**
+   * Validates a command against the command descriptions cached for this session. Returns undefined if the descriptions
+   * have to be fetched first.
+   */
+  #fromCache(given: CommandInput): ResolvedCommand | undefined {
+    if (this.#cachedFor === undefined || this.#cachedFor !== this.#context.keeper.session) return undefined
+    try {
+      return this.#describe!(given)
+    } catch (error) {
+      if (error instanceof InvalidCommandError) return undefined
+      throw error
+    }
+  }
+
+  /**
+   * Waits until the command descriptions have been fetched again, subject to the command's timeout and signal. Waiting
+   * commands resume in the order of the calls.
+   */
+  #untilFetched(options: CommandOptions): Promise<void> {
+    const { requests, monmaps } = this.#context
+    const { fsid } = monmaps.monmap
+    // The shared request has no timeout or signal, so that one caller that gives up does not fail the others.
+    if (this.#fetching === undefined)
+      void this.#fetch({ ...commandRequest(fsid, DESCRIBE), timeout: 0, background: true })
+    else requests.retransmitEarly(this.#fetching, options.timeout)
+    return requests.waitFor(commandRequest(fsid, DESCRIBE, options), signal => this.#fetched.next(signal))
+  }
+
+  async #fetch(request: Request<CommandReply>): Promise<void> {
+    const { requests, keeper } = this.#context
+    this.#fetching = request
+    try {
+      const { output } = await requests.run(request)
+      const { resolveCommand, parseDescriptions } = await loadWords()
+      const descriptions = parseDescriptions(output)
+      this.#describe = given => resolveCommand(given, descriptions)
+      this.#cachedFor = keeper.session
+    } catch (error) {
+      this.#cachedFor = undefined
+      this.#describe = () => {
+        throw error
+      }
+    }
+    this.#fetching = undefined
+    this.#fetched.wake()
+  }
+}

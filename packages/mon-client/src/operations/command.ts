@@ -1,0 +1,234 @@
+import { copyBytes, redactKeys, toBytes } from '@cephwire/codec'
+import { CephFloat, commandPrefix, isReadOnly } from '@cephwire/commands'
+import { copyOptions, toBuffer } from '@cephwire/internal'
+import { command as tellMessage, decodeFront, encodeMessage, monCommand, monCommandAck } from '@cephwire/messages'
+import { CommandOutputError, invalidArgument, MonCommandError, outOfRange } from '../errors.js'
+import type { BytesLike } from '@cephwire/codec'
+import type { Message, OutgoingMessage } from '@cephwire/messenger'
+import type { Request } from '../requests/request.js'
+import type { RequestOptions } from '../call-options.js'
+
+/** Options of `command()` and `mgrCommand()`. */
+export interface CommandOptions extends RequestOptions {
+  /** Input of the command, as with `ceph -i`: a string (sent as UTF-8), an ArrayBufferView or an ArrayBuffer. At most 64 MiB. */
+  readonly input?: BytesLike | undefined
+}
+
+/** Options of `tell()`. */
+export interface TellOptions extends CommandOptions {
+  /**
+   * Whether `timeout` covers only the delivery of the command, so that the reply may take any time. Some commands, such as
+   * `compact`, take minutes. Default: false. Ignored for the target `mon`, whose reply arrives on the monitor session.
+   */
+  readonly waitForReply?: boolean | undefined
+}
+
+/**
+ * A command that is sent without validation: an object with `prefix` and arguments, its JSON text, or a bare prefix.
+ */
+export type MonCommand = string | { readonly prefix: string; readonly [argument: string]: unknown }
+
+/** The reply to a successful command. */
+export interface CommandReply<Result = unknown> {
+  /** Return code: 0, or a positive count for some commands. A negative code rejects with MonCommandError instead. */
+  readonly code: number
+  /** Human-readable status text, which `ceph` prints to stderr. */
+  readonly status: string
+  /** Output of the command, which `ceph` prints to stdout. */
+  readonly output: Buffer
+  /** Decodes the output as UTF-8. */
+  text(): string
+  /** Returns the same as `text()`, so that a reply in a template literal shows its output. */
+  toString(): string
+  /**
+   * Parses the output as JSON. A command line such as `'status'` returns plain text, as with `ceph`; send `{ prefix:
+   * 'status', format: 'json' }` instead. Integers above 2⁵³ lose precision, so use `text()` where that matters.
+   * @throws CommandOutputError if the output is not JSON
+   */
+  json<T = Result>(): T
+}
+
+/** Maximum size of a command's JSON in bytes. */
+const MAX_COMMAND_BYTES = 1024 * 1024
+/** Maximum size of the input data of a command in bytes. */
+const MAX_INPUT_BYTES = 64 * 1024 * 1024
+
+/** A validated command, serialized as JSON. */
+export interface PreparedCommand {
+  readonly json: string
+  /** The prefix without argument values, safe for errors and diagnostics. */
+  readonly prefix: string
+  /**
+   * The full text that is sent in the command's `prefix` field, if it contains more than the bare prefix. It may
+   * contain secrets.
+   */
+  readonly line?: string | undefined
+}
+
+/**
+ * Serializes a command and checks its size and that of its input.
+ * @throws TypeError for a command that has no prefix or is not serializable, and for invalid input
+ * @throws RangeError if the command or the input is too large
+ */
+export function prepareCommand(cmd: MonCommand, input: BytesLike | undefined): PreparedCommand {
+  const isLine = isCommandLine(cmd)
+  const command = isLine ? { prefix: cmd.trim() } : cmd
+  const json = typeof command === 'string' ? command : stringify(command)
+  const prefix = prefixOf(typeof command === 'string' ? parseObject(command) : command)
+  // A toJSON() method of the caller may return undefined.
+  if (typeof (json as unknown) !== 'string')
+    throw invalidArgument('command', 'The command cannot be serialized as JSON')
+  const bytes = Buffer.byteLength(json)
+  if (bytes > MAX_COMMAND_BYTES) throw outOfRange('command', `Command of ${bytes} bytes, at most ${MAX_COMMAND_BYTES}`)
+  const inputBytes = input === undefined ? 0 : toBytes(input, "A command's input").length
+  if (inputBytes > MAX_INPUT_BYTES) {
+    throw outOfRange('input', `Command input of ${inputBytes} bytes, at most ${MAX_INPUT_BYTES}`)
+  }
+  // A string may be a whole command line with secret values, and the prefix appears in errors and diagnostics.
+  const safePrefix = redactKeys(isLine ? commandPrefix(prefix) : prefix)
+  return isLine && safePrefix !== prefix ? { json, prefix: safePrefix, line: prefix } : { json, prefix: safePrefix }
+}
+
+/** Returns the options with a copy of their input, because a command may be sent, or sent again, long after the call. */
+export function withOwnInput<T extends CommandOptions>(options: T): T {
+  if (options.input === undefined || typeof options.input === 'string') return options
+  const input = toBytes(options.input, "A command's input")
+  // prepareCommand() refuses a larger input.
+  return input.length > MAX_INPUT_BYTES ? options : Object.assign(copyOptions(options), { input: copyBytes(input) })
+}
+
+/** Returns whether a command is plain text, as opposed to an object or JSON text. */
+export const isCommandLine = (cmd: unknown): cmd is string =>
+  typeof cmd === 'string' && !cmd.trimStart().startsWith('{')
+
+/** Returns a command's `prefix`. It must be an own property, because JSON.stringify() omits inherited properties. */
+function prefixOf(command: unknown): string {
+  const own = typeof command === 'object' && command !== null && Object.hasOwn(command, 'prefix')
+  const prefix = own ? (command as { readonly prefix: unknown }).prefix : undefined
+  if (typeof prefix === 'string' && prefix.trim() !== '') return prefix
+  if (Array.isArray(command)) {
+    throw invalidArgument('command', 'A command must be a string or an object with a prefix, not an array')
+  }
+  throw invalidArgument('command', 'A command needs a prefix, such as "status"')
+}
+
+/** Returns whether all arguments are strings, numbers or booleans, as in nearly every command. */
+function isPlain(command: unknown): boolean {
+  if (typeof command !== 'object' || command === null) return false
+  for (const key in command) {
+    const type = typeof (command as Readonly<Record<string, unknown>>)[key]
+    if (type !== 'string' && type !== 'number' && type !== 'boolean') return false
+  }
+  return true
+}
+
+/** Serializes a command as JSON, with bigints as exact numbers and each CephFloat with a decimal point. */
+function stringify(command: unknown): string {
+  // JSON.stringify() is several times slower with a replacer.
+  if (isPlain(command)) return JSON.stringify(command)
+  const write = (mark: (text: string) => unknown): string =>
+    JSON.stringify(command, (_key, value: unknown) => {
+      if (typeof value === 'bigint') return mark(String(value))
+      return value instanceof CephFloat ? mark(value.text) : value
+    })
+  try {
+    let marked = 0
+    const json = write(() => marked++)
+    if (marked === 0) return json
+    // The mark must not occur in the command, so that nothing else is replaced.
+    let mark = 'number'
+    while (json.includes(mark)) mark += '_'
+    return write(text => `${mark}:${text}`).replaceAll(new RegExp(`"${mark}:([-+.\\de]+)"`, 'g'), '$1')
+  } catch (cause) {
+    throw invalidArgument('command', 'The command cannot be serialized as JSON', { cause })
+  }
+}
+
+function parseObject(json: string): unknown {
+  try {
+    return JSON.parse(json)
+  } catch (cause) {
+    throw invalidArgument('command', 'Invalid JSON in command', { cause })
+  }
+}
+
+/**
+ * Creates the MMonCommand request for a command.
+ * @throws as prepareCommand()
+ */
+export function commandRequest(
+  fsid: string,
+  cmd: MonCommand,
+  { input: given, signal, timeout, resend }: CommandOptions = {}
+): Request<CommandReply> {
+  const input = given === undefined ? undefined : toBytes(given, "A command's input")
+  const command = prepareCommand(cmd, input)
+  const { prefix, line } = command
+  return {
+    operation: `command ${prefix}`,
+    encode: tid => encodeCommand(command, input, fsid, tid),
+    inputBytes: input?.length ?? 0,
+    replyType: monCommandAck.type,
+    readOnly: isReadOnly(line ?? prefix),
+    // No specific hints, but the presence of this object makes a timeout ping the monitor to find its cause.
+    timeoutHints: {},
+    decode: reply => decodeCommandReply(reply, prefix, line),
+    signal,
+    timeout,
+    resend
+  }
+}
+
+export function encodeCommand(
+  { json }: PreparedCommand,
+  input: Uint8Array | undefined,
+  fsid: string,
+  tid: bigint
+): OutgoingMessage {
+  // `version: 0n` is the PaxosServiceMessage field, not the message version.
+  const { type, version, compatVersion, front } = encodeMessage(monCommand, { version: 0n, fsid, cmd: [json] })
+  const message = { type, version, compatVersion, front, tid }
+  return input === undefined ? message : { ...message, data: input }
+}
+
+/** Encodes the MCommand for one daemon, without a tid. */
+export function encodeTell(fsid: string, { json }: PreparedCommand, input: BytesLike | undefined): OutgoingMessage {
+  const message = encodeMessage(tellMessage, { fsid, cmd: [json] })
+  return input === undefined ? message : { ...message, data: toBytes(input) }
+}
+
+/**
+ * Decodes an MMonCommandAck.
+ * @throws MonCommandError for a negative return code; CodecError
+ */
+export function decodeCommandReply(message: Message, prefix: string, line?: string): CommandReply {
+  return commandReplyOf(decodeFront(monCommandAck, message), message.data, prefix, line)
+}
+
+/**
+ * Builds the CommandReply from the fields of a daemon's reply. `prefix` and `line` are those of the PreparedCommand.
+ * @throws MonCommandError for a negative return code
+ */
+export function commandReplyOf(
+  { r: code, rs: status }: { readonly r: number; readonly rs: string },
+  data: Uint8Array,
+  prefix: string,
+  line?: string
+): CommandReply {
+  const output = toBuffer(data)
+  if (code < 0) {
+    // Daemons quote a prefix that they do not recognize.
+    const safeStatus = line === undefined ? status : status.replaceAll(line, () => `${prefix} …`)
+    throw new MonCommandError({ code, status: safeStatus, output }, prefix)
+  }
+  const text = (): string => new TextDecoder().decode(output)
+  const json = <T>(): T => {
+    try {
+      return JSON.parse(text()) as T
+    } catch {
+      // The command has succeeded, so `line` is a bare prefix without secret arguments, and is safe to show.
+      throw new CommandOutputError(line ?? prefix, output)
+    }
+  }
+  return { code, status, output, text, toString: text, json }
+}

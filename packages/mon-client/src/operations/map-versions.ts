@@ -1,0 +1,96 @@
+import { decodeFront, encodeMessage, monGetVersion, monGetVersionReply } from '@cephwire/messages'
+import { MonSessionError, outOfRange, printable } from '../errors.js'
+import { LatestBuffer } from '../subscriptions/buffers.js'
+import { capsOf, needsCaps } from '../subscriptions/caps.js'
+import { feedFor } from '../subscriptions/raw.js'
+import { nextOf } from '../subscriptions/watcher.js'
+import type { Message, OutgoingMessage } from '@cephwire/messenger'
+import type { ClientContext } from '../context.js'
+import type { BareRequest } from '../requests/request.js'
+import type { WaitOptions } from '../call-options.js'
+
+type WaitForMapContext = Pick<ClientContext, 'calls' | 'subscriptions' | 'explainer'>
+
+/** Names of the maps that `getVersion()` accepts. */
+export type VersionedMap = 'monmap' | 'osdmap' | 'mdsmap' | 'fsmap'
+
+/** The range of versions of a map that the monitors store. */
+export interface MapVersions {
+  readonly newest: bigint
+  /** The oldest version that has not been trimmed. */
+  readonly oldest: bigint
+}
+
+/** Creates the MMonGetVersion request for a map. */
+export function versionRequest(map: VersionedMap): BareRequest<MapVersions> {
+  const isKnown = VERSIONED_MAPS.includes(map)
+  return {
+    operation: `version of ${isKnown ? map : printable(map, 128)}`,
+    encode: tid => encodeGetVersion(map, tid),
+    replyType: monGetVersionReply.type,
+    readOnly: true,
+    timeoutHints: isKnown ? { caps: capsOf(map).caps } : { unknownName: { name: map, known: VERSIONED_MAPS } },
+    decode: decodeMapVersions
+  }
+}
+
+export function encodeGetVersion(map: VersionedMap, tid: bigint): OutgoingMessage {
+  return { tid, ...encodeMessage(monGetVersion, { handle: tid, what: map }) }
+}
+
+/**
+ * Decodes an MMonGetVersionReply.
+ * @throws CodecError
+ */
+export function decodeMapVersions(reply: Message): MapVersions {
+  const { version, oldestVersion } = decodeFront(monGetVersionReply, reply)
+  return { newest: version, oldest: oldestVersion }
+}
+
+/**
+ * Returns the tid of the request that an MMonGetVersionReply belongs to. The tid is read from the reply's `handle`
+ * field, because old monitors send tid 0 in the header. If the reply cannot be decoded, the header's tid is returned,
+ * so that the matching request is rejected.
+ * @throws MonSessionError if the tid and the handle differ
+ * @throws CodecError for a malformed reply without a tid
+ */
+export function versionHandleOf(message: Message): bigint {
+  const { tid } = message
+  const handle = handleOf(message)
+  if (tid === 0n || tid === handle) return handle
+  throw new MonSessionError(`The reply to MMonGetVersion ${tid} has the handle ${handle}`)
+}
+
+function handleOf(message: Message): bigint {
+  try {
+    return decodeFront(monGetVersionReply, message).handle
+  } catch (error) {
+    if (message.tid === 0n) throw error
+    return message.tid
+  }
+}
+
+/** Maps that MMonGetVersion accepts. Monitors do not reply for any other name, or if the client lacks the caps to read the map. */
+const VERSIONED_MAPS: readonly VersionedMap[] = ['monmap', 'osdmap', 'mdsmap', 'fsmap']
+
+/** Subscription names of the maps that have an epoch. */
+export type MapName =
+  'monmap' | 'osdmap' | 'mgrmap' | 'fsmap' | 'fsmap.user' | 'servicemap' | 'mdsmap' | `mdsmap.${number}`
+
+/** Waits for a map epoch with a onetime subscription, to which the monitor replies only when that epoch exists. */
+export async function waitForMap(
+  { calls, subscriptions, explainer }: WaitForMapContext,
+  map: MapName,
+  epoch: number,
+  options: WaitOptions
+): Promise<void> {
+  if (!Number.isSafeInteger(epoch) || epoch < 0) throw outOfRange('epoch', 'The epoch must be an integer of at least 0')
+  if ((subscriptions.have(map) ?? -1n) >= BigInt(epoch)) return
+  const operation = `${map} of epoch ${epoch}`
+  const wait = async (signal: AbortSignal): Promise<void> => {
+    const buffer = new LatestBuffer<unknown, true>(() => true)
+    await nextOf(subscriptions.open(map, feedFor(map, undefined), buffer, { start: epoch, onetime: true }), signal)
+  }
+  const hints = { ...(needsCaps(map) && { caps: capsOf(map).caps }), otherwise: 'there is no such epoch yet' }
+  await calls.withTimeout(operation, options, wait, () => explainer.explain({ operation, hints, attempts: 0 }))
+}

@@ -1,0 +1,213 @@
+import { decode } from '@cephwire/codec'
+import { poolStatCodec } from '@cephwire/maps/pool-stat'
+import { decodeFront, encodeMessage, getPoolStats, getPoolStatsReply, statfs, statfsReply } from '@cephwire/messages'
+import { invalidArgument, MonCommandError } from '../errors.js'
+import { commandRequest } from './command.js'
+import { inSteps, nameOrId } from './named-pools.js'
+import type { PoolStat } from '@cephwire/maps'
+import type { Message } from '@cephwire/messenger'
+import type { PoolContext, PoolRef } from './named-pools.js'
+import type { BareRequest } from '../requests/request.js'
+import type { RequestOptions } from '../call-options.js'
+
+/** Options of `statfs()`. */
+export interface StatfsOptions extends RequestOptions {
+  /** Pool to report on, by name or id. Default: the whole cluster. */
+  readonly pool?: PoolRef | undefined
+}
+
+/** Capacity and usage of the cluster or of one pool. The counterpart of `rados_cluster_stat_t`. */
+export interface ClusterStats {
+  /** Total capacity in KiB. */
+  readonly kb: number
+  /** Used space in KiB. */
+  readonly kbUsed: number
+  /** Available space in KiB. */
+  readonly kbAvail: number
+  readonly objects: number
+}
+
+/** Size of Ceph's struct ceph_mon_statfs_reply. */
+const REPLY_BYTES = 56
+
+/**
+ * Returns whether a message is a well-formed MStatfsReply. A reply of the wrong length is ignored, and the request
+ * stays pending.
+ */
+export function isStatfsReply(message: Message): boolean {
+  return message.type === statfsReply.type && message.front.length === REPLY_BYTES
+}
+
+/**
+ * Creates the MStatfs request. Monitors do not reply if the fsid is wrong, the pool does not exist, or the client lacks
+ * read caps.
+ * @param pool pool id; undefined for the whole cluster
+ */
+export function statfsRequest(fsid: string, pool?: number | bigint): BareRequest<ClusterStats> {
+  return {
+    operation: pool === undefined ? 'statfs' : `statfs of pool ${pool}`,
+    encode: tid => ({
+      tid,
+      ...encodeMessage(statfs, { version: 0n, fsid, dataPool: pool === undefined ? undefined : BigInt(pool) })
+    }),
+    replyType: statfsReply.type,
+    readOnly: true,
+    timeoutHints: { caps: 'mon r', ...(pool === undefined ? {} : { otherwise: `there is no pool ${pool}` }) },
+    decode: decodeClusterStats
+  }
+}
+
+function decodeClusterStats(reply: Message): ClusterStats {
+  const { kb, kbUsed, kbAvail, numObjects } = decodeFront(statfsReply, reply)
+  return { kb: Number(kb), kbUsed: Number(kbUsed), kbAvail: Number(kbAvail), objects: Number(numObjects) }
+}
+
+/** Returns the usage of the cluster or of a pool. MStatfs takes an id, so a name is looked up first. */
+export function clusterStats(context: PoolContext, { pool, ...options }: StatfsOptions): Promise<ClusterStats> {
+  const { fsid } = context.monmaps.monmap
+  const ref = pool === undefined ? undefined : nameOrId(context, pool)
+  if (typeof ref !== 'string') return context.requests.run({ ...options, ...statfsRequest(fsid, ref) })
+  return inSteps(context, `statfs of pool ${ref}`, options, async steps =>
+    steps.run(statfsRequest(fsid, (await steps.pool(ref)).pool_id))
+  )
+}
+
+/** Usage and I/O statistics of a pool. The counterpart of `rados_pool_stat_t`, computed as in librados. */
+export interface PoolStats {
+  /**
+   * Raw bytes allocated for data and omap on all OSDs. If `perPool` is false, the logical size of the objects instead.
+   */
+  readonly numBytes: number
+  /** `numBytes` in KiB, rounded up. */
+  readonly numKb: number
+  readonly numObjects: number
+  readonly numObjectClones: number
+  /** Number of objects multiplied by the number of replicas or shards. */
+  readonly numObjectCopies: number
+  readonly numObjectsMissingOnPrimary: number
+  readonly numObjectsUnfound: number
+  /** Number of object replicas that are degraded or misplaced. */
+  readonly numObjectsDegraded: number
+  /** Number of read operations. */
+  readonly numRd: number
+  readonly numRdKb: number
+  /** Number of write operations. */
+  readonly numWr: number
+  readonly numWrKb: number
+  /**
+   * Bytes of user data stored, including all replicas. If `perPool` is false, the logical size of the objects instead.
+   */
+  readonly numUserBytes: number
+  /** Original size in bytes of the data that was compressed. */
+  readonly compressedBytesOrig: number
+  /** Size in bytes of the compressed data. */
+  readonly compressedBytes: number
+  /** Bytes allocated on the OSDs for the compressed data. */
+  readonly compressedBytesAlloc: number
+  /** Whether the OSDs report usage per pool. If false, the byte counts are logical object sizes. */
+  readonly perPool: boolean
+  /** The complete `pool_stat_t` that the manager reports for the pool. */
+  readonly stat: PoolStat
+}
+
+/**
+ * Creates the MGetPoolStats request. The reply omits pools that do not exist or that the manager has not reported yet.
+ * Monitors do not reply if the fsid is wrong or the client lacks read caps.
+ */
+export function poolStatsRequest(fsid: string, pools: readonly string[]): BareRequest<ReadonlyMap<string, PoolStats>> {
+  return {
+    operation: 'statistics of pools',
+    encode: tid => ({ tid, ...encodeMessage(getPoolStats, { version: 0n, fsid, pools }) }),
+    replyType: getPoolStatsReply.type,
+    readOnly: true,
+    timeoutHints: { caps: 'mon r' },
+    decode: decodePoolStats
+  }
+}
+
+/** Returns the statistics of pools by name. MGetPoolStats takes names, so ids are looked up first. */
+export function poolStats(
+  context: PoolContext,
+  pools: readonly PoolRef[],
+  options: RequestOptions
+): Promise<ReadonlyMap<string, PoolStats>> {
+  if (!Array.isArray(pools)) throw invalidArgument('pools', 'The pools must be an array of names or ids')
+  const refs = pools.map((pool: PoolRef) => nameOrId(context, pool))
+  if (refs.every(ref => typeof ref === 'string')) return statsByName(context, refs, options)
+  return inSteps(context, 'statistics of pools', options, async steps => {
+    const listed = await steps.pools()
+    const names = listed
+      .filter(pool => refs.includes(pool.pool_id) || refs.includes(pool.pool_name))
+      .map(pool => pool.pool_name)
+    return withUnreported(await steps.run(poolStatsRequest(context.monmaps.monmap.fsid, names)), names)
+  })
+}
+
+/** Adds all-zero statistics for pools that exist but that the manager has not reported yet, as librados does. */
+function withUnreported(
+  reported: ReadonlyMap<string, PoolStats>,
+  existing: readonly string[]
+): ReadonlyMap<string, PoolStats> {
+  const blank = statsOf(poolStatCodec.zero, true)
+  return new Map([...reported, ...existing.filter(name => !reported.has(name)).map(name => [name, blank] as const)])
+}
+
+async function statsByName(
+  { requests, monmaps }: PoolContext,
+  pools: readonly string[],
+  options: RequestOptions
+): Promise<ReadonlyMap<string, PoolStats>> {
+  const { fsid } = monmaps.monmap
+  const reported = await requests.run(Object.assign({}, options, poolStatsRequest(fsid, pools)))
+  if (pools.every(name => reported.has(name))) return reported
+  const existing = await poolNames(requests, fsid, options)
+  return withUnreported(
+    reported,
+    pools.filter(name => existing.includes(name))
+  )
+}
+
+/** Returns the names of all pools, or an empty list if the client may not list them. */
+async function poolNames(requests: PoolContext['requests'], fsid: string, options: RequestOptions): Promise<string[]> {
+  const command = { prefix: 'osd pool ls', format: 'json' }
+  try {
+    const reply = await requests.run(commandRequest(fsid, command, options))
+    return reply.json<string[]>()
+  } catch (error) {
+    if (error instanceof MonCommandError) return []
+    throw error
+  }
+}
+
+function decodePoolStats(reply: Message): ReadonlyMap<string, PoolStats> {
+  const { poolStats, perPool } = decodeFront(getPoolStatsReply, reply)
+  return new Map([...poolStats].map(([name, bytes]) => [name, statsOf(decode(poolStatCodec, bytes), perPool)]))
+}
+
+function statsOf(stat: PoolStat, perPool: boolean): PoolStats {
+  const { sum } = stat.stats
+  const { storeStats } = stat
+  // Logical sizes are available without per-pool stats too, but the omap size only after the PG has been scrubbed.
+  const objectBytes = sum.numBytes + sum.numBytesHitSetArchive + sum.numOmapBytes
+  const numBytes = perPool ? storeStats.allocated + storeStats.omapAllocated : objectBytes
+  return {
+    numBytes: Number(numBytes),
+    numKb: Number((numBytes + 1023n) >> 10n),
+    numObjects: Number(sum.numObjects),
+    numObjectClones: Number(sum.numObjectClones),
+    numObjectCopies: Number(sum.numObjectCopies),
+    numObjectsMissingOnPrimary: Number(sum.numObjectsMissingOnPrimary),
+    numObjectsUnfound: Number(sum.numObjectsUnfound),
+    numObjectsDegraded: Number(sum.numObjectsDegraded + sum.numObjectsMisplaced),
+    numRd: Number(sum.numRd),
+    numRdKb: Number(sum.numRdKb),
+    numWr: Number(sum.numWr),
+    numWrKb: Number(sum.numWrKb),
+    numUserBytes: Number(perPool ? storeStats.dataStored + storeStats.omapAllocated : objectBytes),
+    compressedBytesOrig: Number(storeStats.dataCompressedOriginal),
+    compressedBytes: Number(storeStats.dataCompressed),
+    compressedBytesAlloc: Number(storeStats.dataCompressedAllocated),
+    perPool,
+    stat
+  }
+}

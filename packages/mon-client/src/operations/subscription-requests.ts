@@ -1,0 +1,67 @@
+/*
+  The commands and sessions that subscriptions need from the client. No public method sends them.
+*/
+import { TicketStore } from '@cephwire/auth'
+import { Errno } from '@cephwire/codec'
+import { decodeFront, monCommandAck } from '@cephwire/messages'
+import { ConMode } from '@cephwire/messenger'
+import { withTimeout } from '../abort.js'
+import { MonSessionError } from '../errors.js'
+import { withFreshNonce } from '../session/mon-connection.js'
+import { openMonSession } from '../session/mon-session.js'
+import { capsError, capsOf } from '../subscriptions/caps.js'
+import { RECONNECT } from '../subscriptions/dedicated.js'
+import { commandRequest } from './command.js'
+import type { Message } from '@cephwire/messenger'
+import type { ClientContext } from '../context.js'
+import type { DedicatedSessions } from '../subscriptions/dedicated.js'
+import type { MonCommand } from './command.js'
+
+type Client = Pick<ClientContext, 'config' | 'keeper' | 'requests' | 'monmaps' | 'sessionInit'>
+
+/** Timeout of one attempt to open a watcher's own monitor session. */
+const CONNECT_TIMEOUT_MS = 10_000
+/** Timeout of the command that checks whether the client has the caps for a subscription. */
+const CAPS_CHECK_TIMEOUT_MS = 10_000
+
+/** Runs the command that tests the caps for a subscription. */
+export function runCapsCheck({ requests, monmaps }: Client, command: Exclude<MonCommand, string>): Promise<unknown> {
+  const request = commandRequest(monmaps.monmap.fsid, { ...command, format: 'json' })
+  return requests.run({ ...request, timeoutHints: undefined, timeout: CAPS_CHECK_TIMEOUT_MS, resend: false })
+}
+
+export function createDedicatedSessions(client: Client, openSession = openMonSession): DedicatedSessions {
+  return {
+    host: client.config.host,
+    currentVersion(name, signal) {
+      const { caps, command } = capsOf(name)
+      // Each reply of a monitor service carries the service's last committed version: Monitor::reply_command.
+      const decode = (reply: Message): bigint => {
+        const { r, version } = decodeFront(monCommandAck, reply)
+        if (r === -Errno.EACCES) throw capsError(name, caps)
+        // `config-key exists` returns ENOENT for a missing key.
+        if (r < 0 && r !== -Errno.ENOENT) throw new MonSessionError(`"${command.prefix}" has failed with ${r}`)
+        return version
+      }
+      const request = commandRequest(client.monmaps.monmap.fsid, command, { signal, timeout: 0 })
+      // The request has no deadline, so a backoff would delay the watcher without bound after a monitor has dropped it.
+      const handling = { readOnly: true, skipsBackoff: true, timeoutHints: undefined, background: true }
+      return client.requests.run({ ...request, ...handling, decode })
+    },
+    async open(signal) {
+      const main = client.keeper.session
+      if (main === undefined) throw RECONNECT
+      // Use a different nonce, or the monitor would drop the main session. Never use a weaker connection mode than the
+      // main session.
+      const { clock, msMode } = client.sessionInit
+      const init = {
+        ...withFreshNonce(client.sessionInit),
+        fsid: main.monmap.fsid,
+        msMode: main.connection.conMode === ConMode.Secure ? 'secure' : msMode
+      } as const
+      return withTimeout('session of a watcher', { timeout: CONNECT_TIMEOUT_MS, signal }, clock, signal =>
+        openSession(main.target, init, new TicketStore(), signal)
+      )
+    }
+  }
+}

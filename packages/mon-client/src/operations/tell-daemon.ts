@@ -1,0 +1,131 @@
+import { ServiceId } from '@cephwire/auth'
+import { Errno, formatEntityAddrvec } from '@cephwire/codec'
+import { commandReply, decodeFront, mgrCommandReply } from '@cephwire/messages'
+import { FrameIntegrityError } from '@cephwire/messenger'
+import { withTicket } from '../daemons/connection.js'
+import { untilReplaced } from '../daemons/locate.js'
+import { isRetryable } from '../daemons/progress.js'
+import { MonOutcomeUnknownError, MonSessionError, printable, TargetError } from '../errors.js'
+import { exchange } from '../session/mon-connection.js'
+import { commandReplyOf } from './command.js'
+import type { Clock, Message, OutgoingMessage } from '@cephwire/messenger'
+import type { TellOwner } from '../daemons/connection.js'
+import type { Daemon } from '../daemons/locate.js'
+import type { TellProgress } from '../daemons/progress.js'
+import type { CommandReply } from './command.js'
+
+/** A `tell` command for a manager, OSD or MDS. */
+export interface DaemonCommand {
+  /** Description of the command for error messages, such as `tell osd.0 version`. */
+  readonly operation: string
+  readonly prefix: string
+  /** The full command line, if it contains more than `prefix`. It may contain secrets. */
+  readonly line?: string | undefined
+  /** Looks up the daemon's addresses. Called again for each attempt. */
+  readonly locate: (signal: AbortSignal) => Promise<Daemon>
+  /** Encodes the command message, without a tid. */
+  readonly encode: () => OutgoingMessage
+  /** Resolves when the located daemon is replaced, as in a manager failover. Default: polls `locate`. */
+  readonly replaced?: ((signal: AbortSignal) => Promise<void>) | undefined
+  /** Whether to resend the command if the connection drops before the reply. Default: true. */
+  readonly resend?: boolean | undefined
+}
+
+const TID = 1n
+/** Interval between attempts to deliver a command (mgr_connect_retry_interval). */
+const RETRY_INTERVAL_MS = 1000
+/** Interval between lookups of a daemon that has not replied yet. */
+const RELOCATE_INTERVAL_MS = 10_000
+
+/**
+ * Sends a command to a daemon over a dedicated connection. Retries transient failures until the signal is aborted or
+ * the daemon disappears from the maps.
+ *
+ * @throws MonCommandError if the daemon returns an error
+ * @throws MonOutcomeUnknownError if the connection drops with `resend: false`, or if the reply fails its integrity
+ *   check
+ * @throws TargetError, AuthError or the signal's reason
+ */
+export async function tellDaemon(
+  command: DaemonCommand,
+  owner: TellOwner,
+  progress: TellProgress,
+  signal: AbortSignal
+): Promise<CommandReply> {
+  for (;;) {
+    const started = owner.clock.now()
+    try {
+      progress.stage = 'locating'
+      const daemon = await command.locate(signal)
+      progress.daemon = daemon.name
+      const replaced = command.replaced ?? (signal => untilMoved(daemon, command, owner.clock, signal))
+      return await untilReplaced(daemon, replaced, signal, signal =>
+        sendCommand(daemon, command, owner, progress, signal)
+      )
+    } catch (error) {
+      signal.throwIfAborted()
+      progress.failed(error)
+      if (!isRetryable(error)) throw error
+    }
+    await owner.clock.sleep(started + RETRY_INTERVAL_MS - owner.clock.now(), { signal })
+  }
+}
+
+/** Resolves when the maps no longer list the command's target at the daemon's addresses. */
+async function untilMoved(daemon: Daemon, { locate }: DaemonCommand, clock: Clock, signal: AbortSignal): Promise<void> {
+  try {
+    do await clock.sleep(RELOCATE_INTERVAL_MS, { signal })
+    while (formatEntityAddrvec((await locate(signal)).addrs) === formatEntityAddrvec(daemon.addrs))
+  } catch (error) {
+    if (!(error instanceof TargetError)) throw error
+  }
+}
+
+async function sendCommand(
+  daemon: Daemon,
+  command: DaemonCommand,
+  owner: TellOwner,
+  progress: TellProgress,
+  signal: AbortSignal
+): Promise<CommandReply> {
+  const connection = await withTicket(
+    daemon,
+    rejected => {
+      progress.stage = 'authorizing'
+      return owner.credentials(daemon.service, rejected, signal)
+    },
+    credentials => {
+      progress.stage = 'connecting'
+      return owner.connect(daemon, credentials, signal)
+    }
+  )
+  progress.stage = 'sent'
+  progress.mayHaveExecuted = true
+  const own = { connection, messages: connection[Symbol.asyncIterator]() }
+  const reply = await exchange(own, { ...command.encode(), tid: TID }, isReply, signal, daemon.name).catch(
+    (cause: unknown) => {
+      // Do not execute the command again after a corrupt reply: the next reply would be no better.
+      const once = command.resend === false || cause instanceof FrameIntegrityError
+      throw once ? new MonOutcomeUnknownError(command.operation, { cause }) : cause
+    }
+  )
+  return replyOf(reply, daemon, command.prefix, command.line)
+}
+
+const isReply = ({ type, tid }: Message): boolean =>
+  tid === TID && (type === commandReply.type || type === mgrCommandReply.type)
+
+/**
+ * Decodes a daemon's reply to a command.
+ *
+ * @throws MonSessionError if the command must be retried
+ * @throws MonCommandError for a negative result code
+ * @throws CodecError if the reply is malformed
+ */
+function replyOf(message: Message, { name, service }: Daemon, prefix: string, line?: string): CommandReply {
+  const reply = decodeFront(message.type === commandReply.type ? commandReply : mgrCommandReply, message)
+  // The OSD is no longer the PG's primary: see Objecter::handle_command_reply.
+  if (reply.r === -Errno.EAGAIN && service === ServiceId.Osd)
+    throw new MonSessionError(`${name} returned EAGAIN: ${printable(reply.rs, 1024)}`)
+  return commandReplyOf(reply, message.data, prefix, line)
+}

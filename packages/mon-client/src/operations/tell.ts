@@ -1,0 +1,116 @@
+import { isReadOnly } from '@cephwire/commands'
+import { commandReply, decodeFront } from '@cephwire/messages'
+import { withTimeout } from '../abort.js'
+import { parseTellTarget } from './tell-target.js'
+import { isRetryable, MonOutcomeUnknownError } from '../errors.js'
+import { exchange, openDedicatedConnection } from '../session/mon-connection.js'
+import { commandReplyOf, commandRequest, encodeTell, prepareCommand } from './command.js'
+import type { BytesLike } from '@cephwire/codec'
+import type { Message } from '@cephwire/messenger'
+import type * as Daemons from './daemon-commands.js'
+import type { MonSessionInit } from '../session/mon-connection.js'
+import type { MonTarget } from '../session/targets.js'
+import type { CommandReply, MonCommand, PreparedCommand, TellOptions } from './command.js'
+
+let daemons: Promise<typeof Daemons> | undefined
+
+/** Lazily loads the module for manager, OSD and MDS commands, together with the map decoders that it needs. */
+export const loadDaemons = (): Promise<typeof Daemons> => (daemons ??= import('./daemon-commands.js'))
+
+/** Sends a command to one daemon. The bare target `mon` is the monitor of the current session. */
+export async function tell(
+  context: Daemons.TellContext,
+  to: string,
+  cmd: MonCommand,
+  options: TellOptions
+): Promise<CommandReply> {
+  const { calls, requests, monmaps, sessionInit } = context
+  const parsed = parseTellTarget(to)
+  if (parsed.type !== 'mon') return (await loadDaemons()).tellOtherDaemon(context, parsed, cmd, options)
+  const { input, resend } = options
+  const { fsid } = monmaps.monmap
+  if (parsed.id === '') return requests.run(commandRequest(fsid, cmd, options))
+  const target = monmaps.find(parsed.id)
+  const command = prepareCommand(cmd, input)
+  // Connection attempts have their own timeout and retry limit.
+  const deadline = options.waitForReply === true ? { ...options, timeout: 0 } : options
+  let isSent = false
+  const sent = (): void => void (isSent = true)
+  return calls.withTimeout(
+    `tell mon.${target.name} ${command.prefix}`,
+    deadline,
+    signal => tellMonitor(target, sessionInit, { command, input, fsid, resend, sent }, signal),
+    () => ({ mayHaveExecuted: isSent && !isReadOnly(command.line ?? command.prefix) })
+  )
+}
+
+/** A command for one specific monitor, with its retry policy. */
+export interface Tell {
+  readonly command: PreparedCommand
+  readonly input: BytesLike | undefined
+  readonly fsid: string
+  /** Whether to resend the command if the connection is lost before the reply. Default: true. */
+  readonly resend?: boolean | undefined
+  /** Called when the command is written to a connection. */
+  readonly sent?: () => void
+  /** Number of retries after the first attempt. Default: 2, as Ceph's mon_client_directed_command_retry. */
+  readonly retries?: number
+  /** Connect timeout of each attempt, and the interval between attempts, in milliseconds. Default: 3000. */
+  readonly interval?: number
+}
+
+/** Function that opens the connection to the monitor. Tests replace it with a fake. */
+type OpenOwnConnection = typeof openDedicatedConnection
+
+const TID = 1n
+const RETRIES = 2
+/** Default interval between attempts: Ceph's mon_client_hunt_interval. */
+const RETRY_INTERVAL_MS = 3000
+
+/**
+ * Sends a command to one monitor on a separate connection, like `ceph tell mon.a mon_status`. The monitor must be in
+ * the quorum to authenticate a new client. Needs the caps `mon 'allow *'`.
+ * @throws MonCommandError if the command fails; MonOutcomeUnknownError with `resend: false`; AuthError; the error of
+ *   the last attempt; the signal's reason
+ */
+export async function tellMonitor(
+  target: MonTarget,
+  init: MonSessionInit,
+  tell: Tell,
+  signal: AbortSignal,
+  open: OpenOwnConnection = openDedicatedConnection
+): Promise<CommandReply> {
+  const { retries = RETRIES, interval = RETRY_INTERVAL_MS } = tell
+  for (let left = retries; ; left--) {
+    const started = init.clock.now()
+    try {
+      return await attempt(target, init, { ...tell, interval }, signal, open)
+    } catch (error) {
+      signal.throwIfAborted()
+      if (left <= 0 || !isRetryable(error)) throw error
+    }
+    await init.clock.sleep(started + interval - init.clock.now(), { signal })
+  }
+}
+
+async function attempt(
+  target: MonTarget,
+  init: MonSessionInit,
+  tell: Tell & { readonly interval: number },
+  signal: AbortSignal,
+  open: OpenOwnConnection
+): Promise<CommandReply> {
+  const { prefix, line } = tell.command
+  const deadline = { timeout: tell.interval, signal }
+  const own = await withTimeout(`connect to mon.${target.name}`, deadline, init.clock, signal =>
+    open(target, init, signal)
+  )
+  tell.sent?.()
+  const request = { ...encodeTell(tell.fsid, tell.command, tell.input), tid: TID }
+  const reply = await exchange(own, request, isReply, signal).catch((cause: unknown) => {
+    throw tell.resend === false ? new MonOutcomeUnknownError(`tell mon.${target.name} ${prefix}`, { cause }) : cause
+  })
+  return commandReplyOf(decodeFront(commandReply, reply), reply.data, prefix, line)
+}
+
+const isReply = ({ type, tid }: Message): boolean => type === commandReply.type && (tid === TID || tid === 0n)

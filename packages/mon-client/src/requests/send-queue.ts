@@ -1,0 +1,127 @@
+/*
+  Decides when a request is first sent on a session. Normally that is at once. Two things hold requests back, and neither changes
+  their order:
+
+  - Backpressure, while a new session takes the requests that are resent.
+  - Poison request isolation. A monitor drops the session of a client that sends a request it cannot decode, and the replies in
+    flight are lost with the session. Resending everything would drop each new session too, so each suspect is sent alone, until
+    a lost session can be attributed to it.
+*/
+import { setTimer } from '@cephwire/internal'
+import { FrameTooLargeError } from '@cephwire/messenger'
+import type { Clock } from '@cephwire/messenger'
+import type { PendingRequest } from './request.js'
+
+/** Time within which a monitor drops the session after it has received a poison request. */
+const DROP_WINDOW_MS = 250
+/** The same for a session that has delivered replies. They rule out a monitor without a quorum, which also drops sessions. */
+const DROP_WINDOW_AFTER_REPLY_MS = 3000
+/** Number of consecutive sessions lost without any reply after which the oldest pending request is a suspect. */
+const MAX_SILENT_SESSIONS = 2
+/** Number of lost sessions that may be blamed on one request before that request is rejected instead of resent. */
+export const MAX_SESSIONS_ENDED = 4
+
+interface Sender {
+  /** Writes a request to the session, if there is one, and sets its `sentAt`. */
+  send(pending: PendingRequest): void
+  /** Returns a promise that resolves when the send buffer has drained, or undefined if there is no backpressure. */
+  drain(): Promise<void> | undefined
+}
+
+export class SendQueue {
+  readonly #table: { values(): Iterable<PendingRequest> }
+  readonly #clock: Clock
+  readonly #sender: Sender
+  /** Number of requests that were sent on the current session and have no reply yet. */
+  #inFlight = 0
+  /** Cancels the pause; undefined while sending is not paused. */
+  #pause: (() => void) | undefined
+  /** Number of consecutive sessions that ended with requests in flight and without a reply. */
+  #silentSessions = 0
+  #suspectsOldest = false
+  /** Whether the request sent last is a suspect, for which later requests wait. */
+  #lastWasSuspect = false
+  #lastSentAt = 0
+
+  constructor(table: { values(): Iterable<PendingRequest> }, clock: Clock, sender: Sender) {
+    this.#table = table
+    this.#clock = clock
+    this.#sender = sender
+  }
+
+  /**
+   * Sends a request, unless it has to wait. A suspect waits for earlier requests, and later requests wait for it: until the
+   * replies have arrived, or for the time that a monitor needs to drop the session.
+   */
+  push(pending: PendingRequest): void {
+    if (this.#pause !== undefined) return
+    const isSuspect = this.#suspectsOldest || pending.sessionsEnded > 0
+    if ((isSuspect || this.#lastWasSuspect) && this.#inFlight > 0) {
+      const wait = this.#lastSentAt + DROP_WINDOW_MS - this.#clock.now()
+      if (wait > 0) return void (this.#pause = setTimer(this.#clock, wait, () => this.#flush()))
+    }
+    this.#suspectsOldest = false
+    this.#lastWasSuspect = isSuspect
+    this.#sender.send(pending)
+    if (pending.sentAt === undefined) return
+    this.#inFlight++
+    this.#lastSentAt = pending.sentAt
+  }
+
+  /** Records that a request has left the table. */
+  finished({ sentAt }: PendingRequest): void {
+    if (sentAt !== undefined && --this.#inFlight === 0 && this.#pause !== undefined) this.#flush()
+  }
+
+  /** Sends all requests on a new session. If connections dropped during the hunt, the network is to blame for the lost sessions. */
+  sessionOpened({ hadConnectionFaults }: { readonly hadConnectionFaults: boolean }): void {
+    const all = [...this.#table.values()]
+    if (hadConnectionFaults) for (const pending of all) pending.sessionsEnded = 0
+    this.#suspectsOldest = all.length > 0 && this.#silentSessions >= MAX_SILENT_SESSIONS
+    this.#lastWasSuspect = false
+    this.#inFlight = 0
+    this.#flush()
+  }
+
+  /**
+   * Records a lost session, and returns the poison requests, which must not be resent: one that is blamed for
+   * `MAX_SESSIONS_ENDED` lost sessions, or whose reply exceeds the frame size limit.
+   */
+  sessionLost(cause: unknown, { hadReply }: { readonly hadReply: boolean }): readonly PendingRequest[] {
+    this.stop()
+    const inFlight = [...this.#table.values()].filter(({ sentAt }) => sentAt !== undefined)
+    const poison = inFlight.filter(({ tid }) => cause instanceof FrameTooLargeError && cause.tid === tid)
+    // A background request is the client's own, which every monitor can decode.
+    const alone = inFlight.length === 1 && inFlight[0]!.request.background !== true ? inFlight[0] : undefined
+    const dropWindow = hadReply ? DROP_WINDOW_AFTER_REPLY_MS : DROP_WINDOW_MS
+    const isBlamed = alone !== undefined && this.#clock.now() - alone.sentAt! <= dropWindow
+    if (isBlamed && ++alone.sessionsEnded >= MAX_SESSIONS_ENDED) poison.push(alone)
+    const wasSilent = !hadReply && inFlight.length > 0 && poison.length === 0
+    this.#silentSessions = wasSilent ? this.#silentSessions + 1 : 0
+    this.#suspectsOldest = this.#lastWasSuspect = false
+    return poison
+  }
+
+  /** Cancels the pause without sending anything. */
+  stop(): void {
+    this.#pause?.()
+    this.#pause = undefined
+  }
+
+  /** Sends the requests that have not been sent on the current session, oldest first, until sending is paused. */
+  #flush(): void {
+    this.stop()
+    for (const pending of [...this.#table.values()]) {
+      if (this.#pause !== undefined) return
+      if (pending.sentAt !== undefined) continue
+      const drained = this.#sender.drain()
+      if (drained === undefined) this.push(pending)
+      else this.#pauseUntil(drained)
+    }
+  }
+
+  #pauseUntil(drained: Promise<void>): void {
+    const pause = (this.#pause = (): void => undefined)
+    void drained.then(() => (this.#pause === pause ? this.#flush() : undefined))
+  }
+}

@@ -1,0 +1,80 @@
+import { fieldsToJson, printable } from '@cephwire/codec'
+import { invalidArgument } from '../errors.js'
+import { Backlog } from '../reader.js'
+import { kvFeed } from './kv.js'
+import { isLogName, logFeed } from './log.js'
+import * as maps from './maps.js'
+import type { Message } from '@cephwire/messenger'
+import type { Feed, Update, WatchBuffer } from './watcher.js'
+
+/** An update of `watch.raw()`: one undecoded message of a subscription. */
+export interface RawUpdate {
+  /** Epoch or version of the message; undefined if it has none or this package cannot decode it. */
+  readonly version: bigint | undefined
+  readonly message: Message
+  /** Number of messages before this one that were dropped because more than 1000 were unread. Usually 0. */
+  readonly lost: number
+}
+
+const exact: Readonly<Record<string, Feed<unknown>>> = {
+  monmap: maps.monMapFeed,
+  osdmap: maps.osdMapFeed,
+  fsmap: maps.fsMapFeed,
+  'fsmap.user': maps.fsMapUserFeed,
+  mdsmap: maps.mdsMapFeed,
+  mgrmap: maps.mgrMapFeed,
+  mgrdigest: maps.mgrDigestFeed,
+  servicemap: maps.serviceMapFeed,
+  config: maps.configFeed
+}
+const byForm: readonly (readonly [isOne: (name: string) => boolean, feed: Feed<unknown>])[] = [
+  [name => /^mdsmap\.\d+$/.test(name), maps.mdsMapFeed],
+  [name => name.startsWith('kv:'), kvFeed],
+  [isLogName, logFeed]
+]
+
+/**
+ * Returns the `Feed` (message type and decoder) for a subscription name.
+ * @throws TypeError for an unknown name, unless `type` specifies the message type
+ */
+export function feedFor(name: string, type: number | undefined): Feed<unknown> {
+  if (Object.hasOwn(exact, name)) return exact[name]!
+  const feed = byForm.find(([isOne]) => isOne(name))?.[1]
+  if (feed !== undefined) return feed
+  if (type !== undefined)
+    return { type, isSnapshot: false, dedicated: true, read: () => ({ version: undefined, value: undefined }) }
+  throw invalidArgument('type', `Unknown subscription ${name}: specify its message type with the option "type"`)
+}
+
+/**
+ * Returns the `Feed` (message type and decoder) for `watch.raw()`. A raw osdmap watcher cannot share a subscription,
+ * because the contents of MOSDMap messages depend on the requested start epoch.
+ */
+export function rawFeedFor(name: string, type: number | undefined): Feed<unknown> {
+  const feed = feedFor(name, type)
+  return name === 'osdmap' ? { ...feed, dedicated: true } : feed
+}
+
+const printableUpdate = printable<RawUpdate>(fieldsToJson)
+
+/** Maximum number of messages that are buffered for a slow consumer (docs/limits.md). */
+const MAX_WAITING = 1000
+
+/** Buffers raw messages in order. When full, it drops the oldest and counts them. */
+export class RawBuffer implements WatchBuffer<unknown, RawUpdate> {
+  readonly #backlog = new Backlog<Omit<RawUpdate, 'lost'>>(MAX_WAITING)
+
+  put({ version, message }: Update<unknown>): boolean {
+    if (message !== undefined) this.#backlog.put({ version, message })
+    return true
+  }
+
+  get waiting(): boolean {
+    return this.#backlog.waiting
+  }
+
+  take(): RawUpdate | undefined {
+    const next = this.#backlog.take()
+    return next && printableUpdate({ ...next.value, lost: next.lost })
+  }
+}

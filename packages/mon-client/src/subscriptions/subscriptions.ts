@@ -1,0 +1,317 @@
+/*
+  All watchers of a client. Each watcher holds its own position, and is fed in one of two ways:
+
+  - shared.ts: maps, config and health share one subscription for each name on the main session.
+  - dedicated.ts: the log, config-key prefixes and mdsmaps get one session for each watcher.
+*/
+import { encodeMessage, monGetMap } from '@cephwire/messages'
+import { needsCaps, needsSecondCap } from './caps.js'
+import { DedicatedSubscription } from './dedicated.js'
+import { SubscriptionRenewal } from './renewal.js'
+import { SharedSubscription } from './shared.js'
+import { subscribeMessage, Watcher } from './watcher.js'
+import type { ReaderOptions } from '../reader.js'
+import type { MonSubscribeItem } from '@cephwire/messages'
+import type { Clock, Message } from '@cephwire/messenger'
+import type { SessionKeeper } from '../session/keeper.js'
+import type { DedicatedSessions } from './dedicated.js'
+import type { AnyWatcher, Feed, Update, WatchBuffer, WatchOptions } from './watcher.js'
+
+type MainSession = Pick<SessionKeeper, 'state' | 'send'>
+
+export interface SubscriptionsInit {
+  readonly clock: Clock
+  /** Minimum interval between two renewals of the subscriptions. */
+  readonly minRenewalMs: number
+  /** Host name that selects the options of the `config` subscription. */
+  readonly host: string
+  readonly dedicatedSessions: DedicatedSessions
+  /** Called when a watcher is added to `awaitingReply`. */
+  readonly onAwaitingReply?: () => void
+}
+
+/**
+ * A watcher that is waiting to join a shared subscription. It joins when the monitor has replied to an MMonGetMap,
+ * which acts as an ordering barrier.
+ */
+interface Joiner {
+  readonly watcher: AnyWatcher
+  readonly feed: Feed<unknown>
+}
+
+/** Creates watchers, and keeps the subscriptions at the monitor in sync with them. */
+export class Subscriptions {
+  readonly #session: MainSession
+  readonly #init: SubscriptionsInit
+  readonly #renewal: SubscriptionRenewal
+  readonly #shared = new Map<string, SharedSubscription>()
+  readonly #dedicated = new Map<AnyWatcher, DedicatedSubscription>()
+  /**
+   * Watchers that are waiting to join a subscription, grouped by the MMonGetMap (ordering barrier) whose reply they
+   * wait for. The oldest group comes first.
+   */
+  #barriers: Joiner[][] = []
+  /**
+   * Watchers that are waiting to join a subscription, and whose ordering barrier (an MMonGetMap) will be sent on the
+   * next session.
+   */
+  #deferred: Joiner[] = []
+  readonly #awaitingReply = new Set<AnyWatcher>()
+  #resets = 0
+  /**
+   * Whether a cluster reset was already handled in this session, since several subscriptions may detect the same reset.
+   */
+  #resetSinceLastSession = false
+  #ended = false
+
+  constructor(session: MainSession, init: SubscriptionsInit) {
+    this.#session = session
+    this.#init = init
+    this.#renewal = new SubscriptionRenewal(init.clock, init.minRenewalMs, () => this.#resend())
+  }
+
+  /** Names of the subscriptions that have watchers. */
+  get names(): readonly string[] {
+    const shared = [...this.#shared.values()].filter(({ watchers }) => watchers.size > 0)
+    return [...shared, ...this.#dedicated.keys()].map(({ name }) => name)
+  }
+
+  /** Watchers whose subscription has never received a reply, possibly because the client lacks the caps. */
+  get awaitingReply(): ReadonlySet<Pick<AnyWatcher, 'name' | 'end'>> {
+    return this.#awaitingReply
+  }
+
+  /** Number of cluster resets that were detected. */
+  get resets(): number {
+    return this.#resets
+  }
+
+  /** Returns the highest version that a shared subscription has received. */
+  have(name: string): bigint | undefined {
+    return this.#shared.get(name)?.have
+  }
+
+  open<U, T>(
+    name: string,
+    feed: Feed<U>,
+    buffer: WatchBuffer<U, T>,
+    { start, onetime, once, hold, signal }: WatchOptions & ReaderOptions = {}
+  ): Watcher<U, T> {
+    const watcher: Watcher<U, T> = new Watcher({
+      start,
+      onetime,
+      once,
+      hold,
+      signal,
+      name,
+      buffer,
+      ended: () => this.#remove(watcher),
+      incomplete: () => this.#attach({ watcher, feed })
+    })
+    // The client tracks the monmap itself, so a monmap watcher starts with `client.monmap`.
+    const needsBarrier = !feed.dedicated && watcher.wanted === 0n && this.#shared.has(name) && name !== 'monmap'
+    if (signal?.aborted === true) watcher.abort(signal.reason)
+    else if (this.#ended) watcher.end()
+    else if (needsBarrier) this.#attachAfterBarrier([{ watcher, feed }])
+    else this.#attach({ watcher, feed })
+    return watcher
+  }
+
+  #attach({ watcher, feed }: Joiner): void {
+    if (this.#ended || watcher.done) watcher.end()
+    else if (feed.dedicated) this.#dedicate(watcher, feed)
+    else this.#share(watcher, feed)
+  }
+
+  #dedicate(watcher: AnyWatcher, feed: Feed<unknown>): void {
+    this.#dedicated.get(watcher)?.close()
+    const subscription = new DedicatedSubscription(watcher, feed, this.#init.dedicatedSessions, this.#init.clock, {
+      replied: () => this.#awaitingReply.delete(watcher),
+      satisfied: () => this.#remove(watcher),
+      detectedReset: () => {
+        this.#clusterWasReset(subscription)
+        this.#sync()
+      }
+    })
+    this.#dedicated.set(watcher, subscription)
+    if (needsSecondCap(watcher.name)) this.#awaitReply(watcher)
+  }
+
+  #share(watcher: AnyWatcher, feed: Feed<unknown>): void {
+    const { name } = watcher
+    const subscription = this.#shared.get(name) ?? new SharedSubscription(name, feed)
+    this.#shared.set(name, subscription)
+    subscription.add(watcher)
+    if (needsCaps(name) && subscription.have === undefined && !watcher.begun) this.#awaitReply(watcher)
+    this.#sync()
+  }
+
+  /**
+   * Attaches watchers to a subscription that is already in use, after a round trip to the monitor. The watchers want
+   * the latest version, but the cached update and any updates in flight may be stale.
+   *
+   * The round trip is an MMonGetMap. It acts as an ordering barrier, because monitors reply to it in order, and it
+   * requires no caps.
+   */
+  #attachAfterBarrier(joiners: Joiner[]): void {
+    if (this.#session.send(encodeMessage(monGetMap, {}))) this.#barriers.push(joiners)
+    else this.#deferred = [...this.#deferred.filter(({ watcher }) => !watcher.done), ...joiners]
+  }
+
+  /**
+   * Treats a received monmap as the reply to the oldest MMonGetMap that was sent as an ordering barrier. Attaches the
+   * watchers that were waiting for that reply.
+   */
+  monMapReceived(): void {
+    for (const joiner of this.#barriers.shift() ?? []) this.#attach(joiner)
+  }
+
+  #awaitReply(watcher: AnyWatcher): void {
+    this.#awaitingReply.add(watcher)
+    this.#init.onAwaitingReply?.()
+  }
+
+  #remove(watcher: AnyWatcher): void {
+    this.#awaitingReply.delete(watcher)
+    this.#dedicated.get(watcher)?.close()
+    this.#dedicated.delete(watcher)
+    if (this.#shared.get(watcher.name)?.watchers.delete(watcher) === true) this.#sync()
+  }
+
+  /**
+   * Sends an MMonSubscribe for each subscription whose start version or flags differ from those registered at the
+   * monitor.
+   */
+  #sync(): void {
+    if (this.#session.state !== 'have_session' || this.#ended) return
+    const what = new Map<string, MonSubscribeItem>()
+    for (const [name, subscription] of this.#shared) {
+      const request = subscription.takeRequest()
+      if (request !== undefined) what.set(name, request)
+    }
+    if (what.size === 0) return
+    this.#session.send(subscribeMessage(what, this.#init.host))
+    this.#renewal.sent()
+  }
+
+  /**
+   * Routes a message of the main session to the matching shared subscriptions.
+   * @returns whether the message had a watcher
+   * @throws CodecError
+   */
+  handle(message: Message): boolean {
+    let watched = false
+    for (const subscription of [...this.#shared.values()]) {
+      const { feed, name, watchers } = subscription
+      const update = feed.type === message.type ? feed.read(message, name) : undefined
+      if (update === undefined) continue
+      watched ||= watchers.size > 0
+      this.offer(name, { message, ...update })
+    }
+    return watched
+  }
+
+  /** Delivers an already decoded update to the shared subscription with the given name. */
+  offer(name: string, update: Update<unknown>): void {
+    const subscription = this.#shared.get(name)
+    if (subscription === undefined) return
+    if (subscription.showsReset(update)) {
+      subscription.reset()
+      this.#clusterWasReset(subscription)
+    }
+    for (const watcher of subscription.watchers) this.#awaitingReply.delete(watcher)
+    subscription.deliver(update)
+    this.#sync()
+  }
+
+  /** Handles an MMonSubscribeAck. Returns false if no ack was expected. */
+  acknowledged(message: Message): boolean {
+    return this.#renewal.acknowledged(message)
+  }
+
+  sessionOpened(): void {
+    this.#sync()
+    if (this.#deferred.length > 0) this.#attachAfterBarrier(this.#deferred.splice(0))
+  }
+
+  sessionEnded(): void {
+    this.#resetSinceLastSession = false
+    this.#renewal.sessionEnded()
+    this.#deferred.push(...this.#barriers.splice(0).flat())
+    for (const subscription of this.#dedicated.values()) subscription.reconnect()
+    for (const [name, subscription] of this.#shared) {
+      this.#deferNewcomers(subscription)
+      subscription.sessionEnded()
+      if (subscription.watchers.size === 0) this.#shared.delete(name)
+    }
+  }
+
+  /**
+   * Postpones the watchers that want the latest version until the other watchers have resubscribed. Subscribing from
+   * the latest version first would make the other watchers skip versions.
+   */
+  #deferNewcomers({ watchers, feed }: SharedSubscription): void {
+    const newcomers = [...watchers].filter(({ wanted }) => wanted === 0n)
+    if (newcomers.length === watchers.size) return
+    for (const watcher of newcomers) {
+      watchers.delete(watcher)
+      this.#deferred.push({ watcher, feed })
+    }
+  }
+
+  /**
+   * Resends the MMonSubscribe and MMonGetMap requests that have had no reply. Called after the monitor has dropped a
+   * message.
+   */
+  resendUnacknowledged(): void {
+    this.#resend({ onlyWithoutReply: true })
+    if (this.#barriers.length > 0) this.#attachAfterBarrier(this.#barriers.splice(0).flat())
+  }
+
+  #resend(options?: { readonly onlyWithoutReply: boolean }): void {
+    for (const subscription of this.#shared.values()) subscription.resend(options)
+    this.#sync()
+  }
+
+  /** Ends all current and future watchers without an error. */
+  end(): void {
+    this.#ended = true
+    const joiners = [...this.#barriers.splice(0).flat(), ...this.#deferred.splice(0)].map(({ watcher }) => watcher)
+    const shared = [...this.#shared.values()].flatMap(({ watchers }) => [...watchers])
+    for (const watcher of [...joiners, ...shared, ...this.#dedicated.keys()]) watcher.end()
+  }
+
+  // Cluster reset detection: see Core.#detectReset.
+
+  /**
+   * Requests the last received version again for each subscription that has had no update in this session. Returns
+   * whether there is any such subscription.
+   */
+  probeLastVersions(): boolean {
+    const silent = [...this.#shared.values()].filter(subscription => subscription.probeLastVersion())
+    this.#sync()
+    return silent.length > 0
+  }
+
+  /**
+   * Requests the latest version of each subscription whose last received version the monitor has not resent. A reply
+   * with a lower version indicates a cluster reset.
+   * @param others names of further subscriptions to check in the same way
+   */
+  probeNewestVersions(...others: readonly string[]): void {
+    for (const [name, subscription] of this.#shared) subscription.probeNewestVersion({ force: others.includes(name) })
+    this.#sync()
+  }
+
+  /** Handles a cluster reset by resetting all subscriptions except `detector`, which detected the reset. */
+  #clusterWasReset(detector: SharedSubscription | DedicatedSubscription): void {
+    if (this.#resetSinceLastSession) return
+    this.#resetSinceLastSession = true
+    this.#resets++
+    // Unversioned updates are resent in each session anyway. MonMapKeeper checks the monmap.
+    const versioned = [...this.#shared.values()].filter(({ name, have }) => have !== undefined && name !== 'monmap')
+    for (const subscription of [...versioned, ...this.#dedicated.values()]) {
+      if (subscription !== detector) subscription.reset()
+    }
+  }
+}

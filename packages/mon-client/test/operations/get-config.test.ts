@@ -1,0 +1,52 @@
+import { CodecError } from '@cephwire/codec'
+import { config, decodeFront, encodeMessage, getConfig } from '@cephwire/messages'
+import { connect } from '@cephwire/mon-client'
+import { createTestCluster } from '@cephwire/test-monitor'
+import { expect } from 'chai'
+import { getConfigRequest } from '../../src/operations/get-config.js'
+import { received } from '../support/monmaps.js'
+
+const osd = { type: 4, id: '0' } as const
+
+describe('getConfigRequest()', () => {
+  it('getConfigRequest() encodes the entity and the host in MGetConfig', () => {
+    const message = getConfigRequest(osd, 'lab').encode(3n)
+    expect(message.tid).to.equal(3n)
+    expect(decodeFront(getConfig, received(message))).to.deep.equal({ name: osd, host: 'lab', deviceClass: '' })
+  })
+
+  it('getConfigRequest() encodes the device class in MGetConfig', () => {
+    const message = getConfigRequest(osd, '', 'ssd').encode(3n)
+    expect(decodeFront(getConfig, received(message))).to.deep.equal({ name: osd, host: '', deviceClass: 'ssd' })
+  })
+
+  it('getConfigRequest() decodes the options of an MConfig reply', () => {
+    const options = new Map([
+      ['osd_max_backfills', '7'],
+      ['osd_recovery_sleep', '0.500000']
+    ])
+    const request = getConfigRequest(osd, 'lab')
+    expect(request).to.include({ replyType: config.type, readOnly: true })
+    expect(request.decode(received(encodeMessage(config, { config: options })))).to.deep.equal(options)
+    expect(request.decode(received(encodeMessage(config, { config: new Map() })))).to.deep.equal(new Map())
+  })
+
+  it('getConfigRequest() throws CodecError for a reply that is truncated at any byte', () => {
+    const { front, ...rest } = encodeMessage(config, { config: new Map([['a', 'b']]) })
+    for (let length = 0; length < front.length; length++) {
+      const cut = received({ ...rest, front: front.subarray(0, length) })
+      expect(() => getConfigRequest(osd, '').decode(cut), `${length} bytes`).to.throw(CodecError)
+    }
+  })
+})
+
+describe('MonClient#getConfig()', () => {
+  it("getConfig() tries another monitor when the session's monitor refuses new connections", async () => {
+    const cluster = await createTestCluster({ monitors: 3, auth: 'none' })
+    const client = await connect({ monHost: cluster.monHost, config: { auth_client_required: 'none' } })
+    cluster.monitor(client.session!.monitor).faults.set({ refuseConnections: true })
+    expect(await client.getConfig({ entity: 'osd.0' })).to.be.instanceOf(Map)
+    await client.close()
+    await cluster.destroy()
+  })
+})

@@ -1,0 +1,206 @@
+import { CodecError } from '@cephwire/codec'
+import { ClogType, decodeFront, encodeMessage, log, logAck, monCommand, monCommandAck } from '@cephwire/messages'
+import { expect } from 'chai'
+import { MonTimeoutError } from '../../src/errors.js'
+import { logAckTid, logRequest } from '../../src/operations/log.js'
+import { rejection } from '../support/canary.js'
+import { FakeClient, settle } from '../support/fake-client.js'
+import { FSID, received } from '../support/monmaps.js'
+import type { LogEntry, MLog } from '@cephwire/messages'
+import type { LogOptions, LogSender } from '../../src/operations/log.js'
+
+const RANK = 'client.4242'
+
+describe('MonClient#log()', () => {
+  let fake: FakeClient
+
+  beforeEach(async () => {
+    fake = await FakeClient.open()
+  })
+
+  afterEach(async () => {
+    await fake.client.close()
+    expect(fake.clock.sleepers).to.equal(0)
+  })
+
+  const sent = (type: number): readonly { readonly tid?: bigint; readonly front: Uint8Array }[] =>
+    fake.connections.at(-1)!.sent.filter(message => message.type === type)
+  const written = (): readonly (readonly LogEntry[])[] =>
+    sent(log.type).map(message => decodeFront(log, received({ ...message, type: log.type })).entries)
+  const acknowledge = (last: bigint): void =>
+    fake.connections.at(-1)!.receive(received(encodeMessage(logAck, { fsid: FSID, last, channel: '' })))
+
+  /** Replies to the latest `log last` command with entries that have the given sequence numbers. */
+  async function showLog(seqs: readonly number[], r = 0): Promise<void> {
+    await settle()
+    const { tid } = sent(monCommand.type).at(-1)!
+    const data = new TextEncoder().encode(JSON.stringify(seqs.map(seq => ({ rank: RANK, seq }))))
+    fake.connections
+      .at(-1)!
+      .receive(received({ ...encodeMessage(monCommandAck, { version: 0n, r, rs: '', cmd: [] }), tid: tid!, data }))
+    await settle()
+  }
+
+  it('log() sends each line as an entry, and resolves when the entries appear in the cluster log', async () => {
+    const writing = fake.client.log('one\ntwo', { level: 'warn', channel: 'audit' })
+    await settle()
+    const [entries] = written()
+    expect(
+      entries!.map(({ name, rank, seq, prio, msg, channel }) => ({ name, rank, seq, prio, msg, channel }))
+    ).to.deep.equal(
+      ['one', 'two'].map(msg => ({
+        name: { type: 8, id: 'admin' },
+        rank: { type: 8, num: 4242n },
+        seq: 1n,
+        prio: 3,
+        msg,
+        channel: 'audit'
+      }))
+    )
+    acknowledge(1n)
+    await settle()
+    const [question] = sent(monCommand.type)
+    expect(decodeFront(monCommand, received({ ...question!, type: monCommand.type })).cmd[0]).to.include('"audit"')
+    await showLog([1])
+    await writing
+  })
+
+  it('log() resends the identical entry if it was acknowledged but is missing from the cluster log', async () => {
+    const writing = fake.client.log('lost in an election')
+    await settle()
+    acknowledge(1n)
+    await showLog([7])
+    expect(written()).to.have.lengthOf(2)
+    expect(written()[1]).to.deep.equal(written()[0])
+    await fake.clock.advance(500)
+    await showLog([7, 1])
+    await writing
+  })
+
+  it('log() reads the cluster log when no MLogAck arrives within two seconds', async () => {
+    const writing = fake.client.log('sent to a peon')
+    await fake.clock.advance(1999)
+    expect(sent(monCommand.type)).to.have.lengthOf(0)
+    await fake.clock.advance(1)
+    await showLog([1])
+    await writing
+    expect(written()).to.have.lengthOf(1)
+  })
+
+  it('log() relies on MLogAck if the client may not read the cluster log', async () => {
+    const writing = fake.client.log('from a write-only client')
+    await settle()
+    acknowledge(1n)
+    await showLog([], -13)
+    await writing
+  })
+
+  it('the timeout error of log() has mayHaveExecuted: true and suggests that the caps "mon w" may be missing', async () => {
+    const error = rejection(fake.client.log('never acknowledged', { timeout: 3000 }), MonTimeoutError)
+    await fake.clock.advance(3000)
+    expect(await error).to.include({ mayHaveExecuted: true, reason: 'caps' })
+    expect((await error).hint).to.include('mon w')
+  })
+
+  it('log() rejects an empty text, an oversized text and an invalid channel before anything is sent', async () => {
+    await rejection(fake.client.log(''), TypeError)
+    await rejection(fake.client.log('x'.repeat(65_537)), RangeError)
+    await rejection(fake.client.log('x', { channel: '../x' }), TypeError)
+    expect(written()).to.deep.equal([])
+  })
+})
+
+const sender: LogSender = { name: { type: 8, id: 'admin' }, globalId: 4117n, addrs: [] }
+const stamp = { sec: 1_700_000_000, nsec: 999_999_998 }
+
+const sent = (text: string, tid: bigint, options?: LogOptions): MLog => {
+  const message = logRequest(FSID, sender, text, stamp, options).encode(tid)
+  expect(message.tid).to.equal(tid)
+  return decodeFront(log, received(message))
+}
+
+const common = {
+  name: { type: 8, id: 'admin' },
+  rank: { type: 8, num: 4117n },
+  addrs: [],
+  prio: ClogType.Info,
+  channel: 'cluster'
+}
+
+describe('logRequest()', () => {
+  it('logRequest() encodes an entry with the client as sender and the tid as sequence number', () => {
+    expect(sent('hello', 7n)).to.deep.equal({
+      version: 0n,
+      fsid: FSID,
+      entries: [{ ...common, stamp, seq: 7n, msg: 'hello' }]
+    })
+  })
+
+  it('logRequest() encodes each line as an entry with a distinct timestamp', () => {
+    const entries = [
+      { ...common, stamp, seq: 7n, msg: 'one' },
+      { ...common, stamp: { sec: 1_700_000_000, nsec: 999_999_999 }, seq: 7n, msg: 'two' },
+      { ...common, stamp: { sec: 1_700_000_001, nsec: 0 }, seq: 7n, msg: 'three' }
+    ]
+    expect(sent('one\n\ntwo\nthree\n', 7n).entries).to.deep.equal(entries)
+  })
+
+  it('logRequest() encodes identical messages on a resend, so that monitors deduplicate them', () => {
+    const request = logRequest(FSID, sender, 'one\ntwo', stamp)
+    expect(request.encode(7n)).to.deep.equal(request.encode(7n))
+  })
+
+  for (const [level, prio] of [
+    ['debug', 0],
+    ['info', 1],
+    ['sec', 2],
+    ['warn', 3],
+    ['error', 4]
+  ] as const) {
+    it(`logRequest() encodes the level ${level} as priority ${prio}`, () => {
+      expect(sent('x', 1n, { level }).entries.map(({ prio }) => prio)).to.deep.equal([prio])
+    })
+  }
+
+  it('logRequest() encodes the given channel', () => {
+    expect(sent('x', 1n, { channel: 'audit' }).entries.map(({ channel }) => channel)).to.deep.equal(['audit'])
+  })
+
+  for (const channel of ['', '../x', 'a b', 'a/b', 'a'.repeat(65), 'a\n']) {
+    it(`logRequest() rejects the channel ${JSON.stringify(channel).slice(0, 20)}`, () => {
+      expect(() => logRequest(FSID, sender, 'x', stamp, { channel })).to.throw(
+        TypeError,
+        'not a valid cluster log channel'
+      )
+    })
+  }
+
+  it('logRequest() rejects an empty text, more than 1000 lines and more than 65,536 characters', () => {
+    expect(() => logRequest(FSID, sender, '\n\n', stamp)).to.throw(TypeError, 'The log text is empty')
+    expect(() => logRequest(FSID, sender, 'x\n'.repeat(1001), stamp)).to.throw(RangeError, '1001 lines')
+    expect(() => logRequest(FSID, sender, 'x'.repeat(65_537), stamp)).to.throw(RangeError, '65537 characters')
+    expect(sent('x\n'.repeat(1000), 1n).entries).to.have.lengthOf(1000)
+  })
+
+  it('the request from logRequest() expects an MLogAck, and throws CodecError if the MLogAck is truncated', () => {
+    const request = logRequest(FSID, sender, 'x', stamp)
+    expect(request).to.include({ operation: 'log', replyType: logAck.type })
+    const ack = received(encodeMessage(logAck, { fsid: FSID, last: 7n, channel: '' }))
+    expect(request.decode(ack)).to.equal(undefined)
+    expect(() => request.decode({ ...ack, front: new Uint8Array(23) })).to.throw(CodecError)
+  })
+})
+
+describe('logAckTid()', () => {
+  it('logAckTid() returns the sequence number of the last acknowledged entry', () => {
+    const last = 2n ** 64n - 1n
+    expect(logAckTid(received(encodeMessage(logAck, { fsid: FSID, last, channel: '' })))).to.equal(last)
+  })
+
+  it('logAckTid() throws CodecError for an MLogAck that is truncated at any byte', () => {
+    for (let length = 0; length < 24; length++) {
+      const cut = received({ type: logAck.type, front: new Uint8Array(length) })
+      expect(() => logAckTid(cut), `${length} bytes`).to.throw(CodecError)
+    }
+  })
+})
