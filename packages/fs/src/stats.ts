@@ -1,5 +1,7 @@
+import { Cap } from '@cephwire/messages/mds'
 import { NO_SNAP } from '@cephwire/messages/osd-ops'
-import { constants, isDirectory } from './core/constants.js'
+import { constants, isDirectory, isEncrypted } from './core/constants.js'
+import { fromStoredDevice } from './core/device.js'
 import type { Utime } from '@cephwire/codec'
 import type { InodeStat } from '@cephwire/messages/mds'
 import type { ClientSettings } from './client/settings.js'
@@ -9,6 +11,9 @@ const { S_IFMT, S_IFREG, S_IFDIR, S_IFLNK, S_IFBLK, S_IFCHR, S_IFIFO, S_IFSOCK }
 const BLOCK_BYTES = 512n
 /** `blksize` of an inode without a layout. */
 const DEFAULT_IO_BYTES = 4 * 1024 * 1024
+
+/** Caps that an MDS issues only while no other client can have unflushed changes of the attributes. */
+const CURRENT_CAPS = Cap.AuthShared | Cap.LinkShared | Cap.FileShared
 
 const toMillis = ({ sec, nsec }: Utime): number => sec * 1e3 + nsec / 1e6
 export const toDate = (time: Utime): Date => new Date(Math.round(toMillis(time)))
@@ -60,6 +65,7 @@ export abstract class StatsBase<T extends number | bigint> extends FileType {
   readonly nlink: T
   readonly uid: T
   readonly gid: T
+  /** Number of a device, as `stat()` returns it on a mount of Linux. */
   readonly rdev: T
   /** Size in bytes. For a directory, the size of all files below it, which lags by up to 30 s. */
   readonly size: T
@@ -88,7 +94,7 @@ export abstract class StatsBase<T extends number | bigint> extends FileType {
     this.nlink = convert(isDir && inode.nlink > 0 ? inode.nsubdirs + 2n : inode.nlink)
     this.uid = convert(inode.uid)
     this.gid = convert(inode.gid)
-    this.rdev = convert(inode.rdev)
+    this.rdev = convert(fromStoredDevice(inode.rdev))
     this.size = convert(size)
     this.blksize = convert(inode.layout.stripeUnit || DEFAULT_IO_BYTES)
     this.blocks = convert(isDir ? 1 : (size + BLOCK_BYTES - 1n) / BLOCK_BYTES)
@@ -131,7 +137,10 @@ export class BigIntStats extends StatsBase<bigint> {
 
 /** Returns an inode with the size that a user sees: the real size of an encrypted file, or the one that the settings select. */
 export function withVisibleSize(inode: InodeStat, { isDirSizeRecursive }: ClientSettings): InodeStat {
-  if (inode.fscryptFile.length === 8) return { ...inode, size: Buffer.from(inode.fscryptFile).readBigUInt64LE() }
+  // Linux 6.12 stores `fscrypt_file` for plain files too, and the MDS keeps it when their size changes.
+  if (isEncrypted(inode) && inode.fscryptFile.length === 8) {
+    return { ...inode, size: Buffer.from(inode.fscryptFile).readBigUInt64LE() }
+  }
   return isDirSizeRecursive ? inode : { ...inode, rbytes: inode.nfiles + inode.nsubdirs }
 }
 
@@ -156,10 +165,15 @@ export class Dirent<Name extends string | Buffer = string> extends FileType {
 
   /**
    * Attributes at the time of the listing. Unlike `lstat()`, a listing lacks the changes of size, times, mode and owner
-   * that another client has not flushed yet, even if that client has closed the file.
+   * that another client has not flushed yet, even if that client has closed the file: see `isCurrent`.
    */
   get stats(): Stats {
     return (this.#stats ??= new Stats(this.#inode))
+  }
+
+  /** Whether `stats` is what `lstat()` would have returned at the time of the listing. */
+  get isCurrent(): boolean {
+    return (this.#inode.cap.caps & CURRENT_CAPS) === CURRENT_CAPS
   }
 
   /** The name that `parentPath` has in Node 20 and 22 too. */

@@ -1,14 +1,15 @@
 /*
   Commands that print metadata: ls, stat and du
 */
-import { formatMode } from '@cephwire/internal'
+import { forEachConcurrent, formatMode } from '@cephwire/internal'
 import { escapeJson } from '../escape.js'
 import { textTable } from '../terminal/text-table.js'
 import { formatBytes } from '../terminal/units.js'
 import { formattedList } from '../tool/format.js'
 import { printUnlessClosed } from '../tool/output.js'
 import { displayName, forEachPath, jsonFormatOf, printResult } from './context.js'
-import { typeOf } from './tree/file-system.js'
+import { ifExists, joinPath, typeOf } from './tree/file-system.js'
+import { FILE_CONCURRENCY } from './tree/walk.js'
 import type { Stats } from '@cephwire/fs'
 import type { Io } from '../io.js'
 import type { CephfsContext } from './context.js'
@@ -27,8 +28,8 @@ interface Listed {
 /** Runs `cephfs ls [PATH]`. */
 export async function list(context: CephfsContext): Promise<void> {
   const { flags, io } = context
-  const batches = batchesOf(await entriesOf(context, context.args[0] ?? '/'), io.signal)
   const format = jsonFormatOf(flags)
+  const batches = batchesOf(context, context.args[0] ?? '/', flags.long === true || format !== undefined)
   if (format !== undefined) return printJsonList(io, format, batches)
   for await (const batch of batches) {
     const lines = flags.long === true ? longLines(io, batch) : batch.map(({ name }) => displayName(io, name))
@@ -36,32 +37,40 @@ export async function list(context: CephfsContext): Promise<void> {
   }
 }
 
-/** Returns the entries of a directory, or the path itself if it is not a directory. */
-async function entriesOf(context: CephfsContext, path: string): Promise<AsyncIterable<Listed> | Iterable<Listed>> {
+/** Yields the entries of a directory in sorted batches, or the path itself if it is not a directory. */
+async function* batchesOf(
+  context: CephfsContext,
+  path: string,
+  needsStats: boolean
+): AsyncGenerator<readonly Listed[], void, undefined> {
   const { fs, flags, op } = context
-  const entry = await describe(context, path)
+  const given = await describe(context, path)
   // As in ls(1), a link to a directory is followed unless the link's own details are requested.
-  const follows = entry.target !== undefined && flags.long !== true
-  const stats = follows ? await fs.stat(path, op).catch(() => entry.stats) : entry.stats
-  return stats.isDirectory() ? fs.opendir(path, op) : [entry]
+  const follows = given.target !== undefined && flags.long !== true
+  const stats = follows ? await fs.stat(path, op).catch(() => given.stats) : given.stats
+  if (!stats.isDirectory()) return yield [given]
+
+  const batch: Listed[] = []
+  const stale: string[] = []
+  const refresh = async (name: string): Promise<void> => {
+    const entry = await ifExists(describe(context, joinPath(path, name)))
+    if (entry !== undefined) batch.push({ ...entry, name })
+  }
+  const take = async (): Promise<Listed[]> => {
+    await forEachConcurrent(stale.splice(0), refresh, FILE_CONCURRENCY)
+    return batch.splice(0).sort((a, b) => (a.name < b.name ? -1 : 1))
+  }
+  for await (const entry of await fs.opendir(path, op)) {
+    if (needsStats && !entry.isCurrent) stale.push(entry.name)
+    else batch.push(entry)
+    if (batch.length + stale.length === BATCH_ENTRIES) yield await take()
+  }
+  yield await take()
 }
 
 async function describe({ fs, op }: CephfsContext, path: string): Promise<Listed> {
   const stats = await fs.lstat(path, op)
   return { name: path, stats, target: stats.isSymbolicLink() ? await fs.readlink(path, op) : undefined }
-}
-
-async function* batchesOf(
-  entries: AsyncIterable<Listed> | Iterable<Listed>,
-  signal: AbortSignal
-): AsyncGenerator<readonly Listed[], void, undefined> {
-  const batch: Listed[] = []
-  const take = (): Listed[] => batch.splice(0).sort((a, b) => (a.name < b.name ? -1 : 1))
-  for await (const entry of entries) {
-    signal.throwIfAborted()
-    if (batch.push(entry) === BATCH_ENTRIES) yield take()
-  }
-  yield take()
 }
 
 async function printJsonList(

@@ -13,6 +13,7 @@ import { changeXattr, sendSetattr, xattrMask } from '../client/attributes.js'
 import { refusalToCreate, removeEntry } from '../client/entries.js'
 import { Call } from '../core/call.js'
 import { constants, isDirectory } from '../core/constants.js'
+import { toStoredDevice } from '../core/device.js'
 import { hasCode, ignoreCodes } from '../core/errors.js'
 import { CHUNKS_IN_FLIGHT } from '../file/file-io.js'
 import { createEntry } from '../file/open.js'
@@ -107,7 +108,7 @@ export class Destination {
     const spec =
       type === 'SymbolicLink'
         ? { op: MdsOp.Symlink, path2: { ino: 0n, path: target } }
-        : { op: MdsOp.Mknod, args: encode(mknodArgs, { mode: TYPE_BITS[type] | PRIVATE_MODE, rdev }) }
+        : { op: MdsOp.Mknod, args: encode(mknodArgs, { mode: TYPE_BITS[type] | PRIVATE_MODE, rdev: toStoredDevice(rdev) }) }
     const create = async (name: string): Promise<Target> => {
       const path = entryAt(this.#dir, name)
       const { inode } = await this.#client.mds.request(this.#call, { ...spec, path, data: encodeAcls(metadata) })

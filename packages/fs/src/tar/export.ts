@@ -14,6 +14,7 @@ import { checkListable } from '../client/entries.js'
 import * as args from '../core/arguments.js'
 import { Call } from '../core/call.js'
 import { constants, isDirectory, isFile, isSymlink, PERMISSION_BITS } from '../core/constants.js'
+import { fromStoredDevice } from '../core/device.js'
 import { hasCode } from '../core/errors.js'
 import { CHUNK_BYTES, CHUNKS_IN_FLIGHT, split } from '../file/file-io.js'
 import { openEntry } from '../file/open.js'
@@ -328,7 +329,7 @@ class Export {
       gid: inode.gid,
       mtime: toNanos(inode.mtime),
       atime: toNanos(inode.atime),
-      rdev: inode.rdev,
+      rdev: fromStoredDevice(inode.rdev),
       xattrs: new Map([...(inode.xattrs ?? [])].filter(([key]) => !key.startsWith('ceph.') && !isAclName(key))),
       acls: {
         access: formatAcl(storedAcl(call, inode, ACCESS_ACL)),

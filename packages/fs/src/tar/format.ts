@@ -8,6 +8,7 @@ import { encodeByteString, Errno } from '@cephwire/codec'
 import { Header } from 'tar/header'
 import { callKinds } from '../core/arguments.js'
 import { constants } from '../core/constants.js'
+import { majorOf, minorOf } from '../core/device.js'
 import { CephFsError } from '../core/errors.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { Extent } from '@cephwire/rados'
@@ -57,10 +58,6 @@ export type EntryType = keyof typeof TYPE_BITS
 export const typeOfMode = (mode: number): EntryType | undefined =>
   (Object.keys(TYPE_BITS) as EntryType[]).find(type => TYPE_BITS[type] === (mode & constants.S_IFMT))
 
-/** Returns the number of a device as Linux stores it in 32 bits, with the major number in the middle of the minor one. */
-export const makeDevice = (major: number, minor: number): number =>
-  ((minor & 0xff) | (major << 8) | ((minor & ~0xff) << 12)) >>> 0
-
 /** An entry of an archive, without its data. Paths are byte strings. */
 export interface TarEntry {
   readonly type: EntryType
@@ -74,7 +71,7 @@ export interface TarEntry {
   /** Nanoseconds since 1970. */
   readonly mtime: bigint
   readonly atime: bigint | undefined
-  /** Number of a device; otherwise 0. */
+  /** `st_rdev` of a device; otherwise 0. */
   readonly rdev: number
   readonly xattrs: ReadonlyMap<string, Uint8Array>
   /** ACLs in the text form of acl(5). */
@@ -177,8 +174,8 @@ export function encodeHeaders(entry: TarEntry): Buffer {
     gid,
     size,
     mtime: new Date(Number(mtime / 1_000_000n)),
-    devmaj: (rdev >>> 8) & 0xfff,
-    devmin: (rdev & 0xff) | ((rdev >>> 12) & 0xfff00)
+    devmaj: majorOf(rdev),
+    devmin: minorOf(rdev)
   })
   return Buffer.concat([encodePaxBlock(pax.length), ...padded(pax), block, map])
 }

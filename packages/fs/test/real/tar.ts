@@ -84,7 +84,8 @@ export function describeTar(testbed: Testbed): void {
       const xattr = (name: string, key: string): Promise<unknown> =>
         python(`fs.getxattr('${dir}-copy/${name}', '${key}', 1000).hex()`)
       expect(await stat('shared/hard')).to.deep.equal(['0o106755', 4_000_000_000, 2, 0])
-      expect(await stat('block')).to.deep.equal(['0o60644', 0, 1, await python('os.makedev(259, 70000)')])
+      // libcephfs returns the number as it is stored, in the form of the kernel.
+      expect(await stat('block')).to.deep.equal(['0o60644', 0, 1, (259 << 20) | 70_000])
       expect(await xattr('setuid', 'user.a=b')).to.equal(BINARY.toString('hex'))
       expect(await xattr('shared/acl', ACCESS)).to.equal(SHARED.toString('hex'))
       expect(await xattr('shared', DEFAULT)).to.equal(SHARED.toString('hex'))

@@ -23,7 +23,7 @@ export type Times = Pick<FileStats, 'mtimeMs'> & Partial<Pick<FileStats, 'atimeM
 export interface Entry {
   readonly name: string
   readonly isDirectory: boolean
-  /** Result of `lstat`, if the listing includes it. */
+  /** Result of `lstat`, if the listing includes a current one. */
   readonly stats?: FileStats
 }
 

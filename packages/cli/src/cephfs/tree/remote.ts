@@ -20,7 +20,7 @@ export function remoteFileSystem(fs: CephFs): FileSystem {
     foldsNames: () => Promise.resolve(false),
     async *list(directory) {
       for await (const entry of await fs.opendir(directory)) {
-        yield { name: entry.name, isDirectory: entry.isDirectory(), stats: entry.stats }
+        yield { name: entry.name, isDirectory: entry.isDirectory(), ...(entry.isCurrent && { stats: entry.stats }) }
       }
     },
     stat: path => fs.stat(path),
