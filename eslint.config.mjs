@@ -250,7 +250,7 @@ export default defineConfig(
         {
           ignoredFiles: ['{projectRoot}/test/**/*', '{projectRoot}/eslint.config.*'],
           // The last three are bundled into the published files.
-          ignoredDependencies: ['@cephwire/tools', 'buffer-layout', 'binary-parser', 'tar']
+          ignoredDependencies: ['@cephwire/tools', 'buffer-layout', 'binary-parser']
         }
       ]
     }

@@ -70,7 +70,6 @@ describe('the start-up of cephwire', () => {
       'ip-address',
       'smart-buffer',
       'socks',
-      'tar',
       'zod'
     ])
     expect(licenses.match(/Copyright/g)).to.have.lengthOf.at.least(titles.length)

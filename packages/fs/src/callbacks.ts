@@ -68,6 +68,26 @@ function withCallback(
   return Object.defineProperty(call, promisify.custom, { value: operation })
 }
 
+/** Returns a constructor that takes a path, and can also initialize the `this` of a caller, as graceful-fs expects. */
+function streamClass(prototype: object, create: (...args: never[]) => object): object {
+  function Stream(this: unknown, ...args: never[]): object {
+    const stream = create(...args)
+    const subclass = new.target as { prototype: object } | undefined
+    if (subclass !== undefined) return Object.setPrototypeOf(stream, subclass.prototype) as object
+    if (!(this instanceof Stream)) return stream
+    // An existing object cannot get the private fields of the class, so it forwards everything to the stream.
+    const forward: ProxyHandler<object> = {
+      get: (_, key) => {
+        const value: unknown = Reflect.get(stream, key)
+        return typeof value === 'function' && key !== 'constructor' ? (value.bind(stream) as unknown) : value
+      },
+      set: (_, key, value) => Reflect.set(stream, key, value)
+    }
+    return Object.setPrototypeOf(this, new Proxy(stream, forward)) as object
+  }
+  return Object.assign(Stream, { prototype })
+}
+
 /** Returns the object that `CephFs#callbacks` describes. */
 export function createCallbacks({
   promises,
@@ -119,8 +139,8 @@ export function createCallbacks({
     constants: promises.constants,
     Dir,
     Dirent,
-    ReadStream,
+    ReadStream: streamClass(ReadStream.prototype, createReadStream),
     Stats,
-    WriteStream
+    WriteStream: streamClass(WriteStream.prototype, createWriteStream)
   } as unknown as CallbackFs
 }

@@ -356,6 +356,9 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   /** Returns a web stream of the bytes from the current position on. It does not read ahead. */
   readableWebStream(options?: WebStreamOptions): ReadableStream<Uint8Array> {
     const { autoClose, signal, timeout } = this.#parse(options, kinds.webStreamKinds, 'handle.readableWebStream')
+    if (!this.#state.isOpen) {
+      throw Object.assign(new Error('Invalid state: The FileHandle is closed'), { code: 'ERR_INVALID_STATE' })
+    }
     return webStream(
       into => this.read(into, { signal, timeout }),
       () => (autoClose === true ? this.close() : undefined),

@@ -1,9 +1,8 @@
 /*
   Calls on whole files and trees: copyFile(), cp() and rm(), with the rules and the error codes of Node
 */
-import { randomBytes } from 'node:crypto'
 import { posix } from 'node:path'
-import { forEachConcurrent, RwLock } from '@cephwire/internal'
+import { forEachConcurrent, SpaceLock, temporaryName } from '@cephwire/internal'
 import { Cap, MdsOp } from '@cephwire/messages/mds'
 import { checkWritable, setAttributes } from './client/attributes.js'
 import { checkListable, mkdir, mkdirRecursive, removeEntry, rename, symlink, unlink } from './client/entries.js'
@@ -26,9 +25,6 @@ const { O_RDONLY, O_WRONLY, O_CREAT, O_EXCL, COPYFILE_EXCL, COPYFILE_FICLONE_FOR
 const ENTRIES_IN_FLIGHT = 32
 /** Time that a failed or aborted call waits for each reply while it removes an incomplete file. */
 export const CLEANUP_TIMEOUT_MS = 2000
-
-/** Returns a name for a file that is renamed when it is complete. */
-export const temporaryName = (): string => `.cephwire-${randomBytes(8).toString('hex')}.partial`
 
 const isSameInode = (a: InodeStat, b: InodeStat): boolean => a.ino === b.ino && a.snapid === b.snapid
 
@@ -171,8 +167,7 @@ export class Copy {
   readonly #call: Call
   readonly #options: CopyOptions
   readonly #walk = new Walk()
-  /** Lock that a file takes exclusively if a quota has no space for the temporary files of several. */
-  readonly #space = new RwLock()
+  readonly #space = new SpaceLock()
 
   constructor(client: Client, call: Call, options: CopyOptions) {
     this.#client = client
@@ -292,12 +287,8 @@ export class Copy {
     const client = this.#client
     const { preserveTimestamps, mode = 0 } = this.#options
     const copy = (): Promise<void> => (existing === undefined ? copyFile : replaceFile)(client, call, from, to, mode)
-    await this.#space.shared(copy).catch((error: unknown) => {
-      // A failed attempt may leave a new file behind, which COPYFILE_EXCL cannot tell from that of another client.
-      const mayRetry = existing !== undefined || (mode & COPYFILE_EXCL) === 0
-      if (!mayRetry || !hasCode(error, 'EDQUOT')) throw error
-      return this.#space.exclusive(copy)
-    })
+    // A failed attempt may leave a new file behind, which COPYFILE_EXCL cannot tell from that of another client.
+    await this.#space.write(copy, { mayRetry: existing !== undefined || (mode & COPYFILE_EXCL) === 0 })
     if (preserveTimestamps !== true) return
     const [source, target] = await Promise.all([this.#stat(from), client.resolver.resolve(call, to)])
     await setAttributes(client, call, target, { atime: source.inode.atime, mtime: source.inode.mtime })

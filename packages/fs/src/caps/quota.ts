@@ -94,6 +94,12 @@ export class Quotas {
     if (isFile(inode) && inode.nlink === 1) this.credit(realms, 'bytes', Number(inode.size))
   }
 
+  /** Returns the number of bytes that the quotas of all realms leave. */
+  async freeBytes(call: Call, realms: Realms): Promise<number> {
+    const quotas = await this.#getAll(call, realms, this.#clock.now() - MAX_AGE_MS)
+    return Math.min(...quotas.map(({ bytes }) => (bytes.max > 0 ? bytes.max - usageOf(bytes) : Infinity)))
+  }
+
   /** Returns the quota of the innermost realm that has one, or undefined. */
   async nearest(call: Call, realms: Realms, resource?: Resource): Promise<RealmQuota | undefined> {
     const quotas = await this.#getAll(call, realms, this.#clock.now() - MAX_AGE_MS)

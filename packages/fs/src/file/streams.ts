@@ -152,13 +152,16 @@ export function webStream(
   return new ReadableStream({
     type: 'bytes',
     autoAllocateChunkSize: WEB_CHUNK_BYTES,
-    // A read in flight ends the stream itself, or the next one fails.
     start: controller =>
       track({
         get destroyed() {
           return !isOpen
         },
-        close: () => controller.byobRequest ?? controller.close()
+        close: () => {
+          isOpen = false
+          // A read in flight ends the stream itself.
+          if (controller.byobRequest === null) controller.close()
+        }
       }),
     cancel: finish,
     async pull(controller) {
@@ -172,6 +175,9 @@ export function webStream(
       }
       if (bytesRead === 0) controller.close()
       request.respond(bytesRead)
+      if (bytesRead === 0 || isOpen) return
+      controller.close()
+      ;(controller.byobRequest as unknown as typeof request | null)?.respond(0)
     }
   })
 }

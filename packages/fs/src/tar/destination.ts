@@ -6,10 +6,10 @@
   inherits none, and is private until it is complete.
 */
 import { encode } from '@cephwire/codec'
-import { forEachConcurrent, withoutZeroBlocks } from '@cephwire/internal'
+import { forEachConcurrent, temporaryName, withoutZeroBlocks } from '@cephwire/internal'
 import { MdsOp, mkdirArgs, mknodArgs, xattrMapCodec } from '@cephwire/messages/mds'
 import { ACCESS_ACL, DEFAULT_ACL } from '../client/acl.js'
-import { changeXattr, sendSetattr, xattrMask } from '../client/attributes.js'
+import { changeXattr, sendSetattr, setAttributes, xattrMask } from '../client/attributes.js'
 import { refusalToCreate, removeEntry } from '../client/entries.js'
 import { Call } from '../core/call.js'
 import { constants, isDirectory } from '../core/constants.js'
@@ -18,7 +18,7 @@ import { hasCode, ignoreCodes } from '../core/errors.js'
 import { CHUNKS_IN_FLIGHT } from '../file/file-io.js'
 import { createEntry } from '../file/open.js'
 import { entryAt } from '../mds/resolver.js'
-import { CLEANUP_TIMEOUT_MS, temporaryName } from '../trees.js'
+import { CLEANUP_TIMEOUT_MS } from '../trees.js'
 import { TYPE_BITS } from './format.js'
 import type { DataExtent } from '@cephwire/rados'
 import type { Attributes } from '../client/attributes.js'
@@ -36,10 +36,22 @@ export interface Metadata {
   readonly xattrs: ReadonlyMap<string, Uint8Array>
 }
 
+/** A directory of the destination. */
+export interface FoundDirectory extends Resolved {
+  /** Whether the import has created the directory. */
+  readonly isNew: boolean
+}
+
 export type FileData = Iterable<DataExtent> | AsyncIterable<DataExtent>
 
 const { S_IRUSR, S_IWUSR, S_IRWXU } = constants
 const PRIVATE_MODE = S_IRUSR | S_IWUSR
+const S_ISGID = 0o2000
+
+const hasOwner = ({ attributes }: Metadata): boolean => attributes.uid !== undefined
+
+/** Returns the mode of a directory until its entries are complete. Without an owner, a repeated import would not change it. */
+const initialMode = (metadata: Metadata): number => S_IRWXU | (hasOwner(metadata) ? 0 : metadata.attributes.mode)
 
 const encodeAcls = (metadata?: Metadata): Uint8Array | undefined =>
   metadata === undefined || metadata.acls.size === 0 ? undefined : encode(xattrMapCodec, metadata.acls)
@@ -63,18 +75,19 @@ export class Destination {
    * @param metadata undefined for a directory that the archive does not list, which replaces nothing
    * @returns the directory; without `metadata`, whatever has the name
    */
-  async directory(metadata?: Metadata): Promise<Resolved> {
+  async directory(metadata?: Metadata): Promise<FoundDirectory> {
     const [client, call] = [this.#client, this.#call]
     const refusal = await refusalToCreate(client, call, this.#dir, 'directory')
-    const args = encode(mkdirArgs, { mode: metadata === undefined ? 0o777 & ~client.umask : S_IRWXU })
+    const args = encode(mkdirArgs, { mode: metadata === undefined ? 0o777 & ~client.umask : initialMode(metadata) })
     const spec = { op: MdsOp.Mkdir, path: entryAt(this.#dir, this.#name), args, data: encodeAcls(metadata) }
     const isNew = refusal === undefined && (await ignoreCodes(client.mds.request(call, spec), 'EEXIST')) !== undefined
     const found = await ignoreCodes(this.#lookUp(this.#name), 'ENOENT')
     if (found === undefined) throw refusal ?? call.error('ENOENT')
-    if (metadata === undefined) return found
+    const dir = { ...found, isNew }
+    if (metadata === undefined) return dir
     if (isDirectory(found.inode)) {
-      await (isNew ? setXattrs(client, call, found, metadata.xattrs) : updateDirectory(client, call, found, metadata))
-      return found
+      await (isNew ? setXattrs(client, call, dir, metadata.xattrs) : updateDirectory(client, call, dir, metadata))
+      return dir
     }
     await removeEntry(client, call, this.#dir, this.#name, MdsOp.Unlink)
     client.quotas.creditEntry(this.#dir.realms, found.inode)
@@ -170,13 +183,37 @@ async function setXattrs(client: Client, call: Call, target: Target, xattrs: Met
     await forEachConcurrent(xattrs, ([name, value]) => changeXattr(client, call, target, name, value))
 }
 
-/** Gives an existing directory the owner, the ACLs and the xattrs of an entry. Its owner can still create entries. */
-export async function updateDirectory(client: Client, call: Call, dir: Target, metadata: Metadata): Promise<void> {
-  const { attributes, acls, xattrs } = metadata
+/** Returns whether an entry sets the permissions and the xattrs of its directory. One without an owner must not open up an old one. */
+const governs = (metadata: Metadata, dir: FoundDirectory): boolean => dir.isNew || hasOwner(metadata)
+
+/** Gives a directory the owner, the ACLs and the xattrs of an entry. Its owner can still create entries. */
+export async function updateDirectory(
+  client: Client,
+  call: Call,
+  dir: FoundDirectory,
+  metadata: Metadata
+): Promise<void> {
+  if (!governs(metadata, dir)) return
+  const { acls, xattrs } = metadata
   const inode = await client.resolver.refresh(call, dir, xattrMask())
-  await sendSetattr(client, call, dir, { ...attributes, mode: attributes.mode | S_IRWXU })
-  for (const name of [ACCESS_ACL, DEFAULT_ACL]) {
+  await sendSetattr(client, call, dir, attributesOf(dir, metadata, S_IRWXU))
+  // An entry without ACLs may come from a program that does not store them.
+  for (const name of dir.isNew || acls.size > 0 ? [ACCESS_ACL, DEFAULT_ACL] : []) {
     if (acls.has(name) || inode.xattrs?.has(name) === true) await changeXattr(client, call, dir, name, acls.get(name))
   }
   await setXattrs(client, call, dir, xattrs)
+}
+
+/** Gives a directory its mode and its times, after the last entry has been created in it. */
+export function finishDirectory(client: Client, call: Call, dir: FoundDirectory, metadata: Metadata): Promise<void> {
+  const { mtime, atime } = metadata.attributes
+  const attributes = governs(metadata, dir) ? attributesOf(dir, metadata) : { mtime, atime }
+  // The mask of an ACL that stays has to follow the mode.
+  return (dir.isNew ? sendSetattr : setAttributes)(client, call, dir, attributes)
+}
+
+/** Returns the attributes of an entry. Without an owner, a directory keeps the setgid that it has inherited. */
+function attributesOf({ inode }: Target, metadata: Metadata, moreBits = 0): Attributes {
+  const { attributes } = metadata
+  return { ...attributes, mode: attributes.mode | moreBits | (hasOwner(metadata) ? 0 : inode.mode & S_ISGID) }
 }

@@ -23,6 +23,7 @@ import { childOf, isInSnapshot, isSnapDir, joinPath, STAT_MASK, targetOf } from 
 import { toNanos } from '../stats.js'
 import { formatAcl } from './acl-text.js'
 import * as format from './format.js'
+import { BLOCK_BYTES } from './header.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { InodeStat } from '@cephwire/messages/mds'
 import type { Extent } from '@cephwire/rados'
@@ -51,6 +52,8 @@ const MAPS_IN_FLIGHT = 32
 /** Size from which buffered output is yielded. */
 const OUTPUT_BYTES = 256 * 1024
 const MIN_HOLE_BYTES = 4096
+/** Total size of the holes from which a file is a sparse entry, which some programs cannot read. */
+const MIN_SPARSE_BYTES = 512 * 1024
 const ENTRY_MASK = STAT_MASK | Cap.XattrShared
 
 /** An entry of the walk. */
@@ -159,10 +162,10 @@ class Export {
       }
     } catch (error) {
       // GNU tar accepts an archive that ends between two entries, but not one that ends after this header.
-      if (!this.#isInEntry) yield format.encodePaxBlock(format.BLOCK_BYTES)
+      if (!this.#isInEntry) yield format.encodePaxBlock(BLOCK_BYTES)
       throw error
     }
-    yield Buffer.alloc(2 * format.BLOCK_BYTES)
+    yield Buffer.alloc(2 * BLOCK_BYTES)
   }
 
   #run<T>(path: string, work: (call: Call) => Promise<T>): Promise<T> {
@@ -240,7 +243,7 @@ class Export {
     })
   }
 
-  /** Reads a small file. One that has changed since the listing is left to `#stream()`. */
+  /** Reads a small file. One that has changed since the listing, or that may be sparse, is left to `#stream()`. */
   #readAhead(item: Item, size: number): Promise<Output> {
     return this.#run(item.path, async call => {
       const io = await openEntry(this.#client, call, item.at)
@@ -248,12 +251,10 @@ class Export {
         const bytes = Buffer.allocUnsafe(size)
         const length = await io.read(call, bytes, 0)
         const inode = await this.#refresh(call, io)
-        if (length !== size || inode.size !== BigInt(size) || !isSameVersion(inode, item.inode)) {
-          return this.#stream(item)
-        }
-        const parts = size < MIN_HOLE_BYTES ? [{ offset: 0, data: bytes }] : [...withoutZeroBlocks(0, bytes)]
-        const extents = parts.map(({ offset, data }) => ({ offset, length: data.length }))
-        return this.#encode(item, { inode, extents, data: parts.map(({ data }) => data) })
+        const hasChanged = length !== size || inode.size !== BigInt(size) || !isSameVersion(inode, item.inode)
+        const zeros = [...withoutZeroBlocks(0, bytes)].reduce((rest, { data }) => rest - data.length, size)
+        if (hasChanged || zeros >= MIN_SPARSE_BYTES) return this.#stream(item)
+        return this.#encode(item, { inode, extents: [{ offset: 0, length: size }], data: [bytes] })
       })
     })
   }
@@ -288,14 +289,14 @@ class Export {
     const map = (range: Extent): Promise<Extent[]> => this.#run(path, call => io.mapExtents(call, range))
     for await (const found of mapConcurrent(split(0, size), map, MAPS_IN_FLIGHT)) {
       for (const { offset, length } of found) {
-        const start = offset - (offset % format.BLOCK_BYTES)
+        const start = offset - (offset % BLOCK_BYTES)
         const last = extents.at(-1)
         if (last === undefined || start - last.offset - last.length >= minHole) extents.push({ offset: start, length })
         const extent = extents.at(-1)!
         extent.length = Math.min(size, offset + length + format.paddingOf(offset + length)) - extent.offset
       }
     }
-    return extents
+    return size - format.totalLength(extents) < MIN_SPARSE_BYTES ? [{ offset: 0, length: size }] : extents
   }
 
   /** Yields the headers and the data of an entry. */

@@ -1,15 +1,13 @@
 /*
   The entries of an archive, and the encoding of their headers          POSIX.1-2001 pax; "Storing Sparse Files" of GNU tar
-
-  The package `tar` encodes the ustar block. Its pax records are text with times in milliseconds, so the records are written here.
 */
 import { posix } from 'node:path'
 import { encodeByteString, Errno } from '@cephwire/codec'
-import { Header } from 'tar/header'
 import { callKinds } from '../core/arguments.js'
 import { constants } from '../core/constants.js'
 import { majorOf, minorOf } from '../core/device.js'
 import { CephFsError } from '../core/errors.js'
+import { BLOCK_BYTES, encodeHeader } from './header.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { Extent } from '@cephwire/rados'
 import type { CallOptions } from '../core/call.js'
@@ -33,7 +31,6 @@ export const tarKinds = {
 export const ENTRIES_IN_FLIGHT = 128
 /** Size of the buffered data of those entries from which no further one is started. */
 export const BUFFERED_BYTES: number = 32 * 1024 * 1024
-export const BLOCK_BYTES = 512
 const MAX_PATH_BYTES = 16 * 1024
 /** Maximum number of slashes in a path. The work of the MDS for each change grows with it. */
 const MAX_DEPTH = 1024
@@ -42,7 +39,7 @@ export const MAX_EXTENTS: number = 2 ** 20
 export const NANOS_PER_SECOND = 1_000_000_000n
 export const XATTR_PREFIX = 'SCHILY.xattr.'
 
-/** The bits in a mode for each type of entry, which is named as by the package `tar`. A `Link` is a hard link. */
+/** The bits in a mode for each type of entry. A `Link` is a hard link. */
 export const TYPE_BITS = {
   File: constants.S_IFREG,
   Link: 0,
@@ -53,6 +50,17 @@ export const TYPE_BITS = {
   FIFO: constants.S_IFIFO
 } as const
 export type EntryType = keyof typeof TYPE_BITS
+
+/** The type flag of a header for each type of entry. */
+export const TYPE_FLAGS: Readonly<Record<EntryType, string>> = {
+  File: '0',
+  Link: '1',
+  SymbolicLink: '2',
+  CharacterDevice: '3',
+  BlockDevice: '4',
+  Directory: '5',
+  FIFO: '6'
+}
 
 /** Returns the type of entry for a mode; undefined for a socket. */
 export const typeOfMode = (mode: number): EntryType | undefined =>
@@ -88,8 +96,8 @@ export class ArchiveError extends CephFsError {
   /** Offset in the archive of the entry's first header, in bytes. */
   readonly offset: number
 
-  constructor(call: CallRef, problem: string, offset: number, cause?: unknown) {
-    super(Errno.EBADMSG, call, { reason: `${problem} (at byte ${offset} of the archive)`, cause })
+  constructor(call: CallRef, problem: string, offset: number) {
+    super(Errno.EBADMSG, call, { reason: `${problem} (at byte ${offset} of the archive)` })
     this.offset = offset
   }
 }
@@ -117,15 +125,9 @@ const formatTime = (nanos: bigint): string =>
 
 const padded = (bytes: Uint8Array): Uint8Array[] => [bytes, Buffer.alloc(paddingOf(bytes.length))]
 
-function encodeBlock(fields: ConstructorParameters<typeof Header>[0]): Buffer {
-  const block = Buffer.alloc(BLOCK_BYTES)
-  new Header(fields).encode(block)
-  return block
-}
-
 /** Returns the header of `size` bytes of pax records. */
 export const encodePaxBlock = (size: number): Buffer =>
-  encodeBlock({ type: 'ExtendedHeader', path: 'PaxHeaders/entry', mode: 0o644, uid: 0, gid: 0, size })
+  encodeHeader({ flag: 'x', name: 'PaxHeaders/entry', mode: 0o644, size })
 
 /** Encodes `LENGTH KEYWORD=VALUE\n`. The length includes its own digits. */
 function encodeRecord([keyword, value]: readonly [string, string | number | Uint8Array]): Uint8Array[] {
@@ -164,18 +166,18 @@ export function encodeHeaders(entry: TarEntry): Buffer {
   for (const [name, value] of entry.xattrs) records.set(XATTR_PREFIX + name.replace(/[%=]/g, encodeURIComponent), value)
 
   const pax = Buffer.concat([...records].flatMap(encodeRecord))
-  const block = encodeBlock({
-    type,
+  const block = encodeHeader({
+    flag: TYPE_FLAGS[type],
     // A program that does not know the format must not extract the map under the name of the file.
-    path: plainName(isSparse ? `GNUSparseFile.0/${posix.basename(path)}` : path),
-    linkpath: plainName(target),
+    name: plainName(isSparse ? `GNUSparseFile.0/${posix.basename(path)}` : path),
+    linkname: plainName(target),
     mode,
     uid,
     gid,
     size,
-    mtime: new Date(Number(mtime / 1_000_000n)),
-    devmaj: majorOf(rdev),
-    devmin: minorOf(rdev)
+    mtime: Number(mtime / NANOS_PER_SECOND),
+    devmajor: majorOf(rdev),
+    devminor: minorOf(rdev)
   })
   return Buffer.concat([encodePaxBlock(pax.length), ...padded(pax), block, map])
 }

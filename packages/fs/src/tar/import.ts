@@ -7,19 +7,20 @@
 import { Readable } from 'node:stream'
 import { isUint8Array } from 'node:util/types'
 import { encodeByteString } from '@cephwire/codec'
-import { forEachConcurrent, onAbort, raceSignal, setTimer } from '@cephwire/internal'
+import { forEachConcurrent, onAbort, raceSignal, setTimer, SpaceLock } from '@cephwire/internal'
 import { clientOf } from '../cephfs.js'
 import * as acl from '../client/acl.js'
-import { checkWritable, sendSetattr } from '../client/attributes.js'
+import { checkWritable } from '../client/attributes.js'
 import { MAX_TARGET_BYTES, mkdirRecursive } from '../client/entries.js'
 import * as args from '../core/arguments.js'
 import { isDirectory } from '../core/constants.js'
 import { ignoreCodes } from '../core/errors.js'
 import { CHUNK_BYTES } from '../file/file-io.js'
 import { isTooLong, joinPath, namesOf, SNAP_DIR_NAME } from '../mds/resolver.js'
+import { toNanos } from '../stats.js'
 import { CLEANUP_TIMEOUT_MS } from '../trees.js'
 import { parseAcl } from './acl-text.js'
-import { Destination, updateDirectory } from './destination.js'
+import { Destination, finishDirectory, updateDirectory } from './destination.js'
 import * as format from './format.js'
 import { TarReader } from './reader.js'
 import type { Utime } from '@cephwire/codec'
@@ -31,14 +32,15 @@ import type { PathLike } from '../core/arguments.js'
 import type { Call } from '../core/call.js'
 import type { Resolved } from '../mds/resolver.js'
 import type { LookUpId } from './acl-text.js'
-import type { Metadata } from './destination.js'
+import type { FileData, FoundDirectory, Metadata } from './destination.js'
 import type { TarEntry, TarOptions } from './format.js'
 
 /** Options of `importTar()`. */
 export interface ImportTarOptions extends TarOptions {
   /**
-   * Whether entries get the uid and the gid that the archive has. If false, they belong to the client's user, and files lose
-   * setuid and setgid. Default: true.
+   * Whether entries get the uid and the gid that the archive has. If false, they belong to the client's user, and the archive
+   * grants no privilege: setuid, setgid, devices and xattrs outside of `user.` are dropped, existing directories keep their
+   * permissions, and a hard link to an existing file is refused. Default: true.
    */
   readonly sameOwner?: boolean | undefined
   /** Translates the names in ACLs, which GNU tar writes instead of IDs. Default: such a name is an error. */
@@ -61,10 +63,10 @@ const MAX_WARNINGS = 100
 const MAX_TIME = 2n ** 32n * format.NANOS_PER_SECOND - 1n
 const SET_ID_BITS = 0o6000
 
-/** A directory of the destination, with the attributes that it has yet to get. */
+/** A directory of the destination, with the entry whose mode and times it has yet to get. */
 interface Directory {
-  readonly ready: Promise<Resolved>
-  readonly attributes?: Metadata['attributes']
+  readonly ready: Promise<FoundDirectory>
+  readonly metadata?: Metadata
 }
 
 /**
@@ -129,6 +131,9 @@ class Import {
   /** The last task in flight for each path. */
   readonly #lastTasks = new Map<string, Promise<unknown>>()
   readonly #warnings = new Set<string>()
+  readonly #space = new SpaceLock()
+  /** Time from which on the files of this import are born, by the clock of the client. */
+  readonly #startNanos = BigInt(Date.now()) * 1_000_000n
   #bufferedBytes = 0
   #onTaskEnd: (() => void) | undefined
 
@@ -145,7 +150,7 @@ class Import {
     this.#options = options
     const nextChunk = async (): Promise<Uint8Array | undefined> =>
       (await call.waitFor(raceSignal(chunks.next(), failure.signal))).value ?? undefined
-    this.#reader = new TarReader(call, nextChunk, keyword => this.#warn(`the pax keyword ${keyword} is ignored`))
+    this.#reader = new TarReader(call, nextChunk, message => this.#warn(message))
   }
 
   async run(): Promise<void> {
@@ -153,10 +158,10 @@ class Import {
     try {
       // Input that is not an archive creates no directory.
       let entry = await this.#reader.next()
-      await mkdirRecursive(client, call, call.path!, 0o777, true)
+      const isNew = (await mkdirRecursive(client, call, call.path!, 0o777, true)) !== undefined
       const root = await client.resolver.resolve(call, call.path!)
       checkWritable(call, root)
-      this.#directories.set('', { ready: Promise.resolve(root) })
+      this.#directories.set('', { ready: Promise.resolve({ ...root, isNew }) })
       for (; entry !== undefined; entry = await this.#reader.next()) {
         await this.#add(root, entry)
         while (this.#tasks.size >= format.ENTRIES_IN_FLIGHT || this.#bufferedBytes >= format.BUFFERED_BYTES) {
@@ -179,6 +184,8 @@ class Import {
     const names = this.#namesOf(entry.path, 'the path')
     const key = names.join('/')
     const call = this.#step(key)
+    const isTrusted = this.#options.sameOwner !== false
+    if (type.endsWith('Device') && !isTrusted) return this.#warn('devices are skipped in an import without owners')
     const metadata = await this.#metadataOf(entry)
     if (this.#directories.size > MAX_DIRECTORIES) {
       await this.#finishDirectories(other => other !== '' && !`${key}/`.startsWith(`${other}/`))
@@ -199,7 +206,7 @@ class Import {
         if (dir !== undefined) await updateDirectory(client, call, dir, metadata)
         return dir ?? destination.directory(metadata)
       })
-      this.#directories.set(key, { ready, attributes: metadata.attributes })
+      this.#directories.set(key, { ready, metadata: { ...metadata, acls: new Map(), xattrs: new Map() } })
     } else if (type === 'Link') {
       const target = this.#namesOf(entry.target, `the target of the hard link ${entry.path},`)
       const refusal = reader.error(
@@ -209,17 +216,24 @@ class Import {
         const lookup = client.resolver.lookUp(call, [...root.names, ...target])
         const existing = await ignoreCodes(lookup, 'ENOENT', 'ENOTDIR')
         if (existing === undefined || isDirectory(existing.inode)) throw refusal
+        // A second name would lead past the directories that protect an older file.
+        if (!isTrusted && toNanos(existing.inode.btime) < this.#startNanos) throw refusal
         await destination.link(existing)
       }
       void start(link, [key, target.join('/')])
     } else if (type !== 'File') {
       void start(destination => destination.node(entry, metadata))
-    } else if (format.totalLength(entry.extents) > CHUNK_BYTES || entry.extents.length > MAX_BUFFERED_EXTENTS) {
-      await start(destination => destination.file(entry.size, reader.data(entry), metadata))
     } else {
-      const data: DataExtent[] = []
-      for await (const extent of reader.data(entry)) data.push(extent)
-      void start(destination => destination.file(entry.size, data, metadata))
+      const isLarge = format.totalLength(entry.extents) > CHUNK_BYTES || entry.extents.length > MAX_BUFFERED_EXTENTS
+      const buffered: DataExtent[] = []
+      if (!isLarge) for await (const extent of reader.data(entry)) buffered.push(extent)
+      const data: FileData = isLarge ? reader.data(entry) : buffered
+      const written = start(async destination => {
+        const free = await client.quotas.freeBytes(call, (await parent).realms)
+        const isTight = free < Math.min(entry.size * format.ENTRIES_IN_FLIGHT, entry.size + format.BUFFERED_BYTES)
+        await this.#space.write(() => destination.file(entry.size, data, metadata), { isTight, mayRetry: !isLarge })
+      })
+      if (isLarge) await written
     }
   }
 
@@ -247,7 +261,7 @@ class Import {
   }
 
   /** Returns a directory, creating it and its ancestors if they are missing. */
-  #directory(names: readonly string[]): Promise<Resolved> {
+  #directory(names: readonly string[]): Promise<FoundDirectory> {
     const known = this.#directories.get(names.join('/'))
     if (known !== undefined) return known.ready
     let { ready } = this.#directories.get('')!
@@ -255,7 +269,7 @@ class Import {
     for (const name of names) {
       const [parent, key] = [ready, (path += path === '' ? name : `/${name}`)]
       const { entryOffset } = this.#reader
-      const create = async (): Promise<Resolved> => {
+      const create = async (): Promise<FoundDirectory> => {
         const found = await new Destination(this.#client, this.#step(key), await parent, name).directory()
         if (isDirectory(found.inode)) return found
         const problem = `a path leads through ${key}, which is a symbolic link or a file`
@@ -271,9 +285,9 @@ class Import {
   async #finishDirectories(isSelected: (key: string) => boolean): Promise<void> {
     await Promise.all(this.#tasks)
     this.#failure.signal.throwIfAborted()
-    const finish = async ([key, { ready, attributes }]: [string, Directory]): Promise<void> => {
+    const finish = async ([key, { ready, metadata }]: [string, Directory]): Promise<void> => {
       this.#directories.delete(key)
-      if (attributes !== undefined) await sendSetattr(this.#client, this.#step(key), await ready, attributes)
+      if (metadata !== undefined) await finishDirectory(this.#client, this.#step(key), await ready, metadata)
     }
     const selected = [...this.#directories].filter(([key]) => isSelected(key))
     await forEachConcurrent(selected.reverse(), finish, format.ENTRIES_IN_FLIGHT)
@@ -303,12 +317,15 @@ class Import {
     for (const [name, value] of entry.xattrs) {
       // They would change quotas, layouts and pins.
       if (name.startsWith('ceph.')) throw refuse(`the xattr ${name}, which an archive must not set`)
-      if (/^(user|trusted|security)\.[^\0]+$/.test(name)) xattrs.set(name, value)
-      else if (!acl.isAclName(name))
-        await this.#warn(`the xattr ${name} is skipped: CephFS does not have its namespace`)
+      if (acl.isAclName(name)) continue
+      const namespace = /^(user|trusted|security)\.[^\0]+$/.exec(name)?.[1]
+      if (namespace === undefined) await this.#warn(`the xattr ${name} is skipped: CephFS does not have its namespace`)
+      // `security.capability` is a setuid by another name.
+      else if (namespace === 'user' || sameOwner) xattrs.set(name, value)
+      else await this.#warn(`the xattr ${name} is skipped in an import without owners`)
     }
 
-    let mode = isSymlink ? 0o777 : sameOwner || type === 'Directory' ? entry.mode : entry.mode & ~SET_ID_BITS
+    let mode = isSymlink ? 0o777 : sameOwner ? entry.mode : entry.mode & ~SET_ID_BITS
     const acls = new Map<string, Uint8Array>()
     for (const [name, text] of [
       [acl.ACCESS_ACL, entry.acls.access],

@@ -1,57 +1,41 @@
 /*
   Reading of an untrusted archive: pax, ustar, and GNU tar's own format. Every length is checked before bytes are buffered.
 
-  The package `tar` verifies and decodes the ustar block. It replaces bytes that are not UTF-8, and does not know the fields of
-  GNU tar's format, so names, device numbers and sparse maps are taken from the block here.
+  GNU tar is the reference. Where it lists other entries than it extracts, the archive is refused: the data of an entry must
+  never be read as headers.
 */
 import { decodeByteString } from '@cephwire/codec'
 import { isAllZero } from '@cephwire/internal'
-import { Header } from 'tar/header'
 import { PERMISSION_BITS } from '../core/constants.js'
 import { makeDevice } from '../core/device.js'
 import { split } from '../file/file-io.js'
-import { ArchiveError, BLOCK_BYTES, MAX_EXTENTS, paddingOf, totalLength, XATTR_PREFIX } from './format.js'
+import { ArchiveError, MAX_EXTENTS, paddingOf, totalLength, TYPE_FLAGS, XATTR_PREFIX } from './format.js'
+import { BLOCK_BYTES, decodeHeader, numberAt, textAt } from './header.js'
 import type { DataExtent, Extent } from '@cephwire/rados'
 import type { CallRef } from '../core/errors.js'
 import type { EntryType, TarEntry } from './format.js'
+import type { Header } from './header.js'
 
 /** Maximum size of the extended headers of one entry, and of all global headers. */
 const MAX_HEADER_BYTES = 1024 * 1024
 /** Maximum size of the zeros that fill the last record. */
 const MAX_TRAILER_BYTES = 16 * 1024 * 1024
 
-/** Types by their type flag. A contiguous file and a sparse file of GNU tar are regular files. */
-const TYPES: Readonly<Record<string, EntryType>> = {
-  '\0': 'File',
-  '0': 'File',
-  '1': 'Link',
-  '2': 'SymbolicLink',
-  '3': 'CharacterDevice',
-  '4': 'BlockDevice',
-  '5': 'Directory',
-  '6': 'FIFO',
-  '7': 'File',
-  S: 'File'
-}
+/** Types by their flag. `7` is a contiguous file, `S` a sparse one, and `D` a directory of an incremental archive. */
+const TYPES: ReadonlyMap<string, EntryType> = new Map([
+  ...Object.entries(TYPE_FLAGS).map(([type, flag]) => [flag, type as EntryType] as const),
+  ...['', '7', 'S'].map(flag => [flag, 'File'] as const),
+  ['D', 'Directory']
+])
+/** Flags of the headers that precede an entry: pax records, global ones, a long name, a long target, and a volume label. */
+const EXTENSION_FLAGS: readonly string[] = ['x', 'X', 'g', 'L', 'K', 'V']
 /** First bytes of the output of compressors, in hex. */
 const COMPRESSORS = { gzip: '1f8b', bzip2: '425a68', xz: 'fd377a585a', zstd: '28b52ffd' }
 /** Keywords that are followed, or that describe nothing that an import can set. */
 const KNOWN_KEYWORD =
-  /^((link)?path|size|[ug](id|name)|[acm]time|comment|(hdr)?charset|(GNU\.sparse|(SCHILY|LIBARCHIVE)\.xattr)\.[^]*|SCHILY\.(acl\.(access|default)|dev|ino|nlink))$/
+  /^((link)?path|size|[ug](id|name)|[acm]time|comment|(hdr)?charset|GNU\.(dumpdir|volume\.label)|LIBARCHIVE\.creationtime|(GNU\.sparse|(SCHILY|LIBARCHIVE)\.xattr)\.[^]*|SCHILY\.(acl\.(access|default)|dev|ino|nlink))$/
 
 type Records = Map<string, Buffer>
-
-/** Returns a field of a block, up to its first null byte. */
-function textAt(block: Buffer, start: number, length: number): string {
-  const field = block.subarray(start, start + length)
-  return decodeByteString(field.includes(0) ? field.subarray(0, field.indexOf(0)) : field)
-}
-
-/** Returns a field that is octal, or binary after a first byte of 0x80. */
-function numberAt(block: Buffer, start: number, length: number): number {
-  if (block[start] === 0x80) return Number(`0x${block.toString('hex', start + 1, start + length)}`)
-  return Number(`0o0${textAt(block, start, length).trim()}`)
-}
 
 const decimal = (text: string): number => (/^\d+$/.test(text) ? Number(text) : NaN)
 
@@ -63,8 +47,8 @@ export class TarReader {
   entryOffset = 0
   readonly #call: CallRef
   readonly #nextChunk: () => Promise<Uint8Array | undefined>
-  readonly #onUnknownKeyword: (keyword: string) => Promise<void>
-  readonly #globals: Records = new Map()
+  readonly #warn: (message: string) => Promise<void>
+  #globals: Records = new Map()
   #globalBytes = 0
   #chunk: Uint8Array = new Uint8Array(0)
 
@@ -72,16 +56,16 @@ export class TarReader {
   constructor(
     call: CallRef,
     nextChunk: () => Promise<Uint8Array | undefined>,
-    onUnknownKeyword: (keyword: string) => Promise<void>
+    warn: (message: string) => Promise<void>
   ) {
     this.#call = call
     this.#nextChunk = nextChunk
-    this.#onUnknownKeyword = onUnknownKeyword
+    this.#warn = warn
   }
 
   /** Creates the error for the current entry. */
-  error(problem: string, cause?: unknown): ArchiveError {
-    return new ArchiveError(this.#call, problem, this.entryOffset, cause)
+  error(problem: string): ArchiveError {
+    return new ArchiveError(this.#call, problem, this.entryOffset)
   }
 
   /**
@@ -91,21 +75,25 @@ export class TarReader {
   async next(): Promise<TarEntry | undefined> {
     await this.#read(paddingOf(this.offset))
     this.entryOffset = this.offset
-    const records: Records = new Map()
+    let records: Records | undefined
+    const longNames: { name?: string; linkname?: string } = {}
     for (;;) {
       const block = await this.#read(BLOCK_BYTES)
-      if (isAllZero(block) && records.size === 0) return this.#readTrailer()
+      if (isAllZero(block) && records === undefined && Object.keys(longNames).length === 0) return this.#readTrailer()
       const header = this.#decodeBlock(block)
-      const flag = String.fromCharCode(block[156]!)
-      if (!'xgLK'.includes(flag)) return this.#readEntry(flag, block, header, new Map([...this.#globals, ...records]))
-      const size = this.#integer(header.size, 'size')
+      const { flag, size } = header
+      if (!EXTENSION_FLAGS.includes(flag)) {
+        return this.#readEntry(block, { ...header, ...longNames }, new Map([...this.#globals, ...(records ?? [])]))
+      }
       if (flag === 'g') this.#globalBytes += size
       if (Math.max(this.#globalBytes, this.offset - this.entryOffset + size) > MAX_HEADER_BYTES) {
         throw this.error('the extended headers exceed 1 MiB')
       }
       const body = (await this.#read(size + paddingOf(size))).subarray(0, size)
-      if (flag === 'x' || flag === 'g') await this.#decodeRecords(body, flag === 'g' ? this.#globals : records)
-      else records.set(flag === 'L' ? 'path' : 'linkpath', body.at(-1) === 0 ? body.subarray(0, -1) : body)
+      if (flag === 'L' || flag === 'K') longNames[flag === 'L' ? 'name' : 'linkname'] = textAt(body, [0, size])
+      else if (flag === 'g') this.#globals = await this.#decodeRecords(body)
+      else if (flag !== 'V') records = await this.#decodeRecords(body)
+      else if (size > 0 || this.offset - this.entryOffset > BLOCK_BYTES) throw this.error('a volume label is damaged')
     }
   }
 
@@ -158,20 +146,15 @@ export class TarReader {
   }
 
   #decodeBlock(block: Buffer): Header {
-    let cause: unknown
-    try {
-      const header = new Header(block)
-      if (header.cksumValid) return header
-    } catch (error) {
-      cause = error
-    }
-    if (this.offset > BLOCK_BYTES) throw this.error('a header is damaged', cause)
+    const header = decodeHeader(block)
+    if (header !== undefined) return { ...header, size: this.#integer(header.size, 'size') }
+    if (this.offset > BLOCK_BYTES) throw this.error('a header is damaged')
     this.#refuseCompressed(block)
-    throw this.error('the input is not a tar archive, or its first header is damaged', cause)
+    throw this.error('the input is not a tar archive, or its first header is damaged')
   }
 
-  #integer(value: number | undefined, name: string, max = Number.MAX_SAFE_INTEGER): number {
-    if (value !== undefined && Number.isInteger(value) && value >= 0 && value <= max) return value
+  #integer(value: number, name: string, max = Number.MAX_SAFE_INTEGER): number {
+    if (Number.isInteger(value) && value >= 0 && value <= max) return value
     throw this.error(`a header has an invalid ${name}`)
   }
 
@@ -182,37 +165,42 @@ export class TarReader {
     return BigInt(sign + seconds + fraction.padEnd(9, '0').slice(0, 9))
   }
 
-  async #decodeRecords(body: Buffer, records: Records): Promise<void> {
-    for (let at = 0; at < body.length;) {
+  async #decodeRecords(body: Buffer): Promise<Records> {
+    const records: Records = new Map()
+    const extents: string[] = []
+    for (let at = 0; at < body.length && !(body[at] === 0 && isAllZero(body.subarray(at)));) {
       const digits = /^\d+ /.exec(body.toString('latin1', at, at + 20))?.[0] ?? ''
       const [end, equals] = [at + Number(digits), body.indexOf('=', at)]
       if (equals <= at + digits.length || equals >= end || body[end - 1] !== 0x0a) {
         throw this.error('a pax record is damaged')
       }
       const keyword = decodeByteString(body.subarray(at + digits.length, equals))
-      if (KNOWN_KEYWORD.test(keyword)) records.set(keyword, body.subarray(equals + 1, end - 1))
-      else await this.#onUnknownKeyword(keyword)
+      const value = body.subarray(equals + 1, end - 1)
+      // The sparse format 0.0 repeats these two keywords, where 0.1 has one list.
+      if (keyword === `GNU.sparse.${extents.length % 2 === 0 ? 'offset' : 'numbytes'}`) extents.push(value.toString())
+      else if (KNOWN_KEYWORD.test(keyword)) records.set(keyword, value)
+      else await this.#warn(`the pax keyword ${keyword} is ignored`)
       at = end
     }
+    return extents.length === 0 ? records : records.set('GNU.sparse.map', Buffer.from(extents.join()))
   }
 
-  async #readEntry(flag: string, block: Buffer, header: Header, records: Records): Promise<TarEntry> {
+  async #readEntry(block: Buffer, header: Header, records: Records): Promise<TarEntry> {
+    const { flag } = header
     // An empty value removes a keyword.
     const text = (keyword: string): string | undefined =>
       (records.get(keyword)?.length ?? 0) === 0 ? undefined : decodeByteString(records.get(keyword)!)
     const integer = (keyword: 'size' | 'uid' | 'gid', max?: number): number =>
       this.#integer(text(keyword) === undefined ? header[keyword] : decimal(text(keyword)!), keyword, max)
 
-    const prefix = textAt(block, 257, 6) === 'ustar' ? textAt(block, 345, 155) : ''
-    const path = text('GNU.sparse.name') ?? text('path') ?? (prefix && `${prefix}/`) + textAt(block, 0, 100)
-    // Archives from before POSIX mark a directory by a slash.
-    const type = TYPES[flag] === 'File' && path.endsWith('/') ? 'Directory' : TYPES[flag]
-    if (type === undefined) throw this.error(`the entry type ${JSON.stringify(flag)} is not supported`)
-    const stored = integer('size')
-    // Programs disagree on whether data follows.
+    const path = text('GNU.sparse.name') ?? text('path') ?? header.name
+    const type = await this.#typeOf(flag, path)
+    // Some programs write the size of a directory, or that of the target of a hard link, and no data.
+    let stored = (flag === '5' || flag === '1') && text('size') === undefined ? 0 : integer('size')
+    // The data lists the entries of the directory.
+    if (flag === 'D') for (const { length } of split(0, stored)) stored -= (await this.#read(length)).length
     if (type !== 'File' && stored > 0) throw this.error('an entry that is not a file has data')
-    const device = (start: number, bits: number): number =>
-      this.#integer(numberAt(block, start, 8), 'device number', 2 ** bits - 1)
+    const device = (value: number, bits: number): number => this.#integer(value, 'device number', 2 ** bits - 1)
     const xattrs = new Map<string, Buffer>()
     for (const [keyword, value] of records) {
       if (!keyword.startsWith(XATTR_PREFIX)) continue
@@ -223,20 +211,28 @@ export class TarReader {
     return {
       type,
       path,
-      target: type.endsWith('Link') ? (text('linkpath') ?? textAt(block, 157, 100)) : '',
+      target: type.endsWith('Link') ? (text('linkpath') ?? header.linkname) : '',
       mode: this.#integer(header.mode, 'mode') & PERMISSION_BITS,
       uid: integer('uid', 2 ** 32 - 2),
       gid: integer('gid', 2 ** 32 - 2),
-      mtime: this.#time(text('mtime') ?? String(Number(header.mtime) / 1000))!,
+      mtime: this.#time(text('mtime') ?? String(header.mtime))!,
       atime: this.#time(text('atime')),
-      rdev: type.endsWith('Device') ? makeDevice(device(329, 12), device(337, 20)) : 0,
+      rdev: type.endsWith('Device') ? makeDevice(device(header.devmajor, 12), device(header.devminor, 20)) : 0,
       xattrs,
       acls: { access: text('SCHILY.acl.access'), default: text('SCHILY.acl.default') },
       ...(isSparse && type === 'File' ? await this.#readSparseMap(flag, block, text, stored) : dense)
     }
   }
 
-  /** Reads and validates the map of a sparse file, in GNU tar's own format or in its pax formats 0.1 and 1.0. */
+  async #typeOf(flag: string, path: string): Promise<EntryType> {
+    if (flag === 'M') throw this.error('the entry type "M" is not supported: it continues a file of another volume')
+    if (!TYPES.has(flag)) await this.#warn(`entries of the unknown type ${JSON.stringify(flag)} become files`)
+    const type = TYPES.get(flag) ?? 'File'
+    // Archives from before POSIX mark a directory by a slash.
+    return type === 'File' && path.endsWith('/') ? 'Directory' : type
+  }
+
+  /** Reads and validates the map of a sparse file, in GNU tar's own format or in one of its pax formats. */
   async #readSparseMap(
     flag: string,
     block: Buffer,
@@ -246,7 +242,7 @@ export class TarReader {
     let size = decimal(text('GNU.sparse.realsize') ?? text('GNU.sparse.size') ?? '')
     let numbers = text('GNU.sparse.map')?.split(',').map(decimal)
     if (flag === 'S') {
-      size = numberAt(block, 483, 12)
+      size = numberAt(block, [483, 12])
       numbers = await this.#readGnuMap(block)
     } else if (text('GNU.sparse.major') === '1' && text('GNU.sparse.minor') === '0') {
       const start = this.offset
@@ -274,7 +270,7 @@ export class TarReader {
       ;
       [block, start, end] = [await this.#read(BLOCK_BYTES), 0, 504]
     ) {
-      for (let at = start; at < end && block[at] !== 0; at += 12) numbers.push(numberAt(block, at, 12))
+      for (let at = start; at < end && block[at] !== 0; at += 12) numbers.push(numberAt(block, [at, 12]))
       if (block[end] === 0) return numbers
       if (block[end - 12] === 0) throw this.error('a sparse map is damaged')
       this.#checkExtentCount(numbers.length / 2)

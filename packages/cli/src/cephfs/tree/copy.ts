@@ -7,7 +7,7 @@
   two names that are equal in the destination, the second is refused.
 */
 import { Errno } from '@cephwire/codec'
-import { forEachConcurrent, RwLock } from '@cephwire/internal'
+import { forEachConcurrent, SpaceLock } from '@cephwire/internal'
 import { ToolError } from '../../tool/error.js'
 import { Attributes, isAllowed, plainMode, S_IRWXU } from './attributes.js'
 import { changedError, childPath, ifExists, joinPath, notDirectoryError, typeOf } from './file-system.js'
@@ -109,8 +109,7 @@ export class TreeCopy {
   readonly #claimed = new Set<string>()
   readonly #mediumFiles = new Semaphore(MEDIUM_FILE_CONCURRENCY)
   readonly #largeFiles = new Semaphore(LARGE_FILE_CONCURRENCY)
-  /** Lock that a file takes exclusively if the destination has no space for the temporary files of several. */
-  readonly #space = new RwLock()
+  readonly #space = new SpaceLock()
   #freeBytes: Promise<number> | undefined
   /** Total size of the files that had no old version. */
   #addedBytes = 0
@@ -348,12 +347,8 @@ export class TreeCopy {
       const free =
         existing && (await (this.#freeBytes ??= target.fs.freeBytes?.(target.directory).catch(() => Infinity)))
       if (existing === undefined) this.#addedBytes += size
-      if (size * (slots?.count ?? FILE_CONCURRENCY) > (free ?? Infinity) - this.#addedBytes)
-        return await this.#space.exclusive(copy)
-      await this.#space.shared(copy).catch((error: unknown) => {
-        if (!['EDQUOT', 'ENOSPC'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error
-        return this.#space.exclusive(copy)
-      })
+      const isTight = size * (slots?.count ?? FILE_CONCURRENCY) > (free ?? Infinity) - this.#addedBytes
+      await this.#space.write(copy, { isTight })
     } finally {
       slots?.release()
     }

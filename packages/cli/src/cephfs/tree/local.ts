@@ -1,8 +1,7 @@
-import { randomBytes } from 'node:crypto'
 import { constants, promises as fs } from 'node:fs'
 import { posix } from 'node:path'
 import { decodeByteString, encodeByteString } from '@cephwire/codec'
-import { toBuffer } from '@cephwire/internal'
+import { temporaryName, toBuffer } from '@cephwire/internal'
 import { changedError, ifExists, joinPath } from './file-system.js'
 import { copyAcl, findAcls } from './local-acl.js'
 import type { FileHandle } from 'node:fs/promises'
@@ -86,7 +85,7 @@ export function localFileSystem(platform: NodeJS.Platform = process.platform): F
 
 /** Creates a file, and returns whether it is also found in another case or Unicode normalization. */
 async function probeFolding(directory: string): Promise<boolean> {
-  const name = `.cephwire-${randomBytes(8).toString('hex')}-\u00e9.partial`
+  const name = temporaryName().replace(/(?=\.partial)/, '-\u00e9')
   const pathOf = (spelling: string): Buffer => raw(joinPath(directory, spelling))
   await fs.writeFile(pathOf(name), '', { flag: 'wx' })
   try {

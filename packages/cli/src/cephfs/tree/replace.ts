@@ -1,9 +1,8 @@
 /*
   Atomic replacement of one file: the new file gets its name only when it is complete
 */
-import { randomBytes } from 'node:crypto'
 import { isError } from '@cephwire/codec'
-import { forEachConcurrent, toBuffer, withoutZeroBlocks } from '@cephwire/internal'
+import { forEachConcurrent, temporaryName, toBuffer, withoutZeroBlocks } from '@cephwire/internal'
 import { joinPath } from './file-system.js'
 import type { Extent, FileSystem, NewFile, Times } from './file-system.js'
 
@@ -64,7 +63,7 @@ export async function replaceWith(
   { fs, directory, path }: Target,
   create: (temporary: string) => Promise<void>
 ): Promise<void> {
-  const temporary = joinPath(directory, `.cephwire-${randomBytes(8).toString('hex')}.partial`)
+  const temporary = joinPath(directory, temporaryName())
   try {
     await create(temporary).catch((error: unknown) => {
       // The user knows the file by its final name.
