@@ -27,6 +27,7 @@ export const cephfsTool = {
     dryRun: ['--dry-run'],
     remove: ['-x', '--remove'],
     readOnly: ['--read-only'],
+    privileged: ['--privileged'],
     noSameOwner: ['--no-same-owner'],
     verbose: ['--verbose'],
     noProgress: ['--no-progress']

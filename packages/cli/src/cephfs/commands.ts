@@ -167,7 +167,7 @@ export const groups: Readonly<Record<string, Readonly<Record<string, Command>>>>
         'An SFTP client runs this command in place of ssh, or sshd runs it as a subsystem. It accepts the arguments ' +
         'that such clients pass to ssh. The program cephwire-sftp-server is the same command without arguments, for ' +
         'sftp -D and scp -D; it takes its flags from CEPH_ARGS.',
-      flags: ['readOnly', ...common],
+      flags: ['readOnly', 'privileged', ...common],
       run: sftpServer
     }
   }

@@ -22,7 +22,8 @@ const flags: ToolFlagHelp<CephfsFlags> = {
   dryRun: { help: 'Print the changes without making them' },
   remove: { help: 'Remove the attribute' },
   readOnly: { help: 'Refuse every change' },
-  noSameOwner: { help: 'Give entries the uid and gid of the requests, and files no setuid or setgid' },
+  privileged: { help: 'Let the client set any owner and mode, as root can' },
+  noSameOwner: { help: 'Give entries the uid and gid of the requests, and skip all that grants a privilege' },
   verbose: { help: 'Print each change' },
   noProgress: { help: 'Show no progress' }
 }

@@ -19,7 +19,7 @@ export async function sftpServer({ fs, flags, io, op }: CephfsContext): Promise<
     if (message !== lastMessage) printStderr(io, escapeLine(`cephfs: ${message}`)).catch(() => undefined)
     lastMessage = message
   }
-  await serveSftp(fs, stdioOf(io), { ...op, readOnly: flags.readOnly, onError })
+  await serveSftp(fs, stdioOf(io), { ...op, readOnly: flags.readOnly, privileged: flags.privileged, onError })
 }
 
 function stdioOf({ stdin, stdout }: Io): Duplex {

@@ -46,6 +46,8 @@ export const constants = {
 
 /** The permission bits of a mode, with setuid, setgid and sticky. */
 export const PERMISSION_BITS = 0o7777
+export const S_ISUID = 0o4000
+export const S_ISGID = 0o2000
 
 interface HasMode {
   readonly mode: number

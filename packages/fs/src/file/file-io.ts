@@ -5,7 +5,7 @@
 import { forEachConcurrent, mapConcurrent, ReadAhead, withoutZeroBlocks } from '@cephwire/internal'
 import { Cap, STAT_RSTAT } from '@cephwire/messages/mds'
 import { sendSetattr, setAttributes } from '../client/attributes.js'
-import { constants, isDirectory, PERMISSION_BITS } from '../core/constants.js'
+import { constants, isDirectory, PERMISSION_BITS, S_ISGID, S_ISUID } from '../core/constants.js'
 import { hasCode } from '../core/errors.js'
 import { STAT_MASK } from '../mds/resolver.js'
 import { CAP_LOST, mapObjects, readObjects, writeObjects } from './objects.js'
@@ -26,8 +26,6 @@ export const CHUNK_BYTES = 4 * 1024 * 1024
 export const CHUNKS_IN_FLIGHT = 4
 /** Largest file that `readFile()` reads, as in Node. */
 const MAX_READ_FILE_BYTES = 2 ** 31 - 1
-const S_ISUID = 0o4000
-const S_ISGID = 0o2000
 
 /** A range of a file that has been read. The parts outside of `extents` are holes. */
 export interface Chunk extends Extent {

@@ -7,8 +7,9 @@ import { NO_SNAP } from '@cephwire/messages/osd-ops'
 import { inherit } from '../client/acl.js'
 import { accessFlags } from '../client/client.js'
 import { refusalToCreate } from '../client/entries.js'
-import { constants, isDirectory, isEncrypted, isFile, isSymlink } from '../core/constants.js'
+import { constants, isDirectory, isEncrypted, isFile, isSymlink, S_ISGID } from '../core/constants.js'
 import { hasCode } from '../core/errors.js'
+import { isMember } from '../mds/request.js'
 import { isEntryName, isInSnapshot, isTooLong, MAX_LINKS, SNAP_DIR_NAME, targetOf } from '../mds/resolver.js'
 import { FileIo } from './file-io.js'
 import type { Filepath, InodeStat } from '@cephwire/messages/mds'
@@ -63,10 +64,13 @@ class Opening {
       if (isTooLong(name)) throw call.error('ENAMETOOLONG')
       if (isInSnapshot(dir)) throw call.error('EROFS')
       const refusal = await refusalToCreate(client, call, dir, 'file')
+      // As on Linux, a user cannot create a setgid file for the foreign group that it inherits from its directory.
+      const hasForeignGroup = (dir.inode.mode & S_ISGID) !== 0 && !isMember(client.identity, dir.inode.gid)
+      const allowed = hasForeignGroup && client.identity.uid !== 0 ? mode & ~S_ISGID : mode
       let opened: FileIo
       try {
         opened = await (refusal === undefined
-          ? this.#request(MdsOp.Create, at, inherit(call, dir.inode, mode, client.umask))
+          ? this.#request(MdsOp.Create, at, inherit(call, dir.inode, allowed, client.umask))
           : this.#request(MdsOp.Open, at))
       } catch (error) {
         throw refusal !== undefined && hasCode(error, 'ENOENT') ? refusal : error

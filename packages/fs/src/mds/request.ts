@@ -18,6 +18,8 @@ export interface Identity {
   readonly groups: readonly number[]
 }
 
+export const isMember = (user: Identity, gid: number): boolean => gid === user.gid || user.groups.includes(gid)
+
 /** Parameters of a request. */
 export interface RequestSpec {
   readonly op: number

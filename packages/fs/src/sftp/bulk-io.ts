@@ -6,6 +6,7 @@
   ignores the reply to Close.
 */
 import { ChunkWriter, settleAll } from '@cephwire/internal'
+import { CephFsTimeoutError } from '../core/errors.js'
 import { CHUNK_BYTES } from '../file/file-io.js'
 import type { Readable } from 'node:stream'
 import type { FileHandle } from '../file-handle.js'
@@ -32,13 +33,20 @@ class WriteBatch {
   readonly #writer: ChunkWriter
 
   constructor(handle: FileHandle, requestBytes: number) {
+    const timeout = new AbortController()
+    // If the cluster returned before the later chunks time out too, they would leave a gap that a resumed upload keeps.
+    const write = (data: Uint8Array, position: number): Promise<unknown> =>
+      handle.write(data, { position, signal: timeout.signal }).catch((error: unknown) => {
+        if (error instanceof CephFsTimeoutError) timeout.abort(error)
+        throw error
+      })
     this.#writer = new ChunkWriter({
       position: 0,
       // The client has to fill one chunk while the OSDs write another.
       chunkBytes: CLIENT_WINDOW * requestBytes >= 2 * CHUNK_BYTES ? CHUNK_BYTES : CHUNK_BYTES / 4,
       // The session limits the requests in flight.
       concurrency: Infinity,
-      write: (data, position) => this.#assign(data.length, handle.write(data, { position })),
+      write: (data, position) => this.#assign(data.length, write(data, position)),
       onError: error => {
         this.#hasFailed = true
         for (const { chunks, resolve } of this.#unsent.splice(0)) resolve(settleAll([...chunks, Promise.reject(error)]))
@@ -144,6 +152,7 @@ export class BulkIo {
   readonly #readingAhead: Set<BulkIo>
   #batch: WriteBatch | undefined
   #lastWrite: Promise<void> | undefined
+  #lastAppend: Promise<void> = Promise.resolve()
   /** The failed write with the lowest offset. */
   #gap: { readonly position: number; readonly error: unknown } | undefined
   #reader: SequentialReader | undefined
@@ -185,6 +194,11 @@ export class BulkIo {
       throw own.reason
     })
     return this.#lastWrite
+  }
+
+  /** Appends to the file. Once an append has failed, all later ones fail too, since they would take its place. */
+  append(data: Buffer): Promise<void> {
+    return (this.#lastAppend = this.#lastAppend.then(() => this.#handle.writeFile(data)))
   }
 
   async #writeInBatch(data: Buffer, position: number): Promise<void> {

@@ -5,9 +5,10 @@
   No path leads above the root, because the CephFS client resolves them all.
 */
 import { posix } from 'node:path'
-import { constants, PERMISSION_BITS } from '../core/constants.js'
+import { constants } from '../core/constants.js'
 import { ignoreCodes } from '../core/errors.js'
 import { joinPath, MAX_LINKS } from '../mds/resolver.js'
+import { setHandleAttrs, setPathAttrs } from './attributes.js'
 import { MAX_HANDLES } from './handles.js'
 import { ALL_FILES, reading, TREE, writing } from './order.js'
 import {
@@ -24,16 +25,19 @@ import {
   Refusal,
   Status
 } from './protocol.js'
-import type { FileHandle } from '../file-handle.js'
+import type { Client } from '../client/client.js'
 import type { FsPromises } from '../fs-promises.js'
 import type { StatsFs } from '../statfs.js'
+import type { User } from './attributes.js'
 import type { Handles } from './handles.js'
 import type { Claim } from './order.js'
-import type { Attrs, Entry, PacketReader, Reply } from './protocol.js'
+import type { Entry, PacketReader, Reply } from './protocol.js'
 
 /** The state of a session that requests use. */
 export interface Context {
   readonly fs: FsPromises
+  readonly client: Client
+  readonly user: User
   readonly handles: Handles
   readonly readOnly: boolean
 }
@@ -97,8 +101,8 @@ function read(packet: PacketReader, { handles }: Context): Job {
 
 function write(packet: PacketReader, { handles }: Context): Job {
   const [given, start, data] = [packet.bytes(), packet.u64(), packet.bytes()]
-  const { io, handle, flags } = handles.file(given)
-  if ((flags & O_APPEND) !== 0) return { claims: [writing(io.ino)], run: () => handle.writeFile(data) }
+  const { io, flags } = handles.file(given)
+  if ((flags & O_APPEND) !== 0) return { claims: [writing(io.ino)], run: () => io.append(data) }
   const end = start + data.length
   if (!Number.isSafeInteger(end)) throw new Refusal(Status.Failure, 'The file would be too large')
   return { claims: [{ ...writing(io.ino), range: { start, end } }], run: () => io.write(data, start) }
@@ -126,51 +130,21 @@ function fstat(packet: PacketReader, { handles }: Context): Job {
   return { claims: [reading(io.ino)], run: () => handle.stat({ bigint: true }).then(attrsReply) }
 }
 
-/** Sets each attribute even if another fails, and throws the last error. The mode follows the owner, whose change drops setuid. */
-async function setAttrs(
-  target: Pick<FileHandle, 'truncate' | 'chown' | 'chmod' | 'utimes'>,
-  attrs: Attrs
-): Promise<void> {
-  const { size, owner, mode, times } = attrs
-  const errors: unknown[] = []
-  const keep = (error: unknown): void => void errors.push(error)
-  if (size !== undefined) await target.truncate(size).catch(keep)
-  if (owner !== undefined) await target.chown(...owner).catch(keep)
-  if (mode !== undefined) await target.chmod(mode & PERMISSION_BITS).catch(keep)
-  if (times !== undefined) await target.utimes(...times).catch(keep)
-  if (errors.length > 0) throw errors.at(-1)
-}
-
-function setstat(packet: PacketReader, { fs }: Context): Job {
+function setstat(packet: PacketReader, context: Context): Job {
   const [path, attrs] = [packet.path(), packet.attrs()]
-  const target: Parameters<typeof setAttrs>[0] = {
-    truncate: size => fs.truncate(path, size),
-    chown: (uid, gid) => fs.chown(path, uid, gid),
-    chmod: mode => fs.chmod(path, mode),
-    utimes: (atime, mtime) => fs.utimes(path, atime, mtime)
-  }
-  return changeFile(() => setAttrs(target, attrs))
+  return changeFile(() => setPathAttrs(context, path, attrs, true))
 }
 
-function lsetstat(packet: PacketReader, { fs }: Context): Job {
+function lsetstat(packet: PacketReader, context: Context): Job {
   const [path, attrs] = [packet.path(), packet.attrs()]
   if (attrs.size !== undefined) throw new Refusal(Status.BadMessage, 'lsetstat does not set the size')
-  const target: Parameters<typeof setAttrs>[0] = {
-    truncate: size => fs.truncate(path, size),
-    chown: (uid, gid) => fs.lchown(path, uid, gid),
-    chmod: async mode => {
-      if ((await fs.lstat(path)).isSymbolicLink()) throw new Refusal(Status.Failure, 'A symbolic link has no mode')
-      await fs.lchmod(path, mode)
-    },
-    utimes: (atime, mtime) => fs.lutimes(path, atime, mtime)
-  }
-  return changeFile(() => setAttrs(target, attrs))
+  return changeFile(() => setPathAttrs(context, path, attrs, false))
 }
 
-function fsetstat(packet: PacketReader, { handles }: Context): Job {
+function fsetstat(packet: PacketReader, { handles, user }: Context): Job {
   const [given, attrs] = [packet.bytes(), packet.attrs()]
   const { io, handle } = handles.file(given)
-  return { claims: [writing(io.ino)], run: () => setAttrs(handle, attrs) }
+  return { claims: [writing(io.ino)], run: () => setHandleAttrs(handle, user, attrs) }
 }
 
 function statvfsReply({ bsize, blocks, bfree, bavail, files, ffree }: StatsFs<bigint>, readOnly: boolean): Reply {

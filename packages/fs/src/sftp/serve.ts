@@ -8,6 +8,11 @@ import type { CephFs } from '../cephfs.js'
 export interface ServeSftpOptions {
   /** Whether every change is refused, with the status "permission denied". Default: false. */
   readonly readOnly?: boolean | undefined
+  /**
+   * Whether the client may set any owner and any mode, as root can, and so create setuid programs of any user. Default: false,
+   * which allows the changes that the uid and the groups of `fs` could make on a mount.
+   */
+  readonly privileged?: boolean | undefined
   /** Signal that disconnects the client. Requests that have started still complete. */
   readonly signal?: AbortSignal | undefined
   /**
@@ -19,6 +24,7 @@ export interface ServeSftpOptions {
 
 const serveKinds = {
   readOnly: 'boolean',
+  privileged: 'boolean',
   signal: 'signal',
   onError: 'function'
 } as const satisfies OptionKinds<ServeSftpOptions>
@@ -39,8 +45,9 @@ const serveKinds = {
 export async function serveSftp(fs: CephFs, stream: Duplex, options: ServeSftpOptions = {}): Promise<void> {
   checkInstance(fs, 'opendir', 'a CephFs, from connect()', 'serveSftp')
   for (const method of ['read', 'write']) checkInstance(stream, method, 'a Duplex stream', 'serveSftp')
-  const { readOnly = false, signal, onError } = readOptions(options, serveKinds, 'serveSftp')
-  const session = new Session({ fs, stream, readOnly, onError: error => queueMicrotask(() => onError?.(error)) })
+  const { readOnly = false, privileged = false, signal, onError } = readOptions(options, serveKinds, 'serveSftp')
+  const report = (error: Error): void => queueMicrotask(() => onError?.(error))
+  const session = new Session({ fs, stream, readOnly, privileged, onError: report })
   if (signal?.aborted === true) session.fail(signal.reason)
   const unsubscribe = onAbort(signal, () => session.fail(signal?.reason))
   await session.run().finally(unsubscribe)

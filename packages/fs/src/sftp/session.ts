@@ -6,6 +6,7 @@
 */
 import { isError } from '@cephwire/codec'
 import { Channel, EndOfStream } from '@cephwire/internal'
+import { clientOf } from '../cephfs.js'
 import { CephFsClosedError, EvictedError, hasCode } from '../core/errors.js'
 import { Handles } from './handles.js'
 import { RequestOrder } from './order.js'
@@ -23,7 +24,7 @@ import {
 } from './protocol.js'
 import { decodeRequest, extensions } from './requests.js'
 import type { Duplex } from 'node:stream'
-import type { FsPromises } from '../fs-promises.js'
+import type { CephFs } from '../cephfs.js'
 import type { Reply } from './protocol.js'
 import type { Context, Job } from './requests.js'
 
@@ -31,9 +32,10 @@ import type { Context, Job } from './requests.js'
 export const MAX_IN_FLIGHT_REQUESTS = 128
 
 export interface SessionInit {
-  readonly fs: FsPromises
+  readonly fs: CephFs
   readonly stream: Duplex
   readonly readOnly: boolean
+  readonly privileged: boolean
   readonly onError: (error: Error) => void
 }
 
@@ -61,10 +63,12 @@ export class Session {
   #failure: { readonly error: unknown } | undefined
 
   constructor(init: SessionInit) {
-    const { fs, stream, readOnly } = init
+    const { fs, stream, readOnly, privileged } = init
+    const client = clientOf(fs)
+    const user = privileged || client.identity.uid === 0 ? undefined : client.identity
     this.#init = init
     this.#channel = new Channel(stream)
-    this.#context = { fs, readOnly, handles: new Handles() }
+    this.#context = { fs, client, user, readOnly, handles: new Handles() }
     stream.once('close', () => this.#wake?.())
   }
 

@@ -12,7 +12,7 @@ import { ACCESS_ACL, DEFAULT_ACL } from '../client/acl.js'
 import { changeXattr, sendSetattr, setAttributes, xattrMask } from '../client/attributes.js'
 import { refusalToCreate, removeEntry } from '../client/entries.js'
 import { Call } from '../core/call.js'
-import { constants, isDirectory } from '../core/constants.js'
+import { constants, isDirectory, S_ISGID } from '../core/constants.js'
 import { toStoredDevice } from '../core/device.js'
 import { hasCode, ignoreCodes } from '../core/errors.js'
 import { CHUNKS_IN_FLIGHT } from '../file/file-io.js'
@@ -46,7 +46,6 @@ export type FileData = Iterable<DataExtent> | AsyncIterable<DataExtent>
 
 const { S_IRUSR, S_IWUSR, S_IRWXU } = constants
 const PRIVATE_MODE = S_IRUSR | S_IWUSR
-const S_ISGID = 0o2000
 
 const hasOwner = ({ attributes }: Metadata): boolean => attributes.uid !== undefined
 

@@ -13,7 +13,7 @@ import * as acl from '../client/acl.js'
 import { checkWritable } from '../client/attributes.js'
 import { MAX_TARGET_BYTES, mkdirRecursive } from '../client/entries.js'
 import * as args from '../core/arguments.js'
-import { isDirectory } from '../core/constants.js'
+import { isDirectory, S_ISGID, S_ISUID } from '../core/constants.js'
 import { ignoreCodes } from '../core/errors.js'
 import { CHUNK_BYTES } from '../file/file-io.js'
 import { isTooLong, joinPath, namesOf, SNAP_DIR_NAME } from '../mds/resolver.js'
@@ -61,7 +61,6 @@ const MAX_BUFFERED_EXTENTS = 256
 const MAX_WARNINGS = 100
 /** Last time that CephFS can store, in nanoseconds. */
 const MAX_TIME = 2n ** 32n * format.NANOS_PER_SECOND - 1n
-const SET_ID_BITS = 0o6000
 
 /** A directory of the destination, with the entry whose mode and times it has yet to get. */
 interface Directory {
@@ -325,7 +324,7 @@ class Import {
       else await this.#warn(`the xattr ${name} is skipped in an import without owners`)
     }
 
-    let mode = isSymlink ? 0o777 : sameOwner ? entry.mode : entry.mode & ~SET_ID_BITS
+    let mode = isSymlink ? 0o777 : sameOwner ? entry.mode : entry.mode & ~(S_ISUID | S_ISGID)
     const acls = new Map<string, Uint8Array>()
     for (const [name, text] of [
       [acl.ACCESS_ACL, entry.acls.access],
