@@ -120,7 +120,10 @@ export class Destination {
     const spec =
       type === 'SymbolicLink'
         ? { op: MdsOp.Symlink, path2: { ino: 0n, path: target } }
-        : { op: MdsOp.Mknod, args: encode(mknodArgs, { mode: TYPE_BITS[type] | PRIVATE_MODE, rdev: toStoredDevice(rdev) }) }
+        : {
+            op: MdsOp.Mknod,
+            args: encode(mknodArgs, { mode: TYPE_BITS[type] | PRIVATE_MODE, rdev: toStoredDevice(rdev) })
+          }
     const create = async (name: string): Promise<Target> => {
       const path = entryAt(this.#dir, name)
       const { inode } = await this.#client.mds.request(this.#call, { ...spec, path, data: encodeAcls(metadata) })

@@ -156,10 +156,23 @@ export class Attributes {
     if ((this.#fs.storedMtime?.(mtimeMs) ?? mtimeMs) !== mtimeMs)
       await this.#warn('times before 1970 or after 2106', path)
     const type = typeOf(source)
-    if (this.#hasFoundXattrs || type === 'symlink') return
-    if (!(await this.#source!.hasXattrs(type === 'directory' ? joinPath(path, '.') : path))) return
+    if (this.#hasFoundXattrs || type === 'symlink' || this.#source!.findXattrs !== undefined) return
+    if (await this.#source!.hasXattrs(type === 'directory' ? joinPath(path, '.') : path)) await this.#warnOfXattrs(path)
+  }
+
+  /** Warns of the xattrs in a file or a tree that the user has named, if `checkSource()` does not look for them. */
+  async checkTop(path: string, isDirectory: boolean, signal: AbortSignal): Promise<void> {
+    const source = this.#source!
+    if (this.#policy !== 'archive' || this.#hasFoundXattrs || source.findXattrs === undefined) return
+    const finding = isDirectory ? source.findXattrs(path, signal) : source.hasXattrs(path).then(has => has && path)
+    // The copy reports a source that cannot be read.
+    const found = await finding.catch(() => undefined)
+    if (typeof found === 'string') await this.#warnOfXattrs(found)
+  }
+
+  #warnOfXattrs(path: string): Promise<void> {
     this.#hasFoundXattrs = true
-    await this.#warn('ACLs and extended attributes', path)
+    return this.#warn('ACLs and extended attributes', path)
   }
 
   /** Sets the owner, or else the group alone. Returns the owner that the inode then has. */

@@ -125,6 +125,8 @@ export class TreeCopy {
   /** Copies files and directories into an existing directory. */
   async copyInto(sources: readonly Required<Source>[], directory: string): Promise<void> {
     const realPath = await this.#options.destination.realpath?.(directory)
+    for (const { path, isDirectory } of sources)
+      await this.#attributes.checkTop(path, isDirectory, this.#options.walk.signal)
     await this.#copyEntries(sources, { from: '', to: directory, isNew: false, realPath }, true)
   }
 
@@ -139,6 +141,7 @@ export class TreeCopy {
     const existing = await ifExists(destination.stat(to))
     if (existing !== undefined && typeOf(existing) !== 'directory') throw notDirectoryError(to)
     const realPath = existing && (await destination.realpath?.(to))
+    await this.#attributes.checkTop(from, true, this.#options.walk.signal)
     await this.#copyDirectory({ from, to, isNew: existing === undefined, realPath }, stats, existing, true)
   }
 

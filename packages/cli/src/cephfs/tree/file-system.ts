@@ -79,6 +79,8 @@ export interface FileSystem {
   chmod(path: string, mode: number): Promise<void>
   /** Returns whether an entry is known to have an ACL or another extended attribute. */
   hasXattrs(path: string): Promise<boolean>
+  /** Returns a path in a tree for which `hasXattrs()` holds, where that is cheaper than a call for each entry. */
+  findXattrs?(top: string, signal: AbortSignal): Promise<string | undefined>
   /** Gives a file the access ACL of another, or none. A chmod has to follow. Returns false if it cannot. */
   copyAcl(from: string, to: string): Promise<boolean>
   /** Sets the times, without following a symbolic link. */

@@ -5,22 +5,34 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { promises as fs } from 'node:fs'
+import { posix } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { FileHandle } from 'node:fs/promises'
 
 /** O_PATH of Linux, which opens a file without the permission to read it. */
 const O_PATH = 0o10000000
-/** A line of `ls -il` whose mode ends in the mark of an ACL. */
-const LINE_WITH_ACL = /^ *(\d+) \S{10}\+/
+/** A line of `ls -iln` whose mode ends in the mark of an ACL, with the inode number and the name. */
+const LINE_WITH_ACL = /^ *(\d+) \S{10}\+[ \d,]+\w{3} +\d+ +[\d:]+ (.*)/
+/** The line with which `ls -R` begins a directory. */
+const HEADING = /^\/dev\/fd\/3\/(.*):$/
 
 /** Runs a program that has the files as /dev/fd/3 and up. Returns false if it is missing or fails. */
-async function run(command: string, paths: readonly Buffer[], onLine?: (line: string) => void): Promise<boolean> {
+async function run(
+  command: string,
+  paths: readonly Buffer[],
+  onLine?: (line: string) => void,
+  signal?: AbortSignal
+): Promise<boolean> {
   const [program = '', ...args] = command.split(' ')
   const files: FileHandle[] = []
   try {
     for (const path of paths) files.push(await fs.open(path, O_PATH))
     const env = { PATH: process.env['PATH'], LC_ALL: 'C' }
-    const child = spawn(program, args, { env, stdio: ['ignore', 'pipe', 'ignore', ...files.map(({ fd }) => fd)] })
+    const child = spawn(program, args, {
+      env,
+      signal,
+      stdio: ['ignore', 'pipe', 'ignore', ...files.map(({ fd }) => fd)]
+    })
     if (onLine !== undefined && child.stdout) createInterface({ input: child.stdout }).on('line', onLine)
     return await once(child, 'close').then(
       ([code]) => code === 0,
@@ -38,6 +50,22 @@ export async function findAcls(directory: Buffer): Promise<Set<bigint>> {
     const ino = LINE_WITH_ACL.exec(line)?.[1]
     if (ino !== undefined) found.add(BigInt(ino))
   })
+  return found
+}
+
+/** Returns the relative path of an entry of a tree that has an ACL, with `?` for unprintable bytes. */
+export async function findAclInTree(top: Buffer, signal: AbortSignal): Promise<string | undefined> {
+  const stop = new AbortController()
+  let directory = ''
+  let found: string | undefined
+  const onLine = (line: string): void => {
+    directory = HEADING.exec(line)?.[1] ?? directory
+    const name = LINE_WITH_ACL.exec(line)?.[2]
+    if (name === undefined || name === '..') return
+    found ??= posix.join(directory, name)
+    stop.abort()
+  }
+  await run('ls -f -Rilnq /dev/fd/3/', [top], onLine, AbortSignal.any([signal, stop.signal]))
   return found
 }
 

@@ -3,7 +3,7 @@ import { posix } from 'node:path'
 import { decodeByteString, encodeByteString } from '@cephwire/codec'
 import { temporaryName, toBuffer } from '@cephwire/internal'
 import { changedError, ifExists, joinPath } from './file-system.js'
-import { copyAcl, findAcls } from './local-acl.js'
+import { copyAcl, findAclInTree, findAcls } from './local-acl.js'
 import type { FileHandle } from 'node:fs/promises'
 import type { Extent, FileSystem, NewFile } from './file-system.js'
 
@@ -72,6 +72,10 @@ export function localFileSystem(platform: NodeJS.Platform = process.platform): F
       aclsByDirectory.set(directory, finding)
       const acls = await finding
       return acls.size > 0 && acls.has((await fs.lstat(raw(path), { bigint: true })).ino)
+    },
+    async findXattrs(top, signal) {
+      const found = platform === 'linux' ? await findAclInTree(raw(top), signal) : undefined
+      return found && joinPath(top, found)
     },
     copyAcl: (from, to) => copyAcl(raw(from), raw(to)),
     // Node interprets a negative number, but not a negative string, as the current time.
