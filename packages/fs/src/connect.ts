@@ -4,6 +4,7 @@ import { connect as connectToRados } from '@cephwire/rados'
 import { CephFs } from './cephfs.js'
 import { Client } from './client/client.js'
 import { MAX_ID, readSettings } from './client/settings.js'
+import { Stalls } from './client/stalls.js'
 import { parsePath } from './core/arguments.js'
 import { Call, Calls } from './core/call.js'
 import { isDirectory } from './core/constants.js'
@@ -13,6 +14,7 @@ import type { OptionKinds } from '@cephwire/internal'
 import type { FSMap, Filesystem } from '@cephwire/maps'
 import type { WatchIterator } from '@cephwire/mon-client'
 import type { Rados, RadosOptions } from '@cephwire/rados'
+import type { StallListener } from './client/stalls.js'
 import type { Identity } from './mds/request.js'
 
 /** Options of `connect()`, which extend the options of rados and mon-client. */
@@ -45,6 +47,12 @@ export interface CephFsOptions extends RadosOptions {
   readonly groups?: readonly number[] | undefined
   /** Permission bits that new files and directories do not get. Default: 0o022. */
   readonly umask?: number | undefined
+  /**
+   * Makes calls wait out a stall, as a mount does: a full or paused pool, an inactive PG, and an MDS that is missing, recovers or
+   * waits for another client. Called repeatedly while the stall lasts, and must not throw. As long as it returns true, the default
+   * timeout does not run. With a `timeout` or a rados_osd_op_timeout, calls fail as they do without it.
+   */
+  readonly onStall?: StallListener | undefined
   /** Whether the client keeps the process alive while no call is in flight. Default: false, as with `node:fs`. */
   readonly ref?: boolean
 }
@@ -196,12 +204,17 @@ export async function connect(options: CephFsOptions = {}): Promise<CephFs> {
       cleanups.push(() => maps[Symbol.asyncDispose]())
       const above =
         subvolume === undefined ? [] : namesOf(await findSubvolume(call, options.mon ?? mon, map.fsName, subvolume))
+      const { onStall } = options
+      const waitsOutStalls = onStall !== undefined && (rados.timeout ?? 0) === 0
+      const stalls = waitsOutStalls ? new Stalls(rados, clock, map.metadataPool, onStall) : undefined
+      cleanups.push(() => stalls?.close())
       client = new Client({
         rados,
         connect: (daemon, options) => mon.connectToMds(daemon, { ...options, timeout: 0, background: true }),
         map,
         clock,
         timeout: timeoutOf(),
+        stalls,
         identity: identityOf({ uid: uid ?? settings.uid, gid: gid ?? settings.gid, groups: givenGroups }),
         settings,
         umask,

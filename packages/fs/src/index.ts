@@ -1,6 +1,7 @@
 /** CephFS client with the API of `node:fs/promises`: reads and writes files without a mount and without libcephfs. */
 export { connect } from './connect.js'
 export type { CephFsOptions } from './connect.js'
+export type { StallListener } from './client/stalls.js'
 export { CephFs } from './cephfs.js'
 export type { Quota, Snapshot, Usage } from './cephfs.js'
 export { FsPromises } from './fs-promises.js'

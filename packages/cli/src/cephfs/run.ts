@@ -6,6 +6,7 @@ import { alternatives } from '../help/page.js'
 import { withSpinner } from '../terminal/progress.js'
 import { argumentCountError, findCommand, refusedFlag } from '../tool/commands.js'
 import { printToolHelp } from '../tool/run.js'
+import { waitOutStalls } from '../tool/stalls.js'
 import { parseSize } from '../tool/values.js'
 import { cephfsTool } from './arguments.js'
 import { cephfsTable } from './commands.js'
@@ -42,7 +43,7 @@ export async function runCephfs({ flags, line }: CephfsLine, io: Io): Promise<nu
 
   const execute = async (mon: MonClient): Promise<number> => {
     try {
-      await withFileSystem({ ...options, mon, reuseMon: true }, io, fs =>
+      await withFileSystem({ ...options, mon, reuseMon: true, onStall: waitOutStalls('cephfs', io) }, io, fs =>
         command.run({ fs, args, flags, io, op, failures })
       )
     } catch (error) {

@@ -16,6 +16,7 @@ import { temporaryDirectory } from '../support/files.js'
 import { brokenOutput, fakeIo } from '../support/io.js'
 import { readTree, writeTree } from '../support/trees.js'
 import { expectGitToAccept } from './cephfs-git.js'
+import { describeStalls } from './cephfs-stalls.js'
 import { describeVolumes } from './cephfs-volumes.js'
 import type { Cluster } from '@cephwire/tools/ceph'
 import type { Entry } from '../../src/cephfs/tree/file-system.js'
@@ -252,6 +253,17 @@ fs.shutdown()`)
       expect(await cephfs(`sync put ${local('tight')} /tight`)).to.match(/^12 copied/)
     })
 
+    it('ls -l shows the size of a file that another client has not flushed', async () => {
+      const other = await connect({ conf: cluster.conf })
+      try {
+        await other.mkdir('/growing')
+        await (await other.open('/growing/log', 'w')).write('12345')
+        expect(await cephfs('ls -l /growing')).to.match(/ 5 [\d-]+ [\d:]+ log\n$/)
+      } finally {
+        await other.close()
+      }
+    })
+
     itWith('a repository that isomorphic-git has made in CephFS passes git fsck after get -r', ['git'], async () => {
       await expectGitToAccept(cluster.conf, local('repository'), dir => cephfs(`get -r ${dir} ${local('repository')}`))
     })
@@ -431,6 +443,7 @@ fs.shutdown()`)
       })
     }
 
+    describeStalls(() => cluster)
     describeVolumes(() => cluster)
   })
 }

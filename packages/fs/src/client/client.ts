@@ -35,7 +35,7 @@ import type { Clock } from '@cephwire/internal'
 import type { MDSMap } from '@cephwire/maps'
 import type { DecodedMdsMessage } from '@cephwire/messages/mds'
 import type { Pool, Rados } from '@cephwire/rados'
-import type { CallOptions } from '../core/call.js'
+import type { CallOptions, StallPolicy } from '../core/call.js'
 import type { CallRef, ErrorFactory } from '../core/errors.js'
 import type { Access } from '../mds/held-cap.js'
 import type { Identity } from '../mds/request.js'
@@ -49,6 +49,7 @@ export interface ClientInit {
   readonly clock: Clock
   /** Default timeout in milliseconds. */
   readonly timeout: number
+  readonly stalls?: StallPolicy | undefined
   readonly identity: Identity
   readonly umask: number
   readonly settings?: ClientSettings
@@ -129,6 +130,7 @@ export class Client {
     map,
     clock,
     timeout,
+    stalls,
     identity,
     umask,
     settings,
@@ -141,7 +143,7 @@ export class Client {
     this.umask = umask
     this.settings = settings ?? defaultSettings
     this.#onClosed = onClosed
-    this.calls = new Calls(clock, timeout)
+    this.calls = new Calls(clock, timeout, stalls)
     this.#background = new Calls(clock, 0)
     const request = (op: number, ino: bigint, args: Uint8Array, rank?: number): Promise<unknown> =>
       this.mds.request(new Call(this.#background, { syscall: 'open' }), { op, path: { ino, path: '' }, args, rank })
@@ -202,10 +204,11 @@ export class Client {
   }
 
   /** Runs a request to the monitors or a read of an OSD, which enforces the timeout itself. */
-  request<T>(call: Call, start: (options: { signal: AbortSignal; timeout: number }) => Promise<T>): Promise<T> {
+  request<T>(call: Call, start: (options: { signal: AbortSignal; timeout?: number }) => Promise<T>): Promise<T> {
     return call.wait<T>(({ resolve, fail }) => {
       const controller = this.controllers.acquire()
-      start({ signal: controller.signal, timeout: call.timeout }).then(
+      // rados waits out a stall only with its default timeout.
+      start({ signal: controller.signal, ...(call.stalls === undefined && { timeout: call.timeout }) }).then(
         result => {
           resolve(result)
           this.controllers.release(controller)

@@ -24,6 +24,17 @@ export interface Waiter<T> {
   readonly fail: (error: ErrorFactory) => void
 }
 
+/** Decides which waits outlast the default timeout. */
+export interface StallPolicy {
+  /** Returns whether the last `since` milliseconds of a wait belong to a stall, and do not count towards the timeout. */
+  waitsOut(cause: TimeoutCause, since: number): boolean
+  /** Pauses after a change was refused for lack of space, by the MDS or by a data pool. Returns whether to repeat it. */
+  waitForSpace(call: Call, dataPool?: number): Promise<boolean>
+}
+
+/** Interval at which a wait looks for a stall. */
+const STALL_CHECK_MS = 3000
+
 /** One call of a public method, or one step of a recursive call. */
 export class Call implements CallRef {
   readonly syscall: string
@@ -31,17 +42,20 @@ export class Call implements CallRef {
   readonly dest: string | undefined
   readonly signal: AbortSignal | undefined
   readonly timeout: number
+  /** Undefined if the call does not wait out stalls, as with a timeout of its own. */
+  stalls: StallPolicy | undefined
   readonly #calls: Calls
   /** Number of changes that have been sent and not refused. The steps of a call share the counter. */
   #changes = { count: 0 }
 
-  constructor(calls: Calls, { syscall, path, dest }: CallRef, { signal, timeout = calls.timeout }: CallOptions = {}) {
+  constructor(calls: Calls, { syscall, path, dest }: CallRef, { signal, timeout }: CallOptions = {}) {
     this.#calls = calls
     this.syscall = syscall
     this.path = path
     this.dest = dest
     this.signal = signal
-    this.timeout = timeout
+    this.timeout = timeout ?? calls.timeout
+    this.stalls = timeout === undefined ? calls.stalls : undefined
   }
 
   get mayHaveExecuted(): boolean {
@@ -57,6 +71,7 @@ export class Call implements CallRef {
   step(syscall: string, path?: string, dest?: string): Call {
     const step = new Call(this.#calls, { syscall, path, dest }, this)
     step.#changes = this.#changes
+    step.stalls = this.stalls
     return step
   }
 
@@ -73,7 +88,7 @@ export class Call implements CallRef {
    */
   wait<T>(start: (waiter: Waiter<T>) => (() => void) | undefined, diagnose?: () => TimeoutCause): Promise<T> {
     const { signal, timeout } = this
-    const { waits, clock, stopped } = this.#calls
+    const { waits, stopped } = this.#calls
     return new Promise((resolve, reject) => {
       signal?.throwIfAborted()
       if (stopped !== undefined) throw stopped(this)
@@ -90,9 +105,7 @@ export class Call implements CallRef {
       }
       const unsubscribe = onAbort(signal, () => giveUp(() => signal?.reason as Error))
       const cancelTimer =
-        diagnose === undefined || timeout === 0
-          ? undefined
-          : setTimer(clock, timeout, () => giveUp(call => new CephFsTimeoutError(call, timeout, diagnose())))
+        diagnose && this.#watch(diagnose, () => giveUp(call => new CephFsTimeoutError(call, timeout, diagnose())))
       waits.add(giveUp)
       try {
         work.cancel = start({
@@ -107,6 +120,21 @@ export class Call implements CallRef {
         giveUp(() => error as Error)
       }
     })
+  }
+
+  /** Calls `expire` after the timeout, which a stall restarts. Returns the function that cancels this. */
+  #watch(diagnose: () => TimeoutCause, expire: () => void): (() => void) | undefined {
+    const { timeout, stalls } = this
+    const { clock } = this.#calls
+    if (stalls === undefined) return timeout === 0 ? undefined : setTimer(clock, timeout, expire)
+    let waited = 0
+    const check = (): void => {
+      waited = stalls.waitsOut(diagnose(), STALL_CHECK_MS) ? 0 : waited + STALL_CHECK_MS
+      if (timeout > 0 && waited >= timeout) expire()
+      else cancel = setTimer(clock, STALL_CHECK_MS, check)
+    }
+    let cancel = setTimer(clock, STALL_CHECK_MS, check)
+    return () => cancel()
   }
 
   /** Waits for a promise as `wait()` does. A timeout or an abort cancels only the wait. */
@@ -124,6 +152,7 @@ export class Calls {
   readonly clock: Clock
   /** Default timeout in milliseconds. */
   readonly timeout: number
+  readonly stalls: StallPolicy | undefined
   /** Functions that cancel the current waits. */
   readonly waits = new Set<(error: ErrorFactory) => void>()
   /** Keeps the process alive, since the sockets and timers of the client do not. */
@@ -134,8 +163,9 @@ export class Calls {
   isDraining = false
   #onDrained: (() => void) | undefined
 
-  constructor(clock: Clock, timeout: number) {
+  constructor(clock: Clock, timeout: number, stalls?: StallPolicy) {
     this.clock = clock
+    this.stalls = stalls
     this.timeout = timeout
   }
 

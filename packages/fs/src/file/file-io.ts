@@ -285,7 +285,10 @@ export class FileIo implements Target {
           await writeObjects(this.#client, call, this.inode, ref, offset, chunk)
           return this.#noteExtension(call, ref, offset + length)
         } catch (error) {
-          if (error !== CAP_LOST) throw error
+          // The wait for space holds no cap reference, so that other clients can use or remove the file.
+          const repeats =
+            hasCode(error, 'ENOSPC', 'EDQUOT') && (await call.stalls?.waitForSpace(call, ref.data.layout.poolId))
+          if (error !== CAP_LOST && repeats !== true) throw error
         }
       }
     }

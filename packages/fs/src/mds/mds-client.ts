@@ -83,6 +83,7 @@ export class MdsClient {
     try {
       return await this.#submit(call, spec)
     } catch (error) {
+      if (hasCode(error, 'ENOSPC') && (await call.stalls?.waitForSpace(call)) === true) return this.request(call, spec)
       if (!hasCode(error, 'ESTALE')) throw error
     }
     // The rank does not have an inode in memory. A lookup by number loads it, at its authoritative rank.

@@ -115,6 +115,9 @@ export class Ranks {
     const session = this.#sessions.get(rank)
     const fault = session?.fault ?? (session?.isLive === true ? undefined : 'it has not opened or renewed the session')
     if (fault === undefined) return undefined
+    if (daemon.laggySince.sec > 0) {
+      return { reason: 'no-mds', hint: `no MDS is active for ${subject}: mds.${daemon.name} is laggy or has crashed` }
+    }
     return { reason: 'unreachable', hint: `mds.${daemon.name}, ${subject}, cannot be reached: ${fault}` }
   }
 

@@ -11,10 +11,12 @@ import { NO_SNAP } from '@cephwire/messages/osd-ops'
 import { expect } from 'chai'
 import { CephFs } from '../../src/cephfs.js'
 import { Client } from '../../src/client/client.js'
+import { Stalls } from '../../src/client/stalls.js'
 import type { MDSMap } from '@cephwire/maps'
 import type { InodeStat, MClientCaps, MClientReply, MClientRequest, SnapRealmInfo } from '@cephwire/messages/mds'
 import type { Message, OutgoingMessage } from '@cephwire/messenger'
 import type { PoolView, Rados } from '@cephwire/rados'
+import type { StallListener } from '../../src/client/stalls.js'
 import type { MdsConnection } from '../../src/mds/session.js'
 
 const { Cap, CapOp, MdsOp, SessionOp } = wire
@@ -230,7 +232,21 @@ class ScriptedOsds {
   /** Whether writes wait unsent until they are aborted. */
   isPaused = false
   readonly ops: OsdOp[] = []
-  readonly mon = { statfs: () => Promise.resolve({ kb: 8, kbAvail: 4 }) }
+  /** Error of each write. */
+  refusal: Error | undefined
+  readonly sinceStall = Infinity
+  readonly osdmap = {
+    flags: 0,
+    pools: new Map([[1n, { flags: 0n }]]),
+    poolNames: new Map([
+      [1n, 'meta'],
+      [2n, 'data']
+    ])
+  }
+  readonly mon = {
+    statfs: () => Promise.resolve({ kb: 8, kbAvail: 4 }),
+    watch: { osdmap: () => [{ map: this.osdmap }] }
+  }
   #onEpoch = (): void => undefined
 
   setEpoch(epoch: number): void {
@@ -245,6 +261,7 @@ class ScriptedOsds {
 
   #with(view: PoolView): object {
     const send = async (oid: string, offset: number, data?: Buffer, signal?: AbortSignal): Promise<void> => {
+      if (data !== undefined && this.refusal !== undefined) throw this.refusal
       if (this.isPaused) await abortable(signal, () => () => undefined)
       for (let hold; (hold = view.beforeSend?.()) !== undefined;) await hold
       await new Promise<void>(complete => {
@@ -269,7 +286,7 @@ class ScriptedOsds {
 export function mapOf(...ranks: (number | readonly [gid: number, state: number])[]): MDSMap {
   const daemons = ranks.map((each, rank) => {
     const [gid, state] = typeof each === 'number' ? [each, MdsState.ACTIVE] : each
-    return { globalId: BigInt(gid), name: `${gid}`, rank, state }
+    return { globalId: BigInt(gid), name: `${gid}`, rank, state, laggySince: { sec: 0, nsec: 0 } }
   })
   return {
     epoch: 1,
@@ -297,9 +314,11 @@ export class Scene {
   /** Prepares each new connection. */
   onConnect: (mds: ScriptedMds) => void = () => undefined
 
-  constructor(map = mapOf(1), groups: readonly number[] = []) {
+  constructor(map = mapOf(1), groups: readonly number[] = [], onStall?: StallListener) {
+    const rados = this.osds as unknown as Rados
     this.client = new Client({
-      rados: this.osds as unknown as Rados,
+      rados,
+      stalls: onStall && new Stalls(rados, this.clock, 1n, onStall),
       connect: () => {
         const mds = new ScriptedMds()
         this.onConnect(mds)
@@ -343,13 +362,13 @@ export class Scene {
 }
 
 /** Returns a function that creates a Scene with open sessions. The client is stopped after the test. */
-export function useScenes(): (map?: MDSMap, groups?: readonly number[]) => Promise<Scene> {
+export function useScenes(): (...args: ConstructorParameters<typeof Scene>) => Promise<Scene> {
   const scenes: Scene[] = []
   afterEach(() => {
     for (const { client } of scenes.splice(0)) client.stop(() => new Error('The test has ended'))
   })
-  return async (map, groups) => {
-    const scene = new Scene(map, groups)
+  return async (...args) => {
+    const scene = new Scene(...args)
     scenes.push(scene)
     scene.client.ranks.use()
     await scene.settle()

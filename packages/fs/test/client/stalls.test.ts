@@ -1,0 +1,75 @@
+import { Errno } from '@cephwire/codec'
+import { MdsState, OSDMapFlag, PoolFlag } from '@cephwire/maps'
+import { MdsOp } from '@cephwire/messages/mds'
+import { RadosError } from '@cephwire/rados'
+import { expect } from 'chai'
+import { mapOf, track, useScenes } from '../support/scripted.js'
+import type { Scene } from '../support/scripted.js'
+
+const MINUTE = 60_000
+
+describe('a client with onStall', () => {
+  const start = useScenes()
+
+  async function begin(waits = true): Promise<{ scene: Scene; causes: Set<string> }> {
+    const causes = new Set<string>()
+    const scene = await start(mapOf(1), [], ({ reason, hint }) => causes.add(`${reason}: ${hint}`).size > 0 && waits)
+    return { scene, causes }
+  }
+
+  it('a call waits for an MDS that recovers, and completes when it is active', async () => {
+    const { scene, causes } = await begin()
+    await scene.setMap([2, MdsState.REPLAY])
+    const stat = track(scene.fs.stat('/file'))
+    await scene.settle(2 * MINUTE)
+    expect([stat.state, ...causes].join()).to.match(/^pending,no-mds: .* is up:replay$/)
+    await scene.failOver()
+    expect(stat.state).to.equal('resolved')
+  })
+
+  it('a slow MDS is reported as paused OSDs if the osdmap says so', async () => {
+    const { scene, causes } = await begin()
+    scene.mds.autoReply.requests = false
+    scene.osds.osdmap.flags = OSDMapFlag.PAUSEWR
+    const stat = track(scene.fs.stat('/file'))
+    await scene.settle(2 * MINUTE)
+    expect([stat.state, ...causes]).to.deep.equal(['pending', 'paused: the OSDs are paused: run ceph osd unpause'])
+  })
+
+  it('a call times out if it has a timeout of its own, if the listener declines, or if the MDS cannot be reached', async () => {
+    for (const kind of ['timeout', 'declined', 'unreachable']) {
+      const { scene } = await begin(kind !== 'declined')
+      scene.mds.autoReply.requests = false
+      if (kind === 'unreachable') scene.mds.lastError = new Error('no route')
+      const stat = track(scene.fs.stat('/file', kind === 'timeout' ? { timeout: 30_000 } : {}))
+      await scene.settle(31_000)
+      expect(stat.error, kind).to.include({ code: 'ERR_CEPH_FS_TIMEOUT' })
+    }
+  })
+
+  it('a write to a full pool is repeated until the pool has space', async () => {
+    const { scene, causes } = await begin()
+    const handle = await scene.fs.open('/file', 'r+')
+    scene.osds.refusal = new RadosError(Errno.EDQUOT, { pool: 'data', oid: 'a' })
+    const write = track(handle.write('new'))
+    await scene.settle(2 * MINUTE)
+    expect([write.state, ...causes]).to.deep.equal(['pending', 'pool-full: pool data is full'])
+    scene.osds.refusal = undefined
+    await scene.settle(1000)
+    expect([write.state, ...scene.osds.ops.map(({ data }) => String(data))]).to.deep.equal(['resolved', 'new'])
+  })
+
+  it('ENOSPC of an MDS is waited out only if the metadata pool is full', async () => {
+    const { scene, causes } = await begin()
+    scene.mds.override = ({ op }) => (op === MdsOp.Mkdir ? { result: -Errno.ENOSPC } : undefined)
+    const refused = track(scene.fs.mkdir('/a'))
+    await scene.settle(1000)
+    expect(refused.error).to.include({ code: 'ENOSPC' })
+    scene.osds.osdmap.pools.set(1n, { flags: PoolFlag.FULL })
+    const waiting = track(scene.fs.mkdir('/a'))
+    await scene.settle(MINUTE)
+    scene.mds.override = () => undefined
+    await scene.settle(1000)
+    expect([waiting.state, ...causes]).to.deep.equal(['resolved', 'pool-full: pool meta is full'])
+  })
+})
