@@ -27,6 +27,7 @@ export const debianPackages = {
   bash: 'bash',
   bsdtar: 'libarchive-tools',
   chromium: 'chromium',
+  'dpkg-deb': 'dpkg',
   dumpcap: 'wireshark-common',
   fio: 'fio',
   fish: 'fish',

@@ -23,10 +23,17 @@ const CHECKSUM: Field = [148, 8]
 /** The directory of a long name. GNU tar's own format has another magic, and other fields here. */
 const PREFIX: Field = [345, 155]
 const USTAR = { magic: 'ustar', version: '00' }
+const GNU_MAGIC = 'ustar  '
 const SPACE = 0x20
 
 /** The fields of a block. An invalid number is NaN. */
-export type Header = Readonly<Record<'name' | 'flag' | 'linkname', string> & Record<keyof typeof NUMBERS, number>>
+export interface Header extends Readonly<Record<keyof typeof NUMBERS, number>> {
+  /** The format that the magic stands for. A pax archive has ustar blocks. */
+  readonly format: 'ustar' | 'gnu' | 'v7'
+  readonly name: string
+  readonly flag: string
+  readonly linkname: string
+}
 
 /** Returns a field up to its first null byte. */
 export function textAt(block: Buffer, [offset, length]: Field): string {
@@ -57,10 +64,13 @@ export function decodeHeader(block: Buffer): Header | undefined {
   const checksum = numberAt(block, CHECKSUM)
   // Some old programs sum signed bytes.
   if (checksum !== checksumOf(block) && checksum !== checksumOf(Int8Array.from(block))) return undefined
-  const prefix = textAt(block, TEXTS.magic) === USTAR.magic ? textAt(block, PREFIX) : ''
+  const magic = textAt(block, [257, 8])
+  const format = magic === USTAR.magic ? 'ustar' : magic === GNU_MAGIC ? 'gnu' : 'v7'
+  const prefix = format === 'ustar' ? textAt(block, PREFIX) : ''
   const numbers = Object.entries(NUMBERS).map(([key, field]) => [key, numberAt(block, field)])
   return {
     ...(Object.fromEntries(numbers) as Record<keyof typeof NUMBERS, number>),
+    format,
     name: (prefix && `${prefix}/`) + textAt(block, TEXTS.name),
     flag: textAt(block, TEXTS.flag),
     linkname: textAt(block, TEXTS.linkname)

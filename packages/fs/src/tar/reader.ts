@@ -89,10 +89,10 @@ export class TarReader {
       if (Math.max(this.#globalBytes, this.offset - this.entryOffset + size) > MAX_HEADER_BYTES) {
         throw this.error('the extended headers exceed 1 MiB')
       }
-      const body = (await this.#read(size + paddingOf(size))).subarray(0, size)
-      if (flag === 'L' || flag === 'K') longNames[flag === 'L' ? 'name' : 'linkname'] = textAt(body, [0, size])
-      else if (flag === 'g') this.#globals = await this.#decodeRecords(body)
-      else if (flag !== 'V') records = await this.#decodeRecords(body)
+      const body = await this.#read(size + paddingOf(size))
+      if (flag === 'L' || flag === 'K') longNames[flag === 'L' ? 'name' : 'linkname'] = textAt(body, [0, body.length])
+      else if (flag === 'g') this.#globals = await this.#decodeRecords(body.subarray(0, size))
+      else if (flag !== 'V') records = await this.#decodeRecords(body.subarray(0, size))
       else if (size > 0 || this.offset - this.entryOffset > BLOCK_BYTES) throw this.error('a volume label is damaged')
     }
   }
@@ -175,6 +175,7 @@ export class TarReader {
         throw this.error('a pax record is damaged')
       }
       const keyword = decodeByteString(body.subarray(at + digits.length, equals))
+      if (keyword.includes('\0')) throw this.error('a pax record is damaged')
       const value = body.subarray(equals + 1, end - 1)
       // The sparse format 0.0 repeats these two keywords, where 0.1 has one list.
       if (keyword === `GNU.sparse.${extents.length % 2 === 0 ? 'offset' : 'numbytes'}`) extents.push(value.toString())
@@ -194,6 +195,7 @@ export class TarReader {
       this.#integer(text(keyword) === undefined ? header[keyword] : decimal(text(keyword)!), keyword, max)
 
     const path = text('GNU.sparse.name') ?? text('path') ?? header.name
+    if (path.includes('\0')) throw this.error('a path has a null byte')
     const type = await this.#typeOf(flag, path)
     // Some programs write the size of a directory, or that of the target of a hard link, and no data.
     let stored = (flag === '5' || flag === '1') && text('size') === undefined ? 0 : integer('size')
@@ -207,6 +209,7 @@ export class TarReader {
       xattrs.set(keyword.slice(XATTR_PREFIX.length).replace(/%25|%3D/g, decodeURIComponent), value)
     }
     const isSparse = flag === 'S' || [...records.keys()].some(keyword => keyword.startsWith('GNU.sparse.'))
+    if (isSparse && header.format !== (flag === 'S' ? 'gnu' : 'ustar')) throw this.error('a sparse map is damaged')
     const dense = { size: stored, extents: [{ offset: 0, length: stored }] }
     return {
       type,
@@ -248,8 +251,10 @@ export class TarReader {
       const start = this.offset
       numbers = await this.#readTextMap(stored)
       stored -= this.offset - start
+    } else if (numbers !== undefined && numbers.length !== 2 * decimal(text('GNU.sparse.numblocks') ?? '')) {
+      throw this.error('a sparse map is damaged')
     }
-    if (numbers === undefined) throw this.error('the sparse format is not supported: use tar --sparse-version=1.0')
+    if (numbers === undefined) throw this.error('the sparse format is not supported')
     this.#integer(size, 'size')
     const extents: Extent[] = []
     for (let i = 0, end = 0; i < numbers.length; i += 2) {

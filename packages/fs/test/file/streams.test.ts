@@ -174,6 +174,17 @@ describe('streams', () => {
     expect(await reader.read()).to.include({ done: true })
   })
 
+  it('close() of a handle ends a web stream that is reading, and the handle gives no further one', async () => {
+    const { handle } = await open()
+    const reader = handle.readableWebStream().getReader()
+    const reading = reader.read()
+    await nextTurn()
+    await Promise.all([handle.close(), reading, reader.closed])
+    expect(() => handle.readableWebStream())
+      .to.throw()
+      .with.property('code', 'ERR_INVALID_STATE')
+  })
+
   it('a read stream that is destroyed has released its cap when it emits close', async () => {
     const scene = await start()
     const stream = scene.fs.createReadStream('/file')

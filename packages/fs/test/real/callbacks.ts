@@ -4,7 +4,7 @@
 import { once } from 'node:events'
 import * as nodeFs from 'node:fs'
 import { tmpdir } from 'node:os'
-import { finished } from 'node:stream/promises'
+import { finished, pipeline } from 'node:stream/promises'
 import { text } from 'node:stream/consumers'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
@@ -38,6 +38,23 @@ export function describeCallbacks(testbed: Testbed): void {
   }
 
   describe('fs.callbacks', () => {
+    it('the stream classes take a path, with new and as functions that initialize an object', async () => {
+      const result = await compare(async (fs, dir) => {
+        const construct = <T>(Class: { prototype: T }, path: string): T => new (Class as new (path: string) => T)(path)
+        // As graceful-fs does.
+        const apply = <T extends object>(Class: { prototype: T }, path: string): T => {
+          const stream = Object.create(Class.prototype) as T
+          Reflect.apply(Class as unknown as () => void, stream, [path])
+          return stream
+        }
+        await finished(construct(fs.WriteStream, `${dir}/a`).end('data'))
+        const [from, to] = [apply(fs.ReadStream, `${dir}/a`), apply(fs.WriteStream, `${dir}/b`)]
+        await pipeline(from, to)
+        return [from.bytesRead, to instanceof fs.WriteStream, await text(construct(fs.ReadStream, `${dir}/b`))]
+      })
+      expect(result).to.deep.equal([4, true, 'data'])
+    })
+
     it('fs.callbacks has every function of node:fs as its own, and those that cannot work throw ENOTSUP', async () => {
       const { callbacks } = await testbed.connect()
       const names = Object.entries(nodeFs).flatMap(([name, value]) =>

@@ -16,6 +16,7 @@ import { describeSftp } from './sftp.js'
 import { describeSftpBesideOpenSsh } from './sftp-openssh.js'
 import { Testbed } from './support/testbed.js'
 import { describeTar } from './tar.js'
+import { describeTarPrograms } from './tar-programs.js'
 
 for (const release of releasesUnderTest()) {
   describeWithCeph(
@@ -38,6 +39,7 @@ for (const release of releasesUnderTest()) {
       describeSftp(testbed)
       describeSftpBesideOpenSsh(testbed)
       describeTar(testbed)
+      describeTarPrograms(testbed)
       describeReadme(testbed)
       describeRefusals(testbed)
       describeNeighbour(testbed)

@@ -5,9 +5,9 @@ import { randomBytes } from 'node:crypto'
 import { setTimeout } from 'node:timers/promises'
 import { expect } from 'chai'
 import { attrsOf, CREAT, NO_ATTRS, READ, serve, TRUNC, WRITE } from '../support/sftp-client.js'
-import type { CephFs } from '@cephwire/fs'
+import type { CephFs, CephFsOptions } from '@cephwire/fs'
 import type { ServeSftpOptions } from '../../src/sftp/index.js'
-import type { Reply, Served, SftpClient, Value } from '../support/sftp-client.js'
+import type { Attrs, Reply, Served, SftpClient, Value } from '../support/sftp-client.js'
 import type { Testbed } from './support/testbed.js'
 
 const REQUEST_BYTES = 32 * 1024
@@ -38,8 +38,12 @@ async function stateOf(fs: CephFs, dir: string): Promise<unknown> {
 
 export function describeSftp(testbed: Testbed): void {
   describe('serveSftp()', () => {
-    async function begin(root: string, options?: ServeSftpOptions): Promise<Served & { served: CephFs }> {
-      const served = await testbed.connect({ root })
+    async function begin(
+      root: string,
+      options?: ServeSftpOptions,
+      user: CephFsOptions = {}
+    ): Promise<Served & { served: CephFs }> {
+      const served = await testbed.connect({ root, ...user })
       const session = serve(served, options)
       testbed.defer(() => {
         session.stream.destroy()
@@ -164,6 +168,42 @@ export function describeSftp(testbed: Testbed): void {
       expect(String((await client.call('read', handle, 0n, 10)).data)).to.equal('data')
       expect((await client.call('statvfs', '/')).numbers![9]).to.equal(1n)
       expect([await stateOf(fs, dir), await fs.listSnapshots(dir)]).to.deep.equal([before, []])
+    })
+
+    it('an SFTP client can change only those owners and modes that the user of the server could, unless it is privileged', async () => {
+      const { fs, dir } = await testbed.begin({ uid: 0, gid: 0 })
+      const user = { uid: 5, gid: 6, groups: [7] }
+      await fs.chmod(dir, 0o2777)
+      await fs.writeFile(`${dir}/foreign`, '')
+      const { client } = await begin(dir, {}, user)
+      const own = (await client.call('open', '/own', WRITE | CREAT, attrsOf({ mode: 0o6755 }))).handle!
+      const stat = async (name: string): Promise<string> => {
+        const { uid, gid, mode } = await fs.stat(`${dir}/${name}`)
+        return `${uid}:${gid} ${mode.toString(8)}`
+      }
+      expect(await stat('own')).to.equal('5:0 104755')
+      const refused: Readonly<Record<string, Attrs[]>> = {
+        '/own': [{ owner: [0, 0] }, { owner: [5, 8] }],
+        '/foreign': [{ owner: [5, 6] }, { owner: [0, 6] }, { mode: 0o4755 }]
+      }
+      for (const [path, changes] of Object.entries(refused)) {
+        const handle = await client.open(path, WRITE)
+        for (const attrs of changes.map(attrsOf)) {
+          const statuses = [
+            client.status('setstat', path, attrs),
+            client.status('lsetstat', path, attrs),
+            client.status('fsetstat', handle, attrs)
+          ]
+          expect(await Promise.all(statuses), path).to.deep.equal(Array(3).fill('permission denied'))
+        }
+      }
+      expect(await client.status('fsetstat', own, attrsOf({ mode: 0o2750 }))).to.equal('ok')
+      expect([await stat('own'), await stat('foreign')]).to.deep.equal(['5:0 100750', '0:0 100644'])
+      expect(await client.status('setstat', '/own', attrsOf({ owner: [5, 7], mode: 0o2750 }))).to.equal('ok')
+      expect(await stat('own')).to.equal('5:7 102750')
+      const privileged = (await begin(dir, { privileged: true }, user)).client
+      expect(await privileged.status('setstat', '/own', attrsOf({ owner: [0, 0], mode: 0o4755 }))).to.equal('ok')
+      expect(await stat('own')).to.equal('0:0 104755')
     })
 
     it('SFTP writes beyond a quota fail with its message, and exactly the acknowledged ones are in the file', async () => {

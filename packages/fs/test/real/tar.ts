@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { exportTar, importTar } from '@cephwire/fs/tar'
+import { until } from '@cephwire/tools/ceph'
 import { describeWith } from '@cephwire/tools/needs'
 import { sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
@@ -69,8 +70,9 @@ export function describeTar(testbed: Testbed): void {
     }
 
     it('every kind of entry keeps its attributes through an import below a default ACL and an export', async () => {
-      const { fs, dir } = await testbed.begin({ umask: 0o077 })
-      await fs.setXattr(dir, DEFAULT, aclOf('u::7 u:9:7 g::7 m::7 o::7'))
+      const { fs, dir: parent } = await testbed.begin({ umask: 0o077 })
+      const dir = `${parent}/new`
+      await fs.setXattr(parent, DEFAULT, aclOf('u::7 u:9:7 g::7 m::7 o::7'))
       // The second import replaces each entry.
       for (let round = 0; round < 2; round++) {
         await importMembers(fs, dir, ...EVERY_KIND)
@@ -262,6 +264,71 @@ export function describeTar(testbed: Testbed): void {
       expect(await fs.getXattr(`${dir}/b`, ACCESS)).to.deep.equal(SHARED)
       expect(warnings).to.have.length(3)
       expect(warnings.join()).to.match(/SCHILY.fflags.*com.apple.x.*before 1970/)
+    })
+
+    it('an existing directory keeps its ACLs if its entry has none, with a mask that follows the new mode', async () => {
+      const { fs, dir } = await testbed.begin()
+      for (const name of [ACCESS, DEFAULT]) await fs.setXattr(dir, name, SHARED)
+      await importMembers(fs, dir, { name: './', type: '5', mode: 0o755 })
+      const masked = aclOf('u::7 u:1000:6 g::5 g:4000:7 m::5 o::5')
+      expect(Object.fromEntries(await fs.getXattrs(dir))).to.deep.equal({ [ACCESS]: masked, [DEFAULT]: SHARED })
+      await importMembers(fs, dir, { name: './', type: '5', pax: { 'SCHILY.acl.access': SHARED_TEXT } })
+      expect(Object.fromEntries(await fs.getXattrs(dir))).to.deep.equal({ [ACCESS]: SHARED })
+    })
+
+    it('an archive that is imported without its owners grants no privilege', async () => {
+      const { fs, dir } = await testbed.begin()
+      await fs.mkdir(`${dir}/private`, 0o700)
+      await fs.chmod(`${dir}/private`, 0o2700)
+      await fs.writeFile(`${dir}/private/secret`, 'secret')
+      const importing = (...members: Member[]): Promise<void> =>
+        importTar(fs, [archiveOf(...members)], dir, { sameOwner: false })
+      const pax = Object.fromEntries(
+        ['user.a', 'trusted.a', 'security.capability'].map(name => [`SCHILY.xattr.${name}`, '1'])
+      )
+      await importing(
+        { name: 'program', mode: 0o6755, pax },
+        { name: 'twin', type: '1', target: 'program' },
+        { name: 'disk', type: '4', mode: 0o666, device: [8, 0] },
+        { name: 'drop', type: '5', mode: 0o2777 },
+        { name: 'private', type: '5', mode: 0o777, pax: { 'SCHILY.acl.default': SHARED_TEXT } },
+        { name: 'private/inherits', type: '5', mode: 0o755 }
+      )
+      const error = await errorOf(importing({ name: 'stolen', type: '1', target: 'private/secret' }))
+      expect(error.message).to.include('not an imported file')
+      const modes: Record<string, string> = {}
+      for (const name of await fs.readdir(dir, { recursive: true })) {
+        modes[name] = [
+          (await fs.stat(`${dir}/${name}`)).mode.toString(8),
+          ...(await fs.getXattrs(`${dir}/${name}`)).keys()
+        ].join()
+      }
+      expect(modes).to.deep.equal({
+        ...{ program: '100755,user.a', twin: '100755,user.a', drop: '40777' },
+        ...{ private: '42700', 'private/inherits': '42755', 'private/secret': '100644' }
+      })
+    })
+
+    it('an import replaces all files of a directory whose quota has space for one more', async () => {
+      const { fs, dir } = await testbed.begin()
+      const members = (text: string): Member[] =>
+        Array.from({ length: 12 }, (_, i) => ({ name: `${i}`, data: text.repeat(1000) }))
+      await importMembers(fs, dir, ...members('a'))
+      await fs.setQuota(dir, { maxBytes: 13_000 })
+      await until('the usage is known', async () => (await fs.getUsage(dir)).bytes === 12_000)
+      const entries = new Set<number>()
+      const onEntry = async (): Promise<unknown> => entries.add((await fs.readdir(dir)).length)
+      await importTar(fs, [archiveOf(...members('b'))], dir, { onEntry })
+      expect(Math.max(...entries), 'files with the temporary ones').to.be.at.most(13)
+      expect(await fs.readFile(`${dir}/11`, 'utf8')).to.equal('b'.repeat(1000))
+    })
+
+    it('a file with small holes, or with zeros that were written, is not exported as a sparse entry', async () => {
+      const { fs, dir } = await testbed.begin()
+      await importMembers(fs, dir, { name: 'hole', data: Buffer.alloc(200_000) })
+      await fs.writeFile(`${dir}/zeros`, Buffer.alloc(MiB))
+      const archive = await buffer(exportTar(fs, dir))
+      expect([archive.includes('GNU.sparse'), gnuTar(['-xO'], archive).length]).to.deep.equal([false, MiB + 200_000])
     })
 
     it('an export skips a socket with a warning, and has the data that libcephfs has not flushed', async () => {

@@ -7,7 +7,7 @@ import { MAX_HANDLES } from '../../src/sftp/handles.js'
 import { serveSftp } from '../../src/sftp/index.js'
 import { MAX_IN_FLIGHT_REQUESTS } from '../../src/sftp/session.js'
 import { errorOf, track, useScenes } from '../support/scripted.js'
-import { attrsOf, NO_ATTRS, packetOf, READ, serve, WRITE } from '../support/sftp-client.js'
+import { APPEND, attrsOf, NO_ATTRS, packetOf, READ, serve, WRITE } from '../support/sftp-client.js'
 import type { ServeSftpOptions } from '../../src/sftp/index.js'
 import type { Scene } from '../support/scripted.js'
 import type { Served } from '../support/sftp-client.js'
@@ -140,6 +140,33 @@ describe('serveSftp() with a scripted cluster', () => {
     scene.osds.ops[0]!.complete()
     expect(await ended).to.equal(undefined)
     expect(scene.osds.ops.map(op => String(op.data))).to.deep.equal(['first'])
+  })
+
+  it('after an SFTP append has timed out, no later one takes its place', async () => {
+    const { client, scene } = await begin()
+    const handle = await client.open('/file', WRITE | APPEND)
+    scene.osds.isPaused = true
+    const replies = ['first', 'second'].map(data => client.status('write', handle, 0n, data))
+    await settle(scene)
+    scene.osds.isPaused = false
+    await scene.settle(30_000)
+    expect(await Promise.all([...replies, client.status('write', handle, 0n, 'third')])).to.deep.equal(
+      Array(3).fill('failure')
+    )
+    expect(scene.osds.ops).to.deep.equal([])
+  })
+
+  it('when an SFTP write times out, the later ones that have not been sent fail with it', async () => {
+    const { client, scene, handle } = await begin()
+    scene.osds.isPaused = true
+    const replies = []
+    for (const offset of [0n, 100n]) {
+      replies.push(track(client.status('write', handle, offset, 'data')))
+      await settle(scene)
+      await scene.settle(15_000)
+    }
+    await settle(scene)
+    expect(replies.map(({ value }) => value)).to.deep.equal(['failure', 'failure'])
   })
 
   it('an SFTP session has a limited number of handles, and a closed one makes room', async () => {

@@ -31,18 +31,25 @@ function recordOf([keyword, value]: [string, string | Buffer]): Buffer {
 const bytesOf = (value: string | Buffer): Buffer =>
   typeof value === 'string' ? Buffer.from(encodeByteString(value)) : value
 
+/** Changes a header, and gives it the right checksum. */
+export function withChecksum(block: Buffer, change?: (block: Buffer) => unknown): Buffer {
+  change?.(block)
+  const sum = block.fill(' ', 148, 156).reduce((sum, byte) => sum + byte, 0)
+  block.write(`${sum.toString(8).padStart(6, '0')}\0`, 148)
+  return block
+}
+
 /** Encodes one member of an archive, without the code under test. Its mtime is 1,000,000 s unless `pax` has another. */
 export function memberOf({ name, type = '0', target = '', data = '', mode = 0o644, ...rest }: Member): Buffer {
   const { size = bytesOf(data).length, device: [major, minor] = [0, 0], pax } = rest
   const block = Buffer.alloc(512)
-  const texts = { 0: name, 148: ' '.repeat(8), 156: type, 157: target, 257: 'ustar\x0000' }
+  const texts = { 0: name, 156: type, 157: target, 257: 'ustar\x0000' }
   for (const [at, text] of Object.entries(texts)) block.set(bytesOf(text), Number(at))
   const numbers = { 100: mode, 108: 0, 116: 0, 124: size, 136: 1_000_000, 329: major, 337: minor }
   for (const [at, value] of Object.entries(numbers)) {
     block.write(value.toString(8).padStart(at === '124' || at === '136' ? 11 : 7, '0'), Number(at))
   }
-  const sum = block.reduce((sum, byte) => sum + byte, 0)
-  block.write(`${sum.toString(8).padStart(6, '0')}\0`, 148)
+  withChecksum(block)
   const records = pax && memberOf({ name: 'pax', type: 'x', data: Buffer.concat(Object.entries(pax).map(recordOf)) })
   return Buffer.concat([records ?? Buffer.alloc(0), block, padded(bytesOf(data))])
 }

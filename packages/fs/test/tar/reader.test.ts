@@ -9,7 +9,7 @@ import { makeDevice } from '../../src/core/device.js'
 import { ArchiveError, encodeHeaders } from '../../src/tar/format.js'
 import { TarReader } from '../../src/tar/reader.js'
 import { errorOf } from '../support/scripted.js'
-import { archiveOf, END, gnuTar, memberOf, padded, sparseMember } from '../support/tar.js'
+import { archiveOf, END, gnuTar, memberOf, padded, sparseMember, withChecksum } from '../support/tar.js'
 import type { TarEntry } from '../../src/tar/format.js'
 
 const MiB = 2 ** 20
@@ -68,6 +68,22 @@ describe('TarReader', () => {
       archive[512 + at]! ^= 1
       expect(await problemOf(archive), `${at}`).to.include('a header is damaged (at byte 512 of the archive)')
     }
+  })
+
+  it('a file whose truncated name ends in a slash keeps its data, which is not read as headers', async () => {
+    const [name, data] = [`${'d'.repeat(99)}/`, memberOf({ name: 'planted' })]
+    const entries = await read(archiveOf({ name, data, pax: { path: `${name}file` } }))
+    expect(entries.map(({ type, path, size }) => [type, path, size])).to.deep.equal([['File', `${name}file`, 512]])
+  })
+
+  it('blank owners are 0, a time in base 256 can be negative, and the size of a directory or a hard link is ignored', async () => {
+    const blank = withChecksum(memberOf({ name: 'a' }), block =>
+      block.fill(0, 108, 116).fill(' ', 116, 124).fill(0xff, 136, 148)
+    )
+    const rest = archiveOf({ name: 'b', type: '5', size: 4096 }, { name: 'c', type: '1', target: 'a', size: 1 })
+    const [first, ...others] = await read(Buffer.concat([blank, rest]))
+    expect(first).to.include({ uid: 0, gid: 0, mtime: -1_000_000_000n })
+    expect(others.map(({ path }) => path)).to.deep.equal(['b', 'c'])
   })
 
   const records = (data: string): Buffer => archiveOf({ name: 'pax', type: 'x', data }, { name: 'a' })
