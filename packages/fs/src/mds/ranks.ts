@@ -118,6 +118,13 @@ export class Ranks {
     if (daemon.laggySince.sec > 0) {
       return { reason: 'no-mds', hint: `no MDS is active for ${subject}: mds.${daemon.name} is laggy or has crashed` }
     }
+    // An MDS opens and closes a session only after it has written its journal.
+    if (session?.fault === undefined && (session?.state === 'opening' || session?.state === 'closing')) {
+      return {
+        reason: 'slow',
+        hint: `mds.${daemon.name} has not opened the session: check the OSDs of the metadata pool`
+      }
+    }
     return { reason: 'unreachable', hint: `mds.${daemon.name}, ${subject}, cannot be reached: ${fault}` }
   }
 
