@@ -88,9 +88,13 @@ for (const release of releasesUnderTest()) {
           for (const [path, { type }] of tree.inodes) {
             if (type === constants.S_IFSOCK) continue
             const original = await theirs.describe(path)
-            // GNU tar restores no atime, and both sides leave sockets out.
+            // GNU tar restores no atime and stores no hard links of special files, and both sides leave sockets out.
             const ignored = { ino: 0, atime: '', ...(type === constants.S_IFDIR && { content: '' }) }
-            for (const [copy, side] of [['/exported', ours] as const, ['/imported', theirs] as const]) {
+            const copies = [
+              ['/exported', ours, ignored],
+              ['/imported', theirs, { ...ignored, ...(original.content === null && { nlink: 0 }) }]
+            ] as const
+            for (const [copy, side, ignored] of copies) {
               const copied = await side.describe(copy + path.slice(root.length))
               expect({ ...copied, ...ignored }, `${path} in ${copy}`).to.deep.equal({ ...original, ...ignored })
             }
