@@ -35,6 +35,10 @@ Each option of Ceph 16, 18 and 20 is followed, is refused, or has no effect. An 
 value that would change the target, the safety or the result of a call. Only the package that it concerns refuses it, and never for
 Ceph's default. \`cephwire doctor\` names the settings of a client that are not followed.
 
+As in Ceph, an invalid value in ceph.conf or in the database counts as unset, and so does an unusable address among usable ones.
+\`cephwire\` prints one warning for each, and the libraries list them in \`config.warnings\`. An invalid connection mode or
+authentication method is refused, and so is any invalid value in \`CEPH_ARGS\`, on the command line or in the options.
+
 Later sources win:
 
 1. the monitors' configuration database, except for the options marked _local only_, which are needed before it arrives

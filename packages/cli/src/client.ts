@@ -137,18 +137,28 @@ export async function proxyOf(
  * restart.
  * @throws ProxyError, or any error thrown by connect()
  */
-export async function connectCluster(
+export async function connectCluster(line: CommandLine, io: Io, overrides: Overrides): Promise<MonClient> {
+  const client = await dialCluster(line, io, overrides, connect)
+  await printWarnings(client, io)
+  return client
+}
+
+type Overrides = MonClientOptions & { readonly signal: AbortSignal }
+
+/** Calls `open` with the options of a command line, which dial through the proxy if one is set. */
+export async function dialCluster<T>(
   line: CommandLine,
   io: Io,
-  overrides: MonClientOptions & { readonly signal: AbortSignal }
-): Promise<MonClient> {
+  overrides: Overrides,
+  open: (options: MonClientOptions) => Promise<T>
+): Promise<T> {
   const options = { ...connectionOptions(line, io.env), ...overrides }
   const proxy = await proxyOf(
     line.flags,
     io.env,
     message => void printStderr(io, `Warning: ${message}`).catch(() => undefined)
   )
-  if (proxy === undefined) return connect(options)
+  if (proxy === undefined) return open(options)
   const unusable = new AbortController()
   let isConnected = false
   const dial: Dial = async (addr, dialOptions) => {
@@ -159,9 +169,20 @@ export async function connectCluster(
       throw error
     }
   }
-  const client = await connect({ ...options, dial, signal: AbortSignal.any([options.signal, unusable.signal]) })
+  const opened = await open({ ...options, dial, signal: AbortSignal.any([options.signal, unusable.signal]) })
   isConnected = true
-  return client
+  return opened
+}
+
+/** Number of each client's configuration warnings that have been printed. */
+const printedWarnings = new WeakMap<MonClient, number>()
+
+/** Prints the new warnings about the configuration. A package adds one when it reads an invalid value. */
+async function printWarnings(client: MonClient, io: Io): Promise<void> {
+  const { warnings } = client.config
+  const fresh = warnings.slice(printedWarnings.get(client))
+  printedWarnings.set(client, warnings.length)
+  for (const warning of fresh) await printStderr(io, `Warning: ${warning}`).catch(() => undefined)
 }
 
 interface WithClientOptions {
@@ -203,6 +224,7 @@ export async function withClient(
   } finally {
     unsubscribe()
     await client.destroy()
+    await printWarnings(client, io)
   }
 }
 
@@ -212,7 +234,7 @@ export async function warnAboutKey({ overrides }: CommandLine, io: Io): Promise<
   await printStderr(io, 'Warning: a key on the command line or in CEPH_ARGS is visible to other users of this host')
 }
 
-async function reportFailure(io: Io, error: unknown, stage: Stage): Promise<number> {
+export async function reportFailure(io: Io, error: unknown, stage: Stage): Promise<number> {
   if (io.signal.aborted) {
     await write(io.stderr, stage === 'connect' ? 'Cluster connection aborted\n' : 'Interrupted\n')
     return stage === 'connect' ? ExitCode.Failed : ExitCode.Interrupted

@@ -3,7 +3,8 @@
  * `strict_iec_cast()` do. Returns undefined for any other text.
  */
 export function parseWithUnit(text: string, base: 1000 | 1024): bigint | undefined {
-  const [, digits, prefix] = /^([+-]?\d+)(?:([KMGTPE])i?)?B?$/.exec(text) ?? []
+  const [, digits, prefix] =
+    (base === 1000 ? /^([+-]?\d+)([KMGTPE])?$/ : /^([+-]?\d+)(?:([KMGTPE])i?)?B?$/).exec(text) ?? []
   if (digits === undefined) return undefined
   return BigInt(digits) * BigInt(base) ** BigInt(prefix === undefined ? 0 : 'KMGTPE'.indexOf(prefix) + 1)
 }

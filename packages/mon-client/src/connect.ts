@@ -1,11 +1,14 @@
-import { ConMode, createSystemClock, createTcpDial } from '@cephwire/messenger'
+import { ConMode, createSystemClock, createTcpDial, systemClock } from '@cephwire/messenger'
 import { copyOptions, onAbort, ProcessHold, readOptions, withDefaults } from '@cephwire/internal'
 import { withTimeout } from './abort.js'
+import { checkString } from './call-options.js'
 import { MonClient } from './client.js'
 import { loadCredentials, readCredentials, RenewedCredentials } from './config/credentials.js'
 import { resolveConfig } from './config/resolve-config.js'
+import { resolveMonitors } from './config/resolve-monitors.js'
 import { MON } from './config/values.js'
 import { ConfigError, invalidArgument, MonHuntError, MonTimeoutError } from './errors.js'
+import { pingWithoutSession } from './operations/ping.js'
 import { monClientOptionKinds } from './options.js'
 import { isAuthRejection } from './session/hunt.js'
 import type { Clock } from '@cephwire/messenger'
@@ -43,6 +46,29 @@ export async function connect(options: MonClientOptions = {}): Promise<MonClient
   void client.closed.then(unsubscribe)
   givenOptions.set(client, options)
   return client
+}
+
+/**
+ * Pings one monitor without opening a session, and returns its status. Implements `rados_ping_monitor()`.
+ *
+ * A monitor without a quorum authenticates no new client, so it replies only on msgr1, unauthenticated and unencrypted. The
+ * modes `secure` and `crc` rule that out. `connectTimeout` limits the call.
+ * @param monitor name or rank in the monmap, with or without `mon.`
+ * @param options as for `connect()`
+ * @returns the monitor's report, `{ health, mon_status }`
+ * @throws TargetError for a monitor that is not in the monmap; FsidMismatchError; otherwise as `connect()`
+ */
+export async function pingMonitor(monitor: string, options: MonClientOptions = {}): Promise<unknown> {
+  checkString(monitor, 'monitor')
+  options = copyOptions(options)
+  const config = await resolveConfig(options)
+  const { signal, clock = systemClock, dial, features, limits } = options
+  const init = { ...config, credentials: readCredentials(config), clock, dial, features, limits }
+  const id = monitor.replace(/^mon\./, '')
+  return await withTimeout(`ping of mon.${id}`, { timeout: config.connectTimeout, signal }, clock, async signal => {
+    const addrs = (await resolveMonitors(config, { signal })).monitors.flatMap(({ addrs }) => addrs)
+    return await pingWithoutSession(id, addrs, init, signal)
+  })
 }
 
 /**

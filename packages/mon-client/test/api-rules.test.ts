@@ -111,6 +111,10 @@ describe('the API conventions in @cephwire/mon-client', () => {
         call: ({ resolveConfig }, options) => resolveConfig({ ...connection, ...options }, {}),
         nested: { ...connectOptions, limits: { passedTo: 'connect()' } }
       },
+      pingMonitor: {
+        call: ({ pingMonitor }, options) => pingMonitor('a', { ...connection, ...options }),
+        nested: { ...connectOptions, limits: { passedTo: 'connect()' } }
+      },
       inheritOptions: {
         call: ({ inheritOptions }, options) => inheritOptions(client, options),
         options: 'checked',

@@ -1,5 +1,6 @@
 import { CephError } from '@cephwire/codec'
-import { withClient } from '../client.js'
+import { ConfigError, pingMonitor } from '@cephwire/mon-client'
+import { dialCluster, reportFailure, warnAboutKey, withClient } from '../client.js'
 import { ExitCode, UsageError, withoutErrnoText } from '../errors.js'
 import { printStderr, write } from '../io.js'
 import { escapeText, forTerminal } from '../escape.js'
@@ -17,26 +18,35 @@ export async function pingCommand(line: CommandLine, io: Io): Promise<number> {
     await printStderr(io, recipient === undefined ? absent : '"ping" expects a monitor to ping; try "ping mon.<id>"')
     return ExitCode.Failed
   }
-  return withClient(line, io, async client => {
-    const all = recipient === 'mon.*'
-    let exitCode: number = ExitCode.Ok
-    for (const monitor of all ? client.monmap.ranks.map(name => `mon.${name}`) : [recipient]) {
-      const text = await ping(client, monitor, io)
-      if (text === undefined) exitCode = ExitCode.Failed
-      if (all) await write(io.stdout, `${escapeText(monitor)}\n${text ?? 'Error connecting to monitor.'}\n`)
-      else if (text !== undefined) await write(io.stdout, `${text}\n`)
-    }
-    return exitCode
-  })
+  if (recipient === 'mon.*') return withClient(line, io, client => pingAll(client, io))
+  await warnAboutKey(line, io)
+  try {
+    const reply = dialCluster(line, io, { signal: io.signal }, options => pingMonitor(recipient, options))
+    const text = await textOf(reply, recipient, io)
+    if (text !== undefined) await write(io.stdout, `${text}\n`)
+    return text === undefined ? ExitCode.Failed : ExitCode.Ok
+  } catch (error) {
+    return reportFailure(io, error, 'connect')
+  }
 }
 
-/** Pings a monitor and returns its reply as JSON text. On failure, prints the error on stderr and returns undefined. */
-async function ping(client: MonClient, monitor: string, io: Io): Promise<string | undefined> {
+async function pingAll(client: MonClient, io: Io): Promise<number> {
+  let exitCode: number = ExitCode.Ok
+  for (const monitor of client.monmap.ranks.map(name => `mon.${name}`)) {
+    const text = await textOf(client.ping(monitor, { signal: io.signal }), monitor, io)
+    if (text === undefined) exitCode = ExitCode.Failed
+    await write(io.stdout, `${escapeText(monitor)}\n${text ?? 'Error connecting to monitor.'}\n`)
+  }
+  return exitCode
+}
+
+/** Returns the reply to a ping as JSON text. If the monitor fails, prints the error on stderr and returns undefined. */
+async function textOf(pinging: Promise<unknown>, monitor: string, io: Io): Promise<string | undefined> {
   try {
-    const reply = await withSpinner(`waiting for ${monitor}`, io, client.ping(monitor, { signal: io.signal }))
+    const reply = await withSpinner(`waiting for ${monitor}`, io, pinging)
     return forTerminal(io.stdout, `${JSON.stringify(reply, null, 4)}\n`, { json: true })
   } catch (error) {
-    if (io.signal.aborted || !CephError.isCephError(error)) throw error
+    if (io.signal.aborted || !CephError.isCephError(error) || error instanceof ConfigError) throw error
     await printStderr(io, `Error: ${withoutErrnoText(error)}`)
     return undefined
   }

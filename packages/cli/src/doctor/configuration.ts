@@ -25,7 +25,12 @@ export async function checkConfiguration(
   const file = config.confFile ?? 'no configuration file'
   const checks = [ok('configuration', `${file}, as ${config.entity.name}`, { details: details(config) })]
   return {
-    checks: [...checks, ...(await checkSections(config.confFile)), ...checkKeyExposure(options, config)],
+    checks: [
+      ...checks,
+      ...(await checkSections(config.confFile)),
+      ...checkKeyExposure(options, config),
+      ...checkIgnored(config)
+    ],
     config
   }
 }
@@ -95,6 +100,20 @@ async function checkSections(file: string | undefined): Promise<readonly Check[]
       advice: ['Rename it to [global], [client], [mon] … or to an entity name such as [client.admin].']
     })
   ]
+}
+
+/** Reports the files and values that the client passes over, as Ceph's client does. */
+function checkIgnored({ warnings }: ResolvedConfig): Check[] {
+  return warnings
+    .filter(summary => !summary.startsWith('The key is given'))
+    .map(summary =>
+      warning('configuration', {
+        problem: 'setting-ignored',
+        summary,
+        explanation: "Ceph's client ignores it too.",
+        advice: ['Correct it at the location shown above, or remove it.']
+      })
+    )
 }
 
 function checkKeyExposure({ config: given = {} }: MonClientOptions, { keySource, sources }: ResolvedConfig): Check[] {

@@ -122,7 +122,10 @@ export const commandTable = {
   ping: {
     summary: 'Print the state of a monitor',
     usage: ['[FLAGS] mon.ID'],
-    description: ['Prints the state of one monitor as JSON, or of all for mon.*. Exits with 1 if one does not reply.'],
+    description: [
+      'Prints the state of one monitor as JSON, or of all for mon.*. Exits with 1 if one does not reply.',
+      'One monitor is pinged without a session. Without a quorum it replies only on its msgr1 port.'
+    ],
     flags: {},
     globalFlags: ['format'],
     formats: ['plain', 'json', 'json-pretty'],

@@ -77,6 +77,7 @@ export const rbdTool = {
     ioType: ['read', 'write', 'readwrite', 'rw'],
     ioPattern: ['seq', 'full-seq', 'rand']
   },
+  aliases: { '--secret': '--keyfile' },
   unimplemented: {
     commands: [
       'device',

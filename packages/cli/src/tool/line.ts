@@ -26,6 +26,8 @@ export interface Tool<ValueFlags extends Spellings, BooleanFlags extends Spellin
    * entry may be just the first words of a command.
    */
   readonly unimplemented: Readonly<Record<'commands' | 'flags' | 'formats', readonly string[]>>
+  /** The tool's own spellings of connection flags, each with the flag that it stands for. */
+  readonly aliases?: Readonly<Record<string, string>>
   /** Returns the error message for a flag whose value is missing. */
   readonly needsValue: (flag: string) => string
   readonly unknown: (flag: string) => string
@@ -76,6 +78,7 @@ export async function parseToolLine<ValueFlags extends Spellings, BooleanFlags e
       spellings.map(flag => [flag, name] as const)
     )
   )
+  const aliases = new Map(Object.entries(tool.aliases ?? {}))
   const dashes = argv.indexOf('--')
   const end = dashes < 0 ? argv.length : dashes
   const given: Record<string, string | true> = {}
@@ -93,7 +96,7 @@ export async function parseToolLine<ValueFlags extends Spellings, BooleanFlags e
     const flag = equals < 0 ? arg : arg.slice(0, equals)
     const spelling = flag.startsWith('--') ? flag.replaceAll('_', '-') : flag
     const name = nameOf.get(spelling)
-    if (name === undefined) others.push(arg)
+    if (name === undefined) others.push((aliases.get(spelling) ?? flag) + arg.slice(flag.length))
     else if (Object.hasOwn(booleanFlags, name)) {
       // `--yes-i-really-really-mean-it=false` must not count as a confirmation.
       if (equals >= 0) throw new UsageError(`${flag} takes no value`)

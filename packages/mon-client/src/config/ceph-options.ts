@@ -6,9 +6,9 @@ import type { ConfigValues } from './values.js'
  * The Ceph options that are set for a client, by their Ceph names. Each package reads the options that concern it from
  * here. Immutable. It holds no secret in a property, and does not return the option `key`.
  *
- * The methods that parse a value return undefined if the option is unset or empty. They throw a ConfigError for an
- * invalid value, or a TypeError if that value was passed to `connect()`. As in Ceph, an invalid value in the monitors'
- * configuration database counts as unset.
+ * The methods that parse a value return undefined if the option is unset or empty. As in Ceph, an invalid value in
+ * ceph.conf or in the monitors' configuration database counts as unset; it is reported in `config.warnings`. An invalid value in
+ * CEPH_ARGS throws a ConfigError, and one that was passed to `connect()` a TypeError.
  */
 export class CephOptions {
   readonly #values: ConfigValues
@@ -23,9 +23,12 @@ export class CephOptions {
     return this.#values.names()
   }
 
-  /** Returns the text of an option with its metavariables expanded, or undefined if it is unset. The text may be empty. */
-  get(name: string): string | undefined {
-    return name === 'key' ? undefined : this.#values.expanded(name)?.value
+  /**
+   * Returns the text of an option with its metavariables expanded, or undefined if it is unset. The text may be empty.
+   * @param isValid passes over the values of ceph.conf and of the database for which it returns false. Default: none.
+   */
+  get(name: string, isValid: (text: string) => boolean = () => true): string | undefined {
+    return name === 'key' ? undefined : this.#values.valid(name, 'a valid value', isValid)?.value
   }
 
   /** Returns the source of an option: `options`, `CEPH_ARGS`, `/etc/ceph/ceph.conf:12 [global]`, `mon` or `default`. */

@@ -146,7 +146,8 @@ function keyFromKeyrings(paths: readonly string[], entity: AuthEntity): CryptoKe
   }
   if (accessError !== undefined) throw accessError
   throw new NoKeyringError(
-    `No keyring for ${formatAuthEntity(entity)}, looked for ${paths.join(', ')}: specify a keyring path or a key`
+    `No keyring for ${formatAuthEntity(entity)}, looked for ${paths.join(', ')}: specify a keyring path or a key. ` +
+      'For a cluster without cephx, set auth_client_required = none'
   )
 }
 

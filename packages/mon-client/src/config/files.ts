@@ -16,6 +16,8 @@ export interface ConfSearch {
   readonly conf: CephConf | undefined
   /** Paths that were tried, up to and including the file that was found. */
   readonly tried: readonly string[]
+  /** The error of a file that exists but cannot be opened, if no other file was found. */
+  readonly denied?: ConfigError | undefined
 }
 
 /** Splits a list of paths at commas and semicolons, as Ceph does. Paths may contain spaces. */
@@ -26,14 +28,23 @@ export const splitPaths = (text: string): readonly string[] =>
     .filter(path => path !== '')
 
 /**
- * Reads the first ceph.conf that exists in a search path.
+ * Reads the first ceph.conf that can be opened in a search path.
  *
  * @param paths paths separated by commas or semicolons
- * @param source origin of `paths`, for error messages; undefined for the default paths, which need not exist
- * @throws ConfigError if a file cannot be read, or if none of the explicitly specified paths exists
+ * @param source origin of `paths`, for messages; undefined for the default paths
+ * @throws ConfigError for an invalid file, or if no file can be opened and one is required
  */
-export function findCephConf(paths: string, source: string | undefined, meta: MetaVariables): ConfSearch {
+export function findCephConf(
+  paths: string,
+  {
+    source,
+    isRequired,
+    warnings
+  }: { readonly source: string | undefined; readonly isRequired: boolean; readonly warnings: string[] },
+  meta: MetaVariables
+): ConfSearch {
   const tried: string[] = []
+  let denied: ConfigError | undefined
   for (const path of splitPaths(paths)) {
     const file = expandMeta(path, meta)
     rejectMisplacedKey('conf', file, source ?? 'default')
@@ -41,14 +52,14 @@ export function findCephConf(paths: string, source: string | undefined, meta: Me
     try {
       return { conf: readCephConf(file), tried }
     } catch (error) {
-      if (!isMissing(error)) throw error
+      if (!(error instanceof ConfigError && isInaccessible(error))) throw error
+      if (!isMissing(error)) warnings.push((denied = error).message)
     }
   }
-  if (source === undefined) return { conf: undefined, tried }
-  throw new ConfigError(
-    `No such configuration file: ${tried.join(', ')} (given by ${source})`,
-    tried.length === 1 ? { file: tried[0]! } : {}
-  )
+  const missing = `No such configuration file: ${tried.join(', ')} (given by ${source!})`
+  if (isRequired) throw denied ?? new ConfigError(missing, tried.length === 1 ? { file: tried[0]! } : {})
+  if (source !== undefined && denied === undefined) warnings.push(missing)
+  return { conf: undefined, tried, denied }
 }
 
 /**

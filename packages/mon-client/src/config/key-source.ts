@@ -1,3 +1,4 @@
+import { readSync } from 'node:fs'
 import { ConfigError } from '../errors.js'
 
 /** Describes where the client's secret key comes from. The object never contains the key itself. */
@@ -35,4 +36,22 @@ export function readInlineKey(source: KeySource): string {
   throw new ConfigError('A copy of keySource has no key: pass the object that resolveConfig() returned', {
     option: 'keySource'
   })
+}
+
+let stdinKey: string | undefined
+
+/** Returns the key on standard input, for `--keyfile -`. It is read once, up to 1024 bytes as in Ceph. */
+export function keyFromStdin(): string {
+  if (stdinKey !== undefined) return stdinKey
+  const bytes = Buffer.alloc(1024)
+  let length = 0
+  try {
+    for (let read = 1; read > 0 && length < bytes.length; length += read)
+      read = readSync(0, bytes, length, bytes.length - length, null)
+    return (stdinKey = bytes.toString('latin1', 0, length))
+  } catch (cause) {
+    throw new ConfigError('Cannot read the key from standard input', { option: 'keyfile', cause })
+  } finally {
+    bytes.fill(0)
+  }
 }

@@ -23,6 +23,7 @@ export type MonHostCandidate =
 
 /** Maximum length of `mon_host` in characters, enough for 10,000 address vectors. */
 const MAX_MON_HOST_LENGTH = 1024 * 1024
+const MAX_REPORTED_ITEMS = 8
 
 const SEPARATORS = /[,; \t\r\n]/
 const ADDR =
@@ -39,20 +40,35 @@ const types: Readonly<Record<string, EntityAddrType>> = { 'v1:': 'legacy', 'v2:'
  * @throws ConfigError with the column of the first syntax error, or if the list is empty
  */
 export function parseMonHost(text: string): readonly MonHostCandidate[] {
-  if (text.length > MAX_MON_HOST_LENGTH) fail(`mon_host is longer than ${MAX_MON_HOST_LENGTH} characters`, 0)
-  const candidates: MonHostCandidate[] = []
-  let pos = 0
-  while (pos < text.length) {
-    if (SEPARATORS.test(text[pos]!)) {
-      pos++
-      continue
-    }
-    const end = endOfItem(text, pos)
-    candidates.push(parseItem(text.slice(pos, end), pos))
-    pos = end
-  }
+  const candidates = Array.from(itemsOf(text), ([item, pos]) => parseItem(item, pos))
   if (candidates.length === 0) fail('mon_host is empty: expected an address such as 10.0.0.1 or v2:10.0.0.1:3300', 0)
   return candidates
+}
+
+/** Returns a `mon_host` value without its invalid items, and reports those. A value without a valid item stays as it is. */
+export function withoutInvalidItems(text: string, report: (error: ConfigError) => void): string {
+  const [valid, errors]: [string[], ConfigError[]] = [[], []]
+  for (const [item, pos] of itemsOf(text)) {
+    try {
+      parseItem(item, pos)
+      valid.push(item)
+    } catch (error) {
+      errors.push(error as ConfigError)
+    }
+  }
+  if (valid.length === 0 || errors.length === 0) return text
+  errors.slice(0, MAX_REPORTED_ITEMS).forEach(report)
+  return valid.join(' ')
+}
+
+function* itemsOf(text: string): Iterable<readonly [item: string, pos: number]> {
+  if (text.length > MAX_MON_HOST_LENGTH) fail(`mon_host is longer than ${MAX_MON_HOST_LENGTH} characters`, 0)
+  for (let pos = 0; pos < text.length; pos++) {
+    if (SEPARATORS.test(text[pos]!)) continue
+    const end = endOfItem(text, pos)
+    yield [text.slice(pos, end), pos]
+    pos = end
+  }
 }
 
 function fail(message: string, pos: number): never {
@@ -114,7 +130,10 @@ function parseAddr(text: string, pos: number): MonHostCandidate {
   const type = types[prefix] ?? 'any'
   const hostPos = pos + prefix.length
   if (match[5]?.includes(':') === true) fail('Invalid IP address', hostPos)
-  const port = match[5] === undefined ? 0 : parsePort(match[5], pos + text.indexOf(match[5], text.indexOf(host)))
+  const port =
+    match[5] === undefined
+      ? 0
+      : parseNumber(match[5] || '0', 0xffff, 'port', pos + text.indexOf(match[5], text.indexOf(host)))
   const nonce = match[6] === undefined ? 0 : parseNumber(match[6], 0xffffffff, 'nonce', pos + text.lastIndexOf('/') + 1)
   // An IPv6 address that ends in :3300 or :6789 is almost certainly an address and a port without brackets.
   const isPort = match[3] !== undefined && DEFAULT_PORT_SUFFIX.test(host)
@@ -129,12 +148,6 @@ function parseAddr(text: string, pos: number): MonHostCandidate {
   if (!HOST_NAME.test(host)) fail('Invalid host name', hostPos)
   if (match[6] !== undefined) fail('A host name cannot have a nonce', pos + text.lastIndexOf('/'))
   return { kind: 'name', name: host, type, port }
-}
-
-function parsePort(text: string, pos: number): number {
-  if (text === '') return 0
-  const port = parseNumber(text, 0xffff, 'port', pos)
-  return port === 0 ? fail('Invalid port 0: omit the port to use the defaults, 3300 and 6789', pos) : port
 }
 
 function parseNumber(text: string, max: number, what: string, pos: number): number {

@@ -53,7 +53,7 @@ export function keepSecure(overrides: readonly ConfigOverride[]): readonly Confi
  */
 export function selectModes(values: Pick<ConfigValues, 'parsed'>): SelectedModes {
   const read = (option: ModeOption, expected: string, parse: typeof parseConModes): SelectedMode | undefined => {
-    const found = values.parsed(option, expected, parse)
+    const found = values.parsed(option, expected, parse, { strict: true })
     return found && { ...found, option }
   }
   const list = '"secure", "crc" or both in order of preference'

@@ -43,6 +43,11 @@ const followed: Readonly<Record<string, Rows>> = {
     ['auth_client_required auth_supported', 'Authentication methods: `cephx` or `none`.', 'local'],
     ['no_config_file no_mon_config', 'Whether ceph.conf and the configuration database are read.', 'local'],
     ['host run_dir', 'Values of `$host` and `$run_dir` in other options.'],
+    [
+      'mon_data mgr_data osd_data mds_data rgw_data',
+      'Values of `$osd_data` and so on. An OSD or an MDS has its keyring there.',
+      'local'
+    ],
     ['client_mount_timeout', 'Default of `connectTimeout`.', 'local'],
     ['ms_mode', 'Connection mode for all daemons, as in the kernel client.', 'local'],
     ['ms_mon_client_mode', 'Connection mode for monitors and managers. The database can only require `secure`.'],

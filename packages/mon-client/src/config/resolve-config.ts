@@ -1,12 +1,13 @@
 import { homedir, hostname } from 'node:os'
-import { CephError, NIL_UUID, parseUuid, redactKeys } from '@cephwire/codec'
+import { NIL_UUID, redactKeys } from '@cephwire/codec'
 import { copyData, copyOptions } from '@cephwire/internal'
 import { settingError } from '../errors.js'
 import { defaultMonClientOptions, failOption, parseConfigEntity, verifyOptions } from '../options.js'
 import { readCephArgsVariable } from './ceph-args.js'
 import { normalizeOptionName } from './ceph-conf.js'
 import { CephOptions } from './ceph-options.js'
-import { inlineKey } from './key-source.js'
+import { inlineKey, keyFromStdin } from './key-source.js'
+import { withoutInvalidItems } from './mon-host.js'
 import { keepSecure } from './ms-mode.js'
 import { optionType, unknownOptionText } from './option-names.js'
 import { clusterNameOf, DEFAULT_CONF_PATHS, findCephConf, splitPaths } from './files.js'
@@ -51,7 +52,7 @@ export interface ResolvedConfig extends MonClientSettings {
   readonly options: CephOptions
   /** Source of each value, by setting: `{ monitors: '/etc/ceph/ceph.conf:3 [global]', key: 'CEPH_ARGS' }`. */
   readonly sources: Readonly<Record<string, string>>
-  /** Configuration warnings to show to the user. They never contain a secret. */
+  /** Warnings to show to the user, each once and without a secret. The list grows when a package passes over an invalid value. */
   readonly warnings: readonly string[]
 }
 
@@ -71,16 +72,19 @@ export async function resolveConfig(options: MonClientOptions = {}, env?: Enviro
   env = copyData(env) ?? options.env ?? process.env
   const overrides = await collectOverrides(options, env)
   const entity = resolveEntity(overrides)
-  const { conf, tried, cluster } = readConf(overrides, entity, env)
+  const warnings = warningsOf(overrides)
+  const { conf, tried, denied, cluster } = readConf(overrides, entity, env, warnings)
   const values = new ConfigValues({
     overrides,
     conf,
     entity: entity.value.name,
-    variables: metaVariables(entity.value, cluster.value, env)
+    variables: metaVariables(entity.value, cluster.value, env),
+    warnings
   })
   const settings = resolveSettings(options, values)
   const key = resolveKey(values)
   const monitors = resolveMonitorSource(values, conf, tried)
+  if (denied !== undefined && monitors.source === 'default') throw denied
   const fsid = resolveFsid(values, monitors)
   const auth = resolveAuthMethods(values, monitors, key)
   return {
@@ -102,7 +106,7 @@ export async function resolveConfig(options: MonClientOptions = {}, env?: Enviro
       authMethods: auth.source,
       ...(fsid === undefined ? {} : { fsid: fsid.source })
     }),
-    warnings: warningsOf(overrides),
+    warnings,
     ...settings.settings
   }
 }
@@ -170,16 +174,19 @@ function resolveEntity(overrides: readonly ConfigOverride[]): Sourced<ConfigEnti
 function readConf(
   overrides: readonly ConfigOverride[],
   entity: Sourced<ConfigEntity>,
-  env: Environment
+  env: Environment,
+  warnings: string[]
 ): ConfSearch & { readonly cluster: Sourced<string> } {
   const last = (option: string): ConfigOverride | undefined => overrides.findLast(o => o.option === option)
   const given = last('conf')
   const named = last('cluster')
   const start = named?.value ?? defaultMonClientOptions.cluster
   const meta = { variables: metaVariables(entity.value, start, env), option: (): undefined => undefined }
+  // As in Ceph, only a file from -c has to exist. But a mistyped CEPH_CONF must not lead to the monitors that DNS names.
+  const isRequired = given !== undefined && (given.source !== 'CEPH_CONF' || last('mon_host') === undefined)
   const search = isTrue(last('no_config_file')?.value)
     ? { conf: undefined, tried: [] }
-    : findCephConf(given?.value ?? DEFAULT_CONF_PATHS, given?.source, meta)
+    : findCephConf(given?.value ?? DEFAULT_CONF_PATHS, { source: given?.source, isRequired, warnings }, meta)
   if (named !== undefined) return { cluster: { value: named.value, source: named.source }, ...search }
   // As in Ceph, a file passed with -c implies the cluster name, but a file passed in CEPH_CONF does not.
   const file = given === undefined || given.source === 'CEPH_CONF' ? undefined : search.conf?.file
@@ -209,6 +216,7 @@ function metaVariables({ type, id, name }: ConfigEntity, cluster: string, env: E
 function resolveKey(values: ConfigValues): WithPrecedence<KeySource> {
   const { option, value, source, precedence } = values.highestPrecedence('key', 'keyfile', 'keyring') ?? NO_KEYRING
   if (option === 'key') return { value: inlineKey(value), source, precedence }
+  if (option === 'keyfile' && value === '-') return { value: inlineKey(keyFromStdin()), source, precedence }
   if (option === 'keyfile') return { value: { kind: 'keyfile', path: value }, source, precedence }
   return { value: { kind: 'keyring', paths: splitPaths(value) }, source, precedence }
 }
@@ -228,20 +236,27 @@ function resolveMonitorSource(
   const srv = values.get('mon_dns_srv_name')
   const { source = 'default', precedence = 0 } = srv ?? {}
   if (named !== undefined && named.precedence >= precedence) {
-    if (named.option !== 'monmap') return { ...named, value: { kind: 'mon_host', text: named.value } }
+    if (named.option !== 'monmap') return { ...named, value: { kind: 'mon_host', text: usableMonHost(named, values) } }
     throw settingError(
       named.source,
       'monmap',
       `A monmap file is not supported: list the monitors in mon_host (${named.source})`
     )
   }
-  const monitors =
-    conf === undefined || precedence > CONF_PRECEDENCE ? [] : monitorsOfSections(conf, text => values.expand(text))
+  const monitors = conf === undefined || precedence > CONF_PRECEDENCE ? [] : monitorsOfSections(conf, values)
   if (monitors.length > 0) {
     return { value: { kind: 'mon_addr', monitors }, source: `${conf!.file} [mon.x]`, precedence: CONF_PRECEDENCE }
   }
   const srvName = srv?.value ?? DEFAULT_DNS_SRV_NAME
   return { value: { kind: 'dns_srv', srvName, advice: noMonitorsAdvice(conf, tried) }, source, precedence }
+}
+
+/** Returns `mon_host` without its invalid items. The caller's own options are kept as they are, and refused later. */
+function usableMonHost({ value, source }: Sourced<string>, values: ConfigValues): string {
+  if (source === 'options') return value
+  return withoutInvalidItems(value, ({ message }) =>
+    values.warn(`Ignoring an item of mon_host in ${source}: ${message}`)
+  )
 }
 
 function noMonitorsAdvice(conf: CephConf | undefined, tried: readonly string[]): string {
@@ -276,7 +291,7 @@ function resolveAuthMethods(
     const methods = splitList(text).filter(method => method === 'cephx' || method === 'none')
     return methods.length === 0 ? undefined : [...new Set(methods)]
   }
-  const methods = values.parsed<readonly AuthMethod[]>(option, 'cephx, none or both', known)
+  const methods = values.parsed<readonly AuthMethod[]>(option, 'cephx, none or both', known, { strict: true })
   if (methods === undefined) return { value: ['cephx', 'none'], source: 'default' }
   // Explicit monitors and an explicit key imply cephx, even if ceph.conf belongs to a cluster without authentication.
   const isForOtherCluster =
@@ -284,7 +299,7 @@ function resolveAuthMethods(
   return isForOtherCluster ? { ...methods, value: ['cephx', ...methods.value] } : methods
 }
 
-function warningsOf(overrides: readonly ConfigOverride[]): readonly string[] {
+function warningsOf(overrides: readonly ConfigOverride[]): string[] {
   const exposed = overrides.filter(
     ({ option, value, source }) => option === 'key' && value !== '' && source !== 'options'
   )
@@ -293,11 +308,8 @@ function warningsOf(overrides: readonly ConfigOverride[]): readonly string[] {
   )
 }
 
+/** Parses a UUID as Ceph does: the dashes are optional, and it may stand in braces. */
 function uuid(text: string): string | undefined {
-  try {
-    return parseUuid(text)
-  } catch (error) {
-    if (CephError.isCephError(error)) return undefined
-    throw error
-  }
+  const parts = /^\{?([\da-f]{8})-?([\da-f]{4})-?([\da-f]{4})-?([\da-f]{4})-?([\da-f]{12})\}?$/.exec(text.toLowerCase())
+  return parts?.slice(1).join('-')
 }

@@ -9,6 +9,7 @@ import type { OptionKinds } from '@cephwire/internal'
 import type { CephConf } from './ceph-conf.js'
 import type { MonHostCandidate, ResolvedMonitors } from './mon-host.js'
 import type { Lookup, NamedMonitor } from './monitors.js'
+import type { ConfigValues } from './values.js'
 
 /** Configured source of the monitor addresses, before DNS resolution. */
 export type MonitorSource =
@@ -67,27 +68,41 @@ function parseSetting(text: string, source: string | undefined): readonly MonHos
 */
 
 /**
- * Returns the monitors defined by the `[mon.x]` sections of ceph.conf. Like Ceph, skips a section without an address.
+ * Returns the monitors defined by the `[mon.x]` sections of ceph.conf. Like Ceph, skips a section without a valid address.
  *
- * @param expand function that expands metavariables
- * @throws ConfigError if an address is invalid
+ * @throws ConfigError if all addresses are invalid
  */
-export function monitorsOfSections(conf: CephConf, expand: (text: string) => string): readonly NamedMonitor[] {
+export function monitorsOfSections(
+  conf: CephConf,
+  values: Pick<ConfigValues, 'expand' | 'warn'>
+): readonly NamedMonitor[] {
   const monitors = new NamedMonitors()
+  let invalid: ConfigError | undefined
   for (const section of conf.sections) {
     const name = section.startsWith('mon.') ? section.slice('mon.'.length) : ''
     const sections = [section, 'mon', 'global']
     const line = name === '' ? undefined : conf.lookup(sections, 'mon_addr')
     if (line === undefined) continue
-    const addr = parseMonAddr(expand(line.value), conf.file, line.line)
-    // `mon_addr` is a legacy option: an address without a type is msgr1.
-    monitors.addAmbiguous(name, addr, numberOf(conf, sections, 'mon_priority'), numberOf(conf, sections, 'mon_weight'))
+    try {
+      const addr = parseMonAddr(values.expand(line.value), conf.file, line.line)
+      monitors.addAmbiguous(
+        name,
+        addr,
+        numberOf(conf, sections, 'mon_priority'),
+        numberOf(conf, sections, 'mon_weight')
+      )
+    } catch (error) {
+      invalid = error as ConfigError
+      values.warn(`Ignoring a monitor: ${invalid.message}`)
+    }
   }
+  if (monitors.list.length === 0 && invalid !== undefined) throw invalid
   return monitors.list
 }
 
 function parseMonAddr(text: string, file: string, line: number): ReturnType<typeof parseEntityAddr> {
   try {
+    // `mon_addr` is a legacy option: an address without a type is msgr1.
     const addr = parseEntityAddr(text, 'legacy')
     if (addr.type !== 'none') return addr
   } catch (error) {
@@ -103,8 +118,8 @@ function parseMonAddr(text: string, file: string, line: number): ReturnType<type
 function numberOf(conf: CephConf, sections: readonly string[], option: string): number {
   const line = conf.lookup(sections, option)
   if (line === undefined) return 0
-  if (/^\d{1,5}$/.test(line.value) && Number(line.value) <= 0xffff) return Number(line.value)
-  throw new ConfigError(`Expected a number up to 65535 as ${option}`, { file: conf.file, line: line.line, option })
+  if (/^\+?\d/.test(line.value)) return parseInt(line.value, 10) & 0xffff
+  throw new ConfigError(`Expected a number as ${option}`, { file: conf.file, line: line.line, option })
 }
 
 /*

@@ -1,7 +1,7 @@
 import { hostname } from 'node:os'
 import { defaultMonClientOptions } from '../options.js'
 import { selectModes } from './ms-mode.js'
-import { parseBoolean, parseDecimal, parseDuration } from './value-types.js'
+import { parseBoolean, parseDecimal, parseDuration, parseInteger } from './value-types.js'
 import type { HuntingOptions, KeepaliveOptions, MonClientOptions, MsMode } from '../options.js'
 import type { ModeOption } from './ms-mode.js'
 import type { ConfigValues } from './values.js'
@@ -39,6 +39,8 @@ export interface MonClientSettings {
   readonly crushLocation: readonly (readonly [type: string, name: string])[]
 }
 
+const INTEGER_OPTIONS = ['hunt_parallel', 'target_rank']
+
 interface ResolvedSettings {
   readonly settings: MonClientSettings
   readonly sources: Readonly<Record<string, string>>
@@ -72,7 +74,7 @@ export function resolveSettings(options: MonClientOptions, values: Pick<ConfigVa
     factor = 1
   ): number => {
     const parse = (text: string): number | undefined => {
-      const value = parseDecimal(text)
+      const value = INTEGER_OPTIONS.includes(option) ? parseInteger(text, 1000) : parseDecimal(text)
       return value === undefined || value < min ? undefined : value * factor
     }
     return pick(name, choice, values.parsed(`mon_client_${option}`, `a number of at least ${min}`, parse))

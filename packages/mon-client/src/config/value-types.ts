@@ -33,19 +33,20 @@ export function parseTimespan(text: string): number | undefined {
 
 /** Parses the value of a Ceph option of type "float". Returns undefined if the text is not a number. */
 export function parseDecimal(text: string): number | undefined {
-  return /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i.test(text.trim()) ? Number(text) : undefined
+  const number = /^(0x[\da-f]+|[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?)$/i.test(text.trim()) ? Number(text) : NaN
+  return Number.isFinite(number) ? number : undefined
 }
 
 /** Parses a time span, or a decimal number of seconds, into milliseconds. Earlier releases declared timeouts as "float". */
 export function parseDuration(text: string): number | undefined {
   const seconds = parseDecimal(text) ?? -1
-  return parseTimespan(text) ?? (seconds >= 0 && Number.isFinite(seconds) ? Math.ceil(seconds * 1000) : undefined)
+  return parseTimespan(text) ?? (seconds >= 0 ? Math.ceil(seconds * 1000) : undefined)
 }
 
 /** Parses the value of a Ceph option of type "bool": `true`, `false` or an integer. Returns undefined if it is invalid. */
 export function parseBoolean(text: string): boolean | undefined {
   if (/^(true|false)$/i.test(text)) return text.toLowerCase() === 'true'
-  return /^[+-]?\d+$/.test(text) ? Number(text) !== 0 : undefined
+  return /^[+-]?\d+$/.test(text) && Number(text) === (Number(text) | 0) ? Number(text) !== 0 : undefined
 }
 
 /** Parses an integer with an optional unit prefix, such as `100M`. Returns undefined if it is invalid. */

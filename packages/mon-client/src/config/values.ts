@@ -54,6 +54,8 @@ const PATH_OPTIONS: readonly string[] = ['conf', 'keyfile', 'keyring']
 const defaults: ReadonlyMap<string, string> = new Map([
   ['run_dir', '/var/run/ceph'],
   ['keyring', '/etc/ceph/$cluster.$name.keyring,/etc/ceph/$cluster.keyring,/etc/ceph/keyring,/etc/ceph/keyring.bin'],
+  ...['mon', 'mgr', 'osd', 'mds'].map(type => [`${type}_data`, `/var/lib/ceph/${type}/$cluster-$id`] as const),
+  ['rgw_data', '/var/lib/ceph/radosgw/$cluster-$id'],
   ['auth_client_required', 'cephx, none'],
   ['mon_dns_srv_name', 'ceph-mon']
 ])
@@ -67,6 +69,7 @@ interface ConfigValuesInit {
   readonly variables: Variables
   /** Options from the monitors' configuration database. */
   readonly database?: ReadonlyMap<string, string>
+  readonly warnings: string[]
 }
 
 /** Layered view of the Ceph options: overrides first, then ceph.conf, the configuration database and the defaults. */
@@ -125,21 +128,38 @@ export class ConfigValues {
   }
 
   /**
-   * Returns an option converted by `parse`, or undefined if the option is unset or empty.
+   * Returns an option converted by `parse`, or undefined if the option is unset or empty. An invalid value of ceph.conf or of the
+   * database is passed over, unless it is `strict` because the safety of the connection depends on it.
    *
-   * @throws ConfigError if `parse` returns undefined. As in Ceph, such a value counts as unset in the configuration database.
+   * @throws ConfigError or TypeError for an invalid value that is not passed over
    */
   parsed<T>(
     option: string,
     expected: string,
-    parse: (text: string) => T | undefined
+    parse: (text: string) => T | undefined,
+    { strict = false } = {}
   ): { value: T; source: string; precedence: number } | undefined {
-    const found = this.get(option)
-    if (found === undefined) return undefined
+    const isValid = (text: string): boolean => text === '' || parse(text) !== undefined
+    const found = strict ? this.get(option) : this.valid(option, expected, isValid)
+    if (found === undefined || found.value === '') return undefined
     const value = parse(found.value)
     if (value !== undefined) return { ...found, value }
-    if (found.source === MON) return undefined
     throw settingError(found.source, option, `Expected ${expected} as ${option} (${found.source})`)
+  }
+
+  /** Returns an option. Like Ceph, passes over an invalid value of ceph.conf or of the database, and takes the next source. */
+  valid(option: string, expected: string, isValid: (text: string) => boolean): SourcedValue | undefined {
+    const found = this.expanded(option)
+    if (found === undefined || isValid(found.value)) return found
+    if (found.source !== MON && found.precedence !== CONF_PRECEDENCE) return found
+    this.warn(`Ignoring ${option}: expected ${expected} (${found.source})`)
+    if (found.source === MON) return undefined
+    return new ConfigValues({ ...this.#init, conf: undefined }).valid(option, expected, isValid)
+  }
+
+  /** Adds a warning, unless it has been given before. */
+  warn(warning: string): void {
+    if (!this.#init.warnings.includes(warning)) this.#init.warnings.push(warning)
   }
 
   sourceOf(option: string): string | undefined {
@@ -173,8 +193,13 @@ export class ConfigValues {
     }
     const stored = this.#init.database?.get(name)
     if (stored !== undefined) return { value: stored, source: MON, precedence: 0 }
-    const value = this.#overrides.get(DEFAULT_PREFIX + name)?.value ?? defaults.get(name)
+    const value = this.#overrides.get(DEFAULT_PREFIX + name)?.value ?? this.#defaultOf(name)
     return value === undefined ? undefined : { value, source: 'default', precedence: 0 }
+  }
+
+  #defaultOf(name: string): string | undefined {
+    const type = this.#sections[1]
+    return name === 'keyring' && (type === 'osd' || type === 'mds') ? `$${type}_data/keyring` : defaults.get(name)
   }
 }
 

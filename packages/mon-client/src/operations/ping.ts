@@ -1,8 +1,11 @@
 import { TicketStore } from '@cephwire/auth'
+import { parseEntityAddr } from '@cephwire/codec'
 import { decodeFront, encodeMessage, ping as pingMessage } from '@cephwire/messages'
 import { withTimeout } from '../abort.js'
-import { MonSessionError } from '../errors.js'
+import { FsidMismatchError, MonSessionError, TargetError } from '../errors.js'
 import { connectToMonitor, exchange } from '../session/mon-connection.js'
+import { addrFor } from '../session/targets.js'
+import type { EntityAddr } from '@cephwire/codec'
 import type { Message } from '@cephwire/messenger'
 import type { ClientContext } from '../context.js'
 import type { MonSessionInit } from '../session/mon-connection.js'
@@ -19,7 +22,7 @@ export async function ping(
 ): Promise<unknown> {
   const target = monmaps.find(monitor)
   return calls.withTimeout(`ping of mon.${target.name}`, options, signal =>
-    pingMonitor(target, sessionInit, signal, keeper.tickets)
+    pingAddress(target, sessionInit, signal, keeper.tickets)
   )
 }
 
@@ -31,9 +34,69 @@ export function pingAll(
 ): readonly Promise<unknown>[] {
   return monmaps.addresses.map(target =>
     withTimeout(`ping of mon.${target.name}`, { timeout, signal }, clock, signal =>
-      pingMonitor(target, sessionInit, signal, keeper.tickets)
+      pingAddress(target, sessionInit, signal, keeper.tickets)
     )
   )
+}
+
+/** The part of a ping reply that identifies the monitors. */
+interface PingReply {
+  readonly mon_status?: {
+    readonly name?: string
+    readonly monmap?: { readonly fsid: string; readonly mons: readonly ListedMonitor[] }
+  }
+}
+
+interface ListedMonitor {
+  readonly name: string
+  readonly rank: number
+  readonly public_addrs: { readonly addrvec: readonly { readonly type: string; readonly addr: string }[] }
+}
+
+/** Pings a monitor by name or rank, without a session. The monmap in the first reply from `addrs` has its addresses. */
+export async function pingWithoutSession(
+  id: string,
+  addrs: readonly EntityAddr[],
+  init: MonSessionInit,
+  signal: AbortSignal
+): Promise<unknown> {
+  const first = await pingAny(id, addrs, init, signal)
+  const { name, monmap: { mons = [] } = {} } = first.mon_status ?? {}
+  const wanted = mons.find(each => each.name === id) ?? mons.find(({ rank }) => String(rank) === id)
+  if (name === (wanted?.name ?? id)) return first
+  const own = wanted?.public_addrs.addrvec.map(({ type, addr }) => parseEntityAddr(`${type}:${addr}`))
+  if (own !== undefined) return pingAny(id, own, init, signal)
+  throw new TargetError(
+    'ENOENT',
+    `mon.${id}`,
+    `No monitor ${id}, the monitors are ${mons.map(({ name }) => name).join(', ')}`
+  )
+}
+
+/** Pings all addresses that the connection mode allows, on msgr1 too, and returns the first reply. */
+async function pingAny(
+  name: string,
+  addrs: readonly EntityAddr[],
+  init: MonSessionInit,
+  signal: AbortSignal
+): Promise<PingReply> {
+  const allowed = addrs.filter(addr => addrFor([addr], init.msMode) !== undefined)
+  const losers = new AbortController()
+  const both = AbortSignal.any([signal, losers.signal])
+  const replies = allowed.map(async addr => {
+    const reply = Object(await pingAddress({ name, addr, priority: 0, weight: 0 }, init, both)) as PingReply
+    const { fsid = init.fsid } = reply.mon_status?.monmap ?? {}
+    if (init.fsid !== undefined && fsid !== init.fsid) throw new FsidMismatchError(init.fsid, fsid!)
+    return reply
+  })
+  try {
+    return await Promise.any(replies)
+  } catch (error) {
+    const [cause] = (error as AggregateError).errors as Error[]
+    throw cause ?? new TargetError('ENOENT', `mon.${name}`, `No monitor ${name} is available in this connection mode`)
+  } finally {
+    losers.abort(new MonSessionError('Another monitor has replied first'))
+  }
 }
 
 /**
@@ -44,7 +107,7 @@ export function pingAll(
  * @returns `{ health, mon_status }`
  * @throws connection and authentication errors; MonSessionError; the signal's reason
  */
-async function pingMonitor(
+async function pingAddress(
   target: MonTarget,
   init: MonSessionInit,
   signal: AbortSignal,

@@ -14,7 +14,9 @@ const variables = new Map(
 function lookup(text: string): string | undefined {
   const conf = parseCephConf(text, 'conf.conf')
   const found = conf.lookup(sectionsOf('client.x'), 'k')
-  return found && new ConfigValues({ overrides: [], conf, entity: 'client.x', variables }).expand(found.value)
+  return (
+    found && new ConfigValues({ overrides: [], conf, entity: 'client.x', variables, warnings: [] }).expand(found.value)
+  )
 }
 
 function failure(text: string): ConfigError {

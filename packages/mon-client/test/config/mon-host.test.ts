@@ -85,7 +85,6 @@ describe('parseMonHost()', () => {
     ['[v2:1.2.3.4:3300/0 v1:1.2.3.4:6789/0]', 19, 'Separate the addresses of a monitor with commas only'],
     ['1.1.1.1]', 8, 'Unmatched "]"'],
     ['1.1.1.1, 1.2.3.4:99999', 18, 'expected a number up to 65535'],
-    ['1.2.3.4:0', 9, 'Invalid port 0'],
     ['1.2.3.4:x', 9, 'Invalid port:'],
     ['[fd00::1]:70000', 11, 'Invalid port:'],
     ['v2:1.2.3.4:3300/x', 17, 'Invalid nonce'],

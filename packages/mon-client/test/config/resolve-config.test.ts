@@ -231,14 +231,62 @@ mon host = 10.0.0.2
     expect((await failure({}, { CEPH_CONF: temporary('no.conf') })).message).to.contain('(given by CEPH_CONF)')
   })
 
-  it('resolveConfig() reports the option, file and line of an invalid value', async () => {
+  it('resolveConfig() warns about a CEPH_CONF that names no file if the monitors are given otherwise', async () => {
+    const { warnings } = await resolveConfig({ monHost: '10.0.0.1' }, { CEPH_CONF: temporary('no.conf') })
+    expect(warnings).to.deep.equal([`No such configuration file: ${temporary('no.conf')} (given by CEPH_CONF)`])
+  })
+
+  it('resolveConfig() passes over an invalid value of ceph.conf, and warns once with its file and line', async () => {
     for (const line of [
       'fsid = x',
-      'ms_mon_client_mode = fast',
-      'auth client required = gss',
       'client mount timeout = soon',
-      'mon client hunt interval = -1'
+      'mon client hunt interval = -1',
+      'ms crc data = yes'
     ]) {
+      const file = write('odd.conf', `[global]\n${line}\n`)
+      const config = await resolveConfig({ conf: file }, {})
+      expect(config).to.include({ fsid: undefined, connectTimeout: 10_000 })
+      expect([config.hunting.interval, config.integrity.verifyCrc]).to.deep.equal([3000, true])
+      config.options.boolean('ms_crc_data')
+      expect(config.warnings.join('\n')).to.match(/^Ignoring \w+: expected .*odd\.conf:2 \[global\]\)$/)
+    }
+  })
+
+  it('an invalid value of ceph.conf does not hide the value of the configuration database', async () => {
+    const { options } = await resolveConfig({ conf: write('odd.conf', '[global]\nobjecter_inflight_ops = many\n') }, {})
+    expect(options.withDatabase(new Map([['objecter_inflight_ops', '7']])).integer('objecter_inflight_ops')).to.equal(7)
+  })
+
+  it('resolveConfig() accepts an fsid without dashes, in braces and in upper case', async () => {
+    for (const fsid of [FSID.replaceAll('-', ''), `{${FSID}}`, FSID.toUpperCase()]) {
+      expect((await resolveConfig({ conf: write('id.conf', `[global]\nfsid = ${fsid}\n`) }, {})).fsid).to.equal(FSID)
+    }
+  })
+
+  it('resolveConfig() passes over an unusable monitor address among usable ones, but not the only one', async () => {
+    for (const [good, bad] of [
+      ['mon_host = v1:10.0.0.1:0', ' 10.0.0.2:99999\n'],
+      ['[mon.a]\nmon_addr = 10.0.0.1\n', '[mon.b]\nmon_addr = node2:6789\n']
+    ] as const) {
+      const config = await resolveConfig({ conf: write('mons.conf', `[global]\n${good}${bad}`) }, {})
+      const { monitors } = await resolveMonitors(config)
+      expect(monitors.map(({ addrs }) => formatEntityAddrvec(addrs))).to.deep.equal(['v1:10.0.0.1:6789/0'])
+      expect(config.warnings.join('\n')).to.match(/^Ignoring .*mons\.conf:\d.*$/)
+    }
+    const only = write('mons.conf', '[mon.b]\nmon_addr = node2:6789\n')
+    expect((await failure({ conf: only })).message).to.contain('Expected an IP address')
+  })
+
+  it("resolveConfig() looks for the keyring of an OSD or an MDS in the daemon's data directory", async () => {
+    const paths = async (name: string, config = {}): Promise<unknown> =>
+      (await resolveConfig({ conf, cluster: 'blue', name, config }, {})).keySource
+    expect(await paths('osd.3')).to.deep.include({ paths: ['/var/lib/ceph/osd/blue-3/keyring'] })
+    expect(await paths('mds.a', { mds_data: '/srv/$name' })).to.deep.include({ paths: ['/srv/mds.a/keyring'] })
+    expect(await paths('mon.a', { keyring: '$mon_data/k' })).to.deep.include({ paths: ['/var/lib/ceph/mon/blue-a/k'] })
+  })
+
+  it('resolveConfig() refuses an invalid connection mode or authentication method, with its file and line', async () => {
+    for (const line of ['ms_mon_client_mode = fast', 'auth client required = gss']) {
       const file = write('bad.conf', `[global]\n${line}\n`)
       expect((await failure({ conf: file })).message).to.match(/^Expected .*bad\.conf:2 \[global\]\)/)
     }

@@ -23,9 +23,9 @@ describe('parseTimespan()', () => {
 })
 
 describe('parseDecimal()', () => {
-  it('parseDecimal() parses decimal numbers and rejects hexadecimal, Infinity and other text', () => {
-    expect(['3', '0.5', '1e2', ' 7 '].map(parseDecimal)).to.deep.equal([3, 0.5, 100, 7])
-    expect(['', 'x', '0x10', 'Infinity', '1 2'].map(parseDecimal)).to.deep.equal(Array(5).fill(undefined))
+  it('parseDecimal() parses decimal and hexadecimal numbers, and rejects Infinity and other text', () => {
+    expect(['3', '0.5', '1e2', ' 7 ', '0x10'].map(parseDecimal)).to.deep.equal([3, 0.5, 100, 7, 16])
+    expect(['', 'x', '1e999', 'Infinity', '1 2'].map(parseDecimal)).to.deep.equal(Array(5).fill(undefined))
   })
 })
 

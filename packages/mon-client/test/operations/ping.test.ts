@@ -1,10 +1,12 @@
+import { createTcpDial } from '@cephwire/messenger'
 import { createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
-import { connect } from '../../src/connect.js'
-import { TargetError, MonClientClosedError, MonTimeoutError } from '../../src/errors.js'
+import { connect, pingMonitor } from '../../src/connect.js'
+import { FsidMismatchError, TargetError, MonClientClosedError, MonTimeoutError } from '../../src/errors.js'
 import { rejection } from '../support/canary.js'
 import type { TestCluster } from '@cephwire/test-monitor'
 import type { MonClient } from '../../src/client.js'
+import type { MonClientOptions } from '../../src/options.js'
 
 interface Answer {
   readonly mon_status: { readonly name: string; readonly state: string }
@@ -67,5 +69,41 @@ describe('ping()', () => {
     expect((await rejection(client.ping('z'), TargetError)).message).to.include('a, b, c')
     await client.close()
     await rejection(client.ping('a'), MonClientClosedError)
+  })
+})
+
+describe('pingMonitor()', () => {
+  let cluster: TestCluster
+  let options: MonClientOptions
+
+  before(async () => {
+    cluster = await createTestCluster()
+    options = {
+      monHost: /\[.*?\]/.exec(cluster.monHost)![0],
+      key: cluster.adminKey,
+      config: { no_config_file: 'true' }
+    }
+  })
+  after(() => cluster.destroy())
+
+  it('pingMonitor() finds a monitor by name or rank, even if mon_host lists only another one', async () => {
+    const answers = (await Promise.all(['mon.a', 'b', '2'].map(name => pingMonitor(name, options)))) as Answer[]
+    expect(answers.map(({ mon_status }) => mon_status.name)).to.deep.equal(['a', 'b', 'c'])
+  })
+
+  it('pingMonitor() rejects an unknown monitor, and a monitor of another cluster', async () => {
+    expect((await rejection(pingMonitor('z', options), TargetError)).message).to.include('a, b, c')
+    await rejection(pingMonitor('a', { ...options, fsid: '00000000-0000-4000-8000-000000000001' }), FsidMismatchError)
+  })
+
+  it('pingMonitor() dials no msgr1 address in secure mode', async () => {
+    const types = new Set<string>()
+    const tcp = createTcpDial()
+    await pingMonitor('b', {
+      ...options,
+      msMode: 'secure',
+      dial: (addr, init) => (types.add(addr.type), tcp(addr, init))
+    })
+    expect([...types]).to.deep.equal(['msgr2'])
   })
 })

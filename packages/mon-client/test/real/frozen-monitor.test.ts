@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'chai'
-import { MonOutcomeUnknownError, MonTimeoutError, connect } from '@cephwire/mon-client'
+import { MonOutcomeUnknownError, MonTimeoutError, connect, pingMonitor } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { ownTime, scaleTimeout } from '@cephwire/tools/own-time'
 import { rejection } from '../support/canary.js'
@@ -82,6 +82,15 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
         expect(moved!.at - Math.max(noticed!.at, quorum)).to.be.lessThan(scaleTimeout(3000))
       })
     }
+
+    it('pingMonitor() returns the state of a monitor that has no quorum', async () => {
+      const left = await monitorIn('leader')
+      for (const monitor of cluster.monitors) if (monitor !== left) monitor.pause()
+      while ((await left.status()).quorum.length > 0) await sleep(20)
+      const reply = await pingMonitor(left.name, { conf: cluster.conf })
+      expect(reply).to.have.nested.property('mon_status.name', left.name)
+      expect(reply).to.have.nested.property('mon_status.state').that.is.oneOf(['probing', 'electing'])
+    })
 
     for (const msMode of ['secure', 'legacy'] as const) {
       it(`a command times out with reason no-quorum while the quorum is lost, and a waiting command completes once the quorum returns (${msMode})`, async () => {

@@ -33,8 +33,7 @@ const integer =
   (value: number, min = 0, max = 2 ** 64): Option => ({
     default: String(value),
     normalize(given) {
-      // Ceph refuses `Ki` and `KB` for a count.
-      const number = base === 1000 && /[KMGTPE]./.test(given) ? undefined : parseWithUnit(given, base)
+      const number = parseWithUnit(given, base)
       if (number === undefined) return undefined
       return number >= min && number <= max && number < 2n ** 64n ? String(number) : undefined
     }

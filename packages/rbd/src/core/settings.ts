@@ -38,9 +38,10 @@ export class Settings {
     this.#pool = pool
   }
 
-  /** Returns the raw value and source of a config option, without validation. */
+  /** Returns the raw value and source of a config option, without validation. An invalid value of ceph.conf is passed over. */
   raw(name: OptionName): Setting {
-    const value = this.#options.get(name) ?? OPTIONS[name].default
+    const { normalize, default: fallback } = OPTIONS[name]
+    const value = this.#options.get(name, text => normalize(text) !== undefined) ?? fallback
     return this.#overrides.get(name) ?? { value, source: 'config' }
   }
 
