@@ -96,6 +96,26 @@ for (const release of releasesUnderTest()) {
       return Buffer.concat(sent).includes(PLAINTEXT)
     }
 
+    it('a key or a keyring that ceph, rados and rbd find is found, and an odd value in ceph.conf gives one warning', async () => {
+      const base = readFileSync(cluster.conf, 'utf8').replaceAll(/^\s*keyring.*$/gm, '')
+      const inCluster = (path: string): string => path.replace(join(releaseRoot(release), '/'), '/')
+      const conf = (lines: string): string[] => ['-c', file('keys.conf', `${base}\n[global]\n${lines}\n`)]
+      const empty = file('empty.keyring', `[client.other]\nkey = ${WRONG_KEY}\n`)
+      const ways: readonly (readonly [lines: string, env: Env, warnings: number])[] = [
+        [`key = ${cluster.adminKey}`, { CEPH_KEYRING: empty }, 0],
+        [`key = ${cluster.adminKey}`, { CEPH_KEYRING: '/none' }, 0],
+        [`keyring = /none,${cluster.keyring},${inCluster(cluster.keyring)}\nmon_client_hunt_interval = 3s`, {}, 1],
+        [`key = ${cluster.adminKey}\nms_crc_data = on`, {}, 1]
+      ]
+      for (const [i, [lines, env, warnings]] of ways.entries()) {
+        const program = programs[i % programs.length]!
+        const args = [...conf(lines), ...commands[program]]
+        expect((await theirs(program, args, env)).code, `${program} ${i}`).to.equal(0)
+        const { code, stderr } = await ours(program, args, env)
+        expect([code, stderr.match(/^Warning: /gm)?.length ?? 0], stderr).to.deep.equal([0, warnings])
+      }
+    })
+
     const put = ['-p', 'rbd', 'put', 'object', '-']
 
     it('explicitly requesting secure mode encrypts object data even when ceph.conf selects crc mode', async () => {

@@ -124,7 +124,13 @@ function loadKey({ keySource }: Pick<ResolvedConfig, 'keySource'>, entity: AuthE
       return useAndZero(bytes, bytes => parseKey(bytes, { file: keySource.path }))
     }
     case 'keyring':
-      return keyFromKeyrings(keySource.paths, entity)
+      try {
+        return keyFromKeyrings(keySource.paths, entity)
+      } catch (error) {
+        const hasNoKey = isNoKeyringError(error) || (error instanceof KeyringError && error.missingEntity !== undefined)
+        if (!hasNoKey || keySource.fallback === undefined) throw error
+        return loadKey({ keySource: keySource.fallback }, entity)
+      }
   }
 }
 

@@ -9,8 +9,11 @@ export type KeySource =
    */
   | { readonly kind: 'key' }
   | { readonly kind: 'keyfile'; readonly path: string }
-  /** A keyring search path. The first file that can be opened is used. */
-  | { readonly kind: 'keyring'; readonly paths: readonly string[] }
+  /**
+   * A keyring search path. The first file that can be opened is used. `fallback` is a `key` or `keyfile` from a source of lower
+   * precedence, which Ceph would prefer. It is used if there is no keyring, or no key for the entity in it.
+   */
+  | { readonly kind: 'keyring'; readonly paths: readonly string[]; readonly fallback?: KeySource }
 
 /**
  * Inline keys, stored outside their `KeySource` because `util.inspect()` can show non-enumerable properties and

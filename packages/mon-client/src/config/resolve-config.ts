@@ -215,10 +215,15 @@ function metaVariables({ type, id, name }: ConfigEntity, cluster: string, env: E
  */
 function resolveKey(values: ConfigValues): WithPrecedence<KeySource> {
   const { option, value, source, precedence } = values.highestPrecedence('key', 'keyfile', 'keyring') ?? NO_KEYRING
-  if (option === 'key') return { value: inlineKey(value), source, precedence }
-  if (option === 'keyfile' && value === '-') return { value: inlineKey(keyFromStdin()), source, precedence }
-  if (option === 'keyfile') return { value: { kind: 'keyfile', path: value }, source, precedence }
-  return { value: { kind: 'keyring', paths: splitPaths(value) }, source, precedence }
+  const bare = values.highestPrecedence('key', 'keyfile')
+  const key = bare && bareKey(bare)
+  if (option !== 'keyring') return { value: key!, source, precedence }
+  return { value: { kind: 'keyring', paths: splitPaths(value), ...(key && { fallback: key }) }, source, precedence }
+}
+
+function bareKey({ option, value }: { readonly option: string; readonly value: string }): KeySource {
+  if (option === 'key') return inlineKey(value)
+  return value === '-' ? inlineKey(keyFromStdin()) : { kind: 'keyfile', path: value }
 }
 
 const NO_KEYRING = { option: 'keyring', value: '', source: 'default', precedence: 0 } as const
