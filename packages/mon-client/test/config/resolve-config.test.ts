@@ -144,7 +144,7 @@ mon host = 10.0.0.2
     const all = write('all.conf', '[global]\nkeyring = /k\nkeyfile = /f\nkey = AQ==\n')
     expect((await resolveConfig({ conf: both }, {})).keySource).to.deep.equal({ kind: 'keyfile', path: '/f' })
     expect((await resolveConfig({ conf: all }, {})).keySource).to.deep.equal({ kind: 'key' })
-    const keyring = { kind: 'keyring', paths: ['/o'] }
+    const keyring = { kind: 'keyring', paths: ['/o'], fallback: { kind: 'key' } }
     expect((await resolveConfig({ conf: all, keyring: '/o' }, {})).keySource).to.deep.equal(keyring)
   })
 

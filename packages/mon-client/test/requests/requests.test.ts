@@ -320,6 +320,14 @@ describe('Requests', () => {
     expect(requests.handleReply(1n, reply(1n))).to.equal(false)
   })
 
+  it('a read-only request with skipsBackoff is retransmitted every five seconds', async () => {
+    const read = run({ readOnly: true, skipsBackoff: true })
+    await clock.advance(20_000)
+    expect(sent).to.have.lengthOf(5)
+    requests.handleReply(1n, reply(1n))
+    await read
+  })
+
   it('Requests uses a single timer for all deadlines', async () => {
     const first = settled(run({ timeout: 1000 }))
     expect(clock.sleepers).to.equal(1)

@@ -90,6 +90,14 @@ describe('Changes on a path that stalls', () => {
     expect(client.session!.monitor).not.to.equal(first)
   })
 
+  it('the client leaves a hung monitor when a read times out and the ping has no reply either', async () => {
+    world.cluster.monitor(first).faults.set({ delay: 300_000 })
+    const error = await run(rejection(client.command({ prefix: 'fsid' }, { timeout: 3000 }), MonTimeoutError))
+    expect(error.reason).to.equal('stalled')
+    await run(client.command({ prefix: 'fsid' }, { timeout: 3000 }))
+    expect(client.session!.monitor).not.to.equal(first)
+  })
+
   it('the client leaves a stopped monitor within 3 s for a read, also after a change was aborted', async () => {
     const abort = new AbortController()
     const aborted = set('first', { signal: abort.signal }).catch(() => undefined)

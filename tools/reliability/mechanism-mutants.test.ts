@@ -1,0 +1,257 @@
+/*
+  The mechanisms of mon-client that Ceph's MonClient lacks. Each names the fault of a real monitor or network that it cures, and a
+  test that fails without it. A mechanism that has neither is deleted.
+*/
+import { expect } from 'chai'
+import { expectCodeOnce, runMutant } from './run-mutant.js'
+import type { Mutant } from './run-mutant.js'
+
+const mechanisms: readonly (Mutant & { readonly fault: string })[] = [
+  {
+    what: 'fast failover from a stopped monitor',
+    fault: "A stopped process or a partition leaves the TCP connection open, and Ceph's client waits 30 s.",
+    file: 'mon-client/src/session/liveness.ts',
+    code: "? { action: 'leave', silence: 'stopped' } : undefined",
+    instead: '? undefined : undefined',
+    tests: ['test/session/late-changes.test.ts', 'leaves a stopped monitor within 3 s']
+  },
+  {
+    what: 'detection of a hung monitor',
+    fault: 'A monitor whose disk hangs acks keepalives and serves nothing.',
+    file: 'mon-client/src/session/liveness.ts',
+    code: "return { action: 'leave', silence: 'hung' }",
+    instead: 'return undefined',
+    tests: ['test/session/late-changes.test.ts', 'hangs but acks keepalives']
+  },
+  {
+    what: 'leaving a stalled monitor',
+    fault:
+      'With short timeouts, every call would fail for 35 s at a hung monitor, or behind a path that drops large packets.',
+    file: 'mon-client/src/session/keeper.ts',
+    code: 'this.#liveness?.stalled()',
+    instead: 'void 0',
+    tests: ['test/session/late-changes.test.ts', 'a read times out and the ping has no reply']
+  },
+  {
+    what: 'waiting longer with a change in flight',
+    fault: 'A proxy or a stopped monitor delivers the old copy of a resent change after newer ones.',
+    file: 'mon-client/src/session/liveness.ts',
+    code: 'hasChange ? timeout + interval : timeout',
+    instead: 'timeout',
+    tests: ['test/session/liveness.test.ts', 'a dead monitor with a change in flight']
+  },
+  {
+    what: 'counting an abandoned change as in flight',
+    fault: 'A timeout does not recall the bytes.',
+    file: 'mon-client/src/session/liveness.ts',
+    code: '|| this.hasAbandonedChange',
+    instead: '',
+    tests: ['test/session/late-changes.test.ts', 'timed out is not overtaken']
+  },
+  {
+    what: 'checking the verdict again before a failover',
+    fault: 'A change may be sent while another monitor opens its session.',
+    file: 'mon-client/src/session/keeper.ts',
+    code: 'if (signal.aborted) return standby.connection.destroy()',
+    instead: '',
+    tests: ['test/session/late-changes.test.ts', 'sent during the hunt']
+  },
+  {
+    what: 'retransmission of reads',
+    fault: 'A monitor drops the requests that waited during an election, and keeps the session.',
+    file: 'mon-client/src/requests/timers.ts',
+    code: 'if (readOnly !== true) return',
+    instead: 'return',
+    tests: ['test/requests/requests.test.ts', 'retransmitted five seconds into']
+  },
+  {
+    what: 'early retransmission of a shared request',
+    fault: 'A new command would wait for the backoff of a dropped get_command_descriptions.',
+    file: 'mon-client/src/requests/timers.ts',
+    code: 'Math.min(pending.retransmitAt, due)',
+    instead: 'pending.retransmitAt',
+    tests: ['test/operations/command-router.test.ts', 'immediately retransmit']
+  },
+  {
+    what: 'retransmission without backoff',
+    fault: 'A watcher has no deadline, so the backoff would delay it without bound.',
+    file: 'mon-client/src/requests/timers.ts',
+    code: 'skipsBackoff === true ? 1 :',
+    instead: 'false ? 1 :',
+    tests: ['test/requests/requests.test.ts', 'with skipsBackoff']
+  },
+  {
+    what: 'resending subscriptions after a loss',
+    fault: 'A monitor that has dropped a request has dropped the subscriptions beside it too.',
+    file: 'mon-client/src/requests/requests.ts',
+    code: 'if (pending.sessionAttempts > 1)',
+    instead: 'if (false)',
+    tests: ['test/requests/requests.test.ts', 'triggers onMessageLoss']
+  },
+  {
+    what: 'poison request isolation',
+    fault:
+      'A monitor drops the session at a request that it cannot decode, and the resend would drop each new session.',
+    file: 'mon-client/src/requests/send-queue.ts',
+    code: 'if (wait > 0) return',
+    instead: 'if (false) return',
+    tests: ['test/requests/send-queue.test.ts', 'request 1 of ten is a request that monitors drop']
+  },
+  {
+    what: 'backpressure on a resend',
+    fault: "Resending 256 MiB of input at once exceeds the messenger's send buffer.",
+    file: 'mon-client/src/requests/send-queue.ts',
+    code: 'if (drained === undefined) this.push',
+    instead: 'if (true) this.push',
+    tests: ['test/requests/requests.test.ts', 'pauses under backpressure']
+  },
+  {
+    what: 'reading input before a late timer',
+    fault: 'A suspended or busy process would time out replies that wait in its socket.',
+    file: 'internal/src/clock.ts',
+    code: 'if (lag <= MAX_TIMER_LAG_MS)',
+    instead: 'if (true)',
+    tests: ['test/session/keeper.test.ts', 'if the process was suspended', 'mon-client']
+  },
+  {
+    what: 'diagnosis of timeouts',
+    fault: 'Monitors do not reply without a quorum or without caps.',
+    file: 'mon-client/src/requests/timers.ts',
+    code: 'this.#actions.probe()',
+    instead: 'void 0',
+    tests: ['test/requests/requests.test.ts', 'ping the monitor one second before']
+  },
+  {
+    what: 'a head start for the first monitor of a hunt',
+    fault: 'Three handshakes cost the client and the monitors three times the CPU time of one.',
+    file: 'mon-client/src/session/keeper.ts',
+    code: 'headStart: HEAD_START_MS',
+    instead: 'headStart: 0',
+    tests: ['test/connect.test.ts', 'opens only one TCP connection']
+  },
+  {
+    what: 'quick retries of a dropped connection',
+    fault: 'On a lossy link, each dropped handshake would cost a hunt interval.',
+    file: 'mon-client/src/session/hunt.ts',
+    code: 'else if (isConnectionDrop(error) && !wholeInterval) retry(target)',
+    instead: '',
+    tests: ['test/session/hunt.test.ts', 'while the other monitors are unresponsive']
+  },
+  {
+    what: 'a delay between flapping sessions',
+    fault: 'A monitor that drops each new session would cause a busy loop.',
+    file: 'mon-client/src/session/hunt.ts',
+    code: 'if (reconnectDelay > 0)',
+    instead: 'if (false)',
+    tests: ['test/session/keeper.test.ts', 'does not reconnect in a busy loop']
+  },
+  {
+    what: 'a grace period after a rejection',
+    fault: 'A lagging monitor does not have a new key yet.',
+    file: 'mon-client/src/session/hunt.ts',
+    code: 'timeoutAfter(REJECTION_GRACE_MS)',
+    instead: 'abandon()',
+    tests: ['test/session/hunt.test.ts', 'after a one-second grace period']
+  },
+  {
+    what: 'hunting mon_host beside the monmap',
+    fault: 'All monitors may move to new addresses during an outage.',
+    file: 'mon-client/src/session/candidates.ts',
+    code: 'this.#configured.filter(target => !isFallback(target))',
+    instead: '[]',
+    tests: ['test/session/keeper.test.ts', 'from the monmap and the configuration']
+  },
+  {
+    what: 'preferring the monitor of targetRank',
+    fault: 'Each other monitor that wins the hunt has to be left again, with a pause.',
+    file: 'mon-client/src/session/monmap.ts',
+    code: 'return this.prioritize(targets)',
+    instead: 'return targets',
+    tests: ['test/core.test.ts', 'ends up on the monitor of that rank']
+  },
+  {
+    what: 'reloading a rejected key',
+    fault: 'The key is rotated while the client runs.',
+    file: 'mon-client/src/session/mon-connection.ts',
+    code: 'else if (!(await reloadKey(error, key, init))) throw error',
+    instead: 'else throw error',
+    tests: ['test/connect.test.ts', 'rereads its keyring']
+  },
+  {
+    what: 'resending an unanswered ticket request',
+    fault: 'A monitor drops an MAuth during an election.',
+    file: 'mon-client/src/session/tickets.ts',
+    code: '      renewing.pending = false\n      renewing.waiters.wake()',
+    instead: '      renewing.waiters.wake()',
+    tests: ['test/session/tickets.test.ts', 'gets no reply within 10 s']
+  },
+  {
+    what: 'tolerance of a few undecodable messages',
+    fault: 'One bad map would end every session.',
+    file: 'mon-client/src/session/keeper.ts',
+    code: '++badMessages >= MAX_BAD_MESSAGES',
+    instead: 'true',
+    tests: ['test/session/keeper.test.ts', 'tolerates seven undecodable']
+  },
+  {
+    what: 'dedicated sessions for watchers',
+    fault: "Log entries and mdsmaps do not name their subscription, so two watchers would get each other's updates.",
+    file: 'mon-client/src/subscriptions/subscriptions.ts',
+    code: 'else if (feed.dedicated) this.#dedicate',
+    instead: 'else if (false) this.#dedicate',
+    tests: ['test/subscriptions/independence.test.ts', 'misses no key']
+  },
+  {
+    what: 'a barrier before a watcher joins a subscription',
+    fault: 'The cached map may be older than a change that the caller has just made.',
+    file: 'mon-client/src/subscriptions/subscriptions.ts',
+    code: 'else if (needsBarrier)',
+    instead: 'else if (false)',
+    tests: ['test/subscriptions/independence.test.ts', 'not a stale map']
+  },
+  {
+    what: "the check of a watcher's caps",
+    fault: 'Monitors silently drop a subscription for which the client lacks the caps.',
+    file: 'mon-client/src/subscriptions/caps.ts',
+    code: "if (error.code === 'EACCES') return true",
+    instead: '',
+    tests: ['test/subscriptions/caps.test.ts', 'names the missing caps']
+  },
+  {
+    what: 'cluster reset detection',
+    fault: 'After a restore from a backup, monitors never reply to a subscription from a higher epoch.',
+    file: 'mon-client/src/core.ts',
+    code: 'if (++this.#sessions > 1)',
+    instead: 'if (false)',
+    tests: ['test/core.test.ts', 'continues from a lower epoch']
+  },
+  {
+    what: 'reading back a log entry',
+    fault: 'MLogAck arrives for an entry that an election has discarded, and never from a Tentacle peon.',
+    file: 'mon-client/src/operations/log.ts',
+    code: 'logged !== true;',
+    instead: 'false;',
+    tests: ['test/operations/log.test.ts', 'resends the identical entry']
+  },
+  {
+    what: 'sharing the fetch of an osdmap',
+    fault: 'Commands to all OSDs would each fetch and decode the map.',
+    file: 'mon-client/src/daemons/maps.ts',
+    code: 'this.#inFlight ?? this.#begin()',
+    instead: 'this.#begin()',
+    tests: ['test/daemons/maps.test.ts', 'once for concurrent callers']
+  }
+]
+
+describe("Mutation tests of the mechanisms that Ceph's MonClient lacks", function () {
+  this.timeout(120_000).slow(20_000)
+
+  it('the code of each mechanism occurs exactly once in its source file', () => mechanisms.forEach(expectCodeOnce))
+
+  for (const mechanism of mechanisms) {
+    it(`a test fails without ${mechanism.what}, and passes with it`, () => {
+      expect(runMutant(mechanism)[1], mechanism.fault).to.equal(1)
+      expect(runMutant({ ...mechanism, instead: mechanism.code })[1]).to.equal(0)
+    })
+  }
+})
