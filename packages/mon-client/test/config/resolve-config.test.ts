@@ -282,6 +282,8 @@ mon host = 10.0.0.2
       (await resolveConfig({ conf, cluster: 'blue', name, config }, {})).keySource
     expect(await paths('osd.3')).to.deep.include({ paths: ['/var/lib/ceph/osd/blue-3/keyring'] })
     expect(await paths('mds.a', { mds_data: '/srv/$name' })).to.deep.include({ paths: ['/srv/mds.a/keyring'] })
+    const listed = await paths('client.x', { keyring: '$mgr_data,$osd_data,$rgw_data' })
+    expect(listed).to.deep.include({ paths: ['mgr', 'osd', 'radosgw'].map(type => `/var/lib/ceph/${type}/blue-x`) })
     expect(await paths('mon.a', { keyring: '$mon_data/k' })).to.deep.include({ paths: ['/var/lib/ceph/mon/blue-a/k'] })
   })
 
