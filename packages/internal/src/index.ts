@@ -1,5 +1,7 @@
 export { acquireBuffer, markReleasable, releaseBuffer } from './buffer-pool.js'
 export { fromBytes, isAllZero, toBuffer, withoutZeroBlocks } from './buffers.js'
+export { ByteReader } from './byte-reader.js'
+export type { NextChunk } from './byte-reader.js'
 export { Channel, EndOfStream } from './channel.js'
 export { ChunkWriter, PREMATURE_CLOSE } from './chunk-writer.js'
 export type { ChunkWriterInit } from './chunk-writer.js'

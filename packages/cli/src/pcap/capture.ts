@@ -1,6 +1,6 @@
 import { FileError } from '../errors.js'
 import * as headers from './headers.js'
-import type { ByteReader } from '../byte-reader.js'
+import type { RecordReader } from '../record-reader.js'
 
 /** One captured packet. */
 export interface Packet {
@@ -35,7 +35,7 @@ const IF_TSRESOL = 9
  * Yields the packets of a pcap or pcapng file.
  * @throws FileError if the file is neither pcap nor pcapng, is malformed or is truncated
  */
-export async function* packetsOf(input: ByteReader): AsyncGenerator<Packet, void> {
+export async function* packetsOf(input: RecordReader): AsyncGenerator<Packet, void> {
   const first = await input.read(headers.magic.little.size)
   if (first === undefined) throw new FileError('empty file')
   if (headers.magic.little.read(first)!.magic === Block.Section) return yield* packetsOfPcapng(input, first)
@@ -47,7 +47,7 @@ export async function* packetsOf(input: ByteReader): AsyncGenerator<Packet, void
 }
 
 async function* packetsOfPcap(
-  input: ByteReader,
+  input: RecordReader,
   magic: Uint8Array,
   order: Order,
   fractions: number
@@ -74,7 +74,7 @@ interface Interface {
   readonly units: bigint
 }
 
-async function* packetsOfPcapng(input: ByteReader, magic: Uint8Array): AsyncGenerator<Packet, void> {
+async function* packetsOfPcapng(input: RecordReader, magic: Uint8Array): AsyncGenerator<Packet, void> {
   let order: Order = 'little'
   let interfaces: Interface[] = []
   let at = 0
@@ -164,7 +164,7 @@ function checkLength(bytes: number): void {
   if (bytes > MAX_BLOCK_BYTES) throw new FileError(`packet of ${bytes} bytes exceeds the limit of ${MAX_BLOCK_BYTES}`)
 }
 
-async function take(input: ByteReader, length: number): Promise<Uint8Array> {
+async function take(input: RecordReader, length: number): Promise<Uint8Array> {
   const bytes = await input.read(length)
   if (bytes === undefined) throw new FileError('unexpected end of file in a packet')
   return bytes

@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs'
 import { FileError, OutputError, ExitCode } from '../errors.js'
 import { fileMessage } from '../files.js'
 import { writeData } from '../io.js'
-import { ByteReader } from '../byte-reader.js'
+import { RecordReader } from '../record-reader.js'
 import { packetsOf } from './capture.js'
 import { Connections } from './connections.js'
 import { entryOf, jsonLine, plainLine } from './entry.js'
@@ -18,7 +18,7 @@ const printers = { plain: plainLine, json: jsonLine } as const
  */
 export async function decodePcap(file: string, format: keyof typeof printers, io: Io): Promise<number> {
   const print = printers[format]
-  const input = new ByteReader(file === '-' ? io.stdin : createReadStream(file, { signal: io.signal }), 'a packet')
+  const input = new RecordReader(file === '-' ? io.stdin : createReadStream(file, { signal: io.signal }), 'a packet')
   const connections = new Connections()
   let startedAt: number | undefined
   let time = 0

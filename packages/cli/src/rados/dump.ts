@@ -7,7 +7,7 @@ import { decode, encode, pgIdCodec } from '@cephwire/codec'
 import { blob, byteString, map, record, rest, s64, s8, u32, u64, versioned } from '@cephwire/codec/struct'
 import { hobjectCodec } from '@cephwire/messages/osd-ops'
 import { FileError } from '../errors.js'
-import type { ByteReader } from '../byte-reader.js'
+import type { RecordReader } from '../record-reader.js'
 
 export const SectionType = {
   PgBegin: 1,
@@ -78,7 +78,7 @@ export interface Section {
  * Yields the sections of an export file. PgMetadata and unknown sections are skipped and yielded with empty content.
  * @throws FileError or CodecError if the file is malformed
  */
-export async function* sectionsOf(input: ByteReader): AsyncGenerator<Section, void, undefined> {
+export async function* sectionsOf(input: RecordReader): AsyncGenerator<Section, void, undefined> {
   const { magic, version } = decode(superHeaderCodec, await readExactly(input, SUPER_HEADER_BYTES))
   if (magic !== MAGIC) throw new FileError('not a rados export file')
   if (version > VERSION)
@@ -101,12 +101,12 @@ export async function* sectionsOf(input: ByteReader): AsyncGenerator<Section, vo
 const NOTHING = new Uint8Array(0)
 const SKIP_CHUNK_BYTES = 1024 * 1024
 
-async function skip(input: ByteReader, size: number): Promise<Uint8Array> {
+async function skip(input: RecordReader, size: number): Promise<Uint8Array> {
   for (let left = size; left > 0; left -= SKIP_CHUNK_BYTES) await readExactly(input, Math.min(left, SKIP_CHUNK_BYTES))
   return NOTHING
 }
 
-async function readExactly(input: ByteReader, length: number): Promise<Uint8Array> {
+async function readExactly(input: RecordReader, length: number): Promise<Uint8Array> {
   const bytes = length === 0 ? NOTHING : await input.read(length)
   if (bytes === undefined) throw new FileError('unexpected end of file')
   return bytes

@@ -2,7 +2,7 @@ import { open } from 'node:fs/promises'
 import { CodecError, decode, encodeByteString, formatPgId } from '@cephwire/codec'
 import { NO_SNAP, reverseBits, SNAP_DIR } from '@cephwire/messages/osd-ops'
 import { ignoreErrno } from '@cephwire/rados'
-import { ByteReader } from '../byte-reader.js'
+import { RecordReader } from '../record-reader.js'
 import { FileError } from '../errors.js'
 import { printStderr } from '../io.js'
 import { ToolError, withErrorPrefix } from '../tool/error.js'
@@ -33,7 +33,7 @@ export async function importPool(context: PoolContext): Promise<void> {
   const [path = ''] = args
   const file = path === '-' ? undefined : await withErrorPrefix(`Error opening '${path}'`, open(path))
   const input = file?.createReadStream({ highWaterMark: FLUSH_BYTES / 4, signal: io.signal }) ?? io.stdin
-  const bytes = new ByteReader(input, 'a section')
+  const bytes = new RecordReader(input, 'a section')
   try {
     await importSections(context, sectionsOf(bytes))
   } catch (cause) {

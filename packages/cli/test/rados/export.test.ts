@@ -7,7 +7,7 @@ import { connect } from '@cephwire/rados'
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { Readable } from 'node:stream'
-import { ByteReader } from '../../src/byte-reader.js'
+import { RecordReader } from '../../src/record-reader.js'
 import {
   SectionType,
   superHeader,
@@ -136,7 +136,7 @@ describe('cephwire rados export and import', () => {
     const { out } = await rados('small', 'export')
     const read = async (bytes: Uint8Array): Promise<void> => {
       for await (const { type } of sectionsOf(
-        new ByteReader(Readable.from([bytes], { objectMode: true }), 'a section')
+        new RecordReader(Readable.from([bytes], { objectMode: true }), 'a section')
       )) {
         if (type === SectionType.PoolEnd) return
       }

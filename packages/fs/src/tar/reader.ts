@@ -5,7 +5,7 @@
   never be read as headers.
 */
 import { decodeByteString } from '@cephwire/codec'
-import { isAllZero } from '@cephwire/internal'
+import { ByteReader, isAllZero } from '@cephwire/internal'
 import { PERMISSION_BITS } from '../core/constants.js'
 import { makeDevice } from '../core/device.js'
 import { split } from '../file/file-io.js'
@@ -46,11 +46,10 @@ export class TarReader {
   /** Offset of the first header of the current entry. */
   entryOffset = 0
   readonly #call: CallRef
-  readonly #nextChunk: () => Promise<Uint8Array | undefined>
+  readonly #input: ByteReader
   readonly #warn: (message: string) => Promise<void>
   #globals: Records = new Map()
   #globalBytes = 0
-  #chunk: Uint8Array = new Uint8Array(0)
 
   /** @param nextChunk returns the next bytes of the archive, or undefined at its end */
   constructor(
@@ -59,7 +58,7 @@ export class TarReader {
     warn: (message: string) => Promise<void>
   ) {
     this.#call = call
-    this.#nextChunk = nextChunk
+    this.#input = new ByteReader(nextChunk)
     this.#warn = warn
   }
 
@@ -109,32 +108,20 @@ export class TarReader {
   /** Returns a copy of the next bytes, since the source may reuse its buffers. */
   async #read(length: number): Promise<Buffer> {
     const bytes = Buffer.allocUnsafe(length)
-    for (let at = 0; at < length;) {
-      if (this.#chunk.length === 0 && !(await this.#fill())) {
-        if (this.offset === 0) this.#refuseCompressed(bytes.subarray(0, at))
-        throw this.error(this.offset + at === 0 ? 'the archive is empty' : 'the archive is truncated')
-      }
-      const part = this.#chunk.subarray(0, length - at)
-      bytes.set(part, at)
-      at += part.length
-      this.#chunk = this.#chunk.subarray(part.length)
+    const filled = await this.#input.readUpTo(bytes)
+    if (filled < length) {
+      if (this.offset === 0) this.#refuseCompressed(bytes.subarray(0, filled))
+      throw this.error(this.offset + filled === 0 ? 'the archive is empty' : 'the archive is truncated')
     }
     this.offset += length
     return bytes
   }
 
-  async #fill(): Promise<boolean> {
-    const chunk = await this.#nextChunk()
-    if (chunk !== undefined) this.#chunk = chunk
-    return chunk !== undefined
-  }
-
   /** Reads the rest of the input. A header that was overwritten with zeros must not pass for the end of the archive. */
   async #readTrailer(): Promise<undefined> {
-    const isEnd = isAllZero(await this.#read(BLOCK_BYTES))
-    for (let length = 0; isEnd && isAllZero(this.#chunk);) {
-      if ((length += this.#chunk.length) > MAX_TRAILER_BYTES) break
-      if (!(await this.#fill())) return undefined
+    const block = await this.#read(BLOCK_BYTES)
+    for (let length = 0; length <= MAX_TRAILER_BYTES && isAllZero(block); length += BLOCK_BYTES) {
+      if ((await this.#input.readUpTo(block)) === 0) return undefined
     }
     throw this.error('the input continues after the end of the archive')
   }

@@ -2,6 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { inspect } from 'node:util'
 import { formatEntityAddrvec } from '@cephwire/codec'
 import { expect } from 'chai'
+import { MonConfig } from '../../src/config/mon-config.js'
 import { resolveConfig } from '../../src/config/resolve-config.js'
 import { resolveMonitors } from '../../src/config/resolve-monitors.js'
 import { ConfigError, DnsError } from '../../src/errors.js'
@@ -253,8 +254,10 @@ mon host = 10.0.0.2
   })
 
   it('an invalid value of ceph.conf does not hide the value of the configuration database', async () => {
-    const { options } = await resolveConfig({ conf: write('odd.conf', '[global]\nobjecter_inflight_ops = many\n') }, {})
-    expect(options.withDatabase(new Map([['objecter_inflight_ops', '7']])).integer('objecter_inflight_ops')).to.equal(7)
+    const conf = write('odd.conf', '[global]\nobjecter_inflight_ops = many\n')
+    const monConfig = new MonConfig(await resolveConfig({ conf }, {}))
+    monConfig.apply(new Map([['objecter_inflight_ops', '7']]))
+    expect(monConfig.config.options.integer('objecter_inflight_ops')).to.equal(7)
   })
 
   it('resolveConfig() accepts an fsid without dashes, in braces and in upper case', async () => {

@@ -3,9 +3,10 @@
 */
 import { open } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
-import { invalidType, invalidValue, raceSignal } from '@cephwire/internal'
+import { ByteReader, invalidType, invalidValue, raceSignal } from '@cephwire/internal'
 import { Errno } from '@cephwire/codec'
 import { RadosError } from '@cephwire/rados'
+import type { NextChunk } from '@cephwire/internal'
 import type { FileHandle } from 'node:fs/promises'
 import type { Readable } from 'node:stream'
 
@@ -101,50 +102,20 @@ async function withFile<T>(
 }
 
 /** Reads an import source sequentially, buffering one chunk at a time. */
-export class Input {
+export class Input extends ByteReader {
   /** Size of the import source in bytes if it is a regular file; undefined for streams, pipes and devices. */
   readonly size: number | undefined
-  /**
-   * Returns the next chunk of the import source, or undefined at its end. The chunk may be read directly into the
-   * buffer `rest`.
-   */
-  readonly #next: (rest: Uint8Array) => Promise<Uint8Array | undefined>
   readonly #signal: AbortSignal | undefined
-  #chunk: Uint8Array | undefined = new Uint8Array(0)
-  #position = 0
 
-  constructor(
-    next: (rest: Uint8Array) => Promise<Uint8Array | undefined>,
-    size: number | undefined,
-    signal: AbortSignal | undefined
-  ) {
-    this.#next = next
+  constructor(next: NextChunk, size: number | undefined, signal: AbortSignal | undefined) {
+    super(rest => raceSignal(next(rest), signal))
     this.size = size
     this.#signal = signal
   }
 
-  /** Number of bytes consumed from the import source so far. */
-  get position(): number {
-    return this.#position
-  }
-
-  /** Reads into a buffer and returns the number of bytes read. A short read occurs only at the end of the source. */
-  async readUpTo(into: Uint8Array): Promise<number> {
+  override async readUpTo(into: Uint8Array): Promise<number> {
     this.#signal?.throwIfAborted()
-    let filled = 0
-    while (filled < into.length && this.#chunk !== undefined) {
-      if (this.#chunk.length === 0) {
-        this.#chunk = await raceSignal(this.#next(into.subarray(filled)), this.#signal)
-        continue
-      }
-      const part = this.#chunk.subarray(0, into.length - filled)
-      const isInPlace = part.buffer === into.buffer && part.byteOffset === into.byteOffset + filled
-      if (!isInPlace) into.set(part, filled)
-      filled += part.length
-      this.#chunk = this.#chunk.subarray(part.length)
-    }
-    this.#position += filled
-    return filled
+    return await super.readUpTo(into)
   }
 
   /**
@@ -153,7 +124,7 @@ export class Input {
    */
   async readInto(into: Uint8Array): Promise<void> {
     if ((await this.readUpTo(into)) === into.length) return
-    throw streamError('EBADMSG', `The stream is truncated: it ends after ${this.#position} bytes`)
+    throw streamError('EBADMSG', `The stream is truncated: it ends after ${this.position} bytes`)
   }
 
   /** Reads the next `length` bytes into a new buffer. The caller is responsible for bounding `length`. */
