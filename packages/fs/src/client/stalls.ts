@@ -44,7 +44,9 @@ export class Stalls implements StallPolicy {
     // The next check has the osdmap.
     if (this.#map === undefined) return false
     const isPaused = (this.#map.flags & (OSDMapFlag.PAUSERD | OSDMapFlag.PAUSEWR)) !== 0
-    return this.#listener(isPaused ? { reason: 'paused', hint: 'the OSDs are paused: run ceph osd unpause' } : cause)
+    if (isPaused) return this.#listener({ reason: 'paused', hint: 'the OSDs are paused: run ceph osd unpause' })
+    // The cap of another client delays requests and grants alike, which is one stall.
+    return this.#listener({ ...cause, reason: cause.reason === 'cap' ? 'slow' : cause.reason })
   }
 
   async waitForSpace(call: Call, dataPool?: number): Promise<boolean> {
