@@ -74,6 +74,12 @@ export interface Cluster {
   ask: (line: string) => Promise<Record<string, unknown>>
   /** Sends a command, such as `perf dump`, to the admin socket of a daemon. Returns its JSON output, if any. */
   admin: (daemon: string, prefix: string, args?: Record<string, unknown>) => Promise<unknown>
+  /**
+   * Sets an option in the configuration database, and resolves once each daemon that it applies to has the value.
+   *
+   * @param who `global`, a type of daemon such as `osd`, or a name such as `osd.0`
+   */
+  configure: (who: string, option: string, value: string | number | boolean) => Promise<void>
   /** Runs this release's `rados` against the cluster; `-` for a file is the input or the output. */
   rados: (args: readonly string[], options?: RunOptions) => Promise<Finished>
   /** Runs this release's `rbd` against the cluster. */
@@ -196,6 +202,20 @@ class RealCluster implements Cluster {
 
   async admin(daemon: string, prefix: string, args: Record<string, unknown> = {}): Promise<unknown> {
     return await this.#home.admin(daemon, prefix, args)
+  }
+
+  async configure(who: string, option: string, value: string | number | boolean): Promise<void> {
+    await this.ask(`config set ${who} ${option} ${value}`)
+    const names = [...this.monitors.map(({ name }) => `mon.${name}`), ...this.daemons.keys()]
+    for (const name of names.filter(name => ['global', name, name.split('.')[0]].includes(who))) {
+      let actual: string | undefined
+      const hasValue = async (): Promise<boolean> => {
+        actual = ((await this.admin(name, 'config get', { var: option })) as Record<string, string>)[option]
+        return actual === String(value) || Number(actual) === Number(value)
+      }
+      const log = (): string => `It has ${actual}. ceph.conf takes precedence over the database.`
+      await until(`${name} has ${option} = ${value}`, hasValue, { log, timeout: 60_000 })
+    }
   }
 
   async addMds(): Promise<string> {

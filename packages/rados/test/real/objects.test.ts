@@ -318,7 +318,7 @@ for (const release of releasesUnderTest()) {
       expect(later).to.include({ reason: 'pool-full', mayHaveExecuted: false })
       // Removals succeed in a full pool.
       await small.remove('a')
-      await cluster.ask('config set mon mon_allow_pool_delete true')
+      await cluster.configure('mon', 'mon_allow_pool_delete', true)
       await cluster.ask('osd pool delete small small --yes-i-really-really-mean-it')
       // Until the client or the OSD has the new osdmap, a read still succeeds.
       await rados!.waitForEpoch(Number((await rados!.mon.getVersion('osdmap')).newest))

@@ -108,11 +108,11 @@ for (const release of releasesUnderTest()) {
       const watch = opened(pool.watch('short'))
       await watch.ready()
       // Less than the time between two pings.
-      await cluster.ask('config set osd osd_client_watch_timeout 2')
+      await cluster.configure('osd', 'osd_client_watch_timeout', 2)
       const forgotten = opened(pool.watch('bell'))
       await forgotten.ready()
       expect(await nextOf(forgotten)).to.deep.equal({ kind: 'gap' })
-      await cluster.ask('config rm osd osd_client_watch_timeout')
+      await cluster.configure('osd', 'osd_client_watch_timeout', 30)
       await pool.remove('short')
       const events: string[] = []
       const end = await (async () => {
