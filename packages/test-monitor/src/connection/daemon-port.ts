@@ -4,7 +4,7 @@ import { accept } from '@cephwire/messenger/accept'
 import { TestMonitorError } from '../errors.js'
 import type { AuthorizerSession, ServiceSecrets } from '@cephwire/auth/server'
 import type { ServiceId } from '@cephwire/auth'
-import type { EntityAddr } from '@cephwire/codec'
+import type { EntityAddr, EntityAddrvec } from '@cephwire/codec'
 import type { ConMode, Connection, Message, Transport } from '@cephwire/messenger'
 import type { ClusterState } from '../state/cluster-state.js'
 import type { Listen, ListeningPort } from '../listener.js'
@@ -28,6 +28,8 @@ export type ClientTicket = AuthorizerSession['ticket']
 interface DaemonInit {
   readonly service: ServiceId
   readonly id: number
+  /** Whether the daemon also listens for msgr1, which is the default of the kernel's client. Default: false. */
+  readonly hasMsgr1?: boolean
   /** Returns whether new connections are to be closed immediately. */
   readonly isRefusing?: () => boolean
   /** Handles one message. The messages of a connection are dispatched sequentially. */
@@ -35,15 +37,17 @@ interface DaemonInit {
   readonly onDisconnect?: (connection: Connection) => void
 }
 
-/** The listening msgr2 port of an OSD or manager, and its accepted connections. */
+type Protocol = 'msgr2' | 'msgr1'
+
+/** The listening ports of an OSD or manager, and its accepted connections. */
 export class DaemonPort {
   readonly #context: DaemonContext
   readonly #init: DaemonInit
   readonly #connections = new Set<Connection>()
   readonly #transports = new Set<Transport>()
-  #port: ListeningPort | undefined
-  /** Port number, assigned on the first start and reused on restarts. */
-  #portNumber = 0
+  readonly #ports: ListeningPort[] = []
+  /** Port numbers, assigned on the first start and reused on restarts. */
+  readonly #portNumbers = { msgr2: 0, msgr1: 0 }
   #nonce = 0
 
   constructor(context: DaemonContext, init: DaemonInit) {
@@ -52,11 +56,16 @@ export class DaemonPort {
   }
 
   get isOpen(): boolean {
-    return this.#port !== undefined
+    return this.#ports.length > 0
   }
 
   get addr(): EntityAddr {
-    return { type: 'msgr2', nonce: this.#nonce, host: this.#context.host, port: this.#portNumber }
+    return { type: 'msgr2', nonce: this.#nonce, host: this.#context.host, port: this.#portNumbers.msgr2 }
+  }
+
+  get addrs(): EntityAddrvec {
+    const legacy = { ...this.addr, type: 'legacy', port: this.#portNumbers.msgr1 } as const
+    return this.#init.hasMsgr1 === true ? [this.addr, legacy] : [this.addr]
   }
 
   get connections(): readonly Connection[] {
@@ -65,25 +74,31 @@ export class DaemonPort {
 
   async open(): Promise<void> {
     const { listen, host } = this.#context
-    const at = { host, port: this.#portNumber }
-    this.#port = await listen(at, transport => void this.#serve(transport)).catch((cause: unknown) => {
-      const name = `${entityTypeName(this.#init.service)}.${this.#init.id}`
-      throw new TestMonitorError(`${name} cannot listen on ${host} port ${at.port}`, { cause })
-    })
-    this.#portNumber = this.#port.port
+    const protocols: Protocol[] = this.#init.hasMsgr1 === true ? ['msgr2', 'msgr1'] : ['msgr2']
+    for (const protocol of protocols) {
+      const at = { host, port: this.#portNumbers[protocol] }
+      const port = await listen(at, transport => void this.#serve(transport, protocol)).catch(
+        async (cause: unknown) => {
+          await this.close()
+          const name = `${entityTypeName(this.#init.service)}.${this.#init.id}`
+          throw new TestMonitorError(`${name} cannot listen on ${host} port ${at.port}`, { cause })
+        }
+      )
+      this.#ports.push(port)
+      this.#portNumbers[protocol] = port.port
+    }
     this.#nonce++
   }
 
   /** Stops listening and closes all connections. */
   async close(): Promise<void> {
-    const port = this.#port
-    this.#port = undefined
+    const ports = this.#ports.splice(0)
     for (const connection of this.#connections) connection.destroy()
     for (const transport of this.#transports) transport.destroy()
-    await port?.close()
+    await Promise.all(ports.map(port => port.close()))
   }
 
-  async #serve(transport: Transport): Promise<void> {
+  async #serve(transport: Transport, protocol: Protocol): Promise<void> {
     this.#transports.add(transport)
     const { secrets, modes, state } = this.#context
     const { service, id, isRefusing, onMessage, onDisconnect } = this.#init
@@ -92,8 +107,8 @@ export class DaemonPort {
       if (!this.isOpen || isRefusing?.() === true) return
       const authorizer = secrets && createAuthorizerServer({ service, secrets, modes, random: state.random })
       connection = await accept(transport, {
-        protocol: 'msgr2',
-        addrs: [this.addr],
+        protocol,
+        addrs: this.addrs,
         name: { type: service, num: BigInt(id) },
         clock: state.time.clock,
         authenticator: authorizer ?? createAuthNoneServer()

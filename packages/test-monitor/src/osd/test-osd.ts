@@ -56,6 +56,7 @@ export class TestOsd implements AsyncDisposable {
     this.#port = new DaemonPort(context, {
       service: ServiceId.Osd,
       id,
+      hasMsgr1: true,
       isRefusing: () => this.faults.refuseConnections === true,
       onMessage: (connection, message) => context.inFlight.run(() => this.#handleMessage(connection, message)),
       onDisconnect: connection => context.watches.disconnected(connection)
@@ -89,7 +90,7 @@ export class TestOsd implements AsyncDisposable {
     if (this.running) return
     await this.#port.open()
     const { state } = this.#context
-    state.osdmap.osdUp(this.id, [this.addr])
+    state.osdmap.osdUp(this.id, this.#port.addrs)
     this.#unsubscribe = state.onChange('osdmap', () => {
       for (const connection of this.connections) this.#sendMaps(connection, state.osdmap.epoch - 1)
       this.#context.watches.removeBlocklisted(addr => this.#isBlocklisted(addr))

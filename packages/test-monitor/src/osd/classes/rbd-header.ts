@@ -255,6 +255,7 @@ const snapshotMethods = {
       .reverse()
   })),
   snapshot_get: reader(u64, snapshotInfo, snapshotOf),
+  get_snapshot_name: reader(u64, byteString, (header, id) => snapshotOf(header, id).name),
   snapshot_add: writer(record({ name: byteString, id: u64, namespace: snapshotNamespace }), (header, snapshot) => {
     const { name, id, namespace } = snapshot
     if (id < header.require('snap_seq', u64)) throw fail(Errno.ESTALE, 'a newer snapshot exists')
