@@ -9,7 +9,8 @@ import type { PoolContext } from './context.js'
 export async function listWatchers({ pool, args: [oid = ''], io, op }: PoolContext): Promise<void> {
   const watchers = await withErrorPrefix(`error listing watchers ${pool.name}/${oid}`, pool.listWatchers(oid, op))
   const lines = watchers.map(
-    ({ addr, client, cookie }) => `watcher=${formatEntityAddr(addr)} client.${client} cookie=${cookie}\n`
+    ({ addr, client, cookie }) =>
+      `watcher=${formatEntityAddr({ ...addr, type: 'any' })} client.${client} cookie=${cookie}\n`
   )
   await print(io, lines.join(''))
 }

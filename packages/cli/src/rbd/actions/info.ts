@@ -112,7 +112,7 @@ export async function status(context: RbdContext): Promise<void> {
   const image = await openHead(context)
   const watchers = (await withRbdErrorPrefix('rbd: show status failed', image.listWatchers(context.op))).map(
     ({ addr, client, cookie }) => {
-      return { address: formatEntityAddr(addr), client, cookie }
+      return { address: formatEntityAddr({ ...addr, type: 'any' }), client, cookie }
     }
   )
   const lines = watchers.map(
