@@ -29,6 +29,7 @@ export const debianPackages = {
   chromium: 'chromium',
   'dpkg-deb': 'dpkg',
   dumpcap: 'wireshark-common',
+  e2fsck: 'e2fsprogs',
   fio: 'fio',
   fish: 'fish',
   git: 'git',

@@ -72,10 +72,22 @@ const mutants: readonly ImageMutant[] = [
   )
 ]
 
+const flattenMutant: Mutant = {
+  what: "a flatten removes the parent's link last",
+  file: 'rbd/src/operations/flatten.ts',
+  code: '{ detachesFirst = false }',
+  instead: '{ detachesFirst = true }',
+  tests: ['test/cuts/cuts.test.ts', 'flatten of a format 1 clone .* killed']
+}
+
 describe('Mutation tests of block images', function () {
   this.timeout(600_000).slow(60_000)
 
-  it('the code of each mutant occurs once in the source', () => mutants.forEach(expectCodeOnce))
+  it('the code of each mutant occurs once in the source', () => [...mutants, flattenMutant].forEach(expectCodeOnce))
+
+  it(`the test of cuts detects that ${flattenMutant.what}`, () => {
+    expect(runMutant(flattenMutant, 1)[2]).to.include('the parent is pinned')
+  })
 
   for (const each of mutants) {
     it(`the model test detects within ${RUNS} runs that ${each.what}`, () => {

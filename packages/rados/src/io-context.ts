@@ -193,6 +193,7 @@ export class IoContext {
         snapid: overrides.snapid ?? view.snapshot,
         snapContext: view.snapContext,
         beforeSend: view.beforeSend,
+        cancelIfFull: view.cancelIfFull,
         mtime,
         chooseReplica: needsPrimary ? undefined : client.selectorFor(readPolicy ?? view.readPolicy),
         signal,

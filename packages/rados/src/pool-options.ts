@@ -122,6 +122,11 @@ export interface PoolView {
    */
   readonly beforeSend?: SendGuard | undefined
   /**
+   * Signal that fails the writes that wait for space in a full pool, with PoolFullError. Other ops go on. Unlike after an abort,
+   * no such write lands after an op of any client that has the current osdmap. Default: none.
+   */
+  readonly cancelIfFull?: AbortSignal | undefined
+  /**
    * Whether the ops maintain a lease or a lock, as the pings of a watch do. `Rados#close()` neither rejects nor awaits them
    * while it drains, and reads bypass the throttle and the order of ops on their object. Default: false.
    */
@@ -157,6 +162,7 @@ export const execKinds = { writes: 'boolean', ...encodingKinds, ...opKinds } as 
 
 export const viewKinds = {
   beforeSend: 'function',
+  cancelIfFull: 'signal',
   background: 'boolean',
   namespace: 'string',
   locator: 'string',

@@ -1212,7 +1212,9 @@ export class Image implements AsyncDisposable {
       // After a flatten, a missing object is a hole. An outdated header would return the parent's data instead.
       const mayBeStale = given.view.overlap > 0 || !isReadable(given.header)
       const image = mayBeStale ? await this.#current(given, { signal, timeout }) : given
-      return readThroughParents(image, () => new ImageReader(image, { signal, timeout }).read(offset, into))
+      return readThroughParents(image, { signal, timeout }, current =>
+        new ImageReader(current, { signal, timeout }).read(offset, into)
+      )
     }
     await lease.ensure({ signal, timeout })
     const image = bindImageCtx(this.#ctx, given.rados)
@@ -1220,7 +1222,9 @@ export class Image implements AsyncDisposable {
     const isTrashed = 'kind' in image.view && image.view.kind === cls.SnapshotKind.Trash
     const isCurrent = (): boolean => !isTrashed && lease.isValid && lease.image.header === image.header
     const options = { signal: signal ?? this.#destroyed.signal, timeout }
-    return readThroughParents(image, () => new ImageReader(image, options, isCurrent).read(offset, into))
+    return readThroughParents(image, options, current =>
+      new ImageReader(current, options, isCurrent).read(offset, into)
+    )
   }
 
   /** Runs and traces a method that returns an async iterator. `items` receives the result of `#current()`. */

@@ -68,8 +68,10 @@ function explanationOf(error: unknown): string | undefined {
   if (isInvalidArgument(error)) return message.replace(/^[\w.]+\(\): /, '')
   // Subclasses have their own hints.
   if ((error as object).constructor !== RadosError || isErrno(error, 'ENOENT', 'EEXIST')) return undefined
-  const { errno, description } = error as RadosError
-  return description === errnoText(errno) ? undefined : message.slice(message.indexOf(description))
+  const { errno, description, leftover } = error as RadosError & { readonly leftover?: string }
+  // The leftover has a line of its own.
+  const end = leftover === undefined ? undefined : -`. ${leftover}`.length
+  return description === errnoText(errno) ? undefined : message.slice(message.indexOf(description), end)
 }
 
 /**

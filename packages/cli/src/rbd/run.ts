@@ -1,3 +1,4 @@
+import { isError } from '@cephwire/codec'
 import { resolveConfig } from '@cephwire/mon-client'
 import { connect } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
@@ -69,6 +70,8 @@ export async function runRbd({ flags, line }: RbdLine, io: Io): Promise<number> 
       await withRbdErrorPrefix(`rbd: ${name} failed`, running)
       return ExitCode.Ok
     } catch (error) {
+      const leftover = leftoverOf(error)
+      if (leftover !== undefined) await printStderr(io, `cephwire: ${leftover}`)
       if (io.signal.aborted || !(error instanceof ToolError)) throw error
       await printStderr(io, error.message)
       return error.exitCode
@@ -81,6 +84,10 @@ export async function runRbd({ flags, line }: RbdLine, io: Io): Promise<number> 
   for (const warning of deprecationWarnings(name, flags)) await printStderr(io, warning)
   return exitCode
 }
+
+/** Returns the note on what a failed cleanup has left, from an error or its causes. */
+const leftoverOf = (error: unknown): string | undefined =>
+  isError(error) ? ((error as { readonly leftover?: string }).leftover ?? leftoverOf(error.cause)) : undefined
 
 /** Returns the local value of rbd_validate_names. An unusable configuration must not hide the error in the operands. */
 const validatesNames = (line: RbdLine['line'], { env }: Io): Promise<boolean> =>

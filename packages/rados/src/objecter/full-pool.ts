@@ -12,6 +12,7 @@
 import { PoolFlag } from '@cephwire/maps'
 import { OsdFlag } from '@cephwire/messages/osd-ops'
 import { Errno } from '@cephwire/codec'
+import { onAbort } from '@cephwire/internal'
 import { PoolFullError } from '../errors.js'
 import { mayHaveExecuted, objectKey } from './op.js'
 import { isFull } from './target.js'
@@ -46,6 +47,17 @@ export function markOvertaken(op: Op, inFlight: Iterable<Op>): void {
 
 export const waitsForSpace = ({ request, timeoutCause }: Op): boolean =>
   request.writes && timeoutCause?.reason === 'pool-full'
+
+/**
+ * Calls `cancel` if a write still waits for space when its signal `cancelIfFull` is aborted. An earlier attempt cannot land
+ * late: OSDs drop the writes that were sent before the pool became full.
+ */
+export function onCancel(op: Op, cancel: () => void): void {
+  const { cancelIfFull } = op.request
+  const check = (): void => queueMicrotask(() => waitsForSpace(op) && cancel())
+  if (cancelIfFull?.aborted === true) check()
+  else op.cleanups.push(onAbort(cancelIfFull, check))
+}
 
 /** Decides how to handle an op when `blocker`, the first blocked op on the same object, cannot be sent yet. */
 export function resolveConflict(op: Op, blocker: Op): 'pass' | 'wait' | 'supersede' | 'fail' {

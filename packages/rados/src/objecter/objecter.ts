@@ -316,6 +316,10 @@ export class Objecter {
     const blocker = this.#blockerOf(op)
     if (blocker !== undefined && blocker !== op) blocker.blocksOthers = true
     else if (op.request.isKeepalive !== true) this.#blockers.set(objectKey(op), op)
+    if (!fullPool.waitsForSpace(op)) return
+    fullPool.onCancel(op, () =>
+      this.#fail(op, fullPool.poolFullError(this.osdmap.newest!, op, 'the write was cancelled'))
+    )
   }
 
   #leaveSession(op: Op): void {

@@ -48,6 +48,8 @@ export interface Request extends TargetSpec {
   readonly snapid?: bigint | undefined
   readonly snapContext?: SnapContext | undefined
   readonly beforeSend?: SendGuard | undefined
+  /** Signal that fails the op if it waits for space. */
+  readonly cancelIfFull?: AbortSignal | undefined
   /** Modification time that a write records. Default: now. */
   readonly mtime?: Date | undefined
   readonly signal?: AbortSignal | undefined

@@ -44,6 +44,19 @@ describe('In a full pool', () => {
     })
   }
 
+  it('cancelIfFull fails the writes that wait for space, blocked or throttled, and no other op', async () => {
+    const { rados, pool } = await open({ maxInflightOps: 2 })
+    const cancel = new AbortController()
+    const view = pool.with({ cancelIfFull: cancel.signal })
+    await setFull(rados, pool, true)
+    const waiting = ['a', 'a', 'b'].map(oid => rejectionOf(view.append(oid, 'cancelled')))
+    cancel.abort()
+    for (const error of await Promise.all(waiting)) expect(error).to.be.instanceOf(PoolFullError)
+    await setFull(rados, pool, false)
+    await view.append('a', 'stored')
+    expect(await stored('a')).to.equal('stored')
+  })
+
   it('a lock is renewed while writes to a full pool saturate the throttle', async () => {
     const { rados, pool } = await open({ maxInflightOps: 1 })
     fixture.cluster.state.osdmap.addPool('locks', { size: 1, pgNum: 1 })

@@ -54,7 +54,7 @@ export const pagedQuery =
 export const HEADER = { v: 1, compat: 1 } as const
 
 /** Pool, namespace, image ID and snapshot ID of a clone's parent: `cls::rbd::ParentImageSpec`. */
-const parentSpec = versioned(HEADER, {
+export const parentSpec = versioned(HEADER, {
   /** ID of the parent's pool; -1 if the image has no parent. */
   pool: s64,
   namespace: string,

@@ -1,4 +1,4 @@
-import { Errno } from '@cephwire/codec'
+import { Errno, isError } from '@cephwire/codec'
 import { isErrno, PoolNotFoundError, RadosError } from '@cephwire/rados'
 import type { Pool } from '@cephwire/rados'
 
@@ -22,6 +22,22 @@ export const ignoreMissingPool = <T>(work: Promise<T>): Promise<T | undefined> =
 export const imageError = (errno: keyof typeof Errno, pool: Pool, oid: string, what: string): RadosError =>
   new RadosError(Errno[errno], { pool: pool.name, oid }, what)
 
+/**
+ * Awaits the cleanup after an error, and throws that error. If the cleanup fails too, the message and the property `leftover`
+ * say what is left, and which command removes it.
+ */
+export async function throwAfterCleanup(error: unknown, cleanup: Promise<unknown>, leftover: string): Promise<never> {
+  const isClean = await cleanup.then(() => true).catch(() => false)
+  if (isClean) throw error
+  // The reason of a signal belongs to the caller.
+  const why = isError(error) ? error.message : String(error)
+  const failure =
+    error instanceof RadosError ? error : new RadosError(Errno.ECANCELED, { pool: '', oid: '' }, why, { cause: error })
+  const { leftover: earlier } = failure as { readonly leftover?: string }
+  const message = `${failure.message}. ${leftover}`
+  throw Object.assign(failure, { message, leftover: earlier === undefined ? leftover : `${earlier}. ${leftover}` })
+}
+
 const named = new WeakSet<RadosError>()
 
 /**
@@ -36,7 +52,8 @@ export function withSubject(error: unknown, subject: string): unknown {
   const { message, stack } = error
   const start = message.lastIndexOf(` (${error.pool}/`)
   if (start < 0) return error
-  error.message = `${message.slice(0, start)} (${subject})`
+  const { leftover } = error as { readonly leftover?: string }
+  error.message = `${message.slice(0, start)} (${subject})${leftover === undefined ? '' : `. ${leftover}`}`
   if (stack !== undefined) error.stack = stack.replace(message, () => error.message)
   return error
 }

@@ -2,7 +2,8 @@
   State of an open image: its pools, its header as last read, and the selected snapshot or HEAD. As in librbd's ImageCtx.
 */
 import { isDeepStrictEqual } from 'node:util'
-import { isErrno, PoolDeletedError } from '@cephwire/rados'
+import { systemClock } from '@cephwire/internal'
+import { ignoreErrno, isErrno, PoolDeletedError } from '@cephwire/rados'
 import * as cls from '../cls/rbd.js'
 import { ignoreMissingPool, imageError, withSubject } from './errors.js'
 import { headerOid, readHeader } from './header.js'
@@ -201,17 +202,37 @@ export async function openParent(state: ImageCtx, options?: OpOptions): Promise<
   }
 }
 
+/** Maximum time in milliseconds that a read waits for another client's flatten to detach a parent that it has released. */
+const DETACH_TIMEOUT_MS = 30_000
+const DETACH_POLL_MS = 100
+
 /**
- * Runs a read, and repeats it with newly opened ancestors if it fails through ones that were opened earlier. Ancestors are
- * not watched, so one may have been flattened or migrated since. Its data never changes, so a read that succeeds is right.
+ * Runs a read, and repeats it if it fails through an ancestor. Ancestors are not watched, so one that was opened earlier may
+ * have been flattened or migrated since. Its data never changes, so a read that succeeds is right. A flatten also releases
+ * the parent before it detaches it and tells the watchers.
  */
-export async function readThroughParents<T>({ cache }: ImageCtx, read: () => Promise<T>): Promise<T> {
-  const wasOpen = cache.parent !== undefined
-  try {
-    return await read()
-  } catch (error) {
-    if (!wasOpen || !(isErrno(error, 'ENOENT', 'ENOTSUP', 'ENODEV') || error instanceof PoolDeletedError)) throw error
-    cache.parent = undefined
-    return read()
+export async function readThroughParents<T>(
+  image: ImageCtx,
+  options: OpOptions,
+  read: (image: ImageCtx) => Promise<T>
+): Promise<T> {
+  for (let deadline; ;) {
+    try {
+      return await read(image)
+    } catch (error) {
+      const isGone = isErrno(error, 'ENOENT', 'ENOTSUP', 'ENODEV') || error instanceof PoolDeletedError
+      if (!isGone || image.view.overlap === 0) throw error
+      image.cache.parent = undefined
+      const isFirst = deadline === undefined
+      deadline ??= systemClock.now() + (options.timeout || DETACH_TIMEOUT_MS)
+      if (isFirst) continue
+      if (!isErrno(error, 'ENOENT') || systemClock.now() > deadline) throw error
+      // A client that flattens an image watches it.
+      const watchers = await ignoreErrno('ENOENT', image.pool.listWatchers(headerOid(image.header.id), options))
+      const current = await ignoreErrno('ENOENT', refreshImageCtx(image, options))
+      if (current === undefined || (current.view.overlap > 0 && watchers?.length === 0)) throw error
+      if (current.view.overlap > 0) await systemClock.sleep(DETACH_POLL_MS)
+      image = current
+    }
   }
 }

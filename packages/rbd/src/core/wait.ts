@@ -1,7 +1,7 @@
 import { raceSignal, setTimer, systemClock } from '@cephwire/internal'
-import { RadosTimeoutError } from '@cephwire/rados'
+import { ignoreErrno, RadosTimeoutError } from '@cephwire/rados'
 import { headerOid } from './header.js'
-import type { OpOptions, Rados, TimeoutCause } from '@cephwire/rados'
+import type { OpOptions, Pool, Rados, TimeoutCause } from '@cephwire/rados'
 import type { ImageCtx } from './image-ctx.js'
 
 /**
@@ -9,6 +9,8 @@ import type { ImageCtx } from './image-ctx.js'
  * longer than the 30 s that an OSD takes to drop the watch of a dead lock owner.
  */
 const DEFAULT_TIMEOUT_MS = 60_000
+
+const PROBE_INTERVAL_MS = 5000
 
 const NO_OP_IN_FLIGHT: TimeoutCause = {
   reason: 'slow',
@@ -24,6 +26,23 @@ export const timeoutOf = (rados: Rados, { timeout }: OpOptions): number =>
 /** Returns whether the client has waited out a stall of the cluster within the default timeout, which then starts again. */
 export const wasStalled = (rados: Rados, { timeout }: OpOptions): boolean =>
   (timeout ?? rados.timeout) === undefined && rados.sinceStall < DEFAULT_TIMEOUT_MS
+
+/**
+ * Keeps a write without an effect in the objecter while this client waits for another, which may be waiting for space. A full
+ * pool then counts as a stall of this client too. Returns a function that stops it.
+ */
+export function probeForStall({ data, pool, hasDataPool, header }: ImageCtx): () => void {
+  const stop = new AbortController()
+  const { signal } = stop
+  const probe = async (target: Pool): Promise<never> => {
+    for (;;) {
+      await systemClock.sleep(PROBE_INTERVAL_MS, { signal })
+      await ignoreErrno('ENOENT', target.writeOp(`${header.prefix}.probe`).assertExists().truncate(0).run({ signal }))
+    }
+  }
+  probe(hasDataPool ? data : pool).catch(() => undefined)
+  return () => stop.abort()
+}
 
 /** Settings of `waitFor()`. */
 interface WaitSettings {

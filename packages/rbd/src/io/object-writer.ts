@@ -214,12 +214,17 @@ export class ObjectWriter {
         if (isErrno(error, 'ENOTSUP')) await this.#trimZeros(oid, grain, { mayRemove })
         else if (!isErrno(error, 'ENOENT')) throw error
       }
-      if (!this.#map.isLoaded) return
       // Only the OSD knows whether the object has changed.
-      const { seq, clones } = await this.#listClones(object)
-      if (!clones.some(({ id }) => id === undefined)) return this.#map.mark(object, ObjectState.None)
-      if (seq < (this.header.snapshots.at(-1)?.id ?? 0n)) await this.#map.mark(object, this.#cleanState)
+      if (this.#map.isLoaded) await this.#markAsStored(object)
     })
+  }
+
+  /** Asks the OSD for the state of an object, and stores it in the object map. */
+  async #markAsStored(object: number): Promise<void> {
+    const { seq, clones } = await this.#listClones(object)
+    const isClean = seq < (this.header.snapshots.at(-1)?.id ?? 0n)
+    const exists = clones.some(({ id }) => id === undefined)
+    await this.#map.mark(object, !exists ? ObjectState.None : isClean ? this.#cleanState : ObjectState.Exists)
   }
 
   /** Truncates an object to drop its trailing zeros. */
@@ -288,13 +293,18 @@ export class ObjectWriter {
   async #copyUpIfMissing(object: number): Promise<void> {
     if (!this.isBacked(object)) return
     const oid = this.#oid(object)
-    if (this.mayExist(object) && (await ignoreErrno('ENOENT', this.#data.stat(oid, UNLIMITED))) !== undefined) return
+    if (this.mayExist(object) && (await ignoreErrno('ENOENT', this.#data.stat(oid, UNLIMITED))) !== undefined) {
+      if (this.#map.stateOf(object) === ObjectState.Pending) await this.#markAsStored(object)
+      return
+    }
     const inherited = await this.#readParent(object)
     if (inherited.length === 0) return
     const hasSnapshots = this.header.snapshots.length > 0
-    await this.#map.mark(object, hasSnapshots ? this.#cleanState : ObjectState.Exists)
+    // The flatten of a librbd before 18.2.5 skips an object that is marked as existing, but not a pending one.
+    await this.#map.mark(object, ObjectState.Pending)
     if (hasSnapshots) await this.#copyUpIntoSnapshots(object, inherited)
     else await cls.addUpdates(this.#data.writeOp(oid), sparseCopyup(inherited)).run(UNLIMITED)
+    await this.#map.mark(object, hasSnapshots ? this.#cleanState : ObjectState.Exists)
   }
 
   /**
@@ -317,7 +327,7 @@ export class ObjectWriter {
    * the map as invalid.
    */
   async #markInSnapshot(snapshot: bigint, object: number, state: number): Promise<void> {
-    const pool = this.#rados.bind(this.#context.image.pool)
+    const pool = this.#rados.bind(this.#context.image.pool).with({ full: 'try' })
     const { id } = this.header
     const update = updateMap(object, object + 1, state, ObjectState.None)
     try {
@@ -332,11 +342,12 @@ export class ObjectWriter {
   /** Reads the parent's data for an object, and returns the non-zero parts with their offsets in the object. */
   #readParent(object: number): Promise<readonly DataExtent[]> {
     const image = bindImageCtx(this.#context.image, this.#rados)
-    return readThroughParents(image, () => this.#inheritedBy(image, object))
+    return readThroughParents(image, UNLIMITED, current => this.#inheritedBy(current, object))
   }
 
   async #inheritedBy(image: ImageCtx, object: number): Promise<readonly DataExtent[]> {
-    const { layout, head } = this.header
+    const { layout, head } = image.header
+    if (head.overlap === 0) return []
     const extents = upTo([...toImage(layout, object, { offset: 0, length: layout.objectSize })], head.overlap)
     const parent = await openParent(image, UNLIMITED)
     // A parent cannot be removed while a clone needs it, so its header counts as current.

@@ -15,7 +15,7 @@ import * as cls from '../cls/rbd.js'
 import { checkWritable, headerOid } from '../core/header.js'
 import { bindImageCtx } from '../core/image-ctx.js'
 import { Settings } from '../core/settings.js'
-import { timeoutOf, track, waitFor } from '../core/wait.js'
+import { probeForStall, timeoutOf, track, waitFor, wasStalled } from '../core/wait.js'
 import { HeadMap } from '../io/head-map.js'
 import { ObjectQueue } from '../io/object-queue.js'
 import { dataPoolFor, ObjectWriter } from '../io/object-writer.js'
@@ -104,6 +104,8 @@ export class ExclusiveLock implements LocalOwner {
   readonly #operations = new RwLock()
   /** Controller that `close()` aborts, to cancel a lock acquisition that no caller is waiting for. */
   readonly #closing = new AbortController()
+  /** Controller that cancels the writes that wait for space in a full pool. */
+  readonly #givenUp = new AbortController()
   #closed: Promise<void> | undefined
   /** Whether this client holds the lock, and has refreshed both the osdmap and the header since acquiring it. */
   #isLockReady = false
@@ -114,8 +116,8 @@ export class ExclusiveLock implements LocalOwner {
   #isHandoverQueued = false
   /** Number of running `keep()` calls. */
   #keepers = 0
-  /** The owner that this client has asked for the lock. */
-  #askedOwner: Locker | undefined
+  /** The owner that this client has asked for the lock, and how often the lock has been released since. */
+  #asked: { readonly owner: Locker; releases: number } | undefined
   #context: WriteContext | undefined
   /** Pending lock acquisition and object map load, shared by all writes that are waiting for it. */
   #preparing: Promise<void> | undefined
@@ -193,8 +195,13 @@ export class ExclusiveLock implements LocalOwner {
 
   /** Returns the error for a wait that has timed out, if another client's lock is the cause. */
   busyError(timeout: number): Error | undefined {
-    if (this.#askedOwner === undefined) return undefined
-    const why = `${locking.nameOf(this.#askedOwner)} has not released the exclusive lock within ${timeout} ms`
+    if (this.#asked === undefined) return undefined
+    const { owner, releases } = this.#asked
+    const why =
+      releases === 0
+        ? `${locking.nameOf(owner)} has not released the exclusive lock within ${timeout} ms`
+        : `${locking.nameOf(owner)} has released the exclusive lock ${releases} times within ${timeout} ms, but taken it back ` +
+          'before this client could get it: pause its writes, or run this closer to the cluster'
     return new RadosError(Errno.EBUSY, this.lease.ref, why)
   }
 
@@ -290,15 +297,16 @@ export class ExclusiveLock implements LocalOwner {
   async #loadContext(rados: Rados, options: OpOptions): Promise<WriteContext> {
     const image = bindImageCtx(this.lease.image, rados)
     const beforeSend = this.lease.guardFor(image.header)
-    const data = dataPoolFor(image, beforeSend)
+    const data = dataPoolFor(image, beforeSend).with({ cancelIfFull: this.#givenUp.signal })
     const known = this.#context
     if (known !== undefined && isSameForWrites(known.image.header, image.header))
       return (this.#context = { ...known, image, data })
     // Writes from a timed-out operation may still be in flight, and would not be ordered with those of a new context.
     await waitFor(Promise.allSettled(this.#inFlight), image, options)
-    const guarded = image.pool.with({ background: true, beforeSend })
+    // A mark needs no space. If it waited for some, so would the removal of a snapshot, which updates the same map.
+    const guarded = evenIfFull(image.pool).with({ background: true, beforeSend })
     const map = await HeadMap.load(image, options, {
-      headerOp: () => this.locks.headerOp(image.pool),
+      headerOp: () => this.locks.headerOp(evenIfFull(image.pool)),
       mapOp: () => this.locks.objectMapOp(guarded)
     })
     return (this.#context = { image, data, map, queue: new ObjectQueue(), copiedUp: new Set() })
@@ -422,9 +430,10 @@ export class ExclusiveLock implements LocalOwner {
     const image = { rados, pool: evenIfFull(rados.bind(this.lease.image.pool)), id: this.#id }
     const limit = timeoutOf(rados, options)
     await drainEndedOwners(this, options)
+    let stopProbing: (() => void) | undefined
     try {
       // Each pass advances by at most one state: not held → held → ready.
-      for (const since = performance.now(); ;) {
+      for (let since = performance.now(); ;) {
         await this.lease.ensure(options)
         const { header } = this.lease.image
         // Checked before the lock is requested, so that the owner of an unsupported image keeps its lock.
@@ -438,10 +447,12 @@ export class ExclusiveLock implements LocalOwner {
           try {
             const owner = await this.locks.tryAcquire(image, locker => fenceLocalOwner(this, locker, options), options)
             if (owner !== undefined && !requestsLock) return owner
-            this.#askedOwner = owner
+            this.#asked = owner && { owner, releases: this.#asked?.releases ?? 0 }
             const isAcquired = owner === undefined
             if (isAcquired) continue
+            if (wasStalled(rados, options)) since = performance.now()
             if (limit > 0 && performance.now() - since >= limit) throw this.busyError(limit)!
+            stopProbing ??= probeForStall(bindImageCtx(this.lease.image, rados))
             await locking.requestLock(image, owner, this.watch.cookie, options)
             // An owner that is writing reacquires the lock within milliseconds, so retry as soon as it announces the release.
             await untilOp(events, NotifyOp.ReleasedLock, RETRY_DELAY_MS, signal)
@@ -451,7 +462,8 @@ export class ExclusiveLock implements LocalOwner {
         }
       }
     } finally {
-      this.#askedOwner = undefined
+      this.#asked = undefined
+      stopProbing?.()
     }
   }
 
@@ -548,6 +560,7 @@ export class ExclusiveLock implements LocalOwner {
 
   async #handleEvent(event: HeaderEvent): Promise<number | undefined> {
     const { op } = event
+    if (op === NotifyOp.ReleasedLock && this.#asked !== undefined) this.#asked.releases++
     if (op === 'gap' || op === NotifyOp.HeaderUpdate) return this.#handleHeaderUpdate().then(() => undefined)
     const isForOwner = op === NotifyOp.RequestLock || op > NotifyOp.AsyncComplete
     if (!isForOwner || this.lease.ended.aborted) return undefined
@@ -604,6 +617,11 @@ export class ExclusiveLock implements LocalOwner {
 
   // Shutdown
 
+  /** Cancels the writes that wait for space in a full pool, now and later. They would keep the lock from being released. */
+  giveUpOnSpace(): void {
+    this.#givenUp.abort()
+  }
+
   /**
    * Waits for the writes in flight, releases the lock, and unregisters the watch. Calls `destroy()` if that times out.
    * @throws RadosTimeoutError; RadosError if the lock could not be released
@@ -624,6 +642,7 @@ export class ExclusiveLock implements LocalOwner {
   async destroy(reason: unknown): Promise<void> {
     this.lease.end(reason)
     this.#closing.abort(reason)
+    this.giveUpOnSpace()
     const closed = this.#close({}).catch(() => undefined)
     await waitFor(closed, this.lease.image, { timeout: DESTROY_TIMEOUT_MS }).catch(() => this.watch.close())
   }

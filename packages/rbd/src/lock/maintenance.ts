@@ -8,7 +8,7 @@
   to the new owner.
 */
 import { encode } from '@cephwire/codec'
-import { forEachConcurrent } from '@cephwire/internal'
+import { forEachConcurrent, systemClock } from '@cephwire/internal'
 import { ignoreErrno } from '@cephwire/rados'
 import * as cls from '../cls/rbd.js'
 import { DEFAULT_CONCURRENCY, forEachObject } from '../core/bulk.js'
@@ -81,6 +81,7 @@ interface Cursor {
    * it back for its next write, so the attempt visits one batch of objects before it allows a handover.
    */
   requestsLock: boolean
+  wasHandedOver: boolean
 }
 
 interface RunSettings {
@@ -92,6 +93,9 @@ interface RunSettings {
   /** Whether the body conflicts with writes. Default: true. */
   readonly blocksWrites?: boolean
 }
+
+/** Maximum time in milliseconds for which a long operation, or another client's request, holds up writes or operations. */
+const MAX_BLOCK_MS = 10_000
 
 /** Requests that do not wait for writes. The removal of a snapshot may free the space that those are waiting for. */
 const BESIDE_WRITES: readonly OwnerRequest['type'][] = ['SnapRemove', 'MetadataUpdate', 'Rename']
@@ -170,7 +174,9 @@ export class Operation {
     const options = { ...this.options, signal }
     let notified: Promise<void> | undefined
     let result: T
-    this.#guard = await lock.beginOperation(options, { blocksWrites })
+    // A request that waits for writes to a full pool must let the removal of a snapshot pass. Its sender repeats it.
+    const limit = isRemoteRequest === true ? { signal, timeout: MAX_BLOCK_MS } : options
+    this.#guard = await lock.beginOperation(limit, { blocksWrites })
     try {
       if (isRemoteRequest === true && !lock.locks.isHeld) throw new HandedOver()
       // Some changes are made without the lock, and their notification may still be in flight.
@@ -185,6 +191,8 @@ export class Operation {
         notified = lock.releaseAfter(notifyHeaderUpdate(this.image, this.options))
       }
       if (isBorrowed && this.#guard.blocksWrites) await this.#applyFeatures()
+      // The steps of another client's request may follow, and must not use the old header.
+      else lock.lease.invalidate()
     } catch (error) {
       lock.lease.invalidate()
       // Writes need not wait for the notification. After a handover they are unblocked already.
@@ -227,6 +235,8 @@ export class Operation {
     const { concurrency = DEFAULT_CONCURRENCY } = options
     const cursor = this.#cursor!
     const objects = await this.#objectsOf(walk)
+    // Such a walk starts over after each handover, and so would never end beside a kernel that writes.
+    if (revisits && cursor.requestsLock && cursor.wasHandedOver) return this.#walkAlone(objects, options, task)
     let first = revisits ? objects.start : Math.max(objects.start, cursor.resumeAt)
     if (cursor.requestsLock) first = await this.#visitBatch({ ...objects, start: first }, concurrency, task)
     if (first >= end) return options.progress?.(1)
@@ -240,6 +250,18 @@ export class Operation {
     if (!revisits) return this.#withWritesUnblocked(firstPass)
     const left = await this.#revisitModified(walk, concurrency, firstPass, step)
     return this.#visitLast(walk, left, concurrency, visit)
+  }
+
+  /** Visits all objects while the owner's writes wait for the lock, and fails if that takes too long. */
+  async #walkAlone(objects: FilteredRange, options: BulkOptions, task: ObjectTask): Promise<void> {
+    const { pool, header } = this.image
+    const writer = await this.writer()
+    const deadline = systemClock.now() + MAX_BLOCK_MS
+    await forEachObject(objects, options, object => {
+      if (systemClock.now() < deadline) return task(writer, object)
+      const why = `A kernel client keeps writing, and this would block it for more than ${MAX_BLOCK_MS} ms: pause its writes or unmap the image, and try again`
+      return Promise.reject(imageError('EBUSY', pool, headerOid(header.id), why))
+    })
   }
 
   /** Visits the objects that `#revisitModified()` has left, while writes are blocked. */
@@ -357,6 +379,8 @@ export async function withLock<T>(
   try {
     result = await work({ ...image, lock })
   } catch (error) {
+    lock.giveUpOnSpace()
+    // A lock that stays is broken by the next client that needs it.
     await lock.close({ timeout }).catch(() => undefined)
     throw error
   }
@@ -378,7 +402,7 @@ export const asSoleWriter = <T>(
  * Runs a maintenance operation under the exclusive lock. If another live client owns the lock, or asks for it during a long
  * operation, forwards the operation to that client.
  *
- * @param options.beforeForward called before each attempt to forward the operation
+ * @param options.beforeForward called before each attempt to forward the operation, with the global_id of the owner
  * @param options.confirmDone called when a repeated request fails with the errno of an operation that is already done, such as
  *   EINVAL for a flatten. Returns whether the operation has taken effect. Omitted where the errno has no other cause
  * @returns the result of `body`, or undefined if the lock owner performed the operation
@@ -387,50 +411,53 @@ export const asSoleWriter = <T>(
 export async function runMaintenance<T>(
   given: OpenImage,
   request: OwnerRequest,
-  options: BulkOptions & { readonly beforeForward?: () => void; readonly confirmDone?: () => Promise<boolean> },
+  options: BulkOptions & {
+    readonly beforeForward?: (image: WritableImage, owner: bigint) => Promise<void> | void
+    readonly confirmDone?: () => Promise<boolean>
+  },
   body: (operation: Operation) => Promise<T>
 ): Promise<T | undefined> {
   if (given.operation !== undefined) return withExclusiveLock(given, options, body)
-  return withLock(given, options, async image => {
-    const { signal, beforeForward, confirmDone = () => Promise.resolve(true) } = options
-    const settings = {
-      signal,
-      isBorrowed: given.lock !== undefined,
-      blocksWrites: !BESIDE_WRITES.includes(request.type)
-    }
-    const cursor: Cursor = { resumeAt: 0, requestsLock: false }
-    let furthest = 0
-    let forwarded: ForwardedRequest | undefined
-    try {
-      for (;;) {
-        const { requestsLock } = cursor
-        try {
-          const outcome = await new Operation(image, options, image.lock, cursor).run(
-            { ...settings, requestsLock },
-            body
-          )
-          if ('result' in outcome) return outcome.result
-          beforeForward?.()
-          forwarded ??= new ForwardedRequest(image, image.lock.watch, request, options)
-          const reply = await forwarded.send(outcome.owner)
-          if (reply === 'done') break
-          cursor.requestsLock = reply === 'unsupported'
-        } catch (error) {
-          if (forwarded?.isAlreadyDone(error) === true && (await confirmDone())) break
-          if (!(error instanceof HandedOver) || image.isRemoteRequest === true) throw error
-          // Passing the lock back and forth without visiting a new object is no progress.
-          const isStalled = requestsLock && cursor.resumeAt <= furthest
-          if (!isStalled) forwarded?.restartTimeout()
-          furthest = Math.max(furthest, cursor.resumeAt)
-          // The new owner may support the request.
-          cursor.requestsLock = false
-        }
+  const { signal, beforeForward, confirmDone = () => Promise.resolve(true) } = options
+  const settings = { signal, isBorrowed: given.lock !== undefined, blocksWrites: !BESIDE_WRITES.includes(request.type) }
+
+  async function runOrForward(image: WritableImage, forwarded: ForwardedRequest): Promise<T | undefined> {
+    const cursor: Cursor = { resumeAt: 0, requestsLock: false, wasHandedOver: false }
+    for (;;) {
+      const outcome = await new Operation(image, options, image.lock, cursor)
+        .run({ ...settings, requestsLock: cursor.requestsLock }, body)
+        .catch(ignoreHandover)
+      if (outcome === undefined) {
+        forwarded.restartTimeout()
+        // The new owner may support the request.
+        Object.assign(cursor, { requestsLock: false, wasHandedOver: true })
+        continue
       }
-    } finally {
-      forwarded?.close()
+      if ('result' in outcome) return outcome.result
+      await beforeForward?.(image, outcome.owner.client)
+      const reply = image.lock.locks.isHeld ? 'retry' : await forwarded.send(outcome.owner)
+      if (reply === 'done') break
+      cursor.requestsLock = reply === 'unsupported'
     }
     options.progress?.(1)
     return undefined
+  }
+
+  function ignoreHandover(error: unknown): undefined {
+    if (!(error instanceof HandedOver) || given.isRemoteRequest === true) throw error
+  }
+
+  return withLock(given, options, async image => {
+    const forwarded = new ForwardedRequest(image, image.lock.watch, request, options)
+    try {
+      return await runOrForward(image, forwarded)
+    } catch (error) {
+      if (!forwarded.isAlreadyDone(error) || !(await confirmDone())) throw error
+      options.progress?.(1)
+      return undefined
+    } finally {
+      forwarded.close()
+    }
   })
 }
 

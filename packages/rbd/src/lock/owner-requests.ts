@@ -10,7 +10,7 @@ import { encode, Errno } from '@cephwire/codec'
 import { blob, bool, byteString, optional, record, s32, u32, u64, versioned } from '@cephwire/codec/struct'
 import { isErrno, RadosError } from '@cephwire/rados'
 import { rawNamespace } from '../cls/rbd.js'
-import { timeoutOf } from '../core/wait.js'
+import { probeForStall, timeoutOf, wasStalled } from '../core/wait.js'
 import { nameOf } from './managed-lock.js'
 import { NOT_SUPPORTED, NOTIFY, NOTIFY_TIMEOUT_MS, NotifyOp, resultOf, tryDecode } from './watch-notify.js'
 import type { Codec } from '@cephwire/codec'
@@ -85,6 +85,7 @@ export class ForwardedRequest {
   /** Whether an owner may have started an attempt whose result is unknown. */
   #mayHaveRun = false
   #progressAt = performance.now()
+  #stopProbing: (() => void) | undefined
 
   constructor(image: ImageCtx, watch: HeaderWatch, request: OwnerRequest, options: BulkOptions) {
     this.#image = image
@@ -112,6 +113,8 @@ export class ForwardedRequest {
    * @throws RadosError with the errno of the owner; with EBUSY if there has been no progress within the timeout
    */
   async send(owner: Locker): Promise<'done' | 'unsupported' | 'retry'> {
+    if (this.#stopProbing === undefined || wasStalled(this.#image.rados, this.#options)) this.restartTimeout()
+    this.#stopProbing ??= probeForStall(this.#image)
     const result = (await this.#takeQueuedResult()) ?? (await this.#attempt(owner))
     if (result === undefined) return 'retry'
     if (result >= 0) return 'done'
@@ -124,6 +127,7 @@ export class ForwardedRequest {
 
   close(): void {
     this.#events.close()
+    this.#stopProbing?.()
   }
 
   /** Notifies the owner, and returns the result of the operation if it arrives before the request has to be sent again. */

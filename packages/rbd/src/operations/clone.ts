@@ -7,18 +7,17 @@ import * as cls from '../cls/rbd.js'
 import { imageError, withSubject } from '../core/errors.js'
 import { checkWritable, headerOid, readHeader } from '../core/header.js'
 import { checkReadable } from '../core/image-ctx.js'
-import { CHILDREN_OID, latestOsdmap } from '../core/linked-images.js'
+import { latestOsdmap } from '../core/linked-images.js'
 import { formatSpec } from '../core/spec.js'
 import { createImage, createKinds, readCreateOptions } from './create.js'
-import { CLONE_CHILD } from './remove.js'
+import { CLONE_CHILD, updateChildRecord } from './remove.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions, Pool, Rados } from '@cephwire/rados'
-import type { NamedImage } from '../core/directory.js'
-import type { ImageCtx, ImageLocation } from '../core/image-ctx.js'
+import type { ImageCtx } from '../core/image-ctx.js'
 import type { ParentSnapshot } from '../core/linked-images.js'
 import type { Settings } from '../core/settings.js'
 import type { ParsedImage } from '../core/spec.js'
-import type { CreateOptions, Origin, Undo } from './create.js'
+import type { CreateOptions, NewImage, Origin } from './create.js'
 
 /** Options of `Image#clone()`. */
 export interface CloneOptions extends CreateOptions {
@@ -49,7 +48,7 @@ export function readCloneOptions<T extends CloneOptions>(options: T, method: str
 }
 
 /** Creates a clone of a snapshot. Features, object size and striping default to the parent's. */
-export async function cloneImage(image: ImageCtx, child: ParsedImage, given: CloneOptions): Promise<ImageLocation> {
+export async function cloneImage(image: ImageCtx, child: ParsedImage, given: CloneOptions): Promise<NewImage> {
   const {
     rados,
     pool,
@@ -95,7 +94,12 @@ export async function cloneImage(image: ImageCtx, child: ParsedImage, given: Clo
       )
       // Attach the parent first: a child record is considered stale if the clone does not point back to the parent.
       await op.run(options)
-      await (format === 2 ? recordFormat2 : recordFormat1)(parent, clone, undo, options)
+      const link = { parent: spec, format: format! }
+      undo.push(op => updateChildRecord(clone, link, 'remove', op))
+      await updateChildRecord(clone, link, 'add', options)
+      // An unprotect that began before the record was added may have missed it.
+      const [status] = format === 1 ? await cls.read(pool, oid, [cls.getProtection(snapshot)], options) : []
+      if (format === 1 && status !== lifecycle.Protection.Protected) throw unprotectedError(parent)
       for await (const [key, value] of cls.pages(pool, oid, cls.listMetadata, ([key]) => key, options)) {
         if (key.startsWith(INTERNAL_METADATA_PREFIX)) continue
         await lifecycle.call(clone.pool, headerOid(clone.id), cls.setMetadata(new Map([[key, value]])), options)
@@ -118,20 +122,3 @@ async function defaultFormat(rados: Rados, pool: Pool, settings: Settings, optio
 
 const unprotectedError = ({ pool, id }: ParentSnapshot): Error =>
   imageError('EINVAL', pool, headerOid(id), 'The parent snapshot must be protected, unless the clone format is 2')
-
-async function recordFormat2(parent: ParentSnapshot, clone: NamedImage, undo: Undo, options: OpOptions): Promise<void> {
-  const { pool, id, snapshot } = parent
-  const record = { snapshot, child: { pool: clone.pool.id, image: clone.id, namespace: clone.pool.namespace } }
-  undo.push(() => lifecycle.call(pool, headerOid(id), cls.detachChild(record), {}))
-  await lifecycle.call(pool, headerOid(id), cls.attachChild(record), options)
-}
-
-async function recordFormat1(parent: ParentSnapshot, clone: NamedImage, undo: Undo, options: OpOptions): Promise<void> {
-  const { pool, id, snapshot } = parent
-  const record = { pool: pool.id, image: id, snapshot, child: clone.id }
-  undo.push(() => lifecycle.call(clone.pool, CHILDREN_OID, lifecycle.removeFormat1Child(record), {}))
-  await lifecycle.call(clone.pool, CHILDREN_OID, lifecycle.addFormat1Child(record), options)
-  // An unprotect that began before the record was added may have missed it.
-  const [status] = await cls.read(pool, headerOid(id), [cls.getProtection(snapshot)], options)
-  if (status !== lifecycle.Protection.Protected) throw unprotectedError(parent)
-}

@@ -13,6 +13,7 @@ import { checkWritable, headerOid, opKinds, readHeader, readSnapshots } from '..
 import { findSnapshot } from '../core/image-ctx.js'
 import { objectMapOid } from '../core/object-map.js'
 import { verifyNotRemoving } from '../core/verify-exists.js'
+import { invalidateMap } from '../io/head-map.js'
 import { assertHead, notifyHeaderUpdate, runMaintenance, withoutLock } from '../lock/maintenance.js'
 import { SnapCreateFlag } from '../lock/owner-requests.js'
 import { defaultQuiesceMode, quiesceModes, whileQuiesced } from '../lock/quiesce.js'
@@ -134,7 +135,8 @@ export async function takeSnapshot(
 
 /** Returns the encoded object map of HEAD, or undefined without the feature `object-map`. */
 async function readObjectMap({ image, header, options }: Operation): Promise<Buffer | undefined> {
-  return header.features.has('object-map') ? image.pool.read(objectMapOid(header.id), options) : undefined
+  if (!header.features.has('object-map')) return undefined
+  return (await ignoreErrno('ENOENT', image.pool.read(objectMapOid(header.id), options))) ?? Buffer.alloc(0)
 }
 
 /**
@@ -149,7 +151,14 @@ async function saveObjectMap(operation: Operation, snapshot: bigint, map: Buffer
   const { id, features } = image.header
   const oid = objectMapOid(id, snapshot)
   await pool.writeOp(oid).writeFull(map).setXattr(UNFINISHED_XATTR, '').run(options)
-  if (features.has('fast-diff')) await cls.addUpdates(operation.objectMapOp(), cls.addSnapshotToMap({})).run(options)
+  try {
+    if (features.has('fast-diff')) await cls.addUpdates(operation.objectMapOp(), cls.addSnapshotToMap({})).run(options)
+  } catch (error) {
+    if (!isErrno(error, 'ENOENT', 'EINVAL')) throw error
+    // HEAD's map is lost or corrupt, and so is its copy. As in librbd, the snapshot does without.
+    const flags = [cls.HEAD, snapshot].map(each => invalidateMap(image.header, each))
+    await cls.addUpdates(operation.headerOp(), ...flags).run(options)
+  }
   // Without fast-diff, another client can remove the snapshot without the lock.
   await ignoreErrno('ENOENT', pool.removeXattr(oid, UNFINISHED_XATTR, options))
 }

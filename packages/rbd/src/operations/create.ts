@@ -14,11 +14,11 @@ import {
   openDirectory,
   removeIdObject
 } from '../core/directory.js'
-import { imageError, isMissing } from '../core/errors.js'
+import { imageError, isMissing, throwAfterCleanup } from '../core/errors.js'
 import { bitsOf, FEATURES, headerOid, opKinds, WRITABLE_FEATURES } from '../core/header.js'
 import { objectMapOid } from '../core/object-map.js'
 import { readSettings } from '../core/settings.js'
-import { parsePoolRef } from '../core/spec.js'
+import { formatSpec, parsePoolRef } from '../core/spec.js'
 import { validatePool } from './pools.js'
 import type { OptionKind, OptionKinds } from '@cephwire/internal'
 import type { OpOptions, Pool, PoolRef, Rados } from '@cephwire/rados'
@@ -110,7 +110,7 @@ export function readCreateOptions<T extends CreateOptions>(
  * Undo steps for a failed image creation, oldest first. Each step touches only the new image, so it is safe to run even
  * if the op that it reverts never executed.
  */
-export type Undo = (() => Promise<unknown>)[]
+export type Undo = ((options: OpOptions) => Promise<unknown>)[]
 
 /** Callbacks that `createImage()` runs to make the new image a clone of a parent snapshot. */
 export interface Origin {
@@ -122,6 +122,9 @@ export interface Origin {
   attach(image: NamedImage, undo: Undo): Promise<void>
 }
 
+/** Location and spec of an image that has just been created. */
+export type NewImage = ImageLocation & { readonly spec: string }
+
 /** Creates the directory entry, ID object, header and object map of an image. Rolls back on failure. */
 export async function createImage(
   rados: Rados,
@@ -129,7 +132,7 @@ export async function createImage(
   size: number,
   given: CreateOptions,
   origin?: Origin
-): Promise<ImageLocation> {
+): Promise<NewImage> {
   const { namespace, name } = ref
   const options = { signal: given.signal, timeout: given.timeout }
   const method = origin === undefined ? 'rbd.create' : 'image.clone'
@@ -156,38 +159,52 @@ export async function createImage(
 
   const id = generateId(rados)
   const image = { rados, pool, id, name }
+  const spec = formatSpec(pool.name, namespace, name)
   const header = headerOid(id)
   const prefix = data === undefined ? `rbd_data.${id}` : `rbd_data.${pool.id}.${id}`
   const run = (oid: string, ...updates: readonly cls.Update[]): Promise<unknown> =>
     cls.addUpdates(pool.writeOp(oid), ...updates).run(options)
-  // The caller's signal does not abort these steps.
+  const freeing = pool.with({ full: 'try' })
   const undo: Undo = []
   try {
-    undo.push(() => cls.addUpdates(pool.writeOp(DIRECTORY_OID), cls.removeImage({ name, id })).run())
+    undo.push(op => cls.addUpdates(freeing.writeOp(DIRECTORY_OID), cls.removeImage({ name, id })).run(op))
     const checks = namespace === '' ? [] : [cls.assertDirectory(DirectoryState.Ready)]
     await run(DIRECTORY_OID, ...checks, cls.addImage({ name, id })).catch((error: unknown) => {
       throw isMissing(error) ? imageError('ENOENT', pool, name, `No such namespace: ${namespace}`) : error
     })
-    undo.push(() => removeIdObject(image, {}))
+    undo.push(op => removeIdObject({ ...image, pool: freeing }, op))
     await createIdObject(image, options)
-    undo.push(() => pool.remove(header))
+    undo.push(op => pool.remove(header, op))
     const order = Math.log2(objectSize)
     const init = { size: BigInt(size), order, features: bitsOf(features), prefix, dataPool: data ?? -1n }
     await cls.addUpdates(pool.writeOp(header).create({ exclusive: true }), cls.create(init)).run(options)
     if (features.has('striping'))
       await run(header, cls.setStripe({ unit: BigInt(stripeUnit), count: BigInt(stripeCount) }))
     if (features.has('object-map')) {
-      undo.push(() => pool.remove(objectMapOid(id)))
+      undo.push(op => pool.remove(objectMapOid(id), op))
       await run(objectMapOid(id), cls.resizeMap({ objects: BigInt(countObjects(layout, size)), state: 0 }))
     }
     await origin?.attach(image, undo)
-    return { pool: pool.id, namespace, id, name }
+    return { pool: pool.id, namespace, id, name, spec }
   } catch (error) {
-    for (const step of undo.reverse()) await step().catch(() => undefined)
-    if (isErrno(error, 'EEXIST')) throw imageError('EEXIST', pool, name, 'The image already exists')
-    throw error
+    const failure = isErrno(error, 'EEXIST') ? imageError('EEXIST', pool, name, 'The image already exists') : error
+    return throwAfterCleanup(failure, runUndo(undo, { timeout: options.timeout }), incompleteImage(spec))
   }
 }
+
+/** Runs the undo steps, newest first. The name goes last, so that `rbd rm` finds the image if a step fails. */
+async function runUndo(undo: Undo, options: OpOptions): Promise<void> {
+  for (const step of undo.toReversed()) {
+    // ESTALE: the name belongs to another image. EPERM: the step to undo was refused too.
+    await step(options).catch((error: unknown) => {
+      if (!isErrno(error, 'ENOENT', 'ESTALE', 'EPERM')) throw error
+    })
+  }
+}
+
+/** Returns the note for an error after which a new image could not be removed. */
+export const incompleteImage = (spec: string): string =>
+  `The incomplete image may be left: remove it with rbd snap purge ${spec} and rbd rm ${spec}`
 
 /**
  * Returns the layout of a new image.

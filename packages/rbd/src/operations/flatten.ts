@@ -1,61 +1,154 @@
 /*
   Flattening a clone                         src/librbd/operation/FlattenRequest.cc
 
-    copy up each object → remove the link to the parent → remove the parent's link to the clone
+    copy up each object → note the parent → remove the parent's link to the clone → remove the link to the parent
+      → remove what the parent has kept only for the clone → remove the note
 
-  librbd performs the last two steps in the opposite order, so a crash between them allows the parent to be removed while
-  the clone still references it. With this order, the worst case is a stale child record in the parent.
+  As in librbd, the parent's link goes first: nothing else could find and remove it after a crash. The note tells a second
+  run that the data is complete, even if the parent is gone by then, and which parent to release.
 */
-import { ignoreErrno } from '@cephwire/rados'
+import { decode, encode } from '@cephwire/codec'
+import { record, u8 } from '@cephwire/codec/struct'
+import { systemClock } from '@cephwire/internal'
+import { ignoreErrno, isErrno } from '@cephwire/rados'
 import { countObjects } from '@cephwire/rados/layout'
 import { detachParent } from '../cls/io.js'
 import * as cls from '../cls/rbd.js'
-import { imageError } from '../core/errors.js'
-import { headerOid } from '../core/header.js'
-import { assertHead, runMaintenance } from '../lock/maintenance.js'
-import { detachChild, readParentLink } from './remove.js'
+import { forEachObject } from '../core/bulk.js'
+import { ignoreMissingPool, imageError } from '../core/errors.js'
+import { headerOid, objectName } from '../core/header.js'
+import { bindImageCtx } from '../core/image-ctx.js'
+import { loadMaps, ObjectState, stateOf } from '../core/object-map.js'
+import { assertHead, runMaintenance, withExclusiveLock } from '../lock/maintenance.js'
+import { detachChild, readParentLink, updateChildRecord } from './remove.js'
 import type { OpOptions } from '@cephwire/rados'
 import type { BulkOptions } from '../core/bulk.js'
-import type { OpenImage, Operation } from '../lock/maintenance.js'
+import type { OpenImage, Operation, WritableImage } from '../lock/maintenance.js'
 import type { ParentLink } from './remove.js'
+
+/** Name of the header's xattr that holds the note. Ceph's clients ignore it. */
+const NOTE_XATTR = 'cephwire.flattened'
+const noteCodec = record({ parent: cls.parentSpec, format: u8 })
+const MARKED: readonly number[] = [ObjectState.Exists, ObjectState.ExistsClean]
+/** Time in milliseconds that the owner of the lock gets to finish a copy-up that is in flight. */
+const COPY_UP_MS = 1000
 
 /**
  * Flattens a clone: copies up all data inherited from the parent, then detaches the clone from the parent.
+ *
+ * @param settings.detachesFirst whether the parent's link goes last, for a caller that finds the clone by that link
  * @throws RadosError with EINVAL if the image has no parent
  */
-export async function flatten(image: OpenImage, options: BulkOptions): Promise<void> {
+export async function flatten(image: OpenImage, options: BulkOptions, { detachesFirst = false } = {}): Promise<void> {
   assertHead(image)
-  let linkToRemove: ParentLink | undefined
   const body = async (operation: Operation): Promise<void> => {
     const { pool, header } = operation.image
-    if (!(await headHasParent(operation.image, operation.options)))
-      throw imageError('EINVAL', pool, headerOid(header.id), 'The image has no parent')
-    const end = countObjects(header.layout, header.head.overlap)
+    const [hasParent, note] = await readState(operation.image, operation.options)
+    if (!hasParent) throw imageError('EINVAL', pool, headerOid(header.id), 'The image has no parent')
+    const end = note === undefined ? countObjects(header.layout, header.head.overlap) : 0
     await operation.forEachObject({ end }, options, (writer, object) => writer.copyUp(object))
-    const link = await readParentLink(operation.image, operation.options)
-    // Another flatten may have ended first.
-    await ignoreErrno('ENOENT', cls.addUpdates(operation.headerOp(), detachParent).run(operation.options))
-    // Without deep-flatten, the snapshots still reference the parent until the last one is removed. Only the OSD knows
-    // whether there are any, since other clients can take one at any time if the image has no exclusive lock.
-    const isStillReferenced = (await readParentLink(operation.image, operation.options)) !== undefined
-    if (!isStillReferenced) linkToRemove = link
+    await detach(operation, detachesFirst)
   }
   // EINVAL has other causes than a missing parent.
-  const confirmDone = async (): Promise<boolean> => !(await headHasParent(image, options))
-  try {
-    await runMaintenance(image, { type: 'Flatten' }, { ...options, confirmDone }, body)
-  } finally {
-    // This may remove the parent image, so it runs after writes are unblocked. It also runs if the notification or
-    // the unlock has failed, because a second flatten would fail with EINVAL and leave the child record.
-    if (linkToRemove !== undefined) await detachChild(image, linkToRemove, options)
+  const confirmDone = async (): Promise<boolean> => !(await readState(image, options))[0]
+  const checkedOwners = new Set<bigint>()
+  const beforeForward = async (locked: WritableImage, owner: bigint): Promise<void> => {
+    if (!checkedOwners.has(owner)) await finishCopyUps(locked, options)
+    checkedOwners.add(owner)
   }
+  try {
+    await runMaintenance(image, { type: 'Flatten' }, { ...options, confirmDone, beforeForward }, body)
+  } catch (error) {
+    if (isErrno(error, 'EINVAL') && (await releaseParent(image, options))) return
+    throw error
+  }
+  await releaseParent(image, options)
 }
 
 /**
- * Asks the OSD whether HEAD has a parent. The cached header cannot tell: it names the parent while any snapshot needs it, and
- * the overlap of a clone can be 0.
+ * Asks the OSD whether HEAD has a parent, and for the note. The cached header cannot tell: it names the parent while any
+ * snapshot needs it, and the overlap of a clone can be 0.
  */
-async function headHasParent({ pool, header }: OpenImage, { signal, timeout }: OpOptions): Promise<boolean> {
-  const [overlap] = await cls.read(pool, headerOid(header.id), [cls.getParentOverlap(cls.HEAD)], { signal, timeout })
-  return overlap !== undefined
+async function readState(
+  { pool, header }: OpenImage,
+  { signal, timeout }: OpOptions
+): Promise<readonly [hasParent: boolean, note: ParentLink | undefined]> {
+  const oid = headerOid(header.id)
+  const [[overlap], note] = await Promise.all([
+    cls.read(pool, oid, [cls.getParentOverlap(cls.HEAD)], { signal, timeout }),
+    ignoreErrno('ENODATA', pool.getXattr(oid, NOTE_XATTR, { signal, timeout }))
+  ])
+  return [overlap !== undefined, note && (decode(noteCodec, note) as ParentLink)]
+}
+
+/** Removes both links between a clone and its parent. Without deep-flatten, snapshots keep the parent until the last is removed. */
+async function detach(operation: Operation, detachesFirst: boolean): Promise<void> {
+  const { image, header, options } = operation
+  const link = await readParentLink(image, options)
+  // Another flatten has ended first.
+  if (link === undefined) return
+  await operation.headerOp().setXattr(NOTE_XATTR, encode(noteCodec, link)).run(options)
+  if (!detachesFirst && (header.features.has('deep-flatten') || header.snapshots.length === 0)) {
+    await ignoreMissingPool(
+      ignoreErrno('ENOENT', updateChildRecord({ ...image, id: header.id }, link, 'remove', options))
+    )
+  }
+  await ignoreErrno('ENOENT', cls.addUpdates(operation.headerOp(), detachParent).run(options))
+}
+
+/**
+ * Performs the steps after the detach, and returns whether any were due. They may remove the parent image, so they run after
+ * writes are unblocked and watchers are notified.
+ */
+async function releaseParent(image: OpenImage, { timeout }: OpOptions): Promise<boolean> {
+  const { pool, header } = image
+  const options = { timeout }
+  const [[hasParent, note], link] = await Promise.all([readState(image, options), readParentLink(image, options)])
+  if (hasParent || note === undefined) return false
+  if (link === undefined) await detachChild(image, note, options)
+  else {
+    // Without the exclusive lock, another client may have taken a snapshot just before the detach.
+    await updateChildRecord({ ...image, id: header.id }, link, 'add', options).catch((error: unknown) => {
+      if (!isErrno(error, 'EEXIST', 'ENOENT')) throw error
+    })
+  }
+  await ignoreErrno('ENOENT', pool.removeXattr(headerOid(header.id), NOTE_XATTR, options))
+  return true
+}
+
+/**
+ * Copies up the objects that a crashed client has marked in the object map without creating them. A librbd before 18.2.5 would
+ * skip those in its flatten, and their data would be lost: Ceph's tracker 68998.
+ *
+ * @throws RadosError with EROFS if there are such objects, and the owner keeps the lock
+ */
+async function finishCopyUps(locked: WritableImage, { signal, timeout, concurrency }: BulkOptions): Promise<void> {
+  const options = { signal, timeout }
+  const image = bindImageCtx(locked.lock.lease.image, locked.rados)
+  const { header, pool } = image
+  const [map] = (header.features.has('object-map') ? await loadMaps(image, [header.head], options) : undefined) ?? []
+  if (map === undefined || (await readState(image, options))[1] !== undefined) return
+  const range = { end: countObjects(header.layout, header.head.overlap) }
+  const findMissing = async (filter: (object: number) => boolean): Promise<Set<number>> => {
+    const missing = new Set<number>()
+    await forEachObject({ ...range, filter }, { signal, concurrency }, async object => {
+      if (!(await ignoreErrno('ENOENT', image.data.stat(objectName(header, object), options)))) missing.add(object)
+    })
+    return missing
+  }
+  const suspects = await findMissing(object => MARKED.includes(stateOf(map, object)))
+  if (suspects.size > 0) await systemClock.sleep(COPY_UP_MS, signal && { signal })
+  const missing = await findMissing(object => suspects.has(object))
+  if (missing.size === 0) return
+  await withExclusiveLock(locked, options, operation =>
+    operation.forEachObject(
+      { ...range, filter: (_, object) => missing.has(object) },
+      { signal, concurrency },
+      (writer, object) => writer.copyUp(object)
+    )
+  ).catch((error: unknown) => {
+    if (!isErrno(error, 'EROFS')) throw error
+    const why = `${missing.size} objects were not copied up completely, and the client that keeps the exclusive lock might skip them: stop that client, and flatten again`
+    throw imageError('EROFS', pool, headerOid(header.id), why)
+  })
 }

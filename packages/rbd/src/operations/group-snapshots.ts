@@ -11,7 +11,7 @@ import { ignoreErrno, isErrno } from '@cephwire/rados'
 import * as admin from '../cls/admin.js'
 import * as cls from '../cls/rbd.js'
 import { generateId } from '../core/directory.js'
-import { ignoreMissingPool, imageError } from '../core/errors.js'
+import { ignoreMissingPool, imageError, throwAfterCleanup } from '../core/errors.js'
 import { checkWritable } from '../core/header.js'
 import { checkReadable, findSnapshot, openImageCtx } from '../core/image-ctx.js'
 import { linkedImage } from '../core/linked-images.js'
@@ -148,9 +148,8 @@ export async function createGroupSnapshot(
     await replaceRecord(group, complete, { timeout })
     return complete
   } catch (error) {
-    // If the cleanup fails too, the record is left behind and can be removed later.
-    await removeGroupSnapshot(group, started, { timeout }).catch(() => undefined)
-    throw error
+    const leftover = `The incomplete snapshot ${name} is left: remove it with rbd group snap rm`
+    return throwAfterCleanup(error, removeGroupSnapshot(group, started, { timeout }), leftover)
   }
 }
 

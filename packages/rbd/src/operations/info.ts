@@ -36,7 +36,7 @@ const named = (bits: bigint, names: readonly string[]): readonly string[] =>
   names.filter((_, bit) => (bits & (1n << BigInt(bit))) !== 0n)
 
 export async function infoOf({ rados, pool, header, view }: ImageCtx, options: OpOptions): Promise<ImageInfo> {
-  const { id, features, snapshots } = header
+  const { id } = header
   const oid = headerOid(id)
   const queries = [
     cls.getCreateTimestamp(),
@@ -44,11 +44,12 @@ export async function infoOf({ rados, pool, header, view }: ImageCtx, options: O
     cls.getModifyTimestamp(),
     cls.getFlags(view.id),
     cls.getSnapshotLimit(),
-    cls.getGroup()
+    cls.getGroup(),
+    cls.getOpFeatures(),
+    cls.getSnapContext()
   ] as const
-  const [[created, accessed, modified, flags, limit, group], [operations = 0n], mirroring] = await Promise.all([
+  const [[created, accessed, modified, flags, limit, group, operations, { snaps }], mirroring] = await Promise.all([
     cls.read(pool, oid, queries, options),
-    features.has('operations') ? cls.read(pool, oid, [cls.getOpFeatures()], options) : [],
     mirroringOf(pool, id, options)
   ])
   return {
@@ -57,7 +58,7 @@ export async function infoOf({ rados, pool, header, view }: ImageCtx, options: O
     modifyTime: new Date(utimeToMillis(modified)),
     opFeatures: named(operations, OP_FEATURES),
     flags: named(flags, FLAGS),
-    snapshotCount: snapshots.length,
+    snapshotCount: snaps.length,
     snapshotLimit: limit === NO_LIMIT ? undefined : Number(limit),
     group: group.pool < 0n ? undefined : await groupOf(rados, pool.namespace, group, options),
     mirroring

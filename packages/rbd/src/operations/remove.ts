@@ -16,12 +16,13 @@ import { TrashSource, TrashState } from '../cls/lifecycle.js'
 import * as cls from '../cls/rbd.js'
 import { DEFAULT_CONCURRENCY, forEachObject } from '../core/bulk.js'
 import { findId, listedId, listedName, lookUp, notFoundError, removeIdObject } from '../core/directory.js'
-import { ignoreMissingPool, imageError, isMissing } from '../core/errors.js'
+import { ignoreMissingPool, imageError, isMissing, throwAfterCleanup } from '../core/errors.js'
 import { headerOid, objectName, readHeader } from '../core/header.js'
 import { findSnapshot, openImageCtx } from '../core/image-ctx.js'
 import { CHILDREN_OID, format2Children, isStaleChild, poolOf } from '../core/linked-images.js'
 import { objectMapOid } from '../core/object-map.js'
 import { readSettings } from '../core/settings.js'
+import { formatSpec } from '../core/spec.js'
 import * as trash from '../core/trash-entries.js'
 import { invalidateMap } from '../io/head-map.js'
 import { runMaintenance, withExclusiveLock, withoutLock } from '../lock/maintenance.js'
@@ -40,7 +41,7 @@ export const CLONE_CHILD = 2n
  * Returns a copy of an image context whose ops are allowed even if the pool is full. Used for removals, which free
  * space.
  */
-const freeing = <T extends { readonly pool: Pool }>(image: T): T => ({
+export const freeing = <T extends { readonly pool: Pool }>(image: T): T => ({
   ...image,
   pool: image.pool.with({ full: 'try' })
 })
@@ -89,6 +90,15 @@ export async function removeFoundSnapshot(
   options: OpOptions
 ): Promise<void> {
   const image = freeing(given)
+  if (namespace.kind >= cls.SnapshotKind.Mirror) {
+    // It has state objects, which only librbd knows.
+    throw imageError(
+      'ENOTSUP',
+      image.pool,
+      headerOid(image.header.id),
+      `The removal of mirror snapshot ${id} needs librbd`
+    )
+  }
   const steps = async (operation: Operation): Promise<void> => {
     const snapshot = findSnapshot(operation.image, id)
     if ((await deleteSnapshot(operation, snapshot)) || snapshot.kind !== cls.SnapshotKind.Trash) return
@@ -191,26 +201,46 @@ export async function readParentLink(
 }
 
 /**
+ * Adds a clone to the children of its parent snapshot, or removes it.
+ * @throws RadosError with EEXIST or ENOENT if there is nothing to do, or if the parent is gone
+ */
+export async function updateChildRecord(
+  { rados, pool, id }: Omit<NamedImage, 'name'>,
+  { parent, format }: ParentLink,
+  change: 'add' | 'remove',
+  options: OpOptions
+): Promise<void> {
+  const { snapshot, image, namespace } = parent
+  const view = change === 'remove' ? ({ full: 'try' } as const) : {}
+  if (format === 1) {
+    const method = change === 'add' ? lifecycle.addFormat1Child : lifecycle.removeFormat1Child
+    return lifecycle.call(
+      pool.with(view),
+      CHILDREN_OID,
+      method({ pool: parent.pool, image, snapshot, child: id }),
+      options
+    )
+  }
+  const parentPool = (await rados.openPool(parent.pool, { ...options, cached: true })).with({ namespace, ...view })
+  const method = change === 'add' ? cls.attachChild : cls.detachChild
+  const child = { pool: pool.id, namespace: pool.namespace, image: id }
+  await lifecycle.call(parentPool, headerOid(image), method({ snapshot, child }), options)
+}
+
+/**
  * Removes a clone from its parent snapshot's list of children. Also removes the parent snapshot and the parent image if
  * they were kept only for that clone.
  */
-export async function detachChild(
-  image: ImageCtx,
-  { parent, format }: ParentLink,
-  { timeout }: OpOptions
-): Promise<void> {
-  const { rados, pool, header } = freeing(image)
+export async function detachChild(image: ImageCtx, link: ParentLink, { timeout }: OpOptions): Promise<void> {
+  const { rados, pool, header } = image
   const options = { timeout }
-  const { snapshot } = parent
-  if (format === 1) {
-    const record = lifecycle.removeFormat1Child({ pool: parent.pool, image: parent.image, snapshot, child: header.id })
-    return ignoreErrno('ENOENT', lifecycle.call(pool, CHILDREN_OID, record, options))
-  }
-  const parentPool = await poolOf(rados, { poolId: parent.pool, namespace: parent.namespace }, options)
+  const { pool: poolId, namespace, image: id, snapshot } = link.parent
+  await ignoreMissingPool(
+    ignoreErrno('ENOENT', updateChildRecord({ rados, pool, id: header.id }, link, 'remove', options))
+  )
+  const parentPool = link.format === 2 ? await poolOf(rados, { poolId, namespace }, options) : undefined
   if (parentPool === undefined) return
-  const found = freeing({ rados, pool: parentPool, id: parent.image, name: parent.image })
-  const record = cls.detachChild({ snapshot, child: { pool: pool.id, namespace: pool.namespace, image: header.id } })
-  await ignoreErrno('ENOENT', lifecycle.call(found.pool, headerOid(found.id), record, options))
+  const found = freeing({ rados, pool: parentPool, id, name: id })
   await releaseParent(found, snapshot, options).catch((error: unknown) => {
     // The parent may be in use, and a clone's user often has read-only caps on it. The parent's owner can clean up
     // later.
@@ -368,14 +398,16 @@ export function removeImageById(
       await trash.moveEntry(image, { source: TrashSource.UserParent }, options)
       return
     }
-    const entry = await trash.moveEntry(image, { source: TrashSource.Removing }, options)
+    // A full pool would refuse to create the trash, which is an empty object.
+    const forced = { ...image, pool: image.pool.with({ full: 'force' }) }
+    const entry = await trash.moveEntry(forced, { source: TrashSource.Removing }, options)
     try {
       // Check again: other clients could have opened the image before its name was removed.
       await operation?.refresh()
       if (operation !== undefined && !(await prepareRemoval(operation))) throw hasClonesError(image)
     } catch (error) {
-      await trash.restoreEntry(image, entry, options).catch(() => undefined)
-      throw error
+      const leftover = `The image is left in the trash: finish the removal with rbd rm ${formatSpec(image.pool.name, image.pool.namespace, image.name)}`
+      return throwAfterCleanup(error, trash.restoreEntry(image, entry, options), leftover)
     }
     await deleteImage(image, operation, bulk, objects)
   })

@@ -6,13 +6,13 @@ import { ignoreErrno, isErrno } from '@cephwire/rados'
 import * as lifecycle from '../cls/lifecycle.js'
 import { Protection } from '../cls/lifecycle.js'
 import * as cls from '../cls/rbd.js'
-import { imageError, withSubject } from '../core/errors.js'
+import { imageError, throwAfterCleanup, withSubject } from '../core/errors.js'
 import { headerOid } from '../core/header.js'
 import { findSnapshot, openImageCtx, refreshImageCtx } from '../core/image-ctx.js'
 import { CHILDREN_OID, childrenOf, format1Children, isStaleChild, poolOf } from '../core/linked-images.js'
 import { withLock, withoutLock } from '../lock/maintenance.js'
 import { flatten } from './flatten.js'
-import { removeFoundSnapshot, removeSnapshot } from './remove.js'
+import { freeing, removeFoundSnapshot, removeSnapshot } from './remove.js'
 import type { OpOptions, SnapshotRef } from '@cephwire/rados'
 import type { BulkOptions } from '../core/bulk.js'
 import type { SnapshotState } from '../core/header.js'
@@ -35,7 +35,8 @@ function findUserSnapshot(image: ImageCtx, snapshot: SnapshotRef): SnapshotState
  * format 1 clones.
  * @throws RadosError with EINVAL if the snapshot is not protected; with EBUSY if it has format 1 clones
  */
-export function unprotectSnapshot(image: OpenImage, snapshot: SnapshotRef, options: OpOptions): Promise<void> {
+export function unprotectSnapshot(given: OpenImage, snapshot: SnapshotRef, options: OpOptions): Promise<void> {
+  const image = freeing(given)
   const { rados, pool } = image
   return withoutLock(image, options, async operation => {
     const oid = headerOid(operation.header.id)
@@ -49,8 +50,8 @@ export function unprotectSnapshot(image: OpenImage, snapshot: SnapshotRef, optio
       if (count > 0)
         throw imageError('EBUSY', pool, oid, `Snapshot ${name} has ${count} format 1 clone${count === 1 ? '' : 's'}`)
     } catch (error) {
-      await set(Protection.Protected).catch(() => undefined)
-      throw error
+      const leftover = `The snapshot accepts no new clones until rbd snap unprotect ${image.spec}@${name} is run again`
+      return throwAfterCleanup(error, set(Protection.Protected), leftover)
     }
     await set(Protection.Unprotected)
   })
@@ -134,7 +135,8 @@ export async function forceRemoveSnapshot(given: OpenImage, snapshot: SnapshotRe
     const share = (fraction: number): void => progress?.((i + fraction) / clones.length)
     await flatten(
       { ...clone, executeRequest: given.executeRequest },
-      { ...options, concurrency, progress: share }
+      { ...options, concurrency, progress: share },
+      { detachesFirst: true }
     ).catch((error: unknown) => {
       throw withSubject(error, clone.spec)
     })

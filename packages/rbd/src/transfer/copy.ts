@@ -22,11 +22,11 @@ import { withSparseWriter } from './sparse-writer.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions } from '@cephwire/rados'
 import type { SnapshotState, SnapshotView } from '../core/header.js'
-import type { ImageCtx, ImageLocation } from '../core/image-ctx.js'
+import type { ImageCtx } from '../core/image-ctx.js'
 import type { ParsedImage } from '../core/spec.js'
 import type { DiffExtent } from '../diff/diff-iterate.js'
 import type { WritableImage } from '../lock/maintenance.js'
-import type { CreateOptions } from '../operations/create.js'
+import type { CreateOptions, NewImage } from '../operations/create.js'
 import type { CopyOptions } from './import.js'
 
 /** Options of `Image#deepCopy()`. */
@@ -138,7 +138,7 @@ async function createCopy(
   spec: ParsedImage,
   size: number | undefined,
   given: DeepCopyOptions
-): Promise<ImageLocation> {
+): Promise<NewImage> {
   const { order, layout, featureBits } = source.header
   const options: CreateOptions = inheritLayout({ order, featureBits: Number(featureBits), ...layout }, given)
   try {

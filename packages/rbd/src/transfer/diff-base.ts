@@ -32,8 +32,6 @@ export interface Consumed {
   readonly held: readonly HeldRecord[]
   /** Unread remainder of a partially read diff record. Its data is next in the input stream. */
   readonly rest: DiffRecord | undefined
-  /** Offset below which records that the image already contains are no longer held. */
-  readonly prunedEnd: number
 }
 
 /** Estimated memory overhead in bytes of each buffered diff record, in addition to its data. */
@@ -51,7 +49,9 @@ const costOf = ({ data }: HeldRecord): number => (data?.length ?? 0) + RECORD_OV
  * those of an interrupted import.
  *
  * @param from the start snapshot; undefined for a diff from an empty image
- * @param earlier the result of an earlier verification of the same diff
+ * @param settings.earlier the result of an earlier verification of the same diff
+ * @param settings.isLocked whether no other client can write. If one can, no record is dropped, and the verification ends
+ *   where it would have to
  * @throws RadosError with ESTALE
  */
 export async function verifyBase(
@@ -59,7 +59,7 @@ export async function verifyBase(
   from: SnapshotState | undefined,
   diff: DiffReader,
   { concurrency = DEFAULT_CONCURRENCY, signal, timeout }: BulkOptions,
-  earlier?: Consumed
+  { earlier, isLocked }: { readonly earlier?: Consumed | undefined; readonly isLocked: boolean }
 ): Promise<Consumed> {
   const options = { signal, timeout }
   const changed = (): Error => {
@@ -73,12 +73,12 @@ export async function verifyBase(
 
   // After an interrupted import, only the chunks that were in flight can be missing.
   const maxMissing = (Math.max(concurrency, DEFAULT_CONCURRENCY) + 2) * MAX_CHUNK_BYTES
-  let { rest, prunedEnd = 0 } = earlier ?? {}
+  let rest = earlier?.rest
   let held = [...(earlier?.held ?? [])]
   let cost = held.reduce((sum, each) => sum + costOf(each), 0)
-  let position = held.length === 0 ? prunedEnd : endOf(held.at(-1)!)
-  /** Reads records from the diff into `held` until all records within a range are buffered. */
-  async function consume(range: Extent): Promise<void> {
+  let position = held.length === 0 ? 0 : endOf(held.at(-1)!)
+  /** Reads records from the diff into `held` until all records within a range are buffered. Returns false if it stops early. */
+  async function consume(range: Extent): Promise<boolean> {
     while ((rest ??= await diff.next()) !== undefined && rest.offset < endOf(range)) {
       const { offset, length: left, hasData }: DiffRecord = rest
       if (offset < position) throw changed()
@@ -88,17 +88,19 @@ export async function verifyBase(
       rest = length < left ? { offset: position, length: left - length, hasData } : undefined
       held.push(record)
       if ((cost += costOf(record)) < maxMissing + PRUNE_BYTES) continue
-      prunedEnd = range.offset
-      held = await withoutApplied(head, held, prunedEnd, options)
-      cost = held.reduce((sum, each) => sum + costOf(each), 0)
+      const missing = await withoutApplied(head, held, range.offset, options)
+      cost = missing.reduce((sum, each) => sum + costOf(each), 0)
       if (cost > maxMissing) throw changed()
+      if (!isLocked) return false
+      held = missing
     }
+    return true
   }
 
   // Relative to an empty image, data that a clone inherits from its parent also counts as changed.
   // An interrupted shrink exposes a clone's parent in the range that the diff cuts off.
-  const length = head.view.overlap > diff.size ? Math.max(0, diff.size - prunedEnd) : Infinity
-  const changes = diffSince(head, from?.id ?? 0n, { ...options, offset: prunedEnd, length, asLockOwner: true })
+  const length = head.view.overlap > diff.size ? diff.size : Infinity
+  const changes = diffSince(head, from?.id ?? 0n, { ...options, length, asLockOwner: true })
   for await (const batch of contentOf(head, changes, options)) {
     const before: Content[] = []
     if (from !== undefined)
@@ -106,13 +108,13 @@ export async function verifyBase(
     for (const [i, part] of batch.entries()) {
       const base = before[i]?.data ?? Buffer.alloc(part.length)
       if (part.data.equals(base)) continue
-      await consume(part)
+      if (!(await consume(part))) return { held, rest }
       const result = applyTo(base, part, held, diff.size)
       if (!part.data.equals(result) && part.data.some((byte, at) => byte !== base[at] && byte !== result[at]))
         throw changed()
     }
   }
-  return { held, rest, prunedEnd }
+  return { held, rest }
 }
 
 interface Content extends Extent {

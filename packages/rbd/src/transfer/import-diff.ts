@@ -49,9 +49,9 @@ export async function importDiff(image: OpenImage, input: Input, options: Import
   const { signal, timeout, concurrency, force = false } = options
   const op = { signal, timeout }
   const diff = await readDiff(input, 1)
-  const check = async (head: ImageCtx, earlier?: Consumed): Promise<Consumed | undefined> => {
+  const check = async (head: ImageCtx, isLocked: boolean, earlier?: Consumed): Promise<Consumed | undefined> => {
     const from = checkSnapshots(head, diff)
-    return force ? undefined : verifyBase(head, from, diff, { ...op, concurrency }, earlier)
+    return force ? undefined : verifyBase(head, from, diff, { ...op, concurrency }, { earlier, isLocked })
   }
   const [before, watchers] = await Promise.all([
     refreshImageCtx(image, op),
@@ -60,10 +60,12 @@ export async function importDiff(image: OpenImage, input: Input, options: Import
   if (diff.to !== undefined) await finishSnapshot(before, before.header, diff.to, op)
   checkSnapshots(before, diff)
   // A diff that is refused must not take the lock from a client that uses the image.
-  const checked = watchers.some(({ cookie }) => cookie !== image.lock?.watch.cookie) ? await check(before) : undefined
+  const checked = watchers.some(({ cookie }) => cookie !== image.lock?.watch.cookie)
+    ? await check(before, false)
+    : undefined
   await asSoleWriter(image, op, async owned => {
     // The previous owner of the lock flushes its writes before it releases the lock.
-    const consumed = await check(await owned.lock.acquireAfterWrites(owned.rados, op), checked)
+    const consumed = await check(await owned.lock.acquireAfterWrites(owned.rados, op), true, checked)
     await applyRecords(owned, diff, options, consumed)
     await checkEnd(input)
     if (diff.to === undefined) return
@@ -94,7 +96,7 @@ export async function applyRecords(
   image: WritableImage,
   diff: DiffReader,
   options: BulkOptions & SparseOptions,
-  { held, rest }: Pick<Consumed, 'held' | 'rest'> = { held: [], rest: undefined }
+  { held, rest }: Consumed = { held: [], rest: undefined }
 ): Promise<void> {
   const { input, size } = diff
   const { progress } = options

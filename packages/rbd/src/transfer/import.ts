@@ -1,16 +1,16 @@
 /*
   Imports into a new image                   src/tools/rbd/action/Import.cc
 
-  A failed or aborted import removes the new image. If the process is killed, or the removal does not finish
-  soon after an abort, an incomplete image is left behind.
+  A failed or aborted import removes the new image, or says that it could not. A killed process leaves it behind.
 */
 import { onAbort, outOfRange, setTimer, systemClock, withDefaults } from '@cephwire/internal'
 import * as cls from '../cls/rbd.js'
 import { bulkKinds, readBulkOptions } from '../core/bulk.js'
+import { throwAfterCleanup } from '../core/errors.js'
 import { FEATURES, headerOid } from '../core/header.js'
 import { openImageCtx, refreshImageCtx } from '../core/image-ctx.js'
 import { asSoleWriter } from '../lock/maintenance.js'
-import { createImage, createKinds, readCreateOptions } from '../operations/create.js'
+import { createImage, createKinds, incompleteImage, readCreateOptions } from '../operations/create.js'
 import { createSnapshot, protectSnapshot } from '../operations/create-snapshot.js'
 import { removeImageById } from '../operations/remove.js'
 import { purgeSnapshots, unprotectSnapshot } from '../operations/snapshots.js'
@@ -26,7 +26,7 @@ import type { ImageCtx, ImageLocation } from '../core/image-ctx.js'
 import type { ParsedImage } from '../core/spec.js'
 import type { ExclusiveLock } from '../lock/exclusive-lock.js'
 import type { WritableImage } from '../lock/maintenance.js'
-import type { CreateOptions } from '../operations/create.js'
+import type { CreateOptions, NewImage } from '../operations/create.js'
 import type { ImageHeader } from './diff-format.js'
 import type { Input } from './input.js'
 import type { SparseOptions } from './sparse-writer.js'
@@ -116,30 +116,29 @@ export function inheritLayout(
  */
 export async function populate(
   rados: Rados,
-  location: ImageLocation,
+  location: NewImage,
   { signal, timeout, metadata = [] }: OpOptions & { readonly metadata?: Iterable<readonly [string, Uint8Array]> },
   fill: (image: WritableImage) => Promise<void>
 ): Promise<ImageCtx> {
-  // Ignore the signal here, so that an abort does not leave the image behind.
-  const image = await openImageCtx(rados, location, { timeout })
-  // Without an object map, the removal would take one op per object, and the source chooses the size of the image.
-  const written = image.header.features.has('object-map') ? undefined : new Set<number>()
   let lock: ExclusiveLock | undefined
+  let image: ImageCtx
   try {
+    image = await openImageCtx(rados, location, { signal, timeout })
     for (const entry of metadata) {
       const op = image.pool.writeOp(headerOid(location.id))
       await cls.addUpdates(op, cls.setMetadata(new Map([entry]))).run({ signal, timeout })
     }
     await asSoleWriter(image, { signal, timeout }, owned => {
       lock = owned.lock
-      lock.modifiedObjects = written
+      // Without an object map, the removal would take one op per object, and the source chooses the size of the image.
+      if (!image.header.features.has('object-map')) lock.modifiedObjects = new Set()
       return fill(owned)
     })
   } catch (error) {
-    const objects = lock === undefined ? written : lock.modifiedObjects
-    const remove = (late: AbortSignal): Promise<void> => removeIncomplete(image, objects, { signal: late, timeout })
-    await withGracePeriod(signal, remove).catch(() => undefined)
-    throw error
+    const objects = lock === undefined ? new Set<number>() : lock.modifiedObjects
+    const remove = (late: AbortSignal): Promise<void> =>
+      removeIncomplete(rados, location, objects, { signal: late, timeout })
+    return throwAfterCleanup(error, withGracePeriod(signal, remove), incompleteImage(location.spec))
   }
   return refreshImageCtx(image, { timeout })
 }
@@ -166,12 +165,13 @@ async function withGracePeriod(
  * @param objects numbers of all data objects that may exist, if they are known
  */
 async function removeIncomplete(
-  given: ImageCtx,
+  rados: Rados,
+  location: ImageLocation,
   objects: ReadonlySet<number> | undefined,
   options: OpOptions
 ): Promise<void> {
-  const image = await refreshImageCtx(given, options)
-  const { rados, pool, name, header } = image
+  const image = await openImageCtx(rados, location, options)
+  const { pool, name, header } = image
   for (const { id, protected: isProtected } of header.snapshots)
     if (isProtected) await unprotectSnapshot(image, id, options)
   if (header.snapshots.length > 0) await purgeSnapshots(image, options)

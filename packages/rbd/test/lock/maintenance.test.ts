@@ -1,10 +1,15 @@
 import { Readable } from 'node:stream'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { encode, Errno } from '@cephwire/codec'
 import { s32, versioned } from '@cephwire/codec/struct'
+import { systemClock } from '@cephwire/internal'
 import { RadosTimeoutError } from '@cephwire/rados'
 import { until } from '@cephwire/tools/ceph'
 import { scaleTimeout, stepTime } from '@cephwire/tools/own-time'
 import { expect } from 'chai'
+import { updateMap } from '../../src/cls/io.js'
+import * as cls from '../../src/cls/rbd.js'
+import { loadMapQuery, objectMapOid, ObjectState, stateOf } from '../../src/core/object-map.js'
 import { failOnce, rejectionOf } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'
 import type { BulkOptions, Image } from '@cephwire/rbd'
@@ -266,6 +271,76 @@ describe('maintenance operations on an image that is in use', () => {
     expect(error).to.include({ reason: 'pool-full' })
     await image.purgeSnapshots()
     expect(image.snapshots).to.deep.equal([])
+  })
+
+  it('flatten() first copies up what a crashed client has only marked, or refuses if the owner keeps the lock', async () => {
+    restoreTime = stepTime(20)
+    const { image, guest } = await createClone()
+    await cls.addUpdates(f.pool.writeOp(objectMapOid(image.id)), updateMap(0, 1, ObjectState.Exists)).run()
+    await guest.acquireExclusiveLock()
+    expect(await rejectionOf(image.flatten()))
+      .to.include({ code: 'EROFS' })
+      .and.property('message')
+      .include('stop that client')
+    await guest.releaseExclusiveLock()
+    await guest.write('g', { offset: SIZE - 1 })
+    await image.flatten()
+    expect(await textAt(image, 0)).to.equal('pp')
+  })
+
+  it('an interrupted flatten() leaves no object marked as existing that it has not copied', async () => {
+    const { image } = await createClone()
+    failOnce(f.cluster, 'rbd.sparse_copyup')
+    await rejectionOf(image.flatten({ concurrency: 1 }))
+    const [map] = await cls.read(f.pool, objectMapOid(image.id), [loadMapQuery])
+    expect(stateOf(map, 0)).to.equal(ObjectState.Pending)
+  })
+
+  it('a read waits for the detach if the flatten of another client has freed the parent first', async () => {
+    const { image, guest } = await createClone()
+    await (await f.rbd.open('rbd/parent')).removeSnapshot('s')
+    failOnce(f.cluster, 'rbd.parent_detach')
+    await guest.discard({ offset: 0, length: 4 * KiB })
+    await rejectionOf(guest.flatten())
+    await f.pool.remove(`${image.objectPrefix}.${'0'.repeat(16)}`)
+    await f.rbd.remove('rbd/parent')
+    const reading = textAt(image, 0)
+    await sleep(50)
+    await image.flatten()
+    expect([await reading, await textAt(guest, SIZE - 2)]).to.deep.equal(['\0\0', 'pp'])
+  })
+
+  it('the owner removes a snapshot while its write waits for space in the pool of the object map', async () => {
+    const image = await f.rbd.create('rbd/disk', SIZE, { objectSize: 4 * KiB })
+    const other = await f.connect()
+    const guest = await other.rbd.open('rbd/disk', { writable: true })
+    await guest.write('g')
+    await image.createSnapshot('a')
+    f.cluster.state.osdmap.updatePool('rbd', { flags: new Set(['hashpspool', 'full', 'selfmanaged_snaps'] as const) })
+    await Promise.all([other.rados.listPools(), f.rados.listPools()])
+    expect(await rejectionOf(guest.write('w', { offset: 8 * KiB, timeout: 200 }))).to.include({ reason: 'pool-full' })
+    await image.removeSnapshot('a')
+    expect(await image.listAllSnapshots()).to.deep.equal([])
+  })
+
+  it('a forwarded flatten() waits out a full pool beyond its timeout, and reports the stall', async () => {
+    restoreTime = stepTime(200)
+    await createClone()
+    const hints = new Set<string>()
+    const [owner, requester] = [
+      await f.connect({ timeout: 0 }),
+      await f.connect({ onStall: ({ hint }) => !!hints.add(hint) })
+    ]
+    const clone = await (await f.rbd.open('rbd/parent@s')).clone('rbd/other', { format: 2, dataPool: 'data' })
+    await clone.resize(8 * KiB, { allowShrink: true })
+    await (await owner.rbd.open(clone.spec, { writable: true })).acquireExclusiveLock()
+    f.cluster.state.osdmap.updatePool('data', { flags: new Set(['hashpspool', 'full'] as const) })
+    await owner.rados.listPools()
+    const flattened = (await requester.rbd.open(clone.spec)).flatten()
+    await Promise.race([flattened, systemClock.sleep(100_000)])
+    f.cluster.state.osdmap.updatePool('data', { flags: new Set(['hashpspool'] as const) })
+    await flattened
+    expect([...hints]).to.deep.equal(['pool data is full'])
   })
 
   it('a refused importDiff() leaves the lock with a guest', async () => {

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { addSnapshotTo } from '../../src/cls/io.js'
-import { USER_NAMESPACE } from '../../src/cls/rbd.js'
+import { SnapshotKind, USER_NAMESPACE } from '../../src/cls/rbd.js'
 import { failOnce, rejectionOf } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'
 import { collect, fill } from '../support/transfer.js'
@@ -67,6 +67,29 @@ describe('An interrupted snapshot', () => {
       expect(await changedObjects(image, 'tuesday')).to.deep.equal([2])
     })
   }
+
+  it('createSnapshot() of an image whose object map is lost succeeds, and flags both maps as invalid', async () => {
+    const image = await fixture.rbd.create('rbd/disk', 4 * KiB)
+    await fill(fixture.rbd, image.spec, [0, 1, 7])
+    await fixture.pool.remove(`rbd_object_map.${image.id}`)
+    await image.createSnapshot('monday')
+    for (const view of [image, image.at('monday')]) {
+      expect([(await view.getInfo()).flags.length, (await view.read())[0]]).to.deep.equal([2, 7])
+    }
+  })
+
+  it('getInfo() of an older handle counts a new snapshot, and a mirror snapshot is left to librbd', async () => {
+    const image = await fixture.rbd.create('rbd/disk', 4 * KiB)
+    const { snapid: id } = await fixture.rados.mon.pools.createSelfManagedSnapshot(fixture.pool.id)
+    const { method, input } = addSnapshotTo({
+      name: 'mirror',
+      id,
+      namespace: { ...USER_NAMESPACE, kind: SnapshotKind.Mirror }
+    })
+    await fixture.pool.exec(`rbd_header.${image.id}`, 'rbd', method, input, { writes: true })
+    expect(await rejectionOf(image.removeSnapshot(id))).to.include({ code: 'ENOTSUP' })
+    expect(await image.getInfo()).to.include({ snapshotCount: 1 })
+  })
 
   it('createSnapshot() with the name of a complete snapshot does not rebuild any object map', async () => {
     const image = await fixture.rbd.create('rbd/disk', 4 * KiB)

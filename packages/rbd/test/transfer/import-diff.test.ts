@@ -215,6 +215,16 @@ describe('Image#importDiff()', () => {
     const large = assemble('t', text('s'), 's', 80 * MiB, 'w', 0, 80 * MiB, Buffer.alloc(80 * MiB, 'data'), 'e')
     const image = await f.rbd.create('vms/large', 0)
     await rejectionOf(image.importDiff(streamOf(large.subarray(0, 77 * MiB), MiB)))
+    // Another client writes after the resumed import has compared that place, but before it has the lock.
+    const other = await (await f.connect()).rbd.open(image.spec, { writable: true })
+    async function* withStrayWrite(): AsyncGenerator<Buffer> {
+      yield large.subarray(0, 30 * MiB)
+      await other.write('stray')
+      yield large.subarray(30 * MiB)
+    }
+    expect(await rejectionOf(image.importDiff(withStrayWrite()))).to.include({ code: 'ESTALE' })
+    await other.write('datad')
+    await other.close()
     await image.importDiff(streamOf(large, MiB))
     for (const offset of [0, 70 * MiB, 80 * MiB - 4])
       expect(await image.read({ offset, length: 4, encoding: 'utf8' })).to.equal('data')
