@@ -388,6 +388,7 @@ describe('the API conventions in @cephwire/rados', () => {
   })
 
   it('with msMode legacy, calls on an OSD that has no msgr1 address reject at once with the reason', async () => {
+    cluster.state.osdmap.osdUp(0, [cluster.osds[0]!.addr])
     const legacy = await connect({ msMode: 'legacy' })
     cleanups.push(() => legacy.destroy())
     const data = await legacy.openPool('data')

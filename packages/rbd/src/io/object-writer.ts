@@ -177,9 +177,19 @@ export class ObjectWriter {
     })
   }
 
-  /** Copies up an object from the parent, unless it already exists in the clone or the parent's data is all zeros. */
+  /**
+   * Copies up an object from the parent, unless it already exists in the clone or the parent's data is all zeros. Resolves
+   * when the data is stored. The last mark is still in flight then, and the next operation waits for it.
+   */
   copyUp(object: number): Promise<void> {
-    return this.#enqueue(object, () => this.#copyUpIfMissing(object))
+    return new Promise((resolve, reject) => {
+      const copy = async (): Promise<void> => {
+        if (!(await this.#copyUpIfMissing(object))) return
+        resolve()
+        await this.#map.mark(object, this.header.snapshots.length > 0 ? this.#cleanState : ObjectState.Exists)
+      }
+      this.#enqueue(object, copy).then(resolve, reject)
+    })
   }
 
   /**
@@ -290,21 +300,21 @@ export class ObjectWriter {
     await addSteps(snapshotsNeedData ? op : cls.addUpdates(op, sparseCopyup(inherited))).run(UNLIMITED)
   }
 
-  async #copyUpIfMissing(object: number): Promise<void> {
-    if (!this.isBacked(object)) return
+  /** Returns whether the object has been copied up. It is then marked as pending. */
+  async #copyUpIfMissing(object: number): Promise<boolean> {
+    if (!this.isBacked(object)) return false
     const oid = this.#oid(object)
     if (this.mayExist(object) && (await ignoreErrno('ENOENT', this.#data.stat(oid, UNLIMITED))) !== undefined) {
       if (this.#map.stateOf(object) === ObjectState.Pending) await this.#markAsStored(object)
-      return
+      return false
     }
     const inherited = await this.#readParent(object)
-    if (inherited.length === 0) return
-    const hasSnapshots = this.header.snapshots.length > 0
+    if (inherited.length === 0) return false
     // The flatten of a librbd before 18.2.5 skips an object that is marked as existing, but not a pending one.
     await this.#map.mark(object, ObjectState.Pending)
-    if (hasSnapshots) await this.#copyUpIntoSnapshots(object, inherited)
+    if (this.header.snapshots.length > 0) await this.#copyUpIntoSnapshots(object, inherited)
     else await cls.addUpdates(this.#data.writeOp(oid), sparseCopyup(inherited)).run(UNLIMITED)
-    await this.#map.mark(object, hasSnapshots ? this.#cleanState : ObjectState.Exists)
+    return true
   }
 
   /**

@@ -15,12 +15,12 @@ import { countObjects } from '@cephwire/rados/layout'
 import { detachParent } from '../cls/io.js'
 import * as cls from '../cls/rbd.js'
 import { forEachObject } from '../core/bulk.js'
-import { ignoreMissingPool, imageError } from '../core/errors.js'
+import { imageError } from '../core/errors.js'
 import { headerOid, objectName } from '../core/header.js'
 import { bindImageCtx } from '../core/image-ctx.js'
 import { loadMaps, ObjectState, stateOf } from '../core/object-map.js'
 import { assertHead, runMaintenance, withExclusiveLock } from '../lock/maintenance.js'
-import { detachChild, readParentLink, updateChildRecord } from './remove.js'
+import { detachChild, readParentLink, releaseParent, removeChildRecord, updateChildRecord } from './remove.js'
 import type { OpOptions } from '@cephwire/rados'
 import type { BulkOptions } from '../core/bulk.js'
 import type { OpenImage, Operation, WritableImage } from '../lock/maintenance.js'
@@ -33,6 +33,17 @@ const MARKED: readonly number[] = [ObjectState.Exists, ObjectState.ExistsClean]
 /** Time in milliseconds that the owner of the lock gets to finish a copy-up that is in flight. */
 const COPY_UP_MS = 1000
 
+/** The progress of a flatten. */
+interface State {
+  /** Whether HEAD has a parent. */
+  readonly hasParent: boolean
+  /** The parent of HEAD or of a snapshot. */
+  readonly link: ParentLink | undefined
+  readonly note: ParentLink | undefined
+  /** Whether this run has removed the parent's link to the clone. */
+  readonly isUnlisted?: boolean
+}
+
 /**
  * Flattens a clone: copies up all data inherited from the parent, then detaches the clone from the parent.
  *
@@ -41,16 +52,17 @@ const COPY_UP_MS = 1000
  */
 export async function flatten(image: OpenImage, options: BulkOptions, { detachesFirst = false } = {}): Promise<void> {
   assertHead(image)
+  let state: State | undefined
   const body = async (operation: Operation): Promise<void> => {
     const { pool, header } = operation.image
-    const [hasParent, note] = await readState(operation.image, operation.options)
+    const { hasParent, link, note } = await readState(operation.image, operation.options)
     if (!hasParent) throw imageError('EINVAL', pool, headerOid(header.id), 'The image has no parent')
     const end = note === undefined ? countObjects(header.layout, header.head.overlap) : 0
     await operation.forEachObject({ end }, options, (writer, object) => writer.copyUp(object))
-    await detach(operation, detachesFirst)
+    state = await detach(operation, link!, detachesFirst)
   }
   // EINVAL has other causes than a missing parent.
-  const confirmDone = async (): Promise<boolean> => !(await readState(image, options))[0]
+  const confirmDone = async (): Promise<boolean> => !(await readState(image, options)).hasParent
   const checkedOwners = new Set<bigint>()
   const beforeForward = async (locked: WritableImage, owner: bigint): Promise<void> => {
     if (!checkedOwners.has(owner)) await finishCopyUps(locked, options)
@@ -59,53 +71,49 @@ export async function flatten(image: OpenImage, options: BulkOptions, { detaches
   try {
     await runMaintenance(image, { type: 'Flatten' }, { ...options, confirmDone, beforeForward }, body)
   } catch (error) {
-    if (isErrno(error, 'EINVAL') && (await releaseParent(image, options))) return
+    if (isErrno(error, 'EINVAL') && (await finish(image, undefined, options))) return
     throw error
   }
-  await releaseParent(image, options)
+  await finish(image, state, options)
 }
 
 /**
  * Asks the OSD whether HEAD has a parent, and for the note. The cached header cannot tell: it names the parent while any
  * snapshot needs it, and the overlap of a clone can be 0.
  */
-async function readState(
-  { pool, header }: OpenImage,
-  { signal, timeout }: OpOptions
-): Promise<readonly [hasParent: boolean, note: ParentLink | undefined]> {
+async function readState(image: OpenImage, { signal, timeout }: OpOptions): Promise<State> {
+  const { pool, header } = image
   const oid = headerOid(header.id)
-  const [[overlap], note] = await Promise.all([
+  const [[overlap], link, note] = await Promise.all([
     cls.read(pool, oid, [cls.getParentOverlap(cls.HEAD)], { signal, timeout }),
+    readParentLink(image, { signal, timeout }),
     ignoreErrno('ENODATA', pool.getXattr(oid, NOTE_XATTR, { signal, timeout }))
   ])
-  return [overlap !== undefined, note && (decode(noteCodec, note) as ParentLink)]
+  return { hasParent: overlap !== undefined, link, note: note && (decode(noteCodec, note) as ParentLink) }
 }
 
 /** Removes both links between a clone and its parent. Without deep-flatten, snapshots keep the parent until the last is removed. */
-async function detach(operation: Operation, detachesFirst: boolean): Promise<void> {
+async function detach(operation: Operation, link: ParentLink, detachesFirst: boolean): Promise<State> {
   const { image, header, options } = operation
-  const link = await readParentLink(image, options)
-  // Another flatten has ended first.
-  if (link === undefined) return
   await operation.headerOp().setXattr(NOTE_XATTR, encode(noteCodec, link)).run(options)
-  if (!detachesFirst && (header.features.has('deep-flatten') || header.snapshots.length === 0)) {
-    await ignoreMissingPool(
-      ignoreErrno('ENOENT', updateChildRecord({ ...image, id: header.id }, link, 'remove', options))
-    )
-  }
-  await ignoreErrno('ENOENT', cls.addUpdates(operation.headerOp(), detachParent).run(options))
+  const isUnlisted = !detachesFirst && (header.features.has('deep-flatten') || header.snapshots.length === 0)
+  if (isUnlisted) await removeChildRecord(image, link, options)
+  // Another flatten may have ended first. The read is executed after the write.
+  const detached = ignoreErrno('ENOENT', cls.addUpdates(operation.headerOp(), detachParent).run(options))
+  const [, state] = await Promise.all([detached, readState(image, options)])
+  return { ...state, isUnlisted }
 }
 
 /**
  * Performs the steps after the detach, and returns whether any were due. They may remove the parent image, so they run after
  * writes are unblocked and watchers are notified.
  */
-async function releaseParent(image: OpenImage, { timeout }: OpOptions): Promise<boolean> {
+async function finish(image: OpenImage, state: State | undefined, { timeout }: OpOptions): Promise<boolean> {
   const { pool, header } = image
   const options = { timeout }
-  const [[hasParent, note], link] = await Promise.all([readState(image, options), readParentLink(image, options)])
+  const { hasParent, link, note, isUnlisted = false } = state ?? (await readState(image, options))
   if (hasParent || note === undefined) return false
-  if (link === undefined) await detachChild(image, note, options)
+  if (link === undefined) await (isUnlisted ? releaseParent : detachChild)(image, note, options)
   else {
     // Without the exclusive lock, another client may have taken a snapshot just before the detach.
     await updateChildRecord({ ...image, id: header.id }, link, 'add', options).catch((error: unknown) => {
@@ -127,7 +135,7 @@ async function finishCopyUps(locked: WritableImage, { signal, timeout, concurren
   const image = bindImageCtx(locked.lock.lease.image, locked.rados)
   const { header, pool } = image
   const [map] = (header.features.has('object-map') ? await loadMaps(image, [header.head], options) : undefined) ?? []
-  if (map === undefined || (await readState(image, options))[1] !== undefined) return
+  if (map === undefined || (await readState(image, options)).note !== undefined) return
   const range = { end: countObjects(header.layout, header.head.overlap) }
   const findMissing = async (filter: (object: number) => boolean): Promise<Set<number>> => {
     const missing = new Set<number>()

@@ -19,7 +19,7 @@ import { findId, listedId, listedName, lookUp, notFoundError, removeIdObject } f
 import { ignoreMissingPool, imageError, isMissing, throwAfterCleanup } from '../core/errors.js'
 import { headerOid, objectName, readHeader } from '../core/header.js'
 import { findSnapshot, openImageCtx } from '../core/image-ctx.js'
-import { CHILDREN_OID, format2Children, isStaleChild, poolOf } from '../core/linked-images.js'
+import { CHILDREN_OID, format2Children, isStaleChild } from '../core/linked-images.js'
 import { objectMapOid } from '../core/object-map.js'
 import { readSettings } from '../core/settings.js'
 import { formatSpec } from '../core/spec.js'
@@ -232,23 +232,35 @@ export async function updateChildRecord(
  * they were kept only for that clone.
  */
 export async function detachChild(image: ImageCtx, link: ParentLink, { timeout }: OpOptions): Promise<void> {
-  const { rados, pool, header } = image
-  const options = { timeout }
-  const { pool: poolId, namespace, image: id, snapshot } = link.parent
+  await removeChildRecord(image, link, { timeout })
+  await releaseParent(image, link, { timeout })
+}
+
+export async function removeChildRecord(image: ImageCtx, link: ParentLink, options: OpOptions): Promise<void> {
   await ignoreMissingPool(
-    ignoreErrno('ENOENT', updateChildRecord({ rados, pool, id: header.id }, link, 'remove', options))
+    ignoreErrno('ENOENT', updateChildRecord({ ...image, id: image.header.id }, link, 'remove', options))
   )
-  const parentPool = link.format === 2 ? await poolOf(rados, { poolId, namespace }, options) : undefined
-  if (parentPool === undefined) return
-  const found = freeing({ rados, pool: parentPool, id, name: id })
-  await releaseParent(found, snapshot, options).catch((error: unknown) => {
+}
+
+/** Removes the former parent snapshot of a clone, and its image, if they were kept only for clones and have none left. */
+export async function releaseParent(
+  { rados }: ImageCtx,
+  { parent, format }: ParentLink,
+  options: OpOptions
+): Promise<void> {
+  const { namespace, image: id, snapshot } = parent
+  const pool =
+    format === 2 ? await ignoreMissingPool(rados.openPool(parent.pool, { ...options, cached: true })) : undefined
+  if (pool === undefined) return
+  const found = freeing({ rados, pool: pool.with({ namespace }), id, name: id })
+  await ignoreMissingPool(removeIfUnused(found, snapshot, options)).catch((error: unknown) => {
     // The parent may be in use, and a clone's user often has read-only caps on it. The parent's owner can clean up
     // later.
     if (!isErrno(error, 'EPERM', 'EBUSY', 'EROFS', 'ENOTSUP', 'ENOENT', 'ENOTEMPTY', 'EMLINK', 'EUCLEAN')) throw error
   })
 }
 
-async function releaseParent(parent: NamedImage, snapshotId: bigint, options: OpOptions): Promise<void> {
+async function removeIfUnused(parent: NamedImage, snapshotId: bigint, options: OpOptions): Promise<void> {
   const { pool, id } = parent
   const info = await lookUp(pool, headerOid(id), cls.getSnapshot(snapshotId), options)
   if (info !== undefined) {

@@ -115,7 +115,7 @@ export const commands: Readonly<Record<string, Command>> = {
   'snap rm --force': {
     prepare: (_, disk) => cloneOf(disk, { format: 1 }),
     run: onDisk(disk => disk.removeSnapshot('a', { force: true })),
-    done: ['ENOENT', 'EINVAL'],
+    done: ['ENOENT', 'EINVAL', 'EBUSY'],
     leavesStaleChild: true
   },
   'snap purge': {
