@@ -54,7 +54,7 @@ export class Stalls implements StallPolicy {
     await call.waitFor(this.#follow(), () => ({ reason: 'unreachable', hint }))
     const pool = dataPool === undefined ? this.#metadataPool : BigInt(dataPool)
     if (dataPool === undefined) {
-      // An MDS also replies with ENOSPC if a directory or the xattrs of an inode are too large.
+      // The same errors of an MDS have other causes too, such as a directory that is too large.
       if (((this.#map?.pools.get(pool)?.flags ?? 0n) & PoolFlag.FULL) !== 0n) this.#metadataFullAt = this.#clock.now()
       if (this.#clock.now() - this.#metadataFullAt > MAP_LAG_MS) return false
     }

@@ -83,7 +83,9 @@ export class MdsClient {
     try {
       return await this.#submit(call, spec)
     } catch (error) {
-      if (hasCode(error, 'ENOSPC') && (await call.stalls?.waitForSpace(call)) === true) return this.request(call, spec)
+      // With a full metadata pool, an MDS refuses some changes with EACCES, unless the key has all caps.
+      const mayLackSpace = (spec.op & wire.MDS_OP_WRITE) !== 0 && hasCode(error, 'ENOSPC', 'EACCES')
+      if (mayLackSpace && (await call.stalls?.waitForSpace(call)) === true) return this.request(call, spec)
       if (!hasCode(error, 'ESTALE')) throw error
     }
     // The rank does not have an inode in memory. A lookup by number loads it, at its authoritative rank.

@@ -59,17 +59,19 @@ describe('a client with onStall', () => {
     expect([write.state, ...scene.osds.ops.map(({ data }) => String(data))]).to.deep.equal(['resolved', 'new'])
   })
 
-  it('ENOSPC of an MDS is waited out only if the metadata pool is full', async () => {
-    const { scene, causes } = await begin()
-    scene.mds.override = ({ op }) => (op === MdsOp.Mkdir ? { result: -Errno.ENOSPC } : undefined)
-    const refused = track(scene.fs.mkdir('/a'))
-    await scene.settle(1000)
-    expect(refused.error).to.include({ code: 'ENOSPC' })
-    scene.osds.osdmap.pools.set(1n, { flags: PoolFlag.FULL })
-    const waiting = track(scene.fs.mkdir('/a'))
-    await scene.settle(MINUTE)
-    scene.mds.override = () => undefined
-    await scene.settle(1000)
-    expect([waiting.state, ...causes]).to.deep.equal(['resolved', 'pool-full: pool meta is full'])
-  })
+  for (const code of ['ENOSPC', 'EACCES'] as const) {
+    it(`${code} of an MDS is waited out only if the metadata pool is full`, async () => {
+      const { scene, causes } = await begin()
+      scene.mds.override = ({ op }) => (op === MdsOp.Mkdir ? { result: -Errno[code] } : undefined)
+      const refused = track(scene.fs.mkdir('/a'))
+      await scene.settle(1000)
+      expect(refused.error).to.include({ code })
+      scene.osds.osdmap.pools.set(1n, { flags: PoolFlag.FULL })
+      const waiting = track(scene.fs.mkdir('/a'))
+      await scene.settle(MINUTE)
+      scene.mds.override = () => undefined
+      await scene.settle(1000)
+      expect([waiting.state, ...causes]).to.deep.equal(['resolved', 'pool-full: pool meta is full'])
+    })
+  }
 })

@@ -81,8 +81,9 @@ for (const release of releasesUnderTest()) {
         /** Copies the tree from our export to the kernel's tar, and from the kernel's tar to our import. */
         async function checkArchives(tree: Tree, root: string): Promise<void> {
           await writeFile(`${kernel.dir}/ours.tar`, exportTar(fs, root))
+          // tar exits with 1 if a ctime changes, as when the kernel takes that of the MDS in place of its own.
           await kernel.mustRun(`
-            ${TAR} -cf theirs.tar -C ${mount}${root} .
+            ${TAR} -cf theirs.tar -C ${mount}${root} . || [ $? = 1 ]
             mkdir ${mount}/exported; ${TAR} --acls -xpf ours.tar -C ${mount}/exported`)
           await importTar(fs, createReadStream(`${kernel.dir}/theirs.tar`), '/imported')
           for (const [path, { type }] of tree.inodes) {
