@@ -4,6 +4,7 @@
   The MDS walks a path of any length in one round trip, but follows no link and knows no `..`. Only a path that has one of
   these is resolved name by name. All paths begin at the root inode of the file system, also with a key for a subtree.
 */
+import { randomInt } from 'node:crypto'
 import { encode, encodeByteString } from '@cephwire/codec'
 import { Cap, getattrArgs, INO_ROOT, MdsOp, readdirArgs, STAT_RSTAT } from '@cephwire/messages/mds'
 import { NO_SNAP, SNAP_DIR } from '@cephwire/messages/osd-ops'
@@ -13,6 +14,7 @@ import { isMappable, storedName } from './charmap.js'
 import type { Filepath, InodeStat, SnapRealmInfo } from '@cephwire/messages/mds'
 import type { Call } from '../core/call.js'
 import type { MdsClient } from './mds-client.js'
+import type { Reply } from './reply.js'
 
 /** An inode, with the filepath that addresses it in a request. */
 export interface Target {
@@ -227,8 +229,12 @@ export class Resolver {
   async #getattr(call: Call, path: Filepath, mask: number): Promise<Pick<Resolved, 'inode' | 'realms'>> {
     // Calls that create many files in one directory share one lookup of that directory.
     const batchKey = mask === PARENT_MASK ? `${path.ino} ${path.path}` : undefined
-    const args = encode(getattrArgs, { mask })
-    const { inode, realms } = await this.#mds.request(call, { op: MdsOp.Getattr, path, args, batchKey })
+    const request = (mask: number, batchKey?: string): Promise<Reply> =>
+      this.#mds.request(call, { op: MdsOp.Getattr, path, args: encode(getattrArgs, { mask }), batchKey })
+    const reply = await request(mask, batchKey)
+    // An MDS batches waiting requests with the same mask, and may then leave out the xattrs. It ignores the high bits otherwise.
+    const lacksXattrs = (mask & Cap.XattrShared) !== 0 && reply.inode!.xattrs === undefined
+    const { inode, realms } = lacksXattrs ? await request(mask | (randomInt(1, 2 ** 15) << 16)) : reply
     return { inode: inode!, realms }
   }
 }

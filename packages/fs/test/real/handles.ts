@@ -245,6 +245,21 @@ async function race(fs: CephFs, other: CephFs, dir: string, seed: number): Promi
 
 export function describeHandles(testbed: Testbed): void {
   describe(`${SEQUENCES} random sequences on a FileHandle and its streams (seed ${SEED})`, () => {
+    it('concurrent reads of xattrs all have them, although the MDS batches the reads behind a change', async () => {
+      const [{ fs, dir }, other] = [await testbed.begin(), await testbed.connect()]
+      await fs.writeFile(`${dir}/file`, '')
+      await fs.setXattr(`${dir}/file`, 'user.old', '1')
+      const handle = await fs.open(`${dir}/file`)
+      for (let round = 0; round < 10; round++) {
+        const change = other.setXattr(`${dir}/file`, 'user.new', `${round}`)
+        const reads = []
+        // The client itself would batch the reads of one turn.
+        for (let i = 0; i < 8; i++) reads.push(await setTimeout(1).then(() => ({ xattrs: handle.getXattrs() })))
+        for (const { xattrs } of reads) expect([...(await xattrs).keys()]).to.include('user.old')
+        await change
+      }
+    })
+
     it('calls and streams that follow each other have the same results as on a local disk', async () => {
       const { fs, dir } = await testbed.begin()
       const directory = await local.mkdtemp(join(tmpdir(), 'cephwire-fs-'))
