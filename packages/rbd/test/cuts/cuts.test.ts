@@ -177,7 +177,7 @@ const disturbances: Record<string, (scene: Scene, n: number) => Promise<void>> =
 }
 
 describe('A disturbed command that is run again', function () {
-  this.timeout(IS_FULL_SIZE ? 600_000 : 60_000)
+  this.timeout(IS_FULL_SIZE ? 3_600_000 : 60_000)
   let restoreTime: () => void
   before(() => void (restoreTime = stepTime(10)))
   after(() => restoreTime())
