@@ -19,9 +19,10 @@ export const CREATORS: readonly string[] = [
     `tar -cf $A --format=${format} --label=monday .`,
     `tar -cf $A --format=${format} --owner=:4000000000 --group=:3000000 --mtime=@4000000000 .`,
     `tar -cf $A --format=${format} .; tar -rf $A ./special; tar -uf $A .`,
-    `tar -cf $A --format=${format} ./special; tar -cf $A.2 --format=${format} .; tar -Af $A $A.2; rm $A.2`,
-    `tar -cf $A --format=${format} .; tar --delete -f $A ./special/fifo`
+    `tar -cf $A --format=${format} ./special; tar -cf $A.2 --format=${format} .; tar -Af $A $A.2; rm $A.2`
   ]),
+  // In the pax format, GNU tar 1.34 damages the archive.
+  'tar -cf $A --format=gnu .; tar --delete -f $A ./special/fifo',
   'tar -cf $A --blocking-factor=1 --hard-dereference *',
   'tar -cf $A --blocking-factor=2048 --multi-volume .',
   'find . ! -type d | tar -cf $A -T -',
