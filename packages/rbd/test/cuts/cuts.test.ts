@@ -183,7 +183,7 @@ describe('A disturbed command that is run again', function () {
   after(() => restoreTime())
   const all = Object.entries(disturbances)
   const counts = new Map<string, number>()
-  after(() => IS_FULL_SIZE && console.log(`${Object.keys(commands).length} commands:`, counts))
+  after(() => IS_FULL_SIZE && console.error(`${Object.keys(commands).length} commands:`, counts))
 
   for (const [i, [name, command]] of sampled(Object.entries(commands), 7).entries()) {
     // The sample has one point of one disturbance for some commands.
