@@ -250,7 +250,8 @@ describe("Mutation tests of the mechanisms that Ceph's MonClient lacks", functio
 
   for (const mechanism of mechanisms) {
     it(`a test fails without ${mechanism.what}, and passes with it`, () => {
-      expect(runMutant(mechanism)[1], mechanism.fault).to.equal(1)
+      // The check for leaks may fail as well.
+      expect(runMutant(mechanism)[1], mechanism.fault).to.be.within(1, 2)
       expect(runMutant({ ...mechanism, instead: mechanism.code })[1]).to.equal(0)
     })
   }
