@@ -1,17 +1,97 @@
-/** `npm run docs`: writes the API of all published packages as HTML into docs/api. It fails if there is a warning. */
-import { join, relative } from 'node:path'
+/** `npm run docs`: writes the guides and the API reference as a searchable site into docs/api. It fails if there is a warning. */
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  writeFileSync
+} from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join, relative, resolve } from 'node:path'
 import { Application } from 'typedoc'
-import { entryPoints, root } from './entry-points.mjs'
+import { entryPoints, isPromised, root } from './entry-points.mjs'
 
-const entries = entryPoints().filter(({ name }) => !name.startsWith('@cephwire/internal'))
+const REPOSITORY = 'https://github.com/cephwire/cephwire'
+const markdownIn = folder =>
+  readdirSync(join(root, folder))
+    .filter(name => name.endsWith('.md'))
+    .map(name => join(folder, name))
+
+/** The pages of the site, by their group in the navigation. */
+const groups = {
+  Guides: markdownIn('docs'),
+  Packages: readdirSync(join(root, 'packages'))
+    .filter(name => name !== 'internal' && name !== 'cli')
+    .flatMap(name => markdownIn(`packages/${name}`))
+    .filter(path => !path.endsWith('CHANGELOG.md')),
+  Project: ['ARCHITECTURE.md', 'CONTRIBUTING.md', 'SECURITY.md', ...markdownIn('docs/adr')]
+}
+const pages = new Set(['README.md', ...Object.values(groups).flat()])
+
+/** Typedoc leaves inline code out of the anchor of a heading, and GitHub does not. */
+const withPlainHeadings = text => text.replaceAll(/^#+ .*/gm, heading => heading.replaceAll('`', ''))
+
+/** Copies a page and its pictures to `folder`. Links to other files of the repository become links to its web page. */
+function copyPage(page, folder, group) {
+  const copy = join(folder, page)
+  mkdirSync(dirname(copy), { recursive: true })
+  const link = (_, before, target, hash = '') => {
+    const path = relative(root, resolve(root, dirname(page), target))
+    if (!existsSync(join(root, path))) throw new Error(`${page} links to ${target}, which does not exist`)
+    const own = [path, join(path, 'README.md')].find(each => pages.has(each))
+    if (own !== undefined) return `${before}${relative(dirname(page), own)}${hash}`
+    if (!path.startsWith('docs/pictures/')) return `${before}${REPOSITORY}/blob/main/${path}${hash}`
+    mkdirSync(join(folder, dirname(path)), { recursive: true })
+    copyFileSync(join(root, path), join(folder, path))
+    return before + target
+  }
+  const text = readFileSync(join(root, page), 'utf8')
+  const parts = text.split(/(^```[^]*?^```$)/m)
+  const linked = parts.map((part, i) =>
+    i % 2 === 1
+      ? part
+      : withPlainHeadings(part).replaceAll(
+          /(\]\(|^\[[^\]]+\]: | src(?:set)?=")([\w.][\w./-]*)(#[^)\s]*)?(?=[)"]|$)/gm,
+          link
+        )
+  )
+  const title = /^# (.*)/m.exec(text)[1].replaceAll('`', '')
+  const head = group === undefined ? '' : `---\ntitle: ${JSON.stringify(title)}\ngroup: ${group}\n---\n`
+  writeFileSync(copy, head + linked.join(''))
+  return copy
+}
+
+const scratch = mkdtempSync(join(tmpdir(), 'cephwire-site-'))
+process.once('exit', () => rmSync(scratch, { recursive: true, force: true }))
+const entries = entryPoints().filter(isPromised)
 const app = await Application.bootstrap({
   name: 'Cephwire',
   entryPoints: entries.map(({ source }) => source),
   tsconfig: join(import.meta.dirname, 'tsconfig.json'),
-  readme: 'none',
+  readme: copyPage('README.md', scratch),
+  projectDocuments: Object.entries(groups).flatMap(([group, each]) => each.map(page => copyPage(page, scratch, group))),
+  groupOrder: ['Guides', 'Packages', 'Modules', '*', 'Project'],
+  navigation: { includeGroups: true, includeFolders: false },
+  navigationLinks: { GitHub: REPOSITORY },
+  searchInDocuments: true,
+  highlightLanguages: ['bash', 'console', 'css', 'html', 'ini', 'javascript', 'json', 'typescript', 'yaml'],
+  // Inherited comments of Node's streams link to members that this reference does not have.
+  externalSymbolLinkMappings: { '@types/node': { '*': '#' } },
+  // The parts of a test cluster's state are used through `cluster.state`, and need no names.
+  intentionallyNotExported: [
+    ...['Auth', 'ConfigKey', 'Config', 'Health', 'Log', 'Map', 'MonMap', 'OSDMap', 'Quorum'].map(
+      name => `${name}State`
+    ),
+    'Timekeeper'
+  ],
   excludeInternal: true,
   excludePrivate: true,
   disableSources: true,
+  // The build checks the types.
+  skipErrorChecking: true,
   out: join(root, 'docs/api')
 })
 const project = await app.convert()
