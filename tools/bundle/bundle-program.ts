@@ -3,7 +3,7 @@ import { basename, join } from 'node:path'
 import { build, stop, transform } from 'esbuild'
 import { builtIn } from './built-in.js'
 import { chunksOf, closure } from './chunk.js'
-import { licensesOf } from './licenses.js'
+import { licensesOf, sbomOf } from './licenses.js'
 import type { BuildOptions, TransformOptions } from 'esbuild'
 import type { Chunk } from './chunk.js'
 
@@ -75,6 +75,7 @@ async function program(): Promise<Program> {
   const files = new Map([['version', version]])
   for (const [file, names] of groups) files.set(`${version}/${file}`, fileOf(names, sources, places))
   files.set('LICENSES.txt', licensesOf(root, Object.keys(metafile.inputs)))
+  files.set('sbom.cdx.json', sbomOf(root, Object.keys(metafile.inputs)))
   return {
     files,
     modulesOf: entries =>
