@@ -4,11 +4,6 @@ name: Publish
 # Started by hand: GitHub creates no event for a push of more than three tags.
 on:
   workflow_dispatch:
-    inputs:
-      first-release:
-        description: No version of the packages is in the registry yet
-        type: boolean
-        default: false
 
 permissions:
   contents: read
@@ -26,18 +21,46 @@ jobs:
     timeout-minutes: 15
     environment: npm
     permissions:
+      contents: write # Creates the release of the executable.
+      id-token: write # Authenticates with npm as a trusted publisher, which also signs the provenance statement.
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+      # The release check has judged the tagged sources, so nothing else may be published.
+      - run: git describe --exact-match HEAD
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - run: npm run build
+      - run: npx nx release publish
+      - name: Attach the executable to the release of cephwire
+        run: |
+          tag=$(git tag --points-at HEAD --list 'cephwire@*')
+          [ -n "$tag" ] || exit 0
+          npm run executable
+          gh release create "$tag" --title "$tag" --notes 'See packages/cephwire/CHANGELOG.md.' dist/*
+        env:
+          GH_TOKEN: ${{ github.token }}
+
+  site:
+    needs: publish
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    environment: github-pages
+    permissions:
       contents: read
-      id-token: write # Signs the provenance statement.
+      pages: write
+      id-token: write
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
           node-version: 24
           package-manager-cache: false
-      - run: npm run build
-      - run: npm config set "$(npm config get registry | sed 's/^https://'):_authToken" "$NPM_TOKEN"
-        env:
-          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
-      - run: npx nx release publish ${{ inputs.first-release && '--first-release' || '' }}
-        env:
-          NPM_CONFIG_PROVENANCE: true
+      - run: npm run docs
+      - uses: actions/upload-pages-artifact@v4
+        with:
+          path: docs/api
+      - uses: actions/deploy-pages@v4

@@ -9,6 +9,7 @@ export interface PackageJson {
   readonly private?: boolean
   readonly exports: Readonly<Record<string, string | { readonly '@cephwire/source': string }>>
   readonly dependencies?: Readonly<Record<string, string>>
+  readonly peerDependencies?: Readonly<Record<string, string>>
 }
 
 export interface Package {

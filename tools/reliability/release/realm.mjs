@@ -18,11 +18,12 @@ const modules = new Map()
 
 function find(id, { identifier }) {
   const url = isBuiltin(id) ? id : pathToFileURL(createRequire(identifier).resolve(id)).href
-  if (!modules.has(url)) modules.set(url, isBuiltin(id) ? builtIn(id) : fromFile(url))
+  // Node's modules, and the third-party dependencies, which are CommonJS, come from the outer realm.
+  if (!modules.has(url)) modules.set(url, /^(\.|@cephwire\/)/.test(id) ? fromFile(url) : fromOutside(url))
   return modules.get(url)
 }
 
-async function builtIn(id) {
+async function fromOutside(id) {
   const exported = await import(id)
   return new SyntheticModule(
     Object.keys(exported),

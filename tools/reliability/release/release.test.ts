@@ -1,10 +1,11 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { describeWithCeph, startCluster } from '../../ceph/index.js'
-import { copyRepository, nx, succeed } from '../repository-copy.js'
+import { copyRepository, nx, root, run, succeed } from '../repository-copy.js'
 import { buildPackages, publishedPackages, readManifest } from './build-packages.js'
+import { Consumer, EXPECTED_OUTPUT } from './consumer.js'
 import { exportsOf, install, loadAll } from './install.js'
 import { packingErrors } from './packing.js'
 import { startRegistry } from './registry.js'
@@ -60,8 +61,10 @@ const typescripts = [
   ['6.0', 'typescript']
 ] as const
 
+const THIRD_PARTY = ['binary-parser', 'buffer-layout']
+
 interface NxJson {
-  readonly release: { readonly version: { preVersionCommand?: string } }
+  readonly release: { readonly version: { preVersionCommand: string } }
 }
 
 /**
@@ -74,6 +77,8 @@ describe('a release', function () {
   let copy = ''
   let registry: Registry
   let packages: readonly Package[]
+  let projects = ''
+  let consumers: readonly Consumer[]
 
   const git = (...args: string[]): Promise<string> => succeed(copy, 'git', ...args)
 
@@ -84,15 +89,51 @@ describe('a release', function () {
 
   const runNx = (...args: string[]): Promise<string> => succeed(copy, process.execPath, nx, ...args)
 
-  /** Applies a version plan and returns the files that it changed. */
-  async function version(plan: object): Promise<readonly string[]> {
-    const bumps = Object.entries(plan).map(([name, bump]) => `'${name}': ${bump}\n`)
+  async function writePlan(plan: object): Promise<void> {
+    const bumps = Object.entries(plan).map(([name, bump]) => `'@cephwire/${name}': ${bump}\n`)
     mkdirSync(join(copy, '.nx/version-plans'), { recursive: true })
     writeFileSync(join(copy, '.nx/version-plans/plan.md'), `---\n${bumps.join('')}---\n\nReads more.\n`)
     await commitAll()
-    await runNx('release', '--skip-publish')
+  }
+
+  /** Returns the command of CONTRIBUTING.md that has the given comment. */
+  const commandOf = (comment: string): string =>
+    new RegExp(`^(.*?) +# ${comment}`, 'm').exec(readFileSync(join(copy, 'CONTRIBUTING.md'), 'utf8'))![1]!
+
+  /** Applies a version plan, publishes the packages, and returns the files that the release commit has changed. */
+  async function release(plan: Readonly<Record<string, string>>): Promise<readonly string[]> {
+    await writePlan(plan)
+    await succeed(copy, 'sh', '-c', commandOf('applies the plans'))
+    await runNx(
+      'release',
+      'publish',
+      `--projects=${Object.keys(plan)
+        .map(name => `@cephwire/${name}`)
+        .join()}`
+    )
     return (await git('diff', '--name-only', 'HEAD~1')).trim().split('\n')
   }
+
+  /** Expects a version plan to be refused before anything is tagged, and returns the output. */
+  async function refusal(plan: object): Promise<string> {
+    await writePlan(plan)
+    const before = [await git('tag'), await git('rev-parse', 'HEAD')]
+    const { code, output } = await run(copy, 'sh', '-c', commandOf('applies the plans'))
+    expect([code, await git('tag'), await git('rev-parse', 'HEAD')], output).to.deep.equal([1, ...before])
+    return output
+  }
+
+  /** Lets each consumer install the latest version of the given packages, and runs its program. */
+  async function expectConsumersWork(names?: readonly string[]): Promise<void> {
+    for (const consumer of consumers) {
+      await consumer.add(names)
+      for (const name of names ?? [])
+        expect(consumer.versionOf(name)).to.equal(registry.versions(`@cephwire/${name}`).at(-1))
+      expect(await consumer.run()).to.equal(EXPECTED_OUTPUT)
+    }
+  }
+
+  const append = (file: string, line: string): void => appendFileSync(join(copy, file), `${line}\n`)
 
   /** Maps each package name to a value. */
   const byName = <T>(value: (published: Package) => T): Record<string, T> =>
@@ -107,18 +148,25 @@ describe('a release', function () {
     copy = copyRepository()
     packages = publishedPackages(copy)
     await buildPackages(copy, packages)
-    // The packages are already built.
+    // The tests build the packages themselves, which is faster.
     const path = join(copy, 'nx.json')
     const config = JSON.parse(readFileSync(path, 'utf8')) as NxJson
-    delete config.release.version.preVersionCommand
+    const { version } = config.release
+    version.preVersionCommand = version.preVersionCommand.replace(' && npx nx run-many -t build', '')
     writeFileSync(path, JSON.stringify(config))
     writeFileSync(join(copy, '.npmrc'), registry.npmrc(join(copy, '.nx/cache/npm')))
+    for (const name of THIRD_PARTY) {
+      await succeed(copy, 'npm', 'publish', '--ignore-scripts', join(root, 'node_modules', name))
+    }
+    projects = mkdtempSync(join(tmpdir(), 'cephwire-consumers-'))
+    consumers = [new Consumer(projects, 'npm', registry), new Consumer(projects, 'pnpm', registry)]
     await git('init', '--quiet', '--initial-branch=main')
     await commitAll()
   })
 
   after(async () => {
     await registry.close()
+    rmSync(projects, { recursive: true, force: true })
     rmSync(copy, { recursive: true, force: true })
   })
 
@@ -131,36 +179,63 @@ describe('a release', function () {
     expect(published()).to.deep.equal(versions())
     const tags = Object.entries(versions()).map(([name, [version]]) => `${name}@${version}`)
     expect((await git('tag')).trim().split('\n')).to.have.members(tags)
+    await expectConsumersWork()
+  })
+
+  it('a program works if each package has its own copies of the dependencies that are not peers', async () => {
+    expect(await consumers[0]!.runWithNestedCopies()).to.equal(EXPECTED_OUTPUT)
   })
 
   it('a patch release of codec publishes only codec', async () => {
     const before = published()
-    const changed = await version({ '@cephwire/codec': 'patch' })
+    const changed = await release({ codec: 'patch' })
     expect(changed).to.have.members([
       '.nx/version-plans/plan.md',
       'package-lock.json',
       'packages/codec/CHANGELOG.md',
       'packages/codec/package.json'
     ])
-    await runNx('release', 'publish', '--projects=@cephwire/codec')
     const codec = [...before['@cephwire/codec']!, ...versions()['@cephwire/codec']!]
     expect(published()).to.deep.equal({ ...before, '@cephwire/codec': codec })
     const changelog = readFileSync(join(copy, 'packages/codec/CHANGELOG.md'), 'utf8')
-    expect(changelog).to.match(/^## 0\.1\.1 .*Reads more\..*^## 0\.1\.0\n\nInitial release\.$/ms)
+    expect(changelog).to.match(/^## 1\.0\.1 .*Reads more\..*^## 1\.0\.0\n\nInitial release\.$/ms)
+    await expectConsumersWork(['codec'])
   })
 
-  it('a breaking release of codec updates the version ranges of its dependents', async () => {
-    const before = published()
-    await version({ ...byName(() => 'patch'), '@cephwire/codec': 'major' })
-    const after = versions()
-    for (const { name, directory } of packages) {
-      for (const [dependency, range] of Object.entries(readManifest(directory).dependencies ?? {})) {
-        expect(range, `${name} on ${dependency}`).to.equal(`^${after[dependency]![0]}`)
-      }
+  it('a feature of mon-client is refused without the new function of internal that it needs', async () => {
+    append('packages/internal/src/index.ts', 'export const helper = (): number => 1')
+    append('packages/mon-client/src/index.ts', "export { helper } from '@cephwire/internal'")
+    for (const name of ['internal', 'mon-client']) append(`api/${name}.api.md`, 'export const helper: () => number;')
+    expect(await refusal({ 'mon-client': 'minor' })).to.match(
+      /mon-client does not work with @cephwire\/internal@0\.1\.0.*helper/s
+    )
+  })
+
+  it('a feature of mon-client is refused as a patch', async () => {
+    const output = await refusal({ 'mon-client': 'patch', internal: 'minor' })
+    expect(output).to.include('@cephwire/mon-client has changed api/mon-client.api.md: its plan has to say minor')
+  })
+
+  it('a feature of mon-client is released with internal, and consumers get both by updating mon-client', async () => {
+    await buildPackages(copy, packages)
+    await release({ 'mon-client': 'minor', internal: 'minor' })
+    expect(registry.versions('@cephwire/mon-client')).to.deep.equal(['1.0.0', '1.1.0'])
+    await expectConsumersWork(['mon-client'])
+  })
+
+  it('a breaking release of messenger is refused without its dependents', async () => {
+    expect(await refusal({ messenger: 'major' })).to.include('@cephwire/auth would be left behind')
+  })
+
+  it('a breaking release of messenger moves the ranges of its dependents, and consumers update one package at a time', async () => {
+    const dependents = ['auth', 'fs', 'mon-client', 'rados', 'test-monitor']
+    await release({ ...Object.fromEntries(dependents.map(name => [name, 'patch'])), messenger: 'major' })
+    for (const name of dependents) {
+      expect(readManifest(join(copy, 'packages', name)).dependencies, name).to.include({
+        '@cephwire/messenger': '^2.0.0'
+      })
     }
-    // Equivalent to `nx release publish`, but in one process.
-    await succeed(copy, 'npm', 'publish', ...packages.map(({ directory }) => `--workspace=${directory}`))
-    expect(published()).to.deep.equal(byName(({ name }) => [...before[name]!, ...after[name]!]))
+    for (const name of ['messenger', 'auth', 'mon-client', 'rados']) await expectConsumersWork([name])
   })
 
   describe('with each package installed alone in an empty folder', () => {
@@ -197,8 +272,8 @@ describe('a release', function () {
       }
     })
 
-    it('installing a package pulls in no third-party package and no duplicate', () => {
-      const ours = packages.map(({ name }) => name)
+    it('installing a package pulls in no duplicate, and no third-party package but the two of codec', () => {
+      const ours = [...packages.map(({ name }) => name), ...THIRD_PARTY]
       for (const { name, brought } of installed) expect(ours, name).to.include.members(brought)
     })
 
