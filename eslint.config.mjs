@@ -249,8 +249,7 @@ export default defineConfig(
         'error',
         {
           ignoredFiles: ['{projectRoot}/test/**/*', '{projectRoot}/eslint.config.*'],
-          // The last three are bundled into the published files.
-          ignoredDependencies: ['@cephwire/tools', 'buffer-layout', 'binary-parser']
+          ignoredDependencies: ['@cephwire/tools']
         }
       ]
     }

@@ -37,7 +37,7 @@ try {
     platform: 'node',
     format: 'esm'
   })
-  if (target === undefined) for (const command of ['install --offline', 'start']) npm(command, directory)
+  if (target === undefined) for (const command of ['install --prefer-offline', 'start']) npm(command, directory)
 } finally {
   if (target === undefined) rmSync(directory, { recursive: true, force: true })
 }

@@ -3,7 +3,6 @@ import { join, relative } from 'node:path'
 import { build, stop } from 'esbuild'
 import { builtIn } from './built-in.js'
 import { common } from './bundle-program.js'
-import { licensesOf } from './licenses.js'
 
 interface Manifest {
   readonly dependencies?: Readonly<Record<string, string>>
@@ -13,7 +12,7 @@ interface Manifest {
 
 /**
  * Bundles a package into `dist`: one file per entry point, plus chunks for shared and dynamically imported
- * code. Dependencies stay imports; third-party devDependencies are inlined, with their licences. tsc emits the types.
+ * code. Dependencies stay imports. tsc emits the types.
  */
 export async function bundleLibrary(directory: string, dist = join(directory, 'dist')): Promise<void> {
   const manifest = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8')) as Manifest
@@ -23,7 +22,7 @@ export async function bundleLibrary(directory: string, dist = join(directory, 'd
     .map(entry => ({ in: entry['@cephwire/source'], out: relative('dist', entry.default).replace(/\.js$/, '') }))
   removeStaleOutputs(directory, dist)
   try {
-    const { metafile } = await build({
+    await build({
       ...common,
       absWorkingDir: directory,
       entryPoints,
@@ -31,10 +30,7 @@ export async function bundleLibrary(directory: string, dist = join(directory, 'd
       bundle: true,
       splitting: true,
       plugins: [builtIn],
-      // Lets a copy of a package outside the workspace resolve the inlined dependencies.
-      nodePaths: [join(import.meta.dirname, '../../node_modules')],
       external: Object.keys({ ...dependencies, ...peerDependencies }).flatMap(name => [name, `${name}/*`]),
-      metafile: true,
       format: 'esm',
       // The maps omit the sources, which are published in the package.
       sourcemap: true,
@@ -42,22 +38,24 @@ export async function bundleLibrary(directory: string, dist = join(directory, 'd
       logLevel: 'warning'
     })
     for (const file of codeIn(dist)) writeFileSync(file, named(readFileSync(file, 'utf8')))
-    const licenses = licensesOf(directory, Object.keys(metafile.inputs))
-    if (licenses !== '') writeFileSync(join(dist, 'LICENSES.txt'), licenses)
   } finally {
     await stop()
   }
 }
 
 /**
- * Restores the names of classes and exported functions. Errors are named after their class, and esbuild writes `var
- * Reader = class _Reader {` for a class that refers to itself; it also renames one of two functions called `connect`.
+ * Restores the names of classes and exported functions. Errors are named after their class, which a minifier
+ * renames. esbuild writes `var Reader = class _Reader {` for a class that refers to itself, and renames one of two functions
+ * called `connect`.
  * The keepNames option is too slow, because it names every closure at creation.
  */
 export function named(code: string): string {
   const name = (what: string, name: string): string => `Object.defineProperty(${what}, "name", { value: "${name}" });`
   return code
-    .replace(/^var (\w+) = class _\1\b[^{\n]*\{/gm, (head, own: string) => `${head} static { ${name('this', own)} }`)
+    .replace(
+      /^var (\w+) = class(?: _\1\b|(?<=Error = class))[^{\n]*\{/gm,
+      (head, own: string) => `${head} static { ${name('this', own)} }`
+    )
     .replace(/^export \{[^}]*\}/gm, list => {
       const renamed = [...list.matchAll(/\b((\w+?)\d+) as \2\b/g)]
       return renamed.map(([, now, own]) => `if (typeof ${now!} === "function") ${name(now!, own!)}\n`).join('') + list
@@ -69,7 +67,7 @@ export function named(code: string): string {
  * and chunk names change with their content, so the `bundle` target is never cached.
  */
 function removeStaleOutputs(directory: string, dist: string): void {
-  for (const file of codeIn(dist, /\.js(\.map)?$|^LICENSES\.txt$/)) rmSync(file)
+  for (const file of codeIn(dist, /\.js(\.map)?$/)) rmSync(file)
   // tsc keeps the declarations of a source file that was deleted.
   const declaration = /\.d\.ts(\.map)?$/
   for (const file of codeIn(dist, declaration)) {

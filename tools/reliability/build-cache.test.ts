@@ -4,7 +4,7 @@ import { join, relative } from 'node:path'
 import { expect } from 'chai'
 import { copyRepository, nx, succeed } from './repository-copy.js'
 
-/** Tasks of each kind: a library's types and code, a library with chunks and third-party licences, and the program. */
+/** Tasks of each kind: a library's types and code, a library with chunks, and the program. */
 const CACHED = ['@cephwire/codec:build', 'cephwire:build']
 const TASKS = [...CACHED, '@cephwire/mon-client:bundle']
 
@@ -53,7 +53,7 @@ describe('a build from the nx cache', function () {
   after(() => rmSync(copy, { recursive: true, force: true }))
 
   it('equals an uncached build, file for file', async () => {
-    expect(Object.keys(uncached).filter(path => path.endsWith('dist/LICENSES.txt'))).to.have.lengthOf.above(0)
+    expect(Object.keys(uncached).filter(path => path.endsWith('bundle/LICENSES.txt'))).to.have.lengthOf.above(0)
     removeOutputs()
     expect(await build()).to.deep.equal([])
     expect(outputs()).to.deep.equal(uncached)

@@ -1,3 +1,4 @@
+/// <reference types="node" preserve="true" />
 export { cephx } from './cephx/client.js'
 export type { CephxAuthenticator, CephxInit } from './cephx/client.js'
 export { cephxService } from './cephx/service-auth.js'
@@ -11,7 +12,7 @@ export type { AuthEntity } from '@cephwire/codec'
 
 export { Keyring } from './keyring.js'
 export type { KeyringOptions } from './keyring.js'
-export { isKey, parseKey } from './parse-key.js'
+export { parseKey } from './parse-key.js'
 export { CryptoKey, cryptoKeyCodec } from './crypto-key.js'
 export type { RandomBytes } from './crypto.js'
 export { Ticket, TicketStore } from './cephx/ticket.js'

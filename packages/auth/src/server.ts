@@ -1,3 +1,4 @@
+/// <reference types="node" preserve="true" />
 /*
   The server side of cephx and none, for an in-process monitor or other daemon
 

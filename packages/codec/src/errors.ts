@@ -13,8 +13,7 @@ export interface CephErrorOptions {
 /**
  * Base class of all Cephwire errors.
  *
- * Branch on `code` or on the class. Use {@link CephError.isCephError} if two copies of this package may be installed,
- * since `instanceof` fails across copies.
+ * Branch on `code` or on the class. `instanceof` also recognizes the errors of another installed copy of a package.
  */
 export abstract class CephError extends Error {
   /** Stable identifier of the error, such as `ENOENT` or `ERR_CEPH_CODEC_TRUNCATED`. */
@@ -36,6 +35,16 @@ export abstract class CephError extends Error {
     for (const [name, value] of Object.entries(this)) {
       if (value === undefined) Object.defineProperty(this, name, { enumerable: false })
     }
+  }
+
+  /** Compares classes by name as well, since a package manager may install several copies of a package. */
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    if (Function.prototype[Symbol.hasInstance].call(this, value)) return true
+    if (!CephError.isCephError(value) || !this.name.endsWith('Error')) return false
+    for (let each = value.constructor; each.name !== ''; each = Object.getPrototypeOf(each) as typeof each) {
+      if (each.name === this.name) return true
+    }
+    return false
   }
 
   /** Returns whether `value` is a Cephwire error, from any installed copy of the package. */

@@ -1,3 +1,4 @@
+/// <reference types="node" preserve="true" />
 /*
   Fixed-size C structs, __attribute__((packed)), decoded and encoded by buffer-layout. That library requires `Buffer`, so
   this file is a separate entry point, and no other file of the package imports it.

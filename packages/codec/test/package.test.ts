@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { bundleLibrary } from '@cephwire/tools/bundle'
 import { expect } from 'chai'
+import { buildSync } from 'esbuild'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const require = createRequire(import.meta.url)
@@ -35,15 +36,38 @@ describe('the npm tarball', () => {
     run('tar', ['-xzf', tarball])
     mkdirSync(join(folder, 'node_modules/@cephwire'), { recursive: true })
     cpSync(join(folder, 'package'), join(folder, 'node_modules/@cephwire/codec'), { recursive: true })
+    for (const name of ['binary-parser', 'buffer-layout']) {
+      cpSync(join(root, '../../node_modules', name), join(folder, 'node_modules', name), { recursive: true })
+    }
     writeFileSync(join(folder, 'package.json'), '{ "private": true, "type": "module" }')
   })
 
   after(() => rmSync(folder, { recursive: true, force: true }))
 
-  it('the npm tarball has no dependencies, and bundles buffer-layout and binary-parser with their licences', () => {
-    expect(require(join(folder, 'package/package.json'))).not.to.have.property('dependencies')
-    const licences = readFileSync(join(folder, 'package/dist/LICENSES.txt'), 'utf8')
-    expect(licences).to.include('binary-parser 2.3.0 (MIT)').and.include('buffer-layout 1.2.2 (MIT)')
+  it('the npm tarball depends on buffer-layout and binary-parser, and its main entry point loads neither', () => {
+    const { dependencies } = require(join(folder, 'package/package.json')) as { dependencies: object }
+    expect(dependencies).to.have.keys('binary-parser', 'buffer-layout')
+    const loaded = "require('@cephwire/codec'); console.log(Object.keys(require.cache).join())"
+    expect(run(process.execPath, ['--no-warnings', '-e', loaded])).not.to.match(/binary-parser|buffer-layout/)
+  })
+
+  it('an error keeps its name in a minified bundle', () => {
+    const contents = `import { decode, entityAddrCodec } from '@cephwire/codec'
+      try { decode(entityAddrCodec, new Uint8Array(0)) } catch (error) { console.log(error.name) }`
+    const { outputFiles } = buildSync({
+      stdin: { contents, resolveDir: folder },
+      bundle: true,
+      minify: true,
+      write: false
+    })
+    expect(run(process.execPath, ['-e', outputFiles[0]!.text])).to.equal('TruncatedError\n')
+  })
+
+  it('instanceof recognizes an error of another copy of the package, and only by its own classes', () => {
+    const program = `const [one, other] = [require('@cephwire/codec'), require('./package/dist/index.js')]
+      const error = new other.TruncatedError('short')
+      console.log([one.TruncatedError, one.CodecError, one.CephError, one.LimitError].map(type => error instanceof type).join())`
+    expect(run(process.execPath, ['--no-warnings', '-e', program])).to.equal('true,true,true,false\n')
   })
 
   it('all entry points of the npm tarball share the same error classes', () => {

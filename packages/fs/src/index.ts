@@ -1,3 +1,4 @@
+/// <reference types="node" preserve="true" />
 /** CephFS client with the API of `node:fs/promises`: reads and writes files without a mount and without libcephfs. */
 export { connect } from './connect.js'
 export type { CephFsOptions } from './connect.js'

@@ -1,3 +1,4 @@
+/// <reference types="node" preserve="true" />
 export { acquireBuffer, markReleasable, releaseBuffer } from './buffer-pool.js'
 export { fromBytes, isAllZero, toBuffer, withoutZeroBlocks } from './buffers.js'
 export { ByteReader } from './byte-reader.js'
@@ -41,7 +42,7 @@ export type { ReadAheadInit } from './read-ahead.js'
 export { SpaceLock, temporaryName } from './replacement.js'
 export type { SpaceOptions } from './replacement.js'
 export { RwLock } from './rw-lock.js'
-export { createStateMachine, IllegalTransitionError } from './state-machine.js'
+export { createStateMachine } from './state-machine.js'
 export type { StateMachine, Transitions } from './state-machine.js'
 export { createTracer } from './tracing.js'
 export type { Tracer } from './tracing.js'

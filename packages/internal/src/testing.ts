@@ -1,3 +1,4 @@
+/// <reference types="node" preserve="true" />
 import { abortable } from './clock.js'
 import type { Clock } from './clock.js'
 

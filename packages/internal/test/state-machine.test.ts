@@ -1,5 +1,6 @@
 import { expect } from 'chai'
-import { createStateMachine, IllegalTransitionError } from '@cephwire/internal'
+import { createStateMachine } from '@cephwire/internal'
+import { IllegalTransitionError } from '../src/state-machine.js'
 
 const doors = { open: ['shut'], shut: ['open', 'locked'], locked: ['shut'] } as const
 type Door = keyof typeof doors

@@ -1,5 +1,6 @@
 import { CephError, CodecError } from '@cephwire/codec'
-import { MapCrcError, MapError, MapFsidError, MapGapError } from '@cephwire/maps'
+import { MapCrcError, MapError, MapGapError } from '@cephwire/maps'
+import { MapFsidError } from '../src/errors.js'
 import { expect } from 'chai'
 
 describe('MapError', () => {

@@ -1,3 +1,4 @@
+/// <reference types="node" preserve="true" />
 /** Standalone msgr2 frame encoders and decoders, for tools and tests. */
 export { decodeBannerPayload, encodeBanner } from './handshake/banner.js'
 export type { Banner } from './handshake/banner.js'
@@ -8,20 +9,16 @@ export type { Frame, Open, Preamble, Revision, Seal } from './frames/frame.js'
 export { decodeMessageV2, encodeMessageV2 } from './frames/message.js'
 export { crcOpen, crcSeal } from './onwire/crc.js'
 export type { CrcOptions } from './onwire/crc.js'
-export { NonceExhaustedError, secureOpen, secureSeal } from './onwire/secure.js'
+export { secureOpen, secureSeal } from './onwire/secure.js'
 export type { Side } from './onwire/secure.js'
 export {
   authBadMethodCodec,
   authDoneCodec,
-  authMoreCodec,
   authRequestCodec,
-  authSignatureCodec,
   clientIdentCodec,
   helloCodec,
   identMissingFeaturesCodec,
   seqCodec,
-  serverIdentCodec,
-  sessionReconnectCodec,
-  sessionResetCodec
+  serverIdentCodec
 } from './frames/control.js'
 export type { AuthDone, AuthRequest, ClientIdent, Hello, ServerIdent } from './frames/control.js'

@@ -1,3 +1,4 @@
+/// <reference types="node" preserve="true" />
 export { connect } from './connect.js'
 export type { ConnectInit, Self } from './handshake/init.js'
 export type { Connection, ConnectionState } from './connection.js'
@@ -27,12 +28,10 @@ export {
   FeatureMismatchError,
   FrameIntegrityError,
   FrameTooLargeError,
-  MalformedFrameError,
   MessengerError,
   PeerMismatchError,
   SessionFullError,
   SessionResetError,
-  UnexpectedFrameError,
   formatFrameRecord
 } from './errors.js'
 export type { ErrorContext, FormatFrameOptions, FrameDirection, FrameRecord } from './errors.js'

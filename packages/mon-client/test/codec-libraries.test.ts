@@ -59,8 +59,7 @@ describe('The codec libraries in a process with a default connection', () => {
   before(async () => {
     directory = mkdtempSync(join(tmpdir(), 'cephwire-libraries-'))
     cluster = await createTestCluster()
-    // A bundle has its own copy of both libraries, which the program could not observe.
-    const env = { CEPH_CONF: await cluster.writeConf(directory), CEPHWIRE_BUNDLES: '' }
+    const env = { CEPH_CONF: await cluster.writeConf(directory) }
     const { code, stdout, stderr } = await runProgram(program, { env }).ended
     expect(code, stderr).to.equal(0)
     seen = JSON.parse(stdout) as typeof seen

@@ -1,3 +1,4 @@
+/// <reference types="node" preserve="true" />
 export { observe } from './observe.js'
 export type { Observation, ObserveOptions } from './observe.js'
 export { OsdReader } from './osds.js'

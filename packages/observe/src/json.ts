@@ -1,3 +1,4 @@
+/// <reference types="node" preserve="true" />
 /* Lenient accessors for JSON from the cluster. A value of an unexpected type reads as empty. */
 
 /** Returns the value if it is an object, otherwise `{}`. */

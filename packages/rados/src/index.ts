@@ -1,3 +1,4 @@
+/// <reference types="node" preserve="true" />
 /** RADOS client: reads and writes objects in Ceph pools, without librados. */
 export { connect, Rados } from './rados.js'
 export type { CreatePoolOptions, ListedPool, OpenPoolOptions, RadosOptions } from './rados.js'

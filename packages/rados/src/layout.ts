@@ -1,3 +1,4 @@
+/// <reference types="node" preserve="true" />
 /*
   Ceph's file layout        src/osdc/Striper.cc
 

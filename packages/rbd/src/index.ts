@@ -1,3 +1,4 @@
+/// <reference types="node" preserve="true" />
 /** RBD images: read, export, create, snapshot and clone them without librbd. */
 export { Rbd } from './rbd.js'
 export type { InitPoolOptions, ListedImage } from './rbd.js'

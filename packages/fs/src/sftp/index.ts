@@ -1,3 +1,4 @@
+/// <reference types="node" preserve="true" />
 /** An SFTP server that exposes CephFS to sftp, scp, rclone, restic and sshfs, without a mount and without SSH. */
 export { serveSftp } from './serve.js'
 export type { ServeSftpOptions } from './serve.js'

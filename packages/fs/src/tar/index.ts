@@ -1,3 +1,4 @@
+/// <reference types="node" preserve="true" />
 /** Export and import of CephFS trees as tar archives that keep owners, modes, times, links, xattrs, ACLs and holes. */
 export { exportTar } from './export.js'
 export type { ExportTarOptions } from './export.js'

@@ -1,3 +1,4 @@
+/// <reference types="node" preserve="true" />
 /*
   The server side of msgr2 and msgr1, for test servers such as an in-process monitor.
 

@@ -1,3 +1,4 @@
+/// <reference types="node" preserve="true" />
 /** Decodes recorded connections, such as packet captures. A separate entry point, because it uses `new Function`. */
 export { RecordedSession } from './recorded-session.js'
 export type { RecordedSessionInit } from './recorded-session.js'

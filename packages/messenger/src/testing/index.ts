@@ -1,3 +1,4 @@
+/// <reference types="node" preserve="true" />
 export { createFakeClock, createVirtualClock } from '@cephwire/internal/testing'
 export type { FakeClock, VirtualClock } from '@cephwire/internal/testing'
 export { createMemoryNetwork } from './memory-network.js'

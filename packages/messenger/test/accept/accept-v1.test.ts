@@ -14,9 +14,9 @@ import {
   FeatureMismatchError,
   FrameTooLargeError,
   PeerMismatchError,
-  UnexpectedFrameError,
   connect
 } from '@cephwire/messenger'
+import { UnexpectedFrameError } from '../../src/errors.js'
 import { accept } from '@cephwire/messenger/accept'
 import { createFakeClock, transportPair } from '@cephwire/messenger/testing'
 import type { Connection, Transport } from '@cephwire/messenger'

@@ -7,24 +7,25 @@ import {
   ConnectionFaultError,
   FeatureMismatchError,
   FrameIntegrityError,
-  MalformedFrameError,
   PeerMismatchError,
   Tag,
-  UnexpectedFrameError,
   connect
 } from '@cephwire/messenger'
+import { MalformedFrameError, UnexpectedFrameError } from '../../src/errors.js'
 import {
   authBadMethodCodec,
   authDoneCodec,
-  authMoreCodec,
-  authSignatureCodec,
   clientIdentCodec,
   encodeBanner,
   encodeMessageV2,
-  identMissingFeaturesCodec,
+  identMissingFeaturesCodec
+} from '@cephwire/messenger/frames'
+import {
+  authMoreCodec,
+  authSignatureCodec,
   sessionReconnectCodec,
   sessionResetCodec
-} from '@cephwire/messenger/frames'
+} from '../../src/frames/control.js'
 import { accept } from '@cephwire/messenger/accept'
 import { createFakeClock, transportPair } from '@cephwire/messenger/testing'
 import type { Connection } from '@cephwire/messenger'

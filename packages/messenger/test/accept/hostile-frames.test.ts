@@ -1,5 +1,6 @@
 import { expect } from 'chai'
-import { FrameIntegrityError, FrameTooLargeError, MalformedFrameError, UnexpectedFrameError } from '@cephwire/messenger'
+import { FrameIntegrityError, FrameTooLargeError } from '@cephwire/messenger'
+import { MalformedFrameError, UnexpectedFrameError } from '../../src/errors.js'
 import { Tag } from '@cephwire/messenger'
 import { ascii, concat, pattern } from '../support/bytes.js'
 import { vector } from '../support/vectors.js'

@@ -4,17 +4,19 @@ import { acceptedTruncations, checkRoundTrip, createRandom, fromHex } from '@cep
 import {
   authBadMethodCodec,
   authDoneCodec,
-  authMoreCodec,
   authRequestCodec,
-  authSignatureCodec,
   clientIdentCodec,
   helloCodec,
   identMissingFeaturesCodec,
   seqCodec,
-  serverIdentCodec,
+  serverIdentCodec
+} from '@cephwire/messenger/frames'
+import {
+  authMoreCodec,
+  authSignatureCodec,
   sessionReconnectCodec,
   sessionResetCodec
-} from '@cephwire/messenger/frames'
+} from '../../src/frames/control.js'
 import { CodecError } from '@cephwire/codec'
 import type { Codec } from '@cephwire/codec'
 import { ascii } from '../support/bytes.js'

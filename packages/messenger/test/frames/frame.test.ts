@@ -1,13 +1,8 @@
 import { expect } from 'chai'
 import { createParser } from '@cephwire/codec/decode-only'
 import { createRandom } from '@cephwire/codec/testing'
-import {
-  FrameIntegrityError,
-  FrameTooLargeError,
-  MalformedFrameError,
-  Tag,
-  UnexpectedFrameError
-} from '@cephwire/messenger'
+import { FrameIntegrityError, FrameTooLargeError, Tag } from '@cephwire/messenger'
+import { MalformedFrameError, UnexpectedFrameError } from '../../src/errors.js'
 import { PREAMBLE_BYTES, encodePreamble } from '@cephwire/messenger/frames'
 import { flipBit, limits, context } from '../support/bytes.js'
 import { vector } from '../support/vectors.js'

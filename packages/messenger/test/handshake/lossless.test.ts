@@ -1,5 +1,6 @@
 import { Tag } from '@cephwire/messenger'
-import { authSignatureCodec, clientIdentCodec, serverIdentCodec } from '@cephwire/messenger/frames'
+import { clientIdentCodec, serverIdentCodec } from '@cephwire/messenger/frames'
+import { authSignatureCodec } from '../../src/frames/control.js'
 import { decode } from '@cephwire/codec'
 import { expect } from 'chai'
 import { scriptedSession } from '../support/attack.js'

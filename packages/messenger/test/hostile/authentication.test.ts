@@ -6,12 +6,13 @@ import {
   ConModeError,
   ConnectionFaultError,
   FrameIntegrityError,
-  MalformedFrameError,
   MessengerError,
   Tag,
   connect
 } from '@cephwire/messenger'
-import { authDoneCodec, authSignatureCodec, crcSeal, encodeBanner } from '@cephwire/messenger/frames'
+import { MalformedFrameError } from '../../src/errors.js'
+import { authDoneCodec, crcSeal, encodeBanner } from '@cephwire/messenger/frames'
+import { authSignatureCodec } from '../../src/frames/control.js'
 import { createFakeClock, transportPair } from '@cephwire/messenger/testing'
 import type { AuthBadMethod, TransportDial } from '@cephwire/messenger'
 import { noneAuthenticator, scriptedAuthenticator, secrets } from '../support/authenticators.js'

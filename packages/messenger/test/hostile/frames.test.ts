@@ -1,13 +1,7 @@
 import { expect } from 'chai'
 import { CodecError, crc32c } from '@cephwire/codec'
-import {
-  FrameIntegrityError,
-  FrameTooLargeError,
-  MalformedFrameError,
-  PeerMismatchError,
-  Tag,
-  UnexpectedFrameError
-} from '@cephwire/messenger'
+import { FrameIntegrityError, FrameTooLargeError, PeerMismatchError, Tag } from '@cephwire/messenger'
+import { MalformedFrameError, UnexpectedFrameError } from '../../src/errors.js'
 import { PREAMBLE_BYTES, crcSeal, encodeMessageV2, encodePreamble } from '@cephwire/messenger/frames'
 import { attack, failure, nextMessage, readySession, scriptedSession } from '../support/attack.js'
 import { ascii, concat, flipBit, pattern } from '../support/bytes.js'

@@ -1,6 +1,7 @@
 import { expect } from 'chai'
 import { encode, utimeCodec } from '@cephwire/codec'
-import { ConnectionFaultError, UnexpectedFrameError, Tag } from '@cephwire/messenger'
+import { ConnectionFaultError, Tag } from '@cephwire/messenger'
+import { UnexpectedFrameError } from '../../src/errors.js'
 import { seqCodec } from '@cephwire/messenger/frames'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { attack, readySession } from '../support/attack.js'

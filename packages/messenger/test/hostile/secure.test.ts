@@ -1,13 +1,8 @@
 import { expect } from 'chai'
-import {
-  ConMode,
-  ConnectionFaultError,
-  FrameIntegrityError,
-  MalformedFrameError,
-  MessengerError,
-  Tag
-} from '@cephwire/messenger'
-import { NonceExhaustedError, crcSeal, encodeMessageV2, encodePreamble, secureSeal } from '@cephwire/messenger/frames'
+import { ConMode, ConnectionFaultError, FrameIntegrityError, MessengerError, Tag } from '@cephwire/messenger'
+import { MalformedFrameError } from '../../src/errors.js'
+import { crcSeal, encodeMessageV2, encodePreamble, secureSeal } from '@cephwire/messenger/frames'
+import { NonceExhaustedError } from '../../src/onwire/secure.js'
 import { createCipheriv } from 'node:crypto'
 import type { ScriptedServer } from '../support/scripted-server.js'
 import { secrets } from '../support/authenticators.js'

@@ -3,20 +3,19 @@ import { encode, formatEntityAddr } from '@cephwire/codec'
 import {
   AuthRefusedError,
   FeatureMismatchError,
-  MalformedFrameError,
   MessengerError,
   PeerMismatchError,
   Tag,
-  UnexpectedFrameError,
   tagName
 } from '@cephwire/messenger'
+import { MalformedFrameError, UnexpectedFrameError } from '../../src/errors.js'
 import {
   authBadMethodCodec,
-  authMoreCodec,
   encodeMessageV2,
   identMissingFeaturesCodec,
   serverIdentCodec
 } from '@cephwire/messenger/frames'
+import { authMoreCodec } from '../../src/frames/control.js'
 import { scriptedAuthenticator } from '../support/authenticators.js'
 import { attack } from '../support/attack.js'
 import { ascii } from '../support/bytes.js'

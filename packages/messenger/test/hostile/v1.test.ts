@@ -7,10 +7,9 @@ import {
   FeatureMismatchError,
   FrameIntegrityError,
   FrameTooLargeError,
-  MalformedFrameError,
-  PeerMismatchError,
-  UnexpectedFrameError
+  PeerMismatchError
 } from '@cephwire/messenger'
+import { MalformedFrameError, UnexpectedFrameError } from '../../src/errors.js'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { STEP, ascii, concat, flipBit } from '../support/bytes.js'
 import { failure, nextMessage } from '../support/attack.js'

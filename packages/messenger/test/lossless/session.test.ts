@@ -4,21 +4,15 @@ import {
   AuthRefusedError,
   ConnectionClosedError,
   ConnectionFaultError,
-  MalformedFrameError,
   SessionFullError,
   SessionResetError,
   Tag,
-  UnexpectedFrameError,
   connect,
   openLosslessSession
 } from '@cephwire/messenger'
-import {
-  authDoneCodec,
-  authSignatureCodec,
-  encodeMessageV2,
-  seqCodec,
-  sessionResetCodec
-} from '@cephwire/messenger/frames'
+import { MalformedFrameError, UnexpectedFrameError } from '../../src/errors.js'
+import { authDoneCodec, encodeMessageV2, seqCodec } from '@cephwire/messenger/frames'
+import { authSignatureCodec, sessionResetCodec } from '../../src/frames/control.js'
 import { createVirtualClock, transportPair } from '@cephwire/messenger/testing'
 import type { LosslessSession, Message, OutgoingMessage } from '@cephwire/messenger'
 import { failure } from '../support/attack.js'

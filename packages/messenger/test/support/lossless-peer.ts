@@ -1,13 +1,7 @@
 import { decode } from '@cephwire/codec'
 import { ConMode, Tag, connect, openLosslessSession } from '@cephwire/messenger'
-import {
-  authSignatureCodec,
-  clientIdentCodec,
-  decodeMessageV2,
-  seqCodec,
-  serverIdentCodec,
-  sessionReconnectCodec
-} from '@cephwire/messenger/frames'
+import { clientIdentCodec, decodeMessageV2, seqCodec, serverIdentCodec } from '@cephwire/messenger/frames'
+import { authSignatureCodec, sessionReconnectCodec } from '../../src/frames/control.js'
 import { createVirtualClock, transportPair } from '@cephwire/messenger/testing'
 import type { ConnectInit, LosslessSession, LosslessSessionInit, Message, Transport } from '@cephwire/messenger'
 import type { ClientIdent } from '@cephwire/messenger/frames'

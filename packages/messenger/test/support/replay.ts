@@ -2,7 +2,8 @@ import { readFileSync, readdirSync } from 'node:fs'
 import { decode, parseEntityAddr } from '@cephwire/codec'
 import { fromHex, toHex } from '@cephwire/codec/testing'
 import { ConMode, connect } from '@cephwire/messenger'
-import { authDoneCodec, authMoreCodec, authRequestCodec, decodeMessageV2, secureOpen } from '@cephwire/messenger/frames'
+import { authDoneCodec, authRequestCodec, decodeMessageV2, secureOpen } from '@cephwire/messenger/frames'
+import { authMoreCodec } from '../../src/frames/control.js'
 import { createFakeClock, parseTranscript, transportPair } from '@cephwire/messenger/testing'
 import type {
   AuthSecrets,

@@ -3,8 +3,6 @@ import { CEPH_FEATURES_ALL, encode, parseEntityAddr } from '@cephwire/codec'
 import { ConMode, Tag } from '@cephwire/messenger'
 import {
   authDoneCodec,
-  authMoreCodec,
-  authSignatureCodec,
   crcOpen,
   crcSeal,
   encodeBanner,
@@ -14,6 +12,7 @@ import {
   secureSeal,
   serverIdentCodec
 } from '@cephwire/messenger/frames'
+import { authMoreCodec, authSignatureCodec } from '../../src/frames/control.js'
 import type { Codec } from '@cephwire/codec'
 import type { OutgoingMessage, Transport } from '@cephwire/messenger'
 import type { Frame, Open, Revision, Seal, ServerIdent } from '@cephwire/messenger/frames'

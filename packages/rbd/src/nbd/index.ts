@@ -1,3 +1,4 @@
+/// <reference types="node" preserve="true" />
 /** An NBD server that exposes RBD images to QEMU, libnbd and the kernel without librbd. */
 export { serveNbd } from './serve.js'
 export type { ServeNbdOptions } from './serve.js'

@@ -1,4 +1,5 @@
-import { formatJson, JsonFormatError } from '@cephwire/test-monitor'
+import { formatJson } from '@cephwire/test-monitor'
+import { JsonFormatError } from '../../src/format.js'
 import { expect } from 'chai'
 
 describe('formatJson()', () => {

@@ -7,13 +7,13 @@ import {
   createPgPool,
   decodeOsdMap,
   decodeOsdMapIncremental,
-  MapFsidError,
   MapGapError,
   OSD_IN,
   osdMapCodec,
   OSDMapFlag,
   OsdState
 } from '@cephwire/maps'
+import { MapFsidError } from '../../../src/errors.js'
 import { expect } from 'chai'
 import { chainAt, nextMap, readChain, releases } from '../support.js'
 import type { EntityAddr } from '@cephwire/codec'

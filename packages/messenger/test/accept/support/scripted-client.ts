@@ -2,9 +2,7 @@ import { createHmac } from 'node:crypto'
 import { CEPH_FEATURES_ALL, encode, parseEntityAddr } from '@cephwire/codec'
 import { ConMode, Tag } from '@cephwire/messenger'
 import {
-  authMoreCodec,
   authRequestCodec,
-  authSignatureCodec,
   clientIdentCodec,
   crcOpen,
   crcSeal,
@@ -13,6 +11,7 @@ import {
   secureOpen,
   secureSeal
 } from '@cephwire/messenger/frames'
+import { authMoreCodec, authSignatureCodec } from '../../../src/frames/control.js'
 import type { Codec } from '@cephwire/codec'
 import type { Transport } from '@cephwire/messenger'
 import type { ClientIdent, Frame, Open, Revision, Seal } from '@cephwire/messenger/frames'
