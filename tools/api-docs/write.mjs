@@ -80,13 +80,6 @@ const app = await Application.bootstrap({
   highlightLanguages: ['bash', 'console', 'css', 'html', 'ini', 'javascript', 'json', 'typescript', 'yaml'],
   // Inherited comments of Node's streams link to members that this reference does not have.
   externalSymbolLinkMappings: { '@types/node': { '*': '#' } },
-  // The parts of a test cluster's state are used through `cluster.state`, and need no names.
-  intentionallyNotExported: [
-    ...['Auth', 'ConfigKey', 'Config', 'Health', 'Log', 'Map', 'MonMap', 'OSDMap', 'Quorum'].map(
-      name => `${name}State`
-    ),
-    'Timekeeper'
-  ],
   excludeInternal: true,
   excludePrivate: true,
   disableSources: true,
