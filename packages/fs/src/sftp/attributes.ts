@@ -37,12 +37,12 @@ function deny(what: string): never {
 }
 
 async function chown(inode: Inode, user: User, [uid, gid]: NonNullable<Attrs['owner']>): Promise<void> {
-  if (user !== undefined) {
-    const current = await inode.stat()
-    if (current.uid !== user.uid || (uid !== NO_ID && uid !== user.uid)) deny('change this owner')
-    if (gid !== NO_ID && gid !== current.gid && !isMember(user, gid)) deny('set this group')
-  }
-  await inode.chown(uid, gid)
+  if (user === undefined) return inode.chown(uid, gid)
+  const current = await inode.stat()
+  if (current.uid !== user.uid || (uid !== NO_ID && uid !== user.uid)) deny('change this owner')
+  if (gid !== NO_ID && gid !== current.gid && !isMember(user, gid)) deny('set this group')
+  // A group that is only repeated is not sent: another session may have changed it, and set setgid, since the check.
+  await inode.chown(uid, isMember(user, gid) ? gid : NO_ID)
 }
 
 async function chmod(inode: Inode, user: User, mode: number): Promise<void> {

@@ -215,8 +215,11 @@ class Import {
         const lookup = client.resolver.lookUp(call, [...root.names, ...target])
         const existing = await ignoreCodes(lookup, 'ENOENT', 'ENOTDIR')
         if (existing === undefined || isDirectory(existing.inode)) throw refusal
-        // A second name would lead past the directories that protect an older file.
-        if (!isTrusted && toNanos(existing.inode.btime) < this.#startNanos) throw refusal
+        // A second name would lead past the directories that protect a file that the archive has not created.
+        const { btime, uid, mode } = existing.inode
+        const mayBeImported =
+          toNanos(btime) >= this.#startNanos && uid === client.identity.uid && (mode & (S_ISUID | S_ISGID)) === 0
+        if (!isTrusted && !mayBeImported) throw refusal
         await destination.link(existing)
       }
       void start(link, [key, target.join('/')])
