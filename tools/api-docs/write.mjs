@@ -1,14 +1,5 @@
 /** `npm run docs`: writes the guides and the API reference as a searchable site into docs/api. It fails if there is a warning. */
-import {
-  copyFileSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  readdirSync,
-  rmSync,
-  writeFileSync
-} from 'node:fs'
+import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, relative, resolve } from 'node:path'
 import { Application } from 'typedoc'
@@ -40,7 +31,6 @@ function copyPage(page, folder, group) {
   mkdirSync(dirname(copy), { recursive: true })
   const link = (_, before, target, hash = '') => {
     const path = relative(root, resolve(root, dirname(page), target))
-    if (!existsSync(join(root, path))) throw new Error(`${page} links to ${target}, which does not exist`)
     const own = [path, join(path, 'README.md')].find(each => pages.has(each))
     if (own !== undefined) return `${before}${relative(dirname(page), own)}${hash}`
     if (!path.startsWith('docs/pictures/')) return `${before}${REPOSITORY}/blob/main/${path}${hash}`

@@ -1,4 +1,4 @@
-import { readFileSync, readdirSync } from 'node:fs'
+import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import { expect } from 'chai'
 import { documentsOf, installedBy, packagesOf, programsOf } from '../examples/index.js'
 
@@ -21,4 +21,20 @@ describe('installation instructions', () => {
       }
     })
   }
+})
+
+describe('links', () => {
+  it('every relative link of a document leads to a file', () => {
+    const packages = readdirSync(new URL('packages', root)).map(name => `packages/${name}/`)
+    const pages = ['./', 'docs/', 'docs/adr/', ...packages].flatMap(folder =>
+      readdirSync(new URL(folder, root)).flatMap(name => (name.endsWith('.md') ? [folder + name] : []))
+    )
+    const links = pages.flatMap(page => {
+      const prose = read(page).replaceAll(/^```[^]*?^```$/gm, '')
+      const targets = prose.match(/(?<=\]\(|^\[[^\]]+\]: | src(?:set)?=")[\w.][\w./-]*(?=[#)"]|$)/gm) ?? []
+      return targets.map(target => ({ page, target }))
+    })
+    expect(links).to.have.length.above(100)
+    expect(links.filter(({ page, target }) => !existsSync(new URL(target, new URL(page, root))))).to.deep.equal([])
+  })
 })
