@@ -1,5 +1,5 @@
 /*
-  The kernel's rbd driver as the neighbour of our commands, and as a client of the in-memory cluster. Part of the long run.
+  The kernel's rbd driver as the neighbour of our commands, in the long run, and as a client of the in-memory cluster.
 */
 import { spawnSync } from 'node:child_process'
 import { createHash, randomBytes } from 'node:crypto'
@@ -23,9 +23,8 @@ import type { Kernel } from '@cephwire/tools/kernel'
 
 const KiB = 1024
 const md5 = (bytes: Uint8Array): string => createHash('md5').update(bytes).digest('hex')
-const versions = IS_FULL_SIZE ? kernelsUnderTest() : []
 
-for (const version of versions) {
+for (const version of kernelsUnderTest()) {
   describeWith(`krbd of Linux ${version} on the in-memory cluster`, kernelNeeds(version), function () {
     this.timeout(600_000).slow(20_000)
     let cluster: TestCluster
@@ -58,8 +57,9 @@ for (const version of versions) {
   })
 }
 
-for (const [release, version] of releasesUnderTest().flatMap(release =>
-  versions.map(each => [release, each] as const)
+const releases = IS_FULL_SIZE ? releasesUnderTest() : []
+for (const [release, version] of releases.flatMap(release =>
+  kernelsUnderTest().map(each => [release, each] as const)
 )) {
   const needs = [...kernelNeeds(version), 'e2fsck']
   describeWithCeph(
