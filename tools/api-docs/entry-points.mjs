@@ -21,6 +21,7 @@ export function entryPoints() {
 }
 
 /** Entry points that exist for this project's own packages. They are outside the promise of 1.0, and not in the API reference. */
-const OWN = /^@cephwire\/(internal|messenger\/(frames|recorded)|messages\/(mds|osd-ops)|rados\/layout)(\/|$)/
+const OWN =
+  /^@cephwire\/(internal|maps\/(monmap|pool-stat)|messenger\/(frames|recorded)|messages\/(mds|osd-ops)|rados\/layout)(\/|$)/
 
 export const isPromised = ({ name }) => !OWN.test(name)

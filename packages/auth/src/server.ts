@@ -8,7 +8,6 @@
 */
 export { AuthSession, createAuthServer } from './auth-server.js'
 export type { AuthMessage, AuthMessageReply, AuthServer, AuthServerInit } from './auth-server.js'
-export { decodeTicket, verifyAuthorizer } from './cephx/authorizer.js'
 export type { VerifiedAuthorizer } from './cephx/authorizer.js'
 export type { GlobalIdStatus } from './cephx/handler.js'
 export { KeyServer } from './cephx/key-server.js'

@@ -8,12 +8,12 @@ import {
   CryptoKeyType,
   ServiceId,
   TicketStore,
-  calcClientServerChallenge,
   cephXServerChallengeCodec,
   cephXTicketBlobCodec,
   cephx,
   parseAuthEntity
 } from '@cephwire/auth'
+import { calcClientServerChallenge } from '../src/cephx/encryption.js'
 import type { AuthStep } from '@cephwire/messenger/accept'
 import type { AuthEntity, Ticket } from '@cephwire/auth'
 import type { AuthSession } from '@cephwire/auth/server'

@@ -6,10 +6,10 @@ import {
   ServiceId,
   authNone,
   authNoneService,
-  encodeAuthHello,
   parseAuthEntity
 } from '@cephwire/auth'
 import { createAuthNoneServer } from '@cephwire/auth/server'
+import { encodeAuthHello } from '../src/auth-request.js'
 
 const entity = parseAuthEntity('client.admin')
 const nothing = new Uint8Array(0)

@@ -2,15 +2,12 @@ import { inspect } from 'node:util'
 import { expect } from 'chai'
 import { Writer, encode } from '@cephwire/codec'
 import {
-  Authorizer,
-  CephxKeyUsage,
   CryptoKey,
   CryptoKeyType,
   Keyring,
   ServiceId,
   Ticket,
   TicketStore,
-  buildAuthorizer,
   cephXAuthorizeReplyCodec,
   cephXResponseHeaderCodec,
   cephXServerChallengeCodec,
@@ -19,12 +16,13 @@ import {
   cephx,
   cephxService,
   cryptoKeyCodec,
-  encodeEncrypt,
-  encodeEncryptEncBl,
   entityAuthCodec,
   parseAuthEntity,
   parseKey
 } from '@cephwire/auth'
+import { encodeEncrypt, encodeEncryptEncBl } from '../src/cephx/encryption.js'
+import { CephxKeyUsage } from '../src/constants.js'
+import { Authorizer, buildAuthorizer } from '../src/cephx/authorizer.js'
 import { stoppedClock, thrownBy } from './support/vectors.js'
 
 const CANARY = 'CanaryCanaryC4n4'

@@ -8,9 +8,7 @@ describe('@cephwire/auth/server', () => {
       'KeyServer',
       'createAuthNoneServer',
       'createAuthServer',
-      'createAuthorizerServer',
-      'decodeTicket',
-      'verifyAuthorizer'
+      'createAuthorizerServer'
     ])
   })
 })

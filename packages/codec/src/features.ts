@@ -90,9 +90,6 @@ export const CephFeature = {
   CEPHX_V2: bit(61)
 } as const satisfies Record<string, Features>
 
-/** Name of a Ceph feature, such as `MSG_ADDR2`. */
-export type CephFeatureName = keyof typeof CephFeature
-
 /**
  * Names of the Ceph features that Cephwire does not advertise to peers. They either concern only daemons, or belong to
  * releases whose encodings are not implemented.
@@ -127,12 +124,4 @@ export function featureNames(features: Features): string[] {
   )
   for (let n = 0; n < 64; n++) if ((features & ~known & bit(n)) !== 0n) names.push(`bit ${n}`)
   return names
-}
-
-/**
- * Normalizes a peer's feature bits. One Ceph release advertised all 64 bits by mistake, so a mask with bit 63 set is
- * replaced by bits 0 to 32. Implements `ceph_sanitize_features()`.
- */
-export function sanitizeFeatures(features: Features): Features {
-  return (features & bit(63)) === 0n ? features : 0x1_ffff_ffffn
 }

@@ -6,10 +6,9 @@ export { Reader } from './reader.js'
 export { Writer } from './writer.js'
 export type { WireType } from './struct/wire-types.js'
 export type { LegacyHeader } from './versioned.js'
-export { crc32c, crc32cPortable } from './crc32c.js'
-export { CEPH_FEATURES_ALL, CephFeature, featureNames, haveFeature, sanitizeFeatures } from './features.js'
-export type { CephFeatureName, Features } from './features.js'
-export { defaultReaderLimits } from './limits.js'
+export { crc32c } from './crc32c.js'
+export { CEPH_FEATURES_ALL, CephFeature, featureNames, haveFeature } from './features.js'
+export type { Features } from './features.js'
 export type { ReaderLimits } from './limits.js'
 export {
   CephError,

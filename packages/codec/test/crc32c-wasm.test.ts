@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
-import { crc32cPortable } from '@cephwire/codec'
 import { createRandom } from '@cephwire/codec/testing'
 import { expect } from 'chai'
+import { crc32cPortable } from '../src/crc32c.js'
 import { compileCrc32c } from '../src/crc32c-wasm.js'
 
 const script = `

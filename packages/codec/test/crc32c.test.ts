@@ -1,6 +1,7 @@
 import { expect } from 'chai'
-import { crc32c, crc32cPortable } from '@cephwire/codec'
+import { crc32c } from '@cephwire/codec'
 import { createRandom, everySplit } from '@cephwire/codec/testing'
+import { crc32cPortable } from '../src/crc32c.js'
 
 const ascii = (text: string): Uint8Array => new TextEncoder().encode(text)
 const ones = (length: number): Uint8Array => new Uint8Array(length).fill(1)

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { CEPH_FEATURES_ALL, CephFeature, featureNames, haveFeature, sanitizeFeatures } from '@cephwire/codec'
+import { CEPH_FEATURES_ALL, CephFeature, featureNames, haveFeature } from '@cephwire/codec'
 
 const bit = (n: number): bigint => 1n << BigInt(n)
 
@@ -58,13 +58,6 @@ describe('features', () => {
 
     it('featureNames() lists an unnamed bit as "bit N"', () => {
       expect(featureNames(bit(62) | bit(0))).to.deep.equal(['UID', 'bit 62'])
-    })
-  })
-
-  describe('sanitizeFeatures()', () => {
-    it('sanitizeFeatures() replaces a feature mask that has bit 63 set with the mask of bits 0 to 32', () => {
-      expect(sanitizeFeatures(0xffffffffffffffffn)).to.equal(0x1ffffffffn)
-      expect(sanitizeFeatures(bit(59))).to.equal(bit(59))
     })
   })
 })

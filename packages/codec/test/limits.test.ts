@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { defaultReaderLimits } from '@cephwire/codec'
+import { defaultReaderLimits } from '../src/limits.js'
 
 describe('defaultReaderLimits', () => {
   it('defaultReaderLimits is frozen and has the documented values', () => {

@@ -1,13 +1,7 @@
 import { expect } from 'chai'
-import {
-  CodecError,
-  LimitError,
-  Reader,
-  TrailingBytesError,
-  TruncatedError,
-  defaultReaderLimits
-} from '@cephwire/codec'
+import { CodecError, LimitError, Reader, TrailingBytesError, TruncatedError } from '@cephwire/codec'
 import { fromHex } from '@cephwire/codec/testing'
+import { defaultReaderLimits } from '../src/limits.js'
 
 const reader = (hex: string): Reader => new Reader(fromHex(hex))
 

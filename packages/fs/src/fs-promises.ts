@@ -65,7 +65,7 @@ export function bindMethods(target: object, prototype: object): void {
  * `timeout`. Nothing is cached: when a call resolves, its change is durable, and every other client sees it. Modes and
  * ACLs are not checked: the key decides what is allowed.
  *
- * Every call may reject with CephFsError, CephFsTimeoutError, EvictedError, CephFsClosedError, MdsProtocolError or the
+ * Every call may reject with CephFsError, CephFsTimeoutError, EvictedError, CephFsClosedError or the
  * signal's reason.
  */
 export class FsPromises {

@@ -54,7 +54,7 @@ export type {
   WriteStreamOptions,
   XattrOptions
 } from './core/options.js'
-export { CephFsClosedError, CephFsError, CephFsTimeoutError, EvictedError, MdsProtocolError } from './core/errors.js'
+export { CephFsClosedError, CephFsError, CephFsTimeoutError, EvictedError } from './core/errors.js'
 export type { CallRef, CephFsErrorOptions, TimeoutCause, TimeoutReason } from './core/errors.js'
 export type { CephFsOpTrace } from './core/tracing.js'
 export { stringifyJson } from '@cephwire/codec'

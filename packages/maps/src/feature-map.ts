@@ -2,7 +2,7 @@ import { CephFeature, dumpUnsigned, EntityType, entityTypeName, haveFeature, sor
 import { like, map, printed, struct, u32, u64 } from '@cephwire/codec/struct'
 import { cephReleaseName } from './releases.js'
 import type { Features } from '@cephwire/codec'
-import type { Json, Value } from '@cephwire/codec/struct'
+import type { Value } from '@cephwire/codec/struct'
 
 /**
  * Client features that each release added as a requirement, oldest first: `ceph_release_features()` in
@@ -43,9 +43,6 @@ const groupJson = (features: Features, num: bigint) => ({
   num: dumpUnsigned(num)
 })
 type FeatureGroupJson = Readonly<ReturnType<typeof groupJson>>
-
-/** The output of `ceph features -f json`, keyed by `mon`, `mds`, `osd`, `client` and `mgr`. */
-export type FeatureMapJson = Json<typeof featureMapCodec>
 
 /** Codec for `FeatureMap` (src/mon/mon_types.h), which counts the monitors' peers by entity type and feature bits. */
 export const featureMapCodec = printed(

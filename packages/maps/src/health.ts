@@ -1,7 +1,7 @@
 import { formatUtime, utimeCodec } from '@cephwire/codec'
 import { bool, like, list, map, printed, s64, since, string, struct, u8 } from '@cephwire/codec/struct'
 import type { Codec } from '@cephwire/codec'
-import type { Json, Value } from '@cephwire/codec/struct'
+import type { Value } from '@cephwire/codec/struct'
 
 /** Health severity levels: `health_status_t` in src/include/health.h. */
 export const HealthStatus = { ERR: 0, WARN: 1, OK: 2 } as const
@@ -38,7 +38,6 @@ export const healthCheckCodec = printed(
   })
 )
 export type HealthCheck = Value<typeof healthCheckCodec>
-export type HealthCheckJson = Json<typeof healthCheckCodec>
 
 const checkMap = struct(
   { v: 1, compat: 1 },
@@ -67,14 +66,9 @@ export const healthMuteCodec = printed(
   )
 )
 export type HealthMute = Value<typeof healthMuteCodec>
-export type HealthMuteJson = Json<typeof healthMuteCodec>
 
 /** Codec for the monitors' stored health mutes, keyed by health check code. */
 export const healthMutesCodec: Codec<ReadonlyMap<string, HealthMute>> = map(string, healthMuteCodec)
 
-/** Converts one health check to JSON as in `ceph health detail -f json`, without `muted`. */
-export const { json: healthCheckToJson } = healthCheckCodec
 /** Converts health checks to JSON, keyed by code, as in `ceph health detail -f json` but without `muted`. */
 export const { json: healthCheckMapToJson } = healthCheckMapCodec
-/** Converts a health mute to JSON, as in the `mutes` of `ceph health -f json`. */
-export const { json: healthMuteToJson } = healthMuteCodec

@@ -73,7 +73,6 @@ const moduleOption = struct(
 )
 export const mgrModuleOptionCodec = printed(moduleOption)
 export type MgrModuleOption = Value<typeof mgrModuleOptionCodec>
-export type MgrModuleOptionJson = Json<typeof mgrModuleOptionCodec>
 
 /** Codec for a manager module's description: `MgrMap::ModuleInfo`. */
 export const mgrModuleInfoCodec = printed(
@@ -90,7 +89,6 @@ export const mgrModuleInfoCodec = printed(
   )
 )
 type MgrModuleInfo = Value<typeof mgrModuleInfoCodec>
-export type MgrModuleInfoJson = Json<typeof mgrModuleInfoCodec>
 
 const modules = list(mgrModuleInfoCodec)
 
@@ -138,7 +136,6 @@ export const mgrStandbyInfoCodec = printed(
   like(standby, { json: info => pick(standby.json(info), 'gid', 'name', 'mgr_features', 'available_modules') })
 )
 export type MgrStandbyInfo = Value<typeof mgrStandbyInfoCodec>
-export type MgrStandbyJson = Json<typeof mgrStandbyInfoCodec>
 
 /** A RADOS client instance inside the active manager, which is blocklisted when the manager fails. */
 export interface MgrClient {
@@ -282,12 +279,6 @@ export const mgrMapCodec = printed(
 )
 export type MgrMapJson = Json<typeof mgrMapCodec>
 
-/** Converts a manager module option to JSON as `ceph mgr dump -f json` prints it. */
-export const { json: mgrModuleOptionToJson } = mgrModuleOptionCodec
-/** Converts a manager module to JSON as `ceph mgr dump -f json` prints it. */
-export const { json: mgrModuleInfoToJson } = mgrModuleInfoCodec
-/** Converts a standby manager to JSON as `ceph mgr dump -f json` prints it. */
-export const { json: mgrStandbyInfoToJson } = mgrStandbyInfoCodec
 /**
  * Converts a MgrMap to JSON as `ceph mgr dump -f json` prints it, with the same keys and order. Implements
  * `MgrMap::dump()`.

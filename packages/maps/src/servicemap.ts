@@ -72,9 +72,5 @@ export const serviceMapCodec = printed(
 export type ServiceMap = Value<typeof serviceMapCodec>
 export type ServiceMapJson = Json<typeof serviceMapCodec>
 
-/** Converts a service daemon to JSON as `ceph service dump -f json` prints it, with the same keys and order. */
-export const { json: serviceDaemonToJson } = serviceDaemonCodec
-/** Converts one service to JSON as `ceph service dump -f json` prints it. */
-export const { json: serviceToJson } = serviceCodec
 /** Converts a ServiceMap to JSON as `ceph service dump -f json` prints it, with the same keys and order. */
 export const { json: serviceMapToJson } = serviceMapCodec

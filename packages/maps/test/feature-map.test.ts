@@ -1,7 +1,8 @@
 import { CEPH_FEATURES_ALL, EntityType, encode } from '@cephwire/codec'
 import { checkRoundTrip, fromHex, toHex } from '@cephwire/codec/testing'
-import { cephReleaseFromFeatures, cephReleaseName, featureMapCodec, featureMapToJson } from '@cephwire/maps'
+import { cephReleaseName, featureMapCodec, featureMapToJson } from '@cephwire/maps'
 import { expect } from 'chai'
+import { cephReleaseFromFeatures } from '../src/feature-map.js'
 import { describeCorpus, erase } from './support/corpus.js'
 import { expectBoundedDecode, itHandlesCorruption } from './support/hostile.js'
 

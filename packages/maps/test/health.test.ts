@@ -5,9 +5,7 @@ import {
   healthCheckCodec,
   healthCheckMapCodec,
   healthCheckMapToJson,
-  healthCheckToJson,
   healthMuteCodec,
-  healthMuteToJson,
   healthMutesCodec,
   healthStatusName
 } from '@cephwire/maps'
@@ -69,7 +67,7 @@ describe('healthCheckCodec', () => {
     const bytes = fromHex(`03 01 20000000 ${CHECK} abcd`)
     const check = checkRoundTrip(healthCheckCodec, bytes)
     expect(check).to.deep.include({ count: 5n, encoding: { structV: 3, tail: fromHex('abcd') } })
-    expect(healthCheckToJson(check)).to.deep.equal({
+    expect(healthCheckCodec.json(check)).to.deep.equal({
       severity: 'HEALTH_WARN',
       summary: { message: 'one', count: 5 },
       detail: [{ message: 'a' }, { message: 'b' }]
@@ -86,7 +84,7 @@ describe('healthMutesCodec', () => {
   for (const release of releases) {
     it(`health mutes stored by a ${release} monitor round-trip and match "ceph health"`, () => {
       const mutes = checkRoundTrip(healthMutesCodec, readVector(`health-mutes-${release}`))
-      expect([...mutes.values()].map(healthMuteToJson)).to.deep.equal(
+      expect([...mutes.values()].map(healthMuteCodec.json)).to.deep.equal(
         JSON.parse(readText(`health-mutes-${release}.json`))
       )
     })

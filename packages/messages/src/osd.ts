@@ -43,7 +43,6 @@ const shardedPg = versioned(
     shard: s8
   }
 )
-export type ShardedPg = Value<typeof shardedPg>
 
 const locatorFields = {
   pool: s64,

@@ -21,4 +21,3 @@ export {
   seqCodec,
   serverIdentCodec
 } from './frames/control.js'
-export type { AuthDone, AuthRequest, ClientIdent, Hello, ServerIdent } from './frames/control.js'

@@ -25,7 +25,6 @@ export {
   ConModeError,
   ConnectionClosedError,
   ConnectionFaultError,
-  FeatureMismatchError,
   FrameIntegrityError,
   FrameTooLargeError,
   MessengerError,

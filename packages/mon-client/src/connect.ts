@@ -56,7 +56,7 @@ export async function connect(options: MonClientOptions = {}): Promise<MonClient
  * @param monitor name or rank in the monmap, with or without `mon.`
  * @param options as for `connect()`
  * @returns the monitor's report, `{ health, mon_status }`
- * @throws TargetError for a monitor that is not in the monmap; FsidMismatchError; otherwise as `connect()`
+ * @throws TargetError for a monitor that is not in the monmap; otherwise as `connect()`
  */
 export async function pingMonitor(monitor: string, options: MonClientOptions = {}): Promise<unknown> {
   checkString(monitor, 'monitor')

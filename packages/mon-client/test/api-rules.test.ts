@@ -125,7 +125,6 @@ describe('the API conventions in @cephwire/mon-client', () => {
         }
       },
       resolveMonitors: { call: ({ resolveMonitors }, options) => resolveMonitors(config, options) },
-      resolveMonHost: { call: ({ resolveMonHost }, options) => resolveMonHost(api.parseMonHost('10.0.0.1'), options) },
       parseCephArgs: {
         call: ({ parseCephArgs }, options) => parseCephArgs(['--debug_ms', '1', '--id', 'a'], options),
         options: 'checked'
@@ -134,7 +133,6 @@ describe('the API conventions in @cephwire/mon-client', () => {
       loadCredentials: { ...plain(({ loadCredentials }) => loadCredentials(config)), wire: ['key'] },
       loadOptionTable: plain(({ loadOptionTable }) => loadOptionTable()),
       parseCephConf: plain(({ parseCephConf }) => parseCephConf('[global]\n', 'ceph.conf')),
-      parseMonHost: plain(({ parseMonHost }) => parseMonHost('10.0.0.1')),
       splitCephArgs: plain(({ splitCephArgs }) => splitCephArgs('--id a')),
       custom: plain(({ custom }) => client.command(custom({ prefix: 'log', logtext: ['text'] }))),
       errnoName: plain(({ errnoName }) => errnoName(2)),
@@ -390,7 +388,7 @@ describe('the API conventions in @cephwire/mon-client', () => {
 
   it('json() on plain-text output throws an error that explains how to request JSON', async () => {
     const reply = await client.command('status')
-    expect(() => reply.json()).to.throw(api.CommandOutputError, "{ prefix: 'status', format: 'json' }")
+    expect(() => reply.json()).to.throw(api.MonClientError, "{ prefix: 'status', format: 'json' }")
     expect((await client.command({ prefix: 'status', format: 'json' })).json()).to.include({ fsid: cluster.fsid })
   })
 

@@ -1,7 +1,6 @@
 /// <reference types="node" preserve="true" />
 export { observe } from './observe.js'
 export type { Observation, ObserveOptions } from './observe.js'
-export { OsdReader } from './osds.js'
 export { STALE_AFTER_MS, isUsageCurrent, staleReason } from './model.js'
 export type {
   ClusterModel,

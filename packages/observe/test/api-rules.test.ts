@@ -5,7 +5,6 @@ import { createTestMonitor } from '@cephwire/test-monitor'
 import { itFollowsTheApiRules } from '@cephwire/tools/api-rules'
 import { expect } from 'chai'
 import { model } from './support/models.js'
-import { osdMapOf } from './support/osd-maps.js'
 import type { MonClient } from '@cephwire/mon-client'
 import type { Observation } from '@cephwire/observe'
 import type { TestCluster } from '@cephwire/test-monitor'
@@ -63,15 +62,6 @@ describe('the API conventions in @cephwire/observe', () => {
       ended: 'property',
       onChange: { call: subject => subject.onChange(() => undefined), options: 'none' },
       close: { call: subject => subject.close(), options: 'none' }
-    }
-  })
-
-  itFollowsTheApiRules({
-    name: 'OsdReader',
-    subject: () => new api.OsdReader(),
-    members: {
-      tree: 'property',
-      read: { call: reader => reader.read(osdMapOf({ count: 2, perHost: 2, down: [1], out: [] })), options: 'none' }
     }
   })
 

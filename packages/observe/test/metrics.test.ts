@@ -1,5 +1,6 @@
 import { expect } from 'chai'
-import { formatMetrics, OsdReader } from '@cephwire/observe'
+import { formatMetrics } from '@cephwire/observe'
+import { OsdReader } from '../src/osds.js'
 import { osdMapOf } from './support/osd-maps.js'
 import { model } from './support/models.js'
 

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { OsdReader } from '@cephwire/observe'
+import { OsdReader } from '../src/osds.js'
 import { osdMapOf } from './support/osd-maps.js'
 
 describe('OsdReader', () => {

@@ -78,8 +78,7 @@ export {
   RadosClosedError,
   RadosError,
   RadosOutcomeUnknownError,
-  RadosTimeoutError,
-  StriperFormatError
+  RadosTimeoutError
 } from './errors.js'
 export type { ObjectRef, RadosErrorOptions, TimeoutCause, TimeoutReason } from './errors.js'
 export type { RadosOpTrace } from './tracing.js'

@@ -1,5 +1,4 @@
 /* Formatting of JSON, tables, sizes and durations, as Ceph prints them. */
-import { checkOptions } from '@cephwire/internal'
 
 /** A value that can be serialized as JSON. A bigint is written as a number, without loss of precision. */
 export type JsonValue =
@@ -16,9 +15,7 @@ export class JsonFormatError extends TypeError {}
  * properties that are undefined.
  * @throws JsonFormatError if the value cannot be serialized
  */
-export function formatJson(value: JsonValue, options: { readonly pretty?: boolean | undefined } = {}): string {
-  checkOptions(options, { pretty: 'boolean' }, 'formatJson')
-  const { pretty = false } = options
+export function formatJson(value: JsonValue, { pretty = false } = {}): string {
   return write(value, pretty ? '\n' : '', pretty, 0) + (pretty ? '\n' : '')
 }
 

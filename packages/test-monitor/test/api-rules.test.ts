@@ -6,6 +6,7 @@ import { encodeMessage, monGetMap } from '@cephwire/messages'
 import * as api from '@cephwire/test-monitor'
 import { itFollowsTheApiRules } from '@cephwire/tools/api-rules'
 import { expect } from 'chai'
+import { defaultTestMonitorLimits } from '../src/options.js'
 import { rejection, TestClient } from './test-client.js'
 import type { ClusterState, TestCluster } from '@cephwire/test-monitor'
 import type { MemberEntry, MethodEntry, NestedOption } from '@cephwire/tools/api-rules'
@@ -50,7 +51,7 @@ describe('the API conventions in @cephwire/test-monitor', () => {
 
   const limits: NestedOption<unknown> = {
     given: { maxSockets: 9, handlerTimeout: 9 },
-    defaults: { ...api.defaultTestMonitorLimits },
+    defaults: { ...defaultTestMonitorLimits },
     async effective(_, options) {
       const own = await api.createTestCluster({ monitors: 1, ...options })
       try {
@@ -77,7 +78,6 @@ describe('the API conventions in @cephwire/test-monitor', () => {
         nested: { limits: { passedTo: 'createTestCluster()' } },
         wire: ['state']
       },
-      formatJson: checked((api, options) => api.formatJson({}, options)),
       runTestMonitor: { exempt: 'settles only when its signal is aborted; covered by a test below' }
     }
   })

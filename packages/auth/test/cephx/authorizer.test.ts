@@ -1,21 +1,19 @@
 import { expect } from 'chai'
 import { Reader, Writer, decode, encode } from '@cephwire/codec'
 import {
-  CephxKeyUsage,
   CryptoKey,
   CryptoKeyType,
-  ServerProofError,
   ServiceId,
   Ticket,
-  buildAuthorizer,
   cephXAuthorizeChallengeCodec,
   cephXAuthorizeCodec,
   cephXAuthorizeReplyCodec,
-  cephXTicketBlobCodec,
-  decodeDecrypt,
-  encodeEncrypt,
-  encodeEncryptEncBl
+  cephXTicketBlobCodec
 } from '@cephwire/auth'
+import { decodeDecrypt, encodeEncrypt, encodeEncryptEncBl } from '../../src/cephx/encryption.js'
+import { buildAuthorizer } from '../../src/cephx/authorizer.js'
+import { ServerProofError } from '../../src/errors.js'
+import { CephxKeyUsage } from '../../src/constants.js'
 import { recordedRandom, thrownBy } from '../support/vectors.js'
 
 for (const type of [CryptoKeyType.Aes, CryptoKeyType.Aes256k]) {

@@ -3,18 +3,18 @@ import { CodecError, LimitError, encode } from '@cephwire/codec'
 import {
   AuthError,
   AuthMethodRejectedError,
-  CephxKeyUsage,
   CryptoKey,
   CryptoKeyType,
-  ServerProofError,
   ServiceId,
   TicketStore,
   cephXAuthenticateCodec,
   cephXServiceTicketCodec,
   cephx,
-  encodeEncryptEncBl,
   parseAuthEntity
 } from '@cephwire/auth'
+import { encodeEncryptEncBl } from '../../src/cephx/encryption.js'
+import { ServerProofError } from '../../src/errors.js'
+import { CephxKeyUsage } from '../../src/constants.js'
 import { entityKey, fakeChallenge, fakeDone, sealSecret, sessionKey, ticketList } from '../support/fake-monitor.js'
 import { stoppedClock, thrownBy } from '../support/vectors.js'
 import type { CephxAuthenticator, CephxInit } from '@cephwire/auth'

@@ -8,12 +8,12 @@ import {
   ServiceId,
   TicketExpiredError,
   TicketStore,
-  buildAuthorizer,
   cephx,
   cephxService,
   parseAuthEntity
 } from '@cephwire/auth'
 import { createAuthorizerServer } from '@cephwire/auth/server'
+import { buildAuthorizer } from '../../src/cephx/authorizer.js'
 import type { ClientAuthenticator } from '@cephwire/messenger'
 import type { AuthStep } from '@cephwire/messenger/accept'
 import type { AuthorizerSession } from '@cephwire/auth/server'

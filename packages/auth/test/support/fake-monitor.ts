@@ -1,17 +1,15 @@
 import { encode, Writer } from '@cephwire/codec'
 import {
-  CephxKeyUsage,
-  CephxRequestType,
   CryptoKey,
   CryptoKeyType,
   ServiceId,
   cephXResponseHeaderCodec,
   cephXServerChallengeCodec,
   cephXServiceTicketCodec,
-  cephXTicketBlobCodec,
-  encodeEncrypt,
-  encodeEncryptEncBl
+  cephXTicketBlobCodec
 } from '@cephwire/auth'
+import { encodeEncrypt, encodeEncryptEncBl } from '../../src/cephx/encryption.js'
+import { CephxKeyUsage, CephxRequestType } from '../../src/constants.js'
 import type { Utime } from '@cephwire/codec'
 
 const blobCodec = { encode: (w: Writer, bytes: Uint8Array) => void w.blob(bytes) }

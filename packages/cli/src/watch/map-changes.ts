@@ -2,7 +2,7 @@ import { formatEntityAddrvec } from '@cephwire/codec'
 import {
   MgrMapFlag,
   OsdState,
-  filesystemToJson,
+  filesystemCodec,
   fsMapToJson,
   mdsInfoToJson,
   mdsMapToJson,
@@ -10,7 +10,7 @@ import {
   mgrMapToJson,
   monMapToJson,
   monsByRank,
-  serviceDaemonToJson
+  serviceDaemonCodec
 } from '@cephwire/maps'
 import { fields, list, text } from '@cephwire/observe/json'
 import { stringify } from '../escape.js'
@@ -276,7 +276,7 @@ export function fsMapChanges(before: FSMap | undefined, after: FSMap): string[] 
       const renamed = was.fsName === is.fsName ? [] : [`fs ${fscid} ${was.fsName} renamed to ${is.fsName}`]
       const changed = [
         ...fieldChanges(mdsMapToJson(was), mdsMapToJson(is), FS_IGNORED_FIELDS),
-        ...fieldChanges(filesystemToJson(old), filesystemToJson(fs), ['mdsmap'])
+        ...fieldChanges(filesystemCodec.json(old), filesystemCodec.json(fs), ['mdsmap'])
       ]
       return [...renamed, ...changed.map(lines => `${name}: ${lines}`)]
     }
@@ -346,6 +346,8 @@ function daemonChanges(name: string, is: ServiceDaemon, was: ServiceDaemon | und
   const tasks = tasksOf(is)
   return [
     ...(tasksOf(was) === tasks ? [] : [`${name} ${tasks === '' ? 'has no tasks' : tasks}`]),
-    ...fieldChanges(serviceDaemonToJson(was), serviceDaemonToJson(is), ['task_status']).map(lines => `${name} ${lines}`)
+    ...fieldChanges(serviceDaemonCodec.json(was), serviceDaemonCodec.json(is), ['task_status']).map(
+      lines => `${name} ${lines}`
+    )
   ]
 }

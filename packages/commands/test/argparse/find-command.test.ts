@@ -1,5 +1,6 @@
 import { expect } from 'chai'
-import { validateCommand, didYouMean } from '@cephwire/commands/argparse'
+import { validateCommand } from '@cephwire/commands/argparse'
+import { didYouMean } from '../../src/argparse/find-command.js'
 import { descriptionsOf } from '../support/descriptions.js'
 
 const reef = descriptionsOf('reef')

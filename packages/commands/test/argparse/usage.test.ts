@@ -1,5 +1,6 @@
 import { expect } from 'chai'
-import { commandList, parseDescriptions, wrap } from '@cephwire/commands/argparse'
+import { commandList, parseDescriptions } from '@cephwire/commands/argparse'
+import { wrap } from '../../src/argparse/usage.js'
 
 const descriptions = parseDescriptions(
   JSON.stringify({

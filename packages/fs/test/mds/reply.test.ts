@@ -1,7 +1,7 @@
 import { encodeMessage } from '@cephwire/messages'
 import * as wire from '@cephwire/messages/mds'
 import { expect } from 'chai'
-import { MdsProtocolError } from '../../src/index.js'
+import { MdsProtocolError } from '../../src/core/errors.js'
 import { snapContextOf } from '../../src/mds/reply.js'
 import { directory, errorOf, file, pageOf, realm, track, useScenes } from '../support/scripted.js'
 import type { ReplyInit, ScriptedMds } from '../support/scripted.js'

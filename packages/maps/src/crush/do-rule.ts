@@ -101,7 +101,7 @@ function choose(
  * @param resultMax Maximum number of devices to return.
  * @param weights Reweight of each device, from 0 (out) to 0x10000 (in). Devices past the end are out.
  * @returns Device ids, with CRUSH_ITEM_NONE for unfilled positions. Empty if the rule does not exist.
- * @throws CrushPlacementError if a bucket is missing or the budget is exhausted. For an MSR rule, also if a bucket is
+ * @throws MapError `ERR_CEPH_MAP_CRUSH` if a bucket is missing or the budget is exhausted. For an MSR rule, also if a bucket is
  *   empty or contains devices where the rule expects buckets.
  */
 export function crushDoRule(

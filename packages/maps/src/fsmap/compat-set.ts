@@ -34,9 +34,6 @@ export const compatSetCodec = printed(
   })
 )
 export interface CompatSet extends Value<typeof compatSetCodec> {}
-export interface CompatSetJson extends Json<typeof compatSetCodec> {}
-/** Converts a CompatSet to JSON as `ceph fs dump -f json` prints it. */
-export const { json: compatSetToJson } = compatSetCodec
 
 /** Creates a feature set from feature names keyed by bit number. */
 function featureSet(names: Readonly<Record<number, string>> = {}): FeatureSet {

@@ -218,10 +218,6 @@ export const fsMapUserCodec = printed(
 )
 export type FSMapUser = Value<typeof fsMapUserCodec>
 
-/** Converts a file system's mirroring peers to JSON as `ceph fs dump -f json` prints them. */
-export const { json: mirrorInfoToJson } = mirrorInfoCodec
-/** Converts one file system to JSON as `ceph fs dump -f json` prints it. */
-export const { json: filesystemToJson } = filesystemCodec
 /**
  * Converts an FSMap to JSON as `ceph fs dump -f json` prints it, with the same keys and order. Implements
  * `FSMap::dump()`.

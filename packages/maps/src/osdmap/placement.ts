@@ -190,7 +190,7 @@ function toShardOrder({ flags, size, nonprimaryShards }: PgPool, temp: readonly 
  *
  * @returns The sets and their primaries. The sets are empty if the pool does not exist.
  * @throws CodecError if the CRUSH map or the pool is malformed.
- * @throws CrushPlacementError if CRUSH cannot place the PG.
+ * @throws MapError `ERR_CEPH_MAP_CRUSH` if CRUSH cannot place the PG.
  */
 export function osdMapPgToOsds(map: OSDMap, pg: PgId, options: PgToOsdsOptions = {}): PgOsds {
   const pool = map.pools.get(pg.pool)

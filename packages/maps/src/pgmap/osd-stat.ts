@@ -210,5 +210,3 @@ function dump(stat: OsdStat) {
 export interface OsdStatJson extends ReturnType<typeof dump> {}
 
 export const osdStatCodec: WireType<OsdStat, OsdStatJson> = printed(like(osdStat, { json: dump }))
-/** Converts OSD statistics to JSON, with times in UTC. Implements `osd_stat_t::dump()`. */
-export const { json: osdStatToJson } = osdStatCodec

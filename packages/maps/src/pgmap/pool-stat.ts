@@ -161,9 +161,5 @@ export interface PoolStatJson extends ReturnType<typeof dumpPool> {}
 /** Codec for `pool_stat_t`. An MGetPoolStatsReply carries one for each pool. */
 export const poolStatCodec: WireType<PoolStat, PoolStatJson> = printed(like(poolStat, { json: dumpPool }))
 
-/** Converts object counters to JSON, as in the `stat_sum` of `ceph pg dump`. */
-export const { json: objectStatSumToJson } = objectStatSumCodec
-/** Converts object store usage to JSON, as in the `store_stats` of `ceph pg dump`. */
-export const { json: storeStatfsToJson } = storeStatfsCodec
 /** Converts a pool's statistics to JSON as `ceph pg dump pools` and `ceph report` print them. */
 export const { json: poolStatToJson } = poolStatCodec

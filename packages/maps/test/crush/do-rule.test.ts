@@ -1,6 +1,7 @@
 import { decode } from '@cephwire/codec'
-import { CRUSH_ITEM_NONE, crushDoRule, crushMapCodec, CrushPlacementError, CrushRuleOp } from '@cephwire/maps'
+import { CRUSH_ITEM_NONE, crushDoRule, crushMapCodec, CrushRuleOp } from '@cephwire/maps'
 import { expect } from 'chai'
+import { CrushPlacementError } from '../../src/errors.js'
 import { readText, readVector } from '../support/vectors.js'
 import { randomMap, weightsOf } from './random-map.js'
 import type { CrushMap, CrushRule } from '@cephwire/maps'

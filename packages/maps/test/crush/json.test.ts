@@ -1,6 +1,7 @@
 import { decode } from '@cephwire/codec'
-import { CrushBucketAlg, crushBucketAlgName, crushMapCodec, crushMapToJson } from '@cephwire/maps'
+import { CrushBucketAlg, crushMapCodec, crushMapToJson } from '@cephwire/maps'
 import { expect } from 'chai'
+import { crushBucketAlgName } from '../../src/crush/buckets.js'
 import { readText, readVector, releases } from '../support/vectors.js'
 import type { CrushChooseArg, CrushMap, CrushTunables } from '@cephwire/maps'
 

@@ -1,13 +1,7 @@
 import { decode } from '@cephwire/codec'
-import {
-  CRUSH_ITEM_NONE,
-  crushDoRule,
-  crushMapCodec,
-  CrushPlacementError,
-  CrushRuleOp,
-  CrushRuleType
-} from '@cephwire/maps'
+import { CRUSH_ITEM_NONE, crushDoRule, crushMapCodec, CrushRuleOp, CrushRuleType } from '@cephwire/maps'
 import { expect } from 'chai'
+import { CrushPlacementError } from '../../src/errors.js'
 import { readText, readVector } from '../support/vectors.js'
 import { weightsOf } from './random-map.js'
 import type { CrushMap, CrushRuleStep } from '@cephwire/maps'

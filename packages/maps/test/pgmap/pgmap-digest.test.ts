@@ -1,6 +1,6 @@
 import { CEPH_FEATURES_ALL, CephFeature, CodecError, LimitError, decode, encode, stringifyJson } from '@cephwire/codec'
 import { checkRoundTrip, fromHex, parseJson, toHex } from '@cephwire/codec/testing'
-import { PgState, osdStatCodec, osdStatToJson, pgMapDigestCodec, pgMapDigestToJson, pgStateName } from '@cephwire/maps'
+import { PgState, osdStatCodec, pgMapDigestCodec, pgMapDigestToJson, pgStateName } from '@cephwire/maps'
 import { expect } from 'chai'
 import { describeCorpus, erase } from '../support/corpus.js'
 import { LARGE_INPUT_BYTES, expectBoundedDecode, itHandlesCorruption } from '../support/hostile.js'
@@ -103,8 +103,8 @@ describe('osdStatCodec', () => {
     ])
   }
 
-  it('osdStatToJson() prints latencies, alerts and heartbeat ping times like Ceph', () => {
-    const json = osdStatToJson(stat)
+  it('osdStatCodec.json() prints latencies, alerts and heartbeat ping times like Ceph', () => {
+    const json = osdStatCodec.json(stat)
     expect(json.perf_stat).to.deep.equal({
       commit_latency_ms: 2.5,
       apply_latency_ms: 0.000001,
@@ -146,7 +146,7 @@ describe('osdStatCodec', () => {
     const v2 = fromHex(`02 02 28000000 ${kib(9, 4, 3)} 01000000 02000000 00000000 00000000`)
     const old = checkRoundTrip(osdStatCodec, v2)
     expect(old).to.include({ kb: 9n, kbUsed: 4n, kbUsedData: 4n, snapTrimQueueLen: 1, numOsds: 0 })
-    expect(osdStatToJson(old)).to.include({ kb: 9, kb_used: 6, kb_used_data: 4, kb_avail: 3 })
+    expect(osdStatCodec.json(old)).to.include({ kb: 9, kb_used: 6, kb_used_data: 4, kb_avail: 3 })
     expect(old.statfs).to.include({ total: 9216n, available: 3072n, internallyReserved: 2048n, allocated: 4096n })
   })
 
@@ -155,7 +155,7 @@ describe('osdStatCodec', () => {
     expect(checkRoundTrip(osdStatCodec, encode(osdStatCodec, newer)).encoding).to.deep.equal(newer.encoding)
   })
 
-  itHandlesCorruption('osd_stat_t', osdStatCodec, [encode(osdStatCodec, stat)], osdStatToJson)
+  itHandlesCorruption('osd_stat_t', osdStatCodec, [encode(osdStatCodec, stat)], osdStatCodec.json)
 })
 
 describe('pgStateName()', () => {

@@ -3,7 +3,7 @@ import { checkRoundTrip } from '@cephwire/codec/testing'
 import {
   healthCheckMapCodec,
   healthCheckMapToJson,
-  healthMuteToJson,
+  healthMuteCodec,
   healthMutesCodec,
   pgMapDigestCodec,
   pgMapDigestToJson
@@ -11,13 +11,14 @@ import {
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
 import { cephJson, lastReports, stored, waitUntil } from '../support/real.js'
-import type { HealthCheckJson, HealthMuteJson, PGMapDigestJson } from '@cephwire/maps'
+import type { Json } from '@cephwire/codec/struct'
+import type { healthCheckCodec, PGMapDigestJson } from '@cephwire/maps'
 
 type Report = PGMapDigestJson & { readonly mgrstat_last_committed?: number }
 
 interface Health {
-  readonly checks: Readonly<Record<string, HealthCheckJson & { readonly muted: boolean }>>
-  readonly mutes: readonly HealthMuteJson[]
+  readonly checks: Readonly<Record<string, Json<typeof healthCheckCodec> & { readonly muted: boolean }>>
+  readonly mutes: readonly Json<typeof healthMuteCodec>[]
 }
 
 /** Returns the given keys of a digest's JSON, sorting the lists that Ceph prints in hash table order. */
@@ -65,7 +66,7 @@ for (const release of releasesUnderTest()) {
         const { muted, ...flags } = health.checks['OSDMAP_FLAGS']!
         expect([muted, checks['OSDMAP_FLAGS']]).to.deep.equal([true, flags])
         const mutes = checkRoundTrip(healthMutesCodec, await stored(cluster, 'health', 'mutes'))
-        expect([...mutes.values()].map(healthMuteToJson)).to.deep.equal(health.mutes)
+        expect([...mutes.values()].map(healthMuteCodec.json)).to.deep.equal(health.mutes)
       } finally {
         await cluster.stop()
       }

@@ -46,7 +46,6 @@ export type FileLayout = Value<typeof fileLayoutCodec>
 
 /** Codec for `quota_info_t`. 0 means no limit. */
 export const quotaInfoCodec = versioned({ v: 1, compat: 1 }, { maxBytes: s64, maxFiles: s64 })
-export type QuotaInfo = Value<typeof quotaInfoCodec>
 
 /** `ceph_mds_reply_cap`: the cap that comes with an inode. */
 const replyCap = record({
@@ -63,7 +62,6 @@ const replyCap = record({
   /** See {@link CAP_FLAG_AUTH}. */
   flags: u8
 })
-export type ReplyCap = Value<typeof replyCap>
 
 /** Codec for the xattrs of an inode. It is also the data section of a request that creates an inode with xattrs. */
 export const xattrMapCodec = map(byteString, blob, { max: 1_048_576, noun: 'xattrs' })

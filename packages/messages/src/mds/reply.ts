@@ -50,7 +50,6 @@ const leaseStat = versioned(
   { v: 2, compat: 1 },
   { mask: u16, durationMs: u32, seq: u32, alternateName: since(2, blob) }
 )
-export type LeaseStat = Value<typeof leaseStat>
 
 const traceDentry = record({ dir: inodeStatCodec, dirStat, name: byteString, lease: leaseStat })
 

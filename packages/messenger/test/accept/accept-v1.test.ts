@@ -8,15 +8,8 @@ import {
   entityAddrCodec,
   parseEntityAddr
 } from '@cephwire/codec'
-import {
-  BannerError,
-  ConnectionFaultError,
-  FeatureMismatchError,
-  FrameTooLargeError,
-  PeerMismatchError,
-  connect
-} from '@cephwire/messenger'
-import { UnexpectedFrameError } from '../../src/errors.js'
+import { BannerError, ConnectionFaultError, FrameTooLargeError, PeerMismatchError, connect } from '@cephwire/messenger'
+import { FeatureMismatchError, UnexpectedFrameError } from '../../src/errors.js'
 import { accept } from '@cephwire/messenger/accept'
 import { createFakeClock, transportPair } from '@cephwire/messenger/testing'
 import type { Connection, Transport } from '@cephwire/messenger'

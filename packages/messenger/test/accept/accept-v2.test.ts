@@ -5,13 +5,12 @@ import {
   ConModeError,
   ConMode,
   ConnectionFaultError,
-  FeatureMismatchError,
   FrameIntegrityError,
   PeerMismatchError,
   Tag,
   connect
 } from '@cephwire/messenger'
-import { MalformedFrameError, UnexpectedFrameError } from '../../src/errors.js'
+import { FeatureMismatchError, MalformedFrameError, UnexpectedFrameError } from '../../src/errors.js'
 import {
   authBadMethodCodec,
   authDoneCodec,

@@ -5,7 +5,7 @@ import { decode } from '@cephwire/codec'
 import { expect } from 'chai'
 import { scriptedSession } from '../support/attack.js'
 import { goodIdent } from '../support/scripted-server.js'
-import type { ClientIdent } from '@cephwire/messenger/frames'
+import type { ClientIdent } from '../../src/frames/control.js'
 
 /** Runs a handshake in which the server replies with the given SERVER_IDENT flags, and returns the CLIENT_IDENT. */
 async function identOf(acceptLossless: boolean, flags: bigint): Promise<ClientIdent> {

@@ -5,11 +5,11 @@ import {
   ConMode,
   ConnectionFaultError,
   connect,
-  FeatureMismatchError,
   FrameIntegrityError,
   FrameTooLargeError
 } from '@cephwire/messenger'
 import { createFakeClock, transportPair } from '@cephwire/messenger/testing'
+import { FeatureMismatchError } from '../../src/errors.js'
 import { scriptedAuthenticator } from '../support/authenticators.js'
 import { attack, failure, readySession, scriptedSession } from '../support/attack.js'
 import { ascii, concat } from '../support/bytes.js'

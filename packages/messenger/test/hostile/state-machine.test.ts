@@ -1,14 +1,7 @@
 import { expect } from 'chai'
 import { encode, formatEntityAddr } from '@cephwire/codec'
-import {
-  AuthRefusedError,
-  FeatureMismatchError,
-  MessengerError,
-  PeerMismatchError,
-  Tag,
-  tagName
-} from '@cephwire/messenger'
-import { MalformedFrameError, UnexpectedFrameError } from '../../src/errors.js'
+import { AuthRefusedError, MessengerError, PeerMismatchError, Tag, tagName } from '@cephwire/messenger'
+import { FeatureMismatchError, MalformedFrameError, UnexpectedFrameError } from '../../src/errors.js'
 import {
   authBadMethodCodec,
   encodeMessageV2,

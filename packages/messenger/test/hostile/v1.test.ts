@@ -4,12 +4,11 @@ import {
   AuthRefusedError,
   BannerError,
   ConnectionFaultError,
-  FeatureMismatchError,
   FrameIntegrityError,
   FrameTooLargeError,
   PeerMismatchError
 } from '@cephwire/messenger'
-import { MalformedFrameError, UnexpectedFrameError } from '../../src/errors.js'
+import { FeatureMismatchError, MalformedFrameError, UnexpectedFrameError } from '../../src/errors.js'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { STEP, ascii, concat, flipBit } from '../support/bytes.js'
 import { failure, nextMessage } from '../support/attack.js'

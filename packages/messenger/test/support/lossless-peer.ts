@@ -4,10 +4,10 @@ import { clientIdentCodec, decodeMessageV2, seqCodec, serverIdentCodec } from '@
 import { authSignatureCodec, sessionReconnectCodec } from '../../src/frames/control.js'
 import { createVirtualClock, transportPair } from '@cephwire/messenger/testing'
 import type { ConnectInit, LosslessSession, LosslessSessionInit, Message, Transport } from '@cephwire/messenger'
-import type { ClientIdent } from '@cephwire/messenger/frames'
 import type { VirtualClock } from '@cephwire/messenger/testing'
 import { scriptedAuthenticator } from './authenticators.js'
 import { ScriptedServer, goodIdent, target } from './scripted-server.js'
+import type { ClientIdent } from '../../src/frames/control.js'
 
 type SessionReconnect = ReturnType<typeof sessionReconnectCodec.decode>
 

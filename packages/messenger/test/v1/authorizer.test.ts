@@ -1,14 +1,9 @@
 import { CEPH_FEATURES_ALL, CephFeature, EntityType } from '@cephwire/codec'
-import {
-  AuthRefusedError,
-  ConnectionFaultError,
-  FeatureMismatchError,
-  FrameIntegrityError,
-  connect
-} from '@cephwire/messenger'
+import { AuthRefusedError, ConnectionFaultError, FrameIntegrityError, connect } from '@cephwire/messenger'
 import { accept } from '@cephwire/messenger/accept'
 import { createFakeClock, transportPair } from '@cephwire/messenger/testing'
 import { expect } from 'chai'
+import { FeatureMismatchError } from '../../src/errors.js'
 import { monAddrV1 as osdAddr, clientAddr } from '../accept/support/scripted-client.js'
 import { failure, nextMessage } from '../support/attack.js'
 import { scriptedAuthenticator } from '../support/authenticators.js'

@@ -7,8 +7,6 @@
     addr     = [ "v1:" | "v2:" | "any:" ] IP [ ":" port ] [ "/" nonce ]       IPv6 in brackets when a port follows
 */
 import { canonicalHost, isIPv4, isIPv6 } from '@cephwire/codec'
-import { copyData } from '@cephwire/internal'
-import { checkCall } from '../call-options.js'
 import { ConfigError, DnsError } from '../errors.js'
 import { MON_PORT_LEGACY, MON_PORT_MSGR2, NamedMonitors, nonameAt, resolveNames, systemLookup } from './monitors.js'
 import type { EntityAddr, EntityAddrType, EntityAddrvec } from '@cephwire/codec'
@@ -178,11 +176,8 @@ export interface ResolvedMonitors {
  */
 export async function resolveMonHost(
   candidates: readonly MonHostCandidate[],
-  options: ResolveMonHostOptions = {}
+  { lookup = systemLookup, signal }: ResolveMonHostOptions = {}
 ): Promise<ResolvedMonitors> {
-  checkCall(options, { lookup: 'function', signal: 'signal' }, 'resolveMonHost')
-  const { lookup = systemLookup, signal } = options
-  candidates = copyData(candidates)
   const names = candidates.flatMap(candidate => (candidate.kind === 'name' ? [candidate.name] : []))
   const results = await resolveNames(names, lookup, signal)
   const monitors = new NamedMonitors()

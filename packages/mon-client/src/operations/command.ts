@@ -43,7 +43,7 @@ export interface CommandReply<Result = unknown> {
   /**
    * Parses the output as JSON. A command line such as `'status'` returns plain text, as with `ceph`; send `{ prefix:
    * 'status', format: 'json' }` instead. Integers above 2⁵³ lose precision, so use `text()` where that matters.
-   * @throws CommandOutputError if the output is not JSON
+   * @throws MonClientError `ERR_CEPH_COMMAND_OUTPUT` if the output is not JSON
    */
   json<T = Result>(): T
 }

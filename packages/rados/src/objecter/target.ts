@@ -53,7 +53,7 @@ export interface Target {
  * Calculates the target PG and OSD of an op: `Objecter::_calc_target()`.
  *
  * @returns the target; a TimeoutCause if the op cannot be sent now; undefined if the pool is not in the map
- * @throws CrushPlacementError; CodecError
+ * @throws MapError `ERR_CEPH_MAP_CRUSH`; CodecError
  */
 export function calcTarget(map: OSDMap, spec: TargetSpec): Target | TimeoutCause | undefined {
   const { oid, isKeepalive = false } = spec

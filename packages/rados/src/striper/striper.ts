@@ -60,7 +60,7 @@ export interface StripedStat extends ObjectStat {
  * ```
  *
  * Each call takes several ops, and `timeout` applies to each op. `writeFull()`, `truncate()` and `remove()` lock the object
- * exclusively: an overlapping call fails with EBUSY. Calls reject with StriperFormatError if the layout or size is corrupt.
+ * exclusively: an overlapping call fails with EBUSY. Calls reject with `ERR_CEPH_RADOS_STRIPER` if the layout or size is corrupt.
  */
 export class Striper {
   readonly #pool: Pool

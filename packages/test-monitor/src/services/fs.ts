@@ -1,5 +1,5 @@
 import { encode, Errno } from '@cephwire/codec'
-import { filesystemToJson, fsMapToJson, fsMapUserCodec, mdsMapCodec, mdsStateName } from '@cephwire/maps'
+import { filesystemCodec, fsMapToJson, fsMapUserCodec, mdsMapCodec, mdsStateName } from '@cephwire/maps'
 import { fsMap, fsMapUser, mdsMap } from '@cephwire/messages'
 import { CommandFlag, commandsOf } from '../command/command-table.js'
 import { fail } from '../errors.js'
@@ -74,7 +74,7 @@ const get: CommandHandler = ({ cluster, args, format }) => {
   const name = args.string('fs_name')
   const found = [...cluster.fsmap.map.filesystems.values()].find(({ mdsMap }) => mdsMap.fsName === name)
   if (found === undefined) throw fail(Errno.ENOENT, `filesystem '${name}' not found`)
-  return { output: jsonLine(asJson(filesystemToJson(found)), format) }
+  return { output: jsonLine(asJson(filesystemCodec.json(found)), format) }
 }
 
 const stat: CommandHandler = ({ cluster: { fsmap }, json, format }) => {

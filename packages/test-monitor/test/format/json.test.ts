@@ -1,5 +1,4 @@
-import { formatJson } from '@cephwire/test-monitor'
-import { JsonFormatError } from '../../src/format.js'
+import { formatJson, JsonFormatError } from '../../src/format.js'
 import { expect } from 'chai'
 
 describe('formatJson()', () => {
