@@ -30,9 +30,9 @@ export async function install(published: Package, below: string, npmFlags: reado
 }
 
 /** Exports of an entry point: each key with the `name` of its function or class. */
-export type Exports = readonly (readonly [key: string, name: string])[]
+type Exports = readonly (readonly [key: string, name: string])[]
 
-export const exportsOf = (module: object): Exports =>
+const exportsOf = (module: object): Exports =>
   Object.entries(module)
     .map(([key, value]: [string, unknown]) => [key, typeof value === 'function' ? value.name : typeof value] as const)
     .sort(([a], [b]) => (a < b ? -1 : 1))
@@ -43,14 +43,17 @@ const exportsOf = ${exportsOf.toString()}
 const require = createRequire(import.meta.url)
 const ids = JSON.parse(process.argv[2])
 const imported = await Promise.all(ids.map(id => import(id)))
-const same = ids.filter((id, at) => require(id) === imported[at])
+const same = ids.filter((id, at) => require.resolve(id).endsWith('.js') && require(id) === imported[at])
 console.log(JSON.stringify({ exports: imported.map(exportsOf), same }))
 `
 
-/** Imports and requires each entry point in a process of its own. */
-export async function loadAll({ folder, entries }: Installed): Promise<{ exports: Exports[]; same: string[] }> {
+/** Imports each entry point in a process with the given flags. `same` lists the built ones for which require() agrees. */
+export async function loadAll(
+  { folder, entries }: Installed,
+  flags: readonly string[] = []
+): Promise<{ exports: Exports[]; same: string[] }> {
   writeFileSync(join(folder, 'load.js'), load)
   const ids = JSON.stringify([...entries.keys()])
-  const output = await succeed(folder, process.execPath, '--no-warnings', 'load.js', ids)
+  const output = await succeed(folder, process.execPath, '--no-warnings', ...flags, 'load.js', ids)
   return JSON.parse(output) as { exports: Exports[]; same: string[] }
 }

@@ -6,7 +6,7 @@ import { describeWithCeph, startCluster } from '../../ceph/index.js'
 import { copyRepository, nx, root, run, succeed } from '../repository-copy.js'
 import { buildPackages, publishedPackages, readManifest } from './build-packages.js'
 import { Consumer, EXPECTED_OUTPUT } from './consumer.js'
-import { exportsOf, install, loadAll } from './install.js'
+import { install, loadAll } from './install.js'
 import { packingErrors } from './packing.js'
 import { startRegistry } from './registry.js'
 import { typeErrors, writeTypedProgram } from './types.js'
@@ -223,12 +223,26 @@ describe('a release', function () {
     await expectConsumersWork(['mon-client'])
   })
 
+  it('a release of messenger that renames a function is refused as a feature', async () => {
+    const files = await git('grep', '--files-with-matches', 'openLosslessSession', '--', 'api', 'packages')
+    for (const path of files
+      .trim()
+      .split('\n')
+      .map(file => join(copy, file))) {
+      writeFileSync(path, readFileSync(path, 'utf8').replaceAll('openLosslessSession', 'renamed'))
+    }
+    expect(await refusal({ messenger: 'minor' })).to.include(
+      'no longer has openLosslessSession: its plan has to say major'
+    )
+  })
+
   it('a breaking release of messenger is refused without its dependents', async () => {
     expect(await refusal({ messenger: 'major' })).to.include('@cephwire/auth would be left behind')
   })
 
   it('a breaking release of messenger moves the ranges of its dependents, and consumers update one package at a time', async () => {
     const dependents = ['auth', 'fs', 'mon-client', 'rados', 'test-monitor']
+    await buildPackages(copy, packages)
     await release({ ...Object.fromEntries(dependents.map(name => [name, 'patch'])), messenger: 'major' })
     for (const name of dependents) {
       expect(readManifest(join(copy, 'packages', name)).dependencies, name).to.include({
@@ -284,11 +298,10 @@ describe('a release', function () {
     })
 
     it('import and require() return the same exports as the sources', async () => {
-      const loaded = await Promise.all(libraries.map(loadAll))
-      for (const [at, { entries }] of libraries.entries()) {
-        const ids = [...entries.keys()]
-        const sources = await Promise.all(ids.map(id => import(id) as Promise<object>))
-        expect(loaded[at]).to.deep.equal({ exports: sources.map(exportsOf), same: ids })
+      const fromSource = ['--conditions=@cephwire/source', '--import=@cephwire/tools/typescript']
+      for (const library of libraries) {
+        const { exports } = await loadAll({ ...library, folder: copy }, fromSource)
+        expect(await loadAll(library)).to.deep.equal({ exports, same: [...library.entries.keys()] })
       }
     })
 
