@@ -5,7 +5,7 @@ import { crc32cPortable } from '../src/crc32c.js'
 import { compileCrc32c } from '../src/crc32c-wasm.js'
 
 const script = `
-  const { crc32c, crc32cPortable } = await import('@cephwire/codec')
+  const { crc32c, crc32cPortable } = await import('./src/crc32c.ts')
   const bytes = new Uint8Array(50000).fill(1)
   console.log(crc32c(5, bytes) === crc32cPortable(5, bytes))
 `
