@@ -309,6 +309,21 @@ export function describeTar(testbed: Testbed): void {
       })
     })
 
+    it('an import without owners links to no setuid, setgid or foreign file that is created while it runs', async () => {
+      const { fs, dir } = await testbed.begin({ uid: 5, gid: 6 })
+      const files = { setuid: [5, 0o4755], setgid: [5, 0o2755], foreign: [0, 0o644] } as const
+      for (const [target, [uid, mode]] of Object.entries(files)) {
+        const source = (async function* () {
+          await fs.writeFile(`${dir}/${target}`, '')
+          await fs.chown(`${dir}/${target}`, uid, 6)
+          await fs.chmod(`${dir}/${target}`, mode)
+          yield archiveOf({ name: 'stolen', type: '1', target })
+        })()
+        const error = await errorOf(importTar(fs, source, dir, { sameOwner: false }))
+        expect(error.message).to.include(`${target}, which is not an imported file`)
+      }
+    })
+
     it('an import replaces all files of a directory whose quota has space for one more', async () => {
       const { fs, dir } = await testbed.begin()
       const members = (text: string): Member[] =>
