@@ -151,21 +151,35 @@ export function atHead<T extends ImageCtx>(image: T): T {
   return { ...image, view: header.head, spec: formatSpec(pool.name, pool.namespace, name) }
 }
 
+/** Returns a user snapshot by name, or a snapshot of any namespace by ID, if it exists. */
+export const lookUpSnapshot = ({ snapshots }: Header, snapshot: SnapshotRef): SnapshotState | undefined =>
+  snapshots.find(({ id, kind, name }) =>
+    typeof snapshot === 'string' ? kind === cls.SnapshotKind.User && name === snapshot : id === BigInt(snapshot)
+  )
+
 /**
- * Finds a user snapshot by name, or a snapshot of any namespace by ID.
+ * Returns the result of `lookUpSnapshot()` for a snapshot that must exist.
  * @throws RadosError with ENOENT
  */
 export function findSnapshot(
   { pool, name, header }: Pick<ImageCtx, 'pool' | 'name' | 'header'>,
   snapshot: SnapshotRef
 ): SnapshotState {
-  const found = header.snapshots.find(({ id, kind, name }) =>
-    typeof snapshot === 'string' ? kind === cls.SnapshotKind.User && name === snapshot : id === BigInt(snapshot)
-  )
+  const found = lookUpSnapshot(header, snapshot)
   if (found !== undefined) return found
   const isName = typeof snapshot === 'string'
   const error = imageError('ENOENT', pool, headerOid(header.id), `No such snapshot${isName ? '' : ` id: ${snapshot}`}`)
   throw withSubject(error, formatSpec(pool.name, pool.namespace, name, isName ? snapshot : undefined))
+}
+
+/**
+ * Finds a user snapshot by name or ID.
+ * @throws RadosError with EINVAL for a snapshot in any other namespace
+ */
+export function findUserSnapshot(image: ImageCtx, snapshot: SnapshotRef): SnapshotState {
+  const found = findSnapshot(image, snapshot)
+  if (found.kind === cls.SnapshotKind.User) return found
+  throw imageError('EINVAL', image.pool, headerOid(image.header.id), `Snapshot ${found.name} is not a user snapshot`)
 }
 
 /**

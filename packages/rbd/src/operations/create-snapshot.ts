@@ -10,7 +10,7 @@ import { Protection } from '../cls/lifecycle.js'
 import * as cls from '../cls/rbd.js'
 import { imageError } from '../core/errors.js'
 import { checkWritable, headerOid, opKinds, readHeader, readSnapshots } from '../core/header.js'
-import { findSnapshot } from '../core/image-ctx.js'
+import { findSnapshot, findUserSnapshot, lookUpSnapshot } from '../core/image-ctx.js'
 import { objectMapOid } from '../core/object-map.js'
 import { verifyNotRemoving } from '../core/verify-exists.js'
 import { invalidateMap } from '../io/head-map.js'
@@ -94,7 +94,7 @@ export async function finishSnapshot(
 ): Promise<boolean> {
   const { pool } = image
   const { id, features, snapshots, head } = header
-  const snapshot = snapshots.find(each => each.kind === cls.SnapshotKind.User && each.name === name)
+  const snapshot = lookUpSnapshot(header, name)
   if (snapshot === undefined) return false
   // Watchers that were not notified would modify the snapshot with their writes.
   if (!features.has('exclusive-lock')) await notifyHeaderUpdate(image, options).catch(() => undefined)
@@ -195,17 +195,12 @@ async function addSnapshot(
 export function protectSnapshot(image: OpenImage, snapshot: SnapshotRef, options: OpOptions): Promise<void> {
   const { pool } = image
   return withoutLock(image, options, async operation => {
-    const { header } = operation
-    const { id, features } = header
+    const { id, features } = operation.header
     if (!features.has('layering')) {
       throw imageError('ENOSYS', pool, headerOid(id), 'Protection needs the feature layering')
     }
-    const found = findSnapshot({ ...image, header }, snapshot)
-    const { name, kind } = found
-    if (kind !== cls.SnapshotKind.User) {
-      throw imageError('EINVAL', pool, headerOid(id), `Snapshot ${name} is not a user snapshot`)
-    }
-    if (found.protected) throw imageError('EBUSY', pool, headerOid(id), `Snapshot ${name} is protected`)
+    const found = findUserSnapshot(operation.image, snapshot)
+    if (found.protected) throw imageError('EBUSY', pool, headerOid(id), `Snapshot ${found.name} is protected`)
     const status = cls.setProtection({ snapshot: found.id, status: Protection.Protected })
     await cls.addUpdates(operation.headerOp(), status).run(operation.options)
   })

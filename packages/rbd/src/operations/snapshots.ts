@@ -8,7 +8,7 @@ import { Protection } from '../cls/lifecycle.js'
 import * as cls from '../cls/rbd.js'
 import { imageError, throwAfterCleanup, withSubject } from '../core/errors.js'
 import { headerOid } from '../core/header.js'
-import { findSnapshot, openImageCtx, refreshImageCtx } from '../core/image-ctx.js'
+import { findUserSnapshot, lookUpSnapshot, openImageCtx, refreshImageCtx } from '../core/image-ctx.js'
 import { CHILDREN_OID, childrenOf, format1Children, isStaleChild, poolOf } from '../core/linked-images.js'
 import { withLock, withoutLock } from '../lock/maintenance.js'
 import { flatten } from './flatten.js'
@@ -19,16 +19,6 @@ import type { SnapshotState } from '../core/header.js'
 import type { ImageCtx } from '../core/image-ctx.js'
 import type { ParentSnapshot } from '../core/linked-images.js'
 import type { OpenImage } from '../lock/maintenance.js'
-
-/**
- * Finds a user snapshot by name or ID.
- * @throws RadosError with EINVAL for a snapshot in any other namespace
- */
-function findUserSnapshot(image: ImageCtx, snapshot: SnapshotRef): SnapshotState {
-  const found = findSnapshot(image, snapshot)
-  if (found.kind === cls.SnapshotKind.User) return found
-  throw imageError('EINVAL', image.pool, headerOid(image.header.id), `Snapshot ${found.name} is not a user snapshot`)
-}
 
 /**
  * Unprotects a snapshot. The intermediate `Unprotecting` state blocks new clones while all pools are searched for
@@ -85,7 +75,7 @@ export function renameSnapshot(
 ): Promise<void> {
   return withoutLock(image, options, async operation => {
     const { id } = findUserSnapshot(operation.image, snapshot)
-    if (operation.header.snapshots.some(each => each.kind === cls.SnapshotKind.User && each.name === name)) {
+    if (lookUpSnapshot(operation.header, name) !== undefined) {
       throw imageError('EEXIST', image.pool, headerOid(image.header.id), `Snapshot ${name} already exists`)
     }
     await cls.addUpdates(operation.headerOp(), lifecycle.renameSnapshot({ id, name })).run(operation.options)
@@ -117,9 +107,7 @@ export async function forceRemoveSnapshot(given: OpenImage, snapshot: SnapshotRe
   const options = { signal, timeout }
   const image = await refreshImageCtx(given, options)
   const { rados, pool, header } = image
-  const found = header.snapshots.find(({ id, kind, name }) =>
-    typeof snapshot === 'string' ? kind === cls.SnapshotKind.User && name === snapshot : id === BigInt(snapshot)
-  )
+  const found = lookUpSnapshot(header, snapshot)
   if (found === undefined) return removeSnapshot(image, snapshot, options)
   const parent = { rados, pool, id: header.id, snapshot: found.id }
   const clones: ImageCtx[] = []

@@ -3,12 +3,11 @@
 
   The end snapshot is created last, so it does not exist after an interrupted import or a truncated or corrupt diff.
 */
-import { SnapshotKind } from '../cls/rbd.js'
 import { bulkKinds } from '../core/bulk.js'
 import { imageError } from '../core/errors.js'
 import { endOf } from '../core/extents.js'
 import { headerOid } from '../core/header.js'
-import { refreshImageCtx } from '../core/image-ctx.js'
+import { lookUpSnapshot, refreshImageCtx } from '../core/image-ctx.js'
 import { assertHead, asSoleWriter } from '../lock/maintenance.js'
 import { createSnapshot, finishSnapshot, protectSnapshot } from '../operations/create-snapshot.js'
 import { resize } from '../operations/resize.js'
@@ -80,9 +79,7 @@ export async function importDiff(image: OpenImage, input: Input, options: Import
  * @throws RadosError with EINVAL if the start snapshot does not exist; with EEXIST if the end snapshot does
  */
 export function checkSnapshots({ pool, header }: ImageCtx, { from, to }: DiffHeader): SnapshotState | undefined {
-  const [start, end] = [from, to].map(wanted =>
-    header.snapshots.find(({ kind, name }) => kind === SnapshotKind.User && name === wanted)
-  )
+  const [start, end] = [from, to].map(name => (name === undefined ? undefined : lookUpSnapshot(header, name)))
   const oid = headerOid(header.id)
   if (from !== undefined && start === undefined) {
     throw imageError('EINVAL', pool, oid, `The start snapshot '${from}' does not exist in the image`)
