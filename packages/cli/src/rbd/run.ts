@@ -1,4 +1,5 @@
 import { isError } from '@cephwire/codec'
+import { systemClock } from '@cephwire/internal'
 import { resolveConfig } from '@cephwire/mon-client'
 import { connect } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
@@ -21,6 +22,9 @@ import type { Io } from '../io.js'
 import type { RbdFlags, RbdLine } from './arguments.js'
 import type { Commands } from './command.js'
 import type { Target } from './target.js'
+
+/** Time in milliseconds for which a stalled cluster may hold up a command after ^C. */
+const INTERRUPT_GRACE_MS = 3000
 
 /**
  * Runs an `rbd` subcommand: validates the command line, connects, and calls the handler from the command table.
@@ -53,7 +57,16 @@ export async function runRbd({ flags, line }: RbdLine, io: Io): Promise<number> 
     return ExitCode.Ok
   }
   const execute = async (mon: MonClient): Promise<number> => {
-    const rados = await connect({ mon, onStall: waitOutStalls('rbd', io) })
+    const waits = waitOutStalls('rbd', io)
+    let deadline: number | undefined
+    const onStall: typeof waits = cause => {
+      if (waits(cause)) return true
+      // Writes to an image cannot be aborted. As after SIGKILL, the next client that needs the lock fences this one.
+      deadline ??= systemClock.now() + INTERRUPT_GRACE_MS
+      if (systemClock.now() >= deadline) queueMicrotask(() => void rados.destroy())
+      return false
+    }
+    const rados = await connect({ mon, onStall })
     try {
       // The name, the header and the object map of an image are read in turn, each from another OSD.
       rados.preconnect()

@@ -1,4 +1,5 @@
 import { dirname } from 'node:path'
+import { Readable } from 'node:stream'
 import { run } from '@cephwire/cli'
 import { systemClock } from '@cephwire/internal'
 import { createTestMonitor } from '@cephwire/test-monitor'
@@ -6,6 +7,7 @@ import { stepTime } from '@cephwire/tools/own-time'
 import { expect } from 'chai'
 import { temporaryDirectory } from '../support/files.js'
 import { fakeIo } from '../support/io.js'
+import type { Io } from '@cephwire/cli'
 import type { TestCluster } from '@cephwire/test-monitor'
 
 describe('Commands in a stalled cluster', () => {
@@ -37,4 +39,45 @@ describe('Commands in a stalled cluster', () => {
       expect(io.stderr.text()).to.equal(`${tool!}: waiting: pool data is full\n`)
     }
   })
+
+  for (const [stall, line] of [
+    ['full', 'snap rollback disk@a'],
+    ['full', 'snap create disk@b'],
+    ['paused', 'import --object-size 4K - new']
+  ] as const) {
+    it(`^C ends rbd ${line} in a ${stall} pool before any timeout${stall === 'full' ? ', and leaves no lock' : ''}`, async () => {
+      const { osdmap } = cluster.state
+      const pool = line.replace(/\W/g, '')
+      osdmap.addPool(pool, { size: 1, pgNum: 1 })
+      const conf = await cluster.writeConf(dirname(file('ceph.conf')))
+      const rbd = (line: string, io: Io = fakeIo()): Promise<number> =>
+        run(['rbd', '-c', conf, '--rbd-default-pool', pool, ...line.split(' ')], io)
+      if (stall === 'full') {
+        const write = 'bench --io-type write --io-total 4K disk'
+        for (const line of ['create disk -s 1', write, 'snap create disk@a', write]) expect(await rbd(line)).to.equal(0)
+        osdmap.updatePool(pool, { flags: new Set(['hashpspool', 'full', 'selfmanaged_snaps']) })
+      }
+      async function* input(): AsyncGenerator<Buffer> {
+        yield Buffer.alloc(8192, 1)
+        while (!(await isLocked('new'))) await systemClock.sleep(200)
+        osdmap.setFlags(['pauserd', 'pausewr'])
+        for (;;) yield await systemClock.sleep(200).then(() => Buffer.alloc(4096, 1))
+      }
+      async function isLocked(image: string): Promise<boolean> {
+        const io = fakeIo()
+        await rbd(`lock ls ${image}`, io)
+        return io.stdout.text() !== ''
+      }
+      const interrupt = new AbortController()
+      const io = fakeIo({ signal: interrupt.signal })
+      const exitCode = rbd(line, { ...io, stdin: Readable.from(input()) })
+      while (io.stderr.text() === '') await systemClock.sleep(200)
+      interrupt.abort()
+      const interruptedAt = systemClock.now()
+      expect(await exitCode, io.stderr.text()).to.equal(4)
+      expect(systemClock.now() - interruptedAt).to.be.below(25_000)
+      if (stall === 'full') expect(await isLocked('disk')).to.equal(false)
+      else expect(io.stderr.text()).to.include('The incomplete image may be left')
+    })
+  }
 })

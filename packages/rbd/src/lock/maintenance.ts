@@ -8,8 +8,8 @@
   to the new owner.
 */
 import { encode } from '@cephwire/codec'
-import { forEachConcurrent, systemClock } from '@cephwire/internal'
-import { ignoreErrno } from '@cephwire/rados'
+import { forEachConcurrent, onAbort, systemClock } from '@cephwire/internal'
+import { ignoreErrno, PoolFullError } from '@cephwire/rados'
 import * as cls from '../cls/rbd.js'
 import { DEFAULT_CONCURRENCY, forEachObject } from '../core/bulk.js'
 import { imageError } from '../core/errors.js'
@@ -367,17 +367,26 @@ export function openLock(
   return ExclusiveLock.open(image, options, { isLongLived, execute })
 }
 
-/** Runs `work` with the lock of a writable handle, or else with a temporary one that is closed afterwards. */
+/**
+ * Runs `work` with the lock of a writable handle, or else with a temporary one that is closed afterwards. The signal cancels the
+ * ops that wait for space, except for the data ops of a handle, which are ordered with its writes.
+ */
 export async function withLock<T>(
   image: OpenImage,
   { signal, timeout }: OpOptions,
   work: (image: WritableImage) => Promise<T>
 ): Promise<T> {
-  if (image.lock !== undefined) return work(image as WritableImage)
+  const run = (lock: ExclusiveLock): Promise<T> =>
+    work({ ...image, lock, pool: image.pool.with({ cancelIfFull: signal }) }).catch((error: unknown) => {
+      if (error instanceof PoolFullError && !('leftover' in error)) signal?.throwIfAborted()
+      throw error
+    })
+  if (image.lock !== undefined) return run(image.lock)
   const lock = await openLock(image, { signal, timeout }, { isLongLived: false })
+  const unsubscribe = onAbort(signal, () => lock.giveUpOnSpace())
   let result: T
   try {
-    result = await work({ ...image, lock })
+    result = await run(lock).finally(unsubscribe)
   } catch (error) {
     lock.giveUpOnSpace()
     // A lock that stays is broken by the next client that needs it.
