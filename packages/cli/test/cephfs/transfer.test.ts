@@ -4,6 +4,7 @@ import * as fs from 'node:fs'
 import { posix } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { Errno } from '@cephwire/codec'
+import { CephFsTimeoutError } from '@cephwire/fs'
 import { itWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { Failures } from '../../src/cephfs/context.js'
@@ -102,6 +103,14 @@ describe('copying between two file systems', () => {
       expect(readTree(to)).to.deep.equal(tree)
       await get([`${from}/`, to])
       expect(readTree(to)).to.deep.equal({ ...tree, from: tree })
+    })
+
+    it('a copy that times out and cannot remove its temporary file names that file', async () => {
+      writeTree(from, { a: 'one' })
+      const timeOut = (): Promise<void> =>
+        Promise.reject(new CephFsTimeoutError({ syscall: 'any' }, 1, { reason: 'slow', hint: 'paused' }))
+      const error = await rejection(get([from, to], { destination: { rename: timeOut, unlink: timeOut } }))
+      expect((error as Error).message).to.include(`cephwire cephfs rm ${to}/${fs.readdirSync(to)[0]!}`)
     })
 
     it('a link to a directory on the command line is followed, also into an existing destination', async () => {

@@ -1,13 +1,14 @@
 /*
   Atomic replacement of one file: the new file gets its name only when it is complete
 */
-import { isError } from '@cephwire/codec'
+import { CephError, isError } from '@cephwire/codec'
 import { forEachConcurrent, temporaryName, toBuffer, withoutZeroBlocks } from '@cephwire/internal'
 import { joinPath } from './file-system.js'
 import type { Extent, FileSystem, NewFile, Times } from './file-system.js'
 
 /** Number of writes in flight for one file. */
 const WRITE_CONCURRENCY = 4
+const LEFTOVER = '. Temporary files may be left: remove them, as with cephwire cephfs rm '
 
 /** Location of a file that is about to be written. */
 export interface Target {
@@ -72,8 +73,12 @@ export async function replaceWith(
     })
     await fs.rename(temporary, path)
   } catch (error) {
-    // The first error is the one to report. A file that stays behind is recognizable by its name.
-    await fs.unlink(temporary).catch(() => undefined)
+    await fs.unlink(temporary).catch((failure: unknown) => {
+      // A timeout or an eviction. One error may have ended the copies of many files.
+      const isLeft = failure instanceof CephError && failure.code.startsWith('ERR_')
+      if (isLeft && error instanceof CephError && !error.message.includes(LEFTOVER))
+        error.message += LEFTOVER + temporary
+    })
     throw error
   }
 }
