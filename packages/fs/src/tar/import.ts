@@ -72,7 +72,7 @@ interface Directory {
  * Extracts an archive in the pax, ustar or GNU format into a directory, which is created if it is missing. Entries get exactly
  * the owners, modes, times and ACLs of the archive, and its xattrs. An existing file is replaced only by a complete one.
  *
- * The first error ends the import. The entries before it stay, and no incomplete file does.
+ * The first error ends the import. The entries before it stay, and incomplete files are removed if the cluster replies.
  *
  * @param source the bytes of the archive, such as a Readable, which is destroyed after an error
  * @throws ArchiveError if the archive is truncated or damaged, or has an absolute path, `..`, `.snap`, a path through a
