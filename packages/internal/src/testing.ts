@@ -51,14 +51,15 @@ interface Sleeper {
  * microtasks have run.
  */
 function createClock(now: number, settle: () => Promise<void>): VirtualClock {
-  /** Pending timers, sorted by due time. Timers with the same due time are in creation order. */
-  const sleepers: Sleeper[] = []
+  /** Pending timers, in creation order, which is also the order of those with the same due time. */
+  const sleepers = new Set<Sleeper>()
 
   /** Fires the next timer that is due by `end`. Returns false if there is none. */
   const wakeNext = (end: number): boolean => {
-    const next = sleepers[0]
+    let next: Sleeper | undefined
+    for (const each of sleepers) if (next === undefined || each.until < next.until) next = each
     if (next === undefined || next.until > end) return false
-    sleepers.shift()
+    sleepers.delete(next)
     now = Math.max(now, next.until)
     next.wake()
     return true
@@ -67,13 +68,13 @@ function createClock(now: number, settle: () => Promise<void>): VirtualClock {
   return {
     now: () => now,
     get sleepers() {
-      return sleepers.length
+      return sleepers.size
     },
     sleep: (millis, { signal } = {}) =>
       abortable(signal, wake => {
         const sleeper = { until: now + Math.max(0, millis), wake }
-        sleepers.splice(sleepers.findLastIndex(({ until }) => until <= sleeper.until) + 1, 0, sleeper)
-        return () => void sleepers.splice(sleepers.indexOf(sleeper), 1)
+        sleepers.add(sleeper)
+        return () => void sleepers.delete(sleeper)
       }),
     async run(promise, limit = Infinity) {
       const end = now + limit
@@ -82,7 +83,7 @@ function createClock(now: number, settle: () => Promise<void>): VirtualClock {
       promise.then(note, note)
       for (await settle(); !outcome.settled; await settle()) {
         if (wakeNext(end)) continue
-        const why = sleepers.length === 0 ? 'no timers are pending' : `${limit} ms have passed`
+        const why = sleepers.size === 0 ? 'no timers are pending' : `${limit} ms have passed`
         throw new Error(`The promise does not settle: ${why}`)
       }
       return promise
