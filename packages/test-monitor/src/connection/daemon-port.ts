@@ -72,16 +72,16 @@ export class DaemonPort {
     return [...this.#connections]
   }
 
+  /** Listens on new ports. Another socket may have taken the previous ones, and clients read the address from a map. */
   async open(): Promise<void> {
     const { listen, host } = this.#context
     const protocols: Protocol[] = this.#init.hasMsgr1 === true ? ['msgr2', 'msgr1'] : ['msgr2']
     for (const protocol of protocols) {
-      const at = { host, port: this.#portNumbers[protocol] }
-      const port = await listen(at, transport => void this.#serve(transport, protocol)).catch(
+      const port = await listen({ host, port: 0 }, transport => void this.#serve(transport, protocol)).catch(
         async (cause: unknown) => {
           await this.close()
           const name = `${entityTypeName(this.#init.service)}.${this.#init.id}`
-          throw new TestMonitorError(`${name} cannot listen on ${host} port ${at.port}`, { cause })
+          throw new TestMonitorError(`${name} cannot listen on ${host}`, { cause })
         }
       )
       this.#ports.push(port)
