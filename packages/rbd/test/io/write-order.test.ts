@@ -1,3 +1,4 @@
+import { stepTime } from '@cephwire/tools/own-time'
 import { expect } from 'chai'
 import { rejectionOf } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'
@@ -80,7 +81,9 @@ describe('writes concurrent with in-flight operations', () => {
     await base.at('s').clone('rbd/clone', { format: 2 })
     await f.pool.remove(`rbd_header.${base.id}`)
     const clone = await f.rbd.open('rbd/clone', { writable: true })
-    expect(await rejectionOf(clone.writeZeroes({ length: 5 }))).to.include({ code: 'ENOENT' })
+    // The write first waits 30 s for a flatten that may be about to detach the parent.
+    const restoreTime = stepTime(100)
+    expect(await rejectionOf(clone.writeZeroes({ length: 5 })).finally(restoreTime)).to.include({ code: 'ENOENT' })
   })
 
   for (const first of ['read', 'write'] as const) {
