@@ -66,6 +66,9 @@ const app = await Application.bootstrap({
   groupOrder: ['Guides', 'Packages', 'Modules', '*', 'Project'],
   navigation: { includeGroups: true, includeFolders: false },
   navigationLinks: { GitHub: REPOSITORY },
+  headings: { readme: false },
+  // That page lacks the types that extend a type alias, so their links to it would be broken.
+  includeHierarchySummary: false,
   searchInDocuments: true,
   highlightLanguages: ['bash', 'console', 'css', 'html', 'ini', 'javascript', 'json', 'typescript', 'yaml'],
   // Inherited comments of Node's streams link to members that this reference does not have.
