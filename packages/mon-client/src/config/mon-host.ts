@@ -153,7 +153,7 @@ function parseNumber(text: string, max: number, what: string, pos: number): numb
   return Number(text)
 }
 
-export interface ResolveMonHostOptions {
+interface ResolveMonHostOptions {
   /** Function that resolves a host name to all of its addresses. Default: `dns.lookup()`. */
   readonly lookup?: Lookup | undefined
   readonly signal?: AbortSignal | undefined

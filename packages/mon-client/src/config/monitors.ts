@@ -1,4 +1,4 @@
-import { raceSignal } from '@cephwire/internal'
+import { forEachConcurrent, raceSignal } from '@cephwire/internal'
 import { formatEntityAddr, isError } from '@cephwire/codec'
 import { DnsError } from '../errors.js'
 import type { EntityAddr, EntityAddrvec } from '@cephwire/codec'
@@ -97,15 +97,10 @@ export async function resolveNames(
   signal?: AbortSignal
 ): Promise<ReadonlyMap<string, LookupResult>> {
   const results = new Map<string, LookupResult>()
-  const queue = [...new Set(names)]
-  const work = async (): Promise<void> => {
-    for (let name = queue.shift(); name !== undefined; name = queue.shift()) {
-      results.set(name, await resolveName(name, lookup, signal))
-    }
-  }
-  await Promise.all(Array.from({ length: Math.min(MAX_CONCURRENT_LOOKUPS, queue.length) }, work))
+  const resolve = async (name: string): Promise<unknown> => results.set(name, await resolveName(name, lookup, signal))
+  await forEachConcurrent(new Set(names), resolve, MAX_CONCURRENT_LOOKUPS)
   // Return the results in input order, not in completion order.
-  return new Map([...new Set(names)].map(name => [name, results.get(name)!]))
+  return new Map(names.map(name => [name, results.get(name)!]))
 }
 
 async function resolveName(name: string, lookup: Lookup, signal?: AbortSignal): Promise<LookupResult> {

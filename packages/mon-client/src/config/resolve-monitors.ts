@@ -35,10 +35,8 @@ export async function resolveMonitors(
   checkCall(options, dnsSrvOptions, 'resolveMonitors')
   const [source, origin] = [copyData(config.monitorSource), config.sources['monitors']]
   switch (source.kind) {
-    case 'mon_host': {
-      const { lookup, signal } = options
-      return resolveMonHost(parseSetting(source.text, origin), { lookup, signal })
-    }
+    case 'mon_host':
+      return resolveMonHost(parseSetting(source.text, origin), options)
     case 'mon_addr':
       return { monitors: source.monitors, errors: [] }
     case 'dns_srv':
@@ -239,7 +237,6 @@ async function findRecords({ service, domain }: DnsSrvName, options: DnsSrvOptio
   const names = suffixes.map(suffix => (suffix === '' ? bare : `${bare}.${suffix}`))
   const errors: unknown[] = []
   for (const name of names) {
-    /** The target "." means that the service is unavailable (RFC 2782). Node returns it as ''. */
     try {
       // The target "." says that the service is not there (RFC 2782); Node gives it as ''.
       const found = (await raceSignal(resolve(name), signal)).filter(({ name }) => name !== '' && name !== '.')

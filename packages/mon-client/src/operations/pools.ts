@@ -6,12 +6,9 @@ import { changeSnap, createPool, inSteps, listSnaps, nameOrId } from './named-po
 import type { OptionKinds } from '@cephwire/internal'
 import type { MPoolOp, MPoolOpReply } from '@cephwire/messages'
 import type { Message } from '@cephwire/messenger'
-import type { ClientContext } from '../context.js'
 import type { CreatePoolOptions, PoolContext, PoolOpResult, PoolRef, PoolSnapshot } from './named-pools.js'
 import type { BareRequest } from '../requests/request.js'
 import type { RequestOptions } from '../call-options.js'
-
-type PoolOpsContext = PoolContext & Pick<ClientContext, 'calls'>
 
 /**
  * The pool operations of librados. They reject as `command()` does, for example with EPERM or EACCES without write caps
@@ -68,7 +65,7 @@ export interface PoolOps {
 
 const createPoolOptions = { ...requestOptions, crushRule: 'size' } as const satisfies OptionKinds<CreatePoolOptions>
 
-export function createPoolOps(context: PoolOpsContext): PoolOps {
+export function createPoolOps(context: PoolContext): PoolOps {
   const { calls, requests, monmaps } = context
   const ops = poolRequests
   /**
