@@ -17,6 +17,7 @@ import type { MonClient } from '../src/client.js'
 import type { RequestEndDiagnostics } from '../src/diagnostics.js'
 
 const COMMANDS = sized(4000, 100_000)
+const WAITING_COMMANDS = sized(2000, 100_000)
 const RECONNECTS = sized(40, 1000)
 /** The default hunting interval. */
 const HUNTING_INTERVAL_MS = 3000
@@ -140,22 +141,23 @@ describe('Memory leaks of a client', function () {
     }
   })
 
-  it('memory usage stays flat when the commands waiting for the command descriptions exceed the limit on pending requests', async () => {
+  it(`memory usage stays flat when ${WAITING_COMMANDS} commands wait for the command descriptions and are aborted`, async () => {
     const fake = await FakeClient.open()
     fake.reachable = () => false
     await fake.lose()
-    await expectFlat(MAX_WAITING_COMMANDS + 1000, Math.max(COMMANDS, MAX_WAITING_COMMANDS + 1000), async times => {
+    await expectFlat(Math.min(WAITING_COMMANDS, MAX_WAITING_COMMANDS + 1000), WAITING_COMMANDS, async times => {
       const end = new AbortController()
       const asked = Array.from({ length: times }, () =>
         fake.client.command(custom({ prefix: 'coffee brew' }), { signal: end.signal }).catch((error: unknown) => error)
       )
       // Commands beyond the limit are rejected while the others wait.
-      await asked.at(-1)
+      const admitted = Math.min(times, MAX_WAITING_COMMANDS)
+      await Promise.all(asked.slice(admitted))
       const enough = new Error('enough')
       end.abort(enough)
       const errors = await Promise.all(asked)
-      expect(errors.filter(error => error === enough)).to.have.length(MAX_WAITING_COMMANDS)
-      expect(errors.filter(error => error instanceof MonClientFullError)).to.have.length(times - MAX_WAITING_COMMANDS)
+      expect(errors.filter(error => error === enough)).to.have.length(admitted)
+      expect(errors.filter(error => error instanceof MonClientFullError)).to.have.length(times - admitted)
     })
     await fake.client.close()
   })

@@ -345,6 +345,8 @@ describe('Requests', () => {
     const full = await rejection(run())
     expect(full).to.be.instanceOf(MonClientFullError)
     expect(full).to.include({ limit: 4, retryable: true })
+    const shared = requests.waitFor({ operation: 'shared' }, () => Promise.resolve())
+    expect(await rejection(shared)).to.be.instanceOf(MonClientFullError)
     requests.handleReply(1n, reply(1n))
     const next = run()
     requests.handleReply(5n, reply(5n))

@@ -2,7 +2,7 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { PassThrough } from 'node:stream'
 import { mergeDiff } from '@cephwire/rbd'
-import { sampled } from '@cephwire/tools/sweep'
+import { sampled, sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { failOnce, rejectionOf } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'
@@ -210,11 +210,12 @@ describe('Image#importDiff()', () => {
     expect((await target.at('c').read()).equals(expected)).to.equal(true)
   })
 
-  it('importDiff() of an 80 MiB diff can be retried after an interruption near the end of the stream', async function () {
+  it('importDiff() of a diff that is too large to hold can be retried after an interruption near the end of the stream', async function () {
     this.timeout(120_000)
-    const large = assemble('t', text('s'), 's', 80 * MiB, 'w', 0, 80 * MiB, Buffer.alloc(80 * MiB, 'data'), 'e')
+    const size = sized(40, 80) * MiB
+    const large = assemble('t', text('s'), 's', size, 'w', 0, size, Buffer.alloc(size, 'data'), 'e')
     const image = await f.rbd.create('vms/large', 0)
-    await rejectionOf(image.importDiff(streamOf(large.subarray(0, 77 * MiB), MiB)))
+    await rejectionOf(image.importDiff(streamOf(large.subarray(0, size - 3 * MiB), MiB)))
     // Another client writes after the resumed import has compared that place, but before it has the lock.
     const other = await (await f.connect()).rbd.open(image.spec, { writable: true })
     async function* withStrayWrite(): AsyncGenerator<Buffer> {
@@ -226,7 +227,7 @@ describe('Image#importDiff()', () => {
     await other.write('datad')
     await other.close()
     await image.importDiff(streamOf(large, MiB))
-    for (const offset of [0, 70 * MiB, 80 * MiB - 4])
+    for (const offset of [0, size - 10 * MiB, size - 4])
       expect(await image.read({ offset, length: 4, encoding: 'utf8' })).to.equal('data')
   })
 
