@@ -250,7 +250,7 @@ export class Objecter {
     if (reply.redirect !== undefined) return this.#redirect(op, reply.redirect)
     if (reply.result >= 0) return this.#complete(op, reply, data)
     // A replica that cannot serve a read returns EAGAIN: retry on the primary.
-    if (reply.result === -Errno.EAGAIN && op.target!.isReplica) return this.#resubmit(op, { chooseReplica: undefined })
+    if (reply.result === -Errno.EAGAIN && op.wasSentToReplica) return this.#resubmit(op, { chooseReplica: undefined })
     if (reply.result !== -EBLOCKLISTED) return this.#fail(op, errorForResult(reply.result, op.request.ref))
     // The client is fenced. This attempt was not executed, but an earlier one may have been: OSDs check the blocklist first.
     op.attempts--

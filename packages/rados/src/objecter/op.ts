@@ -92,6 +92,8 @@ export class Op implements SessionOp, Timed {
   timeoutCause: TimeoutCause | undefined
   /** Number of times that the op has been sent. */
   attempts = 0
+  /** Whether the last attempt went to a replica. `target` may already be that of the next attempt. */
+  wasSentToReplica = false
   /** The global_id under which the op was first sent. OSDs detect duplicates by global_id and tid. */
   globalId: bigint | undefined
   /** Whether later ops on the same object are blocked behind this op. */
@@ -137,6 +139,7 @@ export function encodeOp(op: Op, features: bigint, globalId: bigint): OutgoingMe
   const { seq, snaps } = snapContext
   const { locator, pg, hash, shard, epoch } = target!
   op.attempts++
+  op.wasSentToReplica = target!.isReplica
   const { type, version, compatVersion, front } = encodeMessage(
     osdOp,
     {

@@ -58,6 +58,28 @@ describe('Replica reads', () => {
     expect(await Promise.all([read(), read(), read()])).to.deep.equal(['old', 'old', 'old'])
   })
 
+  it("a replica's EAGAIN does not fail a read that a new osdmap has meanwhile targeted at the primary", async () => {
+    // Opens the sessions, and ends with the primary's turn, so that the next read goes to the first replica.
+    await Promise.all([read(), read(), read()])
+    cluster.osd(primary).faults = { errno: Errno.EIO }
+    while (await read().catch(() => false));
+    const { osdmap } = cluster.state
+    const { pg } = osdMapObjectToPg(osdmap.map, { pool: pool.id, name: 'a' })!
+    const [, replica, other] = osdMapPgToOsds(osdmap.map, pg).acting
+    cluster.osd(replica!).faults = { errno: EAGAIN, delay: 100 }
+
+    let hold: Promise<void> | undefined = undefined
+    const reading = pool.with({ beforeSend: () => hold }).read('a', 'utf8')
+    for (const osd of [primary, other!]) osdmap.osdDown(osd)
+    // The resend is held until the reply to a later op shows that the EAGAIN has arrived.
+    const later = rados.listPools().then(() => pool.stat('b'))
+    hold = Promise.allSettled([later]).then(() => {
+      cluster.osd(replica!).faults = {}
+      hold = undefined
+    })
+    expect(await reading).to.equal('old')
+  })
+
   it('reads go to the primary after an in-flight write, and for listWatchers() and listClones()', async () => {
     for (const osd of replicas()) cluster.osd(osd).faults = { errno: Errno.EIO }
     const results = [1, 2, 3].map(async i => {
