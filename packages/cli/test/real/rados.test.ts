@@ -316,8 +316,9 @@ for (const release of releasesUnderTest()) {
         await own(['put', 'kept', '-'], 'hello')
         await own(['mksnap', 'xml'])
         await own(['append', 'kept', '-'], '!')
+        // A bench prints <data> only if it lasts a second, which depends on the load.
         const elements = ({ stdout }: RunResult): readonly string[] =>
-          [...new Set(stdout.match(/^ *<.*?>/gm))].filter(tag => tag !== ' <seq>')
+          [...new Set(stdout.replaceAll(/<data>.*?<\/data>/gs, '').match(/^ *<.*?>/gm))].filter(tag => tag !== ' <seq>')
         for (const line of ['df', 'listsnaps kept', 'bench 1 write -b 4096 --max-objects 20']) {
           const words = ['-p', pools.own, '-f', 'xml-pretty', ...line.split(' ')]
           const real = elements(await theirs(words))
