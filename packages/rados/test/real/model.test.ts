@@ -28,12 +28,30 @@ const settings = {
   bluestore_block_size: String(1 << 30)
 }
 
+/**
+ * Commits an osdmap epoch every second, until the returned function is called. The child of a split PG has a read lease
+ * of 0 s until its next epoch (`PeeringState::readable_interval`), so it stays `laggy` and replies to no client, librados
+ * included. The manager may split PGs after the thrashing has ended.
+ */
+function advanceEpochs(cluster: Cluster): () => Promise<void> {
+  const stop = new AbortController()
+  const loop = async (): Promise<void> => {
+    while (!stop.signal.aborted) await Promise.all([cluster.ask('osd unset noout'), sleep(1000)])
+  }
+  const done = loop()
+  return () => {
+    stop.abort()
+    return done
+  }
+}
+
 for (const release of releasesUnderTest()) {
   const trouble = 'OSDs are marked down and out, frozen and killed, and PGs split'
   describeWithCeph(`objects while ${trouble} (${release})`, { release, programs }, () => {
     let cluster: Cluster
     let rados: Rados
     let pool: Pool
+    let stopEpochs: () => Promise<void>
 
     before(async () => {
       cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 3, settings })
@@ -44,8 +62,10 @@ for (const release of releasesUnderTest()) {
       await cluster.ask('osd pool set data min_size 1')
       rados = await connect({ conf: cluster.conf, msMode: 'secure', timeout: 0 })
       pool = (await rados.openPool('data')).with({ readPolicy: 'balanced' })
+      stopEpochs = advanceEpochs(cluster)
     })
     afterEach(async () => {
+      await stopEpochs()
       await rados.close()
       await cluster.ask('osd pool delete data data --yes-i-really-really-mean-it')
     })
