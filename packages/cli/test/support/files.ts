@@ -1,4 +1,5 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { randomBytes } from 'node:crypto'
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
@@ -7,7 +8,9 @@ import { join } from 'node:path'
  * the file.
  */
 export function temporaryDirectory(): (name: string, content?: string | Uint8Array) => string {
-  const directory = mkdtempSync(join(tmpdir(), 'cephwire-cli-'))
+  const directory = join(tmpdir(), `cephwire-cli-${randomBytes(6).toString('hex')}`)
+  // Not at once: mocha runs no `after` hook for a suite that is filtered out.
+  before(() => mkdirSync(directory, { mode: 0o700 }))
   after(() => rmSync(directory, { recursive: true, force: true }))
   return (name, content) => {
     const path = join(directory, name)
