@@ -3,8 +3,8 @@ import { mkdtempSync, readFileSync, readdirSync, rmSync, symlinkSync, writeFileS
 import { tmpdir } from 'node:os'
 import { basename, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
-import blankTypes from 'ts-blank-space'
 import { startCluster } from '../ceph/index.js'
+import { strip } from '../typescript/strip.mjs'
 import { compare } from './report.js'
 import { startSlowLink } from './slow-link.js'
 import type { Figure, Result } from './report.js'
@@ -31,7 +31,7 @@ export function makeDirectory(checkout: string): string {
   // Each checkout has the programs for its own API.
   const programs = resolve(checkout, 'tools/programs/bench')
   for (const name of readdirSync(programs).map(file => basename(file, '.mts'))) {
-    writeFileSync(join(directory, `${name}.mjs`), blankTypes(readFileSync(join(programs, `${name}.mts`), 'utf8')))
+    writeFileSync(join(directory, `${name}.mjs`), strip(readFileSync(join(programs, `${name}.mts`), 'utf8')))
   }
   return directory
 }

@@ -59,7 +59,7 @@ export async function runJobs(jobs, { verbose = false, strict = false } = {}) {
   mkdirSync(CACHE, { recursive: true })
   const directory = mkdtempSync(join(CACHE, 'test-run-'))
   process.once('exit', () => rmSync(directory, { recursive: true, force: true }))
-  const imports = await prepare(directory)
+  const imports = await bundleLibraries(directory)
 
   const progress = new Progress(jobs.length)
   const results = new Map()
@@ -89,10 +89,8 @@ export async function runJobs(jobs, { verbose = false, strict = false } = {}) {
   process.exitCode = failed > 0 ? 1 : 0
 }
 
-/** Strips the types of all sources and bundles the libraries. Returns the URL of each bundled entry point. */
-async function prepare(directory) {
-  const shards = Math.min(CORES, 4)
-  await Promise.all(Array.from({ length: shards }, (_, i) => node(['tools/typescript/strip-all.mjs', i, shards])))
+/** Bundles the libraries. Returns the URL of each bundled entry point. */
+async function bundleLibraries(directory) {
   const code = await node([...FROM_SOURCE, 'tools/runner/bundle-libraries.mts', directory])
   if (code === 0) return JSON.parse(readFileSync(join(directory, 'imports.json'), 'utf8'))
   console.log('failed: the libraries could not be bundled\n0 passed, 1 failed')

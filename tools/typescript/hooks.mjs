@@ -19,5 +19,5 @@ export function resolve(specifier, context, next) {
 export async function load(url, context, next) {
   if (!SOURCE.test(url)) return next(url, context)
   const { source } = await next(url, { ...context, format: 'module' })
-  return { format: 'module', shortCircuit: true, source: `${strip(source.toString())}\n//# sourceURL=${url}` }
+  return { format: 'module', shortCircuit: true, source: `${strip(source.toString(), url)}\n//# sourceURL=${url}` }
 }

@@ -1,1 +1,1 @@
-export function strip(source: string): string
+export function strip(source: string, filename?: string): string

@@ -1,6 +1,6 @@
 /**
- * Strips types with ts-blank-space and caches the result on disk. Loading the parser and parsing the project takes four
- * seconds per process, and a test run starts more than a hundred processes.
+ * Replaces types with spaces, so that stack traces need no source map, and caches the result on disk: a test run starts
+ * more than a hundred processes. Later versions of Node use the same library for this.
  */
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
@@ -10,21 +10,28 @@ import { fileURLToPath } from 'node:url'
 
 const require = createRequire(import.meta.url)
 
-/** The cache directory is named after both versions, since other versions may strip differently. */
-const versions = ['ts-blank-space', 'typescript'].map(name => {
-  const file = new URL(`../../node_modules/${name}/package.json`, import.meta.url)
-  return JSON.parse(readFileSync(file, 'utf8')).version
-})
-const kept = fileURLToPath(new URL(`../../node_modules/.cache/stripped/${versions.join('-')}`, import.meta.url))
+// Another version may strip differently.
+const { version } = require('@swc/wasm-typescript/package.json')
+const kept = fileURLToPath(new URL(`../../node_modules/.cache/stripped/${version}`, import.meta.url))
 mkdirSync(kept, { recursive: true })
 
-export function strip(source) {
+export function strip(source, filename) {
   const file = join(kept, createHash('sha256').update(source).digest('hex'))
   if (existsSync(file)) return readFileSync(file, 'utf8')
-  const stripped = require('ts-blank-space').default(source)
+  const stripped = transform(source, filename)
   // Write atomically: other processes may be reading the cache.
   const temporary = `${file}.${process.pid}`
   writeFileSync(temporary, stripped)
   renameSync(temporary, file)
   return stripped
+}
+
+function transform(source, filename) {
+  const { transformSync } = require('@swc/wasm-typescript')
+  try {
+    return transformSync(source, { mode: 'strip-only', module: true, filename }).code
+  } catch (cause) {
+    // The library throws plain objects.
+    throw new SyntaxError(`${cause.filename}:${cause.startLine}: ${cause.message}\n${cause.snippet}`, { cause })
+  }
 }

@@ -65,10 +65,10 @@ describe('Pool#list()', () => {
   })
 
   it('list({ slice }) returns each object in exactly one slice', async () => {
-    for (const of of [1, 2, 3, 7, 64]) {
+    for (const count of [1, 2, 3, 7, 64]) {
       const parts = await Promise.all(
-        Array.from({ length: of }, (_, number) =>
-          collect(pool.list({ allNamespaces: true, slice: { index: number, count: of } }))
+        Array.from({ length: count }, (_, index) =>
+          collect(pool.list({ allNamespaces: true, slice: { index, count } }))
         )
       )
       expect(parts.flat()).to.deep.equal(all)
