@@ -57,7 +57,7 @@ function extract() {
           messageCallback: message => (message.handled = message.logLevel !== 'error')
         })
         if (!succeeded) throw new Error(`API Extractor failed for ${entry.name}`)
-        return [fileName(entry), sortInferred(signaturesOf(readFileSync(join(scratch, fileName(entry)), 'utf8')))]
+        return [fileName(entry), signaturesOf(readFileSync(join(scratch, fileName(entry)), 'utf8'))]
       })
     )
   } finally {
@@ -67,9 +67,6 @@ function extract() {
 
 /** Drops the lines about release tags and doc comments, which change no signature. */
 const signaturesOf = report => report.replaceAll(/^ *\/\/ (@public|\(undocumented\)|\(No @packageDoc).*\n/gm, '')
-
-/** Sorts the members of inferred types, which are not indented. Their order differs between a clean and an incremental build. */
-const sortInferred = report => report.replaceAll(/(^readonly .*;\n)+/gm, members => members.split(/^/m).sort().join(''))
 
 const reports = extract()
 if (check) {
