@@ -191,7 +191,8 @@ export async function runModel(init: ModelInit): Promise<ModelCounts> {
     const begun = step(oid)
     // Only the completion of the read itself may unblock writes to the object.
     const reads = read.has(oid)
-    const one = begun.finally(() => {
+    // A failed op stays in `running`, so that it ends the run even if another op has just won the race.
+    const one = begun.then(() => {
       busy.set(oid, busy.get(oid)! - 1)
       if (reads) read.delete(oid)
       running.delete(one)
