@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { expect } from 'chai'
 import { runJob } from '../runner/run.mjs'
-import { strip } from '../typescript/strip.mjs'
 import { root } from '../workspace.mjs'
 import type { Result } from '../runner/summary.mjs'
 
@@ -19,8 +18,6 @@ describe('a job of the test runner', function () {
   async function run(texts: Readonly<Record<string, string>>): Promise<Result> {
     const files = Object.entries(texts).map(([name, text]) => {
       writeFileSync(join(directory, name), text)
-      // Fills the cache, so that the job need not load the TypeScript parser.
-      strip(text)
       return join(directory, name)
     })
     return await runJob({ row: 'tools', name: 'a job', directory: 'tools', files }, join(directory, 'results.json'))
@@ -30,7 +27,7 @@ describe('a job of the test runner', function () {
     ['throws', "const reason: string = 'no such thing'\nthrow new Error(reason)\n", 'Error: no such thing'],
     ['imports a file that is not there', "import './gone.js'\n", "Cannot find module '.*gone"],
     ['imports a name that is not there', "import { gone } from 'node:fs'\ngone()\n", "export named 'gone'"],
-    ['is no TypeScript', 'const one: number = )\n', "Unexpected token '\\)'"]
+    ['is no TypeScript', 'const one: number = )\n', ':1: Expression expected']
   ] as const) {
     it(`a job fails with the error and the name of a file that ${what}`, async () => {
       const { failures } = await run({ 'broken.test.ts': text })

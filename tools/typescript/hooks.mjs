@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { strip } from './strip.mjs'
 
 const SOURCE = /\.m?ts$/
@@ -10,14 +10,14 @@ const bundles = new Map(Object.entries(JSON.parse(process.env.CEPHWIRE_BUNDLES |
 export function resolve(specifier, context, next) {
   if (bundles.has(specifier)) return { url: bundles.get(specifier), format: 'module', shortCircuit: true }
   if (/^\.{1,2}\/.*\.m?js$/.test(specifier) && SOURCE.test(context.parentURL ?? '')) {
-    const source = specifier.replace(/js$/, 'ts')
-    if (existsSync(new URL(source, context.parentURL))) return next(source, context)
+    const source = new URL(specifier.replace(/js$/, 'ts'), context.parentURL)
+    if (existsSync(source)) return { url: source.href, format: 'module', shortCircuit: true }
   }
   return next(specifier, context)
 }
 
-export async function load(url, context, next) {
+export function load(url, context, next) {
   if (!SOURCE.test(url)) return next(url, context)
-  const { source } = await next(url, { ...context, format: 'module' })
-  return { format: 'module', shortCircuit: true, source: `${strip(source.toString(), url)}\n//# sourceURL=${url}` }
+  const source = strip(readFileSync(new URL(url), 'utf8'), url)
+  return { format: 'module', shortCircuit: true, source: `${source}\n//# sourceURL=${url}` }
 }
