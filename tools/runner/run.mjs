@@ -113,7 +113,8 @@ function withBundles(job, imports) {
  */
 export async function runJob({ row, name, directory, files, flags = [], env, mayBeEmpty }, file) {
   const started = performance.now()
-  const args = [...MOCHA, '--reporter-option', `output=${file}`, ...flags, ...files]
+  // The jobs keep every core busy, so further threads for garbage collection only cost time.
+  const args = ['--single-threaded-gc', ...MOCHA, '--reporter-option', `output=${file}`, ...flags, ...files]
   const child = spawn(process.execPath, args, {
     cwd: join(root, directory),
     env: { ...process.env, ...env },
