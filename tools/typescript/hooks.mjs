@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { strip } from './strip.mjs'
 
 const SOURCE = /\.m?ts$/
@@ -16,8 +16,8 @@ export function resolve(specifier, context, next) {
   return next(specifier, context)
 }
 
-export function load(url, context, next) {
+export async function load(url, context, next) {
   if (!SOURCE.test(url)) return next(url, context)
-  const source = strip(readFileSync(new URL(url), 'utf8'), url)
-  return { format: 'module', shortCircuit: true, source: `${source}\n//# sourceURL=${url}` }
+  const { source } = await next(url, { ...context, format: 'module' })
+  return { format: 'module', shortCircuit: true, source: `${strip(source.toString(), url)}\n//# sourceURL=${url}` }
 }
