@@ -72,7 +72,7 @@ export function describeStalls(clusterOf: () => Cluster): void {
       }
       for (const { exitCode, stderr } of commands) {
         expect(await exitCode, stderr()).to.equal(0)
-        expect(stderr()).to.match(/^cephfs: waiting: .* paused: run ceph osd unpause\r?\n$/)
+        expect(stderr(), stderr()).to.match(/^cephfs: waiting: .* paused: run ceph osd unpause\r?\n$/)
       }
       for (const { exitCode, stderr } of early) expect(await exitCode, stderr()).to.equal(0)
       const prefixes = IS_FULL_SIZE ? ['early', 'late'] : ['late']

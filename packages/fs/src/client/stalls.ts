@@ -16,7 +16,7 @@ export type StallListener = (cause: { readonly reason: string; readonly hint: st
 
 /** Interval at which a change is repeated while its pool is full. */
 const FULL_RETRY_MS = 1000
-/** Time for which an MDS may still take a pool for full after the osdmap has changed. */
+/** Time for which an MDS may still take a pool for full or paused after the osdmap has changed. */
 const MAP_LAG_MS = 10_000
 
 export class Stalls implements StallPolicy {
@@ -29,6 +29,7 @@ export class Stalls implements StallPolicy {
   /** Settles when the first osdmap has arrived. */
   #following: Promise<void> | undefined
   #metadataFullAt = -Infinity
+  #pausedAt = -Infinity
 
   constructor(rados: Rados, clock: Clock, metadataPool: bigint, listener: StallListener) {
     this.#rados = rados
@@ -43,7 +44,8 @@ export class Stalls implements StallPolicy {
     void this.#follow()
     // The next check has the osdmap.
     if (this.#map === undefined) return false
-    const isPaused = (this.#map.flags & (OSDMapFlag.PAUSERD | OSDMapFlag.PAUSEWR)) !== 0
+    if ((this.#map.flags & (OSDMapFlag.PAUSERD | OSDMapFlag.PAUSEWR)) !== 0) this.#pausedAt = this.#clock.now()
+    const isPaused = this.#clock.now() - this.#pausedAt <= MAP_LAG_MS
     if (isPaused) return this.#listener({ reason: 'paused', hint: 'the OSDs are paused: run ceph osd unpause' })
     // The cap of another client delays requests and grants alike, which is one stall.
     return this.#listener({ ...cause, reason: cause.reason === 'cap' ? 'slow' : cause.reason })

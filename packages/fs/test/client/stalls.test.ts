@@ -36,6 +36,19 @@ describe('a client with onStall', () => {
     expect([stat.state, ...causes]).to.deep.equal(['pending', 'paused: the OSDs are paused: run ceph osd unpause'])
   })
 
+  it('an MDS that is still slow just after a pause is not reported as another stall', async () => {
+    const { scene, causes } = await begin()
+    scene.mds.autoReply.requests = false
+    scene.osds.osdmap.flags = OSDMapFlag.PAUSEWR
+    track(scene.fs.stat('/file'))
+    await scene.settle(MINUTE)
+    scene.osds.osdmap.flags = 0
+    await scene.settle(6000)
+    expect(causes).to.have.lengthOf(1)
+    await scene.settle(MINUTE)
+    expect([...causes].at(-1)).to.match(/^slow: /)
+  })
+
   it('a call times out if it has a timeout of its own, if the listener declines, or if the MDS cannot be reached', async () => {
     for (const kind of ['timeout', 'declined', 'unreachable']) {
       const { scene } = await begin(kind !== 'declined')
