@@ -4,9 +4,9 @@
 */
 import { forEachConcurrent, mapConcurrent, ReadAhead, withoutZeroBlocks } from '@cephwire/internal'
 import { Cap, STAT_RSTAT } from '@cephwire/messages/mds'
-import { sendSetattr, setAttributes } from '../client/attributes.js'
+import { changeXattr, sendSetattr, setAttributes } from '../client/attributes.js'
 import { constants, isDirectory, PERMISSION_BITS, S_ISGID, S_ISUID } from '../core/constants.js'
-import { hasCode } from '../core/errors.js'
+import { hasCode, ignoreCodes } from '../core/errors.js'
 import { STAT_MASK } from '../mds/resolver.js'
 import { CAP_LOST, mapObjects, readObjects, writeObjects } from './objects.js'
 import type { Filepath, InodeStat } from '@cephwire/messages/mds'
@@ -26,6 +26,8 @@ export const CHUNK_BYTES = 4 * 1024 * 1024
 export const CHUNKS_IN_FLIGHT = 4
 /** Largest file that `readFile()` reads, as in Node. */
 const MAX_READ_FILE_BYTES = 2 ** 31 - 1
+/** The xattr with the file capabilities of a program, see capabilities(7). */
+const CAPABILITY_XATTR = 'security.capability'
 
 /** A range of a file that has been read. The parts outside of `extents` are holes. */
 export interface Chunk extends Extent {
@@ -91,6 +93,7 @@ export class FileIo implements Target {
   #extension: Extension | undefined
   /** The quota checks in flight, which run in order. Resolves to the smallest size that they have refused. */
   #quotaChecks: Promise<number> | undefined
+  #hasCapabilityXattr: boolean
   #isClosed = false
 
   constructor(client: Client, { inode, at, file, access, flags, isCreated }: FileIoInit) {
@@ -102,6 +105,7 @@ export class FileIo implements Target {
     this.isCreated = isCreated
     this.appends = (flags & constants.O_APPEND) !== 0
     this.#syncs = (flags & constants.O_DSYNC) !== 0
+    this.#hasCapabilityXattr = inode.xattrs?.has(CAPABILITY_XATTR) === true
   }
 
   /** Returns the size, which includes the completed writes of all clients. */
@@ -326,8 +330,12 @@ export class FileIo implements Target {
     }
   }
 
-  /** Removes setuid and setgid before a user other than root changes the data, as Linux does. */
+  /** Removes file capabilities before the data changes, and setuid and setgid unless the user is root, as Linux does. */
   async #dropPrivileges(call: Call, { mode }: FileState): Promise<void> {
+    if (this.#hasCapabilityXattr) {
+      await ignoreCodes(changeXattr(this.#client, call, this, CAPABILITY_XATTR, undefined), 'ENODATA')
+      this.#hasCapabilityXattr = false
+    }
     const privileges = mode & (S_ISUID | ((mode & constants.S_IXGRP) === 0 ? 0 : S_ISGID))
     if (privileges === 0 || this.#client.identity.uid === 0) return
     await sendSetattr(this.#client, call, this, { mode: mode & PERMISSION_BITS & ~privileges })

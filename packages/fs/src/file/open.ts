@@ -111,8 +111,9 @@ class Opening {
       previous?.countHandle(access, -1)
     }
     const flags = accessFlags(access) | (op === MdsOp.Create ? this.#flags & (O_CREAT | O_EXCL) : 0)
-    // A writer needs the current mode, to drop setuid.
-    const args = encode(openArgs, { ...openArgs.zero, flags, mode, mask: access.writes ? Cap.AuthShared : 0 })
+    // A writer needs the current mode and xattrs, to drop setuid and file capabilities.
+    const mask = access.writes ? Cap.AuthShared | Cap.XattrShared : 0
+    const args = encode(openArgs, { ...openArgs.zero, flags, mode, mask })
     // An MDS of Ceph 20 crashes at the retry of a Create that has found an existing file.
     const isIdempotent = op === MdsOp.Create && (flags & O_EXCL) === 0
     try {

@@ -23,6 +23,8 @@ const STEPS = sized(200, 3000)
 const STEPS_PER_LISTING = 20
 const STEPS_PER_ARCHIVE = 200
 const TAR = "tar --format=posix --numeric-owner --sparse --xattrs --xattrs-include='*' --warning=none"
+/** The xattr that `setcap cap_net_raw=ep` stores. */
+const CAP_NET_RAW = '0100000200200000000000000000000000000000'
 
 const withoutAcls = (entry: Entry): Entry => ({
   ...entry,
@@ -109,6 +111,29 @@ for (const release of releasesUnderTest()) {
           await fs.writeFile('/sizes/c', 'short')
           const sizes = await Promise.all(['a', 'b', 'c'].map(async name => (await fs.stat(`/sizes/${name}`)).size))
           expect(sizes).to.deep.equal([0, 3894, 5])
+        })
+
+        it(`a change of a program's data removes its file capabilities, as in Linux ${version}`, async () => {
+          const { O_WRONLY, O_CREAT, O_TRUNC, O_APPEND } = constants
+          const changes: Record<string, (side: Side, path: string) => Promise<unknown>> = {
+            write: (side, path) => side.write(path, O_WRONLY, 0, 1, 'ff'),
+            append: (side, path) => side.write(path, O_WRONLY | O_CREAT | O_APPEND, 0, 0, 'ff'),
+            overwrite: (side, path) => side.write(path, O_WRONLY | O_CREAT | O_TRUNC, 0, 0, 'ff'),
+            truncate: (side, path) => side.truncate(path, 1),
+            edit: (side, path) => side.describe(path).then(() => side.write(path, O_WRONLY, 0, 1, 'ff')),
+            open: (side, path) => side.write(path, O_WRONLY, 0, 0, '')
+          }
+          for (const [who, side] of Object.entries({ theirs, ours })) {
+            const keeping = []
+            for (const [name, change] of Object.entries(changes)) {
+              const path = `/${who}-${name}`
+              await theirs.write(path, O_WRONLY | O_CREAT, 0o755, 0, '010203')
+              await theirs.setXattr(path, 'security.capability', CAP_NET_RAW)
+              await change(side, path)
+              if ('security.capability' in (await theirs.describe(path)).xattrs) keeping.push(name)
+            }
+            expect(keeping, who).to.deep.equal(['open'])
+          }
         })
 
         it(`in ${STEPS} random changes, Linux ${version} and the client see what the other has made (seed ${SEED})`, async () => {
