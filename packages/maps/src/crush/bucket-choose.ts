@@ -28,6 +28,8 @@ export interface Placement {
   readonly x: number
   /** Reweight of each device, from 0 (out) to 0x10000 (in). */
   readonly weights: ArrayLike<number>
+  /** The devices whose reweights have been read. */
+  readonly tested: Set<number>
   readonly chooseArgs: CrushChooseArgMap | undefined
   readonly budget: CrushBudget
   /** Cache of the pseudorandom permutations of bucket items, keyed by bucket id. */
@@ -71,7 +73,8 @@ const RJENKINS1 = 0
  * Returns whether CRUSH must treat a device as out for the current input. This is never the case at reweight 0x10000,
  * and always the case at reweight 0. Implements CRUSH's `is_out()`.
  */
-export function isOut({ weights, x }: Placement, device: number): boolean {
+export function isOut({ weights, tested, x }: Placement, device: number): boolean {
+  tested.add(device)
   const weight = weights[device] ?? 0
   if (weight >= WEIGHT_IN) return false
   return weight === 0 || (crushHash2(RJENKINS1, x, device) & 0xffff) >= weight
@@ -132,10 +135,14 @@ function chooseTree({ x }: Placement, bucket: OfAlg<3>, r: number): number {
 }
 
 function highest(items: readonly number[], draw: (i: number) => number): number {
-  let [best, maxDraw] = [0, draw(0)]
-  for (let i = 1; i < items.length; i++) {
+  let best = 0
+  let maxDraw = -Infinity
+  for (let i = 0; i < items.length; i++) {
     const drawn = draw(i)
-    if (drawn > maxDraw) [best, maxDraw] = [i, drawn]
+    if (drawn > maxDraw) {
+      best = i
+      maxDraw = drawn
+    }
   }
   return items[best]!
 }
@@ -146,8 +153,8 @@ function chooseStraw({ x }: Placement, { hash, items, straws }: OfAlg<4>, r: num
 
 /** Returns the effective item weights of a straw2 bucket. choose_args can override them for each result `position`. */
 function straw2Weights({ chooseArgs }: Placement, bucket: OfAlg<5>, position: number): readonly number[] {
-  const sets = chooseArgs?.get(bucket.id)?.weightSet ?? []
-  return sets[Math.min(position, sets.length - 1)] ?? bucket.itemWeights
+  const sets = chooseArgs?.get(bucket.id)?.weightSet
+  return sets?.[Math.min(position, sets.length - 1)] ?? bucket.itemWeights
 }
 
 /**

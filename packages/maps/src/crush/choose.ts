@@ -54,7 +54,9 @@ function isAccepted(placement: Placement, item: number, step: FirstnStep, { leav
 
 /** Chooses one more item for a `firstn` step. Returns false if the retries are exhausted. */
 function addOne(placement: Placement, root: CrushBucket, step: FirstnStep, chosen: Chosen, base: number): boolean {
-  let [bucket, failures, local] = [root, 0, 0]
+  let bucket = root
+  let failures = 0
+  let local = 0
   for (;;) {
     spend(placement, 1)
     const r = (base + failures) | 0

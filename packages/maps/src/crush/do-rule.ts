@@ -5,7 +5,7 @@ import { chooseFirstn, chooseIndep } from './choose.js'
 import { countDevices, CrushRuleOp, DEFAULT_CHOOSE_ARGS, isMsrRule } from './map.js'
 import { doMsrRule } from './msr.js'
 import { bucketOf, spend } from './bucket-choose.js'
-import type { CrushMap, CrushRuleStep, CrushTunables } from './map.js'
+import type { CrushMap, CrushRule, CrushRuleStep, CrushTunables } from './map.js'
 import type { CrushBudget, Placement } from './bucket-choose.js'
 
 export interface CrushRuleOptions {
@@ -75,19 +75,27 @@ function choose(
   resultMax: number
 ): number[] {
   const count = arg1 > 0 ? arg1 : arg1 + resultMax
-  const { tries, leafTries } = settings
-  const common = { count, type: arg2, toLeaf: isToLeaf(op), tries }
-  const onceLeaf = placement.map.tunables.chooseleafDescendOnce === 0 ? tries : 1
-  const firstn = { ...common, ...settings, leafTries: leafTries || onceLeaf, stable: settings.stable !== 0 }
-  const indep = { ...common, leafTries: leafTries || 1 }
+  const { tries, leafTries, localTries, localFallbackTries, varyR } = settings
+  const descendsOnce = isIndep(op) || placement.map.tunables.chooseleafDescendOnce !== 0
+  const step = {
+    count,
+    type: arg2,
+    toLeaf: isToLeaf(op),
+    tries,
+    leafTries: leafTries || (descendsOnce ? 1 : tries),
+    localTries,
+    localFallbackTries,
+    varyR,
+    stable: settings.stable !== 0
+  }
   const chosen: number[] = []
   if (count <= 0) return chosen
   for (const item of from) {
     if (item >= 0) continue
     const [root, capacity] = [bucketOf(placement, item), resultMax - chosen.length]
     const below = isFirstn(op)
-      ? chooseFirstn(placement, root, firstn, capacity)
-      : chooseIndep(placement, root, indep, capacity)
+      ? chooseFirstn(placement, root, step, capacity)
+      : chooseIndep(placement, root, step, capacity)
     for (const item of below) chosen.push(item)
   }
   return chosen
@@ -110,13 +118,36 @@ export function crushDoRule(
   x: number,
   resultMax: number,
   weights: ArrayLike<number>,
-  { pool = DEFAULT_CHOOSE_ARGS, budget = { remaining: DEFAULT_BUDGET_DRAWS } }: CrushRuleOptions = {}
+  options: CrushRuleOptions = {}
 ): number[] {
+  return evaluateRule(map, ruleId, x, resultMax, weights, options).devices
+}
+
+export interface RuleResult {
+  readonly devices: number[]
+  /** The devices whose reweights were read. No other reweight affects the result. */
+  readonly tested: readonly number[]
+}
+
+/** Like `crushDoRule()`, but also returns what a cache needs to validate the result. */
+export function evaluateRule(
+  map: CrushMap,
+  ruleId: number,
+  x: number,
+  resultMax: number,
+  weights: ArrayLike<number>,
+  { pool = DEFAULT_CHOOSE_ARGS, budget = { remaining: DEFAULT_BUDGET_DRAWS } }: CrushRuleOptions
+): RuleResult {
   const rule = map.rules[ruleId]
-  if (rule === undefined) return []
+  if (rule === undefined) return { devices: [], tested: [] }
   const chooseArgs = map.chooseArgs.get(pool) ?? map.chooseArgs.get(DEFAULT_CHOOSE_ARGS)
-  const placement: Placement = { map, x, weights, chooseArgs, budget, shuffles: new Map() }
-  if (isMsrRule(rule)) return doMsrRule(placement, rule, resultMax)
+  const placement: Placement = { map, x, weights, tested: new Set(), chooseArgs, budget, shuffles: new Map() }
+  const devices = isMsrRule(rule) ? doMsrRule(placement, rule, resultMax) : doClassicRule(placement, rule, resultMax)
+  return { devices, tested: [...placement.tested] }
+}
+
+function doClassicRule(placement: Placement, rule: CrushRule, resultMax: number): number[] {
+  const { map } = placement
   const settings = defaults(map.tunables)
   const result: number[] = []
   let chosen: readonly number[] = []

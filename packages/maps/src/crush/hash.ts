@@ -20,7 +20,9 @@ const words = new Int32Array(6)
 const [A, B, C, D, XX, YY] = [0, 1, 2, 3, 4, 5] as const
 
 function mix(left: number, right: number, hash: number): number {
-  let [a, b, c] = [words[left]!, words[right]!, hash]
+  let a = words[left]!
+  let b = words[right]!
+  let c = hash
   a = (a - b - c) ^ (c >>> 13)
   b = (b - c - a) ^ (a << 8)
   c = (c - a - b) ^ (b >>> 13)

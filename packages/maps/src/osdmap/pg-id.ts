@@ -38,11 +38,18 @@ export const oldPgText: WireType<string, string> = {
   min: 8
 }
 
-/** Compares two digit strings without leading zeros numerically. */
-const byNumber = (a: string, b: string): number => a.length - b.length || (a < b ? -1 : a > b ? 1 : 0)
-
-/** Compares two formatted PG ids in pg_t order: by pool, then by seed. */
+/** Compares two formatted PG ids in pg_t order: by pool, then by seed. Neither has leading zeros, so longer is greater. */
 export function comparePgText(a: string, b: string): number {
-  const [x, y] = [a.indexOf('.'), b.indexOf('.')]
-  return byNumber(a.slice(0, x), b.slice(0, y)) || byNumber(a.slice(x), b.slice(y))
+  const dot = a.indexOf('.')
+  return (
+    dot - b.indexOf('.') || compareDigits(a, b, 0, dot) || a.length - b.length || compareDigits(a, b, dot, a.length)
+  )
+}
+
+function compareDigits(a: string, b: string, start: number, end: number): number {
+  for (let i = start; i < end; i++) {
+    const order = a.charCodeAt(i) - b.charCodeAt(i)
+    if (order !== 0) return order
+  }
+  return 0
 }

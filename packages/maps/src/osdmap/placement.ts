@@ -1,36 +1,54 @@
 /*
   Mapping of PGs to OSDs                     src/osd/OSDMap.cc, src/osd/osd_types.cc
+
+  CRUSH is the expensive step, and most epochs cannot change its result. So all epochs with the same CRUSH map share a cache of
+  results, each of which records the inputs that it depends on. Upmaps, OSD states and pg_temp are applied for each epoch.
 */
-import { decode, formatPgId } from '@cephwire/codec'
+import { formatPgId } from '@cephwire/codec'
 import { immutable } from '@cephwire/codec/struct'
 import { CRUSH_ITEM_NONE } from '../crush/choose.js'
-import { crushMapCodec } from '../crush/codec.js'
-import { crushDoRule } from '../crush/do-rule.js'
+import { evaluateRule } from '../crush/do-rule.js'
 import { crushHash2 } from '../crush/hash.js'
 import { crushDistance } from '../crush/location.js'
 import { OSD_IN, OsdState, PoolFlag } from './flags.js'
 import { PoolType } from './pool/pool.js'
+import { decodeCrush } from './versions.js'
 import type { PgId } from '@cephwire/codec'
 import type { CrushLocation } from '../crush/location.js'
 import type { CrushMap } from '../crush/map.js'
 import type { CrushBudget } from '../crush/bucket-choose.js'
+import type { CrushRuleOptions, RuleResult } from '../crush/do-rule.js'
 import type { OSDMap } from './osdmap.js'
 import type { PgPool } from './pool/pool.js'
 
-/** The parts of an osdmap that PG placement needs, decoded once per map. */
+/** The parts of an osdmap that PG placement needs. */
 interface PlacementState {
+  /** Identifies the osdmap in the cache, without retaining it. */
+  readonly id: symbol
   readonly crush: CrushMap
   /** Reweight of each OSD, indexed by OSD id. */
   readonly weights: readonly number[]
   readonly affinities: readonly number[]
   readonly states: readonly number[]
-  /** Cache of computed PG mappings, keyed by formatted PG id. Computing a mapping takes about 50 µs. */
-  readonly placed: Map<string, PgOsds>
+  /** Cache of CRUSH results, keyed by formatted PG id. */
+  readonly cache: Map<string, CachedPg>
 }
 
-/** Maximum number of PG mappings to cache per osdmap. */
-const MAX_CACHED_PGS = 16_384
+/** The CRUSH result of a PG, with its inputs. */
+interface CachedPg extends RuleResult {
+  readonly rule: number
+  readonly seed: number
+  readonly size: number
+  /** Reweight of each OSD in `tested`. */
+  readonly weights: readonly (number | undefined)[]
+  /** The PG's mapping in the osdmap that was used last. */
+  last: { readonly id: symbol; readonly mapping: PgOsds } | undefined
+}
 
+/** Maximum number of PGs in a cache. A full cache is cleared, so that PGs that are no longer used make way. */
+const MAX_CACHED_PGS = 65_536
+
+const caches = new WeakMap<CrushMap, PlacementState['cache']>()
 const stateCache = new WeakMap<OSDMap, PlacementState>()
 
 /**
@@ -41,12 +59,16 @@ const stateCache = new WeakMap<OSDMap, PlacementState>()
 export function placementState(map: OSDMap): PlacementState {
   const cached = stateCache.get(map)
   if (cached !== undefined) return cached
+  const crush = decodeCrush(map.crush)
+  const cache = caches.get(crush) ?? new Map<string, CachedPg>()
+  caches.set(crush, cache)
   const state = {
-    crush: decode(crushMapCodec, map.crush),
-    weights: [...map.osdWeight],
-    affinities: [...map.osdPrimaryAffinity],
-    states: [...map.osdState],
-    placed: new Map()
+    id: Symbol(),
+    crush,
+    weights: map.osdWeight,
+    affinities: map.osdPrimaryAffinity,
+    states: map.osdState,
+    cache
   }
   stateCache.set(map, state)
   return state
@@ -101,12 +123,14 @@ const isMarkedOut = ({ weights }: PlacementState, osd: number): boolean => weigh
 function applyUpmap(map: OSDMap, osds: PlacementState, pg: string, raw: readonly number[]): readonly number[] {
   const upmap = map.pgUpmap.get(pg)
   if (upmap?.some(osd => isMarkedOut(osds, osd))) return raw
+  const items = map.pgUpmapItems.get(pg)
+  const primary = map.pgUpmapPrimaries.get(pg)
+  if (items === undefined && primary === undefined) return upmap ?? raw
   const placed = [...(upmap ?? raw)]
-  for (const { from, to } of map.pgUpmapItems.get(pg) ?? []) {
+  for (const { from, to } of items ?? []) {
     const at = placed.indexOf(from)
     if (at >= 0 && !placed.includes(to) && !isMarkedOut(osds, to)) placed[at] = to
   }
-  const primary = map.pgUpmapPrimaries.get(pg)
   const at = primary === undefined || !osds.weights[primary] ? -1 : placed.indexOf(primary, 1)
   if (at > 0) [placed[0], placed[at]] = [placed[at]!, placed[0]!]
   return placed
@@ -138,7 +162,7 @@ function applyPrimaryAffinity(
   const primary = up.find(osd => isPresent(osd) && !isRejectedAsPrimary(osds, seed, osd)) ?? up.find(isPresent)
   if (primary === undefined) return { osds: up, primary: -1 }
   const at = up.indexOf(primary)
-  return { osds: canShift ? [primary, ...up.slice(0, at), ...up.slice(at + 1)] : up, primary }
+  return { osds: canShift && at > 0 ? [primary, ...up.slice(0, at), ...up.slice(at + 1)] : up, primary }
 }
 
 /** The raw, up and acting sets of a PG. In an erasure-coded pool, CRUSH_ITEM_NONE marks a missing shard. */
@@ -172,6 +196,7 @@ const UNMAPPED: PgOsds = immutable({ raw: [], up: [], upPrimary: -1, acting: [],
  * each removed OSD is replaced with CRUSH_ITEM_NONE.
  */
 function filterOsds(osds: readonly number[], canShift: boolean, isKept: (osd: number) => boolean): readonly number[] {
+  if (osds.every(isKept)) return osds
   return canShift ? osds.filter(isKept) : osds.map(osd => (isKept(osd) ? osd : CRUSH_ITEM_NONE))
 }
 
@@ -188,6 +213,8 @@ function toShardOrder({ flags, size, nonprimaryShards }: PgPool, temp: readonly 
 /**
  * Maps a PG to its raw, up and acting sets. Implements `OSDMap::pg_to_up_acting_osds()`.
  *
+ * CRUSH runs again for a PG only if an epoch has changed one of its inputs. Results are shared, so do not modify them.
+ *
  * @returns The sets and their primaries. The sets are empty if the pool does not exist.
  * @throws CodecError if the CRUSH map or the pool is malformed.
  * @throws MapError `ERR_CEPH_MAP_CRUSH` if CRUSH cannot place the PG.
@@ -195,26 +222,49 @@ function toShardOrder({ flags, size, nonprimaryShards }: PgPool, temp: readonly 
 export function osdMapPgToOsds(map: OSDMap, pg: PgId, options: PgToOsdsOptions = {}): PgOsds {
   const pool = map.pools.get(pg.pool)
   if (pool === undefined) return UNMAPPED
-  const { placed } = placementState(map)
+  const state = placementState(map)
   const id = formatPgId({ pool: pg.pool, seed: pgSeedOf(pool, pg.seed) })
-  const cached = placed.get(id)
-  if (cached !== undefined) return cached
-  const found = computeMapping(map, pool, pg, id, options)
-  if (placed.size < MAX_CACHED_PGS) placed.set(id, found)
-  return found
+  let cached = state.cache.get(id)
+  if (cached?.last?.id === state.id) return cached.last.mapping
+  const seed = placementSeed(pool, pg.pool, pg.seed)
+  if (cached === undefined || !hasSameInputs(cached, state, pool, seed)) {
+    cached = runCrush(state, pool, seed, { ...options, pool: pg.pool })
+    if (state.cache.size >= MAX_CACHED_PGS) state.cache.clear()
+    state.cache.set(id, cached)
+  }
+  cached.last = { id: state.id, mapping: computeMapping(map, pool, id, cached) }
+  return cached.last.mapping
+}
+
+function runCrush({ crush, weights }: PlacementState, pool: PgPool, seed: number, options: CrushRuleOptions): CachedPg {
+  const { crushRule: rule, size } = pool
+  const { devices, tested } = evaluateRule(crush, rule, seed, size, weights, options)
+  // A slice has no spare capacity, which keeps the cache small.
+  return {
+    devices: devices.slice(),
+    tested,
+    weights: tested.map(osd => weights[osd]),
+    rule,
+    seed,
+    size,
+    last: undefined
+  }
+}
+
+function hasSameInputs(cached: CachedPg, { weights }: PlacementState, pool: PgPool, seed: number): boolean {
+  if (cached.rule !== pool.crushRule || cached.size !== pool.size || cached.seed !== seed) return false
+  return cached.tested.every((osd, i) => weights[osd] === cached.weights[i])
 }
 
 /**
- * Computes the mapping of a PG, bypassing the cache.
+ * Computes the mapping of a PG from its CRUSH result.
  *
  * @param id Formatted PG id.
  */
-function computeMapping(map: OSDMap, pool: PgPool, pg: PgId, id: string, options: PgToOsdsOptions): PgOsds {
+function computeMapping(map: OSDMap, pool: PgPool, id: string, { devices, seed }: CachedPg): PgOsds {
   const osds = placementState(map)
   const canShift = pool.type !== PoolType.Erasure
-  const seed = placementSeed(pool, pg.pool, pg.seed)
-  const placed = crushDoRule(osds.crush, pool.crushRule, seed, pool.size, osds.weights, { ...options, pool: pg.pool })
-  const raw = filterOsds(placed, canShift, osd => exists(osds, osd))
+  const raw = filterOsds(devices, canShift, osd => exists(osds, osd))
   const upOsds = filterOsds(applyUpmap(map, osds, id, raw), canShift, osd => isUp(osds, osd))
   const { osds: up, primary: upPrimary } = applyPrimaryAffinity(osds, seed, upOsds, canShift)
 

@@ -1,9 +1,20 @@
 import { parsePgId } from '@cephwire/codec'
-import { CRUSH_ITEM_NONE, createPgPool, osdMapPgToOsds, PoolFlag, PoolType } from '@cephwire/maps'
+import { createRandom } from '@cephwire/codec/testing'
+import {
+  applyIncremental,
+  CRUSH_ITEM_NONE,
+  createOsdMapIncremental,
+  OSD_IN,
+  OsdState,
+  createPgPool,
+  osdMapPgToOsds,
+  PoolFlag,
+  PoolType
+} from '@cephwire/maps'
 import { expect } from 'chai'
 import { randomPlacement } from './random-placement.js'
 import { readText } from './support.js'
-import type { OSDMap } from '@cephwire/maps'
+import type { OSDMap, OSDMapIncremental } from '@cephwire/maps'
 
 const NONE = CRUSH_ITEM_NONE
 
@@ -49,5 +60,80 @@ describe('osdMapPgToOsds()', () => {
     }
     const { acting, actingPrimary } = osdMapPgToOsds(map, { pool: 1n, seed: 0 })
     expect({ acting, actingPrimary }).to.deep.equal({ acting: [3, 1, 0, 2], actingPrimary: 3 })
+  })
+})
+
+describe('the placement cache', () => {
+  const next = (map: OSDMap, changes: Partial<OSDMapIncremental>): OSDMap =>
+    applyIncremental(map, createOsdMapIncremental({ fsid: map.fsid, epoch: map.epoch + 1, ...changes }))
+  const pgsOf = ({ pools }: OSDMap): string[] =>
+    [...pools].flatMap(([id, { pgNum }]) => Array.from({ length: pgNum }, (_, seed) => `${id}.${seed.toString(16)}`))
+
+  /** Places every PG, and returns the number of PGs for which CRUSH ran. */
+  function countCrushRuns(map: OSDMap): number {
+    return pgsOf(map).filter(id => {
+      const budget = { remaining: 1e6 }
+      osdMapPgToOsds(map, parsePgId(id), { budget })
+      return budget.remaining < 1e6
+    }).length
+  }
+
+  it('CRUSH does not run again after an epoch that changes pg_temp, upmaps, OSD states or snapshots', () => {
+    const map = randomPlacement(1, 20)
+    expect(countCrushRuns(map)).to.equal(77)
+    const changed = next(map, {
+      newPgTemp: new Map([['1.0', [1, 2]]]),
+      newPgUpmapItems: new Map([['1.1', [{ from: 1, to: 2 }]]]),
+      newState: new Map([[1, OsdState.UP]]),
+      newPools: new Map([[1n, { ...map.pools.get(1n)!, snapSeq: 5n }]])
+    })
+    expect(countCrushRuns(changed)).to.equal(0)
+  })
+
+  it('after a reweight, CRUSH runs again only for the PGs that it had tried to place on that OSD', () => {
+    const map = randomPlacement(1, 20)
+    countCrushRuns(map)
+    const osd = osdMapPgToOsds(map, { pool: 1n, seed: 0 }).raw[0]!
+    expect(countCrushRuns(next(map, { newWeight: new Map([[osd, 0]]) }))).to.be.within(1, 50)
+  })
+
+  it('cached placements equal uncached ones after each kind of change, in the new epoch and in the old one', () => {
+    const random = createRandom(2)
+    let map = randomPlacement(2, 20)
+    const osd = (): number => random.below(map.maxOsd)
+    const pool = (fields: object): Partial<OSDMapIncremental> => ({
+      newPools: new Map([[1n, { ...map.pools.get(1n)!, ...fields }]])
+    })
+    const changes: (() => Partial<OSDMapIncremental>)[] = [
+      () => ({
+        newWeight: new Map([
+          [osd(), 0],
+          [osd(), OSD_IN / 3]
+        ])
+      }),
+      () => ({ newWeight: new Map(map.osdWeight.map((_, osd) => [osd, OSD_IN])) }),
+      () => ({
+        newState: new Map([
+          [osd(), OsdState.UP],
+          [osd(), OsdState.EXISTS]
+        ])
+      }),
+      () => ({ newPrimaryAffinity: new Map([[osd(), 0]]), newPgTemp: new Map([['1.3', [osd()]]]) }),
+      () => pool({ size: 2 }),
+      () => pool({ crushRule: 1 }),
+      () => pool({ pgNum: 40 }),
+      () => pool({ pgpNum: 40 }),
+      () => pool({ flags: 0n }),
+      () => ({ crush: randomPlacement(3, 20).crush }),
+      () => ({ newMaxOsd: 4 })
+    ]
+    const placeAll = (map: OSDMap): string[] => pgsOf(map).map(id => printed(map, id))
+    for (const change of changes) {
+      const old = map
+      const before = placeAll(old)
+      map = next(old, change())
+      expect(placeAll(map)).to.deep.equal(placeAll({ ...map, crush: Uint8Array.from(map.crush) }))
+      expect(placeAll(old)).to.deep.equal(before)
+    }
   })
 })
