@@ -1,5 +1,6 @@
 import { availableParallelism, loadavg } from 'node:os'
 import { performance } from 'node:perf_hooks'
+import { setImmediate } from 'node:timers/promises'
 import { install } from '@sinonjs/fake-timers'
 
 /**
@@ -31,6 +32,51 @@ export function stepTime(stepMs = 1): () => void {
   return () => {
     clearInterval(steps)
     clock.uninstall()
+  }
+}
+
+/** Time that passes only on request, and then jumps from timer to timer. */
+export interface SimulatedTime {
+  advance(millis: number): Promise<void>
+  /** Advances the time until the promise settles, for at most ten minutes. */
+  run<T>(promise: Promise<T>): Promise<T>
+  /** Advances the time like `run()`, and returns the milliseconds that have passed. */
+  measure(promise: Promise<unknown>): Promise<number>
+}
+
+const MAX_SIMULATED_RUN_MS = 600_000
+
+/** Simulates setTimeout(), Date and the system clock in the calling suite. For clients and servers on a memory network. */
+export function useSimulatedTime(): SimulatedTime {
+  let clock: ReturnType<typeof install>
+  before(() => {
+    clock = install({
+      now: Date.now(),
+      toFake: ['setTimeout', 'clearTimeout', 'hrtime', 'Date'],
+      shouldClearNativeTimers: true
+    })
+  })
+  after(() => clock.uninstall())
+
+  async function measure(promise: Promise<unknown>): Promise<number> {
+    const start = clock.now
+    const settled: { at?: number } = {}
+    void Promise.allSettled([promise]).then(() => (settled.at = clock.now))
+    for (;;) {
+      // Work that waits for setImmediate() takes no time.
+      for (let turn = 0; turn < 4; turn++) await setImmediate()
+      if (settled.at !== undefined) break
+      if (clock.now - start > MAX_SIMULATED_RUN_MS) throw new Error('The promise has not settled in simulated time')
+      clock.next()
+    }
+    await promise
+    return settled.at - start
+  }
+
+  return {
+    measure,
+    run: promise => measure(promise).then(() => promise),
+    advance: async millis => void (await measure(new Promise(resolve => setTimeout(resolve, millis))))
   }
 }
 

@@ -102,7 +102,7 @@ export type TimeoutReason =
   | 'paused'
   /** The OSD has sent a backoff, for example while it recovers the object. */
   | 'backoff'
-  /** The OSD cannot be reached. */
+  /** There is no connection to the OSD: it cannot be reached, or the handshake fails. */
   | 'unreachable'
   /** The op was sent, and the OSD has not replied. */
   | 'slow'
@@ -117,6 +117,8 @@ export interface TimeoutCause {
   readonly osds: readonly number[]
   /** Human-readable description of the probable cause. */
   readonly hint: string
+  /** Error of the last attempt to connect to the OSD, or of the last connection. */
+  readonly cause?: unknown
 }
 
 /** `ERR_CEPH_RADOS_TIMEOUT`: an operation has not completed within its timeout. */
@@ -128,7 +130,10 @@ export class RadosTimeoutError extends RadosError implements TimeoutCause {
   readonly hint: string
 
   constructor(ref: ObjectRef, timeout: number, cause: TimeoutCause, mayHaveExecuted: boolean) {
-    super(Errno.ETIMEDOUT, ref, `Timed out after ${timeout} ms: ${cause.hint}`, { mayHaveExecuted })
+    super(Errno.ETIMEDOUT, ref, `Timed out after ${timeout} ms: ${cause.hint}`, {
+      mayHaveExecuted,
+      ...(cause.cause !== undefined && { cause: cause.cause })
+    })
     this.reason = cause.reason
     this.pg = cause.pg
     this.osds = cause.osds
@@ -172,14 +177,15 @@ export class RadosClosedError extends RadosError {
 
 /** `ENOENT`: no pool has this name or id. */
 export class PoolNotFoundError extends RadosError {
-  constructor(ref: ObjectRef, mayHaveExecuted = false) {
-    super(Errno.ENOENT, ref, 'No such pool', { mayHaveExecuted })
+  constructor(ref: ObjectRef, mayHaveExecuted = false, what = 'No such pool') {
+    super(Errno.ENOENT, ref, what, { mayHaveExecuted })
   }
 }
 
 /**
- * `ERR_CEPH_RADOS_POOL_DELETED`: the pool was deleted after it was opened. `errno` is -ENOENT, as in librados, but
- * `code` differs, so that a check for `error.code === 'ENOENT'` does not mistake a deleted pool for a missing object.
+ * `ERR_CEPH_RADOS_POOL_DELETED`: the pool was deleted after it was opened, or the whole cluster was redeployed or restored.
+ * `errno` is -ENOENT, as in librados, but `code` differs, so that a check for `error.code === 'ENOENT'` does not mistake a
+ * deleted pool for a missing object.
  */
 export class PoolDeletedError extends PoolNotFoundError {
   override readonly code = 'ERR_CEPH_RADOS_POOL_DELETED'
@@ -231,3 +237,5 @@ export const withMayHaveExecuted = (error: unknown): unknown =>
 
 export const closedError: ErrorFactory = (ref, mayHaveExecuted) => new RadosClosedError(ref, mayHaveExecuted)
 export const blocklistedError: ErrorFactory = (ref, mayHaveExecuted) => new BlocklistedError(ref, mayHaveExecuted)
+export const clusterResetError: ErrorFactory = (ref, mayHaveExecuted) =>
+  new PoolDeletedError(ref, mayHaveExecuted, 'The cluster was redeployed or restored: open the pool again')

@@ -3,7 +3,7 @@ import { invalidType, outOfRange } from '@cephwire/internal'
 import { Errno } from '@cephwire/codec'
 import { PoolFlag, PoolType } from '@cephwire/maps'
 import { NO_SNAP, OsdFlag } from '@cephwire/messages/osd-ops'
-import { PoolDeletedError, PoolNotFoundError, RadosError } from './errors.js'
+import { clusterResetError, PoolDeletedError, PoolNotFoundError, RadosError } from './errors.js'
 import { ORDERED } from './objecter/pending-writes.js'
 import * as steps from './steps.js'
 import { traceOp } from './tracing.js'
@@ -25,6 +25,13 @@ export type Overrides = Partial<
   Pick<Request, 'locator' | 'writes' | 'freesSpace' | 'isKeepalive' | 'flags' | 'snapid' | 'linger' | 'since'>
 >
 
+/** A pool as it was looked up. After a cluster reset, which starts a new generation, its ID may belong to another pool. */
+interface PoolIdentity {
+  readonly id: bigint
+  readonly name: string
+  readonly generation: number
+}
+
 const NONE = {}
 /** Request overrides for an op that frees space, and so may be sent to a full pool. */
 export const FREES_SPACE: Overrides = { freesSpace: true }
@@ -44,18 +51,26 @@ export class IoContext {
   readonly name: string
   readonly view: ResolvedView
   readonly locator: ObjectLocator
+  readonly generation: number
 
-  constructor(client: RadosClient, id: bigint, name: string, view: ResolvedView = NONE) {
+  constructor(client: RadosClient, { id, name, generation }: PoolIdentity, view: ResolvedView = NONE) {
     this.client = client
     this.id = id
     this.name = name
+    this.generation = generation
     this.view = view
     this.locator = { pool: id, key: view.locator ?? '', nspace: view.namespace ?? '', hash: -1n }
   }
 
   /** The pool's entry (`pg_pool_t`) in the current osdmap; undefined if the pool has been deleted. */
   get pgPool(): PgPool | undefined {
-    return this.client.objecter.osdmap.newest?.pools.get(this.id)
+    const { newest, generation } = this.client.objecter.osdmap
+    return generation === this.generation ? newest?.pools.get(this.id) : undefined
+  }
+
+  /** Throws PoolDeletedError if the pool was opened before a cluster reset. */
+  throwIfReset(oid = ''): void {
+    if (this.generation !== this.client.objecter.osdmap.generation) throw clusterResetError(this.refOf(oid), false)
   }
 
   /** Required write alignment in bytes: the stripe width of an erasure-coded pool without overwrites, otherwise 1. */
@@ -71,7 +86,7 @@ export class IoContext {
 
   /** Returns a copy of this context that submits its ops through the given client. */
   through(client: RadosClient): IoContext {
-    return new IoContext(client, this.id, this.name, this.view)
+    return new IoContext(client, this, this.view)
   }
 
   /** Runs several ops as a single in-flight call, which `Rados#close()` waits for. */
@@ -183,6 +198,7 @@ export class IoContext {
       {
         owner: client.lifecycle,
         ref,
+        generation: this.generation,
         locator: overrides.locator ?? this.locator,
         oid,
         steps: view.truncation === undefined ? opSteps : this.#withTruncation(opSteps, view.truncation),
@@ -228,8 +244,9 @@ export function findPool(client: RadosClient, pool: string | bigint | number): I
 
 /** Returns an IoContext for a pool, or undefined if the pool is not in the client's current osdmap. */
 export function lookUpPool(client: RadosClient, pool: string | bigint | number): IoContext | undefined {
-  for (const [id, name] of client.objecter.osdmap.newest?.poolNames ?? []) {
-    if (pool === name || pool === id || pool === Number(id)) return new IoContext(client, id, name)
+  const { newest, generation } = client.objecter.osdmap
+  for (const [id, name] of newest?.poolNames ?? []) {
+    if (pool === name || pool === id || pool === Number(id)) return new IoContext(client, { id, name, generation })
   }
   return undefined
 }

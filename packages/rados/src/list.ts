@@ -3,6 +3,7 @@ import { Errno, parsePgId } from '@cephwire/codec'
 import { osdMapObjectToPg } from '@cephwire/maps'
 import { compareHObjects, FIRST_HOBJECT, reverseBits } from '@cephwire/messages/osd-ops'
 import { PoolDeletedError, RadosError } from './errors.js'
+import { splitBits } from './objecter/target.js'
 import { opKinds } from './pool-options.js'
 import * as steps from './steps.js'
 import type { PgId } from '@cephwire/codec'
@@ -136,12 +137,10 @@ function rangeOfSlice({ index, count }: Record<'index' | 'count', number>): Hash
  * has not split yet also covers the range of its future child.
  */
 function rangeOfPg(seed: number, pgNum: number): HashRange {
-  if (seed >= pgNum) return [0, 0]
-  const bits = Math.ceil(Math.log2(pgNum))
-  const half = 2 ** (bits - 1)
-  const isWhole = seed < half && seed + half >= pgNum
+  const bits = splitBits(seed, pgNum)
+  if (bits === undefined) return [0, 0]
   const from = reverseBits(seed)
-  return [from, from + HASH_COUNT / (isWhole ? half : 2 ** bits)]
+  return [from, from + HASH_COUNT / 2 ** bits]
 }
 
 /**

@@ -6,7 +6,7 @@ import { LINGER_RESET } from './objecter/op.js'
 import { opKinds } from './pool-options.js'
 import { settingsOf } from './settings.js'
 import * as steps from './steps.js'
-import { lingerHost, RECONNECT_DELAY_MS, WatchOpcode } from './watch.js'
+import { lingerHost, WatchOpcode } from './watch.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { OptionKinds } from '@cephwire/internal'
 import type { IoContext } from './io-context.js'
@@ -87,7 +87,6 @@ export async function notify(
     } catch (error) {
       // After a resend, watchers may receive the notification twice, as with librados.
       if (error !== LINGER_RESET) throw wasSent ? withMayHaveExecuted(error) : error
-      await systemClock.sleep(RECONNECT_DELAY_MS, signal === undefined ? {} : { signal })
     } finally {
       stop()
       for (const cancel of cancels.reverse()) cancel()

@@ -108,7 +108,8 @@ export class ObjectLock implements AsyncDisposable {
   readonly #unregister: () => void
   /** The global_id under which the lock was granted. The client's global_id changes if its ticket expires. */
   #locker: bigint
-  #timers: (() => void)[] = []
+  #cancelRenewal: (() => void) | undefined
+  #cancelExpiry: (() => void) | undefined
   #released: Promise<void> | undefined
   /** Whether an earlier attempt to release the lock may have succeeded. */
   #mayBeReleased = false
@@ -185,7 +186,10 @@ export class ObjectLock implements AsyncDisposable {
       throw mayBeHeld ? withMayHaveExecuted(error) : error
     }
     this.#isGranted = true
-    if (duration > 0) this.#scheduleRenewal(since)
+    if (duration > 0) {
+      this.#scheduleRenewal(since)
+      this.#scheduleExpiry(since)
+    }
     // The OSD would have refused with EEXIST if an earlier lock with this cookie were still held.
     for (const other of this.#withSameCookie()) if (other.#isGranted) other.#lose(other.#lostError(NOT_HELD))
   }
@@ -201,25 +205,26 @@ export class ObjectLock implements AsyncDisposable {
     )
   }
 
-  /**
-   * Schedules the next renewal after a third of the duration, and the loss of the lock at its expiry.
-   *
-   * @param since time at which the lock was last requested; the OSD starts the duration slightly later
-   */
+  /** Schedules a renewal for a third of the duration after the last request, whether that has been answered by then or not. */
   #scheduleRenewal(since: number): void {
-    const { duration } = this.#request
-    const at = (time: number, callback: () => void): (() => void) =>
-      setTimer(systemClock, time - systemClock.now(), callback)
-    this.#cancelTimers()
-    this.#timers = [
-      at(since + duration / 3, () => void this.#renew()),
-      // A separate timer, because op timeouts are extended after the event loop was blocked.
-      at(since + duration, () => this.#lose(this.#lostError('it was not renewed in time')))
-    ]
+    const delay = since + this.#request.duration / 3 - systemClock.now()
+    this.#cancelRenewal = setTimer(systemClock, delay, () => void this.#renew())
+  }
+
+  /**
+   * Schedules the loss of the lock. An op timeout would not do, because it is extended after the event loop was blocked.
+   *
+   * @param since time of the last request that the OSD has granted; the OSD starts the duration slightly later
+   */
+  #scheduleExpiry(since: number): void {
+    const delay = since + this.#request.duration - systemClock.now()
+    this.#cancelExpiry?.()
+    this.#cancelExpiry = setTimer(systemClock, delay, () => this.#lose(this.#lostError('it was not renewed in time')))
   }
 
   async #renew(): Promise<void> {
     const since = systemClock.now()
+    this.#scheduleRenewal(since)
     try {
       // Other calls of the client may fill the throttle for longer than the lock lasts.
       await this.#host.run([lockStep(this.#request, MUST_RENEW)], {
@@ -227,7 +232,7 @@ export class ObjectLock implements AsyncDisposable {
         timeout: 0,
         isKeepalive: true
       })
-      if (!this.signal.aborted) this.#scheduleRenewal(since)
+      if (!this.signal.aborted) this.#scheduleExpiry(since)
     } catch (cause) {
       if (this.signal.aborted) return
       if (!isErrno(cause, 'ENOENT', 'EBUSY')) return this.#lose(cause)
@@ -325,13 +330,10 @@ export class ObjectLock implements AsyncDisposable {
   }
 
   #end(reason: unknown): void {
-    this.#cancelTimers()
+    this.#cancelRenewal?.()
+    this.#cancelExpiry?.()
     withGivenCookie.get(this.#host.mon)?.delete(this)
     this.#ended.abort(reason)
-  }
-
-  #cancelTimers(): void {
-    for (const cancel of this.#timers.splice(0)) cancel()
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -131,7 +131,7 @@ export class Pool {
     const merged = Object.assign({}, io.view, view)
     const snapshot = merged.snapshot === undefined ? undefined : snapshotId(io, merged.snapshot)
     const client = view.background === true ? io.client.background() : io.client
-    return new Pool(new IoContext(client, io.id, io.name, Object.assign(merged, { snapshot })))
+    return new Pool(new IoContext(client, io, Object.assign(merged, { snapshot })))
   }
 
   /**
@@ -209,6 +209,7 @@ export class Pool {
     if (pool instanceof Pool && pool.fsid !== this.fsid)
       throw invalidValue('The source pool belongs to another cluster')
     const source = pool instanceof Pool ? pool.#io : findPool(this.#io.client, pool)
+    source.throwIfReset(oid)
     const step = steps.copyFrom(oid, source.locator, source.view.snapshot ?? NO_SNAP)
     return this.#io.change('copy', to, step, options).catch((error: unknown) => {
       // The OSD reports a deleted source pool as a missing object.

@@ -308,12 +308,13 @@ export class Rados implements AsyncDisposable {
    * Returns a copy of a Pool whose calls go through this client. Use it inside `keepOpen()` for a pool that was opened
    * earlier.
    *
-   * @throws TypeError for a pool of another client
+   * @throws TypeError for a pool of another client; PoolDeletedError for a pool from before a cluster reset
    */
   bind(pool: Pool): Pool {
     const io = pool instanceof Pool ? contextOf(pool) : undefined
     if (io === undefined) throw invalidType('The pool must be a Pool')
     if (io.client.lifecycle !== this.#client.lifecycle) throw invalidValue('The pool belongs to another client')
+    io.throwIfReset()
     return new Pool(io.through(this.#client))
   }
 

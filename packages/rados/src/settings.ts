@@ -12,12 +12,16 @@ export interface RadosSettings extends ThrottleLimits {
   readonly monTimeout: number
   /** Time that an OSD waits for the replies to a notification: `client_notify_timeout`. */
   readonly replyTimeout: number
+  /** Message priority of ops, by which an OSD divides its time among clients: `osd_client_op_priority`. */
+  readonly priority: number
 }
 
 const DEFAULT_TIMEOUT_MS = 30_000
 const DEFAULT_REPLY_TIMEOUT_SECONDS = 10
 /** Default of osd_default_notify_timeout, which an OSD applies to a notification with the timeout 0. */
 const OSD_REPLY_TIMEOUT_SECONDS = 30
+const DEFAULT_PRIORITY = 63
+const MAX_PRIORITY = 255
 const MAX_INFLIGHT_OPS = 1024
 const MAX_INFLIGHT_BYTES = 100 * 1024 * 1024
 
@@ -44,6 +48,7 @@ function readSettings({ options, commandTimeout, sources }: MonClient['config'])
     timeout,
     monTimeout: sources['commandTimeout'] === 'default' ? defaultMonTimeout : commandTimeout,
     replyTimeout: (replySeconds || OSD_REPLY_TIMEOUT_SECONDS) * 1000,
+    priority: options.integer('osd_client_op_priority', 1, MAX_PRIORITY) ?? DEFAULT_PRIORITY,
     maxInflightOps: options.integer('objecter_inflight_ops') ?? MAX_INFLIGHT_OPS,
     maxInflightBytes: options.size('objecter_inflight_op_bytes') ?? MAX_INFLIGHT_BYTES
   }

@@ -2,7 +2,7 @@
   Watch: the linger op of watch/notify       src/osdc/Objecter.cc, linger_*; src/osd/Watch.cc
 
     WATCH                →             the OSD stores the watch in the object's metadata
-    PING                 →             linger ping, every 5 s; the OSD drops the watch after 30 s without a ping
+    PING                 →             linger ping, every 5 s, answered or not; the OSD drops the watch after 30 s without a ping
                          ←  event 1    a notification
     NOTIFY_ACK           →
     RECONNECT            →             after each new PG interval or connection; notifiers may have timed out meanwhile
@@ -81,8 +81,8 @@ export const WatchOpcode = { Notify: 1, NotifyComplete: 2, Disconnect: 3 } as co
 
 /** Interval between linger pings in milliseconds, as Ceph's Objecter tick. */
 const PING_INTERVAL_MS = 5000
-/** Delay in milliseconds before a watch is reconnected, or a notify resent, after a linger reset. */
-export const RECONNECT_DELAY_MS = 200
+/** Time in milliseconds after which an unanswered ping is forgotten, so that pings do not pile up during a stall. */
+const PING_TIMEOUT_MS = 60_000
 /** Default timeout of the unwatch op in milliseconds. */
 const UNWATCH_TIMEOUT_MS = 2000
 /**
@@ -171,6 +171,7 @@ export class Watch implements AsyncIterableIterator<WatchEvent>, AsyncDisposable
 
   /**
    * Runs the linger loop until the watch is closed: registers the watch, pings it, and reconnects it after each reset.
+   * The loop needs no delay, since its op waits in the OSD's session until that is connected.
    */
   async #runLinger(options: OpOptions, ready: () => void): Promise<void> {
     let isRegistered = false
@@ -192,21 +193,29 @@ export class Watch implements AsyncIterableIterator<WatchEvent>, AsyncDisposable
         ready()
         for (;;) {
           await systemClock.sleep(PING_INTERVAL_MS, { signal })
-          await this.#send(OsdWatchOp.Ping, gen, UNLIMITED)
+          void this.#ping(gen)
         }
       } catch (error) {
         this.#linger.abort(WATCH_ENDED)
         if (this.#hasClosed()) return
         const isLost = isRegistered && (error === WATCH_ENDED || isErrno(error, 'ENOTCONN'))
-        const wasReset = error === LINGER_RESET || hasToReconnect(error)
         if (isLost) this.#confirmedAt = undefined
-        if (!isLost && !wasReset) throw error
+        if (!isLost && error !== LINGER_RESET) throw error
         // Report the gap now, since reconnecting may take long.
         if (wasRegistered && !isInterrupted) this.#events.push({ kind: 'gap' })
         isInterrupted = true
-        if (wasReset) await systemClock.sleep(RECONNECT_DELAY_MS)
-        else isRegistered = false
+        if (isLost) isRegistered = false
       }
+    }
+  }
+
+  /** Sends a linger ping, and interrupts the linger loop if the OSD rejects it. */
+  async #ping(gen: number): Promise<void> {
+    const linger = this.#linger
+    try {
+      await this.#send(OsdWatchOp.Ping, gen, { timeout: PING_TIMEOUT_MS })
+    } catch (error) {
+      if (!(error instanceof RadosTimeoutError)) linger.abort(hasToReconnect(error) ? LINGER_RESET : error)
     }
   }
 
@@ -219,7 +228,7 @@ export class Watch implements AsyncIterableIterator<WatchEvent>, AsyncDisposable
     const sentAt = systemClock.now()
     // Registering may have to write the object. Pings and reconnects are not traced.
     const isKeepalive = op !== OsdWatchOp.Watch
-    const overrides = { linger: this.#linger, since, isKeepalive: isKeepalive }
+    const overrides = { linger: this.#linger, since, isKeepalive }
     await this.#host.run([steps.watch(this.cookie, op, gen)], options, overrides, isKeepalive ? undefined : 'watch')
     this.#confirmedAt = sentAt
   }

@@ -93,7 +93,8 @@ describe('A client that fences another', () => {
     const { cluster } = fixture
     const mon = await connectToMonitors({ monHost: cluster.monHost, key: cluster.adminKey })
     const ignore = (): void => undefined
-    const map = new OSDMapTracker(mon, { onMap: ignore, onError: ignore, onClose: ignore })
+    const map = new OSDMapTracker(mon, { onMaps: ignore, onClusterReset: ignore, onError: ignore, onClose: ignore })
+    map.start()
     try {
       await map.waitForEpoch(1)
       for (let nonce = 1; nonce <= 30; nonce++) {

@@ -66,6 +66,14 @@ describe('ObjectLock', () => {
     expect(times()).to.deep.equal([0, 3000, 6000])
   })
 
+  it('a lock is kept if the reply to each renewal takes more than half of its duration', async () => {
+    const lock = await acquire(9000)
+    replies = [5000, 5000, 5000, 5000, 5000]
+    await clock.tickAsync(15_000)
+    expect(times()).to.deep.equal([0, 3000, 6000, 9000, 12_000, 15_000])
+    expect(lock.signal.aborted).to.equal(false)
+  })
+
   it('lock() renews before it resolves if the reply was so late that the lock may have expired', async () => {
     replies = [10_000]
     const [before] = await Promise.all([acquire(9000).then(times), clock.tickAsync(10_000)])
@@ -86,9 +94,9 @@ describe('ObjectLock', () => {
     expect(held.size).to.equal(0)
   })
 
-  it('lock.signal is aborted when the lock expires while a renewal is in flight', async () => {
+  it('lock.signal is aborted when the lock expires while its renewals are in flight', async () => {
     const lock = await acquire(9000)
-    replies = [60_000]
+    replies = [60_000, 60_000, 60_000]
     await clock.tickAsync(8999)
     expect(lock.signal.aborted).to.equal(false)
     await clock.tickAsync(1)

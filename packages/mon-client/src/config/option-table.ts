@@ -72,6 +72,7 @@ const followed: Readonly<Record<string, Rows>> = {
       'rados_osd_op_timeout',
       'Default of `timeout`, also for rbd and fs. 0 is no limit; if it is unset, the limit is 30 s.'
     ],
+    ['osd_client_op_priority', 'Priority of ops in the queue of an OSD.'],
     ['objecter_inflight_ops objecter_inflight_op_bytes', 'Defaults of `maxInflightOps` and `maxInflightBytes`.'],
     ['rados_replica_read_policy crush_location', 'Defaults of `readPolicy` and `crushLocation`.'],
     ['client_notify_timeout', 'Default of `replyTimeout` of `notify()`.']
@@ -158,7 +159,6 @@ const none: Readonly<Record<string, Rows>> = {
       'crush_location_hook crush_location_hook_timeout',
       'No program is run. Set crush_location to read from the nearest replica.'
     ],
-    ['osd_client_op_priority', 'Ops have the default priority.'],
     ['osd_hit_set_namespace', '`rados import` skips the hit sets of a cache tier in their default namespace only.'],
     ['rados_replica_read_policy_on_objclass', 'Class methods always run on the primary.'],
     [

@@ -14,7 +14,7 @@ import { OsdFlag } from '@cephwire/messages/osd-ops'
 import { Errno } from '@cephwire/codec'
 import { onAbort } from '@cephwire/internal'
 import { PoolFullError } from '../errors.js'
-import { mayHaveExecuted, objectKey } from './op.js'
+import { isSameObject, mayHaveExecuted } from './op.js'
 import { isFull } from './target.js'
 import type { OSDMap } from '@cephwire/maps'
 import type { Op, Request } from './op.js'
@@ -29,10 +29,7 @@ export const bypassesThrottle = (map: OSDMap | undefined, request: Request): boo
 
 /** Returns the ops on the same object that were submitted before `op`. */
 export function opsBefore(op: Op, ops: Iterable<Op>): Op[] {
-  const key = objectKey(op)
-  return [...ops].filter(
-    other => other.tid < op.tid && other.request.oid === op.request.oid && objectKey(other) === key
-  )
+  return [...ops].filter(other => other.tid < op.tid && isSameObject(other, op))
 }
 
 /**

@@ -1,16 +1,16 @@
 /*
   The objecter: sends ops to OSDs, and resends them until they complete       src/osdc/Objecter.cc
 
-  An op is in one of five states (`Op#state`):
+  An op is in one of six states (`Op#state`):
 
-    submit() → throttled → blocked ⇄ sent ⇄ backoff          any state → done
+    submit() → throttled → blocked ⇄ queued ⇄ sent → backoff → queued     any state → done
 
     throttled   It waits in the throttle for capacity.
     blocked     It holds throttle capacity, but cannot be sent: there is no osdmap yet, its PG has no primary, its pool is full or
-                paused, its OSD connection was lost, its `beforeSend` holds it, or an earlier op on its object is blocked. Most
-                ops leave this state at once.
-    sent        It belongs to an OSD session, which has sent it or will send it once connected. A new PG interval moves it to
-                another session, or back to `blocked`.
+                paused, its `beforeSend` holds it, or an earlier op on its object is blocked. Most ops leave this state at once.
+    queued      It belongs to an OSD session, which is not connected or has earlier ops to send.
+    sent        It is on the session's connection. It is queued again if that is lost, and blocked again by an epoch in which
+                its OSD drops it.
     backoff     The OSD has dropped it and sent a backoff. The session resends it on unblock.
     done        Its promise is settled: by a reply, a timeout, an abort or a shutdown.
 
@@ -19,13 +19,21 @@
   Ops on one object stay in order because the first blocked op, the object's blocker, blocks all later ones. full-pool.ts has
   the exceptions. A resent op keeps its tid, so the OSD detects the duplicate and repeats its reply without executing it again.
 */
-import { Errno, formatPgId } from '@cephwire/codec'
+import { Errno } from '@cephwire/codec'
 import { OsdFlag } from '@cephwire/messages/osd-ops'
-import { onAbort, PendingMap, releaseBuffer, setTimer, systemClock } from '@cephwire/internal'
+import { onAbort, PendingMap, releaseBuffer } from '@cephwire/internal'
 import { FrameTooLargeError } from '@cephwire/messenger'
 import { ConfigError } from '@cephwire/mon-client'
-import { blocklistedError, closedError, errorForResult, PoolDeletedError, RadosError } from '../errors.js'
-import { inputBytes } from '../steps.js'
+import {
+  blocklistedError,
+  closedError,
+  clusterResetError,
+  errorForResult,
+  PoolDeletedError,
+  RadosError
+} from '../errors.js'
+import { settingsOf } from '../settings.js'
+import { inputBytes, isUnsized, outputBytes } from '../steps/step.js'
 import { isBlocklisted } from './blocklist.js'
 import * as fullPool from './full-pool.js'
 import { HELD, HeldOps } from './held-ops.js'
@@ -35,6 +43,7 @@ import {
   abortReason,
   connectError,
   encodeOp,
+  isSameObject,
   locateOp,
   mapError,
   mayHaveExecuted,
@@ -46,11 +55,11 @@ import {
   timeoutError
 } from './op.js'
 import { OpDeadlines } from './op-deadlines.js'
-import { GET_VERSION_TIMEOUT_MS, OsdSessions } from './osd-session.js'
+import { OsdSessions } from './osd-sessions.js'
 import { OSDMapTracker } from './osdmap-tracker.js'
 import { PendingWrites } from './pending-writes.js'
 import { Stalls } from './stalls.js'
-import { calcTarget } from './target.js'
+import { calcTarget, failsAllIo, retainTarget } from './target.js'
 import { Throttle } from './throttle.js'
 import type { OSDMap } from '@cephwire/maps'
 import type { MOSDOpReply, MWatchNotify } from '@cephwire/messages'
@@ -68,13 +77,14 @@ const EBLOCKLISTED = Errno.ESHUTDOWN
 /** Callback for the MWatchNotify messages of one watch or notify. */
 export type WatchNotifyListener = (event: MWatchNotify, data: Uint8Array) => void
 
-/** Delay in milliseconds between attempts to connect to an OSD. */
-const RECONNECT_DELAY_MS = 200
 /** Maximum payload of an op in bytes, which is above the OSDs' limit on the object size. */
 const MAX_DATA_BYTES = 256 * 1024 * 1024
 /** Maximum number of OSDs in a cluster of which a few ops are likely to need any one. */
 const MAX_PRECONNECTED_OSDS = 8
 const REDIRECT_FLAGS = OsdFlag.Redirected | OsdFlag.IgnoreCache | OsdFlag.IgnoreOverlay
+
+/** Returns whether an op keeps its place among the ops on its object. Pings and renewals pass all others. */
+const isOrdered = ({ request }: Op): boolean => request.isKeepalive !== true
 
 /** MonClients whose address has been blocklisted. A new objecter on such a MonClient is fenced from the start. */
 const fenced = new WeakSet<MonClient>()
@@ -106,8 +116,8 @@ export class Objecter {
   readonly #lingerOps = new LingerOps()
   /** Listeners of watches and notifies, by cookie. */
   readonly #listeners = new Map<bigint, WatchNotifyListener>()
-  readonly #closing = new AbortController()
   readonly #owners = new Set<OpOwner>()
+  #isClosed = false
   /** Factory of the error for all further ops, set once the client is blocklisted or its MonClient is closed. */
   #stopped: ErrorFactory | undefined
 
@@ -116,18 +126,9 @@ export class Objecter {
     this.limits = limits
     this.#throttle = new Throttle(limits)
     if (fenced.has(mon)) this.#stopped = blocklistedError
-    this.#sessions = new OsdSessions<Op>(mon, this.#closing.signal, {
-      encode: (op, features, globalId) => this.#encode(op, features, globalId),
-      locate: locateOp,
-      onReply: (tid, reply, data) => this.#handleReply(tid, reply, data),
-      onWatchNotify: (event, data) => this.#listeners.get(event.cookie)?.(event, data),
-      onReset: (session, ops, cause) => this.#throttle.pause(() => this.#handleReset(session, ops, cause))
-    })
     this.osdmap = new OSDMapTracker(mon, {
-      onMap: (map, skipped) => {
-        if (isBlocklisted(map, mon.addr)) this.#fence()
-        else this.#throttle.pause(() => this.#scanRequests(map, skipped))
-      },
+      onMaps: (maps, previous) => this.#throttle.pause(() => this.#handleMaps(maps, previous)),
+      onClusterReset: () => this.#throttle.pause(() => this.#abortAll(clusterResetError)),
       onError: error => {
         this.#throttle.pause(() => {
           for (const op of [...this.#ops.values()].reverse()) this.#fail(op, mapError(op, error))
@@ -135,6 +136,18 @@ export class Objecter {
       },
       onClose: () => this.#stop(closedError)
     })
+    this.#sessions = new OsdSessions<Op>(mon, this.osdmap, {
+      encode: (op, features, globalId) => this.#encode(op, features, globalId),
+      locate: locateOp,
+      priority: () => settingsOf(mon).priority,
+      hasLingerOps: session => this.#lingerOps.uses(session),
+      onReply: (tid, reply, data) => this.#handleReply(tid, reply, data),
+      onWatchNotify: (event, data) => this.#listeners.get(event.cookie)?.(event, data),
+      onOsdMap: message => this.osdmap.handleOsdMessage(message),
+      onFault: (session, error, wasConnected) =>
+        this.#throttle.pause(() => this.#handleFault(session, error, wasConnected))
+    })
+    this.osdmap.start()
   }
 
   /**
@@ -148,6 +161,7 @@ export class Objecter {
       const { signal, linger, isKeepalive = false } = request
       signal?.throwIfAborted()
       this.throwIfStopped(request)
+      if (request.generation !== this.osdmap.generation) throw clusterResetError(request.ref, false)
       linger?.signal.throwIfAborted()
       const bytes = inputBytes(request.steps)
       if (bytes > MAX_DATA_BYTES) {
@@ -157,7 +171,11 @@ export class Objecter {
           `${bytes} bytes exceed the maximum op size: write them in parts`
         )
       }
-      const op = new Op(request, bytes, resolve, reject)
+      const budget = {
+        bytes: bytes + outputBytes(request.steps),
+        isUnsized: !request.writes && request.steps.some(isUnsized)
+      }
+      const op = new Op(request, budget, resolve, reject)
       const { cleanups } = op
       if (signal !== undefined) cleanups.push(onAbort(signal, () => this.#fail(op, abortReason(op, signal))))
       if (linger !== undefined) cleanups.push(onAbort(linger.signal, () => this.#fail(op, linger.signal.reason)))
@@ -168,7 +186,7 @@ export class Objecter {
       this.#deadlines.opStarted(op)
       if (op.bypassesThrottle) return this.#admit(op)
       // The throttle calls #admit() synchronously if it has capacity, which is the usual case.
-      op.dequeue = this.#throttle.acquire(bytes, () => this.#admit(op))
+      op.dequeue = this.#throttle.acquire(budget, () => this.#admit(op))
       cleanups.push(op.dequeue)
     })
   }
@@ -181,7 +199,7 @@ export class Objecter {
     this.#dispatch(op)
   }
 
-  /** Sends an op, unless an earlier op on its object is blocked. Called again for each new osdmap and each reconnect. */
+  /** Sends an op, unless an earlier op on its object is blocked. Called again when an op may have become unblocked. */
   #dispatch(op: Op): void {
     const map = this.osdmap.newest
     if (map === undefined || this.#isCancelled(op)) return
@@ -200,40 +218,40 @@ export class Objecter {
     }
   }
 
-  /** Calculates the target of an op, and sends the op unless it was already sent in the current PG interval. */
+  /** Calculates the target of an op, and hands the op to the session of that OSD, unless it already has a session. */
   #sendToTarget(op: Op, map: OSDMap): void {
+    if (op.session !== undefined) return
     let target: Target | TimeoutCause | undefined
     try {
       target = calcTarget(map, op.request)
     } catch (error) {
       return this.#fail(op, mapError(op, error))
     }
-    // The pool is not in this osdmap.
-    if (target === undefined) return void this.#checkPoolDeleted(op, map.epoch)
+    if (target === undefined) return void this.#failWithoutPool(op, map)
     // The op cannot be sent with this osdmap.
     if ('reason' in target) return this.#block(op, target)
+    const session = this.#sessions.get(target.osd)
+    if (target.isReplica && session.lastError !== undefined) {
+      // The osdmap may list a dead replica as up for a long time. The primary serves its reads until a dial succeeds.
+      session.connect()
+      op.request = { ...op.request, chooseReplica: undefined }
+      return this.#sendToTarget(op, map)
+    }
     if (this.#blockerOf(op) === op) this.#blockers.delete(objectKey(op))
     op.timeoutCause = undefined
-    if (op.session !== undefined && op.target?.interval === target.interval) {
-      // A replica read stays with the OSD to which it was sent.
-      op.target = { ...target, osd: op.target.osd, isReplica: op.target.isReplica }
-      return
-    }
-    this.#leaveSession(op)
     op.target = target
-    op.session = this.#sessions.get(target.osd, map)
-    this.#lingerOps.register(op.request, target.interval, op.session)
+    op.session = session
+    this.#lingerOps.register(op.request, target, session)
     // The session calls #encode() and sends the message once it is connected, and passes the reply to #handleReply().
-    op.session.add(op)
+    session.add(op)
   }
 
   /** Encodes an op for its session, or holds or fails the op and returns undefined. */
   #encode(op: Op, features: bigint, globalId: bigint): OutgoingMessage | undefined {
     try {
       const hold = op.request.beforeSend?.()
-      if (hold === undefined) return encodeOp(op, features, globalId)
-      this.#block(op, HELD)
-      this.#held.add(op, hold)
+      if (hold === undefined) return encodeOp(op, features, globalId, settingsOf(this.#mon).priority)
+      this.#hold(op, hold)
       return undefined
     } catch (error) {
       // Failing the op now would free a throttle slot, and let a newer op overtake those that the session is resending.
@@ -245,8 +263,9 @@ export class Objecter {
   /** Completes, fails or resubmits the op of an MOSDOpReply: `Objecter::handle_osd_op_reply()`. */
   #handleReply(tid: bigint, reply: MOSDOpReply, data: Uint8Array): void {
     const op = this.#ops.get(tid)
-    // Replies to earlier attempts are ignored.
-    if (op === undefined || reply.retryAttempt !== op.attempts - 1) return
+    // Replies to earlier attempts are ignored, also while the next attempt is queued, so that ops complete in order.
+    if (op === undefined || op.state === 'queued' || reply.retryAttempt !== op.attempts - 1) return
+    if (!op.bypassesThrottle) this.#throttle.recordReply(op.budget, data.length)
     if (reply.redirect !== undefined) return this.#redirect(op, reply.redirect)
     if (reply.result >= 0) return this.#complete(op, reply, data)
     // A replica that cannot serve a read returns EAGAIN: retry on the primary.
@@ -284,14 +303,14 @@ export class Objecter {
     this.#ops.delete(op.tid)
     this.#deadlines.opFinished()
     for (const cleanup of op.cleanups) cleanup()
-    op.session?.remove(op.tid)
+    op.session?.remove(op)
     if (this.#blockerOf(op) === op) this.#unblockLaterOps(op)
     if (this.#admitted.delete(op.tid)) this.#releaseThrottle(op)
     return true
   }
 
-  #releaseThrottle({ bytes, bypassesThrottle }: Op): void {
-    if (!bypassesThrottle) this.#throttle.release(bytes)
+  #releaseThrottle({ budget, bypassesThrottle }: Op): void {
+    if (!bypassesThrottle) this.#throttle.release(budget)
   }
 
   /** Returns whether an op is done or about to fail. An abort or a timeout fails its ops one by one, and none may be sent meanwhile. */
@@ -315,15 +334,23 @@ export class Objecter {
     this.#leaveSession(op)
     const blocker = this.#blockerOf(op)
     if (blocker !== undefined && blocker !== op) blocker.blocksOthers = true
-    else if (op.request.isKeepalive !== true) this.#blockers.set(objectKey(op), op)
+    else if (isOrdered(op)) this.#blockers.set(objectKey(op), op)
     if (!fullPool.waitsForSpace(op)) return
     fullPool.onCancel(op, () =>
       this.#fail(op, fullPool.poolFullError(this.osdmap.newest!, op, 'the write was cancelled'))
     )
   }
 
+  /** Blocks an op until the promise of its `beforeSend` settles, and with it the later ops on its object in the same session. */
+  #hold(op: Op, hold: Promise<unknown>): void {
+    const later = op.session!.ops.filter(other => other.tid > op.tid && isOrdered(other) && isSameObject(other, op))
+    this.#block(op, HELD)
+    this.#held.add(op, hold)
+    if (isOrdered(op)) for (const other of later) this.#block(other, HELD)
+  }
+
   #leaveSession(op: Op): void {
-    op.session?.remove(op.tid)
+    op.session?.remove(op)
     op.session = undefined
     op.state = 'blocked'
   }
@@ -360,34 +387,54 @@ export class Objecter {
 
   // Resending
 
-  /**
-   * Recalculates the target of every op after an osdmap change, and resends those whose PG interval changed:
-   * `Objecter::_scan_requests()`. If epochs were skipped, an interval change may have been missed, so all ops are resent.
-   */
-  #scanRequests(map: OSDMap, skipped: boolean): void {
-    this.#sessions.closeStale(map)
-    this.#lingerOps.scan(map, skipped)
+  /** Scans the ops in each new epoch, and then sends the blocked ones with the last: `Objecter::handle_osd_map()`. */
+  #handleMaps(maps: readonly OSDMap[], before: OSDMap | undefined): void {
     this.#blockers.clear()
-    for (const op of this.#admitted.values()) {
-      op.timeoutCause = undefined
-      if (skipped) this.#leaveSession(op)
+    for (const [i, map] of maps.entries()) {
+      if (isBlocklisted(map, this.#mon.addr)) return this.#fence()
+      const previous = maps[i - 1] ?? before
+      // In a missing epoch, any OSD may have dropped its ops and watches.
+      const skipped = previous?.epoch !== map.epoch - 1
+      this.#sessions.closeStale(map, previous)
+      this.#scanRequests(map, skipped)
+      this.#lingerOps.scan(map, skipped)
     }
     for (const op of [...this.#admitted.values()]) this.#dispatch(op)
   }
 
-  /** Blocks the ops of a session whose connection was lost, and resends them after a delay: `Objecter::ms_handle_reset()`. */
-  #handleReset(session: OsdSession<Op>, pending: readonly Op[], cause: unknown): void {
-    if (cause instanceof FrameTooLargeError) this.#failOversizedRead(cause)
-    if (cause instanceof ConfigError) this.#failUnconnectable(pending, cause)
-    const ops = pending.filter(({ state }) => state !== 'done')
-    for (const op of ops) this.#blockUntilReconnect(op, session.osd)
-    this.#lingerOps.handleReset(session)
-    if (this.#closing.signal.aborted || ops.length === 0) return
-    const cancelTimer = setTimer(systemClock, RECONNECT_DELAY_MS, () => {
-      unsubscribe()
-      this.#redispatch(ops)
-    })
-    const unsubscribe = onAbort(this.#closing.signal, cancelTimer)
+  /**
+   * Takes the ops that their OSDs drop in this epoch out of their sessions, and with them the unsent ops on the same objects:
+   * `Objecter::_scan_requests()`.
+   */
+  #scanRequests(map: OSDMap, skipped: boolean): void {
+    const resentObjects = new Set<string>()
+    for (const op of this.#admitted.values()) {
+      op.timeoutCause = undefined
+      if (op.session === undefined) continue
+      const wouldOvertake = op.state !== 'sent' && resentObjects.size > 0 && resentObjects.has(objectKey(op))
+      const mayStay = !skipped && !op.session.isClosed && !wouldOvertake
+      const target = mayStay ? retainTarget(map, op.request, op.target!) : undefined
+      if (target === undefined) {
+        this.#leaveSession(op)
+        resentObjects.add(objectKey(op))
+      } else {
+        op.target = target
+      }
+    }
+  }
+
+  /** Removes the ops that must not wait for the next connection of a session: `Objecter::ms_handle_reset()`. */
+  #handleFault(session: OsdSession<Op>, error: Error, wasConnected: boolean): void {
+    if (error instanceof FrameTooLargeError) this.#failOversizedRead(error)
+    if (error instanceof ConfigError) this.#failUnconnectable(session.ops, error)
+    if (wasConnected) this.#lingerOps.handleReset(session)
+    for (const op of session.ops) {
+      // A replica read falls back to the primary, and an overtaken write fails.
+      if (!op.target!.isReplica && !op.isOvertaken) continue
+      this.#leaveSession(op)
+      op.request = { ...op.request, chooseReplica: undefined }
+      this.#dispatch(op)
+    }
   }
 
   /** Dispatches blocked ops again, in submission order and together with the ops that were blocked meanwhile. */
@@ -412,19 +459,6 @@ export class Objecter {
     )
   }
 
-  /** Blocks an op whose OSD connection was lost, and with it all later ops on the same object. */
-  #blockUntilReconnect(op: Op, osd: number): void {
-    this.#leaveSession(op)
-    // Fall back to the primary: the osdmap may list a dead replica as up for a long time.
-    op.request = { ...op.request, chooseReplica: undefined }
-    const pg = formatPgId(op.target!.pg)
-    op.timeoutCause = { reason: 'unreachable', pg, osds: [osd], hint: `osd.${osd} cannot be reached` }
-    const blocker = this.#blockerOf(op)
-    if (blocker !== undefined) blocker.blocksOthers = op.blocksOthers = true
-    // A blocker that waits for space would let other ops pass, so this op replaces it.
-    if (blocker === undefined || blocker.timeoutCause?.reason === 'pool-full') this.#blockers.set(objectKey(op), op)
-  }
-
   /** Resubmits an op to the pool and object named in an OSD's redirect reply. */
   #redirect(op: Op, { redirectLocator: locator, redirectObject }: NonNullable<MOSDOpReply['redirect']>): void {
     const { oid, flags = 0 } = op.request
@@ -443,16 +477,18 @@ export class Objecter {
   }
 
   /**
-   * Fails an op whose pool is not in the osdmap: `Objecter::_check_op_pool_dne()`. An opened pool was in an earlier map, so it has
-   * been deleted. Only the target of a redirect may be newer than the map; such an op waits if the monitors have a newer epoch.
+   * Fails an op whose pool has the flag EIO or is not in the osdmap: `Objecter::_check_op_pool_dne()`. An opened pool was in an
+   * earlier map, so it has been deleted. Only the target of a redirect may be newer than the map; such an op waits if the monitors
+   * have a newer epoch.
    */
-  async #checkPoolDeleted(op: Op, epoch: number): Promise<void> {
+  async #failWithoutPool(op: Op, map: OSDMap): Promise<void> {
+    const { ref, locator, flags = 0 } = op.request
+    if (failsAllIo(map, locator.pool)) {
+      return this.#fail(op, sendError(op, new RadosError(Errno.EIO, ref, 'The pool has the flag eio')))
+    }
     try {
-      if (((op.request.flags ?? 0) & OsdFlag.Redirected) !== 0) {
-        const options = { timeout: GET_VERSION_TIMEOUT_MS, signal: this.#closing.signal }
-        if ((await this.#mon.getVersion('osdmap', options)).newest > BigInt(epoch)) return
-      }
-      this.#fail(op, new PoolDeletedError(op.request.ref, mayHaveExecuted(op)))
+      if ((flags & OsdFlag.Redirected) !== 0 && (await this.osdmap.getLatestEpoch()) > map.epoch) return
+      this.#fail(op, new PoolDeletedError(ref, mayHaveExecuted(op)))
     } catch (error) {
       this.#fail(op, mapError(op, error))
     }
@@ -462,8 +498,8 @@ export class Objecter {
 
   /** Connects to the OSDs of a small cluster once the osdmap has arrived. */
   async preconnect(): Promise<void> {
-    const map = await this.osdmap.waitForEpoch(1)
-    if (this.#stopped === undefined) this.#sessions.openAll(map, MAX_PRECONNECTED_OSDS)
+    await this.osdmap.waitForEpoch(1)
+    if (this.#stopped === undefined) this.#sessions.connectAll(MAX_PRECONNECTED_OSDS)
   }
 
   /** Diagnoses the oldest op in flight whose object passes the filter. */
@@ -474,7 +510,7 @@ export class Objecter {
 
   /** Whether the objecter has shut down because its last client has detached. */
   get isClosed(): boolean {
-    return this.#closing.signal.aborted
+    return this.#isClosed
   }
 
   /** Allocates a cookie, and calls the listener with each MWatchNotify for that cookie until `stop()` is called. */
@@ -501,7 +537,7 @@ export class Objecter {
       if (op.request.owner === owner) this.#fail(op, closedError(op.request.ref, mayHaveExecuted(op)))
     }
     if (this.#owners.size > 0) return
-    this.#closing.abort(new Error('The client is closed'))
+    this.#isClosed = true
     this.#stop(closedError)
     this.#deadlines.close()
     await this.osdmap.close()
@@ -512,10 +548,15 @@ export class Objecter {
     this.#stop(blocklistedError)
   }
 
-  /** Fails all current and future ops, locks and watches. Closes the OSD connections, which discards their queued messages. */
+  /** Fails all current and future ops, locks and watches. */
   #stop(error: ErrorFactory): void {
     if (this.#stopped !== undefined) return
     this.#stopped = error
+    this.#abortAll(error)
+  }
+
+  /** Fails all ops, locks and watches. Closes the OSD connections, which discards their queued messages. */
+  #abortAll(error: ErrorFactory): void {
     for (const op of [...this.#ops.values()]) this.#fail(op, error(op.request.ref, mayHaveExecuted(op)))
     for (const owner of this.#owners) owner.abortResources(error)
     this.#sessions.closeAll()

@@ -2,18 +2,18 @@ import { CodecError, formatPgId, utimeFromMillis } from '@cephwire/codec'
 import { encodeMessage, osdOp } from '@cephwire/messages'
 import { systemClock } from '@cephwire/internal'
 import { NO_SNAP, OsdFlag, OsdOpCode, OsdOpFlag } from '@cephwire/messages/osd-ops'
+import { ConnectionFaultError } from '@cephwire/messenger'
 import { errorForResult, RadosOutcomeUnknownError, RadosTimeoutError, withMayHaveExecuted } from '../errors.js'
 import { EMPTY } from '../steps/step.js'
 import { nextTid } from './ids.js'
-import type { PgId } from '@cephwire/codec'
 import type { MOSDOpReply } from '@cephwire/messages'
-import type { HObject } from '@cephwire/messages/osd-ops'
 import type { OutgoingMessage } from '@cephwire/messenger'
 import type { ErrorFactory, ObjectRef, TimeoutCause } from '../errors.js'
 import type { Step } from '../steps.js'
 import type { Timed } from './op-deadlines.js'
-import type { OpState, OsdSession, SessionOp } from './osd-session.js'
+import type { OpLocation, OpState, OsdSession, SessionOp } from './osd-session.js'
 import type { Target, TargetSpec } from './target.js'
+import type { Budget } from './throttle.js'
 
 /** Snapshot context: the self-managed snapshots that a write must preserve. */
 export interface SnapContext {
@@ -43,6 +43,8 @@ export interface OpOwner {
 export interface Request extends TargetSpec {
   readonly owner: OpOwner
   readonly ref: ObjectRef
+  /** `OSDMapTracker#generation` in which the pool was opened. */
+  readonly generation: number
   readonly steps: readonly Step<unknown>[]
   /** ID of the snapshot to read. Default: the head object. */
   readonly snapid?: bigint | undefined
@@ -86,7 +88,7 @@ export class Op implements SessionOp, Timed {
   request: Request
   /** PG and OSD to which the op was last sent. */
   target: Target | undefined
-  /** OSD session that holds the op in the states `sent` and `backoff`. */
+  /** OSD session that holds the op in the states `queued`, `sent` and `backoff`. */
   session: OsdSession<Op> | undefined
   /** Reason why the op is blocked, reported if it times out. */
   timeoutCause: TimeoutCause | undefined
@@ -106,18 +108,17 @@ export class Op implements SessionOp, Timed {
   dequeue: (() => void) | undefined
   deadline: number
   extension = 0
-  /** Payload size in bytes, charged to the throttle. */
-  readonly bytes: number
+  readonly budget: Budget
   /** Functions to call when the op completes, such as the removal of abort listeners. */
   readonly cleanups: (() => void)[] = []
   readonly resolve: (outcome: Outcome) => void
   readonly reject: (error: unknown) => void
 
-  constructor(request: Request, bytes: number, resolve: Op['resolve'], reject: Op['reject']) {
+  constructor(request: Request, budget: Budget, resolve: Op['resolve'], reject: Op['reject']) {
     const { timeout, since = systemClock.now() } = request
     this.request = request
     this.deadline = timeout > 0 ? since + timeout : Infinity
-    this.bytes = bytes
+    this.budget = budget
     this.resolve = resolve
     this.reject = reject
   }
@@ -129,7 +130,7 @@ export class Op implements SessionOp, Timed {
  * @throws RadosOutcomeUnknownError for a write that was sent under another global_id: the OSD could not detect the duplicate
  * @throws CodecError for a request that cannot be encoded
  */
-export function encodeOp(op: Op, features: bigint, globalId: bigint): OutgoingMessage {
+export function encodeOp(op: Op, features: bigint, globalId: bigint, priority: number): OutgoingMessage {
   const { request, target, attempts } = op
   op.globalId ??= globalId
   if (request.writes && op.globalId !== globalId) {
@@ -167,8 +168,8 @@ export function encodeOp(op: Op, features: bigint, globalId: bigint): OutgoingMe
     features
   )
   const data = steps.length === 1 ? steps[0]!.input : joined(steps.map(({ input }) => input))
-  // Fields are listed explicitly: an object spread with two more fields is slower than the encoding itself.
-  return { type, version, compatVersion, front, tid: op.tid, data }
+  // Fields are listed explicitly: an object spread with more fields is slower than the encoding itself.
+  return { type, version, compatVersion, front, tid: op.tid, priority, data }
 }
 
 /** Concatenates the inputs of several steps. Inputs that follow each other in one buffer, which may be large, are not copied. */
@@ -184,31 +185,35 @@ function joined(inputs: readonly Uint8Array[]): Uint8Array {
 }
 
 /** Diagnoses why an op has not received a reply, for its RadosTimeoutError. */
-export function timeoutCauseOf({ state, timeoutCause, target, session, request }: Op): TimeoutCause {
+export function timeoutCauseOf({ state, timeoutCause, target, session }: Op): TimeoutCause {
   if (timeoutCause !== undefined) return timeoutCause
-  if (target === undefined) {
-    const isRetry = request.since !== undefined
-    const hint = isRetry
-      ? 'the OSD cannot be reached, or the primary keeps changing'
-      : 'no osdmap has been received, or the op is waiting in the throttle'
+  if (target === undefined || session === undefined) {
+    const hint =
+      state === 'throttled' ? 'the op is waiting in the throttle for earlier ops' : 'no osdmap has been received'
     return { reason: 'unreachable', pg: '', osds: [], hint }
   }
-  const { pg, osd } = target
-  const reason = session?.isConnected !== true ? 'unreachable' : state === 'backoff' ? 'backoff' : 'slow'
-  const hint = {
-    unreachable: `osd.${osd} cannot be reached`,
-    backoff: `osd.${osd} has sent a backoff, and may be recovering the object`,
-    slow: `osd.${osd} has not replied`
-  }[reason]
-  return { reason, pg: formatPgId(pg), osds: [osd], hint }
+  const name = `osd.${target.osd}`
+  const location = { pg: formatPgId(target.pg), osds: [target.osd] }
+  const cause = session.lastError
+  if (cause !== undefined) {
+    const problem =
+      cause instanceof ConnectionFaultError ? `${name} cannot be reached` : `the session with ${name} has failed`
+    return { reason: 'unreachable', ...location, hint: `${problem}: ${cause.message}`, cause }
+  }
+  if (!session.isConnected) return { reason: 'unreachable', ...location, hint: `${name} cannot be reached` }
+  if (state === 'backoff') {
+    return { reason: 'backoff', ...location, hint: `${name} has sent a backoff, and may be recovering the object` }
+  }
+  const hint = state === 'queued' ? `${name} is still receiving earlier ops` : `${name} has not replied`
+  return { reason: 'slow', ...location, hint }
 }
 
-/** Returns the PG and the `hobject_t` of an op that has a target, for matching against backoff ranges. */
-export function locateOp({ request, target }: Op): { readonly pg: PgId; readonly object: HObject } {
+/** Returns the location of an op that has a target. */
+export function locateOp({ request, target }: Op): OpLocation {
   const { locator, oid } = request
-  const { pg, hash } = target!
+  const { pg, shard, hash } = target!
   const key = locator.key === oid ? '' : locator.key
-  return { pg, object: { key, oid, snap: NO_SNAP, hash, max: false, nspace: locator.nspace, pool: pg.pool } }
+  return { pg, shard, object: { key, oid, snap: NO_SNAP, hash, max: false, nspace: locator.nspace, pool: pg.pool } }
 }
 
 /** Returns a map key that identifies the object of an op: pool, namespace, locator and name. */
@@ -217,6 +222,9 @@ export const objectKey = ({
 }: {
   readonly request: Pick<Request, 'locator' | 'oid'>
 }): string => [locator.pool, locator.nspace, locator.key, oid].join('\0')
+
+/** Returns whether two ops are on the same object. The names are compared first, which is cheaper than building the keys. */
+export const isSameObject = (a: Op, b: Op): boolean => a.request.oid === b.request.oid && objectKey(a) === objectKey(b)
 
 /** Returns whether an op without a reply may have had an effect: it is a write or a notify, and has been sent. */
 export const mayHaveExecuted = ({ request, attempts }: Op): boolean =>

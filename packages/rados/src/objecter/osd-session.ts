@@ -1,60 +1,97 @@
-import { decodeFront, encodeMessage, osdBackoff, osdOpReply, watchNotify } from '@cephwire/messages'
+/*
+  The session with one OSD                   src/osdc/Objecter.h, OSDSession
+
+  A session outlives its connections. It alone dials the OSD, for as long as it has ops, so the number of dials does not depend
+  on the number of ops and watches that wait. Each new connection gets all ops of the session again, in their order.
+*/
+import { decodeFront, encodeMessage, osdBackoff, osdMap, osdOpReply, watchNotify } from '@cephwire/messages'
 import { compareHObjects } from '@cephwire/messages/osd-ops'
 import { PendingMap } from '@cephwire/internal'
-import { addrsOf } from './target.js'
+import { ConfigError } from '@cephwire/mon-client'
 import type { PgId } from '@cephwire/codec'
-import type { OSDMap } from '@cephwire/maps'
-import type { MOSDBackoff, MOSDOpReply, MWatchNotify } from '@cephwire/messages'
+import type { Clock } from '@cephwire/internal'
+import type { MOSDBackoff, MOSDMap, MOSDOpReply, MWatchNotify } from '@cephwire/messages'
 import type { HObject } from '@cephwire/messages/osd-ops'
 import type { Connection, Message, OutgoingMessage } from '@cephwire/messenger'
-import type { MonClient } from '@cephwire/mon-client'
 
 /** Opcodes of MOSDBackoff: CEPH_OSD_BACKOFF_OP_* in src/include/rados.h. */
 const BackoffOp = { Block: 1, AckBlock: 2, Unblock: 3 } as const
 
-/** Timeout in milliseconds for a monitor's reply with the latest osdmap epoch. Without a quorum, OSD I/O continues anyway. */
-export const GET_VERSION_TIMEOUT_MS = 10_000
+/** Interval between the first two dials in milliseconds, as ms_initial_backoff. It doubles with each further dial. */
+const MIN_DIAL_INTERVAL_MS = 200
+/** Maximum interval between dials in milliseconds, which bounds the time to notice that a fault has ended. */
+const MAX_DIAL_INTERVAL_MS = 2500
+/** Maximum fraction by which an interval is shortened, so that the clients of an OSD do not dial together. */
+const DIAL_JITTER = 0.2
+/**
+ * Number of unsent bytes in the connection from which ops wait in the session. There, pings and renewals pass them, and an op
+ * that is cancelled or moves to another OSD costs no bandwidth.
+ */
+const HIGH_WATER_MARK_BYTES = 1024 * 1024
 
 /** State of an op in the objecter, from waiting in the throttle to completion. objecter.ts describes the transitions. */
-export type OpState = 'throttled' | 'blocked' | 'sent' | 'backoff' | 'done'
+export type OpState = 'throttled' | 'blocked' | 'queued' | 'sent' | 'backoff' | 'done'
 
-/** The fields of an op that an OSD session uses. The session switches `state` between `sent` and `backoff`. */
+/** The fields of an op that an OSD session uses. The session switches `state` between `queued`, `sent` and `backoff`. */
 export interface SessionOp {
   readonly tid: bigint
+  readonly request: { readonly isKeepalive?: boolean }
   state: OpState
 }
 
+/** The PG shard and the `hobject_t` of an op, for matching against backoff ranges. */
+export interface OpLocation {
+  readonly pg: PgId
+  readonly shard: number
+  readonly object: HObject
+}
+
 /** Callbacks from an OSD session to the objecter. */
-interface SessionHandler<Op extends SessionOp> {
+export interface SessionHandler<Op extends SessionOp> {
   /**
    * Encodes the MOSDOp for the next attempt of an op. Returns undefined if the op must not be sent.
    *
    * @param globalId the global_id under which the connection was authenticated
    */
   readonly encode: (op: Op, features: bigint, globalId: bigint) => OutgoingMessage | undefined
-  /** Returns the PG and the `hobject_t` of an op, for matching against backoff ranges. */
-  readonly locate: (op: Op) => { readonly pg: PgId; readonly object: HObject }
+  readonly locate: (op: Op) => OpLocation
+  /** Returns the message priority of ops. */
+  readonly priority: () => number
   readonly onReply: (tid: bigint, reply: MOSDOpReply, data: Uint8Array) => void
   readonly onWatchNotify: (event: MWatchNotify, data: Uint8Array) => void
-  /** Called when the connection is lost or cannot be opened, with the ops that have no reply. */
-  readonly onReset: (session: OsdSession<Op>, ops: readonly Op[], cause: unknown) => void
+  readonly onOsdMap: (message: MOSDMap) => void
+  /** Called when a dial has failed or the connection is lost. The session resends the ops that the handler does not remove. */
+  readonly onFault: (session: OsdSession<Op>, error: Error, wasConnected: boolean) => void
 }
 
-/** A connection to one OSD, with its in-flight ops and backoffs: `Objecter::OSDSession`. It does not reconnect. */
+/** The objecter's callbacks, and the means to reach an OSD. */
+export interface SessionHost<Op extends SessionOp> extends SessionHandler<Op> {
+  readonly clock: Clock
+  readonly dial: (osd: number, signal: AbortSignal) => Promise<Connection>
+}
+
+/** The ops and backoffs of one OSD at one address, and the connection that carries them: `Objecter::OSDSession`. */
 export class OsdSession<Op extends SessionOp> {
   readonly osd: number
-  readonly #handler: SessionHandler<Op>
+  readonly #host: SessionHost<Op>
   readonly #closing = new AbortController()
-  /** Ops by tid, including ops that wait for the connection or for the end of a backoff. */
+  /** All ops of the session by tid, in the order in which they are sent. */
   readonly #ops = new PendingMap<bigint, Op>()
+  /** Ops that wait for the connection to drain, in order. */
+  readonly #queue = new Set<Op>()
+  /** Backoffs that the OSD has sent on the current connection, by ID. */
   readonly #backoffs = new Map<bigint, MOSDBackoff>()
   #connection: Connection | undefined
-  #isReset = false
+  #lastError: Error | undefined
+  #isRunning = false
+  #isDraining = false
+  #dialedAt = -Infinity
+  /** Number of dials since a connection has last proved to work. */
+  #dials = 0
 
-  constructor(osd: number, connect: (signal: AbortSignal) => Promise<Connection>, handler: SessionHandler<Op>) {
+  constructor(osd: number, host: SessionHost<Op>) {
     this.osd = osd
-    this.#handler = handler
-    void this.#run(connect)
+    this.#host = host
   }
 
   /** Whether the handshake with the OSD has completed. */
@@ -62,145 +99,200 @@ export class OsdSession<Op extends SessionOp> {
     return this.#connection !== undefined
   }
 
-  /** Sends an op, or queues it in order until the connection is open. */
+  /** Error of the last dial or connection; undefined during the first dial and while the session is connected. */
+  get lastError(): Error | undefined {
+    return this.#lastError
+  }
+
+  get isClosed(): boolean {
+    return this.#closing.signal.aborted
+  }
+
+  get hasOps(): boolean {
+    return this.#ops.size > 0
+  }
+
+  /** A copy of the session's ops, in order. */
+  get ops(): Op[] {
+    return [...this.#ops.values()]
+  }
+
+  /** Sends an op, or queues it until the session is connected. */
   add(op: Op): void {
-    op.state = 'sent'
+    op.state = 'queued'
     this.#ops.set(op.tid, op)
-    if (this.#connection !== undefined) this.#send(op)
+    if (this.isConnected) this.#enqueue(op)
+    else this.connect()
   }
 
   /** Removes an op that has completed or is being resent elsewhere. */
-  remove(tid: bigint): void {
-    this.#ops.delete(tid)
+  remove(op: Op): void {
+    this.#ops.delete(op.tid)
+    this.#queue.delete(op)
   }
 
-  /** Destroys the connection. The remaining ops are then passed to `onReset`. */
+  /** Dials as soon as the interval since the last dial allows, unless the session is connected or already dialling. */
+  connect(): void {
+    if (!this.#isRunning) void this.#run()
+  }
+
+  /** Ends the session, and destroys its connection with the unsent messages. The handler is not called again. */
   close(cause: Error): void {
     this.#closing.abort(cause)
     this.#connection?.destroy(cause)
   }
 
-  async #run(connect: (signal: AbortSignal) => Promise<Connection>): Promise<void> {
-    try {
-      const connection = await connect(this.#closing.signal)
-      if (this.#closing.signal.aborted) {
-        connection.destroy()
-        throw this.#closing.signal.reason
+  // Connections
+
+  async #run(): Promise<void> {
+    this.#isRunning = true
+    do {
+      try {
+        await this.#serve(await this.#dial())
+      } catch (error) {
+        if (!this.isClosed) this.#handleFault(error as Error)
       }
+    } while (this.hasOps && !this.isClosed)
+    this.#isRunning = false
+  }
+
+  async #dial(): Promise<Connection> {
+    const { clock } = this.#host
+    const { signal } = this.#closing
+    const delay = this.#dialedAt + dialInterval(this.#dials) - clock.now()
+    if (delay > 0) await clock.sleep(delay, { signal })
+    this.#dialedAt = clock.now()
+    this.#dials++
+    return this.#host.dial(this.osd, signal)
+  }
+
+  /** Sends the session's ops on a new connection, and dispatches its messages. Rejects with the error that ends it. */
+  async #serve(connection: Connection): Promise<never> {
+    const { signal } = this.#closing
+    try {
+      signal.throwIfAborted()
       this.#connection = connection
-      for (const op of [...this.#ops.values()]) this.#send(op)
-      for await (const message of connection) this.#dispatch(message)
-      throw new Error('The OSD has closed the connection')
-    } catch (cause) {
-      this.#isReset = true
-      this.#connection?.destroy()
-      this.#handler.onReset(this, [...this.#ops.values()], cause)
+      this.#lastError = undefined
+      for (const op of this.ops) if (op.state === 'queued') this.#enqueue(op)
+      for await (const message of connection) {
+        signal.throwIfAborted()
+        this.#dispatch(message)
+      }
+      throw new Error('The connection was closed')
+    } finally {
+      connection.destroy()
     }
+  }
+
+  #handleFault(error: Error): void {
+    const wasConnected = this.isConnected
+    const wasStable = wasConnected && this.#host.clock.now() - this.#dialedAt > MAX_DIAL_INTERVAL_MS
+    // A ConfigError arises before anything is sent.
+    if (wasStable || error instanceof ConfigError) this.#dials = 0
+    this.#connection = undefined
+    this.#lastError = error
+    this.#backoffs.clear()
+    this.#queue.clear()
+    for (const op of this.#ops.values()) op.state = 'queued'
+    this.#host.onFault(this, error, wasConnected)
+  }
+
+  // Sending
+
+  /** Sends an op on the current connection, unless a backoff or backpressure delays it. */
+  #enqueue(op: Op): void {
+    op.state = this.#isBackedOff(op) ? 'backoff' : 'queued'
+    if (op.state === 'backoff') return
+    if (op.request.isKeepalive === true || (this.#queue.size === 0 && !this.#needsDrain)) return this.#send(op)
+    this.#queue.add(op)
+    if (!this.#isDraining) void this.#drain()
+  }
+
+  get #needsDrain(): boolean {
+    return this.#connection!.bufferedBytes >= HIGH_WATER_MARK_BYTES
+  }
+
+  /** Sends the queued ops as fast as the connection takes them. */
+  async #drain(): Promise<void> {
+    this.#isDraining = true
+    while (this.#queue.size > 0 && this.#connection?.state === 'ready') {
+      // #serve() reports the error of a connection.
+      await this.#connection.flushed().catch(() => undefined)
+      for (const op of this.#queue) {
+        if (this.#needsDrain) break
+        this.#queue.delete(op)
+        this.#send(op)
+      }
+    }
+    this.#isDraining = false
   }
 
   #send(op: Op): void {
-    if (this.#isReset) return
-    if (this.#backoffs.size > 0 && [...this.#backoffs.values()].some(backoff => this.#covers(backoff, op))) {
-      op.state = 'backoff'
-      return
-    }
-    op.state = 'sent'
     const connection = this.#connection!
-    // If the connection has just closed, #run() is about to report the reset.
+    // If the connection has just closed, the next one sends the op.
     if (connection.state !== 'ready') return
-    const message = this.#handler.encode(op, connection.peer.features, connection.globalId)
-    if (message !== undefined) connection.send(message)
+    const message = this.#host.encode(op, connection.peer.features, connection.globalId)
+    if (message === undefined) return
+    op.state = 'sent'
+    try {
+      connection.send(message)
+    } catch (error) {
+      // Later ops must not overtake this one.
+      connection.destroy(error as Error)
+    }
   }
+
+  // Receiving
 
   #dispatch(message: Message): void {
     const { type, tid, data } = message
-    if (type === osdOpReply.type) this.#handler.onReply(tid, decodeFront(osdOpReply, message), data)
-    else if (type === watchNotify.type) this.#handler.onWatchNotify(decodeFront(watchNotify, message), data)
-    else if (type === osdBackoff.type) this.#handleBackoff(decodeFront(osdBackoff, message))
+    switch (type) {
+      case osdOpReply.type:
+        // Watches reconnect on every connection, so their replies do not show that it gets any work done.
+        if (this.#dials > 1 && this.#ops.get(tid)?.request.isKeepalive !== true) this.#dials = 1
+        return this.#host.onReply(tid, decodeFront(osdOpReply, message), data)
+      case watchNotify.type:
+        return this.#host.onWatchNotify(decodeFront(watchNotify, message), data)
+      case osdMap.type:
+        return this.#host.onOsdMap(decodeFront(osdMap, message))
+      case osdBackoff.type:
+        return this.#handleBackoff(decodeFront(osdBackoff, message))
+    }
   }
 
   #handleBackoff(backoff: MOSDBackoff): void {
     if (backoff.op === BackoffOp.Block) {
       this.#backoffs.set(backoff.id, backoff)
       // The OSD has dropped the pending ops in the range, so they are resent on unblock.
-      for (const op of this.#ops.values()) if (this.#covers(backoff, op)) op.state = 'backoff'
-      this.#connection!.send(encodeMessage(osdBackoff, { ...backoff, op: BackoffOp.AckBlock }))
+      for (const op of this.ops.filter(op => this.#covers(backoff, op))) {
+        op.state = 'backoff'
+        this.#queue.delete(op)
+      }
+      // With a higher priority, the ack would pass the dropped ops in the OSD's queue, and the OSD would then execute them.
+      const ack = encodeMessage(osdBackoff, { ...backoff, op: BackoffOp.AckBlock })
+      this.#connection!.send({ ...ack, priority: this.#host.priority() })
     } else if (backoff.op === BackoffOp.Unblock) {
       this.#backoffs.delete(backoff.id)
-      for (const op of [...this.#ops.values()]) if (op.state === 'backoff') this.#send(op)
+      for (const op of this.ops) if (op.state === 'backoff') this.#enqueue(op)
     }
+  }
+
+  #isBackedOff(op: Op): boolean {
+    return this.#backoffs.size > 0 && [...this.#backoffs.values()].some(backoff => this.#covers(backoff, op))
   }
 
   /** Returns whether the object of an op is in the range of a backoff. */
   #covers({ pgid, begin, end }: MOSDBackoff, op: Op): boolean {
-    const { pg, object } = this.#handler.locate(op)
-    if (pgid.pgid.pool !== pg.pool || pgid.pgid.seed !== pg.seed) return false
+    const { pg, shard, object } = this.#host.locate(op)
+    if (pgid.pgid.pool !== pg.pool || pgid.pgid.seed !== pg.seed || pgid.shard !== shard) return false
     const from = compareHObjects(object, begin)
     return from === 0 || (from > 0 && compareHObjects(object, end) < 0)
   }
 }
 
-/** The sessions of an objecter, one per OSD, opened lazily. */
-export class OsdSessions<Op extends SessionOp> {
-  readonly #mon: MonClient
-  readonly #closing: AbortSignal
-  readonly #handler: SessionHandler<Op>
-  readonly #sessions = new Map<number, { readonly session: OsdSession<Op>; readonly addrs: string }>()
-  #isProbing = false
-
-  constructor(mon: MonClient, closing: AbortSignal, handler: SessionHandler<Op>) {
-    this.#mon = mon
-    this.#closing = closing
-    this.#handler = {
-      ...handler,
-      onReset: (session, ops, cause) => {
-        if (this.#sessions.get(session.osd)?.session === session) this.#sessions.delete(session.osd)
-        handler.onReset(session, ops, cause)
-      }
-    }
-  }
-
-  /** Returns the session with an OSD, connecting to its address in the osdmap if necessary: `Objecter::_get_session()`. */
-  get(osd: number, osdmap: OSDMap): OsdSession<Op> {
-    return this.#sessions.get(osd)?.session ?? this.#open(osd, osdmap)
-  }
-
-  /** Opens the sessions with all OSDs that are up, unless there are more than `limit`. */
-  openAll(osdmap: OSDMap, limit: number): void {
-    const up: number[] = []
-    for (let osd = 0; osd < osdmap.maxOsd && up.length <= limit; osd++) if (addrsOf(osdmap, osd) !== '') up.push(osd)
-    if (up.length <= limit) for (const osd of up) this.get(osd, osdmap)
-  }
-
-  /** Closes the sessions with OSDs that are down or have a new address. A dead host may never reset its connection. */
-  closeStale(osdmap: OSDMap): void {
-    for (const [osd, { session, addrs }] of this.#sessions) {
-      if (addrsOf(osdmap, osd) !== addrs) session.close(new Error(`osd.${osd} is down or has a new address`))
-    }
-  }
-
-  closeAll(): void {
-    for (const { session } of this.#sessions.values()) session.close(new Error('The objecter has stopped'))
-  }
-
-  #open(osd: number, osdmap: OSDMap): OsdSession<Op> {
-    const connect = (signal: AbortSignal): Promise<Connection> => {
-      this.#probeMonitor()
-      return this.#mon.connectTo(`osd.${osd}`, { signal, timeout: 0, osdmap, background: true })
-    }
-    const session = new OsdSession(osd, connect, this.#handler)
-    this.#sessions.set(osd, { session, addrs: addrsOf(osdmap, osd) })
-    return session
-  }
-
-  /**
-   * Requests the latest osdmap epoch to detect a dead monitor, which the MonClient notices when a reply is overdue. Without a
-   * live monitor, an osdmap with the OSD's new address would never arrive.
-   */
-  #probeMonitor(): void {
-    if (this.#isProbing) return
-    this.#isProbing = true
-    const done = (): void => void (this.#isProbing = false)
-    this.#mon.getVersion('osdmap', { timeout: GET_VERSION_TIMEOUT_MS, signal: this.#closing }).then(done, done)
-  }
+/** Returns the milliseconds from the start of the last of `dials` unsuccessful dials to the start of the next. */
+function dialInterval(dials: number): number {
+  if (dials === 0) return 0
+  const interval = Math.min(MIN_DIAL_INTERVAL_MS * 2 ** (dials - 1), MAX_DIAL_INTERVAL_MS)
+  return interval * (1 - DIAL_JITTER * Math.random())
 }

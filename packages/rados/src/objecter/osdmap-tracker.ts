@@ -1,38 +1,77 @@
+/*
+  The sequence of osdmaps                    src/osdc/Objecter.cc, handle_osd_map()
+
+  Epochs come from the monitor's subscription, and from each OSD that finds this client behind. The first source to deliver an
+  epoch wins. The objecter sees every epoch once and in order, because an OSD drops an op whose primary has changed even if the
+  next epoch changes it back.
+
+  An update is handled in the turn in which it arrives. Ops that follow `blocklistAdd()` must carry the epoch of its entry.
+*/
 import { abortable, systemClock } from '@cephwire/internal'
+import { applyIncremental, decodeOsdMap, decodeOsdMapIncremental } from '@cephwire/maps'
 import { MonClientClosedError } from '@cephwire/mon-client'
 import { RadosClosedError } from '../errors.js'
 import type { OSDMap } from '@cephwire/maps'
-import type { MonClient } from '@cephwire/mon-client'
+import type { MOSDMap } from '@cephwire/messages'
+import type { MonClient, OSDMapUpdate } from '@cephwire/mon-client'
 
 interface TrackerCallbacks {
-  /** Called with each new osdmap. `skipped` is true if epochs are missing since the previous map. */
-  readonly onMap: (map: OSDMap, skipped: boolean) => void
+  /**
+   * Called with new osdmaps in ascending order, the last of which is already `newest`. An epoch is missing only if the
+   * cluster has sent a later full map in its place.
+   */
+  readonly onMaps: (maps: readonly OSDMap[], previous: OSDMap | undefined) => void
+  /** Called before the first osdmap of a cluster that was redeployed or restored from a backup. */
+  readonly onClusterReset: () => void
   /** Called when an osdmap cannot be fetched or decoded. The tracker then subscribes again. */
   readonly onError: (error: unknown) => void
   /** Called when the MonClient has been closed, after which no more osdmaps arrive. */
   readonly onClose: () => void
 }
 
+/** Encoded osdmaps by epoch, as a monitor or an OSD has sent them. */
+interface Epochs {
+  readonly maps: ReadonlyMap<number, Uint8Array>
+  readonly incrementals: ReadonlyMap<number, Uint8Array>
+  /** The last of these epochs, if it is already decoded. */
+  readonly map?: OSDMap
+}
+
 /** Delay in milliseconds before the osdmap subscription is renewed after an error. */
 const RETRY_DELAY_MS = 1000
+/** Timeout in milliseconds for a monitor's reply with the latest osdmap epoch. Without a quorum, OSD I/O continues anyway. */
+const GET_VERSION_TIMEOUT_MS = 10_000
+/** Minimum interval between two checks of the monitor in milliseconds. */
+const MONITOR_CHECK_INTERVAL_MS = 2000
 
-/** Subscribes to the osdmap, and keeps the latest epoch received. */
+/** Merges the osdmaps from the monitors and from OSDs into one sequence, and keeps the latest epoch. */
 export class OSDMapTracker {
   readonly #mon: MonClient
   readonly #callbacks: TrackerCallbacks
   readonly #closing = new AbortController()
   readonly #waiters = new Set<() => void>()
-  readonly #subscription: Promise<void>
+  #subscription: Promise<void> | undefined
   #newest: OSDMap | undefined
+  #generation = 0
+  #monitorCheckedAt = -Infinity
 
   constructor(mon: MonClient, callbacks: TrackerCallbacks) {
     this.#mon = mon
     this.#callbacks = callbacks
+  }
+
+  /** Subscribes to the osdmap. */
+  start(): void {
     this.#subscription = this.#subscribe()
   }
 
   get newest(): OSDMap | undefined {
     return this.#newest
+  }
+
+  /** Number of cluster resets so far. A pool ID is valid only in the generation in which it was looked up. */
+  get generation(): number {
+    return this.#generation
   }
 
   /**
@@ -51,6 +90,34 @@ export class OSDMapTracker {
     }
   }
 
+  /** Requests the latest osdmap epoch from the monitors. */
+  async getLatestEpoch(): Promise<number> {
+    const options = { timeout: GET_VERSION_TIMEOUT_MS, signal: this.#closing.signal }
+    const { newest } = await this.#mon.getVersion('osdmap', options)
+    return Number(newest)
+  }
+
+  /** Sends a request to the monitor. The MonClient leaves a dead monitor within seconds only if a reply is overdue. */
+  checkMonitor(): void {
+    const now = systemClock.now()
+    if (now - this.#monitorCheckedAt < MONITOR_CHECK_INTERVAL_MS) return
+    this.#monitorCheckedAt = now
+    this.getLatestEpoch().catch(() => undefined)
+  }
+
+  /** Takes the epochs that an OSD has sent, as far as they continue the sequence. */
+  handleOsdMessage({ fsid, maps, incrementalMaps }: MOSDMap): void {
+    if (fsid !== this.#newest?.fsid) return
+    let next: OSDMap[]
+    try {
+      next = mapsAfter(this.#newest, { maps, incrementals: incrementalMaps })
+    } catch {
+      // The monitor sends the same epochs, and the subscription reports one that cannot be decoded.
+      return
+    }
+    this.#publish(next)
+  }
+
   async close(): Promise<void> {
     this.#closing.abort(new Error('The client is closed'))
     this.#wake()
@@ -61,13 +128,7 @@ export class OSDMapTracker {
     const { signal } = this.#closing
     while (!signal.aborted && this.#mon.state !== 'closed') {
       try {
-        for await (const { map } of this.#mon.watch.osdmap({ signal, background: true })) {
-          // A skipped epoch may have started a PG interval, in which OSDs drop pending ops.
-          const skipped = this.#newest !== undefined && map.epoch > this.#newest.epoch + 1
-          this.#newest = map
-          this.#callbacks.onMap(map, skipped)
-          this.#wake()
-        }
+        for await (const update of this.#mon.watch.osdmap({ signal, background: true })) this.#handleUpdate(update)
         break
       } catch (error) {
         if (this.#closing.signal.aborted || error instanceof MonClientClosedError) break
@@ -81,8 +142,51 @@ export class OSDMapTracker {
     this.#wake()
   }
 
+  #handleUpdate(update: OSDMapUpdate): void {
+    if (this.#newest !== undefined && isClusterReset(this.#newest, update)) {
+      this.#newest = undefined
+      this.#generation++
+      this.#callbacks.onClusterReset()
+    }
+    this.#publish(this.#newest === undefined ? [update.map] : mapsAfter(this.#newest, update))
+  }
+
+  #publish(maps: readonly OSDMap[]): void {
+    if (maps.length === 0) return
+    const previous = this.#newest
+    this.#newest = maps.at(-1)
+    this.#callbacks.onMaps(maps, previous)
+    this.#wake()
+  }
+
   #wake(): void {
     for (const wake of this.#waiters) wake()
     this.#waiters.clear()
   }
+}
+
+/** Returns whether an update starts another history of the cluster. The first update of a subscription never has `reset`. */
+const isClusterReset = ({ created }: OSDMap, { reset, map }: OSDMapUpdate): boolean =>
+  reset === true || map.created.sec !== created.sec || map.created.nsec !== created.nsec
+
+/**
+ * Decodes the osdmaps that follow `current`.
+ * @throws CodecError; MapError
+ */
+function mapsAfter(current: OSDMap, epochs: Epochs): OSDMap[] {
+  const maps: OSDMap[] = []
+  for (let map = mapAfter(current, epochs); map !== undefined; map = mapAfter(map, epochs)) maps.push(map)
+  return maps
+}
+
+/** Returns the next osdmap or, if that is missing, the earliest complete one after it. */
+function mapAfter(current: OSDMap, { maps, incrementals, map: last }: Epochs): OSDMap | undefined {
+  const next = current.epoch + 1
+  if (last?.epoch === next) return last
+  const incremental = incrementals.get(next)
+  if (incremental !== undefined) return applyIncremental(current, decodeOsdMapIncremental(incremental))
+  if (last !== undefined && !maps.has(next)) return last.epoch > next ? last : undefined
+  const [earliest] = [...maps.keys()].filter(epoch => epoch >= next).sort((a, b) => a - b)
+  const full = earliest === undefined ? undefined : decodeOsdMap(maps.get(earliest)!)
+  return full?.epoch === earliest ? full : undefined
 }

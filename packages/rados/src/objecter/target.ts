@@ -1,4 +1,4 @@
-import { formatEntityAddrvec, formatPgId } from '@cephwire/codec'
+import { formatPgId } from '@cephwire/codec'
 import {
   CRUSH_ITEM_NONE,
   OSDMapFlag,
@@ -45,14 +45,16 @@ export interface Target {
   readonly hash: number
   readonly shard: number
   readonly epoch: number
-  /** Key of the PG interval. When it changes, OSDs drop pending ops and watches, so the client must resend them. */
+  /** Key of the PG interval. When it changes, OSDs drop watches, notifies and replica reads. */
   readonly interval: string
+  /** Key that changes when the primary drops its pending ops. A primary keeps them through all other new intervals. */
+  readonly resendKey: string
 }
 
 /**
  * Calculates the target PG and OSD of an op: `Objecter::_calc_target()`.
  *
- * @returns the target; a TimeoutCause if the op cannot be sent now; undefined if the pool is not in the map
+ * @returns the target; a TimeoutCause if the op cannot be sent now; undefined if the pool is not in the map, or has the flag EIO
  * @throws MapError `ERR_CEPH_MAP_CRUSH`; CodecError
  */
 export function calcTarget(map: OSDMap, spec: TargetSpec): Target | TimeoutCause | undefined {
@@ -60,7 +62,7 @@ export function calcTarget(map: OSDMap, spec: TargetSpec): Target | TimeoutCause
   const locator = tierOf(map, spec)
   const pool = map.pools.get(locator.pool)
   const found = placementOf(map, locator, oid)
-  if (pool === undefined || found === undefined) return undefined
+  if (pool === undefined || found === undefined || failsAllIo(map, spec.locator.pool)) return undefined
   const { hash, pg } = found
   const osds = osdMapPgToOsds(map, pg)
   const { acting, actingPrimary } = osds
@@ -71,48 +73,94 @@ export function calcTarget(map: OSDMap, spec: TargetSpec): Target | TimeoutCause
   if ((map.flags & pause) !== 0) {
     return timeoutCause('paused', `${spec.writes ? 'writes' : 'reads'} are paused: run ceph osd unpause`)
   }
-  const full = isFull(map, locator.pool)
+  // A cache tier does not lift the quota of its base pool.
+  const fullPool = [spec.locator.pool, locator.pool].find(id => spec.writes && isFull(map, id))
   const triesAnyway = ((spec.flags ?? 0) & (OsdFlag.FullTry | OsdFlag.FullForce)) !== 0
-  if (full && spec.writes && !spec.freesSpace && !isKeepalive && !triesAnyway) {
-    return timeoutCause('pool-full', `pool ${map.poolNames.get(locator.pool) ?? locator.pool} is full`)
+  if (fullPool !== undefined && !spec.freesSpace && !isKeepalive && !triesAnyway) {
+    return timeoutCause('pool-full', `pool ${map.poolNames.get(fullPool) ?? fullPool} is full`)
   }
   if (actingPrimary < 0) return timeoutCause('no-primary', noPrimary(map, pg, osds))
-  const { shard, intervals } = pgInfoOf(map, osds, pool, pg)
-  // When a pool becomes full, its OSDs drop all writes that were sent before.
-  const interval = full && spec.writes ? intervals.full : intervals.normal
+  const { shard, interval, resendKey } = pgInfoOf(map, osds, pool, pg)
   const osd = pool.type === PoolType.Erasure ? actingPrimary : (spec.chooseReplica?.(acting, map) ?? actingPrimary)
-  return { osd, isReplica: osd !== actingPrimary, locator, pg, hash, shard, epoch: map.epoch, interval }
+  return {
+    osd,
+    isReplica: osd !== actingPrimary,
+    locator,
+    pg,
+    hash,
+    shard,
+    epoch: map.epoch,
+    interval,
+    // When a pool becomes full, its OSDs drop all writes that were sent before.
+    resendKey: fullPool === undefined ? resendKey : `${resendKey} full`
+  }
 }
 
-/** The parts of a target that are the same for all objects of a PG in one osdmap. */
-interface PgInfo {
-  readonly shard: number
-  /** Interval keys of the PG: the normal key, and the key for writes while the pool is full. */
-  readonly intervals: { readonly normal: string; readonly full: string }
+/**
+ * Returns the target of a sent op in the next epoch, or undefined if the op has to be sent again: `PG::can_discard_op()`.
+ *
+ * @param key the field of the target that must not change. A linger op needs its `interval`
+ */
+export function retainTarget(
+  map: OSDMap,
+  spec: TargetSpec,
+  sent: Target,
+  key: 'interval' | 'resendKey' = sent.isReplica ? 'interval' : 'resendKey'
+): Target | undefined {
+  try {
+    const target = calcTarget(map, spec)
+    if (target === undefined || 'reason' in target || target[key] !== sent[key]) return undefined
+    // A read stays with the OSD to which it was sent.
+    return target.osd === sent.osd ? target : { ...target, osd: sent.osd, isReplica: sent.isReplica }
+  } catch {
+    // Placement has failed. The attempt to send the op again reports the error.
+    return undefined
+  }
 }
 
-/** Cache of the shard and interval keys of each PG, keyed by the PG's mapping, which is computed once per osdmap. */
+/** The parts of a target that are the same for all objects of a PG, and the pool and the flags that they were derived from. */
+interface PgInfo extends Pick<Target, 'shard' | 'interval' | 'resendKey'> {
+  readonly pool: PgPool
+  readonly mapFlags: number
+}
+
+/** Cache of the shard and the keys of each PG, by the PG's mapping. */
 const pgInfos = new WeakMap<PgOsds, PgInfo>()
 
 /** Osdmap flags whose change starts a new PG interval. */
 const INTERVAL_FLAGS = OSDMapFlag.SORTBITWISE | OSDMapFlag.RECOVERY_DELETES
 
 function pgInfoOf(map: OSDMap, osds: PgOsds, pool: PgPool, pg: PgId): PgInfo {
+  const mapFlags = map.flags & INTERVAL_FLAGS
   const known = pgInfos.get(osds)
-  if (known !== undefined) return known
+  if (known?.pool === pool && known.mapFlags === mapFlags) return known
   const { acting, up, actingPrimary, upPrimary } = osds
-  const shard = pool.type === PoolType.Erasure ? primaryShard(pool, osds) : -1
-  // The inputs of PastIntervals::is_new_interval() in src/osd/osd_types.cc. In a new interval, OSDs drop watches too.
   const { pgNum, pgNumPending, size, minSize, lastForceOpResend, peeringCrush } = pool
-  const mapping = [actingPrimary, formatPgId(pg), shard, acting.join(), upPrimary, up.join()]
-  const sizes = [pgNum, pgNumPending, size, minSize, lastForceOpResend]
+  const shard = pool.type === PoolType.Erasure ? primaryShard(pool, osds) : -1
+  const primary = [actingPrimary, acting.indexOf(actingPrimary), shard]
+  const resendKey = [formatPgId(pg), splitBits(pg.seed, pgNum), ...primary, lastForceOpResend].join(' ')
+  // The other inputs of PastIntervals::is_new_interval() in src/osd/osd_types.cc.
+  const mapping = [acting.join(), upPrimary, up.join()]
+  const sizes = [splitBits(pg.seed, pgNumPending), size, minSize]
   const { bucketCount = 0, bucketTarget = 0, bucketBarrier = 0, mandatoryMember = CRUSH_ITEM_NONE } = peeringCrush ?? {}
   const peering = [bucketCount, bucketTarget, bucketBarrier, mandatoryMember]
-  const flags = [pool.flags & PoolFlag.EC_OPTIMIZATIONS, map.flags & INTERVAL_FLAGS]
-  const interval = [...mapping, ...sizes, ...peering, ...flags].join(' ')
-  const info: PgInfo = { shard, intervals: { normal: interval, full: `${interval} full` } }
+  const flags = [pool.flags & PoolFlag.EC_OPTIMIZATIONS, mapFlags]
+  const interval = [resendKey, ...mapping, ...sizes, ...peering, ...flags].join(' ')
+  const info = { pool, mapFlags, shard, interval, resendKey }
   pgInfos.set(osds, info)
   return info
+}
+
+/**
+ * Returns the number of low hash bits that select a PG, or undefined if there is no such PG: `pg_t::get_split_bits()`. A new
+ * pg_num changes the result only for the PGs that split or merge.
+ */
+export function splitBits(seed: number, pgNum: number): number | undefined {
+  if (seed >= pgNum) return undefined
+  const bits = 32 - Math.clz32(pgNum - 1)
+  const half = 2 ** (bits - 1)
+  const lacksChild = seed < half && seed + half >= pgNum
+  return lacksChild ? bits - 1 : bits
 }
 
 /**
@@ -124,11 +172,9 @@ function primaryShard({ nonprimaryShards }: PgPool, { acting, actingPrimary }: P
   return shard < 0 ? acting.indexOf(actingPrimary) : shard
 }
 
-/** Returns the addresses of an OSD as text; empty while it is down. */
-export function addrsOf(map: OSDMap, osd: number): string {
-  const isUp = ((map.osdState.at(osd) ?? 0) & OsdState.UP) !== 0
-  return isUp ? formatEntityAddrvec(map.clientAddrs.at(osd) ?? []) : ''
-}
+/** Returns whether a pool has the flag EIO, with which an operator fails all its ops. */
+export const failsAllIo = (map: OSDMap, pool: bigint): boolean =>
+  ((map.pools.get(pool)?.flags ?? 0n) & PoolFlag.EIO) !== 0n
 
 /** Returns whether the cluster or the pool is flagged full, or the pool has reached its quota. */
 export function isFull(map: OSDMap, pool: bigint): boolean {

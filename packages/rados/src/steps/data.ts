@@ -41,14 +41,20 @@ export function read<E extends Encoding = undefined>(request?: ReadRequest<E>): 
   const length = into === undefined ? request?.length : Math.min(request?.length ?? Infinity, into.length)
   const decoded = decoderOf(request)
   // To an OSD, a length of 0 means the whole object. So one byte is requested and dropped.
-  if (length === 0) return stepWithOutput(OsdOpCode.Read, extent(offset, 1), EMPTY, () => decoded(EMPTY))
-  if (into === undefined) return stepWithOutput(OsdOpCode.Read, extent(offset, length ?? 0), EMPTY, decoded)
+  if (length === 0) return rangeStep(OsdOpCode.Read, { offset, length: 1 }, () => decoded(EMPTY))
+  if (length === undefined) return stepWithOutput(OsdOpCode.Read, extent(offset, 0), EMPTY, decoded)
+  if (into === undefined) return rangeStep(OsdOpCode.Read, { offset, length }, decoded)
   const copy = (output: Uint8Array): Decoded<E> => {
-    if (output.length > length!) throw new CodecError(`Received ${output.length} bytes, but requested ${length!}`)
+    if (output.length > length) throw new CodecError(`Received ${output.length} bytes, but requested ${length}`)
     into.set(output)
     return decoded(into.subarray(0, output.length))
   }
-  return { copiesOutput: true, ...stepWithOutput(OsdOpCode.Read, extent(offset, length!), EMPTY, copy) }
+  return { copiesOutput: true, ...rangeStep(OsdOpCode.Read, { offset, length }, copy) }
+}
+
+/** Creates a step that reads the data of a range. */
+function rangeStep<T>(op: number, { offset, length }: Extent, read: Step<T>['read']): Step<T> {
+  return { op, flags: 0, union: extent(offset, length), input: EMPTY, read, outputBytes: length }
 }
 
 /**
@@ -103,7 +109,7 @@ const extentsOf = (extents: ReadonlyMap<bigint, bigint>): readonly Extent[] =>
 
 /** Creates a step that returns an empty list for a zero-length range, which an OSD would treat as the whole object. */
 export const emptyRange = (offset: number): Step<readonly never[]> =>
-  stepWithOutput(OsdOpCode.Read, extent(offset, 1), EMPTY, () => [])
+  rangeStep(OsdOpCode.Read, { offset, length: 1 }, () => [])
 
 /** Creates a MAPEXT step, which returns the allocated extents of a range. The rest of the range consists of holes. */
 export const mapExtents = (offset: number, length: number): Step<readonly Extent[]> =>
@@ -128,7 +134,7 @@ export function sparseRead(start: number, length: number, into?: Buffer): Step<r
   const read = (output: Uint8Array): readonly DataExtent[] => dataExtentsOf(output).map(place)
   return {
     copiesOutput: into !== undefined,
-    ...stepWithOutput(OsdOpCode.SparseRead, extent(start, length), EMPTY, read)
+    ...rangeStep(OsdOpCode.SparseRead, { offset: start, length }, read)
   }
 }
 

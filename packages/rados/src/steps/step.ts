@@ -16,6 +16,8 @@ export interface Step<T> extends Omit<OsdStep, 'payloadLen'> {
   readonly read: (output: Uint8Array, result: number) => T
   /** Whether the decoder copies its output, so that the reply's buffer can return to the buffer pool. */
   readonly copiesOutput?: boolean
+  /** Number of bytes that a read of a range asks for. */
+  readonly outputBytes?: number
 }
 
 export const writes = ({ op }: Pick<OsdStep, 'op'>): boolean => (op & OSD_OP_MODE_WR) !== 0
@@ -44,6 +46,16 @@ export const stepWithoutOutput = (op: number, union: Uint8Array = EMPTY, input: 
 
 export const inputBytes = (steps: readonly Step<unknown>[]): number =>
   steps.reduce((sum, { input }) => sum + input.length, 0)
+
+export const outputBytes = (steps: readonly Step<unknown>[]): number =>
+  steps.reduce((sum, { outputBytes = 0 }) => sum + outputBytes, 0)
+
+/** Opcodes whose output can be megabytes. */
+const BULK_OUTPUT_OPS = new Set<number>([OsdOpCode.Read, OsdOpCode.OmapGetVals, OsdOpCode.OmapGetValsByKeys, Call])
+
+/** Returns whether the output of a step may be large, and has no known size. */
+export const isUnsized = ({ op, outputBytes }: Step<unknown>): boolean =>
+  outputBytes === undefined && BULK_OUTPUT_OPS.has(op)
 
 /** Value of the option `encoding`. */
 export type Encoding = BufferEncoding | null | undefined

@@ -1,12 +1,71 @@
-import { createOsdMap } from '@cephwire/maps'
+import { encode } from '@cephwire/codec'
+import { createOsdMap, osdMapCodec } from '@cephwire/maps'
 import { expect } from 'chai'
 import { OSDMapTracker } from '../../src/objecter/osdmap-tracker.js'
-import { RadosClosedError } from '@cephwire/rados'
-import type { MonClient } from '@cephwire/mon-client'
+import { PoolDeletedError, RadosClosedError } from '@cephwire/rados'
+import { rejectionOf } from '../support/errors.js'
+import { useSimulation } from '../support/simulation.js'
+import type { MonClient, OSDMapUpdate } from '@cephwire/mon-client'
 
-const mapOf = (epoch: number): { readonly map: ReturnType<typeof createOsdMap> } => {
-  return { map: createOsdMap({ fsid: '00112233-4455-6677-8899-aabbccddeeff', epoch }) }
-}
+const mapOf = (epoch: number): Partial<OSDMapUpdate> => ({
+  map: createOsdMap({ fsid: '00112233-4455-6677-8899-aabbccddeeff', epoch }),
+  maps: new Map(),
+  incrementals: new Map()
+})
+
+describe('the sequence of osdmaps', () => {
+  const s = useSimulation()
+
+  it('a client that is cut off from the monitors follows the osdmaps that an OSD sends', async () => {
+    s.network.fault('partition', { to: s.cluster.monitors[0]!.addrs[0]! })
+    s.cluster.state.osdmap.osdDown(s.primary.id)
+    expect(await s.time.measure(s.pool.writeFull('a', 'moved'))).to.be.below(500)
+  })
+
+  it('an op is resent if its pool was full in an epoch that arrives together with the next', async () => {
+    const { osdmap } = s.cluster.state
+    const { flags } = osdmap.pool('data')!
+    const end = s.network.fault('to-client')
+    osdmap.updatePool('data', { flags: new Set([...flags, 'full']) })
+    const written = s.pool.append('a', 'once')
+    await s.time.advance(100)
+    osdmap.updatePool('data', { flags })
+    end()
+    await s.time.run(written)
+    expect(await s.time.run(s.pool.read('a', 'utf8'))).to.equal('once')
+  })
+
+  it('a blocked op fails with EIO when its pool gets the flag eio', async () => {
+    const { osdmap } = s.cluster.state
+    osdmap.setFlag('pausewr')
+    await s.time.advance(100)
+    const blocked = rejectionOf(s.pool.append('a', 'x'))
+    osdmap.updatePool('data', { flags: new Set(['hashpspool', 'eio']) })
+    expect(await s.time.run(blocked)).to.include({ code: 'EIO', mayHaveExecuted: false })
+  })
+
+  it('after a cluster reset, earlier pools, watches and locks fail, and a pool can be opened again', async () => {
+    const { rados, pool, time } = s
+    const lock = await time.run(pool.lock('a', 'name'))
+    const event = rejectionOf(pool.watch('a').next())
+    const { osdmap } = s.cluster.state
+    osdmap.set(encode(osdMapCodec, { ...osdmap.map, epoch: 2 }), 2)
+    s.network.reset({ to: s.cluster.monitors[0]!.addrs[0]! })
+    expect(await time.run(event)).to.be.instanceOf(PoolDeletedError)
+    expect(lock.signal.reason).to.be.instanceOf(PoolDeletedError)
+    const fresh = await time.run(rados.openPool('data'))
+    const calls = [
+      pool.with({ namespace: 'other' }).writeFull('a', 'x'),
+      pool.createSnapshot('s'),
+      fresh.copy({ pool, oid: 'a' }, 'b'),
+      rados.openPool(pool),
+      rados.deletePool(pool)
+    ]
+    for (const error of await time.run(Promise.all(calls.map(rejectionOf))))
+      expect(error).to.be.instanceOf(PoolDeletedError)
+    expect(await time.run(fresh.read('a', 'utf8'))).to.equal('')
+  })
+})
 
 describe('OSDMapTracker', () => {
   it('OSDMapTracker resubscribes after an undecodable osdmap, and reports that epochs were skipped', async () => {
@@ -18,12 +77,14 @@ describe('OSDMapTracker', () => {
     }
     const seen: unknown[] = []
     const tracker = new OSDMapTracker({ state: 'have_session', watch: { osdmap } } as unknown as MonClient, {
-      onMap: ({ epoch }, skipped) => seen.push([epoch, skipped]),
+      onMaps: (maps, previous) => seen.push([previous?.epoch, ...maps.map(({ epoch }) => epoch)]),
+      onClusterReset: () => seen.push('reset'),
       onError: error => seen.push((error as Error).message),
       onClose: () => seen.push('ended')
     })
+    tracker.start()
     expect((await tracker.waitForEpoch(3)).epoch).to.equal(4)
-    expect(seen).to.deep.equal([[1, false], 'unreadable', [4, true]])
+    expect(seen).to.deep.equal([[undefined, 1], 'unreadable', [1, 4]])
     const waiting = tracker.waitForEpoch(5).catch((error: unknown) => error)
     void tracker.close()
     expect(await waiting).to.be.instanceOf(RadosClosedError)

@@ -2,8 +2,8 @@ import { CRUSH_ITEM_NONE, OSDMapFlag, PoolFlag, PoolType } from '@cephwire/maps'
 import { OsdFlag } from '@cephwire/messages/osd-ops'
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { expect } from 'chai'
-import { calcTarget } from '../../src/objecter/target.js'
-import type { OSDMap } from '@cephwire/maps'
+import { calcTarget, retainTarget } from '../../src/objecter/target.js'
+import type { OSDMap, PgPool } from '@cephwire/maps'
 import type { TargetSpec, Target } from '../../src/objecter/target.js'
 
 const [EXISTS, UP] = [1, 3]
@@ -84,11 +84,50 @@ describe('calcTarget()', () => {
     expect(found.hash).to.equal(0x8000_0007)
   })
 
-  it('the PG interval key changes for writes but not for reads when the pool becomes full', () => {
-    const full = withPool(PoolFlag.FULL)
-    const intervals = (more: Partial<TargetSpec>): number =>
-      new Set([map, full].map(map => (calcTarget(map, spec(more)) as { readonly interval: string }).interval)).size
-    expect([intervals({ freesSpace: true }), intervals({ writes: false })]).to.deep.equal([2, 1])
+  it('writes but not reads are resent when the pool becomes full', () => {
+    const isResent = (op: TargetSpec): boolean =>
+      retainTarget(withPool(PoolFlag.FULL), op, calcTarget(map, op) as Target) === undefined
+    expect([isResent(spec({ freesSpace: true })), isResent(spec({ writes: false }))]).to.deep.equal([true, false])
+  })
+
+  const ALL = ['op', 'replica read', 'watch']
+  /** Changes of a pool of 6 PGs or of the OSDs of PG 1, which are 1 and 2, and what is then sent to that PG again. */
+  const epochs: readonly (readonly [string, Partial<PgPool> & { osds?: number[] }, readonly string[]])[] = [
+    ['another PG splits', { pgNum: 8, pgNumPending: 8 }, []],
+    ['the PG splits', { pgNum: 10, pgNumPending: 10 }, ALL],
+    ['a merge into the PG is prepared', { pgNumPending: 5 }, ['replica read', 'watch']],
+    ['the PG is the target of a merge', { pgNum: 5, pgNumPending: 5 }, ALL],
+    ['a replica changes', { osds: [1, 0] }, ['replica read', 'watch']],
+    ['min_size changes', { minSize: 7 }, ['replica read', 'watch']],
+    ['the primary changes', { osds: [2, 1] }, ALL],
+    ['the monitors force a resend', { lastForceOpResend: 99 }, ALL]
+  ]
+  for (const [event, change, expected] of epochs) {
+    it(`when ${event}, the client resends: ${expected.join(', ') || 'nothing'}`, () => {
+      const mapWith = ({ osds = [1, 2], ...fields }: typeof change): OSDMap => ({
+        ...map,
+        pools: new Map([[pool, { ...map.pools.get(pool)!, pgNum: 6, pgNumPending: 6, ...fields }]]),
+        pgUpmap: new Map([[`${pool}.1`, osds]])
+      })
+      const resent = ALL.filter(kind => {
+        const op = spec({
+          locator: { pool, key: '', nspace: '', hash: 1n },
+          chooseReplica: kind === 'replica read' ? osds => osds[1]! : undefined
+        })
+        const sent = calcTarget(mapWith({}), op) as Target
+        return retainTarget(mapWith(change), op, sent, kind === 'watch' ? 'interval' : undefined) === undefined
+      })
+      expect(resent).to.deep.equal(expected)
+    })
+  }
+
+  it('calcTarget() blocks writes to a pool that has reached its quota, although its cache tier has space', () => {
+    const tier = map.pools.get(pool)!
+    const pools = new Map([
+      [pool, { ...tier, flags: PoolFlag.FULL_QUOTA, writeTier: 7n }],
+      [7n, tier]
+    ])
+    expect(calcTarget({ ...map, pools }, spec())).to.include({ reason: 'pool-full', hint: 'pool data is full' })
   })
 
   it('calcTarget() redirects to the read or write cache tier, except with IGNORE_OVERLAY or for a PG op', () => {

@@ -1,0 +1,87 @@
+import { ConnectionFaultError } from '@cephwire/messenger'
+import { connect } from '@cephwire/rados'
+import { expect } from 'chai'
+import { rejectionOf } from '../support/errors.js'
+import { useSimulation } from '../support/simulation.js'
+import type { RadosTimeoutError } from '@cephwire/rados'
+
+const MiB = 2 ** 20
+
+describe('OsdSession', () => {
+  const s = useSimulation()
+
+  it('the error of the last dial is the cause of a timeout', async () => {
+    s.network.fault('refuse', { to: s.primary.addr })
+    s.network.reset({ to: s.primary.addr })
+    const { cause, hint } = (await s.time.run(rejectionOf(s.pool.read('a', { timeout: 1000 })))) as RadosTimeoutError
+    expect(cause).to.be.instanceOf(ConnectionFaultError)
+    expect(hint).to.include(`osd.${s.primary.id} cannot be reached`).and.to.include('ECONNREFUSED')
+  })
+
+  it('a background read passes a backlog of writes on its connection', async () => {
+    let written = 0
+    const data = Buffer.alloc(MiB)
+    const writes = Array.from({ length: 16 }, () => s.pool.writeFull('b', data).then(() => written++))
+    await s.time.run(s.pool.with({ background: true }).stat('a'))
+    expect(written).to.be.at.most(2)
+    await s.time.run(Promise.all(writes))
+  })
+
+  it('a write that is aborted while it waits for the connection to drain is never sent', async () => {
+    const stop = new AbortController()
+    const large = s.pool.writeFull('b', Buffer.alloc(2 * MiB))
+    const aborted = rejectionOf(s.pool.writeFull('a', 'late', { signal: stop.signal }))
+    stop.abort()
+    await s.time.run(Promise.all([large, aborted]))
+    expect(await s.time.run(s.pool.read('a', 'utf8'))).to.equal('')
+  })
+
+  it('a write that beforeSend holds keeps its place before the writes that wait for the connection to drain', async () => {
+    const holds = [Promise.resolve()]
+    const large = (): Promise<unknown> => s.pool.writeFull('b', Buffer.alloc(2 * MiB))
+    const guarded = s.pool.with({ beforeSend: () => holds.pop() })
+    await s.time.run(Promise.all([large(), guarded.append('a', '1'), large(), s.pool.append('a', '2')]))
+    expect(await s.time.run(s.pool.read('a', 'utf8'))).to.equal('12')
+  })
+
+  it('a background read waits for no more replies to reads than the throttle admits', async () => {
+    const { monHost, adminKey: key } = s.cluster
+    const rados = await s.time.run(connect({ monHost, key, dial: s.network.dial, maxInflightBytes: 4096 }))
+    const pool = await s.time.run(rados.openPool('data'))
+    let read = 0
+    const reads = Array.from({ length: 50 }, () => pool.read('a', { length: 1024 }).then(() => read++))
+    const readBefore = await s.time.run(
+      pool
+        .with({ background: true })
+        .stat('a')
+        .then(() => read)
+    )
+    await s.time.run(Promise.all(reads).then(() => rados.close()))
+    expect(readBefore).to.equal(4)
+  })
+
+  it('a watch is pinged every 5 s while the replies are held up', async () => {
+    const watch = s.pool.watch('a')
+    await s.time.run(watch.ready())
+    const end = s.network.fault('to-client', { to: s.primary.addr })
+    await s.time.advance(21_000)
+    end()
+    await s.time.advance(100)
+    expect(watch.sinceConfirmed).to.be.below(5000)
+  })
+
+  it('a connection is closed after a minute without ops, and the next op opens another', async () => {
+    await s.time.advance(50_000)
+    expect(s.primary.connections).to.have.lengthOf(1)
+    await s.time.advance(15_000)
+    expect(s.primary.connections).to.have.lengthOf(0)
+    expect(await s.time.run(s.pool.stat('a'))).to.include({ size: 0 })
+  })
+
+  it('the connection of a watch is not closed as idle', async () => {
+    await s.time.run(s.pool.watch('a').ready())
+    const [connection] = s.primary.connections
+    await s.time.advance(70_000)
+    expect(connection!.state).to.equal('ready')
+  })
+})
