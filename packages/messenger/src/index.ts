@@ -27,6 +27,7 @@ export {
   ConnectionFaultError,
   FrameIntegrityError,
   FrameTooLargeError,
+  isWrongPeer,
   MessengerError,
   PeerMismatchError,
   SessionFullError,

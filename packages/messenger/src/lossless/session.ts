@@ -6,7 +6,13 @@
 */
 import { CephError, formatEntityAddrvec } from '@cephwire/codec'
 import { abortable, checkOptions, copyOptions, onAbort, systemClock } from '@cephwire/internal'
-import { ConnectionClosedError, MAX_LISTED_ENTRIES, SessionFullError, SessionResetError } from '../errors.js'
+import {
+  ConnectionClosedError,
+  isWrongPeer,
+  MAX_LISTED_ENTRIES,
+  SessionFullError,
+  SessionResetError
+} from '../errors.js'
 import { encodeMessageV2 } from '../frames/message.js'
 import { bytesOf } from '../receive-queue.js'
 import { SessionState } from '../session-state.js'
@@ -28,7 +34,8 @@ export interface SessionAttempt {
 export interface LosslessSessionInit {
   /**
    * Opens one connection: `attempt => connect({ addr, authenticator, ...attempt })`. It is called for each attempt, so
-   * that each gets a new authenticator and current tickets. Errors whose `retryable` is true are retried.
+   * that each gets a new authenticator and current tickets. Errors whose `retryable` is true are retried, and so is
+   * an address at which another process answers.
    */
   readonly connect: (attempt: SessionAttempt) => Promise<Connection>
   /** Called with each error that leads to another attempt. If the callback throws, the session ends with its error. */
@@ -337,7 +344,7 @@ export class LosslessSession implements AsyncIterable<Message> {
 const isReady = ({ state }: Connection): boolean => state === 'ready'
 
 const isRetryable = (error: unknown): boolean =>
-  CephError.isCephError(error) && (error as { readonly retryable?: boolean }).retryable === true
+  isWrongPeer(error) || (CephError.isCephError(error) && (error as { readonly retryable?: boolean }).retryable === true)
 
 /**
  * Validates a message and copies its small sections, so that the caller may reuse their buffers.

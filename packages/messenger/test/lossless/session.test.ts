@@ -1,7 +1,10 @@
+import { createVirtualClock } from '@cephwire/internal/testing'
 import { expect } from 'chai'
 import { decode, encode } from '@cephwire/codec'
 import {
   AuthRefusedError,
+  BannerError,
+  PeerMismatchError,
   ConnectionClosedError,
   ConnectionFaultError,
   SessionFullError,
@@ -368,6 +371,14 @@ describe('openLosslessSession()', () => {
     controller.abort()
     expect(await failure(peer.opening)).to.equal(controller.signal.reason)
     expect([peer.dials, peer.clock.sleepers]).to.deep.equal([[0, 100, 300], 0])
+  })
+
+  it('openLosslessSession() retries an address at which another daemon or another protocol answers', async () => {
+    const clock = createVirtualClock()
+    const final = new Error('The third attempt')
+    const errors = [new PeerMismatchError('An OSD has the port'), new BannerError('A msgr1 port'), final]
+    const opening = openLosslessSession({ clock, connect: () => Promise.reject(errors.shift()!) })
+    expect(await clock.run(failure(opening))).to.equal(final)
   })
 
   it('openLosslessSession() rejects at once with an error that is not retryable', async () => {

@@ -1,15 +1,12 @@
 import { isError } from '@cephwire/codec'
-import { PeerMismatchError } from '@cephwire/messenger'
+import { isWrongPeer } from '@cephwire/messenger'
 import { isRetryable as isTransient, printable, TargetError } from '../errors.js'
 import type { MonTimeoutInit } from '../errors.js'
 import type { TimeoutCause } from '../requests/timeout-cause.js'
 
-/**
- * Returns whether an attempt may be retried. A PeerMismatchError means that the daemon restarted; the next map has its
- * new address.
- */
+/** Returns whether an attempt may be retried, at the address in the next map if the daemon has restarted. */
 export const isRetryable = (error: unknown): boolean =>
-  error instanceof PeerMismatchError || (isTransient(error) && !(error instanceof TargetError))
+  isWrongPeer(error) || (isTransient(error) && !(error instanceof TargetError))
 
 /** Timeout cause reported when the cluster has no active manager. */
 export const NO_MGR: TimeoutCause = { reason: 'no-mgr', hint: 'no manager is active: start ceph-mgr' }
