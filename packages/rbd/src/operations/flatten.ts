@@ -48,10 +48,11 @@ interface State {
  * Flattens a clone: copies up all data inherited from the parent, then detaches the clone from the parent.
  *
  * @param settings.detachesFirst whether the parent's link goes last, for a caller that finds the clone by that link
- * @throws RadosError with EINVAL if the image has no parent
+ * @throws RadosError with EINVAL if the image had no parent at the start
  */
 export async function flatten(image: OpenImage, options: BulkOptions, { detachesFirst = false } = {}): Promise<void> {
   assertHead(image)
+  const wasClone = image.view.overlap > 0
   let state: State | undefined
   const body = async (operation: Operation): Promise<void> => {
     const { pool, header } = operation.image
@@ -71,8 +72,11 @@ export async function flatten(image: OpenImage, options: BulkOptions, { detaches
   try {
     await runMaintenance(image, { type: 'Flatten' }, { ...options, confirmDone, beforeForward }, body)
   } catch (error) {
-    if (isErrno(error, 'EINVAL') && (await finish(image, undefined, options))) return
-    throw error
+    if (!isErrno(error, 'EINVAL')) throw error
+    // Another flatten has detached the parent since this one started, or was interrupted after the detach.
+    state = await readState(image, { timeout: options.timeout })
+    if (state.hasParent || !(wasClone || state.note !== undefined)) throw error
+    options.progress?.(1)
   }
   await finish(image, state, options)
 }
@@ -105,14 +109,14 @@ async function detach(operation: Operation, link: ParentLink, detachesFirst: boo
 }
 
 /**
- * Performs the steps after the detach, and returns whether any were due. They may remove the parent image, so they run after
+ * Performs the steps after the detach that are still due. They may remove the parent image, so they run after
  * writes are unblocked and watchers are notified.
  */
-async function finish(image: OpenImage, state: State | undefined, { timeout }: OpOptions): Promise<boolean> {
+async function finish(image: OpenImage, state: State | undefined, { timeout }: OpOptions): Promise<void> {
   const { pool, header } = image
   const options = { timeout }
   const { hasParent, link, note, isUnlisted = false } = state ?? (await readState(image, options))
-  if (hasParent || note === undefined) return false
+  if (hasParent || note === undefined) return
   if (link === undefined) await (isUnlisted ? releaseParent : detachChild)(image, note, options)
   else {
     // Without the exclusive lock, another client may have taken a snapshot just before the detach.
@@ -121,7 +125,6 @@ async function finish(image: OpenImage, state: State | undefined, { timeout }: O
     })
   }
   await ignoreErrno('ENOENT', pool.removeXattr(headerOid(header.id), NOTE_XATTR, options))
-  return true
 }
 
 /**

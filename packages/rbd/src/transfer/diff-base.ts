@@ -108,7 +108,10 @@ export async function verifyBase(
     for (const [i, part] of batch.entries()) {
       const base = before[i]?.data ?? Buffer.alloc(part.length)
       if (part.data.equals(base)) continue
-      if (!(await consume(part))) return { held, rest }
+      // An import shrinks the image before it applies any record, so no record is needed to explain a change beyond the new size.
+      const kept = Math.max(0, diff.size - part.offset)
+      const needsRecords = !part.data.subarray(0, kept).equals(base.subarray(0, kept))
+      if (needsRecords && !(await consume(part))) return { held, rest }
       const result = applyTo(base, part, held, diff.size)
       if (!part.data.equals(result) && part.data.some((byte, at) => byte !== base[at] && byte !== result[at]))
         throw changed()

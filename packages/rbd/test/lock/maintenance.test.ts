@@ -70,6 +70,14 @@ describe('maintenance operations on an image that is in use', () => {
     ])
   })
 
+  it('a flatten() that another flatten() has overtaken succeeds, and a later one fails with EINVAL', async () => {
+    const { image, guest } = await createClone()
+    await guest.flatten()
+    await image.flatten()
+    expect(image.parent).to.equal(undefined)
+    expect(await rejectionOf(image.flatten())).to.include({ code: 'EINVAL' })
+  })
+
   it('a flatten() whose unlock fails still removes the clone from the children of its parent', async () => {
     const { image } = await createClone()
     failOnce(f.cluster, 'lock.unlock')

@@ -1,3 +1,4 @@
+import { Readable } from 'node:stream'
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { PassThrough } from 'node:stream'
@@ -123,6 +124,22 @@ describe('Image#importDiff()', () => {
     await rejectionOf(clone.importDiff(streamOf(shrink)))
     await clone.importDiff(streamOf(shrink))
     expect(await clone.at('y').read()).to.deep.equal(Buffer.alloc(OBJECT, 9))
+  })
+
+  it('importDiff() of a shrinking diff with more data than it buffers can be run again after the shrink was interrupted', async () => {
+    const size = 80 * 2 ** 20
+    const large = await f.rbd.create('rbd/large', 2 * size)
+    await fill(f.rbd, large.spec, [size + OBJECT, OBJECT, 9])
+    await large.createSnapshot('x')
+    const shrink = [
+      assemble('f', text('x'), 't', text('y'), 's', size, 'w', 0, size),
+      Buffer.alloc(size, 1),
+      assemble('e')
+    ]
+    failOnce(f.cluster, 'rbd.set_size')
+    await rejectionOf(large.importDiff(Readable.from(shrink)))
+    await large.importDiff(Readable.from(shrink))
+    expect(await large.at('y').read({ offset: size - 2 })).to.deep.equal(Buffer.of(1, 1))
   })
 
   it('a writable image still accepts writes after importDiff()', async () => {
