@@ -12,7 +12,7 @@ import { Home } from './home.js'
 import { Monitor } from './monitor.js'
 import { freePorts } from './ports.js'
 import type { Daemon, Finished, RunOptions } from './process.js'
-import { killOnExit, mustRun, removeDirectory, run } from './process.js'
+import { killOnExit, mustRun, run } from './process.js'
 import type { Program, Release } from './releases.js'
 import { cephInstalled, inside, prepareRoot } from './releases.js'
 import { Shell } from './shell.js'
@@ -318,7 +318,7 @@ class RealCluster implements Cluster {
     await this.#shell?.kill()
     await Promise.all([...this.daemons].map(([name, daemon]) => daemon.end(stopSignal(name))))
     await Promise.all(this.monitors.map(monitor => monitor.kill('SIGTERM')))
-    removeDirectory(this.dir)
+    this.#home.remove()
   }
 
   /** @param monmap file in the cluster's directory */

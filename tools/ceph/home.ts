@@ -1,8 +1,9 @@
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
+import { logDirectories } from '../runner/failure-logs.mjs'
 import { askAdminSocket } from './admin-socket.js'
-import { rememberDirectory } from './process.js'
+import { rememberDirectory, removeDirectory } from './process.js'
 import type { Release } from './releases.js'
 import { inside, releaseRoot } from './releases.js'
 
@@ -25,6 +26,17 @@ export class Home {
     this.inner = root === '/' ? this.host : this.host.slice(root.length)
     rememberDirectory(this.host)
     for (const name of ['run', 'log', 'crash', 'python']) mkdirSync(join(this.host, name))
+    logDirectories.set(basename(this.host), join(this.host, 'log'))
+  }
+
+  /** Removes the directory. The logs stay until the process exits, since a test often stops its cluster before it fails. */
+  remove(): void {
+    if (!existsSync(this.host)) return
+    const logs = `${this.host}-log`
+    renameSync(join(this.host, 'log'), logs)
+    rememberDirectory(logs)
+    logDirectories.set(basename(this.host), logs)
+    removeDirectory(this.host)
   }
 
   /** Returns the argv that runs a daemon or tool of this cluster. */

@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { relative } from 'node:path'
 import { inspect } from 'node:util'
 import mocha from 'mocha'
+import { saveFailure } from './failure-logs.mjs'
 import { formatSkips } from './summary.mjs'
 
 const { Base } = mocha.reporters
@@ -26,7 +27,10 @@ export default class Reporter extends Base {
       if (test.speed === 'slow') this.#slow.push(`${test.fullTitle()} (${test.duration} ms)`)
     })
     runner.on('fail', (runnable, error) => {
-      this.#failures.push({ title: runnable.fullTitle(), file: runnable.file, error: describeError(error) })
+      const failure = { title: runnable.fullTitle(), file: runnable.file, error: describeError(error) }
+      const logs = saveFailure(failure)
+      if (logs !== undefined) Base.consoleLog(`The logs of "${failure.title}" are in ${logs}`)
+      this.#failures.push({ ...failure, logs })
       for (const suite of parentsOf(runnable)) this.#failedSuites.add(suite)
     })
     runner.once('end', () => this.#end(options.reporterOption?.output))

@@ -5,7 +5,7 @@ import { relative } from 'node:path'
  * @typedef {object} Result The outcome of one job.
  * @property {string} row
  * @property {number} passed
- * @property {{ title: string, file?: string, error: string }[]} failures
+ * @property {{ title: string, file?: string, error: string, logs?: string }[]} failures
  * @property {{ title: string, missing?: { what: string, remedy: string }[], reason?: string }[]} skipped
  * @property {number} seconds
  */
@@ -49,10 +49,11 @@ function formatTable(results) {
   )
 }
 
-function formatFailure({ row, title, file, error }) {
+function formatFailure({ row, title, file, error, logs }) {
   const lines = error.trimEnd().split('\n')
   const omitted = lines.splice(MAX_ERROR_LINES).length
   if (omitted > 0) lines.push(`… and ${omitted} more lines, which --verbose prints`)
+  if (logs !== undefined) lines.push(`The seed and the logs of the daemons are in ${logs}`)
   if (file !== undefined) lines.unshift(`npx mocha ${relative('', file)}`)
   return ['', `failed: ${row}: ${title}`, ...lines.map(line => `    ${line}`)]
 }

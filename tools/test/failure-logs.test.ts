@@ -1,0 +1,27 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { basename, join } from 'node:path'
+import { expect } from 'chai'
+import { Home } from '../ceph/home.js'
+import { logDirectories, saveFailure } from '../runner/failure-logs.mjs'
+import { SEED } from '../sweep/index.js'
+
+describe('saveFailure()', () => {
+  it('a failure keeps its message, its seed and the logs of a cluster that the test has already removed', () => {
+    const parent = mkdtempSync(join(tmpdir(), 'cephwire-failures-'))
+    const home = new Home('pacific')
+    const name = basename(home.host)
+    try {
+      writeFileSync(join(home.host, 'log', 'osd.0.log'), 'ceph_assert')
+      home.remove()
+      const saved = saveFailure({ title: 'a test', error: 'a mismatch' }, parent)!
+      expect(readFileSync(join(saved, 'failure.txt'), 'utf8'))
+        .to.include('a mismatch')
+        .and.to.include(`SEED=${SEED} `)
+      expect(readFileSync(join(saved, name, 'osd.0.log'), 'utf8')).to.equal('ceph_assert')
+    } finally {
+      logDirectories.delete(name)
+      rmSync(parent, { recursive: true })
+    }
+  })
+})
