@@ -222,7 +222,12 @@ export async function connect(options: CephFsOptions = {}): Promise<CephFs> {
         entityId: mon.config.entity.id,
         onClosed
       })
-      void client.follow(maps)
+      const { ranks } = client
+      void client.follow(maps, map => ranks.update(map))
+      // The monmap shows a cluster reset even if no file system has this fscid afterwards.
+      const monmaps = mon.watch.monmap({ background: true })
+      cleanups.push(() => monmaps[Symbol.asyncDispose]())
+      void client.follow(monmaps)
       rados.preconnect()
       await checkRoot(client, call)
       client.sizeCheck.isConfined = await isConfined(client, call)

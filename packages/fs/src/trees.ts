@@ -6,7 +6,6 @@ import { forEachConcurrent, SpaceLock, temporaryName } from '@cephwire/internal'
 import { Cap, MdsOp } from '@cephwire/messages/mds'
 import { checkWritable, setAttributes } from './client/attributes.js'
 import { checkListable, mkdir, mkdirRecursive, removeEntry, rename, symlink, unlink } from './client/entries.js'
-import { Call } from './core/call.js'
 import { constants, isDirectory, isFile, isSymlink, PERMISSION_BITS } from './core/constants.js'
 import { hasCode, ignoreCodes, withNodeCode } from './core/errors.js'
 import { CHUNKS_IN_FLIGHT, dataOf } from './file/file-io.js'
@@ -15,6 +14,7 @@ import { Listing } from './mds/listing.js'
 import { childOf, hasLeft, isEntryName, joinPath, STAT_MASK, targetOf } from './mds/resolver.js'
 import type { InodeStat } from '@cephwire/messages/mds'
 import type { Client } from './client/client.js'
+import type { Call } from './core/call.js'
 import type { CopyOptions, RmOptions } from './core/options.js'
 import type { Entry } from './mds/reply.js'
 import type { Resolved, Target } from './mds/resolver.js'
@@ -23,8 +23,6 @@ const { O_RDONLY, O_WRONLY, O_CREAT, O_EXCL, COPYFILE_EXCL, COPYFILE_FICLONE_FOR
 
 /** Number of entries that `rm()` and `cp()` work on at a time. They share journal flushes. */
 const ENTRIES_IN_FLIGHT = 32
-/** Time that a failed or aborted call waits for each reply while it removes an incomplete file. */
-export const CLEANUP_TIMEOUT_MS = 2000
 
 const isSameInode = (a: InodeStat, b: InodeStat): boolean => a.ino === b.ino && a.snapid === b.snapid
 
@@ -155,8 +153,7 @@ async function replaceFile(client: Client, call: Call, from: string, to: string,
     await copyFile(client, call, from, temporary, flags | COPYFILE_EXCL)
     await rename(client, call, temporary, to)
   } catch (error) {
-    const cleanup = new Call(client.calls, call, { timeout: CLEANUP_TIMEOUT_MS })
-    await unlink(client, cleanup, temporary).catch(() => undefined)
+    await call.cleanUp(temporary, cleanup => unlink(client, cleanup, temporary))
     throw error
   }
 }

@@ -52,6 +52,8 @@ export class OpenFile {
   readonly state: FileState
   /** Settles when the last append of this client has ended. */
   lastAppend: Promise<unknown> = Promise.resolve()
+  /** The removal of setuid or file capabilities that is in flight. It never rejects. */
+  privilegeRemoval: Promise<void> | undefined
   readonly #host: OpenFileHost
   readonly #reporter: CapReporter
   #cap: HeldCap | undefined

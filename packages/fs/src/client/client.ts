@@ -23,6 +23,7 @@ import {
   CephFsError,
   CephFsTimeoutError,
   closedError,
+  clusterResetError,
   evictedError,
   MdsProtocolError
 } from '../core/errors.js'
@@ -274,10 +275,19 @@ export class Client {
     for (const file of this.caps.files) file.handleSessionEnd(session, end)
   }
 
-  /** Follows the mdsmap until the client or its MonClient is closed. */
-  async follow(maps: AsyncIterable<{ readonly map: MDSMap }>): Promise<void> {
+  /**
+   * Follows a map until the client or its MonClient is closed. A cluster reset stops the client, since its inode numbers and pool
+   * IDs may then belong to other files and pools.
+   */
+  async follow<T>(
+    updates: AsyncIterable<{ readonly map: T; readonly reset?: true }>,
+    onMap?: (map: T) => void
+  ): Promise<void> {
     try {
-      for await (const { map } of maps) this.ranks.update(map)
+      for await (const { map, reset } of updates) {
+        if (reset === true) return this.stop(clusterResetError)
+        onMap?.(map)
+      }
       this.stop(closedError)
     } catch (cause) {
       this.stop(call => new CephFsClosedError(call, cause))

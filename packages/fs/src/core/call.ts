@@ -1,9 +1,9 @@
 /*
   Calls: the paths, the signal and the timeout of one public method, and the waits that they limit
 */
-import { Errno } from '@cephwire/codec'
+import { Errno, isError } from '@cephwire/codec'
 import { onAbort, ProcessHold, setTimer } from '@cephwire/internal'
-import { CephFsError, CephFsTimeoutError, closedError } from './errors.js'
+import { CephFsError, CephFsTimeoutError, closedError, hasCode } from './errors.js'
 import type { Clock } from '@cephwire/internal'
 import type { CallRef, ErrorFactory, TimeoutCause } from './errors.js'
 
@@ -34,6 +34,8 @@ export interface StallPolicy {
 
 /** Interval at which a wait looks for a stall. */
 const STALL_CHECK_MS = 3000
+/** Timeout in milliseconds for the removal of an incomplete file after an error or an abort. */
+export const CLEANUP_TIMEOUT_MS = 2000
 
 /** One call of a public method, or one step of a recursive call. */
 export class Call implements CallRef {
@@ -47,6 +49,8 @@ export class Call implements CallRef {
   readonly #calls: Calls
   /** Number of changes that have been sent and not refused. The steps of a call share the counter. */
   #changes = { count: 0 }
+  /** Paths of the incomplete files that the call and its steps have failed to remove. */
+  #leftovers: string[] = []
 
   constructor(calls: Calls, { syscall, path, dest }: CallRef, { signal, timeout }: CallOptions = {}) {
     this.#calls = calls
@@ -71,8 +75,30 @@ export class Call implements CallRef {
   step(syscall: string, path?: string, dest?: string): Call {
     const step = new Call(this.#calls, { syscall, path, dest }, this)
     step.#changes = this.#changes
+    step.#leftovers = this.#leftovers
     step.stalls = this.stalls
     return step
+  }
+
+  /** Removes an incomplete file, also after an abort. Never rejects: if the file may be left, the call's error will name it. */
+  async cleanUp(path: string, remove: (call: Call) => Promise<void>): Promise<void> {
+    try {
+      await remove(new Call(this.#calls, this, { timeout: CLEANUP_TIMEOUT_MS }))
+    } catch (error) {
+      // With these codes, the file could not be created either.
+      if (!hasCode(error, 'ENOENT', 'EACCES', 'EROFS')) this.#leftovers.push(path)
+    }
+  }
+
+  /** Returns the error of this call, with the files that it has left in the message. */
+  withLeftovers(error: unknown): unknown {
+    if (this.#leftovers.length === 0) return error
+    // The reason of a signal belongs to the caller.
+    const reason = isError(error) ? error.message : String(error)
+    const failure =
+      error instanceof CephFsError ? error : new CephFsError(Errno.ECANCELED, this, { reason, cause: error })
+    failure.message += `. Remove the incomplete files that may be left: ${this.#leftovers.join(', ')}`
+    return failure
   }
 
   /** Creates the error of this call for an errno. `reason` replaces the errno's description. */
@@ -182,7 +208,8 @@ export class Calls {
     this.hold.acquire()
     try {
       return await work(call)
-    } catch (error) {
+    } catch (cause) {
+      const error = call.withLeftovers(cause)
       // Most errors are created when a message arrives, with a stack that lacks the caller.
       if (error instanceof CephFsError) Error.captureStackTrace(error)
       throw error

@@ -125,6 +125,8 @@ export class MdsProtocolError extends CephFsError {
 
 export const closedError: ErrorFactory = call => new CephFsClosedError(call)
 export const evictedError: ErrorFactory = call => new EvictedError(call)
+export const clusterResetError: ErrorFactory = call =>
+  new CephFsError(Errno.ESTALE, call, { reason: 'the cluster was redeployed or restored: connect again' })
 
 /** Returns whether `error` is a CephFsError with one of the given codes. */
 export const hasCode = (error: unknown, ...codes: readonly (keyof typeof Errno)[]): boolean =>

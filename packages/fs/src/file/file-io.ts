@@ -28,6 +28,10 @@ export const CHUNKS_IN_FLIGHT = 4
 const MAX_READ_FILE_BYTES = 2 ** 31 - 1
 /** The xattr with the file capabilities of a program, see capabilities(7). */
 const CAPABILITY_XATTR = 'security.capability'
+const REMOVING_PRIVILEGES = {
+  reason: 'slow',
+  hint: 'the MDS has not removed the setuid or the capabilities of the file'
+} as const
 
 /** A range of a file that has been read. The parts outside of `extents` are holes. */
 export interface Chunk extends Extent {
@@ -275,7 +279,7 @@ export class FileIo implements Target {
     const end = position + data.length
     const { state } = file
     await this.#allowSize(call, state, end)
-    await this.#dropPrivileges(call, state)
+    await this.#dropPrivileges(call, file)
     // A file that is written in large chunks is likely to grow further.
     file.reserve(data.length < CHUNK_BYTES ? end : end + CHUNKS_IN_FLIGHT * CHUNK_BYTES)
     const needs = { sync: this.#syncs }
@@ -330,15 +334,27 @@ export class FileIo implements Target {
     }
   }
 
-  /** Removes file capabilities before the data changes, and setuid and setgid unless the user is root, as Linux does. */
-  async #dropPrivileges(call: Call, { mode }: FileState): Promise<void> {
-    if (this.#hasCapabilityXattr) {
-      await ignoreCodes(changeXattr(this.#client, call, this, CAPABILITY_XATTR, undefined), 'ENODATA')
+  /**
+   * Removes file capabilities before the data changes, and setuid and setgid unless the user is root, as Linux does. Concurrent
+   * writes wait for one removal. The MDS would answer a second one before the first is in its journal.
+   */
+  async #dropPrivileges(call: Call, file: OpenFile): Promise<void> {
+    while (file.privilegeRemoval !== undefined) await call.waitFor(file.privilegeRemoval, () => REMOVING_PRIVILEGES)
+    const { mode } = file.state
+    const setIdBits = S_ISUID | ((mode & constants.S_IXGRP) === 0 ? 0 : S_ISGID)
+    const privileges = this.#client.identity.uid === 0 ? 0 : mode & setIdBits
+    if (privileges === 0 && !this.#hasCapabilityXattr) return
+    const remove = async (): Promise<void> => {
+      if (this.#hasCapabilityXattr)
+        await ignoreCodes(changeXattr(this.#client, call, this, CAPABILITY_XATTR, undefined), 'ENODATA')
       this.#hasCapabilityXattr = false
+      if (privileges !== 0) await sendSetattr(this.#client, call, this, { mode: mode & PERMISSION_BITS & ~privileges })
     }
-    const privileges = mode & (S_ISUID | ((mode & constants.S_IXGRP) === 0 ? 0 : S_ISGID))
-    if (privileges === 0 || this.#client.identity.uid === 0) return
-    await sendSetattr(this.#client, call, this, { mode: mode & PERMISSION_BITS & ~privileges })
+    const removal = remove()
+    file.privilegeRemoval = Promise.allSettled([removal]).then(() => {
+      file.privilegeRemoval = undefined
+    })
+    await removal
   }
 
   /** @param nextSize size that is written next. If that is too large, the file is not truncated; otherwise no quota refuses it */
@@ -346,7 +362,7 @@ export class FileIo implements Target {
     if (!this.#access.writes) throw call.step('ftruncate').error('EINVAL')
     const file = this.#file!.state
     if (nextSize > 0) await this.#allowSize(nextSize > size ? call.step('write', call.path) : call, file, nextSize)
-    await this.#dropPrivileges(call, file)
+    await this.#dropPrivileges(call, this.#file!)
     await this.#file!.drainWrites(call)
     const freed = file.size - nextSize
     await this.setAttributes(call, { size })

@@ -152,7 +152,8 @@ export async function writeObjects(
   try {
     await call.waitFor(translated, () => {
       const [name = ''] = pending
-      const hint = `no OSD has acknowledged the write to ${pool.name}/${name} (see ceph health detail)`
+      const why = client.rados.diagnose(({ oid }) => oid === name)?.hint ?? 'see ceph health detail'
+      const hint = `no OSD has acknowledged the write to ${pool.name}/${name} (${why})`
       const isHeld = ref.session?.isLive === false
       return (isHeld ? client.ranks.diagnose(ref.session.rank) : undefined) ?? { reason: 'osd', hint }
     })

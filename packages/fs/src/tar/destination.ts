@@ -5,24 +5,24 @@
   existing file is replaced and never opened, since it may have a hard link elsewhere. A new inode has its ACLs from the start,
   inherits none, and is private until it is complete.
 */
+import { posix } from 'node:path'
 import { encode } from '@cephwire/codec'
 import { forEachConcurrent, temporaryName, withoutZeroBlocks } from '@cephwire/internal'
 import { MdsOp, mkdirArgs, mknodArgs, xattrMapCodec } from '@cephwire/messages/mds'
 import { ACCESS_ACL, DEFAULT_ACL } from '../client/acl.js'
 import { changeXattr, sendSetattr, setAttributes, xattrMask } from '../client/attributes.js'
 import { refusalToCreate, removeEntry } from '../client/entries.js'
-import { Call } from '../core/call.js'
 import { constants, isDirectory, S_ISGID } from '../core/constants.js'
 import { toStoredDevice } from '../core/device.js'
 import { hasCode, ignoreCodes } from '../core/errors.js'
 import { CHUNKS_IN_FLIGHT } from '../file/file-io.js'
 import { createEntry } from '../file/open.js'
 import { entryAt } from '../mds/resolver.js'
-import { CLEANUP_TIMEOUT_MS } from '../trees.js'
 import { TYPE_BITS } from './format.js'
 import type { DataExtent } from '@cephwire/rados'
 import type { Attributes } from '../client/attributes.js'
 import type { Client } from '../client/client.js'
+import type { Call } from '../core/call.js'
 import type { FileIo } from '../file/file-io.js'
 import type { Resolved, Target } from '../mds/resolver.js'
 import type { TarEntry } from './format.js'
@@ -173,8 +173,8 @@ export class Destination {
       await client.mds.request(call, { op: MdsOp.Rename, path: entryAt(dir, this.#name), path2: entryAt(dir, name) })
       client.quotas.creditEntry(dir.realms, replaced.inode)
     } catch (error) {
-      const cleanup = new Call(client.calls, call, { timeout: CLEANUP_TIMEOUT_MS })
-      await removeEntry(client, cleanup, dir, name, MdsOp.Unlink).catch(() => undefined)
+      const path = posix.join(posix.dirname(call.path!), name)
+      await call.cleanUp(path, cleanup => removeEntry(client, cleanup, dir, name, MdsOp.Unlink))
       throw error
     }
   }

@@ -2,7 +2,7 @@
   A client whose MDS daemons and OSDs are scripts. They keep no files: a test decides each reply, or takes the default.
 */
 import { decode, encode } from '@cephwire/codec'
-import { abortable, Queue } from '@cephwire/internal'
+import { abortable, Queue, systemClock } from '@cephwire/internal'
 import { createFakeClock } from '@cephwire/internal/testing'
 import { MdsState } from '@cephwire/maps'
 import { encodeMessage } from '@cephwire/messages'
@@ -257,6 +257,7 @@ class ScriptedOsds {
   waitForEpoch = (): Promise<void> => new Promise(resolve => (this.#onEpoch = resolve))
   listPools = (): Promise<unknown> => Promise.resolve([{ id: 2n, name: 'data' }])
   openPool = (): Promise<unknown> => Promise.resolve({ name: 'data', with: (view: PoolView) => this.#with(view) })
+  diagnose = (): undefined => undefined
   destroy = (): Promise<void> => Promise.resolve()
 
   #with(view: PoolView): object {
@@ -314,8 +315,9 @@ export class Scene {
   /** Prepares each new connection. */
   onConnect: (mds: ScriptedMds) => void = () => undefined
 
-  constructor(map = mapOf(1), groups: readonly number[] = [], onStall?: StallListener) {
-    const rados = this.osds as unknown as Rados
+  /** @param realRados client for the file data in place of the scripted OSDs. The system clock then replaces the scene's */
+  constructor(map = mapOf(1), groups: readonly number[] = [], onStall?: StallListener, realRados?: Rados) {
+    const rados = realRados ?? (this.osds as unknown as Rados)
     this.client = new Client({
       rados,
       stalls: onStall && new Stalls(rados, this.clock, 1n, onStall),
@@ -326,7 +328,7 @@ export class Scene {
         return Promise.resolve(mds)
       },
       map,
-      clock: this.clock,
+      clock: realRados === undefined ? this.clock : systemClock,
       timeout: 30_000,
       identity: { uid: 1000, gid: 1001, groups },
       umask: 0o022,
