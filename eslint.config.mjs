@@ -241,6 +241,11 @@ export default defineConfig(
     }
   },
   {
+    // One table has the cost of faults for objects, images and files.
+    files: ['packages/fs/test/fault-cost.test.ts'],
+    rules: { '@nx/enforce-module-boundaries': boundaries([...testLayers, 'rbd']) }
+  },
+  {
     files: ['packages/*/package.json'],
     plugins: { '@nx': nx },
     languageOptions: { parser: jsonc },

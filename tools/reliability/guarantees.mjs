@@ -89,7 +89,13 @@ export const guarantees = {
   ],
   'supply-chain': [of('tools', ['reliability/supply.test.ts'])],
   'security-mutants': [of('tools', ['reliability/security-mutants.test.ts'])],
-  'client-mutants': [of('tools', ['reliability/client-mutants.test.ts', 'reliability/mechanism-mutants.test.ts'])],
+  'client-mutants': [
+    of('tools', [
+      'reliability/client-mutants.test.ts',
+      'reliability/mechanism-mutants.test.ts',
+      'reliability/objecter-mutants.test.ts'
+    ])
+  ],
   release: [of('tools', ['reliability/release/release.test.ts']), of('tools', ['reliability/build-cache.test.ts'])],
   layers: [of('tools', ['reliability/boundaries.test.ts'])],
   'image-model': [of('rbd', ['test/model/model.test.ts', 'test/real/model.test.ts'])],
