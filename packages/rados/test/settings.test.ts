@@ -1,3 +1,4 @@
+import { connect as connectToMonitors } from '@cephwire/mon-client'
 import { connect, RadosTimeoutError } from '@cephwire/rados'
 import { expect } from 'chai'
 import { settingsOf } from '../src/settings.js'
@@ -28,6 +29,26 @@ describe("Ceph's options for librados", () => {
     expect(settingsOf(rados.mon)).to.include({ timeout: 0, monTimeout: 0 })
     const short = await f.open({ config: { rados_osd_op_timeout: '20' } })
     expect(settingsOf(short.rados.mon)).to.include({ timeout: 20_000, monTimeout: 60_000 })
+  })
+
+  it('ops are sent with the priority 63 of librados, or with osd_client_op_priority', async () => {
+    const priorities: (number | undefined)[] = []
+    const mon = await connectToMonitors({ monHost: f.cluster.monHost, key: f.cluster.adminKey })
+    const connectTo = mon.connectTo.bind(mon)
+    mon.connectTo = async (...args) => {
+      const connection = await connectTo(...args)
+      const send = connection.send.bind(connection)
+      connection.send = message => {
+        priorities.push(message.priority)
+        send(message)
+      }
+      return connection
+    }
+    const observed = await f.open({ mon })
+    await set(observed.rados, 'osd_client_op_priority', '10')
+    await observed.pool.writeFull('a', 'b')
+    await mon.close()
+    expect(priorities).to.deep.equal([63, 10])
   })
 
   it('rados_mon_op_timeout limits listPools() and createPool()', async () => {
