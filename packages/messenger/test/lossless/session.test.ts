@@ -1,4 +1,3 @@
-import { createVirtualClock } from '@cephwire/internal/testing'
 import { expect } from 'chai'
 import { decode, encode } from '@cephwire/codec'
 import {
