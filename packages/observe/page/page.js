@@ -197,29 +197,92 @@ function showLog({ log }) {
     )
 }
 
-/** Returns whether a CRUSH node is or contains a down OSD. */
-const hasDownOsd = node => ('id' in node ? !node.up : node.children.some(hasDownOsd))
+/** Number of OSDs above which the healthy parts of the tree are folded. */
+const MAX_UNFOLDED_OSDS = 200
 
-function nodeOf(node) {
-  if ('id' in node) {
-    const state = `${node.up ? 'up' : 'down'} ${node.weight > 0 ? 'in' : 'out'}`
-    const element = make('span', `osd ${state}`, node.id)
-    element.title = `${clean(node.name)}: ${state.replace(' ', '/')}`
-    return element
+let roots = []
+/** Whether each part of the tree that the user has clicked is unfolded. */
+const unfolded = new Map()
+
+const isOsd = node => 'id' in node
+const osdsIn = nodes => nodes.flatMap(node => (isOsd(node) ? [node] : osdsIn(node.children)))
+
+function tally(nodes) {
+  const osds = osdsIn(nodes)
+  return {
+    total: osds.length,
+    down: osds.filter(osd => !osd.up).length,
+    out: osds.filter(osd => osd.weight === 0).length
   }
-  const inside = node.children.every(child => 'id' in child) ? 'inside osds' : 'inside'
-  const title = make('span', 'text', make('b', '', node.name), make('span', 'dim', ` ${node.type}`))
+}
+
+function osdOf(osd) {
+  const state = `${osd.up ? 'up' : 'down'} ${osd.weight > 0 ? 'in' : 'out'}`
+  const element = make('span', `osd ${state}`, osd.id)
+  element.title = `${clean(osd.name)}: ${state.replace(' ', '/')}`
+  return element
+}
+
+/** Returns a box that can be folded. Its content is built only while it is unfolded. */
+function fold(key, isOpen, title, content) {
+  const summary = make('summary', 'text', ...title)
+  const element = make('details', 'bucket', summary)
+  element.open = unfolded.get(key) ?? isOpen
+  if (element.open) element.append(content())
+  summary.addEventListener('click', () => {
+    unfolded.set(key, !element.open)
+    if (element.lastChild === summary) element.append(content())
+  })
+  return element
+}
+
+function bucketOf({ bucket: { name, type, children }, total, down, out }, isLarge) {
+  const title = [make('b', '', name), make('span', 'dim', ` ${type}`)]
+  if (isLarge && down > 0) title.push(make('span', 'bad', ` ${down} of ${total} down`))
+  else if (isLarge) title.push(make('span', 'dim', ` ${total} up`))
+  const element = fold(`bucket ${name}`, !isLarge || down + out > 0, title, () => nodesOf(name, children, isLarge))
+  element.classList.toggle('bad', down > 0)
+  return element
+}
+
+/** Returns the children of a bucket, trouble first. In a large tree, one box stands for the healthy buckets beside it. */
+function nodesOf(parent, nodes, isLarge) {
+  const buckets = nodes.filter(node => !isOsd(node)).map(bucket => ({ bucket, ...tally([bucket]) }))
+  const troubled = buckets.filter(({ down, out }) => down + out > 0).sort((a, b) => b.down - a.down)
+  const healthy = buckets.filter(({ down, out }) => down + out === 0)
+  const boxes = some => some.map(each => bucketOf(each, isLarge))
+  const rest =
+    isLarge && troubled.length > 0 && healthy.length > 1
+      ? [
+          fold(`healthy ${parent}`, false, [`${healthy.length} more, all up`], () =>
+            make('div', 'inside', ...boxes(healthy))
+          )
+        ]
+      : boxes(healthy)
   return make(
     'div',
-    hasDownOsd(node) ? 'bucket bad' : 'bucket',
-    title,
-    make('div', inside, ...node.children.map(nodeOf))
+    buckets.length === 0 ? 'inside osds' : 'inside',
+    ...boxes(troubled),
+    ...rest,
+    ...nodes.filter(isOsd).map(osdOf)
   )
 }
 
-function showTree(tree) {
-  at('osds').hidden = !tree || tree.roots.length === 0
-  at('tree').replaceChildren(...(tree?.roots ?? []).map(nodeOf))
+function showTree(nodes) {
+  roots = nodes
+  const { total, down } = tally(roots)
+  const isLarge = total > MAX_UNFOLDED_OSDS
+  at('osds').hidden = roots.length === 0
+  at('tree').classList.toggle('large', isLarge)
+  at('tree').replaceChildren(nodesOf('', roots, isLarge))
+  if (isLarge && down > 0) at('osds').after(at('cards'))
+  else at('osds').before(at('cards'))
+}
+
+function showChangedOsds(osds) {
+  const changed = new Map(osds.map(osd => [osd.id, osd]))
+  for (const osd of osdsIn(roots)) Object.assign(osd, changed.get(osd.id))
+  showTree(roots)
 }
 
 /** Dims the page and replaces the health status with `Unknown`, also in the tab title. */
@@ -264,7 +327,8 @@ function subscribe() {
     }, delay)
   }
   resubscribeAfter(SILENCE_MS)
-  updates.addEventListener('tree', ({ data }) => showTree(JSON.parse(data)))
+  updates.addEventListener('tree', ({ data }) => showTree(JSON.parse(data)?.roots ?? []))
+  updates.addEventListener('osds', ({ data }) => showChangedOsds(JSON.parse(data)))
   updates.addEventListener('state', ({ data }) => {
     resubscribeAfter(SILENCE_MS)
     showState(JSON.parse(data))

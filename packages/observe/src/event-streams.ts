@@ -1,5 +1,6 @@
 import { servedState } from './model.js'
 import type { ServerResponse } from 'node:http'
+import type { TreeNode } from './model.js'
 import type { Observation } from './observe.js'
 
 /** Minimum interval between two updates of a page. */
@@ -84,11 +85,32 @@ export class EventStreams {
       return
     }
     const { model, tree } = this.#observation
-    // The CRUSH tree is large and rarely changes, so send it only when it does.
-    if (tree !== this.#streams.get(response)) response.write(event('tree', tree))
+    const sent = this.#streams.get(response)
+    // The tree of 10,000 OSDs has 0.6 MB, so it is sent again only if its hierarchy has changed.
+    const osds = tree === sent ? [] : sent && tree && changedOsds(sent.roots, tree.roots)
+    if (osds === undefined) response.write(event('tree', tree))
+    else if (osds.length > 0) response.write(event('osds', osds))
     this.#streams.set(response, tree)
     response.write(event('state', servedState(model)))
   }
+}
+
+/** Returns the OSDs whose state or weight differs between two trees, or undefined if the hierarchies differ. */
+function changedOsds(before: readonly TreeNode[], after: readonly TreeNode[]): TreeNode[] | undefined {
+  if (before.length !== after.length) return undefined
+  const changed: TreeNode[] = []
+  for (const [i, node] of after.entries()) {
+    const old = before[i]!
+    if (old.name !== node.name || old.type !== node.type) return undefined
+    if ('id' in old && 'id' in node) {
+      if (old.up !== node.up || old.weight !== node.weight) changed.push(node)
+      continue
+    }
+    const below = 'children' in old && 'children' in node ? changedOsds(old.children, node.children) : undefined
+    if (below === undefined) return undefined
+    for (const osd of below) changed.push(osd)
+  }
+  return changed
 }
 
 /** Formats a server-sent event. Compact JSON has no newlines, so it fits on one `data:` line. */

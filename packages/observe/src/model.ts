@@ -106,6 +106,7 @@ export interface DownView {
 
 /** The CRUSH hierarchy, as in `ceph osd tree`. Stray OSDs follow the roots. */
 export interface OsdTree {
+  /** Epoch of the osdmap that the tree was built from. Later epochs that change no OSD keep the tree. */
   readonly epoch: number
   readonly roots: readonly TreeNode[]
 }

@@ -13,13 +13,18 @@ const FEATURE_FLAGS =
   OSDMapFlag.REQUIRE_KRAKEN |
   OSDMapFlag.REQUIRE_LUMINOUS
 
-/** Summarizes the OSDs of successive osdmaps. The CRUSH map is decoded again only when it has changed. */
+type OsdCounts = Omit<OsdsView, 'epoch' | 'flags'>
+
+/** The fields of an osdmap that the counts and the tree depend on. Epochs share the fields that they do not change. */
+const OSD_FIELDS = ['crush', 'osdState', 'osdWeight'] as const
+
+/** Summarizes the OSDs of successive osdmaps. An epoch that changes no OSD reuses the summary and the tree. */
 export class OsdReader {
-  #bytes: Uint8Array | undefined
   #crush: CrushMap | undefined
   #hosts: ReadonlyMap<number, string> = new Map()
   #osdmap: OSDMap | undefined
   #tree: OsdTree | undefined
+  #counts: OsdCounts | undefined
 
   /** CRUSH hierarchy of the last osdmap; undefined before the first `read()`, or if the CRUSH map cannot be decoded. */
   get tree(): OsdTree | undefined {
@@ -30,38 +35,38 @@ export class OsdReader {
 
   /** Returns the OSD counts, flags and down OSDs of an osdmap, and updates `tree`. */
   read(map: OSDMap): OsdsView {
-    if (this.#bytes !== map.crush) {
+    if (this.#osdmap?.crush !== map.crush) {
       this.#crush = crushOf(map.crush)
       this.#hosts = hostsIn(this.#crush)
-      this.#bytes = map.crush
     }
-    this.#osdmap = map
-    this.#tree = undefined
+    if (this.#counts === undefined || OSD_FIELDS.some(field => this.#osdmap?.[field] !== map[field])) {
+      this.#osdmap = map
+      this.#tree = undefined
+      this.#counts = this.#count(map)
+    }
+    return { epoch: map.epoch, flags: osdMapFlagNames(map.flags & ~FEATURE_FLAGS), ...this.#counts }
+  }
+
+  #count(map: OSDMap): OsdCounts {
     const states = new Map<string, number>()
     const down: number[] = []
     const perHost = new Map<string, number>()
-    let [total, up, isIn, osd] = [0, 0, 0, -1]
-    for (const state of map.osdState) {
-      osd++
+    let total = 0
+    let up = 0
+    let isIn = 0
+    for (const [osd, state] of map.osdState.entries()) {
       if ((state & OsdState.EXISTS) === 0) continue
       total++
       const host = this.#hosts.get(osd) ?? ''
       perHost.set(host, (perHost.get(host) ?? 0) + 1)
-      const [isUp, weight] = [(state & OsdState.UP) !== 0, map.osdWeight.at(osd) ?? 0]
+      const isUp = (state & OsdState.UP) !== 0
+      const weight = map.osdWeight[osd] ?? 0
       if (isUp) up++
       else down.push(osd)
       if (weight > 0) isIn++
       for (const name of namesOf(state, isUp, weight > 0)) states.set(name, (states.get(name) ?? 0) + 1)
     }
-    return {
-      epoch: map.epoch,
-      total,
-      up,
-      in: isIn,
-      states: [...states],
-      flags: osdMapFlagNames(map.flags & ~FEATURE_FLAGS),
-      down: this.#byHost(map, down, perHost)
-    }
+    return { total, up, in: isIn, states: [...states], down: this.#byHost(map, down, perHost) }
   }
 
   /** Groups the down OSDs by host, starting with the host that has the most. */
@@ -86,7 +91,7 @@ export class OsdReader {
 /** Returns the notable states of an OSD, such as `down/in` or `nearfull`. A healthy up/in OSD has none. */
 function namesOf(state: number, isUp: boolean, isIn: boolean): readonly string[] {
   const ignored = OsdState.EXISTS | OsdState.UP | OsdState.AUTOOUT
-  const others = osdStateNames(state & ~ignored)
+  const others = (state & ~ignored) === 0 ? [] : osdStateNames(state & ~ignored)
   return isUp && isIn ? others : [`${isUp ? 'up' : 'down'}/${isIn ? 'in' : 'out'}`, ...others]
 }
 

@@ -4,28 +4,11 @@ import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { expect } from 'chai'
 import { createHandler } from '@cephwire/observe'
+import { FakeObservation } from './support/fake-observation.js'
 import { model } from './support/models.js'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import type { ClusterModel, HandlerOptions, Observation, OsdTree } from '@cephwire/observe'
-
-/** Fake observation whose model the test controls. */
-class FakeObservation implements Observation {
-  model: ClusterModel = model
-  tree: OsdTree | undefined
-  readonly ended = Promise.resolve()
-  readonly listeners = new Set<() => void>()
-  onChange(listener: () => void): () => void {
-    this.listeners.add(listener)
-    return () => void this.listeners.delete(listener)
-  }
-  close(): Promise<void> {
-    return Promise.resolve(this.listeners.clear())
-  }
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.close()
-  }
-}
+import type { HandlerOptions } from '@cephwire/observe'
 
 describe('createHandler()', () => {
   let fake: FakeObservation

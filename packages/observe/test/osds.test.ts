@@ -20,7 +20,7 @@ describe('OsdReader', () => {
     ])
   })
 
-  it('OsdReader.tree returns the CRUSH hierarchy with OSD states, cached until the next osdmap', () => {
+  it('OsdReader.tree returns the CRUSH hierarchy with OSD states, cached until an OSD changes', () => {
     const reader = new OsdReader()
     expect(reader.tree).to.equal(undefined)
     const map = osdMapOf({ count: 3, perHost: 2, down: [1], out: [2] })
@@ -40,8 +40,9 @@ describe('OsdReader', () => {
         { name: 'node1', type: 'host', children: [{ name: 'osd.2', type: 'osd', id: 2, up: true, weight: 0 }] }
       ]
     })
+    expect(reader.read({ ...map, epoch: 8 }).epoch).to.equal(8)
     expect(reader.tree).to.equal(tree)
-    reader.read(map)
+    expect(reader.read({ ...map, osdWeight: [0, 0, 0] }).in).to.equal(0)
     expect(reader.tree).to.not.equal(tree)
   })
 

@@ -6,11 +6,24 @@ import { detailsOf, healthCheck } from './health.js'
 import type { Check, Problem } from './check.js'
 import type { QueryResult, QueryResults } from './queries.js'
 
-/** Checks that all daemons run the same Ceph version. */
+/** Major version of Pacific, the oldest supported release. */
+const OLDEST_RELEASE = 16
+
+/** Checks that all daemons run the same Ceph version, and that it is supported. */
 export function checkVersions({ versions }: Pick<QueryResults, 'versions'>): Check {
   if (!('value' in versions)) return skipped('versions', 'The query failed or was denied')
   const { overall, ...services } = fields(versions.value)
   const all = Object.keys(fields(overall))
+  const unsupported = all.map(short).filter(version => Number.parseInt(version) < OLDEST_RELEASE)
+  if (unsupported.length > 0) {
+    return warning('versions', {
+      problem: 'unsupported-release',
+      summary: `Not supported: ${formatList(unsupported)}`,
+      explanation:
+        'cephwire supports Ceph 16 (Pacific) and later. With older daemons, commands may fail or report wrong results.',
+      advice: ['Upgrade the cluster, or use the Ceph tools of its release. To list the versions:', '  ceph versions']
+    })
+  }
   if (all.length <= 1) return ok('versions', all.map(short).join(''))
   const each = Object.entries(services).flatMap(([service, counts]) =>
     Object.entries(fields(counts)).map(([version, n]) => `${String(n)} ${service} ${short(version)}`)
@@ -26,6 +39,9 @@ export function checkVersions({ versions }: Pick<QueryResults, 'versions'>): Che
     ]
   })
 }
+
+/** Returns the fields of `osd stat`, which Nautilus nests in `osdmap`. */
+const osdCounts = (stat: unknown): ReturnType<typeof fields> => fields(fields(stat)['osdmap'] ?? stat)
 
 /** Shortens `ceph version 16.2.15 (0123…) pacific (stable)` to `16.2.15 pacific`. */
 function short(version: string): string {
@@ -49,7 +65,7 @@ export function checkManager({
   if (available === true) return ok('manager', `${name ?? 'A manager'} is active, ${number(standby)} on standby`)
   const blocked = describeManagerCommands(commands)
   const downCheck = healthCheck(health, 'MGR_DOWN')
-  const hasOsds = 'value' in osdStat && number(fields(osdStat.value)['num_osds']) > 0
+  const hasOsds = 'value' in osdStat && number(osdCounts(osdStat.value)['num_osds']) > 0
   if (name === undefined && (downCheck === undefined ? !hasOsds : downCheck.muted)) {
     return ok('manager', `No active manager; ${blocked} will block until one is active`)
   }
@@ -100,7 +116,8 @@ function describeManagerCommands(commands: QueryResult): string {
  */
 export function checkOsds({ osdStat, health }: Pick<QueryResults, 'osdStat' | 'health'>): Check {
   if (!('value' in osdStat)) return skipped('osds', 'The query failed or was denied')
-  const { num_osds: osds, num_up_osds: up } = fields(osdStat.value)
+  const { num_osds: osds, num_up_osds: up } = osdCounts(osdStat.value)
+  if (osds === undefined) return skipped('osds', 'The reply has no number of OSDs')
   const all = number(osds)
   const downCheck = healthCheck(health, 'OSD_DOWN')
   if (downCheck === undefined) {

@@ -1,7 +1,7 @@
 import { systemClock, withDeadline } from '@cephwire/internal'
 import { messageOf } from '../errors.js'
 import { redactStrings } from '../redact.js'
-import { render } from '../top/render.js'
+import { renderText } from '../top/render.js'
 import { toolResult, failureResult, errorResult } from './tool-result.js'
 import { listCommands, runCommand } from './ceph.js'
 import { until } from './cluster.js'
@@ -33,7 +33,7 @@ const MAX_FILTER_LENGTH = 1024
 /** Maximum number of MCP tool calls in flight. Each can hold a reply of many megabytes, or a connection to every daemon. */
 export const MAX_CALLS_IN_FLIGHT = 32
 /** Size of the `cephwire top` screen that the `cluster_state` MCP tool renders as text. */
-const SCREEN = { columns: 220, rows: 160, colour: false }
+const SCREEN = { columns: 220, rows: 160 }
 
 /**
  * Registers the five tools of the MCP server. A single `ceph` tool runs all allowed Ceph commands, because one tool per
@@ -104,8 +104,8 @@ export function registerTools(server: Server, sdk: Sdk, cluster: Cluster, line: 
           return health !== undefined && osds !== undefined && (usage ?? usageError) !== undefined
         }
         await until(isKnown, observation, FIRST_REPORTS_TIMEOUT_MS, signal)
-        // render() truncates lines, after which a key may not be recognizable.
-        return toolResult(render(redactStrings(observation.model), SCREEN).join('\n'), paging)
+        // renderText() truncates lines, after which a key may not be recognizable.
+        return toolResult(renderText(redactStrings(observation.model), SCREEN), paging)
       })
   )
 

@@ -40,6 +40,12 @@ export function render(model: ClusterModel, { columns, rows, colour }: RenderOpt
     .map(line => paint(clipLine(line, columns), colour))
 }
 
+/** Renders the overview as plain text of at most `rows` lines, without the padding and the key bindings of a screen. */
+export function renderText(model: ClusterModel, { columns, rows }: Omit<RenderOptions, 'colour'>): string {
+  const lines = allot(sectionsOf(model, columns, { spacious: true }), rows)
+  return lines.map(line => paint(clipLine(line, columns), false)).join('\n')
+}
+
 /** Returns the sections of the main `cephwire top` screen, from top to bottom. */
 function sectionsOf(
   model: ClusterModel,

@@ -205,3 +205,17 @@ function all(reply: QueryResult): Parameters<typeof checkCaps>[0] {
     entity: reply
   }
 }
+
+describe('doctor on a Nautilus cluster', () => {
+  it('the versions check warns that a release before Pacific is not supported, and names it', () => {
+    const versions = replied({ overall: { 'ceph version 14.2.21 (5ef4) nautilus (stable)': 4 } })
+    expect(checkVersions({ versions })).to.include({ result: 'warning', summary: 'Not supported: 14.2.21 nautilus' })
+  })
+
+  it('the OSD check reads nested counts, and does not take missing counts for a cluster without OSDs', () => {
+    const health = replied({ checks: {} })
+    const osdStat = replied({ osdmap: { num_osds: 3, num_up_osds: 3 } })
+    expect(checkOsds({ osdStat, health })).to.include({ summary: '3 of 3 are up' })
+    expect(checkOsds({ osdStat: replied({}), health })).to.include({ result: 'skipped' })
+  })
+})

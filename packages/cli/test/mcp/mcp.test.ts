@@ -58,6 +58,7 @@ describe('cephwire mcp', function () {
       .and.include('osd.1 has slow ops')
       .and.include('quorum a,b,c')
       .and.include('no daemons active')
+    expect(text).not.to.match(/q quit|\n{5}|\n$/)
   })
 
   it('the MCP tool `cluster_changes` waits for the next change in the cluster and returns that change', async () => {

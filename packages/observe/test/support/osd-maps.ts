@@ -1,6 +1,8 @@
 import { encode } from '@cephwire/codec'
 import { createOsdMap, crushMapCodec, OSD_IN, OsdState } from '@cephwire/maps'
+import { OsdReader } from '../../src/osds.js'
 import type { CrushMap, OSDMap } from '@cephwire/maps'
+import type { OsdTree } from '@cephwire/observe'
 
 const FSID = '4180c1ff-6a1d-46f0-9360-a2e085628383'
 /** Reference time of the fixtures: 2026-11-22T12:00:00Z. */
@@ -27,6 +29,12 @@ export function osdMapOf({ count, perHost, down, out }: OsdsInit): OSDMap {
     osdXinfo: each(osd => (osd === down.at(-1) ? { ...blank, downStamp: { sec: NOON / 1000 - 200, nsec: 0 } } : blank)),
     crush: encode(crushMapCodec, crushOf(Math.ceil(count / perHost), perHost))
   })
+}
+
+export function treeOf(init: OsdsInit): OsdTree {
+  const reader = new OsdReader()
+  reader.read(osdMapOf(init))
+  return reader.tree!
 }
 
 function crushOf(hosts: number, perHost: number): CrushMap {
