@@ -139,6 +139,12 @@ const noForeignInstance = {
   message: 'It is false for values of another realm: call isError() of codec'
 }
 
+/** A failed import is cached for good, and a deploy may replace the files of a running process. */
+const noCodeFromDisk = {
+  selector: "ImportExpression:not([source.value=/^node:/]), Identifier[name='createRequire']",
+  message: 'A library loads all its code when it is imported: use a static import'
+}
+
 export default defineConfig(
   globalIgnores([
     '**/dist',
@@ -229,6 +235,11 @@ export default defineConfig(
       '@nx/enforce-module-boundaries': boundaries([]),
       'no-restricted-syntax': [...noRandom, noForeignInstance]
     }
+  },
+  {
+    files: ['packages/*/src/**/*.ts'],
+    ignores: ['packages/cli/**'],
+    rules: { 'no-restricted-syntax': [...noRandom, noForeignInstance, noCodeFromDisk] }
   },
   {
     files: ['packages/*/test/**/*.ts', 'tools/**/*.{ts,mts}'],

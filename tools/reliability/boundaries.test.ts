@@ -36,6 +36,8 @@ describe('module boundaries', function () {
     writeFileSync(join(copy, 'packages/commands/src/a.ts'), "export type { B as A } from './b.js'\n")
     writeFileSync(join(copy, 'packages/commands/src/b.ts'), "export type B = import('./a.js').A[]\n")
     files.push('packages/commands/src/a.ts')
+    writeFileSync(join(copy, 'packages/internal/src/lazy.ts'), "export const lazy = import('./clock.js')\n")
+    files.push('packages/internal/src/lazy.ts')
     for (const [name, folders] of withFolders) {
       const upward = `packages/${name}/src/${folders[0]!}/upward.ts`
       writeFileSync(
@@ -54,7 +56,7 @@ describe('module boundaries', function () {
     rmSync(copy, { recursive: true, force: true })
   })
 
-  const errorsIn = (name: keyof typeof planted | 'commands'): readonly string[] =>
+  const errorsIn = (name: keyof typeof planted | 'commands' | 'internal'): readonly string[] =>
     linted
       .find(({ filePath }) => filePath.includes(`/${name}/`) && !filePath.endsWith('upward.ts'))!
       .messages.map(({ message }) => message)
@@ -82,5 +84,9 @@ describe('module boundaries', function () {
     const [sideways, ...more] = errorsIn('maps')
     expect(sideways).to.include('A project tagged with "layer:maps" can only depend on libs tagged with')
     expect([...others, ...more]).to.deep.equal([])
+  })
+
+  it('lint reports import() in a library', () => {
+    expect(errorsIn('internal').join()).to.include('use a static import')
   })
 })

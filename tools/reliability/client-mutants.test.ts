@@ -46,19 +46,15 @@ const bugs: readonly Mutant[] = [
     'for (const pending of [...this.#pending.values()]) this.#cancel(pending, () => errorOf(pending))',
     'void errorOf'
   ),
-  bug(
-    'an unresponsive connection is kept',
-    LIVENESS,
-    'if (this.#lastActivity < sentAt && now - this.#lastActivity >= limit)',
-    'if (false)'
-  ),
+  bug('an unresponsive connection is kept', LIVENESS, 'judgedAt - this.#lastActivity >= limit', 'false'),
   bug(
     'a silent monitor is left early while a change is in flight',
     LIVENESS,
     'facts.hasOtherMonitor && !hasChange',
     'facts.hasOtherMonitor'
   ),
-  bug('a change that has timed out counts as recalled', LIVENESS, '|| this.hasAbandonedChange', ''),
+  bug('a change is sent to a hung monitor', LIVENESS, '|| this.#monmapProbes !== undefined', ''),
+  bug('a change that has timed out counts as recalled', LIVENESS, '|| this.hasUnreadChange', ''),
   bug(
     'an abandoned connection is closed without a reset',
     'messenger/src/connection.ts',
@@ -68,8 +64,8 @@ const bugs: readonly Mutant[] = [
   bug(
     'subscriptions are not renewed on a new session',
     'mon-client/src/subscriptions/shared.ts',
-    '    this.#active = undefined\n    this.#probeStart = undefined',
-    '    this.#probeStart = undefined'
+    '    this.#active = undefined\n    this.#resetCheckStart = undefined',
+    '    this.#resetCheckStart = undefined'
   ),
   bug(
     'rejected tickets are presented again',

@@ -11,16 +11,16 @@ const mechanisms: readonly (Mutant & { readonly fault: string })[] = [
     what: 'fast failover from a stopped monitor',
     fault: "A stopped process or a partition leaves the TCP connection open, and Ceph's client waits 30 s.",
     file: 'mon-client/src/session/liveness.ts',
-    code: "? { action: 'leave', silence: 'stopped' } : undefined",
-    instead: '? undefined : undefined',
+    code: "leave('stopped')",
+    instead: '() => undefined',
     tests: ['test/session/late-changes.test.ts', 'leaves a stopped monitor within 3 s']
   },
   {
     what: 'detection of a hung monitor',
     fault: 'A monitor whose disk hangs acks keepalives and serves nothing.',
     file: 'mon-client/src/session/liveness.ts',
-    code: "return { action: 'leave', silence: 'hung' }",
-    instead: 'return undefined',
+    code: "leave('hung')",
+    instead: '() => undefined',
     tests: ['test/session/late-changes.test.ts', 'hangs but acks keepalives']
   },
   {
@@ -31,6 +31,14 @@ const mechanisms: readonly (Mutant & { readonly fault: string })[] = [
     code: 'this.#liveness?.stalled()',
     instead: 'void 0',
     tests: ['test/session/late-changes.test.ts', 'a read times out and the ping has no reply']
+  },
+  {
+    what: 'holding a change while the monitor is in doubt',
+    fault: 'A change that is written to a stopped monitor holds up every call for 40 s.',
+    file: 'mon-client/src/session/keeper.ts',
+    code: 'if (!this.#isInDoubt) return undefined',
+    instead: 'return undefined',
+    tests: ['test/session/late-changes.test.ts', 'fails over from a silent monitor within 1 s']
   },
   {
     what: 'waiting longer with a change in flight',
@@ -44,17 +52,17 @@ const mechanisms: readonly (Mutant & { readonly fault: string })[] = [
     what: 'counting an abandoned change as in flight',
     fault: 'A timeout does not recall the bytes.',
     file: 'mon-client/src/session/liveness.ts',
-    code: '|| this.hasAbandonedChange',
+    code: '|| this.hasUnreadChange',
     instead: '',
     tests: ['test/session/late-changes.test.ts', 'timed out is not overtaken']
   },
   {
     what: 'checking the verdict again before a failover',
-    fault: 'A change may be sent while another monitor opens its session.',
+    fault: 'The monitor may reply, and be sent a change, while another monitor opens its session.',
     file: 'mon-client/src/session/keeper.ts',
     code: 'if (signal.aborted) return standby.connection.destroy()',
     instead: '',
-    tests: ['test/session/late-changes.test.ts', 'sent during the hunt']
+    tests: ['test/session/late-changes.test.ts', 'replies during the hunt']
   },
   {
     what: 'retransmission of reads',
@@ -117,7 +125,7 @@ const mechanisms: readonly (Mutant & { readonly fault: string })[] = [
     what: 'diagnosis of timeouts',
     fault: 'Monitors do not reply without a quorum or without caps.',
     file: 'mon-client/src/requests/timers.ts',
-    code: 'this.#actions.probe()',
+    code: 'this.#actions.ping()',
     instead: 'void 0',
     tests: ['test/requests/requests.test.ts', 'ping the monitor one second before']
   },
@@ -175,6 +183,14 @@ const mechanisms: readonly (Mutant & { readonly fault: string })[] = [
     file: 'mon-client/src/session/mon-connection.ts',
     code: 'else if (!(await reloadKey(error, key, init))) throw error',
     instead: 'else throw error',
+    tests: ['test/connect.test.ts', 'rereads its keyring']
+  },
+  {
+    what: 'presenting the old ticket with a reloaded key',
+    fault: 'A new global_id after a key rotation would lose every lock.',
+    file: 'mon-client/src/session/mon-connection.ts',
+    code: 'tickets.authenticated(reclaim.globalId, [reclaim.ticket])',
+    instead: '',
     tests: ['test/connect.test.ts', 'rereads its keyring']
   },
   {

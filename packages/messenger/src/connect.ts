@@ -11,6 +11,7 @@ import { establish } from './establish.js'
 import { withDefaults } from './handshake/init.js'
 import { SessionState } from './session-state.js'
 import { handshakeV1 } from './v1/client.js'
+import { preAuthLimits } from './limits.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { Connection } from './connection.js'
 import type { ConnectInit } from './handshake/init.js'
@@ -21,6 +22,7 @@ const connectKinds = {
   dialAddr: 'any',
   self: 'any',
   authenticator: 'any',
+  authenticated: 'any',
   peerType: 'any',
   preferredModes: 'any',
   features: 'any',
@@ -91,7 +93,10 @@ export function connect(init: ConnectInit): Promise<Connection> {
     open: (context, signal) => openTransport(dial, dialAddr, context, signal),
     handshake: stream =>
       addr.type === 'legacy'
-        ? handshakeV1(new ByteStream(stream), withDefaults(init))
+        ? handshakeV1(
+            new ByteStream({ ...stream, limits: preAuthLimits(stream.limits, init.authenticated) }),
+            withDefaults(init)
+          )
         : handshakeV2(new FrameStream(stream), withDefaults(init))
   })
 }

@@ -50,3 +50,20 @@ export const defaultMessengerLimits: MessengerLimits = Object.freeze({
 export function resolveLimits(overrides: Partial<MessengerLimits> = {}): MessengerLimits {
   return withDefaults(defaultMessengerLimits, overrides)
 }
+
+/** Returns limits that cap message sections at `maxPreAuthFrameBytes` until the peer has authenticated. */
+export function preAuthLimits(limits: MessengerLimits, authenticated: () => boolean = () => true): MessengerLimits {
+  const cap = (limit: number): number => (authenticated() ? limit : Math.min(limit, limits.maxPreAuthFrameBytes))
+  return {
+    ...limits,
+    get maxFrontBytes() {
+      return cap(limits.maxFrontBytes)
+    },
+    get maxMiddleBytes() {
+      return cap(limits.maxMiddleBytes)
+    },
+    get maxDataBytes() {
+      return cap(limits.maxDataBytes)
+    }
+  }
+}

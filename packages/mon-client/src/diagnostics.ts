@@ -23,7 +23,8 @@ export type MonClientStatus =
   | { readonly state: 'hunting'; readonly cause?: Error }
   /** The client has a session. `monitor` is the monitor's name in the monmap. */
   | { readonly state: 'have_session'; readonly monitor: string; readonly addr: string; readonly globalId: bigint }
-  | { readonly state: 'closed' }
+  /** The client is closed. `cause` is set if an internal error has closed it. */
+  | { readonly state: 'closed'; readonly cause?: Error }
 
 /** Message of the diagnostics channel `ceph:mon:state`: the session state of `client` has changed. */
 export type StateDiagnostics = MonClientStatus & { readonly client: object }
@@ -95,6 +96,13 @@ export interface UnknownMessageDiagnostics {
   readonly bytes: number
 }
 
+/** Message of the diagnostics channel `ceph:mon:message:error`: a message was dropped, because handling it has thrown. */
+export interface MessageErrorDiagnostics {
+  readonly type: number
+  readonly tid: bigint
+  readonly error: unknown
+}
+
 const stateChannel = channel('ceph:mon:state')
 const huntChannel = channel('ceph:mon:hunt')
 const huntAttemptChannel = channel('ceph:mon:hunt:attempt')
@@ -104,6 +112,7 @@ const subscribeChannel = channel('ceph:mon:subscribe')
 const mapChannel = channel('ceph:mon:map')
 const ticketsChannel = channel('ceph:mon:tickets')
 const unknownMessageChannel = channel('ceph:mon:message:unknown')
+const messageErrorChannel = channel('ceph:mon:message:error')
 
 export function publishState(client: object, status: MonClientStatus): void {
   if (stateChannel.hasSubscribers) stateChannel.publish({ client, ...status } satisfies StateDiagnostics)
@@ -143,4 +152,9 @@ export function publishUnknownMessage({ type, tid, front, middle, data }: Messag
   if (!unknownMessageChannel.hasSubscribers) return
   const bytes = front.length + middle.length + data.length
   unknownMessageChannel.publish({ type, tid, bytes } satisfies UnknownMessageDiagnostics)
+}
+
+export function publishMessageError({ type, tid }: Message, error: unknown): void {
+  if (messageErrorChannel.hasSubscribers)
+    messageErrorChannel.publish({ type, tid, error } satisfies MessageErrorDiagnostics)
 }

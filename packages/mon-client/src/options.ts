@@ -133,7 +133,7 @@ export interface MonClientOptions {
    * effect on a custom `dial` or `clock`. Default: true.
    */
   readonly ref?: boolean
-  /** Size limits for incoming messages. Default: the messenger's limits, except that replies may be up to 256 MiB. */
+  /** Size limits for incoming messages. Default: the messenger's limits, except that each section may have 2,000 MiB. */
   readonly limits?: Partial<MessengerLimits>
   /**
    * Opens the byte stream of each connection, for example through SOCKS5, SSH or a WebSocket. Returns any Duplex, a

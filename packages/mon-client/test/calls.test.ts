@@ -1,7 +1,5 @@
 import { MonClient, MonClientClosedError, MonTimeoutError, custom } from '@cephwire/mon-client'
 import { expect } from 'chai'
-import { loadWords } from '../src/operations/command-router.js'
-import { loadDaemons } from '../src/operations/tell.js'
 import { rejection } from './support/canary.js'
 import { NOTHING, SmallWorld } from './support/small-world.js'
 
@@ -44,8 +42,6 @@ describe('Closing a client', () => {
   const run = <T>(promise: Promise<T>): Promise<T> => world.clock.run(promise)
   const hang = (options = {}): Promise<unknown> => client.command(custom({ prefix: 'hang' }), options)
 
-  // Preload the lazy modules: imports take real time, while the fake clock jumps ahead.
-  before(() => Promise.all([loadWords(), loadDaemons()]))
   beforeEach(async () => {
     world = await SmallWorld.start(1, { managers: 1 })
     world.cluster.commands.register({ signature: 'hang', handler: () => new Promise(() => undefined) })

@@ -68,12 +68,14 @@ describe('A client after its key is rotated in the cluster', () => {
   const ask = (timeout: number): Promise<unknown> => client.command('fsid', { timeout })
 
   for (const [name, write] of Object.entries({ keyring, keyfile })) {
-    it(`the client rereads its ${name} after a key rotation and reconnects`, async () => {
+    it(`the client rereads its ${name} after a key rotation and reconnects with its global_id`, async () => {
       await open({ [name]: write() })
+      const { globalId } = client
       changeKey()
       write()
       await loseSession()
       await ask(5000)
+      expect(client.globalId).to.equal(globalId)
     })
   }
 

@@ -1,3 +1,4 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { encode, parseEntityAddr } from '@cephwire/codec'
 import { createMonMap, monMapCodec } from '@cephwire/maps'
 import {
@@ -13,11 +14,12 @@ import {
   statfsReply
 } from '@cephwire/messages'
 import { expect } from 'chai'
-import { MonTimeoutError } from '../src/errors.js'
+import { MonClientClosedError, MonSessionError, MonTimeoutError } from '../src/errors.js'
 import { rejection } from './support/canary.js'
 import { ack, FakeClient, MONITORS, settle } from './support/fake-client.js'
 import { FSID, monMapMessage, monmapOf, received } from './support/monmaps.js'
 import type { OutgoingMessage } from '@cephwire/messenger'
+import type { MessageErrorDiagnostics } from '../src/diagnostics.js'
 import type { MonClientOptions } from '../src/options.js'
 
 const OTHER = '00000000-0000-4000-8000-000000000001'
@@ -356,5 +358,70 @@ describe('MonClient with fake monitors', () => {
     const unsent = rejection(fake.client.command('osd pause', { timeout: 500 }), MonTimeoutError)
     await fake.clock.advance(500)
     expect(await unsent).to.include({ mayHaveExecuted: false, retryable: true, reason: 'no-session' })
+  })
+})
+
+describe('A MonClient that lives long', () => {
+  let fake: FakeClient
+  afterEach(() => fake.client.destroy())
+
+  it('a message that cannot be handled is published with its error on ceph:mon:message:error', async () => {
+    fake = await FakeClient.open()
+    const events: MessageErrorDiagnostics[] = []
+    const record = (event: unknown): void => void events.push(event as MessageErrorDiagnostics)
+    subscribe('ceph:mon:message:error', record)
+    await fake.receive(unknown(monMap.type))
+    unsubscribe('ceph:mon:message:error', record)
+    expect(events.map(({ type }) => type)).to.deep.equal([monMap.type])
+    expect(events[0]!.error).to.be.instanceOf(MonSessionError)
+  })
+
+  it('an internal error reaches current and later watchers, and the closed state, as their cause', async () => {
+    fake = await FakeClient.open()
+    const cause = new Error('a defect')
+    const current = rejection(fake.client.watch.osdmap().next(), MonClientClosedError)
+    fake.onConnection = connection => {
+      connection.send = () => {
+        throw cause
+      }
+    }
+    await fake.lose()
+    await fake.clock.advance(1000)
+    const error = await current
+    expect(error.cause).to.equal(cause)
+    expect(await rejection(fake.client.watch.health().next())).to.equal(error)
+    expect(await taken(fake.client.watchState()[Symbol.asyncIterator]())).to.deep.equal({
+      state: 'closed',
+      cause: error
+    })
+  })
+
+  it('a read is not rejected as poison, however often the client itself leaves a monitor', async () => {
+    fake = await FakeClient.open()
+    const read = fake.client.command({ prefix: 'fsid' })
+    for (let sessions = 1; sessions <= 5; sessions++) {
+      // After a reply, a lost session would be blamed on the only request in flight.
+      const other = fake.client.command({ prefix: 'fsid' })
+      await fake.clock.advance(300)
+      await fake.receive(ack(fake.sent(monCommand.type).at(-1)!.tid))
+      await other
+      fake.connection.alive = false
+      for (let i = 0; i < 20 && fake.connections.length === sessions; i++) await fake.clock.advance(100)
+      await settle()
+    }
+    expect(fake.connections).to.have.lengthOf(6)
+    await fake.receive(ack(1n, 'at last'))
+    expect((await read).status).to.equal('at last')
+  })
+
+  it('the only monitor gets a change at once, also after a long silence', async () => {
+    fake = await FakeClient.open({}, monmapOf({ a: MONITORS.a }))
+    fake.connection.alive = false
+    await fake.clock.advance(5000)
+    const change = fake.client.command({ prefix: 'config-key set', key: 'k', val: 'v' })
+    await settle()
+    expect(fake.sent(monCommand.type)).to.have.lengthOf(1)
+    await fake.receive(ack(1n))
+    await change
   })
 })

@@ -90,7 +90,7 @@ interface AdminSocketOptions {
   readonly signal?: AbortSignal
   /** Idle timeout of an admin socket request, in milliseconds. Default: 5 minutes, because some commands are slow. */
   readonly timeout?: number
-  /** Maximum size of an admin socket reply, in bytes. Default: 256 MiB. */
+  /** Maximum size of an admin socket reply, in bytes. Default: 2,000 MiB. */
   readonly maxLength?: number
 }
 
@@ -107,7 +107,7 @@ export async function requestAdminSocket(
   command: string,
   options: AdminSocketOptions = {}
 ): Promise<Uint8Array> {
-  const { signal, timeout = 300_000, maxLength = 256 * 1024 * 1024 } = options
+  const { signal, timeout = 300_000, maxLength = 2000 * 1024 * 1024 } = options
   if (command.length > MAX_COMMAND_LENGTH)
     throw new AdminSocketError(`The command is longer than ${MAX_COMMAND_LENGTH} characters`)
   signal?.throwIfAborted()

@@ -1,4 +1,5 @@
 import { formatSockaddr, parseEntityAddr } from '@cephwire/codec'
+import { defaultMessengerLimits } from '@cephwire/messenger'
 import { RecordedSession } from '@cephwire/messenger/recorded'
 import { FileError } from '../errors.js'
 import { TcpFlag } from './segment.js'
@@ -17,6 +18,9 @@ export interface CapturedEvent {
   readonly from: string
   readonly to: string
 }
+
+/** A large cluster sends larger messages than the messenger's defaults allow. `maxHeldBytes` bounds the memory. */
+const MESSAGE_LIMITS = { ...defaultMessengerLimits, maxFrontBytes: 2 ** 28, maxDataBytes: 2 ** 28 }
 
 /** Resource limits for decoding a packet capture (see docs/limits.md). */
 interface ConnectionLimits {
@@ -162,7 +166,7 @@ function open(segment: Segment): Connection {
     client,
     names: { client: nameOf(client), server: nameOf(server) },
     streams,
-    session: new RecordedSession({ fromStart: isSyn }),
+    session: new RecordedSession({ fromStart: isSyn, limits: MESSAGE_LIMITS }),
     syn: isSyn && !hasAck ? sequence : undefined,
     heldBytes: 0
   }

@@ -58,6 +58,11 @@ export interface ConnectInit extends SessionInit {
    * messages after `connect`.
    */
   readonly authenticator?: ClientAuthenticator
+  /**
+   * msgr1 only: returns whether MAuth authentication with a monitor is complete. Until then, each message section is
+   * limited to `maxPreAuthFrameBytes`.
+   */
+  readonly authenticated?: () => boolean
   /** Expected entity type of the peer. Default: any type on msgr2, a monitor on msgr1. */
   readonly peerType?: EntityType
   /**

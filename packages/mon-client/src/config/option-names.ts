@@ -1,4 +1,7 @@
 import { nearName } from '@cephwire/internal'
+import { deferred } from '../deferred.js'
+import * as generated from './generated/option-names.js'
+import * as optionTable from './option-table.js'
 import type { OptionTable } from './option-table.js'
 
 /** Command-line syntax of an option: a `boolean` option needs no value, a `valued` option does. */
@@ -37,7 +40,7 @@ let allOptions: Promise<ReadonlyMap<string, OptionType>> | undefined
  * once.
  */
 export function loadOptions(): Promise<ReadonlyMap<string, OptionType>> {
-  return (allOptions ??= import('./generated/option-names.js').then(({ optionNames }) => {
+  allOptions ??= deferred(generated).then(({ optionNames }) => {
     const options = new Map(Object.entries(ownOptions))
     for (const [firstWord, suffixes] of Object.entries(optionNames)) {
       for (const suffix of suffixes.split(',')) {
@@ -46,12 +49,13 @@ export function loadOptions(): Promise<ReadonlyMap<string, OptionType>> {
       }
     }
     return options
-  }))
+  })
+  return allOptions
 }
 
 /** Returns the table that says which Ceph options are followed, which are refused, and which have no effect. */
 export async function loadOptionTable(): Promise<OptionTable> {
-  const [{ createOptionTable }, options] = await Promise.all([import('./option-table.js'), loadOptions()])
+  const [{ createOptionTable }, options] = await Promise.all([deferred(optionTable), loadOptions()])
   return createOptionTable([...options.keys()])
 }
 

@@ -43,7 +43,7 @@ class MgrSession {
     this.#context = context
     this.#requests = context.requests.fork(
       { send: message => this.#send(message), abandoned: () => (this.#hasAbandoned = true) },
-      { probe: () => context.explainer.probe(), explain: facts => this.#explain(facts) }
+      { ping: () => context.explainer.ping(), explain: facts => this.#explain(facts) }
     )
     onAbort(context.calls.closing, () => {
       this.#requests.rejectAll(new MonClientClosedError())

@@ -1,8 +1,9 @@
 import { InvalidCommandError, matchBuiltinSignature } from '@cephwire/commands'
+import * as argparse from '@cephwire/commands/argparse'
 import { Waiters } from '../abort.js'
+import { deferred } from '../deferred.js'
 import { commandRequest, isCommandLine, prepareCommand } from './command.js'
 import { loadDaemons } from './tell.js'
-import type * as Words from '@cephwire/commands/argparse'
 import type { CommandInput, ResolvedCommand } from '@cephwire/commands/argparse'
 import type { TellContext } from './daemon-commands.js'
 import type { CommandOptions, CommandReply, MonCommand } from './command.js'
@@ -12,10 +13,6 @@ import type { Request } from '../requests/request.js'
 const DESCRIBE: MonCommand = 'get_command_descriptions'
 /** Matches a command line that starts with the word `ceph`, as when it was pasted from a shell. */
 const LEADING_CEPH = /^\s*ceph(\s|$)/
-let words: Promise<typeof Words> | undefined
-
-/** Lazily loads the module that parses command descriptions and command lines. */
-export const loadWords = (): Promise<typeof Words> => (words ??= import('@cephwire/commands/argparse'))
 
 /**
  * Validates commands and sends them to the monitors or to the manager, in the order of the calls.
@@ -130,7 +127,7 @@ export class CommandRouter {
     this.#fetching = request
     try {
       const { output } = await requests.run(request)
-      const { resolveCommand, parseDescriptions } = await loadWords()
+      const { resolveCommand, parseDescriptions } = await deferred(argparse)
       const descriptions = parseDescriptions(output)
       this.#describe = given => resolveCommand(given, descriptions)
       this.#cachedFor = keeper.session

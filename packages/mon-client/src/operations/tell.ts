@@ -5,21 +5,21 @@ import { parseTellTarget } from './tell-target.js'
 import { isRetryable, MonOutcomeUnknownError } from '../errors.js'
 import { exchange, openDedicatedConnection } from '../session/mon-connection.js'
 import { commandReplyOf, commandRequest, encodeTell, prepareCommand } from './command.js'
+import { deferred } from '../deferred.js'
+import * as daemons from './daemon-commands.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { Message } from '@cephwire/messenger'
-import type * as Daemons from './daemon-commands.js'
+import type { TellContext } from './daemon-commands.js'
 import type { MonSessionInit } from '../session/mon-connection.js'
 import type { MonTarget } from '../session/targets.js'
 import type { CommandReply, MonCommand, PreparedCommand, TellOptions } from './command.js'
 
-let daemons: Promise<typeof Daemons> | undefined
-
-/** Lazily loads the module for manager, OSD and MDS commands, together with the map decoders that it needs. */
-export const loadDaemons = (): Promise<typeof Daemons> => (daemons ??= import('./daemon-commands.js'))
+/** Returns the module for manager, OSD and MDS commands. */
+export const loadDaemons = (): Promise<typeof daemons> => deferred(daemons)
 
 /** Sends a command to one daemon. The bare target `mon` is the monitor of the current session. */
 export async function tell(
-  context: Daemons.TellContext,
+  context: TellContext,
   to: string,
   cmd: MonCommand,
   options: TellOptions

@@ -1,8 +1,10 @@
 import { readOptions } from '@cephwire/internal'
 import { printable, toJson } from '@cephwire/codec'
 import { checkString } from '../call-options.js'
+import { deferred } from '../deferred.js'
 import { outOfRange } from '../errors.js'
 import { LatestBuffer, OSDMapBuffer } from '../subscriptions/buffers.js'
+import * as decoders from '../subscriptions/decoded-maps.js'
 import { KVBuffer, kvFeed } from '../subscriptions/kv.js'
 import { ALL_LOG_ENTRIES, LogBuffer, logFeed } from '../subscriptions/log.js'
 import * as maps from '../subscriptions/maps.js'
@@ -126,12 +128,6 @@ const optionKinds = {
   raw: { ...watchOptions, type: 'size' } satisfies OptionKinds<RawWatchOptions>
 } as const satisfies Record<keyof Watch, object>
 
-let decoders: Promise<typeof mapBuffers> | undefined
-
-/** Lazily loads the map decoders when the first map is read. */
-export const loadDecoders = (): Promise<typeof mapBuffers> =>
-  (decoders ??= import('../subscriptions/decoded-maps.js').then(({ mapBuffers }) => mapBuffers))
-
 const printableConfig = printable<ReadonlyMap<string, string>>(toJson)
 
 export function createWatch(subscriptions: Subscriptions, hold?: ProcessHold): Watch {
@@ -155,7 +151,7 @@ export function createWatch(subscriptions: Subscriptions, hold?: ProcessHold): W
   ): WatchIterator<T> => {
     // The first update may fail to apply and need a second, so DecodingIterator ends a onetime watcher itself.
     const watcher = subscriptions.open(name, feed, bytes, { ...options, once: false })
-    return new DecodingIterator(watcher, async () => choose(await loadDecoders()))
+    return new DecodingIterator(watcher, async () => choose((await deferred(decoders)).mapBuffers))
   }
   const newest = <T>(
     name: string,

@@ -50,7 +50,7 @@ export interface PendingRequest {
   readonly unsubscribe: (() => void) | undefined
   expireAt: number
   /** Time at which the monitor is pinged to diagnose why the reply has not arrived. */
-  probeAt: number
+  pingAt: number
   /** Time of the next retransmission on the same session. */
   retransmitAt: number
   /** Time of the last transmission on the current session; undefined if there was none. */

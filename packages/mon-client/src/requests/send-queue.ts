@@ -1,7 +1,8 @@
 /*
-  Decides when a request is first sent on a session. Normally that is at once. Two things hold requests back, and neither changes
+  Decides when a request is first sent on a session. Normally that is at once. Three things hold requests back, and none changes
   their order:
 
+  - A change waits while the monitor is in doubt (session/liveness.ts).
   - Backpressure, while a new session takes the requests that are resent.
   - Poison request isolation. A monitor drops the session of a client that sends a request it cannot decode, and the replies in
     flight are lost with the session. Resending everything would drop each new session too, so each suspect is sent alone, until
@@ -26,6 +27,8 @@ interface Sender {
   send(pending: PendingRequest): void
   /** Returns a promise that resolves when the send buffer has drained, or undefined if there is no backpressure. */
   drain(): Promise<void> | undefined
+  /** Returns undefined if a change may be sent now. Otherwise calls `release` later, unless the returned function is called. */
+  holdChange(release: () => void): (() => void) | undefined
 }
 
 export class SendQueue {
@@ -36,6 +39,8 @@ export class SendQueue {
   #inFlight = 0
   /** Cancels the pause; undefined while sending is not paused. */
   #pause: (() => void) | undefined
+  /** The change for which sending is paused while the monitor is in doubt. */
+  #held: PendingRequest | undefined
   /** Number of consecutive sessions that ended with requests in flight and without a reply. */
   #silentSessions = 0
   #suspectsOldest = false
@@ -58,7 +63,12 @@ export class SendQueue {
     const isSuspect = this.#suspectsOldest || pending.sessionsEnded > 0
     if ((isSuspect || this.#lastWasSuspect) && this.#inFlight > 0) {
       const wait = this.#lastSentAt + DROP_WINDOW_MS - this.#clock.now()
-      if (wait > 0) return void (this.#pause = setTimer(this.#clock, wait, () => this.#flush()))
+      if (wait > 0) return this.#pauseFor(wait)
+    }
+    if (pending.request.readOnly !== true) this.#pause = this.#sender.holdChange(() => this.#flush())
+    if (this.#pause !== undefined) {
+      this.#held = pending
+      return
     }
     this.#suspectsOldest = false
     this.#lastWasSuspect = isSuspect
@@ -69,8 +79,12 @@ export class SendQueue {
   }
 
   /** Records that a request has left the table. */
-  finished({ sentAt }: PendingRequest): void {
-    if (sentAt !== undefined && --this.#inFlight === 0 && this.#pause !== undefined) this.#flush()
+  finished(pending: PendingRequest): void {
+    // The flush is deferred, because the same signal or deadline may be about to end the requests behind this one.
+    if (pending === this.#held) return this.#pauseFor(0)
+    if (pending.sentAt === undefined) return
+    this.#inFlight--
+    if (this.#inFlight === 0 && this.#pause !== undefined && this.#held === undefined) this.#flush()
   }
 
   /** Sends all requests on a new session. If connections dropped during the hunt, the network is to blame for the lost sessions. */
@@ -85,12 +99,19 @@ export class SendQueue {
 
   /**
    * Records a lost session, and returns the poison requests, which must not be resent: one that is blamed for
-   * `MAX_SESSIONS_ENDED` lost sessions, or whose reply exceeds the frame size limit.
+   * `MAX_SESSIONS_ENDED` lost sessions, or whose reply exceeds the frame size limit. No request is blamed for a session
+   * that the client has left.
    */
-  sessionLost(cause: unknown, { hadReply }: { readonly hadReply: boolean }): readonly PendingRequest[] {
+  sessionLost(
+    cause: unknown,
+    { hadReply, wasLeft }: { readonly hadReply: boolean; readonly wasLeft: boolean }
+  ): readonly PendingRequest[] {
     this.stop()
+    this.#suspectsOldest = false
+    this.#lastWasSuspect = false
+    if (wasLeft) return []
     const inFlight = [...this.#table.values()].filter(({ sentAt }) => sentAt !== undefined)
-    const poison = inFlight.filter(({ tid }) => cause instanceof FrameTooLargeError && cause.tid === tid)
+    const poison = cause instanceof FrameTooLargeError ? inFlight.filter(pending => isReplyTo(pending, cause)) : []
     // A background request is the client's own, which every monitor can decode.
     const alone = inFlight.length === 1 && inFlight[0]!.request.background !== true ? inFlight[0] : undefined
     const dropWindow = hadReply ? DROP_WINDOW_AFTER_REPLY_MS : DROP_WINDOW_MS
@@ -98,7 +119,6 @@ export class SendQueue {
     if (isBlamed && ++alone.sessionsEnded >= MAX_SESSIONS_ENDED) poison.push(alone)
     const wasSilent = !hadReply && inFlight.length > 0 && poison.length === 0
     this.#silentSessions = wasSilent ? this.#silentSessions + 1 : 0
-    this.#suspectsOldest = this.#lastWasSuspect = false
     return poison
   }
 
@@ -106,6 +126,7 @@ export class SendQueue {
   stop(): void {
     this.#pause?.()
     this.#pause = undefined
+    this.#held = undefined
   }
 
   /** Sends the requests that have not been sent on the current session, oldest first, until sending is paused. */
@@ -120,8 +141,18 @@ export class SendQueue {
     }
   }
 
+  #pauseFor(millis: number): void {
+    this.stop()
+    this.#pause = setTimer(this.#clock, millis, () => this.#flush())
+  }
+
   #pauseUntil(drained: Promise<void>): void {
-    const pause = (this.#pause = (): void => undefined)
+    const pause = (): void => undefined
+    this.#pause = pause
     void drained.then(() => (this.#pause === pause ? this.#flush() : undefined))
   }
 }
+
+/** Returns whether an oversized message was the reply to a request. Some replies have no tid. */
+const isReplyTo = ({ tid, request }: PendingRequest, message: FrameTooLargeError): boolean =>
+  request.isReply === undefined ? message.tid === tid : message.messageType === request.replyType

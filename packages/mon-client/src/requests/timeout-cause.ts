@@ -20,7 +20,7 @@ export interface MonStatus {
 }
 
 /** Result of pinging the monitors shortly before a timeout. */
-export interface ProbeResult {
+export interface PingResult {
   /** Status of the session's monitor, or of any monitor if there is no session; undefined if no monitor has replied. */
   readonly status: MonStatus | undefined
 }
@@ -44,7 +44,7 @@ export interface TimeoutCause {
 /** Diagnoses why a request has received no reply. */
 export interface TimeoutExplainer {
   /** Starts collecting evidence. Called shortly before a request's deadline. */
-  probe(): void
+  ping(): void
   /** Returns the most likely cause of a request's timeout, or undefined if there is no evidence. */
   explain(facts: RequestFacts): TimeoutCause | undefined
 }
@@ -56,24 +56,24 @@ export interface SessionState {
   /** The failed connection attempts of the current hunt. */
   readonly attempts: readonly MonHuntAttempt[]
   /** Result of pinging the monitors shortly before the timeout; undefined if there is no such result. */
-  readonly probeResult: ProbeResult | undefined
+  readonly pingResult: PingResult | undefined
 }
 
 /** Returns the most likely cause of a request's timeout, or undefined if there is no evidence. */
 export function explainTimeout(
   request: RequestFacts,
-  { monitor, attempts, probeResult }: SessionState
+  { monitor, attempts, pingResult }: SessionState
 ): TimeoutCause | undefined {
-  if (monitor === undefined) return explainHunt(attempts, probeResult, { wasSent: request.attempts > 0 })
+  if (monitor === undefined) return explainHunt(attempts, pingResult, { wasSent: request.attempts > 0 })
   return (
-    (probeResult === undefined ? undefined : explainMonitor(monitor, probeResult)) ??
-    explainRequest(request, probeResult, monitor)
+    (pingResult === undefined ? undefined : explainMonitor(monitor, pingResult)) ??
+    explainRequest(request, pingResult, monitor)
   )
 }
 
 function explainHunt(
   attempts: readonly MonHuntAttempt[],
-  probeResult: ProbeResult | undefined,
+  pingResult: PingResult | undefined,
   { wasSent }: { readonly wasSent: boolean }
 ): TimeoutCause {
   const other = attempts.find(({ error }) => error instanceof FsidMismatchError)
@@ -82,7 +82,7 @@ function explainHunt(
   if (refusal !== undefined) {
     return { reason: 'refused', hint: `${refusal.addr}: ${refusal.error.message}`, cause: refusal.error }
   }
-  const noQuorum = explainStatus(probeResult?.status)
+  const noQuorum = explainStatus(pingResult?.status)
   if (noQuorum !== undefined) return noQuorum
   const cut = attempts.findLast(({ error }) => error instanceof MonSessionError && isHalfAuthenticated(error.phase))
   if (cut !== undefined) {
@@ -114,7 +114,7 @@ function explainStatus(status: MonStatus | undefined): TimeoutCause | undefined 
   return { reason: 'no-quorum', hint: `the monitors have no quorum: mon.${status.name} is ${status.state}` }
 }
 
-function explainMonitor(monitor: string, { status }: ProbeResult): TimeoutCause | undefined {
+function explainMonitor(monitor: string, { status }: PingResult): TimeoutCause | undefined {
   if (status === undefined) {
     const hint = `mon.${monitor} keeps the connection open but does not reply to a ping either: it hangs, or ${PACKETS_LOST}`
     return { reason: 'stalled', hint }
@@ -124,7 +124,7 @@ function explainMonitor(monitor: string, { status }: ProbeResult): TimeoutCause 
 
 function explainRequest(
   { hints }: RequestFacts,
-  probeResult: ProbeResult | undefined,
+  pingResult: PingResult | undefined,
   monitor: string
 ): TimeoutCause | undefined {
   if (hints.unknownName !== undefined) {
@@ -139,7 +139,7 @@ function explainRequest(
     }
   }
   if (hints.otherwise !== undefined) return { reason: 'slow', hint: hints.otherwise }
-  if (probeResult === undefined) return undefined
+  if (pingResult === undefined) return undefined
   return {
     reason: 'slow',
     hint: `mon.${monitor} is in the quorum and replies to a ping: the request may need more time`

@@ -3,23 +3,23 @@ import type { Clock } from '@cephwire/messenger'
 import type { PendingRequest } from './request.js'
 
 /** Time before a request's deadline at which the monitor is pinged to diagnose the timeout. */
-export const PROBE_LEAD_MS = 1000
+export const PING_LEAD_MS = 1000
 /** Initial delay before a read-only request without a reply is retransmitted on the same session. */
 const RETRANSMIT_MS = 5000
 /** Delay from the last transmission to the next, once another call has started waiting for the same reply. */
 const EARLY_RETRANSMIT_MS = 1000
 
 /** Returns the time from the start of a call to the ping that diagnoses its timeout. */
-export const probeDelay = (timeout: number): number => timeout - Math.min(PROBE_LEAD_MS, timeout / 2)
+export const pingDelay = (timeout: number): number => timeout - Math.min(PING_LEAD_MS, timeout / 2)
 
 interface TimerActions {
   /** Fails the request, which removes it from the table. */
   expire(pending: PendingRequest): void
-  probe(): void
+  ping(): void
   retransmit(pending: PendingRequest): void
 }
 
-/** The deadlines, probes and retransmissions of all pending requests, on a single timer. */
+/** The deadlines, pings and retransmissions of all pending requests, on a single timer. */
 export class RequestTimers {
   readonly #table: { values(): Iterable<PendingRequest> }
   readonly #clock: Clock
@@ -38,8 +38,8 @@ export class RequestTimers {
     const { started, timeout, request } = pending
     if (timeout === 0) return
     pending.expireAt = started + timeout
-    if (request.timeoutHints !== undefined) pending.probeAt = started + probeDelay(timeout)
-    this.#schedule(Math.min(pending.probeAt, pending.expireAt))
+    if (request.timeoutHints !== undefined) pending.pingAt = started + pingDelay(timeout)
+    this.#schedule(Math.min(pending.pingAt, pending.expireAt))
   }
 
   /** Schedules the retransmission of a read. A monitor may drop a request during an election, and keep the session. */
@@ -79,15 +79,15 @@ export class RequestTimers {
         this.#actions.expire(pending)
         continue
       }
-      if (now >= pending.probeAt) {
-        pending.probeAt = Infinity
-        this.#actions.probe()
+      if (now >= pending.pingAt) {
+        pending.pingAt = Infinity
+        this.#actions.ping()
       }
       if (now >= pending.retransmitAt) {
         pending.retransmitAt = Infinity
         this.#actions.retransmit(pending)
       }
-      next = Math.min(next, pending.expireAt, pending.probeAt, pending.retransmitAt)
+      next = Math.min(next, pending.expireAt, pending.pingAt, pending.retransmitAt)
     }
     this.#schedule(next)
   }

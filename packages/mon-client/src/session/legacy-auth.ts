@@ -45,7 +45,7 @@ export async function authenticateLegacy(
   checkOptions(options, { maxEarly: 'size', monmapEpoch: 'size', onPhase: 'function' }, 'authenticateLegacy')
   const { maxEarly, monmapEpoch, onPhase } = options
   const early: Message[] = []
-  // The messenger cannot enforce its pre-auth limit: on msgr1 it cannot tell when the peer has authenticated.
+  // On msgr1 the messenger limits each message before authentication, but not their total size.
   const { maxPreAuthBytes } = defaultMessengerLimits
   let receivedBytes = 0
   const send = (protocol: number, authPayload: Uint8Array): void =>

@@ -1,13 +1,16 @@
 /*
-  Decides whether the client leaves its monitor. It does no I/O and has no timer: events and the time go in, and a verdict
-  comes out. ARCHITECTURE.md has the table of the four kinds of silence, each of which is one method here.
+  Decides whether the client probes its monitor, sends it a change, or leaves it. It does no I/O and has no timer: events and the
+  time go in, and a verdict comes out. ARCHITECTURE.md has the table of the four kinds of silence.
 
   Monitors do not detect duplicates, and a reset does not reach the buffers of a proxy or of a stopped monitor. The old copy of a
-  resent change could therefore be executed late, and undo newer ones. So a change in flight postpones every verdict.
+  resent change could therefore be executed late, and undo newer ones. Two rules follow:
+
+  - A change is not sent to a monitor that is in doubt. So every change in flight precedes the probe that has no answer.
+  - A change in flight postpones every verdict, until the monitor's messenger has read it.
 */
 import type { KeepaliveOptions } from '../options.js'
 
-/** Time without activity, while requests are pending, after which the monitor is probed with a keepalive. */
+/** Time without activity after which the monitor is in doubt, and a waiting request has it probed with a keepalive. */
 const PROBE_DELAY_MS = 750
 /** Time allowed for a keepalive ack. The monitor's messenger acks even while the monitor itself is busy. */
 export const ACK_TIMEOUT_MS = 750
@@ -39,6 +42,8 @@ export interface SessionFacts {
   readonly hasPendingRequests: boolean
   /** Whether a pending request that changes something has been sent on this session. */
   readonly hasPendingChange: boolean
+  /** Whether a change is waiting for the end of the doubt. */
+  readonly hasHeldChange: boolean
   readonly hasOtherMonitor: boolean
 }
 
@@ -51,22 +56,26 @@ export class Liveness {
   #lastMessage: number
   #keepalivesSent = 0
   #keepalivesAcked = 0
-  /** Number of the keepalive whose ack proves that the monitor has read all abandoned changes. */
-  #abandonedUntil = 0
-  /** The last periodic keepalive, and whether its ack has been checked. */
-  #tick: { readonly sentAt: number; isChecked: boolean }
-  #isStalled = false
+  /** Time of the last periodic keepalive. */
+  #tickAt: number
   /** Time since which requests have been pending; undefined if none was at the last check. */
   #waitingSince: number | undefined
-  /** Time of the keepalive that probes a stopped monitor. */
-  #probedAt: number | undefined
-  /** The MMonGetMap that probes a hung monitor; the keepalive behind the changes in flight, and the time of its ack. */
-  #hang: { readonly probedAt: number; keepalive?: number; ackedAt?: number } | undefined
+  /** Time of the keepalive probe after which nothing has arrived. */
+  #keepaliveProbeAt: number | undefined
+  /** Times of the first and the last MMonGetMap probe after which no message has arrived. */
+  #monmapProbes: { readonly first: number; readonly last: number } | undefined
+  /** Number of the keepalive whose ack proves that the monitor's messenger has read the changes without a reply. */
+  #barrier = 0
+  /** Time of that ack; Infinity while it is missing. */
+  #barrierAckedAt = -Infinity
+  #isStalled = false
 
   constructor(keepalive: Readonly<Required<KeepaliveOptions>>, now: number) {
     this.#keepalive = keepalive
-    this.#due = this.#lastActivity = this.#lastMessage = now
-    this.#tick = { sentAt: now, isChecked: true }
+    this.#due = now
+    this.#lastActivity = now
+    this.#lastMessage = now
+    this.#tickAt = now
   }
 
   /** Time of the next check. An event may bring it forward. */
@@ -79,34 +88,43 @@ export class Liveness {
     return this.#lastActivity
   }
 
-  /** Whether a change that was rejected without a reply may still be in transit. A timeout recalls nothing. */
-  get hasAbandonedChange(): boolean {
-    return this.#keepalivesAcked < this.#abandonedUntil
+  /** Whether a change that has had no reply may still be in transit. A timeout recalls nothing. */
+  get hasUnreadChange(): boolean {
+    return this.#barrierAckedAt === Infinity
+  }
+
+  /** Returns whether the monitor has been silent, or owes an answer. `lastActivity` is the time of its last bytes. */
+  isInDoubt(now: number, lastActivity: number): boolean {
+    const isSilent = now >= Math.max(this.#lastActivity, lastActivity) + PROBE_DELAY_MS
+    return isSilent || this.#monmapProbes !== undefined || this.#isStalled
   }
 
   /** Records that a message was sent. */
   sent(now: number): void {
-    this.#waitingSince ??= now
-    this.#reached(this.#waitingSince + PROBE_DELAY_MS, now)
+    if (this.#waitingSince !== undefined) return
+    this.#waitingSince = now
+    this.#due = Math.min(this.#due, now + PROBE_DELAY_MS)
   }
 
   /** Records that a message has arrived. */
   received(now: number): void {
-    this.#lastActivity = this.#lastMessage = now
-    this.#hang = undefined
+    this.#lastActivity = now
+    this.#lastMessage = now
+    this.#monmapProbes = undefined
     this.#isStalled = false
+    if (this.#keepaliveProbeAt !== undefined) this.#due = Math.min(this.#due, now + PROBE_DELAY_MS)
   }
 
-  /** Records the ack of the oldest unacknowledged keepalive probe. The monitor's messenger has read all that was sent before it. */
+  /** Records the ack of the oldest unacknowledged keepalive. The monitor's messenger has read all that was sent before it. */
   acked(now: number): void {
     this.#lastActivity = now
     this.#keepalivesAcked++
-    if (this.#hang?.keepalive === this.#keepalivesAcked) this.#hang.ackedAt = now
+    if (this.#keepalivesAcked === this.#barrier) this.#barrierAckedAt = now
   }
 
   /** Records that a change in flight has timed out or was aborted. */
   abandoned(now: number): void {
-    this.#abandonedUntil = this.#keepalivesSent + 1
+    this.#requestBarrier()
     this.#due = Math.min(this.#due, now)
   }
 
@@ -117,75 +135,78 @@ export class Liveness {
 
   /** Returns what to do now, and sets `due`. A verdict to leave is repeated for as long as it holds. */
   check(now: number, facts: SessionFacts): Verdict {
-    this.#due = Infinity
-    this.#lastActivity = Math.max(this.#lastActivity, facts.lastActivity)
-    if (this.#keepalivesSent < this.#abandonedUntil) return this.#probeByKeepalive()
-    const hasChange = facts.hasPendingChange || this.hasAbandonedChange
+    const hasChange = facts.hasPendingChange || this.hasUnreadChange
     const mayLeaveEarly = facts.hasOtherMonitor && !hasChange
-    return (
-      this.#checkDead(now, hasChange) ??
-      this.#checkStalled(mayLeaveEarly) ??
-      this.#checkStopped(now, facts.hasPendingRequests, mayLeaveEarly) ??
-      this.#checkHung(now, hasChange, facts.hasOtherMonitor) ?? { action: 'wait' }
-    )
+    this.#lastActivity = Math.max(this.#lastActivity, facts.lastActivity)
+    if (this.#lastActivity >= (this.#keepaliveProbeAt ?? Infinity)) this.#keepaliveProbeAt = undefined
+    if (!facts.hasPendingRequests) this.#waitingSince = undefined
+    else if (this.#waitingSince === undefined || !mayLeaveEarly) this.#waitingSince = now
+
+    // The time of each step, in order of precedence. Infinity means never.
+    const steps: readonly (readonly [at: number, take: () => Verdict])[] = [
+      [this.#deadAt(hasChange), leave('dead')],
+      [this.#keepalivesSent < this.#barrier ? now : Infinity, () => this.#sendKeepalive()],
+      [this.#tickAt + this.#keepalive.interval, () => this.#tick(now)],
+      [this.#nextKeepaliveProbeAt(facts), () => this.#probeByKeepalive(now)],
+      [(this.#monmapProbes?.last ?? this.#lastMessage) + IDLE_PROBE_DELAY_MS, () => this.#probeByMonmap(now, facts)],
+      [mayLeaveEarly && this.#isStalled ? now : Infinity, leave('stalled')],
+      [mayLeaveEarly ? (this.#keepaliveProbeAt ?? Infinity) + ACK_TIMEOUT_MS : Infinity, leave('stopped')],
+      [facts.hasOtherMonitor ? this.#hungAt(hasChange) : Infinity, leave('hung')]
+    ]
+    this.#due = Math.min(...steps.map(([at]) => (at > now ? at : Infinity)))
+    const [, take] = steps.find(([at]) => at <= now) ?? []
+    return take?.() ?? { action: 'wait' }
   }
 
   /** Ceph's rule: a keepalive at each interval, and the session ends if nothing has arrived for the timeout. */
-  #checkDead(now: number, hasChange: boolean): Verdict | undefined {
+  #deadAt(hasChange: boolean): number {
     const { interval, timeout } = this.#keepalive
-    const { sentAt, isChecked } = this.#tick
-    if (timeout > 0 && !isChecked && this.#reached(sentAt + Math.min(interval, timeout), now)) {
-      // The last ack may be one interval older than the fault. With that added, a change outlasts every fault that librados sits out.
-      const limit = hasChange ? timeout + interval : timeout
-      if (this.#lastActivity < sentAt && now - this.#lastActivity >= limit) return { action: 'leave', silence: 'dead' }
-      this.#tick.isChecked = true
-    }
-    if (!this.#reached(sentAt + interval, now)) return undefined
-    this.#tick = { sentAt: now, isChecked: false }
-    return this.#probeByKeepalive()
+    if (timeout === 0 || this.#lastActivity >= this.#tickAt) return Infinity
+    // The last ack may be one interval older than the fault. With that added, a change outlasts every fault that librados sits out.
+    const limit = hasChange ? timeout + interval : timeout
+    const judgedAt = this.#tickAt + Math.min(interval, timeout)
+    return judgedAt - this.#lastActivity >= limit ? judgedAt : Infinity
   }
 
-  #checkStalled(mayLeaveEarly: boolean): Verdict | undefined {
-    return this.#isStalled && mayLeaveEarly ? { action: 'leave', silence: 'stalled' } : undefined
+  /** With a change in flight, the network is ruled out first. A messenger that has read the change discards it at the reset. */
+  #hungAt(hasChange: boolean): number {
+    const probedAt = this.#monmapProbes?.first ?? Infinity
+    return (hasChange ? Math.max(probedAt, this.#barrierAckedAt) : probedAt) + HANG_TIMEOUT_MS
   }
 
-  #checkStopped(now: number, hasPendingRequests: boolean, mayLeaveEarly: boolean): Verdict | undefined {
-    if (this.#probedAt !== undefined && this.#lastActivity < this.#probedAt && mayLeaveEarly) {
-      return this.#reached(this.#probedAt + ACK_TIMEOUT_MS, now) ? { action: 'leave', silence: 'stopped' } : undefined
-    }
-    this.#probedAt = undefined
-    if (!hasPendingRequests) return (this.#waitingSince = undefined)
-    if (this.#waitingSince === undefined || !mayLeaveEarly) this.#waitingSince = now
-    if (!this.#reached(Math.max(this.#waitingSince, this.#lastActivity) + PROBE_DELAY_MS, now)) return undefined
-    this.#probedAt = now
-    return this.#probeByKeepalive()
+  /** A request that was sent gets time for its reply. A held change can cause none. */
+  #nextKeepaliveProbeAt({ hasHeldChange }: SessionFacts): number {
+    if (this.#keepaliveProbeAt !== undefined) return Infinity
+    const since = hasHeldChange ? this.#lastActivity : Math.max(this.#waitingSince ?? Infinity, this.#lastActivity)
+    return since + PROBE_DELAY_MS
   }
 
-  #checkHung(now: number, hasChange: boolean, hasOtherMonitor: boolean): Verdict | undefined {
-    const hang = this.#hang
-    if (hang === undefined) {
-      if (!this.#reached(this.#lastMessage + IDLE_PROBE_DELAY_MS, now)) return undefined
-      this.#hang = { probedAt: now }
-      return { action: 'probe', probe: 'monmap' }
-    }
-    if (!this.#reached(hang.probedAt + HANG_TIMEOUT_MS, now) || !hasOtherMonitor) return undefined
-    // With a change in flight, rule out the network first. A messenger that has read the change discards it at the reset.
-    if (hasChange && hang.keepalive === undefined) {
-      hang.keepalive = this.#keepalivesSent + 1
-      return this.#probeByKeepalive()
-    }
-    if (hasChange && !this.#reached((hang.ackedAt ?? Infinity) + HANG_TIMEOUT_MS, now)) return undefined
-    return { action: 'leave', silence: 'hung' }
+  #tick(now: number): Verdict {
+    this.#tickAt = now
+    return this.#sendKeepalive()
   }
 
-  #probeByKeepalive(): Verdict {
+  #probeByKeepalive(now: number): Verdict {
+    this.#keepaliveProbeAt = now
+    return this.#sendKeepalive()
+  }
+
+  /** The probe is repeated, because a monitor may drop it during an election. */
+  #probeByMonmap(now: number, { hasPendingChange }: SessionFacts): Verdict {
+    if (this.#monmapProbes === undefined && hasPendingChange) this.#requestBarrier()
+    this.#monmapProbes = { first: this.#monmapProbes?.first ?? now, last: now }
+    return { action: 'probe', probe: 'monmap' }
+  }
+
+  #requestBarrier(): void {
+    this.#barrier = this.#keepalivesSent + 1
+    this.#barrierAckedAt = Infinity
+  }
+
+  #sendKeepalive(): Verdict {
     this.#keepalivesSent++
     return { action: 'probe', probe: 'keepalive' }
   }
-
-  /** Returns whether `time` has come. If not, the next check is due by then. */
-  #reached(time: number, now: number): boolean {
-    if (now < time) this.#due = Math.min(this.#due, time)
-    return now >= time
-  }
 }
+
+const leave = (silence: Silence) => (): Verdict => ({ action: 'leave', silence })

@@ -116,8 +116,15 @@ export async function openConnection(
   connectTo: ConnectToMonitor = connectToMonitor
 ): Promise<MonConnection> {
   const methods = [...init.credentials.methods]
+  const reclaim = tickets.reclaim(init.clock.now())
+  let { key } = init.credentials
   for (let reclaimed = false; ;) {
-    const { key } = init.credentials
+    // EACCES does not say whether the key or the ticket was refused. With a new key, the ticket may still keep the global_id.
+    if (key !== init.credentials.key && reclaim !== undefined) {
+      tickets.authenticated(reclaim.globalId, [reclaim.ticket])
+      reclaimed = false
+    }
+    key = init.credentials.key
     const method = methods[0]!
     try {
       return await authenticateIfLegacy(method, await connectTo(method, target, init, tickets, signal), init, signal)
@@ -151,22 +158,25 @@ const MAX_EARLY_MESSAGES = 64
 /** Authenticates a msgr1 connection. A msgr2 connection has already authenticated in its handshake. */
 async function authenticateIfLegacy(
   method: AuthMethod,
-  { connection, authenticator }: Connected,
+  { connection, authenticator, liftPreAuthLimits }: Connected,
   init: MonSessionInit,
   signal: AbortSignal
 ): Promise<MonConnection> {
   const opened = { connection, messages: connection[Symbol.asyncIterator](), method, authenticator }
   if (connection.protocol !== 'msgr1') return { globalId: connection.globalId, early: [], ...opened }
   const options = { maxEarly: MAX_EARLY_MESSAGES, monmapEpoch: init.monmapEpoch ?? 0, onPhase: init.onPhase }
-  return destroyOnAbort(signal, connection, async () => ({
-    ...opened,
-    ...(await authenticateLegacy(connection, opened.messages, authenticator, options))
-  }))
+  return destroyOnAbort(signal, connection, async () => {
+    const result = await authenticateLegacy(connection, opened.messages, authenticator, options)
+    liftPreAuthLimits?.()
+    return { ...opened, ...result }
+  })
 }
 
 interface Connected {
   readonly connection: Connection
   readonly authenticator: MonAuthenticator
+  /** Reports the end of msgr1 authentication to the messenger. */
+  readonly liftPreAuthLimits?: () => void
 }
 
 /** Connects to a monitor. On msgr2 the handshake also authenticates; on msgr1 it does not. */
@@ -178,15 +188,20 @@ export async function connectToMonitor(
   signal: AbortSignal
 ): Promise<Connected> {
   const authenticator = createAuthenticator(method, init, tickets)
+  let isAuthenticated = false
+  const liftPreAuthLimits = (): void => {
+    isAuthenticated = true
+  }
   const connection = await connect({
     addr: target.addr,
     peerType: EntityType.Mon,
     authenticator,
+    authenticated: () => isAuthenticated,
     preferredModes: conModesFor(init.msMode, method),
     ...commonInit(init, signal),
     ...(init.onPhase === undefined ? {} : { onPhase: init.onPhase })
   })
-  return { connection, authenticator }
+  return { connection, authenticator, liftPreAuthLimits }
 }
 
 /** Returns the client's settings with the limits and the keepalive timing that a caller has chosen for one connection. */
@@ -201,8 +216,17 @@ export function withOverrides<T extends Pick<MonSessionInit, 'limits' | 'keepali
   }
 }
 
-/** Maximum data size of a reply. `pg dump` on a large cluster exceeds the messenger's default (docs/limits.md). */
-const MAX_REPLY_BYTES = 256 * 1024 * 1024
+/**
+ * Maximum size of each section of a message from an authenticated daemon. Ceph's client has no limit, and a `pg dump` of
+ * 300,000 PGs can exceed 1 GB. Node's ciphers and file writes end at 2 GiB.
+ */
+const MAX_SECTION_BYTES = 2000 * 1024 * 1024
+
+const daemonLimits: Partial<MessengerLimits> = {
+  maxFrontBytes: MAX_SECTION_BYTES,
+  maxMiddleBytes: MAX_SECTION_BYTES,
+  maxDataBytes: MAX_SECTION_BYTES
+}
 
 /** The settings that connections to monitors and to other daemons share. */
 export type CommonSessionInit = Pick<
@@ -220,7 +244,7 @@ export function commonInit(
     ...(ownsKeepalive !== true && { keepalive2: () => keepalive }),
     clock,
     signal,
-    limits: withDefaults<Partial<MessengerLimits>>({ maxDataBytes: MAX_REPLY_BYTES }, limits),
+    limits: withDefaults(daemonLimits, limits),
     ...integrity,
     ...(nonce === undefined ? {} : { self: selfOf(nonce, learnedHost?.()) }),
     ...(dial === undefined ? {} : { dial }),

@@ -20,7 +20,7 @@ function newest<T>(codec: Codec<T>): () => WatchBuffer<EncodedMap, MapUpdate<T>>
   return () => new LatestBuffer((map: EncodedMap, reset) => new LazyMap(map, codec, reset))
 }
 
-/** Factories for the buffers that decode maps. The decoders are large, so this module is loaded lazily. */
+/** Factories for the buffers that decode maps. The decoders are large, so the command line defers this module. */
 export const mapBuffers = {
   osdmap: () => new OSDMapTracker(),
   mgrmap: newest(mgrMapCodec),

@@ -51,7 +51,7 @@ export class SharedSubscription {
    * Version to subscribe from during cluster reset detection, instead of the version that the watchers need. Cleared by
    * the next update.
    */
-  #probeStart: bigint | undefined
+  #resetCheckStart: bigint | undefined
 
   constructor(name: string, feed: Feed<unknown>) {
     this.name = name
@@ -99,7 +99,7 @@ export class SharedSubscription {
   #needed(): MonSubscribeItem {
     const watchers = [...this.watchers]
     const lowest = watchers.map(({ wanted }) => wanted).reduce((a, b) => (a < b ? a : b))
-    const start = this.#probeStart ?? this.feed.restart?.(lowest, this.#have ?? 0n) ?? lowest
+    const start = this.#resetCheckStart ?? this.feed.restart?.(lowest, this.#have ?? 0n) ?? lowest
     const onetime = watchers.every(({ onetime }) => onetime) && mayBeOnetime(this.name, start)
     return { start, flags: onetime ? SubscribeFlag.Onetime : 0 }
   }
@@ -127,7 +127,7 @@ export class SharedSubscription {
       if (this.feed.isSnapshot) this.#cached = update
     }
     this.#hasReply = true
-    this.#probeStart = undefined
+    this.#resetCheckStart = undefined
     const active = this.#active
     if (active === undefined || active.start > version) return
     this.#active = active.flags === 0 ? { ...active, start: version + 1n } : undefined
@@ -140,7 +140,7 @@ export class SharedSubscription {
 
   sessionEnded(): void {
     this.#active = undefined
-    this.#probeStart = undefined
+    this.#resetCheckStart = undefined
     // Each session begins with the monmap, which MonMapKeeper checks.
     this.#unconfirmed = this.#have !== undefined && this.name !== 'monmap'
   }
@@ -151,9 +151,9 @@ export class SharedSubscription {
    * Prepares to resubscribe from the last received version, as the first step of cluster reset detection. Any monitor
    * that has that version replies. Returns false if this subscription needs no check.
    */
-  probeLastVersion(): boolean {
+  requestLastVersion(): boolean {
     this.#unconfirmed &&= this.#active?.flags === 0 && [...this.watchers].some(({ begun }) => begun)
-    if (this.#unconfirmed) this.#probeStart = this.#have
+    if (this.#unconfirmed) this.#resetCheckStart = this.#have
     return this.#unconfirmed
   }
 
@@ -161,14 +161,14 @@ export class SharedSubscription {
    * Prepares to subscribe to the monitor's latest version, as the second step of cluster reset detection. Does nothing
    * if the monitor is known to have the last received version, unless `force` is set.
    */
-  probeNewestVersion({ force }: { readonly force: boolean }): void {
-    if (this.#unconfirmed || force) this.#probeStart = 0n
+  requestNewestVersion({ force }: { readonly force: boolean }): void {
+    if (this.#unconfirmed || force) this.#resetCheckStart = 0n
   }
 
   /** Returns whether an update shows that the cluster was reset. */
   showsReset({ version, newest = version, reset }: Update<unknown>): boolean {
-    const answersProbe = this.#unconfirmed && this.#probeStart === 0n && newest !== undefined
-    return answersProbe ? newest < (this.#have ?? 0n) : reset === true
+    const answersResetCheck = this.#unconfirmed && this.#resetCheckStart === 0n && newest !== undefined
+    return answersResetCheck ? newest < (this.#have ?? 0n) : reset === true
   }
 
   /** Discards all versions from before a cluster reset. */
@@ -176,7 +176,7 @@ export class SharedSubscription {
     this.#have = undefined
     this.#cached = undefined
     this.#unconfirmed = false
-    this.#probeStart = undefined
+    this.#resetCheckStart = undefined
     for (const watcher of this.watchers) watcher.reset()
   }
 }

@@ -63,6 +63,8 @@ export class Subscriptions {
    */
   #resetSinceLastSession = false
   #ended = false
+  /** The error with which the client has failed; undefined if it is open or was closed. */
+  #failure: Error | undefined
 
   constructor(session: MainSession, init: SubscriptionsInit) {
     this.#session = session
@@ -111,14 +113,14 @@ export class Subscriptions {
     // The client tracks the monmap itself, so a monmap watcher starts with `client.monmap`.
     const needsBarrier = !feed.dedicated && watcher.wanted === 0n && this.#shared.has(name) && name !== 'monmap'
     if (signal?.aborted === true) watcher.abort(signal.reason)
-    else if (this.#ended) watcher.end()
+    else if (this.#ended) watcher.end(this.#failure)
     else if (needsBarrier) this.#attachAfterBarrier([{ watcher, feed }])
     else this.#attach({ watcher, feed })
     return watcher
   }
 
   #attach({ watcher, feed }: Joiner): void {
-    if (this.#ended || watcher.done) watcher.end()
+    if (this.#ended || watcher.done) watcher.end(this.#failure)
     else if (feed.dedicated) this.#dedicate(watcher, feed)
     else this.#share(watcher, feed)
   }
@@ -273,12 +275,20 @@ export class Subscriptions {
     this.#sync()
   }
 
-  /** Ends all current and future watchers without an error. */
-  end(): void {
+  /** Ends the watchers on the main session whose updates have the given message type. */
+  failShared(messageType: number | undefined, error: Error): void {
+    for (const { feed, watchers } of this.#shared.values()) {
+      if (feed.type === messageType) for (const watcher of [...watchers]) watcher.end(error)
+    }
+  }
+
+  /** Ends all current and future watchers, with the error if one is given. */
+  end(failure?: Error): void {
+    this.#failure = failure
     this.#ended = true
     const joiners = [...this.#barriers.splice(0).flat(), ...this.#deferred.splice(0)].map(({ watcher }) => watcher)
     const shared = [...this.#shared.values()].flatMap(({ watchers }) => [...watchers])
-    for (const watcher of [...joiners, ...shared, ...this.#dedicated.keys()]) watcher.end()
+    for (const watcher of [...joiners, ...shared, ...this.#dedicated.keys()]) watcher.end(this.#failure)
   }
 
   // Cluster reset detection: see Core.#detectReset.
@@ -287,8 +297,8 @@ export class Subscriptions {
    * Requests the last received version again for each subscription that has had no update in this session. Returns
    * whether there is any such subscription.
    */
-  probeLastVersions(): boolean {
-    const silent = [...this.#shared.values()].filter(subscription => subscription.probeLastVersion())
+  requestLastVersions(): boolean {
+    const silent = [...this.#shared.values()].filter(subscription => subscription.requestLastVersion())
     this.#sync()
     return silent.length > 0
   }
@@ -298,8 +308,8 @@ export class Subscriptions {
    * with a lower version indicates a cluster reset.
    * @param others names of further subscriptions to check in the same way
    */
-  probeNewestVersions(...others: readonly string[]): void {
-    for (const [name, subscription] of this.#shared) subscription.probeNewestVersion({ force: others.includes(name) })
+  requestNewestVersions(...others: readonly string[]): void {
+    for (const [name, subscription] of this.#shared) subscription.requestNewestVersion({ force: others.includes(name) })
     this.#sync()
   }
 

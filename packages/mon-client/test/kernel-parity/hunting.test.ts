@@ -3,7 +3,6 @@ import { monCommand } from '@cephwire/messages'
 import { kernelHuntingOptions } from '@cephwire/mon-client'
 import { expect } from 'chai'
 import { tryOrder } from '../../src/session/targets.js'
-import { loadDecoders } from '../../src/operations/watch.js'
 import { rejection } from '../support/canary.js'
 import { seeded, target } from '../support/targets.js'
 import { replyToCommand, sendFSMapUser, sendMgrMap, sendOSDMap } from './support/replies.js'
@@ -20,8 +19,6 @@ const SHORT_SESSION_MS = 5000
 describe('Kernel parity: hunting', () => {
   let peers: Peers
 
-  // Preload the decoders: a dynamic import cannot settle in virtual time.
-  before(() => loadDecoders())
   beforeEach(async () => {
     peers = await Peers.start()
   })

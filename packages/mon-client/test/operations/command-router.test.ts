@@ -4,7 +4,6 @@ import { decodeFront, encodeMessage, monCommand, monCommandAck } from '@cephwire
 import { createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { MonClientClosedError, MonTimeoutError } from '../../src/errors.js'
-import { loadWords } from '../../src/operations/command-router.js'
 import { rejection } from '../support/canary.js'
 import { ack, FakeClient, settle } from '../support/fake-client.js'
 import { received } from '../support/monmaps.js'
@@ -33,7 +32,6 @@ describe('MonClient#command()', () => {
 
   /** Waits for the lazily loaded command parser, whose import takes more than a few event loop turns. */
   async function loaded(): Promise<void> {
-    await loadWords()
     await settle()
   }
 

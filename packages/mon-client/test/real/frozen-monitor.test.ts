@@ -49,6 +49,19 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
       })
     }
 
+    it('a change fails over within three seconds when the monitor of an idle client is frozen', async () => {
+      const stopped = await monitorIn('peon')
+      client = await connect({ conf: cluster.conf, monHost: stopped.addrvec })
+      stopped.pause()
+      await sleep(1000)
+      const elapsed = ownTime()
+      const change = client.command({ prefix: 'config-key set', key: 'frozen', val: 'x' })
+      while ((client.session?.monitor ?? stopped.name) === stopped.name) await sleep(20)
+      expect(elapsed()).to.be.lessThan(scaleTimeout(3000))
+      stopped.resume()
+      expect((await change).code).to.equal(0)
+    })
+
     for (const parallel of [3, 1]) {
       it(`the client detects a frozen monitor by keepalive timeout and does not wait for it in the next hunt (parallel: ${parallel})`, async () => {
         const stopped = await monitorIn('peon')

@@ -18,7 +18,7 @@ describe('Requests', () => {
   let clock: FakeClock
   let session: boolean
   let sent: bigint[]
-  let probes: number
+  let pings: number
   let drain: () => Promise<void> | undefined
   let requests: Requests
 
@@ -26,18 +26,18 @@ describe('Requests', () => {
     clock = createFakeClock()
     session = true
     sent = []
-    probes = 0
+    pings = 0
     const send = ({ tid }: { readonly tid?: bigint }): boolean => {
       if (session) sent.push(tid!)
       return session
     }
     const explain = (): TimeoutCause | undefined =>
       session ? undefined : { reason: 'no-session', hint: 'no monitor accepts a session' }
-    const probe = (): void => {
-      probes++
+    const ping = (): void => {
+      pings++
     }
     drain = () => undefined
-    requests = new Requests({ send, drain: () => drain() }, { explain, probe }, { clock, limit: 4 })
+    requests = new Requests({ send, drain: () => drain() }, { explain, ping }, { clock, limit: 4 })
   })
 
   afterEach(() => {
@@ -85,7 +85,7 @@ describe('Requests', () => {
 
   it('a read-only request is retransmitted five seconds into a session even after several reconnects, and its reply triggers onMessageLoss', async () => {
     let losses = 0
-    const owner = { explain: () => undefined, probe: () => undefined }
+    const owner = { explain: () => undefined, ping: () => undefined }
     const send = ({ tid }: { readonly tid?: bigint }): boolean => sent.push(tid!) > 0
     requests = new Requests({ send }, owner, { clock, limit: 4, onMessageLoss: () => losses++ })
     const [read, change] = [run({ readOnly: true }), run()]
@@ -105,7 +105,7 @@ describe('Requests', () => {
 
   it('a reply that arrived while the event loop was blocked is read before its request times out', async () => {
     let busy = 0
-    const owner = { explain: () => undefined, probe: () => undefined }
+    const owner = { explain: () => undefined, ping: () => undefined }
     const own = { ...clock, now: () => clock.now() + busy }
     requests = new Requests({ send: () => true }, owner, { clock: own, limit: 4 })
     const [answered, late] = [run({ timeout: 300 }), settled(run({ timeout: 300 }))]
@@ -123,7 +123,7 @@ describe('Requests', () => {
     let now = 0
     let fire = (): void => undefined
     const setTimer = (_: number, callback: () => void): (() => void) => ((fire = callback), () => undefined)
-    const owner = { explain: () => undefined, probe: () => undefined }
+    const owner = { explain: () => undefined, ping: () => undefined }
     requests = new Requests({ send: () => true }, owner, { clock: { ...clock, now: () => now, setTimer }, limit: 4 })
     const late = settled(run({ timeout: 300 }))
     for (now of [360, 480]) fire()
@@ -222,13 +222,13 @@ describe('Requests', () => {
     ].map(settled)
     const short = settled(run({ timeout: 200, timeoutHints: {} }))
     await clock.advance(99)
-    expect(probes).to.equal(0)
+    expect(pings).to.equal(0)
     await clock.advance(1)
-    expect(probes).to.equal(1)
+    expect(pings).to.equal(1)
     await clock.advance(8899)
-    expect(probes).to.equal(1)
+    expect(pings).to.equal(1)
     await clock.advance(1)
-    expect(probes).to.equal(2)
+    expect(pings).to.equal(2)
     await clock.advance(1000)
     expect(await errors[0]).to.be.instanceOf(MonTimeoutError)
     expect(await short).to.be.instanceOf(MonTimeoutError)
@@ -277,7 +277,7 @@ describe('Requests', () => {
   it('Requests expires 2000 requests one after another without scanning all pending requests each time', async () => {
     const many = new Requests(
       { send: () => true },
-      { explain: () => undefined, probe: () => undefined },
+      { explain: () => undefined, ping: () => undefined },
       { clock, limit: 2000 }
     )
     const request = {

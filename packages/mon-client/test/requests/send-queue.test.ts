@@ -32,7 +32,7 @@ class Harness {
     const { clock } = this
     this.requests = new Requests(
       { send },
-      { explain: () => undefined, probe: () => undefined },
+      { explain: () => undefined, ping: () => undefined },
       { clock, limit: 20_000 }
     )
   }

@@ -5,27 +5,27 @@ import { FsidMismatchError, MonSessionError } from '../../src/errors.js'
 import { explainTimeout } from '../../src/requests/timeout-cause.js'
 import type { MonHuntAttempt } from '../../src/errors.js'
 import type { TimeoutHints } from '../../src/requests/request.js'
-import type { ProbeResult, RequestFacts, TimeoutCause, SessionState } from '../../src/requests/timeout-cause.js'
+import type { PingResult, RequestFacts, TimeoutCause, SessionState } from '../../src/requests/timeout-cause.js'
 
 const [A, B] = ['v2:10.0.0.1:3300/0', 'v2:10.0.0.1:3301/0']
 
 const request = (hints: TimeoutHints = {}, attempts = 1): RequestFacts => ({ operation: 'x', hints, attempts })
-const probeResult = (init: Partial<ProbeResult> = {}): ProbeResult => ({
+const pingResult = (init: Partial<PingResult> = {}): PingResult => ({
   status: { name: 'a', state: 'leader' },
   ...init
 })
 
 describe('explainTimeout()', () => {
   describe('with a session', () => {
-    const explain = (hints: TimeoutHints, found?: ProbeResult): TimeoutCause | undefined =>
-      explainTimeout(request(hints), { monitor: 'a', attempts: [], probeResult: found })
+    const explain = (hints: TimeoutHints, found?: PingResult): TimeoutCause | undefined =>
+      explainTimeout(request(hints), { monitor: 'a', attempts: [], pingResult: found })
 
     it('explainTimeout() returns undefined when there is neither a ping result nor a timeout hint', () => {
       expect(explain({})).to.equal(undefined)
     })
 
     it('explainTimeout() reports "stalled" when the monitor does not reply to a ping', () => {
-      expect(explain({}, probeResult({ status: undefined }))).to.deep.equal({
+      expect(explain({}, pingResult({ status: undefined }))).to.deep.equal({
         reason: 'stalled',
         hint: 'mon.a keeps the connection open but does not reply to a ping either: it hangs, or large packets are being dropped (check the MTU)'
       })
@@ -34,27 +34,27 @@ describe('explainTimeout()', () => {
     it('explainTimeout() reports "no-quorum" rather than "caps" when the monitor is out of the quorum', () => {
       const hints = { caps: 'mon r' }
       for (const state of ['probing', 'electing', 'synchronizing', 'shutdown', 'undefined']) {
-        expect(explain(hints, probeResult({ status: { name: 'b', state } }))).to.deep.equal({
+        expect(explain(hints, pingResult({ status: { name: 'b', state } }))).to.deep.equal({
           reason: 'no-quorum',
           hint: `the monitors have no quorum: mon.b is ${state}`
         })
       }
     })
 
-    it('explainTimeout() reports "unknown-name" for an invalid map name, with or without a probe result', () => {
+    it('explainTimeout() reports "unknown-name" for an invalid map name, with or without a ping result', () => {
       const hints = { unknownName: { name: 'crushmap', known: ['monmap', 'osdmap'] } }
       const silence = {
         reason: 'unknown-name',
         hint: 'monitors do not recognize crushmap, valid names are monmap, osdmap'
       }
       expect(explain(hints)).to.deep.equal(silence)
-      expect(explain(hints, probeResult())).to.deep.equal(silence)
+      expect(explain(hints, pingResult())).to.deep.equal(silence)
     })
 
     it('explainTimeout() reports "caps" with the required caps and any alternative cause', () => {
       const hint = 'monitors do not reply to a client without the caps "mon r"'
       expect(explain({ caps: 'mon r' })).to.deep.equal({ reason: 'caps', hint })
-      expect(explain({ caps: 'mon r', otherwise: 'there is no pool 9' }, probeResult())).to.deep.equal({
+      expect(explain({ caps: 'mon r', otherwise: 'there is no pool 9' }, pingResult())).to.deep.equal({
         reason: 'caps',
         hint: `${hint}, or there is no pool 9`
       })
@@ -62,7 +62,7 @@ describe('explainTimeout()', () => {
 
     it('explainTimeout() reports "slow" when the monitor is in the quorum and replies to a ping', () => {
       for (const state of ['leader', 'peon']) {
-        expect(explain({}, probeResult({ status: { name: 'a', state } }))).to.deep.equal({
+        expect(explain({}, pingResult({ status: { name: 'a', state } }))).to.deep.equal({
           reason: 'slow',
           hint: 'mon.a is in the quorum and replies to a ping: the request may need more time'
         })
@@ -77,7 +77,7 @@ describe('explainTimeout()', () => {
     ): unknown =>
       explainTimeout(request({ caps: 'mon r' }, init.sent ?? 1), {
         monitor: undefined,
-        probeResult: undefined,
+        pingResult: undefined,
         ...init,
         attempts
       })
@@ -131,19 +131,19 @@ describe('explainTimeout()', () => {
 
     it('explainTimeout() reports "no-quorum" during a hunt when a pinged monitor is electing', () => {
       expect(
-        explain([refused], { probeResult: probeResult({ status: { name: 'b', state: 'electing' } }) })
+        explain([refused], { pingResult: pingResult({ status: { name: 'b', state: 'electing' } }) })
       ).to.deep.equal({
         reason: 'no-quorum',
         hint: 'the monitors have no quorum: mon.b is electing'
       })
-      expect(explain([refused], { probeResult: probeResult() })).to.have.property('reason', 'session-lost')
+      expect(explain([refused], { pingResult: pingResult() })).to.have.property('reason', 'session-lost')
     })
 
     it(`explainTimeout() reports "refused" only if a monitor's latest error is a rejected key`, () => {
       const refusal = (result: number): Error => new AuthMethodRejectedError({ method: 2, result })
       const error = refusal(-13)
-      const found = probeResult({ status: { name: 'b', state: 'electing' } })
-      expect(explain([{ addr: A, error }, silentIn('MONMAP')], { probeResult: found })).to.deep.equal({
+      const found = pingResult({ status: { name: 'b', state: 'electing' } })
+      expect(explain([{ addr: A, error }, silentIn('MONMAP')], { pingResult: found })).to.deep.equal({
         reason: 'refused',
         hint: `${A}: ${error.message}`,
         cause: error
@@ -154,8 +154,8 @@ describe('explainTimeout()', () => {
 
     it('explainTimeout() reports "wrong-fsid" in preference to all other causes', () => {
       const error = new FsidMismatchError('one', 'other')
-      const found = probeResult({ status: { name: 'b', state: 'electing' } })
-      expect(explain([silentIn('MONMAP'), { addr: A, error }, refused], { probeResult: found })).to.deep.equal({
+      const found = pingResult({ status: { name: 'b', state: 'electing' } })
+      expect(explain([silentIn('MONMAP'), { addr: A, error }, refused], { pingResult: found })).to.deep.equal({
         reason: 'wrong-fsid',
         hint: `${A}: ${error.message}`
       })

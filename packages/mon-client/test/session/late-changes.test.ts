@@ -1,9 +1,7 @@
+import { monCommand, monGetMap } from '@cephwire/messages'
 import { CommandFlag } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { MonTimeoutError } from '../../src/errors.js'
-import { loadWords } from '../../src/operations/command-router.js'
-import { loadDaemons } from '../../src/operations/tell.js'
-import { loadDecoders } from '../../src/operations/watch.js'
 import { rejection } from '../support/canary.js'
 import { SmallWorld } from '../support/small-world.js'
 import type { NetworkFault } from '@cephwire/messenger/testing'
@@ -15,7 +13,6 @@ describe('Changes on a path that stalls', () => {
   let client: MonClient
   let first: string
 
-  before(() => Promise.all([loadDecoders(), loadDaemons(), loadWords()]))
   beforeEach(async () => {
     world = await SmallWorld.start(3, { managers: 1 })
     client = await run(world.connect())
@@ -48,17 +45,78 @@ describe('Changes on a path that stalls', () => {
 
   it('the client keeps its session for a stall of 29 s that begins just before a keepalive is due', async () => {
     await world.clock.advance(9500)
+    await run(client.keepalive())
     block('stall', 29_000)
     await run(set('first').then(() => set('second')))
     expect([await valueAfter(30_000), client.session!.monitor]).to.deep.equal(['second', first])
   })
 
-  it('a change that is sent during the hunt for another monitor cancels the failover', async () => {
+  it('a change after an idle time fails over from a silent monitor within 1 s, also with resend: false', async () => {
+    await world.clock.advance(2000)
+    block('stall', 10_000)
+    const started = world.clock.now()
+    await run(set('first', { resend: false }).then(() => set('second')))
+    expect(world.clock.now() - started).to.be.lessThan(1000)
+    expect(await valueAfter(20_000)).to.equal('second')
+  })
+
+  it('a change that is issued during the hunt for another monitor goes only to that monitor', async () => {
     block('stall', 10_000)
     const read = client.command({ prefix: 'fsid' })
     await world.clock.advance(1505)
     await run(Promise.all([read, set('first').then(() => set('second'))]))
-    expect([await valueAfter(20_000), client.session!.monitor]).to.deep.equal(['second', first])
+    expect(client.session!.monitor).not.to.equal(first)
+    expect(await valueAfter(20_000)).to.equal('second')
+  })
+
+  it('a change costs a keepalive after an idle time, and none on a new or busy session', async () => {
+    await run(set('first').then(() => set('second')))
+    expect(client.session!.roundTrip).to.equal(undefined)
+    await world.clock.advance(2000)
+    await run(set('third'))
+    expect(client.session!.roundTrip).to.be.above(0)
+  })
+
+  it('a read does not overtake a held change', async () => {
+    await world.clock.advance(2000)
+    const [, reply] = await run(Promise.all([set('first'), client.command({ prefix: 'config-key get', key: 'k' })]))
+    expect(reply.text()).to.equal('first')
+  })
+
+  it('a change that times out or is aborted while it is held is never sent, and the read behind it is', async () => {
+    await run(set('zero'))
+    await world.clock.advance(2000)
+    block('stall', 500)
+    const abort = new AbortController()
+    const aborted = rejection(set('aborted', { signal: abort.signal }))
+    const expired = rejection(set('expired', { timeout: 200 }), MonTimeoutError)
+    const read = client.command({ prefix: 'fsid' })
+    abort.abort()
+    const [error] = await run(Promise.all([expired, aborted, read]))
+    expect([error.mayHaveExecuted, await valueAfter(5000)]).to.deep.equal([false, 'zero'])
+  })
+
+  it('a change is not written to a hung monitor just before the client leaves it', async () => {
+    const { faults } = world.cluster.monitor(first)
+    faults.set({ silentTypes: [monGetMap.type, monCommand.type] })
+    const pending = client.command({ prefix: 'config-key set', key: 'other', val: 'a' })
+    await world.clock.advance(33_000)
+    await run(client.keepalive())
+    block('stall', 5000)
+    await run(Promise.all([pending, set('first').then(() => set('second'))]))
+    faults.clear()
+    expect(await valueAfter(30_000)).to.equal('second')
+  })
+
+  it('a hung monitor that replies during the hunt for another monitor keeps its session', async () => {
+    world.cluster.monitor(first).faults.set({ silentTypes: [monGetMap.type] })
+    const others = world.cluster.monitors.filter(({ name }) => name !== first)
+    for (const to of others.flatMap(({ bindAddrs }) => bindAddrs)) world.network.fault('stall', { to })
+    await world.clock.advance(36_000)
+    await run(client.command({ prefix: 'fsid' }))
+    world.network.heal()
+    await world.clock.advance(500)
+    expect(client.session!.monitor).to.equal(first)
   })
 
   it('a change that has timed out is not overtaken by a later one', async () => {
@@ -71,8 +129,8 @@ describe('Changes on a path that stalls', () => {
 
   it('the probe of an idle session does not shorten the wait for a change', async () => {
     await world.clock.advance(19_000)
+    await run(client.keepalive())
     block('stall', 19_000)
-    await world.clock.advance(2000)
     await run(set('first').then(() => set('second')))
     expect([await valueAfter(20_000), client.session!.monitor]).to.deep.equal(['second', first])
   })

@@ -11,6 +11,7 @@ class Session {
     lastActivity: 0,
     hasPendingRequests: false,
     hasPendingChange: false,
+    hasHeldChange: false,
     hasOtherMonitor: true
   }
   /** Probes that the monitor answers at once. */
@@ -139,22 +140,49 @@ describe('Liveness', () => {
     expect(session.check().leaves).to.equal(undefined)
   })
 
-  it('a new change withdraws the verdict to leave a stopped or a hung monitor', () => {
+  it('a monitor is in doubt after 750 ms of silence, until it is heard', () => {
+    const { liveness } = new Session()
+    expect([749, 750].map(now => liveness.isInDoubt(now, 0))).to.deep.equal([false, true])
+    liveness.acked(750)
+    expect(liveness.isInDoubt(750, 0)).to.equal(false)
+  })
+
+  it('a monitor that acks keepalives is in doubt while an MMonGetMap or a ping has no reply', () => {
     const hung = new Session()
     hung.answers = ['keepalive']
-    for (const session of [new Session().send('read'), hung]) {
-      expect(session.runUntil(60_000).leaves).to.be.oneOf(['stopped', 'hung'])
-      expect(session.send('change').check().leaves).to.equal(undefined)
+    const stalled = new Session()
+    stalled.liveness.stalled()
+    for (const { liveness, now } of [hung.runUntil(20_000), stalled]) {
+      expect(liveness.isInDoubt(now, 0)).to.equal(true)
+      liveness.received(now)
+      expect(liveness.isInDoubt(now, 0)).to.equal(false)
     }
+  })
+
+  it('a held change has the monitor probed at once, and left after 750 ms', () => {
+    const session = new Session().runUntil(5000)
+    Object.assign(session.facts, { hasPendingRequests: true, hasHeldChange: true })
+    expect(session.check().runUntil(9000)).to.deep.include({
+      probes: ['keepalive at 5000'],
+      leaves: 'stopped',
+      now: 5750
+    })
+  })
+
+  it('an MMonGetMap without a reply is repeated every 20 s', () => {
+    const session = new Session()
+    session.answers = ['keepalive']
+    session.facts.hasOtherMonitor = false
+    expect(session.runUntil(40_000).probes).to.include.members(['monmap at 20000', 'monmap at 40000'])
   })
 
   it('an abandoned change stays in flight until a keepalive that was sent after it is acked', () => {
     const session = new Session().runUntil(10_000).send('change').abandon().abandon().check()
     expect(session.probes).to.deep.equal(['keepalive at 10000', 'keepalive at 10000'])
     session.liveness.acked(10_000)
-    expect(session.liveness.hasAbandonedChange).to.equal(true)
+    expect(session.liveness.hasUnreadChange).to.equal(true)
     session.liveness.acked(10_000)
-    expect(session.liveness.hasAbandonedChange).to.equal(false)
+    expect(session.liveness.hasUnreadChange).to.equal(false)
   })
 
   it('a message withdraws the report of a stalled monitor', () => {

@@ -1,3 +1,4 @@
+import { monCommand, monGetMap } from '@cephwire/messages'
 import { createTestCluster, CommandError } from '@cephwire/test-monitor'
 import type { TestCluster, TestMonitor } from '@cephwire/test-monitor'
 import type { Clock } from '@cephwire/messenger'
@@ -97,11 +98,13 @@ export class SimCluster {
 
   /**
    * Returns whether the faults since a request was issued could make librados, too, leave a session whose bytes arrive later.
-   * Packet loss alone cannot, because a reset discards the bytes, and neither can a stall within the keepalive timeout.
+   * Packet loss alone cannot, because a reset discards the bytes, and neither can a stall within the keepalive timeout, or a hang.
    */
   excusesLateBytes(issuedAt: number): boolean {
     const { keepalive, latency } = this.#init.setup
-    const recent = this.#history.filter(({ until }) => until >= issuedAt - keepalive.timeout)
+    const recent = this.#history.filter(
+      ({ fault, until }) => fault.kind !== 'hang' && until >= issuedAt - keepalive.timeout
+    )
     const faults = recent.map(({ fault }) => (fault.kind === 'network' ? fault.fault : fault.kind))
     if (!faults.some(fault => HOLDING.includes(fault))) return false
     const silence = recent.reduce((sum, { since, until }) => sum + until - since + 2 * latency[1], 0)
@@ -140,6 +143,12 @@ export class SimCluster {
         this.#with(fault.monitor, ({ connections }) => {
           for (const { faults, framesSent } of connections) faults.set({ stallAfterFrame: framesSent })
           this.#until(fault.millis, () => connections.forEach(connection => connection.drop()))
+        })
+        break
+      case 'hang':
+        this.#with(fault.monitor, ({ faults }) => {
+          faults.set({ silentTypes: [monCommand.type, monGetMap.type] })
+          this.#until(fault.millis, () => faults.set({ silentTypes: undefined }))
         })
         break
       case 'trouble':

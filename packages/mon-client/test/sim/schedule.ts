@@ -82,6 +82,8 @@ export type Fault =
     }
   /** The monitor sends nothing on its existing connections, and drops them at the end. */
   | { readonly kind: 'mute'; readonly monitor: string; readonly millis: number }
+  /** The monitor acks keepalives, but drops commands and the probes for a hung monitor. */
+  | { readonly kind: 'hang'; readonly monitor: string; readonly millis: number }
   | { readonly kind: 'trouble'; readonly monitor: string; readonly faults: Faults; readonly millis: number }
   | { readonly kind: 'leave'; readonly monitors: readonly string[]; readonly millis: number }
   | { readonly kind: 'addMonitor' | 'removeMonitor'; readonly monitor: string }
@@ -108,6 +110,8 @@ export interface LateBytes extends CallOptions {
   readonly kind: 'lateBytes'
   readonly fault: NetworkFault
   readonly millis: number
+  /** Time for which the monitor hangs beforehand, with another change pending. */
+  readonly hangMillis?: number
 }
 
 export type SimEvent = (ClientCall | Fault | Change | LateBytes) & { readonly at: number }
@@ -141,7 +145,11 @@ export function createSchedule(random: Random): Schedule {
   const when = (): number =>
     random.chance(0.6) ? random.oneOf(moments) + random.integer(0, 200) : random.integer(0, length)
   const events = [...calls, ...faults, ...changes, ...late].map(event => ({ ...event, at: Math.min(when(), length) }))
-  return { setup, events: events.sort((a, b) => a.at - b.at), length }
+  events.sort((a, b) => a.at - b.at)
+  if (!isCalm) return { setup, events, length }
+  // A hang is noticed only after a long time without any message, so it follows all other events.
+  const hang = { ...lateBytes(random), hangMillis: random.integer(15_000, 55_000), at: length }
+  return { setup, events: [...events, hang], length: length + hang.hangMillis + hang.millis }
 }
 
 function createSetup(random: Random): Setup {

@@ -1,8 +1,5 @@
 import { SEED, seeds, sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
-import { loadWords } from '../../src/operations/command-router.js'
-import { loadDaemons } from '../../src/operations/tell.js'
-import { loadDecoders } from '../../src/operations/watch.js'
 import { simulate } from './simulate.js'
 import type { Outcome } from './ledger.js'
 import type { SimResult } from './simulate.js'
@@ -21,9 +18,6 @@ function report({ seed, schedule, violations, trace }: SimResult): string {
 }
 
 describe('A client in simulated time', () => {
-  // Preload the lazy modules: imports take real time, during which a slow machine would run many schedules.
-  before(() => Promise.all([loadDecoders(), loadDaemons(), loadWords()]))
-
   it(`the client upholds its guarantees in ${SCHEDULES} random fault schedules (seed ${SEED})`, async function () {
     this.timeout(0)
     const outcomes = new Set<Outcome>()

@@ -214,12 +214,23 @@ export class World {
   }
 
   /** Issues three changes in sequence. The path to the session's monitor holds the second. */
-  async #changeAcross(client: MonClient, { fault, millis, ...options }: Omit<LateBytes, 'kind'>): Promise<void> {
+  async #changeAcross(
+    client: MonClient,
+    { fault, millis, hangMillis, ...options }: Omit<LateBytes, 'kind'>
+  ): Promise<void> {
     const change = { prefix: 'sim write', ...PLAIN } as const
     const isOver = (): boolean => client !== this.#client || this.clock.now() >= this.#init.schedule.length
     await this.#issuer.command(client, change)
     const monitor = client.session?.monitor
     if (isOver() || monitor === undefined) return
+    if (hangMillis !== undefined) {
+      this.#sim.inject({ kind: 'hang', monitor, millis: hangMillis })
+      void this.#issuer.command(client, { ...change, timeout: PENDING_LIMIT_MS })
+      await this.#process.clock.sleep(hangMillis)
+      // After an ack, only the unanswered probe speaks against the monitor.
+      await client.keepalive().catch(() => undefined)
+      if (isOver()) return
+    }
     this.#sim.inject({ kind: 'network', fault, monitor, millis })
     await this.#issuer.command(client, { ...change, ...options })
     if (isOver()) return

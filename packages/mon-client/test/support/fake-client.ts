@@ -41,6 +41,8 @@ export class FakeClient {
   monmap: MonMap
   /** Returns whether the monitor at a port accepts connections. */
   reachable: (port: number) => boolean = () => true
+  /** Called with each new connection, before the client gets it. */
+  onConnection: (connection: FakeConnection) => void = () => undefined
   client!: Internals
 
   constructor(monmap: MonMap) {
@@ -70,6 +72,7 @@ export class FakeClient {
     const connection = new FakeConnection()
     connection.answer = ({ type }) => (type === monGetMap.type ? monMapMessage(this.monmap) : undefined)
     this.connections.push(connection)
+    this.onConnection(connection)
     return {
       target,
       connection: connection.asConnection,

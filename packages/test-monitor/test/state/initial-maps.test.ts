@@ -9,7 +9,6 @@ const fsid = '11111111-2222-4333-8444-555555555555'
 const fullCrc = (bytes: Uint8Array): number => crc32c(0xffffffff, bytes.subarray(0, bytes.length - 4))
 
 describe('The initial maps', () => {
-  const { osdmap, mgrmap, fsmap, servicemap } = new ClusterState({ fsid })
   const view = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 
   it('the initial maps are byte-identical to those of Ceph 16.2.15, including the osdmap CRC', () => {
@@ -22,6 +21,7 @@ describe('The initial maps', () => {
   })
 
   it("encoded maps contain the cluster's fsid and their current epoch", () => {
+    const { osdmap, mgrmap, fsmap, servicemap } = new ClusterState({ fsid })
     for (let i = 0; i < 4; i++) osdmap.bump()
     const bytes = osdmap.full()
     expect(decode(uuidCodec, bytes.subarray(12, 28))).to.equal(fsid)
@@ -33,6 +33,8 @@ describe('The initial maps', () => {
   })
 
   it('an osdmap incremental carries its own CRC and that of the full map', () => {
+    const { osdmap } = new ClusterState({ fsid })
+    for (let i = 0; i < 4; i++) osdmap.bump()
     const incremental = osdmap.incremental(3)!
     const end = incremental.length
     expect(view(incremental).getUint32(end - 4, true)).to.equal(fullCrc(osdmap.full(3)))

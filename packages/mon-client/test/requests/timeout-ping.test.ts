@@ -1,7 +1,7 @@
 import { encodeMessage, ping } from '@cephwire/messages'
 import { expect } from 'chai'
 import { MonClientClosedError } from '../../src/errors.js'
-import { MonitorProbe } from '../../src/requests/probe.js'
+import { TimeoutPing } from '../../src/requests/timeout-ping.js'
 import { explainTimeout } from '../../src/requests/timeout-cause.js'
 import type { Message } from '@cephwire/messenger'
 import type { RequestFacts } from '../../src/requests/timeout-cause.js'
@@ -11,7 +11,7 @@ const facts: RequestFacts = { operation: 'command fsid', hints: {}, attempts: 1 
 const pingReply = (name: string, state: string): unknown => ({ health: {}, mon_status: { name, state } })
 const turn = (): Promise<void> => new Promise(resolve => setImmediate(resolve))
 
-/** A MonitorProbe with a fake clock, an optional fake session and scripted ping replies. */
+/** A TimeoutPing with a fake clock, an optional fake session and scripted ping replies. */
 class Harness {
   now = 0
   hasSession = true
@@ -24,7 +24,7 @@ class Harness {
     monitor: undefined,
     attempts: []
   }
-  readonly explainer = new MonitorProbe(this.session, {
+  readonly explainer = new TimeoutPing(this.session, {
     clock: { now: () => this.now },
     pingAll: (timeout, signal) => {
       this.pings.push(`ping all ${timeout}`)
@@ -34,7 +34,7 @@ class Harness {
   })
 
   explain(monitor: string | undefined): TimeoutCause | undefined {
-    return explainTimeout(facts, { monitor, attempts: [], probeResult: this.explainer.probeResult })
+    return explainTimeout(facts, { monitor, attempts: [], pingResult: this.explainer.pingResult })
   }
 
   reply(reply: unknown): boolean {
@@ -48,31 +48,31 @@ const noQuorum = (name: string, state: string): TimeoutCause => ({
   hint: `the monitors have no quorum: mon.${name} is ${state}`
 })
 
-describe('MonitorProbe', () => {
+describe('TimeoutPing', () => {
   let harness: Harness
 
   beforeEach(() => {
     harness = new Harness()
   })
 
-  it("MonitorProbe.probe() pings the session's monitor only once for requests whose deadlines are within 500 ms of each other", () => {
-    for (let i = 0; i < 1000; i++) harness.explainer.probe()
+  it("TimeoutPing.ping() pings the session's monitor only once for requests whose deadlines are within 500 ms of each other", () => {
+    for (let i = 0; i < 1000; i++) harness.explainer.ping()
     expect(harness.pings).to.deep.equal(['ping'])
     harness.now = 501
-    harness.explainer.probe()
+    harness.explainer.ping()
     expect(harness.pings).to.deep.equal(['ping', 'ping'])
   })
 
-  it('MonitorProbe.handle() accepts a ping reply only after a ping was sent', () => {
+  it('TimeoutPing.handle() accepts a ping reply only after a ping was sent', () => {
     expect(harness.reply(pingReply('a', 'leader'))).to.equal(false)
-    harness.explainer.probe()
+    harness.explainer.ping()
     expect(harness.explain('a')).to.deep.include({ reason: 'stalled' })
     expect(harness.reply(pingReply('a', 'probing'))).to.equal(true)
     expect(harness.explain('a')).to.deep.equal(noQuorum('a', 'probing'))
   })
 
-  it('MonitorProbe.sessionEnded() keeps a ping result that shows a lost quorum, and discards any other result', () => {
-    harness.explainer.probe()
+  it('TimeoutPing.sessionEnded() keeps a ping result that shows a lost quorum, and discards any other result', () => {
+    harness.explainer.ping()
     harness.reply(pingReply('a', 'electing'))
     harness.explainer.sessionEnded()
     expect(harness.explain(undefined)).to.deep.equal(noQuorum('a', 'electing'))
@@ -80,35 +80,35 @@ describe('MonitorProbe', () => {
 
     for (const reply of [pingReply('a', 'peon'), undefined]) {
       harness.now += 1000
-      harness.explainer.probe()
+      harness.explainer.ping()
       if (reply !== undefined) harness.reply(reply)
       harness.explainer.sessionEnded()
-      expect(harness.explainer.probeResult).to.equal(undefined)
+      expect(harness.explainer.pingResult).to.equal(undefined)
     }
   })
 
-  it('MonitorProbe pings all monitors if the session ends before the reply to its ping', async () => {
+  it('TimeoutPing pings all monitors if the session ends before the reply to its ping', async () => {
     harness.replies = [pingReply('a', 'probing')]
-    harness.explainer.probe()
+    harness.explainer.ping()
     harness.now = 100
     harness.explainer.sessionEnded()
     await turn()
     expect(harness.explain(undefined)).to.deep.equal(noQuorum('a', 'probing'))
   })
 
-  it('MonitorProbe pings no monitor if the session ends after the probe has timed out', () => {
-    harness.explainer.probe()
+  it('TimeoutPing pings no monitor if the session ends after the ping has timed out', () => {
+    harness.explainer.ping()
     harness.now = 1000
     harness.explainer.sessionEnded()
     expect(harness.pings).to.deep.equal(['ping'])
   })
 
-  it('MonitorProbe.probe() pings all monitors when there is no session', async () => {
+  it('TimeoutPing.ping() pings all monitors when there is no session', async () => {
     harness.hasSession = false
     harness.replies = [new Error('refused'), null, pingReply('b', 'probing')]
-    harness.explainer.probe()
+    harness.explainer.ping()
     expect(harness.pings).to.deep.equal(['ping all 1000'])
-    expect(harness.explainer.probeResult).to.equal(undefined)
+    expect(harness.explainer.pingResult).to.equal(undefined)
     await turn()
     expect(harness.explain(undefined)).to.deep.equal(noQuorum('b', 'probing'))
   })
@@ -116,15 +116,15 @@ describe('MonitorProbe', () => {
   it('a timeout is not attributed to a lost quorum if any pinged monitor is in the quorum', async () => {
     harness.hasSession = false
     harness.replies = [pingReply('a', 'probing'), pingReply('b', 'leader'), pingReply('c', 'synchronizing')]
-    harness.explainer.probe()
+    harness.explainer.ping()
     await turn()
     expect(harness.explain(undefined)).to.deep.include({ reason: 'session-lost' })
   })
 
-  it('MonitorProbe discards a ping result after two seconds', async () => {
+  it('TimeoutPing discards a ping result after two seconds', async () => {
     harness.hasSession = false
     harness.replies = [pingReply('a', 'probing')]
-    harness.explainer.probe()
+    harness.explainer.ping()
     await turn()
     harness.now = 2000
     expect(harness.explain(undefined)).to.deep.equal(noQuorum('a', 'probing'))
@@ -132,28 +132,28 @@ describe('MonitorProbe', () => {
     expect(harness.explain(undefined)).to.deep.include({ reason: 'session-lost' })
   })
 
-  it('MonitorProbe aborts its pending pings when a new probe starts or end() is called', () => {
+  it('TimeoutPing aborts its pending pings when a new ping starts or end() is called', () => {
     harness.hasSession = false
-    harness.explainer.probe()
+    harness.explainer.ping()
     const first = harness.signal!
     harness.now = 501
-    harness.explainer.probe()
+    harness.explainer.ping()
     expect(first.aborted).to.equal(true)
     expect(harness.signal!.aborted).to.equal(false)
     harness.explainer.end()
     expect(harness.signal!.reason).to.be.instanceOf(MonClientClosedError)
   })
 
-  it('MonitorProbe keeps a recent monitor status until the reply to the next ping arrives', () => {
-    harness.explainer.probe()
+  it('TimeoutPing keeps a recent monitor status until the reply to the next ping arrives', () => {
+    harness.explainer.ping()
     harness.reply(pingReply('a', 'leader'))
     harness.now = 1000
-    harness.explainer.probe()
+    harness.explainer.ping()
     expect(harness.explain('a')).to.deep.include({ reason: 'slow' })
     harness.reply(pingReply('a', 'electing'))
     expect(harness.explain('a')).to.deep.equal(noQuorum('a', 'electing'))
     harness.now = 2001
-    harness.explainer.probe()
+    harness.explainer.ping()
     expect(harness.explain('a')).to.deep.include({ reason: 'stalled' })
   })
 })

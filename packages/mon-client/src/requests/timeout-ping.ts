@@ -3,40 +3,40 @@ import { MonClientClosedError, MonSessionError } from '../errors.js'
 import { explainTimeout, isInQuorum } from './timeout-cause.js'
 import type { Clock, Message } from '@cephwire/messenger'
 import type { SessionKeeper } from '../session/keeper.js'
-import type { ProbeResult, MonStatus, RequestFacts, TimeoutCause, TimeoutExplainer } from './timeout-cause.js'
+import type { PingResult, MonStatus, RequestFacts, TimeoutCause, TimeoutExplainer } from './timeout-cause.js'
 
-type ProbeSession = Pick<SessionKeeper, 'send' | 'monitor' | 'attempts'>
+type PingSession = Pick<SessionKeeper, 'send' | 'monitor' | 'attempts'>
 
-/** Dependencies of a MonitorProbe. */
-interface MonitorProbeInit {
+/** Dependencies of a TimeoutPing. */
+interface TimeoutPingInit {
   readonly clock: Pick<Clock, 'now'>
   /** Pings every monitor, each on a separate connection. */
   readonly pingAll: (timeout: number, signal: AbortSignal) => readonly Promise<unknown>[]
 }
 
-/** Timeout for the reply to a probe, the ping that diagnoses why a request is about to time out. */
-const PROBE_TIMEOUT_MS = 1000
-/** Minimum interval between probes. Requests whose deadlines are closer together share one probe. */
-const MIN_PROBE_INTERVAL_MS = 500
-/** Time for which the result of a probe stays valid. */
-const RESULT_TTL_MS = 2 * PROBE_TIMEOUT_MS
+/** Timeout for the reply to the ping that diagnoses why a request is about to time out. */
+const PING_TIMEOUT_MS = 1000
+/** Minimum interval between pings. Requests whose deadlines are closer together share one ping. */
+const MIN_PING_INTERVAL_MS = 500
+/** Time for which the result of a ping stays valid. */
+const RESULT_TTL_MS = 2 * PING_TIMEOUT_MS
 
 /**
  * Diagnoses request timeouts. Shortly before a request's deadline, it pings the session's monitor for its status. A
  * ping needs neither caps nor a quorum. If there is no session, it pings all monitors.
  */
-export class MonitorProbe implements TimeoutExplainer {
-  readonly #session: ProbeSession
-  readonly #init: MonitorProbeInit
+export class TimeoutPing implements TimeoutExplainer {
+  readonly #session: PingSession
+  readonly #init: TimeoutPingInit
   #status: MonStatus | undefined
   /** Whether the monitor of the current session has been pinged. */
   #pingedSession = false
-  #probedAt = -Infinity
+  #pingedAt = -Infinity
   /** Clock time of the last status reply from the session's monitor. */
   #seenAt = -Infinity
   #pinging: AbortController | undefined
 
-  constructor(session: ProbeSession, init: MonitorProbeInit) {
+  constructor(session: PingSession, init: TimeoutPingInit) {
     this.#session = session
     this.#init = init
   }
@@ -44,25 +44,25 @@ export class MonitorProbe implements TimeoutExplainer {
   /** Returns the most likely cause of a request's timeout, or undefined if there is no evidence. */
   explain(facts: RequestFacts): TimeoutCause | undefined {
     const { monitor, attempts } = this.#session
-    return explainTimeout(facts, { monitor, attempts, probeResult: this.probeResult })
+    return explainTimeout(facts, { monitor, attempts, pingResult: this.pingResult })
   }
 
-  /** Result of the latest probe; undefined if there is no recent one. */
-  get probeResult(): ProbeResult | undefined {
+  /** Result of the latest ping; undefined if there is no recent one. */
+  get pingResult(): PingResult | undefined {
     if (!this.#pingedSession && this.#status === undefined) return undefined
-    if (this.#init.clock.now() - this.#probedAt > RESULT_TTL_MS) return undefined
+    if (this.#init.clock.now() - this.#pingedAt > RESULT_TTL_MS) return undefined
     return { status: this.#status }
   }
 
   /**
    * Discards the last ping result when a session ends. A result that shows a lost quorum is kept, because it may
-   * explain why the session ended. Without such a result, a probe that is under way continues with all monitors.
+   * explain why the session ended. Without such a result, a ping that is under way continues with all monitors.
    */
   sessionEnded(): void {
-    const isProbing = this.#pingedSession && this.#init.clock.now() - this.#probedAt < PROBE_TIMEOUT_MS
+    const isPinging = this.#pingedSession && this.#init.clock.now() - this.#pingedAt < PING_TIMEOUT_MS
     this.#pingedSession = false
     if (this.#status !== undefined && isInQuorum(this.#status)) this.#status = undefined
-    if (isProbing && this.#status === undefined) void this.#pingAll()
+    if (isPinging && this.#status === undefined) void this.#pingAll()
   }
 
   /** Aborts the pings in flight when the client shuts down. */
@@ -70,17 +70,17 @@ export class MonitorProbe implements TimeoutExplainer {
     this.#pinging?.abort(new MonClientClosedError())
   }
 
-  probe(): void {
+  ping(): void {
     const now = this.#init.clock.now()
-    if (now - this.#probedAt <= MIN_PROBE_INTERVAL_MS) return
-    this.#probedAt = now
+    if (now - this.#pingedAt <= MIN_PING_INTERVAL_MS) return
+    this.#pingedAt = now
     this.#pingedSession = this.#session.send(encodeMessage(ping, { text: '' }))
     // Keep a recent status for deadlines that expire before the next reply.
-    if (!this.#pingedSession || now - this.#seenAt > PROBE_TIMEOUT_MS) this.#status = undefined
+    if (!this.#pingedSession || now - this.#seenAt > PING_TIMEOUT_MS) this.#status = undefined
     if (!this.#pingedSession) void this.#pingAll()
   }
 
-  /** Records the monitor's reply to a probe. Returns false if the message is not such a reply. */
+  /** Records the monitor's reply to a ping. Returns false if the message is not such a reply. */
   handle(message: Message): boolean {
     if (message.type !== ping.type || !this.#pingedSession) return false
     this.#status = statusOf(JSON.parse(decodeFront(ping, message).text))
@@ -94,9 +94,9 @@ export class MonitorProbe implements TimeoutExplainer {
   }
 
   async #pingAll(): Promise<void> {
-    this.#pinging?.abort(new MonSessionError('Superseded by a newer probe'))
+    this.#pinging?.abort(new MonSessionError('Superseded by a newer ping'))
     this.#pinging = new AbortController()
-    const replies = this.#init.pingAll(PROBE_TIMEOUT_MS, this.#pinging.signal)
+    const replies = this.#init.pingAll(PING_TIMEOUT_MS, this.#pinging.signal)
     await Promise.all(replies.map(reply => reply.then(reply => this.#record(reply)).catch(() => undefined)))
   }
 }
