@@ -3,16 +3,20 @@
  * is `build`. Prints one line per step, and the full output of a step that fails.
  */
 import { spawnSync } from 'node:child_process'
-import { existsSync, statSync } from 'node:fs'
+import { existsSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 
-const root = join(import.meta.dirname, '..')
+// Node 18, which has to get as far as the check of the version, lacks import.meta.dirname.
+const root = fileURLToPath(new URL('..', import.meta.url))
 const modified = file => statSync(join(root, file)).mtimeMs
 const installed = 'node_modules/.package-lock.json'
 
-function step(title, command, args) {
+/** Runs a command line. It takes a shell to start npm on Windows. */
+function step(title, command) {
   const start = Date.now()
-  const { status, signal, stdout, stderr, error } = spawnSync(command, args, {
+  const { status, signal, stdout, stderr, error } = spawnSync(command, {
+    shell: true,
     cwd: root,
     encoding: 'utf8',
     maxBuffer: 256 * 1024 * 1024,
@@ -25,10 +29,15 @@ function step(title, command, args) {
   console.log(`${title}: ${((Date.now() - start) / 1000).toFixed(1)} s`)
 }
 
+const needed = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).engines?.node.replace('>=', '') ?? '0'
+if (process.versions.node.localeCompare(needed, 'en', { numeric: true }) < 0) {
+  console.error(`Cephwire needs Node ${needed} or later, but this is Node ${process.versions.node}.`)
+  process.exit(1)
+}
 if (!existsSync(join(root, installed)) || modified(installed) < modified('package-lock.json')) {
   // No dependency needs its install script, and that of ssh2 would compile optional native code.
-  step('npm ci', 'npm', ['ci', '--ignore-scripts'])
+  step('npm ci', 'npm ci --ignore-scripts')
 }
 if (process.argv[2] === 'build') {
-  step('build', process.execPath, [join(root, 'node_modules/nx/dist/bin/nx.js'), 'run-many', '-t', 'build'])
+  step('build', `"${process.execPath}" node_modules/nx/dist/bin/nx.js run-many -t build`)
 }

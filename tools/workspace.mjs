@@ -8,7 +8,9 @@ export const root = join(import.meta.dirname, '..')
 
 /** Returns the manifest of each workspace package, with its `directory` relative to the root. */
 export function workspacePackages() {
-  const directories = [...readdirSync(join(root, 'packages')).map(name => `packages/${name}`), 'tools']
+  // The Finder leaves a .DS_Store in each directory that it shows.
+  const names = readdirSync(join(root, 'packages')).filter(name => !name.startsWith('.'))
+  const directories = [...names.map(name => `packages/${name}`), 'tools']
   return directories.map(directory => ({
     ...JSON.parse(readFileSync(join(root, directory, 'package.json'), 'utf8')),
     directory

@@ -1,6 +1,6 @@
 /** Divides the test files into jobs, each of which is one mocha process. */
 import { readdirSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { basename, join, sep } from 'node:path'
 import { root } from '../workspace.mjs'
 
 /** The jobs that take longest, by name. They start first, so that the run does not end with one of them alone. */
@@ -32,7 +32,7 @@ export function testFilesOf(directory, folder = 'test') {
   const names = readdirSync(join(root, directory, folder), { recursive: true })
   return names
     .filter(name => name.endsWith('.test.ts'))
-    .map(name => `${folder}/${name}`)
+    .map(name => `${folder}/${name.replaceAll(sep, '/')}`)
     .sort()
 }
 

@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs'
+import { mapSource } from './module-hooks.mjs'
 import { strip } from './strip.mjs'
 
 const SOURCE = /\.m?ts$/
@@ -16,8 +17,8 @@ export function resolve(specifier, context, next) {
   return next(specifier, context)
 }
 
-export async function load(url, context, next) {
+export function load(url, context, next) {
   if (!SOURCE.test(url)) return next(url, context)
-  const { source } = await next(url, { ...context, format: 'module' })
-  return { format: 'module', shortCircuit: true, source: `${strip(source.toString(), url)}\n//# sourceURL=${url}` }
+  const loaded = next(url, { ...context, format: 'module' })
+  return mapSource(loaded, source => `${strip(source, url)}\n//# sourceURL=${url}`)
 }

@@ -1,4 +1,4 @@
 /** `node --import @cephwire/tools/typescript` runs TypeScript from its sources. */
-import { register } from 'node:module'
+import { registerModuleHooks } from './module-hooks.mjs'
 
-register('./hooks.mjs', import.meta.url)
+await registerModuleHooks(new URL('./hooks.mjs', import.meta.url).href)

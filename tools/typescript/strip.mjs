@@ -3,7 +3,7 @@
  * more than a hundred processes. Later versions of Node use the same library for this.
  */
 import { createHash } from 'node:crypto'
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -22,7 +22,13 @@ export function strip(source, filename) {
   // Write atomically: other processes may be reading the cache.
   const temporary = `${file}.${process.pid}`
   writeFileSync(temporary, stripped)
-  renameSync(temporary, file)
+  try {
+    renameSync(temporary, file)
+  } catch (error) {
+    // Windows does not replace a file that another process has just written, and is reading.
+    if (!existsSync(file)) throw error
+    rmSync(temporary)
+  }
   return stripped
 }
 

@@ -5,6 +5,13 @@ const { lstatSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } 
 const { join } = require('node:path')
 const { pathToFileURL } = require('node:url')
 
+// npx only warns of `engines`, and the bundle would fail with an error that does not name the cause.
+const [major, minor] = process.versions.node.split('.').map(Number)
+if (major < 20 || (major === 20 && minor < 19)) {
+  console.error(`cephwire needs Node 20.19 or later, but this is Node ${process.versions.node}.`)
+  process.exit(1)
+}
+
 const bundle = join(__dirname, '../bundle')
 /**
  * Directory of the bundle. It is named after a content hash, because V8 matches cached code to source by length only.

@@ -6,6 +6,7 @@ import { compileCrc32c } from '../src/crc32c-wasm.js'
 
 const script = `
   const { crc32c, crc32cPortable } = await import('./src/crc32c.ts')
+  delete globalThis.WebAssembly
   const bytes = new Uint8Array(50000).fill(1)
   console.log(crc32c(5, bytes) === crc32cPortable(5, bytes))
 `
@@ -36,10 +37,9 @@ describe('WebAssembly CRC-32C', () => {
   }
 
   it('crc32c() falls back to JavaScript when WebAssembly is disabled', () => {
-    const flags = ['--no-expose-wasm']
     const source = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', '--input-type=module']
     const cwd = new URL('..', import.meta.url)
-    const output = execFileSync(process.execPath, [...flags, ...source, '-e', script], { cwd, encoding: 'utf8' })
+    const output = execFileSync(process.execPath, [...source, '-e', script], { cwd, encoding: 'utf8' })
     expect(output.trim()).to.equal('true')
   })
 })

@@ -1,0 +1,14 @@
+/** Module hooks that work with both of Node's APIs. Node 20 has only `register()`, which Node 26 deprecates. */
+import Module from 'node:module'
+
+/** Registers the `resolve()` and `load()` that the module at `url` exports. */
+export async function registerModuleHooks(url) {
+  if (Module.registerHooks === undefined) Module.register(url)
+  else Module.registerHooks(await import(url))
+}
+
+/** Replaces the source in the result of the next `load()` hook, which is a promise under `register()`. */
+export function mapSource(loaded, change) {
+  if (loaded instanceof Promise) return loaded.then(result => mapSource(result, change))
+  return { ...loaded, source: change(loaded.source.toString()) }
+}
