@@ -3,10 +3,14 @@
   and the command that provides it.
 */
 import { spawnSync } from 'node:child_process'
+import { lstatSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { debianPackages, findCorpus as findCorpusDirectory, hasProgram } from './optional.mjs'
 import type { AsyncFunc, Func, Suite } from 'mocha'
 
 export { corpusFingerprint } from './corpus-fingerprint.js'
+export { asPlatform, npmCommand } from './platform.js'
 
 /** Returns the directory of ceph-object-corpus. Lint does not see the types of JavaScript from other packages. */
 export const findCorpus: () => string | undefined = findCorpusDirectory
@@ -35,11 +39,21 @@ export interface SuiteWithNeeds extends Suite {
   missing?: readonly Missing[]
 }
 
+const IN_A_CONTAINER = 'git archive HEAD | docker run --rm -i -w /w node:22 sh -c "tar x && npm test"'
+
 const conditions = {
   Linux: (): Missing | undefined =>
-    process.platform === 'linux'
-      ? undefined
-      : { what: 'Linux', remedy: 'git archive HEAD | docker run --rm -i -w /w node:22 sh -c "tar x && npm test"' },
+    process.platform === 'linux' ? undefined : { what: 'Linux', remedy: IN_A_CONTAINER },
+
+  // Modes and owners of files, signals, Unix sockets, /dev and sh.
+  POSIX: (): Missing | undefined =>
+    process.platform === 'win32' ? { what: 'Linux or macOS', remedy: IN_A_CONTAINER } : undefined,
+
+  'symbolic links': (): Missing | undefined =>
+    canCreateSymlinks() ? undefined : { what: 'symbolic links', remedy: 'turn on Developer Mode in Windows' },
+
+  tar: (): Missing | undefined =>
+    spawnSync('tar', ['--version']).error === undefined ? undefined : { what: 'tar', remedy: 'sudo apt install tar' },
 
   // The tar of macOS and of BusyBox has other options.
   'GNU tar': (): Missing | undefined =>
@@ -56,6 +70,18 @@ const conditions = {
     (spawnSync('dumpcap', ['-i', 'lo', '-L']).status === 0
       ? undefined
       : { what: 'the right to capture packets', remedy: 'sudo setcap cap_net_raw+ep "$(command -v dumpcap)"' })
+}
+
+function canCreateSymlinks(): boolean {
+  const directory = mkdtempSync(join(tmpdir(), 'cephwire-link-'))
+  try {
+    symlinkSync('target', join(directory, 'link'))
+    return lstatSync(join(directory, 'link')).isSymbolicLink()
+  } catch {
+    return false
+  } finally {
+    rmSync(directory, { recursive: true })
+  }
 }
 
 function missingProgram(program: keyof typeof debianPackages): Missing | undefined {
@@ -93,7 +119,8 @@ export function describeWith(title: string, needs: readonly Need[], define: (thi
 
 /** Declares a test that needs more than its suite. It is a nested suite, so it runs after the suite's plain tests. */
 export function itWith(title: string, needs: readonly Need[], test: Func | AsyncFunc): void {
-  describeWith(`with ${needs.map(nameOf).join(', ')}`, needs, () => void it(title, test))
+  if (needs.length === 0) it(title, test)
+  else describeWith(`with ${needs.map(nameOf).join(', ')}`, needs, () => void it(title, test))
 }
 
 /** Declares a suite whose tests depend on the contents of ceph-object-corpus. `define` gets its directory. */

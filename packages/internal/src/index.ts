@@ -24,6 +24,7 @@ export { copyData, copyOptions, withDefaults } from './copy.js'
 export { argumentError, invalidType, invalidValue, outOfRange } from './errors.js'
 export type { ArgumentErrorCode } from './errors.js'
 export { formatMode } from './file-mode.js'
+export { homeDirectory, hostErrnos, linuxErrno, programDataDirectory } from './host.js'
 export {
   checkInstance,
   checkOptions,

@@ -1,5 +1,6 @@
 import { CephError } from '@cephwire/codec'
-import { errnoNumber, errnoText } from '@cephwire/mon-client'
+import { linuxErrno } from '@cephwire/internal'
+import { errnoText } from '@cephwire/mon-client'
 import type { CephErrorOptions } from '@cephwire/codec'
 
 /** `ERR_CEPH_CLI_RADOS`: a tool's command failed. The message is printed on stderr as it is. */
@@ -36,8 +37,8 @@ export async function withErrorPrefix<T>(prefix: string, work: Promise<T>): Prom
 export function errnoOf(error: unknown): number | undefined {
   const { errno, code } = error as Readonly<Record<'errno' | 'code', unknown>>
   if (typeof errno !== 'number') return undefined
-  // Node's errors carry the host's errno, which may differ from Linux, so their code is looked up.
-  return CephError.isCephError(error) ? Math.abs(errno) : (errnoNumber(String(code)) ?? Math.abs(errno))
+  // The errors of Node and of @cephwire/fs carry the host's errno.
+  return CephError.isCephError(error) && !('syscall' in error) ? Math.abs(errno) : linuxErrno({ code, errno })
 }
 
 /** Formats an errno as `(2) No such file or directory`, followed by the error's hint if it has one. */

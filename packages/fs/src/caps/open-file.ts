@@ -13,6 +13,7 @@
   Every change of state ends in #check(), which decides what to tell the MDS.
 */
 import { Errno } from '@cephwire/codec'
+import { linuxErrno } from '@cephwire/internal'
 import { Cap, CAP_FLAG_AUTH, CapOp } from '@cephwire/messages/mds'
 import { CephFsError, hasCode } from '../core/errors.js'
 import { HeldCap } from '../mds/held-cap.js'
@@ -397,7 +398,7 @@ export class OpenFile {
   #handleRefreshError(cause: CephFsError): void {
     if (hasCode(cause, 'ESTALE', 'ENOENT')) return this.stop(purgedError(cause))
     const reason = `the file cannot be opened again (${cause.message})`
-    this.#failWaiters(call => new CephFsError(cause.errno, call, { reason, cause }))
+    this.#failWaiters(call => new CephFsError(linuxErrno(cause), call, { reason, cause }))
   }
 
   #failWaiters(error: ErrorFactory): void {

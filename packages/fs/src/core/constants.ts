@@ -1,4 +1,13 @@
-/** Flags and mode bits, as in `fs.constants`. They have the values of Linux on every system. */
+import { constants as hostConstants } from 'node:fs'
+
+const hostFlags = new Map(Object.entries<number>(hostConstants).filter(([name]) => /^(UV_FS_)?O_/.test(name)))
+const usedBits = [...hostFlags.values()].reduce((all, bits) => all | bits, 0)
+const spareBits = Array.from({ length: 30 }, (_, i) => 1 << i).filter(bit => (usedBits & bit) === 0)
+
+/** Returns the host's value of a flag. A flag that the host lacks, as Windows does O_NOFOLLOW, gets a spare bit. */
+const openFlag = (name: string): number => hostFlags.get(name) ?? spareBits.pop()!
+
+/** Flags and mode bits, with the values that `fs.constants` has on this system. */
 export const constants = {
   F_OK: 0,
   X_OK: 1,
@@ -10,18 +19,18 @@ export const constants = {
   O_RDONLY: 0,
   O_WRONLY: 1,
   O_RDWR: 2,
-  O_CREAT: 0o100,
-  O_EXCL: 0o200,
-  O_NOCTTY: 0o400,
-  O_TRUNC: 0o1000,
-  O_APPEND: 0o2000,
-  O_NONBLOCK: 0o4000,
-  O_DSYNC: 0o10000,
-  O_DIRECT: 0o40000,
-  O_DIRECTORY: 0o200000,
-  O_NOFOLLOW: 0o400000,
-  O_NOATIME: 0o1000000,
-  O_SYNC: 0o4010000,
+  O_CREAT: openFlag('O_CREAT'),
+  O_EXCL: openFlag('O_EXCL'),
+  O_NOCTTY: openFlag('O_NOCTTY'),
+  O_TRUNC: openFlag('O_TRUNC'),
+  O_APPEND: openFlag('O_APPEND'),
+  O_NONBLOCK: openFlag('O_NONBLOCK'),
+  O_DSYNC: openFlag('O_DSYNC'),
+  O_DIRECT: openFlag('O_DIRECT'),
+  O_DIRECTORY: openFlag('O_DIRECTORY'),
+  O_NOFOLLOW: openFlag('O_NOFOLLOW'),
+  O_NOATIME: openFlag('O_NOATIME'),
+  O_SYNC: openFlag('O_SYNC'),
   S_IFMT: 0o170000,
   S_IFIFO: 0o10000,
   S_IFCHR: 0o20000,

@@ -1,5 +1,6 @@
 import { getSystemErrorMap } from 'node:util'
 import { CephError, Errno, errnoName, errnoText } from '@cephwire/codec'
+import { hostErrnos } from '@cephwire/internal'
 import type { CephErrorCode } from '@cephwire/codec'
 
 /** The call that an error refers to. */
@@ -36,7 +37,7 @@ function describeErrno(errno: number): string {
 export class CephFsError extends CephError {
   /** Name of the errno, such as `ENOENT`, unless a subclass or a method documents another code. */
   override readonly code: CephErrorCode
-  /** Negative Linux errno: -2 for ENOENT. */
+  /** Negative errno that `node:fs` has for this error on this system: for ENOENT, -2 on Linux and -4058 on Windows. */
   readonly errno: number
   /** Name of the system call that Node would report, such as `open` or `scandir`. */
   readonly syscall: string
@@ -53,7 +54,7 @@ export class CephFsError extends CephError {
     const paths = `${path === undefined ? '' : ` '${path}'`}${dest === undefined ? '' : ` -> '${dest}'`}`
     super(`${errnoName(errno)}: ${reason}, ${syscall}${paths}`, { cause })
     this.code = errnoName(errno)
-    this.errno = -Math.abs(errno)
+    this.errno = hostErrnos().get(this.code) ?? -Math.abs(errno)
     this.syscall = syscall
     this.path = path
     this.dest = dest

@@ -108,7 +108,7 @@ export class FileIo implements Target {
     this.#access = access
     this.isCreated = isCreated
     this.appends = (flags & constants.O_APPEND) !== 0
-    this.#syncs = (flags & constants.O_DSYNC) !== 0
+    this.#syncs = (flags & (constants.O_SYNC | constants.O_DSYNC)) !== 0
     this.#hasCapabilityXattr = inode.xattrs?.has(CAPABILITY_XATTR) === true
   }
 

@@ -2,7 +2,7 @@
   Opening and creating files. O_TRUNC is a request of its own, so that a file that has to be refused stays as it is.
 */
 import { encode } from '@cephwire/codec'
-import { Cap, INLINE_NONE, MdsOp, openArgs } from '@cephwire/messages/mds'
+import { Cap, INLINE_NONE, MdsOp, openArgs, OpenFlag } from '@cephwire/messages/mds'
 import { NO_SNAP } from '@cephwire/messages/osd-ops'
 import { inherit } from '../client/acl.js'
 import { accessFlags } from '../client/client.js'
@@ -110,12 +110,14 @@ class Opening {
       claimed.file = isFile(inode) && inode.snapid === NO_SNAP ? caps.open(inode, access) : undefined
       previous?.countHandle(access, -1)
     }
-    const flags = accessFlags(access) | (op === MdsOp.Create ? this.#flags & (O_CREAT | O_EXCL) : 0)
+    // The caller's flags are the host's, and those on the wire Linux's. The access modes are the same everywhere.
+    const creation = OpenFlag.Creat | ((this.#flags & O_EXCL) === 0 ? 0 : OpenFlag.Excl)
+    const flags = accessFlags(access) | (op === MdsOp.Create ? creation : 0)
     // A writer needs the current mode and xattrs, to drop setuid and file capabilities.
     const mask = access.writes ? Cap.AuthShared | Cap.XattrShared : 0
     const args = encode(openArgs, { ...openArgs.zero, flags, mode, mask })
     // An MDS of Ceph 20 crashes at the retry of a Create that has found an existing file.
-    const isIdempotent = op === MdsOp.Create && (flags & O_EXCL) === 0
+    const isIdempotent = op === MdsOp.Create && (flags & OpenFlag.Excl) === 0
     try {
       const { inode, isCreated } = await mds.request(this.#call, { op, path, args, data, claim, isIdempotent })
       const at = inode!.snapid === NO_SNAP ? { ino: inode!.ino, path: '' } : path

@@ -47,9 +47,15 @@ describe('arguments', () => {
       .with.property('code', 'ERR_INVALID_ARG_VALUE')
   })
 
-  it('flags of open() become the bits of Linux, and unknown flags are a TypeError', () => {
+  it('flags of open() become the bits of node:fs, and unknown flags are a TypeError', () => {
+    const { O_CREAT, O_TRUNC, O_EXCL, O_APPEND } = local
     expect(['r', 'r+', 'w', 'wx+', 'a', 'xa'].map(flags => parseFlags(flags, 'r'))).to.deep.equal([
-      0, 2, 0o1101, 0o1302, 0o2101, 0o2301
+      0,
+      2,
+      1 | O_CREAT | O_TRUNC,
+      2 | O_CREAT | O_TRUNC | O_EXCL,
+      1 | O_CREAT | O_APPEND,
+      1 | O_CREAT | O_APPEND | O_EXCL
     ])
     for (const flags of ['rw', 'rx', '', 3, 1 << 30]) expect(() => parseFlags(flags, 'r')).to.throw(TypeError)
   })
@@ -62,8 +68,8 @@ describe('arguments', () => {
     expect(() => parseTime(new Date(NaN), 'mtime')).to.throw(TypeError)
   })
 
-  it("the mode bits and the flags of copyFile() are Node's", () => {
-    for (const [name, value] of Object.entries(constants).filter(([name]) => !name.startsWith('O_') && name in local)) {
+  it("the mode bits and the flags of open() and copyFile() are Node's", () => {
+    for (const [name, value] of Object.entries(constants).filter(([name]) => name in local)) {
       expect(local).to.have.property(name, value)
     }
   })

@@ -112,7 +112,13 @@ describe('requests', () => {
     scene.mds.reply({ result: -13 })
     await scene.settle()
     const message = "EACCES: permission denied (the MDS caps of the key do not allow this change), chmod '/file'"
-    expect(call.error).to.include({ message, errno: -13, syscall: 'chmod', path: '/file', mayHaveExecuted: false })
+    expect(call.error).to.include({
+      message,
+      errno: process.platform === 'win32' ? -4092 : -13,
+      syscall: 'chmod',
+      path: '/file',
+      mayHaveExecuted: false
+    })
   })
 
   it('a reply that shows the inode of an unsafe change waits until that change is in the journal', async () => {

@@ -4,10 +4,9 @@
 import { randomUUID } from 'node:crypto'
 import { lstatSync } from 'node:fs'
 import { link, open, rename, rm } from 'node:fs/promises'
-import { constants } from 'node:os'
 import { Readable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
-import { destroyOnAbort, invalidValue, isAllZero, toBuffer } from '@cephwire/internal'
+import { destroyOnAbort, hostErrnos, invalidValue, isAllZero, toBuffer } from '@cephwire/internal'
 import type { FileHandle } from 'node:fs/promises'
 import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions } from '@cephwire/rados'
@@ -124,7 +123,7 @@ async function writeFile(path: string, exported: Exported): Promise<void> {
 function checkNoFile(path: string): void {
   // A dangling symbolic link counts, too: rename() would replace it.
   if (lstatSync(path, { throwIfNoEntry: false }) === undefined) return
-  const facts = { errno: -constants.errno.EEXIST, code: 'EEXIST', path }
+  const facts = { errno: hostErrnos().get('EEXIST'), code: 'EEXIST', path }
   throw Object.assign(new Error(`EEXIST: file already exists, export '${path}'`), facts)
 }
 

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { encode } from '@cephwire/codec'
 import { u64 } from '@cephwire/codec/struct'
 import { serveNbd } from '@cephwire/rbd/nbd'
+import { itWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { useFixture } from '../support/fixture.js'
 import { CMD, ERR, NbdClient, OPT } from '../support/nbd-client.js'
@@ -104,7 +105,7 @@ describe('serveNbd() on the test cluster', () => {
     expect((await client.request({ type: CMD.read, length: 512 })).error).to.equal(ERR.EIO)
   })
 
-  it('serveNbd() listens on an unused Unix socket path and removes the socket on close', async () => {
+  itWith('serveNbd() listens on an unused Unix socket path and removes the socket on close', ['POSIX'], async () => {
     const path = join(directory, 'a b&c')
     const server = await serve(image, { path })
     expect(server.uri).to.match(/^nbd\+unix:\/\/\/\?socket=\/.*\/a%20b%26c$/)
@@ -114,7 +115,7 @@ describe('serveNbd() on the test cluster', () => {
     expect(existsSync(path)).to.equal(false)
   })
 
-  it('serveNbd() replaces the socket that a killed server has left, but no other file', async () => {
+  itWith('serveNbd() replaces the socket that a killed server has left, but no other file', ['POSIX'], async () => {
     const [first, path, file] = [join(directory, 'first'), join(directory, 'left'), join(directory, 'file')]
     const server = await serve(image, { path: first })
     await link(first, path)
