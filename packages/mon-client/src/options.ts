@@ -70,8 +70,8 @@ export interface KeepaliveOptions {
 }
 
 /**
- * Environment variables. The client reads CEPH_ARGS, CEPH_CONF, CEPH_KEYRING and NODE_NAME. It also reads HOME and PID
- * to expand metavariables.
+ * Environment variables. The client reads CEPH_ARGS, CEPH_CONF, CEPH_KEYRING and NODE_NAME. It also reads HOME, PID
+ * and ProgramData to expand metavariables.
  */
 export type Environment = Readonly<Record<string, string | undefined>>
 

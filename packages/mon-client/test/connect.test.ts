@@ -177,7 +177,7 @@ describe('Resource usage of connect()', () => {
     writeFileSync(temporary('keyring'), cluster.keyring)
     writeFileSync(
       temporary('ceph.conf'),
-      `[global]\nmon_host = ${cluster.monHost}\nkeyring = ${temporary('keyring')}\n`
+      `[global]\nmon_host = ${cluster.monHost}\nkeyring = ${temporary('keyring').replaceAll('\\', '/')}\n`
     )
     // The fake clock never advances, so the first monitor's head start never ends.
     const open = (): Promise<MonClient> => connect({ conf: temporary('ceph.conf'), clock: createFakeClock() })

@@ -1,5 +1,6 @@
 import { lstat, mkdir, readFile, realpath, rm, writeFile } from 'node:fs/promises'
 import { basename, dirname, join, resolve, sep } from 'node:path'
+import { programDataDirectory } from '@cephwire/internal'
 import { TestMonitorError } from './errors.js'
 
 /** Messenger mode for clients: msgr1 (`legacy`), or msgr2 in `crc` or `secure` mode. */
@@ -11,6 +12,8 @@ interface ConfInit {
   readonly auth: 'cephx' | 'none'
   /** Path of the keyring, as seen by the client that reads the ceph.conf. */
   readonly keyring: string
+  /** Key of client.admin, which is written only if ceph.conf cannot name the keyring. */
+  readonly adminKey: string
   readonly msMode?: MsMode | undefined
   /** Additional settings for the `[global]` section. */
   readonly settings?: Readonly<Record<string, string>> | undefined
@@ -20,8 +23,14 @@ interface ConfInit {
 export const CONF_FILES = ['ceph.conf', 'keyring'] as const
 const CONF_HEADER = '# A test monitor of @cephwire/test-monitor: not a real cluster'
 
+/** The separators of a search path and the start of a metavariable, for which Ceph has no escape. */
+const NOT_IN_SEARCH_PATH = /[,;]|\$[a-z{]/
+
+/** Escapes backslashes, the characters that begin a comment, and a quote that would begin a quoted value. */
+const escapeValue = (value: string): string => value.replace(/[\\#;]|^["']/g, '\\$&')
+
 /** Returns the content of a ceph.conf for a test cluster. */
-export function formatConf({ fsid, monHost, auth, keyring, msMode, settings = {} }: ConfInit): string {
+export function formatConf({ fsid, monHost, auth, keyring, adminKey, msMode, settings = {} }: ConfInit): string {
   const modes =
     msMode === undefined || msMode === 'legacy' ? {} : { ms_mon_client_mode: msMode, ms_client_mode: msMode }
   const lines = {
@@ -34,12 +43,17 @@ export function formatConf({ fsid, monHost, auth, keyring, msMode, settings = {}
     ...modes,
     ...settings
   }
-  const text = Object.entries(lines).map(([name, value]) => `${name} = ${value}`)
+  const text = Object.entries(lines).map(([name, value]) => `${name} = ${escapeValue(value)}`)
+  if (NOT_IN_SEARCH_PATH.test(keyring)) text.push('[client.admin]', `key = ${adminKey}`)
   return [CONF_HEADER, '[global]', ...text, ''].join('\n')
 }
 
 /** Directories of real clusters, which a test cluster must never write to. */
-const realClusterDirs = ['/etc/ceph', '/var/lib/ceph']
+const realClusterDirs = [
+  '/etc/ceph',
+  '/var/lib/ceph',
+  ...(process.platform === 'win32' ? [`${programDataDirectory({})}/ceph`] : [])
+].map(dir => resolve(dir))
 
 /**
  * Verifies that a test cluster may write its configuration files to a directory.

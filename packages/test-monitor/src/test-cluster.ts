@@ -1,4 +1,4 @@
-import { join } from 'node:path'
+import { join, posix } from 'node:path'
 import { createAuthServer, KeyServer } from '@cephwire/auth/server'
 import { formatEntityAddrvec } from '@cephwire/codec'
 import { ServiceId } from '@cephwire/auth'
@@ -180,7 +180,9 @@ export class TestCluster implements AsyncDisposable {
       fsid: this.fsid,
       monHost: msMode === 'legacy' ? legacy : this.monHost,
       auth: this.#auth,
-      keyring: join(clientDir, 'keyring'),
+      // The client may be a container of Linux on a host with Windows, which also accepts the slash.
+      keyring: posix.join(clientDir, 'keyring'),
+      adminKey: this.adminKey,
       msMode,
       settings
     })

@@ -1,11 +1,15 @@
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { itWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { formatConf, writeConfFiles } from '../src/conf.js'
 
 describe('writeConfFiles()', () => {
-  const files = { conf: formatConf({ fsid: '', monHost: '', auth: 'cephx', keyring: '' }), keyring: 'secret' }
+  const files = {
+    conf: formatConf({ fsid: '', monHost: '', auth: 'cephx', keyring: '', adminKey: '' }),
+    keyring: 'secret'
+  }
   let dir: string
   let target: string
 
@@ -18,19 +22,23 @@ describe('writeConfFiles()', () => {
 
   for (const name of ['keyring', 'ceph.conf']) {
     for (const isDangling of [false, true]) {
-      it(`writeConfFiles() refuses to write through a ${isDangling ? 'dangling ' : ''}symbolic link named ${name}`, async () => {
-        if (!isDangling) fs.writeFileSync(target, `${files.conf}precious`)
-        fs.rmSync(join(dir, name))
-        fs.symlinkSync(target, join(dir, name))
-        const error = await writeConfFiles(dir, files).catch((error: unknown) => error)
-        expect(String(error)).to.include(`${name} is a link`)
-        if (isDangling) expect(fs.existsSync(target)).to.equal(false)
-        else expect(fs.readFileSync(target, 'utf8')).to.include('precious')
-      })
+      itWith(
+        `writeConfFiles() refuses to write through a ${isDangling ? 'dangling ' : ''}symbolic link named ${name}`,
+        ['symbolic links'],
+        async () => {
+          if (!isDangling) fs.writeFileSync(target, `${files.conf}precious`)
+          fs.rmSync(join(dir, name))
+          fs.symlinkSync(target, join(dir, name))
+          const error = await writeConfFiles(dir, files).catch((error: unknown) => error)
+          expect(String(error)).to.include(`${name} is a link`)
+          if (isDangling) expect(fs.existsSync(target)).to.equal(false)
+          else expect(fs.readFileSync(target, 'utf8')).to.include('precious')
+        }
+      )
     }
   }
 
-  it('writeConfFiles() replaces a world-readable hard link with a new file of mode 0600', async () => {
+  itWith('writeConfFiles() replaces a world-readable hard link with a new file of mode 0600', ['POSIX'], async () => {
     const keyring = join(dir, 'keyring')
     fs.chmodSync(keyring, 0o666)
     fs.linkSync(keyring, target)

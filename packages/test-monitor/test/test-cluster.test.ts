@@ -4,6 +4,7 @@ import { monMap, ping } from '@cephwire/messages'
 import { monMapCodec } from '@cephwire/maps'
 import { TicketStore } from '@cephwire/auth'
 import { createFakeClock } from '@cephwire/messenger/testing'
+import { itWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { mkdtemp, readFile, rm, stat } from 'node:fs/promises'
 import { once } from 'node:events'
@@ -179,7 +180,7 @@ describe('A test cluster', () => {
     beforeEach(async () => (dir = await mkdtemp(join(tmpdir(), 'cephwire-'))))
     afterEach(() => rm(dir, { recursive: true }))
 
-    it('writeConf() writes a ceph.conf, and a keyring with mode 0600', async () => {
+    itWith('writeConf() writes a ceph.conf, and a keyring with mode 0600', ['POSIX'], async () => {
       const conf = await cluster.writeConf(join(dir, 'deep'), { msMode: 'secure', settings: { log_file: '/dev/null' } })
       const text = await readFile(conf, 'utf8')
       expect(text).to.include(`fsid = ${cluster.fsid}`).and.include(`mon_host = ${cluster.monHost}`)

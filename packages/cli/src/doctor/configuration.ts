@@ -69,6 +69,7 @@ function finding(error: ConfigErrorFields & { readonly line?: number | undefined
       advice: [`Correct ${option === undefined ? 'it' : option} at the location shown above.`]
     }
   }
+  if (summary.includes('is in UTF-16')) return { problem: 'conf-malformed', summary, ...utf16Remedy(file) }
   if (line === undefined) {
     return {
       problem: 'conf-unreadable',
@@ -84,6 +85,12 @@ function finding(error: ConfigErrorFields & { readonly line?: number | undefined
     advice: [`Correct line ${line} of ${file}:`, `  sed -n ${line}p ${file}`]
   }
 }
+
+/** Returns the explanation and the advice for a file in UTF-16. */
+export const utf16Remedy = (file: string): Pick<Problem, 'explanation' | 'advice'> => ({
+  explanation: 'Ceph reads only UTF-8.',
+  advice: ['Convert it in PowerShell:', `  (Get-Content '${file}') | Set-Content -Encoding utf8 '${file}'`]
+})
 
 const SECTION = /^(global|(mon|mgr|osd|mds|client|auth)(\..+)?)$/
 

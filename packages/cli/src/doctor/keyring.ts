@@ -3,6 +3,7 @@ import { KeyringError } from '@cephwire/auth'
 import { ConfigError, loadCredentials } from '@cephwire/mon-client'
 import { messageOf } from '../errors.js'
 import { failed, ok, skipped, warning, cipherName, source } from './check.js'
+import { utf16Remedy } from './configuration.js'
 import type { Credentials, KeySource, ResolvedConfig } from '@cephwire/mon-client'
 import type { Check, Problem } from './check.js'
 
@@ -88,6 +89,9 @@ function finding(error: KeyringError | ConfigError, { entity, sources }: Resolve
       explanation: `${name} cannot authenticate without a key.`,
       advice: fetch
     }
+  }
+  if (file !== undefined && summary.includes('is in UTF-16')) {
+    return { problem: 'keyring-malformed', summary, ...utf16Remedy(file) }
   }
   if (error instanceof ConfigError) {
     return {

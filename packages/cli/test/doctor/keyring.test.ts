@@ -1,5 +1,6 @@
 import { chmodSync, mkdirSync } from 'node:fs'
 import { resolveConfig } from '@cephwire/mon-client'
+import { itWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { checkKeyring } from '../../src/doctor/keyring.js'
 import { temporaryDirectory } from '../support/files.js'
@@ -27,7 +28,7 @@ describe('cephwire doctor: keyring', () => {
     ])
   })
 
-  it('`cephwire doctor` warns about a world-readable keyring', async () => {
+  itWith('`cephwire doctor` warns about a world-readable keyring', ['POSIX'], async () => {
     const keyring = mode(file('open', `[client.admin]\nkey = ${KEY}\n`), 0o644)
     expect((await runChecks({ keyring }))[1]).to.deep.equal({
       check: 'keyring',
@@ -44,6 +45,14 @@ describe('cephwire doctor: keyring', () => {
     expect(await runChecks({ config })).to.deep.equal([
       { check: 'keyring', result: 'skipped', summary: 'Auth method is none: no key is needed' }
     ])
+  })
+
+  it('`cephwire doctor` says how to convert a keyfile in UTF-16, and accepts the result', async () => {
+    const text = `\ufeff${KEY}\r\n`
+    const [check] = await runChecks({ keyfile: file('wide', Buffer.from(text, 'utf16le')) })
+    expect(check!.summary).to.include('UTF-16')
+    expect(String(check!.advice)).to.include('-Encoding utf8')
+    expect((await runChecks({ keyfile: file('wide', text) }))[0]).to.include({ result: 'ok' })
   })
 
   const cases: readonly { title: string; problem: string; options: () => MonClientOptions }[] = [

@@ -2,14 +2,19 @@ import { isUtf8 } from 'node:buffer'
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs'
 import { ConfigError } from '../errors.js'
 import { parseCephConf } from './ceph-conf.js'
-import { expandMeta, rejectMisplacedKey } from './values.js'
+import { expandMeta, PLATFORM_DIRECTORIES, rejectMisplacedKey } from './values.js'
 import type { CephConf } from './ceph-conf.js'
 import type { MetaVariables } from './values.js'
 
 /**
  * Default search path for ceph.conf: CEPH_CONF_FILE_DEFAULT without the daemon paths. The first existing file is used.
  */
-export const DEFAULT_CONF_PATHS = '/etc/ceph/$cluster.conf,$home/.ceph/$cluster.conf,$cluster.conf'
+export const DEFAULT_CONF_PATHS: string = [
+  '/etc/ceph/$cluster.conf',
+  '$home/.ceph/$cluster.conf',
+  '$cluster.conf',
+  ...PLATFORM_DIRECTORIES.map(directory => `${directory}/$cluster.conf`)
+].join()
 
 export interface ConfSearch {
   /** The parsed ceph.conf. Undefined if no path was specified and no default file exists. */
@@ -113,7 +118,7 @@ export function readSmallFile(path: string, options: SmallFileOptions): Uint8Arr
   let file: number | undefined
   try {
     file = openSync(path, OPEN_FLAGS)
-    return readAll(file, path, options)
+    return withoutByteOrderMark(readAll(file, path, options), path, options)
   } catch (error) {
     if (error instanceof ConfigError) throw error
     throw new ConfigError(`Cannot read the ${options.kind}: ${reason(error)}`, { file: path, cause: error })
@@ -146,6 +151,16 @@ function readAll(file: number, path: string, { kind, maxBytes }: SmallFileOption
       bytes = larger
     }
   }
+}
+
+/** Removes the mark of UTF-8, and rejects UTF-16, which looks right in an editor. Ceph cannot read it either. */
+function withoutByteOrderMark(bytes: Uint8Array, path: string, { kind }: SmallFileOptions): Uint8Array {
+  const startsWith = (...mark: number[]): boolean => mark.every((byte, i) => bytes[i] === byte)
+  if (startsWith(0xff, 0xfe) || startsWith(0xfe, 0xff)) {
+    bytes.fill(0)
+    throw new ConfigError(`The ${kind} is in UTF-16, as Windows PowerShell writes it: save it as UTF-8`, { file: path })
+  }
+  return startsWith(0xef, 0xbb, 0xbf) ? bytes.subarray(3) : bytes
 }
 
 const reasons: Readonly<Record<string, string>> = {

@@ -1,6 +1,6 @@
-import { homedir, hostname } from 'node:os'
+import { hostname } from 'node:os'
 import { NIL_UUID, redactKeys } from '@cephwire/codec'
-import { copyData, copyOptions } from '@cephwire/internal'
+import { copyData, copyOptions, homeDirectory, programDataDirectory } from '@cephwire/internal'
 import { settingError } from '../errors.js'
 import { defaultMonClientOptions, failOption, parseConfigEntity, verifyOptions } from '../options.js'
 import { readCephArgsVariable } from './ceph-args.js'
@@ -204,7 +204,8 @@ function metaVariables({ type, id, name }: ConfigEntity, cluster: string, env: E
     name: () => name,
     host: () => shortHostname(env),
     pid: () => env['PID'] ?? String(process.pid),
-    home: () => env['HOME'] ?? homedir()
+    home: () => homeDirectory(env),
+    programdata: () => programDataDirectory(env)
   }
   return { get: name => (Object.hasOwn(variables, name) ? variables[name]!() : undefined) }
 }

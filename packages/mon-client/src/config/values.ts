@@ -48,12 +48,22 @@ export function rejectMisplacedKey(option: string, value: string, source: string
 
 const PATH_OPTIONS: readonly string[] = ['conf', 'keyfile', 'keyring']
 
+const platformDirectories: Partial<Record<NodeJS.Platform, readonly string[]>> = {
+  win32: ['$programdata/ceph'],
+  freebsd: ['/usr/local/etc/ceph']
+}
+/** Directories besides /etc/ceph in which Ceph keeps ceph.conf and keyrings on this system. */
+export const PLATFORM_DIRECTORIES: readonly string[] = platformDirectories[process.platform] ?? []
+
+const keyringsIn = (directory: string): string[] =>
+  ['$cluster.$name.keyring', '$cluster.keyring', 'keyring', 'keyring.bin'].map(name => `${directory}/${name}`)
+
 /**
  * Default values of the options that can be referenced as `$name` in other values, even if ceph.conf does not set them.
  */
 const defaults: ReadonlyMap<string, string> = new Map([
   ['run_dir', '/var/run/ceph'],
-  ['keyring', '/etc/ceph/$cluster.$name.keyring,/etc/ceph/$cluster.keyring,/etc/ceph/keyring,/etc/ceph/keyring.bin'],
+  ['keyring', ['/etc/ceph', ...PLATFORM_DIRECTORIES].flatMap(keyringsIn).join()],
   ...['mon', 'mgr', 'osd', 'mds'].map(type => [`${type}_data`, `/var/lib/ceph/${type}/$cluster-$id`] as const),
   ['rgw_data', '/var/lib/ceph/radosgw/$cluster-$id'],
   ['auth_client_required', 'cephx, none'],

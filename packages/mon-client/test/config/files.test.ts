@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import { devNull } from 'node:os'
 import { itWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { isMissing, MAX_CONF_BYTES, readCephConf } from '../../src/config/files.js'
@@ -36,6 +37,12 @@ describe('readCephConf()', () => {
     )
   })
 
+  it('readCephConf() names UTF-16 in either byte order', () => {
+    const bytes = Buffer.from('\ufeff[global]\r\n', 'utf16le')
+    expect(failure(write('le.conf', bytes)).message).to.include('is in UTF-16')
+    expect(failure(write('be.conf', bytes.swap16())).message).to.include('is in UTF-16')
+  })
+
   it('readCephConf() rejects a directory as ceph.conf', () => {
     mkdirSync(temporary('dir.conf'))
     expect(failure(temporary('dir.conf')).message).to.contain('is a directory')
@@ -46,7 +53,7 @@ describe('readCephConf()', () => {
     expect(failure(temporary('fifo.conf')).message).to.contain('not a regular file')
   })
 
-  it('readCephConf() rejects a symlink loop and does not treat it as a missing file', () => {
+  itWith('readCephConf() rejects a symlink loop and does not treat it as a missing file', ['symbolic links'], () => {
     symlinkSync(temporary('loop.conf'), temporary('loop.conf'))
     const error = failure(temporary('loop.conf'))
     expect(error.message).to.contain('too many symbolic links')
@@ -54,7 +61,7 @@ describe('readCephConf()', () => {
   })
 
   it('readCephConf() treats /dev/null as an empty ceph.conf', () => {
-    expect(readCephConf('/dev/null').sections).to.deep.equal([])
+    expect(readCephConf(devNull).sections).to.deep.equal([])
   })
 
   it('readCephConf() accepts a ceph.conf of exactly 1 MiB and rejects a larger file', () => {

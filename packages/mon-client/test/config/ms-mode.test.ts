@@ -1,4 +1,5 @@
 import { writeFileSync } from 'node:fs'
+import { devNull } from 'node:os'
 import { expect } from 'chai'
 import { resolveConfig } from '../../src/config/resolve-config.js'
 import { temporaryDirectory } from '../real-tools.js'
@@ -46,7 +47,7 @@ describe('Connection modes', () => {
   }
 
   it('the client rejects an invalid ms_mode with ERR_CEPH_CONFIG', async () => {
-    const error = await rejection(resolveConfig({ conf: '/dev/null' }, { CEPH_ARGS: '--ms_mode secur' }))
+    const error = await rejection(resolveConfig({ conf: devNull }, { CEPH_ARGS: '--ms_mode secur' }))
     expect(error).to.include({ code: 'ERR_CEPH_CONFIG', option: 'ms_mode' })
   })
 })

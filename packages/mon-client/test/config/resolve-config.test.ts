@@ -1,6 +1,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
+import { devNull } from 'node:os'
 import { inspect } from 'node:util'
 import { formatEntityAddrvec } from '@cephwire/codec'
+import { runProgram } from '@cephwire/tools/examples'
 import { expect } from 'chai'
 import { MonConfig } from '../../src/config/mon-config.js'
 import { resolveConfig } from '../../src/config/resolve-config.js'
@@ -27,7 +29,7 @@ describe('resolveConfig()', () => {
     writeFileSync(temporary(name), text)
     return temporary(name)
   }
-  const conf = '/dev/null'
+  const conf = devNull
 
   it('resolveConfig() falls back to defaults for an invalid rados_replica_read_policy or crush_location', async () => {
     const settings = { rados_replica_read_policy: 'of a later release', crush_location: 'nowhere' }
@@ -35,20 +37,35 @@ describe('resolveConfig()', () => {
     expect([replicaReadPolicy, crushLocation.map(([type]) => type)]).to.deep.equal(['default', ['host', 'root']])
   })
 
+  it('on Windows, resolveConfig() finds ceph.conf and the keyring in ProgramData, also without a home', async () => {
+    mkdirSync(temporary('data/ceph'), { recursive: true })
+    write('data/ceph/zone.conf', '[global]\n')
+    const program = `import { syncBuiltinESMExports } from 'node:module'
+      import os from 'node:os'
+      os.homedir = () => { throw new Error('uv_os_homedir returned ENOENT') }
+      syncBuiltinESMExports()
+      Object.defineProperty(process, 'platform', { value: 'win32' })
+      const { resolveConfig } = await import('@cephwire/mon-client')
+      const { confFile, keySource } = await resolveConfig({ cluster: 'zone' }, { ProgramData: process.argv[2] })
+      console.log(JSON.stringify([confFile, ...keySource.paths]))`
+    const { stdout, stderr } = await runProgram(program, { args: [temporary('data')] }).ended
+    expect(stderr).to.equal('')
+    const names = ['zone.conf', 'zone.client.admin.keyring', 'keyring']
+    expect(JSON.parse(stdout)).to.include.members(names.map(name => `${temporary('data')}/ceph/${name}`))
+  })
+
   it('resolveConfig() returns the defaults for an empty configuration', async () => {
     const config = await resolveConfig({ conf }, {})
     expect(config).to.deep.include({
       entity: { type: 'client', id: 'admin', name: 'client.admin' },
       cluster: 'ceph',
-      confFile: '/dev/null',
+      confFile: devNull,
       keySource: {
         kind: 'keyring',
-        paths: [
-          '/etc/ceph/ceph.client.admin.keyring',
-          '/etc/ceph/ceph.keyring',
-          '/etc/ceph/keyring',
-          '/etc/ceph/keyring.bin'
-        ]
+        paths: ['/etc/ceph', ...(process.platform === 'win32' ? [`${process.env['ProgramData']!}/ceph`] : [])].flatMap(
+          directory =>
+            ['ceph.client.admin.keyring', 'ceph.keyring', 'keyring', 'keyring.bin'].map(name => `${directory}/${name}`)
+        )
       },
       fsid: undefined,
       authMethods: ['cephx', 'none'],
@@ -341,7 +358,7 @@ describe('resolveMonitors()', () => {
   })
 
   it('resolveMonitors() rejects with DnsError when an explicit mon_dns_srv_name has no records', async () => {
-    const config = await resolveConfig({ conf: '/dev/null', config: { mon_dns_srv_name: 'mons_example.com' } }, {})
+    const config = await resolveConfig({ conf: devNull, config: { mon_dns_srv_name: 'mons_example.com' } }, {})
     const error: unknown = await resolveMonitors(config, dns).catch((error: unknown) => error)
     expect(error).to.be.instanceOf(DnsError)
     expect((error as DnsError).names).to.deep.equal(['_mons._tcp.example.com'])
@@ -349,7 +366,7 @@ describe('resolveMonitors()', () => {
 
   it('resolveMonitors() returns the monitors listed in mon_host', async () => {
     const { monitors } = await resolveMonitors(
-      await resolveConfig({ conf: '/dev/null', monHost: '10.0.0.1:3300' }, {}),
+      await resolveConfig({ conf: devNull, monHost: '10.0.0.1:3300' }, {}),
       dns
     )
     expect(monitors.map(({ name }) => name)).to.deep.equal(['noname-a'])
