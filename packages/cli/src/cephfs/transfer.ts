@@ -39,11 +39,19 @@ export type CopyContext = Pick<CephfsContext, 'args' | 'flags' | 'io' | 'failure
 const remote = ({ fs }: CephfsContext): Side => ({ fs: remoteFileSystem(fs), path: posix, location: 'in CephFS' })
 export const local = (): Side => ({ fs: localFileSystem(), path: platformPath, location: 'on this machine' })
 
+/** Rewrites `C:` as `C:./` on Windows. It is the current directory of a drive, but `C:/name` would be in the root. */
+export function withLocalPaths(context: CopyContext, which: 'sources' | 'destination'): CopyContext {
+  if (process.platform !== 'win32') return context
+  const isLocal = (i: number): boolean => which === (i === context.args.length - 1 ? 'destination' : 'sources')
+  const args = context.args.map((path, i) => (isLocal(i) ? path.replace(/^[a-z]:(?![\\/])/i, '$&./') : path))
+  return { ...context, args }
+}
+
 /** Runs `cephfs get PATH... LOCAL`. */
 export function get(context: CephfsContext): Promise<void> {
   const { args } = context
   if (args.at(-1) === '-') return cat({ ...context, args: args.slice(0, -1) })
-  return copy(context, 'getting', remote(context), local())
+  return copy(withLocalPaths(context, 'destination'), 'getting', remote(context), local())
 }
 
 /** Runs `cephfs put LOCAL... PATH`. */
@@ -51,16 +59,17 @@ export async function put(context: CephfsContext): Promise<void> {
   const { args } = context
   await refuseSnapshotPath(context, args.at(-1)!)
   if (args.length === 2 && args[0] === '-') return putStdin(context, remote(context))
-  return copy(context, 'putting', local(), remote(context))
+  return copy(withLocalPaths(context, 'sources'), 'putting', local(), remote(context))
 }
 
 /** Runs `cephfs sync get DIR LOCAL`. */
-export const syncGet = (context: CephfsContext): Promise<void> => sync(context, remote(context), local())
+export const syncGet = (context: CephfsContext): Promise<void> =>
+  sync(withLocalPaths(context, 'destination'), remote(context), local())
 
 /** Runs `cephfs sync put LOCAL DIR`. */
 export async function syncPut(context: CephfsContext): Promise<void> {
   await refuseSnapshotPath(context, context.args[1]!)
-  return sync(context, local(), remote(context))
+  return sync(withLocalPaths(context, 'sources'), local(), remote(context))
 }
 
 /** Copies the sources to the last argument, or into it if that is a directory, like cp(1). */

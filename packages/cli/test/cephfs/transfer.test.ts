@@ -1,14 +1,14 @@
 import { execFileSync } from 'node:child_process'
 import { setMaxListeners } from 'node:events'
 import * as fs from 'node:fs'
-import { posix } from 'node:path'
+import { posix, sep } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { Errno } from '@cephwire/codec'
 import { CephFsTimeoutError } from '@cephwire/fs'
-import { itWith } from '@cephwire/tools/needs'
+import { asPlatform, describeWith, itWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { Failures } from '../../src/cephfs/context.js'
-import { copy, putStdin, sync } from '../../src/cephfs/transfer.js'
+import { copy, putStdin, sync, withLocalPaths } from '../../src/cephfs/transfer.js'
 import { localFileSystem } from '../../src/cephfs/tree/local.js'
 import { temporaryDirectory } from '../support/files.js'
 import { fakeIo } from '../support/io.js'
@@ -75,7 +75,7 @@ describe('copying between two file systems', () => {
   let [base, from, to, outside] = ['', '', '', '']
 
   beforeEach(() => {
-    base = temporary(String(count++))
+    base = temporary(String(count++)).replaceAll(sep, '/')
     ;[from, to, outside] = [`${base}/from`, `${base}/to`, `${base}/outside`]
     writeTree(base, { from: {}, outside: { precious: 'keep' } })
   })
@@ -96,14 +96,18 @@ describe('copying between two file systems', () => {
   const syncTree = (setup: Setup = {}): Promise<Result> => execute('sync', [from, to], setup)
 
   describe('get and put', () => {
-    it('a recursive copy creates the destination, and copies into it once it exists', async () => {
-      const tree = { a: 'one', empty: '', none: {}, d: { e: { b: 'two', link: '-> ../../a' } }, broken: '-> /no' }
-      writeTree(from, tree)
-      expect(await get([from, to])).to.deep.equal({ exitCode: 0, stdout: '', stderr: '' })
-      expect(readTree(to)).to.deep.equal(tree)
-      await get([`${from}/`, to])
-      expect(readTree(to)).to.deep.equal({ ...tree, from: tree })
-    })
+    itWith(
+      'a recursive copy creates the destination, and copies into it once it exists',
+      ['symbolic links'],
+      async () => {
+        const tree = { a: 'one', empty: '', none: {}, d: { e: { b: 'two', link: '-> ../../a' } }, broken: '-> no' }
+        writeTree(from, tree)
+        expect(await get([from, to])).to.deep.equal({ exitCode: 0, stdout: '', stderr: '' })
+        expect(readTree(to)).to.deep.equal(tree)
+        await get([`${from}/`, to])
+        expect(readTree(to)).to.deep.equal({ ...tree, from: tree })
+      }
+    )
 
     it('a copy that times out and cannot remove its temporary file names that file', async () => {
       writeTree(from, { a: 'one' })
@@ -113,11 +117,15 @@ describe('copying between two file systems', () => {
       expect((error as Error).message).to.include(`cephwire cephfs rm ${to}/${fs.readdirSync(to)[0]!}`)
     })
 
-    it('a link to a directory on the command line is followed, also into an existing destination', async () => {
-      writeTree(base, { from: { a: '1' }, link: '-> from', to: {} })
-      expect((await get([`${base}/link`, to])).exitCode).to.equal(0)
-      expect(readTree(to)).to.deep.equal({ link: { a: '1' } })
-    })
+    itWith(
+      'a link to a directory on the command line is followed, also into an existing destination',
+      ['POSIX'],
+      async () => {
+        writeTree(base, { from: { a: '1' }, link: '-> from', to: {} })
+        expect((await get([`${base}/link`, to])).exitCode).to.equal(0)
+        expect(readTree(to)).to.deep.equal({ link: { a: '1' } })
+      }
+    )
 
     it('a source that ends in . or .. is copied as its content, not to the parent of the destination', async () => {
       writeTree(base, { from: { a: '1', d: {} }, to: {} })
@@ -142,14 +150,18 @@ describe('copying between two file systems', () => {
       expect(readTree(to)).to.deep.equal({ a: '1' })
     })
 
-    it('a file is not copied to a symbolic link, or to a missing directory, that the command line names', async () => {
-      writeTree(base, { from: { a: '1' }, link: '-> outside/precious' })
-      expect(await rejection(get([`${from}/a`, `${base}/link`]))).to.include({ exitCode: Errno.EEXIST })
-      expect(await rejection(get([`${from}/a`, `${to}/`]))).to.include({ exitCode: Errno.ENOTDIR })
-      expect(await rejection(get([`${from}/a`, from, to]))).to.include({ exitCode: Errno.ENOTDIR })
-    })
+    itWith(
+      'a file is not copied to a symbolic link, or to a missing directory, that the command line names',
+      ['symbolic links'],
+      async () => {
+        writeTree(base, { from: { a: '1' }, link: '-> outside/precious' })
+        expect(await rejection(get([`${from}/a`, `${base}/link`]))).to.include({ exitCode: Errno.EEXIST })
+        expect(await rejection(get([`${from}/a`, `${to}/`]))).to.include({ exitCode: Errno.ENOTDIR })
+        expect(await rejection(get([`${from}/a`, from, to]))).to.include({ exitCode: Errno.ENOTDIR })
+      }
+    )
 
-    it('a copy keeps the mtime and the permissions, but not setuid, setgid or sticky', async () => {
+    itWith('a copy keeps the mtime and the permissions, but not setuid, setgid or sticky', ['POSIX'], async () => {
       writeTree(from, { d: { program: 'x' } })
       fs.chmodSync(`${from}/d/program`, 0o7700)
       fs.chmodSync(`${from}/d`, 0o3700)
@@ -159,7 +171,7 @@ describe('copying between two file systems', () => {
       expect(fs.statSync(`${to}/d`)).to.include({ mode: 0o40700, mtimeMs: 1_000_000_500 })
     })
 
-    it('holes at the start, in the middle and at the end of a file stay holes', async () => {
+    itWith('holes at the start, in the middle and at the end of a file stay holes', ['Linux'], async () => {
       const fd = fs.openSync(`${from}/sparse`, 'w')
       for (const offset of [MIB + 5, 8 * MIB - 2]) fs.writeSync(fd, 'data', offset)
       fs.ftruncateSync(fd, 12 * MIB)
@@ -169,7 +181,7 @@ describe('copying between two file systems', () => {
       expect(fs.statSync(to).blocks * 512).to.be.below(MIB / 2)
     })
 
-    it('a name that is not valid UTF-8 keeps its bytes', async () => {
+    itWith('a name that is not valid UTF-8 keeps its bytes', ['Linux'], async () => {
       const name = Buffer.from('caf\xe9', 'latin1')
       fs.writeFileSync(Buffer.concat([Buffer.from(`${from}/`), name]), 'x')
       await get([from, to])
@@ -190,7 +202,7 @@ describe('copying between two file systems', () => {
       expect(fs.readFileSync(to, 'utf8')).to.equal('new')
     })
 
-    it('a private file that stdin replaces stays private', async () => {
+    itWith('a private file that stdin replaces stays private', ['POSIX'], async () => {
       fs.writeFileSync(to, 'old', { mode: 0o600 })
       await execute('stdin', ['-', to], { io: fakeIo({ stdin: Buffer.from('new') }) })
       expect(fs.statSync(to).mode & 0o777).to.equal(0o600)
@@ -295,7 +307,7 @@ describe('copying between two file systems', () => {
     create: async (path, mode) => ({ ...(await disk.create(path, mode)), chown: refuse })
   }
 
-  describe('replacing a file', () => {
+  describeWith('replacing a file', ['POSIX'], () => {
     beforeEach(() => writeTree(base, { from: { a: 'newer' }, to: { a: 'old' } }))
 
     for (const mode of [0o600, 0o666, 0o440]) {
@@ -391,7 +403,7 @@ describe('copying between two file systems', () => {
     })
   })
 
-  describe('--archive', () => {
+  describeWith('--archive', ['POSIX'], () => {
     const flags = { archive: true } as const
     const names = ['.', 'program', 'twin', 'link', 'shared', 'shared/third', 'tmp', 'sealed', 'sealed/file']
     const attributesOf = (directory: string): unknown[] =>
@@ -489,7 +501,7 @@ describe('copying between two file systems', () => {
     )
   })
 
-  describe('a hostile source', () => {
+  describeWith('a hostile source', ['POSIX'], () => {
     /** Returns a source whose top directory lists real entries under other names. */
     function renamed(names: readonly (readonly [listed: string, real: string])[]): Partial<FileSystem> {
       const entries = names.map(([name, real]) => {
@@ -559,6 +571,65 @@ describe('copying between two file systems', () => {
     })
   })
 
+  describe('the disks of Windows and macOS', () => {
+    const windows = localFileSystem('win32')
+    /** A source that finds an entry by any spelling. */
+    const folding: Partial<FileSystem> = {
+      lstat(path) {
+        const key = (name: string): string => name.normalize().toLowerCase()
+        const { dir, base } = posix.parse(path)
+        return disk.lstat(`${dir}/${fs.readdirSync(dir).find(name => key(name) === key(base)) ?? base}`)
+      }
+    }
+
+    for (const [what, old, renamed] of [
+      ['case', 'Index.html', 'index.html'],
+      ['case beyond ASCII', '\u0416', '\u0436'],
+      ['normalization', '\u304c', '\u304b\u3099']
+    ] as const) {
+      it(`sync --delete removes the old name after a rename that changes only its ${what}`, async () => {
+        writeTree(base, { from: { [renamed]: 'newer', Kept: { a: '1' } }, to: { [old]: 'old', Kept: {} } })
+        expect((await syncTree({ source: folding, flags: { delete: true } })).stdout).to.include(' 1 deleted, 0 failed')
+        expect(readTree(to)).to.deep.equal(readTree(from))
+      })
+    }
+
+    it('sync --delete keeps a file that the listing of a case-insensitive disk omits', async () => {
+      writeTree(base, { from: { a: '1' }, to: { a: '1' } })
+      await syncTree({ source: { ...folding, list: () => listing([]) }, flags: { delete: true } })
+      expect(readTree(to)).to.deep.equal({ a: '1' })
+    })
+
+    for (const flags of [{}, { archive: true } as const]) {
+      it(`a directory from Windows gets the mode 777 before the umask, with ${JSON.stringify(flags)}`, async () => {
+        const modes: number[] = []
+        const stat: FileSystem['stat'] = async path => Object.assign(await disk.stat(path), { mode: 0o40666 })
+        const mkdir: FileSystem['mkdir'] = (path, mode) => disk.mkdir(path, mode).then(() => void modes.push(mode))
+        await syncTree({ flags, source: { ...windows, stat }, destination: { mkdir } })
+        expect(modes).to.deep.equal([0o777])
+      })
+    }
+
+    it('on Windows, a read-only file is replaced and stays read-only', async () => {
+      writeTree(base, { from: { a: 'newer' }, to: { a: 'old' } })
+      fs.chmodSync(`${to}/a`, 0o444)
+      await syncTree({ destination: windows })
+      expect([readTree(to), modeOf(`${to}/a`)]).to.deep.equal([{ a: 'newer' }, '444'])
+    })
+
+    itWith('the target of a link on Windows is read with slashes', ['symbolic links'], async () => {
+      writeTree(from, { link: '-> ..\\a\\b' })
+      expect(await windows.readlink(`${from}/link`)).to.equal('../a/b')
+    })
+
+    it('on Windows, a local path with a drive but no root stays in the current directory of that drive', async () => {
+      const io = fakeIo()
+      const context = { args: ['C:', 'd:a', 'C:\\a', 'C:'], flags: {}, io, failures: new Failures(io) }
+      const { args } = await asPlatform('win32', () => withLocalPaths(context, 'sources'))
+      expect(args).to.deep.equal(['C:./', 'd:./a', 'C:\\a', 'C:'])
+    })
+  })
+
   describe('a copy that does not finish', () => {
     beforeEach(() => writeTree(base, { from: { a: 'n'.repeat(5 * MIB) }, to: { a: 'old' } }))
     afterEach(async () => {
@@ -602,14 +673,18 @@ describe('copying between two file systems', () => {
       expect((await syncTree({ source: { open } })).exitCode).to.equal(Errno.EAGAIN)
     })
 
-    it('a symbolic link that takes the place of a file before it is opened is not followed', async () => {
-      const open: FileSystem['open'] = path => {
-        fs.renameSync(path, `${base}/moved`)
-        fs.symlinkSync(`${outside}/precious`, path)
-        return disk.open(path)
+    itWith(
+      'a symbolic link that takes the place of a file before it is opened is not followed',
+      ['symbolic links'],
+      async () => {
+        const open: FileSystem['open'] = path => {
+          fs.renameSync(path, `${base}/moved`)
+          fs.symlinkSync(`${outside}/precious`, path)
+          return disk.open(path)
+        }
+        expect((await syncTree({ source: { open } })).exitCode).to.equal(Errno.EAGAIN)
       }
-      expect((await syncTree({ source: { open } })).exitCode).to.equal(Errno.EAGAIN)
-    })
+    )
 
     it('a full disk that is noticed only at close stops the whole copy', async () => {
       const full = errorOf('ENOSPC')
@@ -622,17 +697,21 @@ describe('copying between two file systems', () => {
   })
 
   describe('sync', () => {
-    it('sync copies only the files whose size or mtime differs and the links whose target differs', async () => {
-      writeTree(from, { same: '1', size: '1', time: '1', link: '-> a', d: { inner: '-> a' } })
-      fs.utimesSync(`${from}/size`, 5, 5)
-      await syncTree()
-      fs.rmSync(`${from}/link`)
-      writeTree(from, { size: '22', time: '2', link: '-> b' })
-      for (const name of ['size', 'time']) fs.utimesSync(`${from}/${name}`, 5, 5)
-      writeTree(to, { extra: 'stays' })
-      expect((await syncTree()).stdout).to.equal('3 copied (3 B), 2 unchanged, 0 deleted, 0 failed\n')
-      expect(readTree(to)).to.deep.equal({ ...readTree(from), extra: 'stays' })
-    })
+    itWith(
+      'sync copies only the files whose size or mtime differs and the links whose target differs',
+      ['symbolic links'],
+      async () => {
+        writeTree(from, { same: '1', size: '1', time: '1', link: '-> a', d: { inner: '-> a' } })
+        fs.utimesSync(`${from}/size`, 5, 5)
+        await syncTree()
+        fs.rmSync(`${from}/link`)
+        writeTree(from, { size: '22', time: '2', link: '-> b' })
+        for (const name of ['size', 'time']) fs.utimesSync(`${from}/${name}`, 5, 5)
+        writeTree(to, { extra: 'stays' })
+        expect((await syncTree()).stdout).to.equal('3 copied (3 B), 2 unchanged, 0 deleted, 0 failed\n')
+        expect(readTree(to)).to.deep.equal({ ...readTree(from), extra: 'stays' })
+      }
+    )
 
     it('sync copies a file that has changed although its listing has the old size and mtime', async () => {
       writeTree(from, { log: 'one' })
@@ -643,7 +722,7 @@ describe('copying between two file systems', () => {
       expect(readTree(to)).to.deep.equal({ log: 'one two' })
     })
 
-    it('a directory gets its current mode, not that of an outdated listing', async () => {
+    itWith('a directory gets its current mode, not that of an outdated listing', ['POSIX'], async () => {
       writeTree(from, { d: {} })
       const listed = { name: 'd', isDirectory: true, stats: await disk.lstat(`${from}/d`) }
       fs.chmodSync(`${from}/d`, 0o700)
@@ -651,7 +730,7 @@ describe('copying between two file systems', () => {
       expect(fs.statSync(`${to}/d`).mode & 0o777).to.equal(0o700)
     })
 
-    it('a symbolic link that takes the place of a directory during its copy is reported', async () => {
+    itWith('a symbolic link that takes the place of a directory during its copy is reported', ['POSIX'], async () => {
       writeTree(from, { d: {} })
       const list: FileSystem['list'] = path => {
         if (path === `${from}/d`) {
@@ -663,14 +742,18 @@ describe('copying between two file systems', () => {
       expect((await syncTree({ source: { list } })).exitCode).to.equal(Errno.EAGAIN)
     })
 
-    it('sync --delete does not follow a link that has replaced a directory since the listing', async () => {
-      writeTree(base, { to: { swapped: '-> ../outside' } })
-      const destination = {
-        list: (path: string) => (path === to ? listing([{ name: 'swapped', isDirectory: true }]) : disk.list(path))
+    itWith(
+      'sync --delete does not follow a link that has replaced a directory since the listing',
+      ['POSIX'],
+      async () => {
+        writeTree(base, { to: { swapped: '-> ../outside' } })
+        const destination = {
+          list: (path: string) => (path === to ? listing([{ name: 'swapped', isDirectory: true }]) : disk.list(path))
+        }
+        expect((await syncTree({ flags: { delete: true }, destination })).exitCode).to.equal(0)
+        expect(readTree(to)).to.deep.equal({})
       }
-      expect((await syncTree({ flags: { delete: true }, destination })).exitCode).to.equal(0)
-      expect(readTree(to)).to.deep.equal({})
-    })
+    )
 
     it('a dry run changes nothing, and prints the changes that sync --delete then makes', async () => {
       const old = { gone: { deep: { x: '1' } }, wasFile: '1', wasDirectory: { y: '1' }, kept: { gone: '1' } }

@@ -13,6 +13,7 @@ import { Attributes, isAllowed, plainMode, S_IRWXU } from './attributes.js'
 import { changedError, childPath, ifExists, joinPath, notDirectoryError, typeOf } from './file-system.js'
 import { READ_BYTES, SMALL_FILE_BYTES } from './local.js'
 import { replaceFile, replaceWith } from './replace.js'
+import { fold, Spellings } from './spelling.js'
 import { concernsOneFile, FILE_CONCURRENCY, removeTree, Semaphore, unlockDirectory } from './walk.js'
 import type { Warn } from './attributes.js'
 import type { Entry, Extent, FileStats, FileSystem, SourceFile } from './file-system.js'
@@ -78,12 +79,6 @@ interface FirstLink {
 const inodeOf = ({ dev, ino, size, mtimeMs }: FileStats): string => `${dev} ${ino} ${size} ${mtimeMs}`
 
 const refusal = (message: string, exitCode: number): ToolError => new ToolError(message, { exitCode })
-
-/** Code points that HFS+ ignores in names. */
-const IGNORED = /[\u200c-\u200f\u202a-\u202e\u206a-\u206f\ufeff]/g
-
-/** Returns a key that is equal for the names that a case-insensitive disk treats as equal. */
-const fold = (name: string): string => name.replace(IGNORED, '').normalize('NFD').toLowerCase().toUpperCase()
 
 /** Returns whether an entry of the destination has to be deleted before a source of this type can take its place. */
 function conflictsWith(existing: FileStats, source: FileStats): boolean {
@@ -157,7 +152,9 @@ export class TreeCopy {
     // The top may be a symbolic link.
     const path = isTop ? joinPath(to, '.') : to
     if (existing === undefined) {
-      if (!dryRun) await destination.mkdir(to, archive && source.hasPermissions ? S_IRWXU : plainMode(stats))
+      const mode = archive ? S_IRWXU : plainMode(stats)
+      // Windows reports a directory without x.
+      if (!dryRun) await destination.mkdir(to, source.hasPermissions ? mode : 0o777)
       this.totals.directories++
       await this.#options.onChange?.('mkdir', to)
     } else {
@@ -394,7 +391,8 @@ export class TreeCopy {
 
   /**
    * Deletes the entries of one directory that the source does not have. The evidence is the ENOENT for that very name,
-   * from a directory that can be listed and is still in its place. Absence from a listing is never the reason.
+   * or another spelling in its place, from a directory that can be listed and has not moved. Absence from a listing alone
+   * is never the reason.
    */
   async #deleteExtraneous(directories: Directories, directory: FileStats): Promise<void> {
     const { from, to } = directories
@@ -403,6 +401,7 @@ export class TreeCopy {
       this.totals.deleted++
       await this.#options.onChange?.('delete', path)
     }
+    const spellings = new Spellings(source, from)
     let listing: Promise<void> | undefined
     await walk.forEach(
       destination.list(to),
@@ -410,7 +409,7 @@ export class TreeCopy {
       async entry => {
         const path = childPath(destination, to, entry.name)
         const original = await ifExists(source.lstat(childPath(source, from, entry.name)))
-        if (original !== undefined) {
+        if (original !== undefined && !(await spellings.isAlias(entry.name))) {
           if (!isCopyable(original) || !conflictsWith(entry.stats ?? (await destination.lstat(path)), original)) return
         }
         await (listing ??= readToEnd(source.list(from), walk.signal))

@@ -55,6 +55,8 @@ export interface NewFile {
 export interface FileSystem {
   /** Whether files have owners and modes, which they lack on Windows. */
   readonly hasPermissions: boolean
+  /** Whether `foldsNames()` can be true for any directory. */
+  readonly mayFoldNames: boolean
   /** Returns the reason why an entry cannot have this name, or undefined if it can. */
   refuseName(name: string): string | undefined
   /**

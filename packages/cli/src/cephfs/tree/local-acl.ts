@@ -7,6 +7,7 @@ import { once } from 'node:events'
 import { promises as fs } from 'node:fs'
 import { posix } from 'node:path'
 import { createInterface } from 'node:readline'
+import type { PathLike } from 'node:fs'
 import type { FileHandle } from 'node:fs/promises'
 
 /** O_PATH of Linux, which opens a file without the permission to read it. */
@@ -19,7 +20,7 @@ const HEADING = /^\/dev\/fd\/3\/(.*):$/
 /** Runs a program that has the files as /dev/fd/3 and up. Returns false if it is missing or fails. */
 async function run(
   command: string,
-  paths: readonly Buffer[],
+  paths: readonly PathLike[],
   onLine?: (line: string) => void,
   signal?: AbortSignal
 ): Promise<boolean> {
@@ -44,7 +45,7 @@ async function run(
 }
 
 /** Returns the inode numbers of those entries of a directory that have an ACL, including `.`. */
-export async function findAcls(directory: Buffer): Promise<Set<bigint>> {
+export async function findAcls(directory: PathLike): Promise<Set<bigint>> {
   const found = new Set<bigint>()
   await run('ls -f -ilnq /dev/fd/3/', [directory], line => {
     const ino = LINE_WITH_ACL.exec(line)?.[1]
@@ -54,7 +55,7 @@ export async function findAcls(directory: Buffer): Promise<Set<bigint>> {
 }
 
 /** Returns the relative path of an entry of a tree that has an ACL, with `?` for unprintable bytes. */
-export async function findAclInTree(top: Buffer, signal: AbortSignal): Promise<string | undefined> {
+export async function findAclInTree(top: PathLike, signal: AbortSignal): Promise<string | undefined> {
   const stop = new AbortController()
   let directory = ''
   let found: string | undefined
@@ -70,5 +71,5 @@ export async function findAclInTree(top: Buffer, signal: AbortSignal): Promise<s
 }
 
 /** Gives a file the ACL of another, or none, and its mode. Returns false if that fails. */
-export const copyAcl = (from: Buffer, to: Buffer): Promise<boolean> =>
+export const copyAcl = (from: PathLike, to: PathLike): Promise<boolean> =>
   run('cp --attributes-only --preserve=mode /dev/fd/3 /dev/fd/4', [from, to])

@@ -4,6 +4,7 @@ import { decodeByteString, encodeByteString } from '@cephwire/codec'
 import { temporaryName, toBuffer } from '@cephwire/internal'
 import { changedError, ifExists, joinPath } from './file-system.js'
 import { copyAcl, findAclInTree, findAcls } from './local-acl.js'
+import type { PathLike } from 'node:fs'
 import type { FileHandle } from 'node:fs/promises'
 import type { Extent, FileSystem, NewFile } from './file-system.js'
 
@@ -13,23 +14,28 @@ export const READ_BYTES: number = 4 * 1024 * 1024
 export const SMALL_FILE_BYTES: number = 128 * 1024
 /** Number of directories whose entries with ACLs are remembered. */
 const MAX_ACL_DIRECTORIES = 256
+const S_IWUSR = 0o200
 
 // eslint-disable-next-line no-control-regex -- Windows forbids control characters
 const WINDOWS_FORBIDDEN = /[\0-\x1f\\:*?"<>|]|[. ]$|\p{Cs}/u
 const WINDOWS_DEVICE = /^(?:con|prn|aux|nul|conin\$|conout\$|(?:com|lpt)[\d¹²³]) *(?:\.|$)/i
 
-/** Converts a path to bytes, because Node would replace the bytes of a string that are not valid UTF-8. */
-const raw = (path: string): Buffer => toBuffer(encodeByteString(path))
+/**
+ * Converts a path to bytes, because Node would replace the bytes of a string that are not valid UTF-8. Windows has no such
+ * names, and there Node 20 lifts the limit of 260 characters only for a string.
+ */
+const raw = (path: string): PathLike => (process.platform === 'win32' ? path : toBuffer(encodeByteString(path)))
 
 /**
  * Returns the local disk as a FileSystem.
- * @param platform the platform whose rules for names apply
+ * @param platform the platform whose rules apply
  */
 export function localFileSystem(platform: NodeJS.Platform = process.platform): FileSystem {
   const foldsByDevice = new Map<number, Promise<boolean>>()
   const aclsByDirectory = new Map<string, Promise<Set<bigint>>>()
   return {
     hasPermissions: platform !== 'win32',
+    mayFoldNames: true,
     refuseName(name) {
       const isForbidden = platform === 'win32' && (WINDOWS_FORBIDDEN.test(name) || WINDOWS_DEVICE.test(name))
       return isForbidden ? 'Windows does not allow it' : undefined
@@ -46,12 +52,20 @@ export function localFileSystem(platform: NodeJS.Platform = process.platform): F
     async *list(directory) {
       // Node's types lack this encoding for opendir().
       for await (const entry of await fs.opendir(raw(directory), { encoding: 'buffer' as BufferEncoding })) {
-        yield { name: decodeByteString(entry.name as unknown as Buffer), isDirectory: entry.isDirectory() }
+        const name = decodeByteString(entry.name as unknown as Buffer)
+        // A listing on Windows does not tell a junction, which is a link, from a folder of OneDrive, which is none.
+        const isUncertain = platform === 'win32' && !entry.isFile()
+        const type = isUncertain ? await fs.lstat(raw(joinPath(directory, name))).catch(() => entry) : entry
+        yield { name, isDirectory: type.isDirectory() }
       }
     },
     stat: path => fs.stat(raw(path)),
     lstat: path => fs.lstat(raw(path)),
-    readlink: async path => decodeByteString(await fs.readlink(raw(path), 'buffer')),
+    async readlink(path) {
+      const target = decodeByteString(await fs.readlink(raw(path), 'buffer'))
+      // symlink() of Node does the reverse.
+      return platform === 'win32' ? target.replaceAll('\\', '/') : target
+    },
     async open(path) {
       // Opening would block if the file has been replaced by a FIFO. Windows has no such flag, which then counts as 0.
       const file = await fs.open(raw(path), constants.O_RDONLY | constants.O_NONBLOCK)
@@ -81,16 +95,28 @@ export function localFileSystem(platform: NodeJS.Platform = process.platform): F
     // Node interprets a negative number, but not a negative string, as the current time.
     setTimes: (path, { atimeMs = Date.now(), mtimeMs }) =>
       fs.lutimes(raw(path), String(atimeMs / 1000), String(mtimeMs / 1000)),
-    rename: (from, to) => fs.rename(raw(from), raw(to)),
+    rename: (from, to) => (platform === 'win32' ? renameOnWindows : fs.rename)(raw(from), raw(to)),
     unlink: path => fs.unlink(raw(path)),
     rmdir: path => fs.rmdir(raw(path))
+  }
+}
+
+/** Renames a file also over one with the read-only attribute, which Windows refuses. The attribute stays. */
+async function renameOnWindows(from: PathLike, to: PathLike): Promise<void> {
+  const old = await ifExists(fs.lstat(to))
+  if (old?.isFile() !== true || (old.mode & S_IWUSR) !== 0) return fs.rename(from, to)
+  await fs.chmod(to, old.mode | S_IWUSR)
+  try {
+    await fs.rename(from, to)
+  } finally {
+    await fs.chmod(to, old.mode)
   }
 }
 
 /** Creates a file, and returns whether it is also found in another case or Unicode normalization. */
 async function probeFolding(directory: string): Promise<boolean> {
   const name = temporaryName().replace(/(?=\.partial)/, '-\u00e9')
-  const pathOf = (spelling: string): Buffer => raw(joinPath(directory, spelling))
+  const pathOf = (spelling: string): PathLike => raw(joinPath(directory, spelling))
   await fs.writeFile(pathOf(name), '', { flag: 'wx' })
   try {
     const spellings = [name.replace('partial', 'PARTIAL'), name.normalize('NFD')]

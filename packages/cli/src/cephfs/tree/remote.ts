@@ -17,6 +17,7 @@ export function remoteFileSystem(fs: CephFs): FileSystem {
     // Creating and removing directories below this name would create and remove snapshots.
     refuseName: name => (name === SNAPSHOT_DIRECTORY ? 'CephFS reserves it for snapshots' : undefined),
     // The client refuses changes in directories that ignore case.
+    mayFoldNames: false,
     foldsNames: () => Promise.resolve(false),
     async *list(directory) {
       for await (const entry of await fs.opendir(directory)) {
