@@ -2,12 +2,13 @@ import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { writeProgram } from '@cephwire/tools/bundle'
+import { describeWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { bundled } from './support/bundled.js'
 import { runToExit } from './support/installed.js'
 
 // These tests cover Node's compile cache or the program's own, depending on the version of Node that runs them.
-describe('the compile cache of cephwire', () => {
+describeWith('the compile cache of cephwire', ['POSIX'], () => {
   let root: string
   let cache: string
 

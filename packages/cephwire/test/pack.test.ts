@@ -4,6 +4,7 @@ import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { describeWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { bareEnvironment, runToExit, install } from './support/installed.js'
 import type { ChildProcess } from 'node:child_process'
@@ -16,7 +17,7 @@ interface Manifest {
   readonly version: string
 }
 
-describe('cephwire, packed and installed in an empty folder', function () {
+describeWith('cephwire, packed and installed in an empty folder', ['POSIX'], function () {
   this.timeout(120_000)
   let directory: string
   let folder: string

@@ -23,7 +23,8 @@ export class OutputError extends CephError {
   readonly errno: number
 
   constructor(cause: NodeJS.ErrnoException) {
-    const errno = errnoNumber(cause.code ?? '')
+    // On Windows, a pipe without a reader can also report EOF.
+    const errno = cause.code === 'EOF' ? Errno.EPIPE : errnoNumber(cause.code ?? '')
     super(`Can't write the output: ${errno === undefined ? cause.message : errnoText(errno)}`, { cause })
     this.errno = errno ?? Errno.EIO
   }

@@ -1,4 +1,5 @@
 import { promises as fs } from 'node:fs'
+import { userInfo } from 'node:os'
 import { isError } from '@cephwire/codec'
 import { isJson } from './argparse/flags.js'
 import { FileError } from './errors.js'
@@ -89,7 +90,7 @@ export function fileMessage(error: unknown): string {
 }
 
 /**
- * Changes the owner and group of an open file, given their local names. Closes the file on failure.
+ * Changes the owner and group of an open file, given their local names or ids. Closes the file on failure.
  * @throws FileError
  */
 export async function changeOwner(
@@ -99,8 +100,10 @@ export async function changeOwner(
   group: string | undefined
 ): Promise<void> {
   try {
-    const uid = user === undefined ? undefined : await idOf('user', user)
-    const gid = group === undefined ? undefined : await idOf('group', group)
+    // There, chown() succeeds and does nothing.
+    if (process.platform === 'win32') throw new FileError('--setuser and --setgroup do not work on Windows')
+    const uid = user === undefined ? undefined : await parseOwner('user', user)
+    const gid = group === undefined ? undefined : await parseOwner('group', group)
     const now = await file.stat()
     await file.chown(uid ?? now.uid, gid ?? now.gid)
   } catch (cause) {
@@ -111,11 +114,27 @@ export async function changeOwner(
   }
 }
 
+/** Returns the id for a name or a number. A number needs no user database. */
+const parseOwner = async (kind: 'user' | 'group', text: string): Promise<number> =>
+  /^\d+$/.test(text) ? Number(text) : await idOf(kind, text)
+
+/** Returns the user of this process, unless the system does not know its uid. */
+function currentUser(): { readonly username: string; readonly uid: number } | undefined {
+  try {
+    return process.platform === 'win32' ? undefined : userInfo()
+  } catch {
+    return undefined
+  }
+}
+
 /**
  * Looks up a user's uid in /etc/passwd or a group's gid in /etc/group. In both files the id is the third field.
  * @throws FileError for an unknown name
  */
 export async function idOf(kind: 'user' | 'group', name: string): Promise<number> {
+  // The users of macOS and of LDAP are not in the file, and Node can ask the system only for the current one.
+  const user = currentUser()
+  if (kind === 'user' && user?.username === name) return user.uid
   const table = kind === 'user' ? '/etc/passwd' : '/etc/group'
   const lines = (await fs.readFile(table, 'utf8')).split('\n')
   const id = lines.map(line => line.split(':')).find(fields => fields[0] === name)?.[2]

@@ -28,6 +28,8 @@ function onSignal(exitCode: number): void {
 // By shell convention, the exit code is 128 plus the signal number.
 process.on('SIGINT', () => ignoresInterrupts || onSignal(128 + 2))
 process.on('SIGTERM', () => onSignal(128 + 15))
+// Ctrl+Break, with which a service manager on Windows stops a program. Other systems never emit it.
+process.on('SIGBREAK', () => onSignal(128 + 21))
 
 // Write errors reach the command through the callback of write(). Without a listener they would also crash the process.
 const withoutErrors = (stream: Writable): Writable => stream.on('error', () => undefined)

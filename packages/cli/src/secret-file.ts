@@ -23,6 +23,10 @@ export const mayPrintSecret = (args: readonly string[]): boolean => args.some(ar
  */
 export async function openSecretFile(path: string, mode: number): Promise<FileHandle> {
   if (OWN_DESCRIPTOR.test(path)) return fs.open(path, 'w')
+  // Windows has no O_NOFOLLOW.
+  if (process.platform === 'win32' && (await fs.lstat(path).catch(() => undefined))?.isSymbolicLink() === true) {
+    throw refusal('is a symbolic link')
+  }
   const { O_WRONLY, O_CREAT, O_NOFOLLOW } = constants
   const file = await fs.open(path, O_WRONLY | O_CREAT | O_NOFOLLOW, mode).catch((cause: unknown) => {
     throw (cause as NodeJS.ErrnoException).code === 'ELOOP' ? refusal('is a symbolic link', { cause }) : cause

@@ -1,5 +1,6 @@
 import { open } from 'node:fs/promises'
 import { userInfo } from 'node:os'
+import { describeWith, asPlatform } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { parseFlags } from '../src/argparse/flags.js'
 import { readInput, openSink, changeOwner } from '../src/files.js'
@@ -56,7 +57,7 @@ describe('output', () => {
   })
 })
 
-describe('changeOwner()', () => {
+describeWith('changeOwner()', ['POSIX'], () => {
   const file = temporaryDirectory()
 
   it('changeOwner() sets the owner of a file to a local user', async () => {
@@ -64,6 +65,16 @@ describe('changeOwner()', () => {
     await changeOwner(handle, 'out', userInfo().username, undefined)
     expect((await handle.stat()).uid).to.equal(userInfo().uid)
     await handle.close()
+  })
+
+  it('changeOwner() takes numeric ids, which need no user database, and refuses Windows', async () => {
+    const handle = await open(file('out', ''), 'w')
+    const calls: number[][] = []
+    handle.chown = (...ids) => Promise.resolve(void calls.push(ids))
+    await changeOwner(handle, 'out', '1234', '5678')
+    const error = await asPlatform('win32', () => changeOwner(handle, 'out', '1', '2')).catch(String)
+    expect(error).to.include('do not work on Windows')
+    expect(calls).to.deep.equal([[1234, 5678]])
   })
 
   for (const [what, user, group] of [

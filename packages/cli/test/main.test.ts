@@ -2,16 +2,18 @@ import { execFile } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { run } from '@cephwire/cli'
 import { createTestMonitor } from '@cephwire/test-monitor'
+import { describeWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { temporaryDirectory } from './support/files.js'
 import { fakeIo } from './support/io.js'
 import type { TestCluster } from '@cephwire/test-monitor'
 
-const main = new URL('../src/main.ts', import.meta.url).pathname
+const main = fileURLToPath(new URL('../src/main.ts', import.meta.url))
 
-describe('standard streams of the process', () => {
+describeWith('standard streams of the process', ['POSIX'], () => {
   const file = temporaryDirectory()
   const content = randomBytes(3_000_000)
   let cluster: TestCluster

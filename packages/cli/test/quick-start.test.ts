@@ -2,7 +2,7 @@ import { copyFileSync, readFileSync } from 'node:fs'
 import { run } from '@cephwire/cli'
 import { programsOf, runProgram } from '@cephwire/tools/examples'
 import { expect } from 'chai'
-import { temporaryDirectory } from './support/files.js'
+import { socketPath, temporaryDirectory } from './support/files.js'
 import { fakeIo } from './support/io.js'
 import { Assistant } from './support/mcp.js'
 import { until } from './support/until.js'
@@ -59,7 +59,10 @@ for (const document of ['README.md', 'packages/cephwire/README.md']) {
 
     /** Splits a command line into arguments, mapping file names into the temporary directory. */
     const argsOf = (line: string): string[] =>
-      line.split(' ').map(word => (/^(demo|other\.|web\.sock)/.test(word) ? path(word) : word))
+      line.split(' ').map(word => {
+        if (word === 'web.sock') return socketPath(path(word))
+        return /^(demo|other\.)/.test(word) ? path(word) : word
+      })
 
     /** Starts a command line and waits until its output matches `ready`. */
     async function start(line: string, ready: RegExp): Promise<{ io: FakeIo; stop: () => Promise<void> }> {

@@ -2,6 +2,7 @@ import * as fs from 'node:fs'
 import { dirname } from 'node:path'
 import { run } from '@cephwire/cli'
 import { createTestMonitor } from '@cephwire/test-monitor'
+import { itWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { temporaryDirectory } from './support/files.js'
 import { fakeIo } from './support/io.js'
@@ -29,17 +30,21 @@ describe('-o FILE for a command that prints a key', () => {
     return { code: await run(['-c', conf, ...args, '-o', path], io), stderr: io.stderr.text() }
   }
 
-  it('`cephwire -o FILE` creates FILE with mode 0600 if the output may contain a cephx key, and follows the umask otherwise', async () => {
-    for (const [name, args, mode] of [
-      ['get', getKey, 0o600],
-      ['json', ['{"prefix": "auth ls"}'], 0o600],
-      ['dump', ['config-key', 'dump'], 0o600],
-      ['fsid', ['fsid'], 0o666]
-    ] as const) {
-      expect(await save(args, file(name))).to.include({ code: 0 })
-      expect(fs.statSync(file(name)).mode & 0o777, name).to.equal(mode)
+  itWith(
+    '`cephwire -o FILE` creates FILE with mode 0600 if the output may contain a cephx key, and follows the umask otherwise',
+    ['POSIX'],
+    async () => {
+      for (const [name, args, mode] of [
+        ['get', getKey, 0o600],
+        ['json', ['{"prefix": "auth ls"}'], 0o600],
+        ['dump', ['config-key', 'dump'], 0o600],
+        ['fsid', ['fsid'], 0o666]
+      ] as const) {
+        expect(await save(args, file(name))).to.include({ code: 0 })
+        expect(fs.statSync(file(name)).mode & 0o777, name).to.equal(mode)
+      }
     }
-  })
+  )
 
   it('"auth get -o" truncates an existing file', async () => {
     const path = file('existing', '#'.repeat(10_000))
@@ -51,7 +56,7 @@ describe('-o FILE for a command that prints a key', () => {
     ['symbolic link', fs.symlinkSync],
     ['hard link', fs.linkSync]
   ] as const) {
-    it(`"auth get -o" refuses a ${kind} and leaves its target unchanged`, async () => {
+    itWith(`"auth get -o" refuses a ${kind} and leaves its target unchanged`, ['symbolic links'], async () => {
       const target = file(`target of ${kind}`, 'precious')
       link(target, file(kind))
       const { code, stderr } = await save(getKey, file(kind))
@@ -60,7 +65,7 @@ describe('-o FILE for a command that prints a key', () => {
     })
   }
 
-  it('"auth get -o" can write to /dev/fd/N and /dev/null', async () => {
+  itWith('"auth get -o" can write to /dev/fd/N and /dev/null', ['POSIX'], async () => {
     const descriptor = fs.openSync(file('descriptor'), 'w')
     expect(await save(getKey, `/dev/fd/${descriptor}`)).to.include({ code: 0 })
     fs.closeSync(descriptor)

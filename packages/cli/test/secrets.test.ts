@@ -1,12 +1,13 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync, rmSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
 import { createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { temporaryDirectory } from './support/files.js'
 import type { Faults, TestCluster } from '@cephwire/test-monitor'
 
-const main = new URL('../src/main.ts', import.meta.url).pathname
+const main = fileURLToPath(new URL('../src/main.ts', import.meta.url))
 const recorder = new URL('support/record-secrets.ts', import.meta.url).href
 const WRONG_KEY = 'AQDjuAJrD1s3MxAADSnFKqHL0TfhVv6KvUjAZQ=='
 
@@ -43,7 +44,10 @@ describe('secrets used by a cephwire process', function () {
   async function run(args: readonly string[], key = cluster.adminKey, heap = ''): Promise<Run> {
     const keyring = file('keyring', Buffer.from(`[client.admin]\n\tkey = ${key}\n`))
     const secrets = file('secrets', new Uint8Array(0))
-    const conf = file('ceph.conf', Buffer.from(`[global]\nmon_host = ${cluster.monHost}\nkeyring = ${keyring}\n`))
+    const conf = file(
+      'ceph.conf',
+      Buffer.from(`[global]\nmon_host = ${cluster.monHost}\nkeyring = ${keyring.replaceAll('\\', '/')}\n`)
+    )
     const flags = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', '--import', recorder]
     const child = spawn(process.execPath, [...flags, main, '--conf', conf, '--connect-timeout', '1', ...args], {
       env: { ...process.env, CANARY_SECRETS: secrets, CANARY_HEAP: heap },

@@ -1,15 +1,17 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { fileURLToPath } from 'node:url'
+import { describeWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { banner, connection } from './support/conversation.js'
 import { temporaryDirectory } from './support/files.js'
 import { packet, pcapOf } from './support/packets.js'
 
-const main = new URL('../src/main.ts', import.meta.url).pathname
+const main = fileURLToPath(new URL('../src/main.ts', import.meta.url))
 /** An entity_addr_t: ENCODE_START(1, 1), msgr2, nonce 0, 127.0.0.1:3300. */
 const addr = Buffer.from('0101011c000000020000000000000010000000' + '02000ce47f0000010000000000000000', 'hex')
 
-describe('a signal', () => {
+describeWith('a signal', ['POSIX'], () => {
   const file = temporaryDirectory()
 
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { bundleLibrary } from '@cephwire/tools/bundle'
+import { describeWith, npmCommand } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { buildSync } from 'esbuild'
 
@@ -17,7 +18,7 @@ const { entityNameCodec } = require('@cephwire/codec')
 console.log(require('@cephwire/codec/testing').acceptedTruncations(entityNameCodec, new Uint8Array(9)).length)
 `
 
-describe('the npm tarball', () => {
+describeWith('the npm tarball', ['tar'], () => {
   let folder: string
 
   const run = (command: string, args: readonly string[], cwd = folder): string =>
@@ -28,8 +29,15 @@ describe('the npm tarball', () => {
     folder = mkdtempSync(join(tmpdir(), 'cephwire-codec-'))
     // npm's default cache is in the home directory, which may not be writable.
     run(
-      'npm',
-      ['pack', '--silent', '--ignore-scripts', '--cache', join(folder, 'cache'), '--pack-destination', folder],
+      ...npmCommand(
+        'pack',
+        '--silent',
+        '--ignore-scripts',
+        '--cache',
+        join(folder, 'cache'),
+        '--pack-destination',
+        folder
+      ),
       root
     )
     const tarball = readdirSync(folder).find(name => name.endsWith('.tgz'))!

@@ -1,7 +1,9 @@
 import { createConnection } from 'node:net'
 import { readFile, stat } from 'node:fs/promises'
-import { homedir, hostname } from 'node:os'
+import { hostname } from 'node:os'
+import { sep } from 'node:path'
 import { findCommand } from '@cephwire/commands/argparse'
+import { homeDirectory, programDataDirectory } from '@cephwire/internal'
 import { errnoText, parseCephArgs, parseCephConf, resolveConfig } from '@cephwire/mon-client'
 import { CephError, isError } from '@cephwire/codec'
 import { connectionOptions } from '../client.js'
@@ -9,6 +11,7 @@ import { ExitCode, messageOf } from '../errors.js'
 import { printStderr, write } from '../io.js'
 import { escapeLine, forTerminal } from '../escape.js'
 import { withSpinner } from '../terminal/progress.js'
+import { errnoOf } from '../tool/error.js'
 import type { CephConf, Environment, MonClientOptions } from '@cephwire/mon-client'
 import type { Flags } from '../argparse/flags.js'
 import type { Io } from '../io.js'
@@ -27,7 +30,7 @@ export async function daemonCommand(flags: Flags, io: Io): Promise<number> {
 
 /** Resolves a daemon name or path to its admin socket. On failure, prints the error on stderr and returns undefined. */
 export async function socketOf(daemon: string, flags: Flags, io: Io): Promise<string | undefined> {
-  if (daemon.includes('/')) return daemon
+  if (daemon.includes('/') || daemon.includes(sep)) return daemon
   try {
     const options = connectionOptions({ flags, overrides: (await parseCephArgs(flags.connection)).overrides }, io.env)
     return await adminSocketPath(daemon, options, options.env!)
@@ -150,8 +153,8 @@ async function readReply(socket: AsyncIterable<Buffer>, maxLength: number): Prom
 
 /** Formats a system error like Python: `[Errno 2] No such file or directory`. */
 function systemMessage(error: unknown): string {
-  const { errno, message } = error as NodeJS.ErrnoException
-  return errno === undefined ? message : `[Errno ${Math.abs(errno)}] ${errnoText(Math.abs(errno))}`
+  const errno = errnoOf(error)
+  return errno === undefined ? messageOf(error) : `[Errno ${errno}] ${errnoText(errno)}`
 }
 
 /** Ceph's defaults for the options that determine the admin socket path. */
@@ -191,7 +194,8 @@ async function pathOf(name: string, pid: string, options: MonClientOptions, env:
     name: entity.name,
     host: hostname().split('.', 1)[0]!,
     pid,
-    home: env['HOME'] ?? homedir()
+    home: homeDirectory(env),
+    programdata: programDataDirectory(env)
   }
   return expand('$admin_socket', [entity.name, entity.type, 'global'], conf, variables)
 }

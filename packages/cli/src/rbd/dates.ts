@@ -5,6 +5,7 @@
   work where GNU date is not installed.
 */
 import { execFile } from 'node:child_process'
+import { existsSync } from 'node:fs'
 import { promisify } from 'node:util'
 import { invalidArgumentError } from './target.js'
 
@@ -22,43 +23,90 @@ const units: Readonly<Record<string, (date: Date, count: number) => unknown>> = 
   year: (date, count) => date.setFullYear(date.getFullYear() + count)
 }
 
-const ISO_DATE = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(Z|[+-]\d\d:?\d\d)?)?$/
+const MONTH = '(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*'
+const TIME = String.raw`\d\d?:\d\d(?::\d\d(?:\.\d+)?)?`
+const ZONE = String.raw`Z|UTC|GMT|[+-]\d\d:?\d\d`
+/** `2031-02-03 04:05:06Z`. Relative items may follow. */
+const ISO_DATE = new RegExp(String.raw`^(\d{4}[-/]\d\d[-/]\d\d)(?:[T ](${TIME}) ?(${ZONE})?)?(?= |$)`)
+/** `Mon Feb  3 04:05:06 2031` as `rbd` prints it, `3 February 2031` or `02/03/2031`, which `Date` reads as GNU date does. */
+const WRITTEN_DATE = new RegExp(
+  String.raw`^(?:[a-z]{3},? )?(?:${MONTH} +(\d\d?),? |(\d\d?) ${MONTH} |\d\d?/(\d\d?)/)` +
+    String.raw`(?:${TIME} (?:(?:${ZONE}) )?\d{4}|\d{4}(?: ${TIME}(?: (?:${ZONE}))?)?)$`,
+  'i'
+)
+const WEEKDAYS = ['sunday', 'monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday']
 const RELATIVE_ITEM =
-  /\s*(?:now|([+-]?)\s*(\d+)\s*(sec|min|hour|day|week|month|year)(?:(?<=sec)ond|(?<=min)ute)?s?( ago)?)\s*/giy
+  /\s*([+-]?)\s*(\d+)?\s*(sec|min|hour|day|week|month|year)(?:(?<=sec)ond|(?<=min)ute)?s?\b( ago)?\s*/gy
+/** Words that stand for a relative item, or for its number. */
+const RELATIVE_WORDS: ReadonlyMap<string, string> = new Map(
+  Object.entries({ now: '0 sec', today: '0 sec', tomorrow: '1 day', yesterday: '-1 day', next: '1', last: '-1' })
+)
 
 /**
- * Parses a date given as `@SECONDS`, in ISO 8601 format, or as a relative time such as `now + 2 hours`. Returns
- * undefined for any other format.
+ * Parses `@SECONDS`, a calendar date, a weekday, or a relative time such as `now + 2 hours`. Returns undefined for any
+ * other format.
  */
 export function parseCommonDate(text: string, now = new Date()): Date | undefined {
   if (/^@\d+$/.test(text)) return new Date(Number(text.slice(1)) * 1000)
-  const [, day, time = '00:00', zone = ''] = ISO_DATE.exec(text) ?? []
-  if (day !== undefined) {
-    // Date would roll a day such as February 30 over to the next month.
-    const isValid = new Date(day).getUTCDate() === Number(day.slice(-2))
-    return isValid ? new Date(`${day}T${time}${zone}`) : undefined
-  }
-  const date = new Date(now)
+  const date = parseIsoDate(text) ?? parseWrittenDate(text) ?? parseWeekday(text, now) ?? addRelative(text, now)
+  return Number.isNaN(date?.getTime()) ? undefined : date
+}
+
+function parseIsoDate(text: string): Date | undefined {
+  const [whole = '', day, time = '00:00', zone = ''] = ISO_DATE.exec(text) ?? []
+  // Date would roll a day such as February 30 over to the next month.
+  if (day === undefined || new Date(`${day} 00:00 Z`).getUTCDate() !== Number(day.slice(-2))) return undefined
+  const date = new Date(`${day} ${time} ${zone}`)
+  const rest = text.slice(whole.length)
+  // To GNU date, a signed number after a time is a zone.
+  if (zone === '' && whole !== day && /^ *[+-]/.test(rest)) return undefined
+  return rest === '' ? date : addRelative(rest, date)
+}
+
+function parseWrittenDate(text: string): Date | undefined {
+  const day = WRITTEN_DATE.exec(text)?.slice(1).find(Boolean)
+  const withoutZone = new Date(text.replace(new RegExp(ZONE, 'i'), ''))
+  return withoutZone.getDate() === Number(day) ? new Date(text) : undefined
+}
+
+/** Returns the start of a day such as `friday`, which may be today, `next friday` or `last fri`. */
+function parseWeekday(text: string, now: Date): Date | undefined {
+  const [, which, name] = /^(?:(next|last) )?([a-z]+)$/.exec(text.toLowerCase()) ?? []
+  const weekday = WEEKDAYS.findIndex(day => name === day || name === day.slice(0, 3))
+  if (weekday < 0) return undefined
+  let days = (weekday - now.getDay() + 7) % 7
+  if (which === 'last') days -= 7
+  if (which === 'next' && days === 0) days = 7
+  return new Date(now.getFullYear(), now.getMonth(), now.getDate() + days)
+}
+
+function addRelative(text: string, start: Date): Date | undefined {
+  const items = text.toLowerCase().replace(/[a-z]+/g, word => RELATIVE_WORDS.get(word) ?? word)
+  const date = new Date(start)
   let parsed = 0
-  for (const [item, sign, count, unit, ago] of text.matchAll(RELATIVE_ITEM)) {
-    if (unit !== undefined) units[unit.toLowerCase()]!(date, Number(`${sign!}${count!}`) * (ago === undefined ? 1 : -1))
+  for (const [item, sign, count = '1', unit, ago] of items.matchAll(RELATIVE_ITEM)) {
+    units[unit!]!(date, Number(sign! + count) * (ago === undefined ? 1 : -1))
     parsed += item.length
   }
-  return parsed > 0 && parsed === text.length ? date : undefined
+  return parsed > 0 && parsed === items.length ? date : undefined
 }
 
 /**
- * Parses a date in any form that GNU date accepts.
+ * Parses a date in a common form or, where GNU date is installed, in any form that it accepts.
  * @throws ToolError for an invalid date
  */
 export async function parseDate(text: string): Promise<Date> {
-  const askDate = async (): Promise<Date> => {
-    const { stdout } = await promisify(execFile)('/bin/date', [`--date=${text}`, '+%s']).catch(() => ({ stdout: '' }))
-    return new Date(parseInt(stdout) * 1000)
-  }
-  const date = parseCommonDate(text) ?? (await askDate())
+  const date = parseCommonDate(text) ?? (await askGnuDate(text))
   if (Number.isNaN(date.getTime())) throw invalidArgumentError('error calling /bin/date: (22) Invalid argument')
   return date
+}
+
+async function askGnuDate(text: string): Promise<Date> {
+  if (process.platform !== 'linux' || !existsSync('/bin/date')) {
+    throw invalidArgumentError(`invalid date '${text}': write it as '2031-02-03 04:05', 'tomorrow' or '7 days'`)
+  }
+  const { stdout } = await promisify(execFile)('/bin/date', [`--date=${text}`, '+%s']).catch(() => ({ stdout: '' }))
+  return new Date(parseInt(stdout) * 1000)
 }
 
 /** Formats a local time as Ceph prints a `utime_t`: `2026-12-24T21:29:18.000000+0100`. */

@@ -1,5 +1,6 @@
 import { createInterface } from 'node:readline'
 import { UsageError } from '../errors.js'
+import { exitByHangUp } from './hang-up.js'
 import type { Interface } from 'node:readline'
 import type { Io, Input } from '../io.js'
 
@@ -14,8 +15,7 @@ export class TerminalLines {
   #wake: () => void = () => undefined
   readonly #onHangup = (): void => {
     this.close()
-    // Re-raises the signal, so that the process exits as it would without this listener.
-    process.kill(process.pid, 'SIGHUP')
+    exitByHangUp()
   }
   /** Callback for a ^C that arrives while a command is running. */
   interrupted: () => void = () => undefined

@@ -118,6 +118,8 @@ export class Terminal {
   }
 
   #suspend(): void {
+    // Windows has no job control.
+    if (process.platform === 'win32') return
     this.#leave()
     process.kill(process.pid, 'SIGTSTP')
     // The kernel ignores SIGTSTP in an orphaned process group, where no shell could continue the process.

@@ -2,6 +2,7 @@ import { custom } from '@cephwire/commands'
 import { observe } from '@cephwire/observe'
 import { withClient } from '../client.js'
 import { ExitCode, UsageError } from '../errors.js'
+import { exitByHangUp } from '../terminal/hang-up.js'
 import { openLineDisplay, openLiveScreen } from './display.js'
 import type { Query } from './lists.js'
 import type { MonClient } from '@cephwire/mon-client'
@@ -18,7 +19,7 @@ export async function topCommand(line: CommandLine, io: Io): Promise<number> {
   const terminal = { hungUp: false }
   const exitCode = await withClient(line, io, client => top(client, io, () => (terminal.hungUp = true)))
   // After a hangup, Node would abort while trying to reset the missing terminal in exit().
-  if (terminal.hungUp) process.kill(process.pid, 'SIGHUP')
+  if (terminal.hungUp) exitByHangUp()
   return exitCode
 }
 

@@ -1,8 +1,9 @@
 import { createServer } from 'node:net'
 import { run } from '@cephwire/cli'
+import { itWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { requestAdminSocket, adminSocketPath } from '../../src/commands/daemon.js'
-import { temporaryDirectory } from '../support/files.js'
+import { socketPath, temporaryDirectory } from '../support/files.js'
 import { fakeIo } from '../support/io.js'
 import type { Server, Socket } from 'node:net'
 
@@ -25,7 +26,7 @@ describe('an admin socket', () => {
   })
   let count = 0
   const daemon = async (respond: (socket: Socket, request: string) => void): Promise<string> => {
-    const path = file(`${count++}.asok`)
+    const path = socketPath(file(`${count++}.asok`))
     const server = createServer(socket => {
       sockets.add(socket)
       socket.on('error', () => undefined)
@@ -53,6 +54,9 @@ describe('an admin socket', () => {
   it('requestAdminSocket() reports a missing socket with the same message as ceph', async () => {
     const path = file('none.asok')
     expect(await failure(requestAdminSocket(path, '{}'))).to.equal('[Errno 2] No such file or directory')
+  })
+
+  itWith('requestAdminSocket() reports a regular file with the same message as ceph', ['Linux'], async () => {
     expect(await failure(requestAdminSocket(file('file', 'x'), '{}'))).to.equal('[Errno 111] Connection refused')
   })
 

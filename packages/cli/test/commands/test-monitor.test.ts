@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { run } from '@cephwire/cli'
+import { itWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { temporaryDirectory } from '../support/files.js'
 import { fakeIo } from '../support/io.js'
@@ -21,7 +22,9 @@ describe('cephwire test-monitor', () => {
     ['--listen', '127.0.0.2:0'],
     ['--key-type', 'aes256k']
   ]) {
-    it(`test-monitor ${options.join(' ')} serves commands until ^C and then removes its files`, async () => {
+    // The loopback interface of macOS has only 127.0.0.1.
+    const needs = options[0] === '--listen' ? (['Linux'] as const) : []
+    itWith(`test-monitor ${options.join(' ')} serves commands until ^C and then removes its files`, needs, async () => {
       const dir = path('cluster')
       const stop = new AbortController()
       const io = fakeIo({ signal: stop.signal })
@@ -37,6 +40,20 @@ describe('cephwire test-monitor', () => {
       stop.abort()
       expect(await running).to.equal(0)
       expect(existsSync(dir)).to.equal(false)
+    })
+  }
+
+  for (const name of ['Users\\me', 'C#', 'a;b', 'Doe, J', '$name', "it's \u00e9"]) {
+    it(`a client can use the ceph.conf of a test monitor in the directory ${name}`, async () => {
+      const stop = new AbortController()
+      const io = fakeIo({ signal: stop.signal })
+      const running = run(['test-monitor', '--empty', '--dir', path(name)], io)
+      // The argument of -c is a search path too.
+      const conf = path('copy.conf', readFileSync(String((await ready(io))['conf'])))
+      const clientIo = fakeIo()
+      const code = await run(['-c', conf, 'fsid'], clientIo)
+      stop.abort()
+      expect([code, await running], clientIo.stderr.text()).to.deep.equal([0, 0])
     })
   }
 

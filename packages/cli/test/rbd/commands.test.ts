@@ -5,6 +5,7 @@ import { encode } from '@cephwire/codec'
 import { bool, list, map, record, s64, string, u64, u8, versioned } from '@cephwire/codec/struct'
 import { connect } from '@cephwire/rados'
 import { createTestMonitor } from '@cephwire/test-monitor'
+import { itWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { temporaryDirectory } from '../support/files.js'
 import { fakeIo } from '../support/io.js'
@@ -70,18 +71,23 @@ describe('cephwire rbd without Ceph', () => {
   })
   after(() => cluster.destroy())
 
-  it('`rbd export` writes a sparse file and never overwrites an existing file', async () => {
+  it('`rbd export` writes the image and never overwrites an existing file', async () => {
     const exported = await rbd(`export disk ${file('disk')}`)
     expect([exported.code, exported.stderr.text()]).to.deep.equal([0, ''])
     expect(readFileSync(file('disk')).equals(content)).to.equal(true)
-    expect(statSync(file('disk')).blocks * 512).to.be.lessThan(OBJECT / 8)
     const again = await rbd(`export disk ${file('disk')}`)
     expect([again.code, again.stderr.text()]).to.deep.equal([17, 'rbd: export error: (17) File exists\n'])
   })
 
-  it('rbd export does not replace a dangling symbolic link', async () => {
+  itWith('rbd export does not replace a dangling symbolic link', ['symbolic links'], async () => {
     symlinkSync(file('unmounted'), file('link'))
     expect((await rbd(`export disk ${file('link')}`)).code).to.equal(17)
+  })
+
+  // NTFS has holes only on request, and APFS only large ones.
+  itWith('rbd export leaves holes in the file', ['Linux'], async () => {
+    await rbd(`export disk ${file('sparse')}`)
+    expect(statSync(file('sparse')).blocks * 512).to.be.lessThan(OBJECT / 8)
   })
 
   it('rbd export shows its progress on a terminal, except with --no-progress', async () => {

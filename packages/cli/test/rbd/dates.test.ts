@@ -1,5 +1,6 @@
+import { asPlatform } from '@cephwire/tools/needs'
 import { expect } from 'chai'
-import { formatLocalUtime, parseCommonDate } from '../../src/rbd/dates.js'
+import { formatLocalUtime, parseCommonDate, parseDate } from '../../src/rbd/dates.js'
 
 describe('date parsing for rbd trash', () => {
   const now = new Date(2030, 0, 15, 12)
@@ -11,6 +12,16 @@ describe('date parsing for rbd trash', () => {
     ['2 days ago', new Date(2030, 0, 13, 12)],
     ['2031-02-03', new Date(2031, 1, 3)],
     ['2031-02-03 04:05:06Z', new Date(Date.UTC(2031, 1, 3, 4, 5, 6))],
+    ['tomorrow', new Date(2030, 0, 16, 12)],
+    ['last month', new Date(2029, 11, 15, 12)],
+    ['next friday', new Date(2030, 0, 18)],
+    ['last Tue', new Date(2030, 0, 8)],
+    ['2031-02-03 +1 week', new Date(2031, 1, 10)],
+    ['2031-02-03T04:05:06.5+01:30', new Date(Date.UTC(2031, 1, 3, 2, 35, 6, 500))],
+    ['2031/02/03 4:05 UTC', new Date(Date.UTC(2031, 1, 3, 4, 5))],
+    ['Mon Feb  3 04:05:06 2031', new Date(2031, 1, 3, 4, 5, 6)],
+    ['3 February 2031 23:00 -0500', new Date(Date.UTC(2031, 1, 4, 4))],
+    ['02/03/2031', new Date(2031, 1, 3)],
     ['@86400', new Date(86_400_000)]
   ] as const) {
     it(`parseCommonDate() parses "${text}" the same way as GNU date`, () => {
@@ -19,8 +30,12 @@ describe('date parsing for rbd trash', () => {
   }
 
   it('parseCommonDate() returns undefined for an unsupported date format and for a day that does not exist', () => {
-    for (const text of ['', 'next friday', '1 hour later', '2031-02-30'])
+    for (const text of ['', 'third friday', 'Feb 30 2031', '2031-02-03 04:05 +1 day', '1 hour later', '2031-02-30'])
       expect(parseCommonDate(text, now), text).to.equal(undefined)
+  })
+
+  it('without GNU date, parseDate() names the forms that it accepts', async () => {
+    expect(await asPlatform('darwin', () => parseDate('third friday')).catch(String)).to.include("'7 days'")
   })
 
   it('formatLocalUtime() formats the local time with microseconds and the UTC offset', () => {

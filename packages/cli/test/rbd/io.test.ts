@@ -6,6 +6,7 @@ import { run } from '@cephwire/cli'
 import { connect } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
 import { createTestMonitor } from '@cephwire/test-monitor'
+import { asPlatform, itWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { blockOf } from '../../src/rbd/actions/bench.js'
 import { temporaryDirectory } from '../support/files.js'
@@ -121,20 +122,29 @@ describe('cephwire rbd bench and serve', () => {
     })
   }
 
-  it('`rbd serve` accepts NBD clients at the URI that it prints, and cleans up when interrupted', async () => {
-    const path = file('nbd.sock')
-    const finished = await rbd(`serve disk --socket ${path} --writable`, async () => {
-      const [greeting] = (await once(connectSocket(path), 'data')) as [Buffer]
-      expect(greeting.toString()).to.match(/^NBDMAGIC/)
-      expect(await image.listWatchers()).to.have.length(1)
-      expect(await rbd(`serve disk --socket ${path}`)).to.include({
-        code: 98,
-        stderr: `rbd: cannot listen on ${path}: (98) Address already in use\n`
+  itWith(
+    '`rbd serve` accepts NBD clients at the URI that it prints, and cleans up when interrupted',
+    ['POSIX'],
+    async () => {
+      const path = file('nbd.sock')
+      const finished = await rbd(`serve disk --socket ${path} --writable`, async () => {
+        const [greeting] = (await once(connectSocket(path), 'data')) as [Buffer]
+        expect(greeting.toString()).to.match(/^NBDMAGIC/)
+        expect(await image.listWatchers()).to.have.length(1)
+        expect(await rbd(`serve disk --socket ${path}`)).to.include({
+          code: 98,
+          stderr: `rbd: cannot listen on ${path}: (98) Address already in use\n`
+        })
       })
-    })
-    expect(finished).to.deep.equal({ code: 0, stdout: `nbd+unix:///?socket=${path}\n`, stderr: '' })
-    expect(existsSync(path)).to.equal(false)
-    expect(await image.listWatchers()).to.deep.equal([])
+      expect(finished).to.deep.equal({ code: 0, stdout: `nbd+unix:///?socket=${path}\n`, stderr: '' })
+      expect(existsSync(path)).to.equal(false)
+      expect(await image.listWatchers()).to.deep.equal([])
+    }
+  )
+
+  it('`rbd serve --socket` on Windows asks for a named pipe', async () => {
+    const { stderr } = await asPlatform('win32', () => rbd('serve disk --socket web.sock'))
+    expect(stderr).to.include('--socket takes a named pipe')
   })
 
   it('`rbd serve --exclusive` keeps a second writer out', async () => {

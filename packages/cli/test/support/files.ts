@@ -18,3 +18,7 @@ export function temporaryDirectory(): (name: string, content?: string | Uint8Arr
     return path
   }
 }
+
+/** Returns a path on which a server can listen: that of a Unix socket, or on Windows a pipe that is named after it. */
+export const socketPath = (path: string): string =>
+  process.platform === 'win32' ? `\\\\.\\pipe\\${path.replace(/[:\\]/g, '-')}` : path

@@ -1,4 +1,5 @@
 import { PassThrough } from 'node:stream'
+import { fileURLToPath } from 'node:url'
 import { Client } from '@modelcontextprotocol/client'
 import { StdioClientTransport } from '@modelcontextprotocol/client/stdio'
 import { run } from '@cephwire/cli'
@@ -34,7 +35,7 @@ export class Assistant {
   /** Starts `cephwire mcp` in a child process and connects to it. */
   static async spawn(args: readonly string[]): Promise<Assistant> {
     const node = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript']
-    const main = new URL('../../src/main.ts', import.meta.url).pathname
+    const main = fileURLToPath(new URL('../../src/main.ts', import.meta.url))
     const transport = new StdioClientTransport({ command: process.execPath, args: [...node, main, ...args, 'mcp'] })
     return new Assistant(transport).connect()
   }

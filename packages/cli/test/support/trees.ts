@@ -1,5 +1,5 @@
 import { lstatSync, mkdirSync, readFileSync, readdirSync, readlinkSync, symlinkSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, sep } from 'node:path'
 
 /** A directory tree. A string is the content of a file, or a symbolic link if it begins with `-> `. */
 export interface Tree {
@@ -19,7 +19,7 @@ export function writeTree(directory: string, tree: Tree): void {
 export function readTree(directory: string): Tree {
   const valueOf = (path: string): string | Tree => {
     const stats = lstatSync(path)
-    if (stats.isSymbolicLink()) return `-> ${readlinkSync(path)}`
+    if (stats.isSymbolicLink()) return `-> ${readlinkSync(path).replaceAll(sep, '/')}`
     return stats.isDirectory() ? readTree(path) : readFileSync(path, 'utf8')
   }
   return Object.fromEntries(readdirSync(directory).map(name => [name, valueOf(join(directory, name))]))

@@ -1,4 +1,5 @@
 import { PassThrough } from 'node:stream'
+import { asPlatform, itWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { TerminalLines, linesOf } from '../../src/terminal/lines.js'
 import { fakeIo } from '../support/io.js'
@@ -63,7 +64,7 @@ describe('TerminalLines', () => {
     expect(await line).to.equal(undefined)
   })
 
-  it('the interactive prompt closes on SIGHUP and re-raises the signal', async () => {
+  itWith('the interactive prompt closes on SIGHUP and re-raises the signal', ['POSIX'], async () => {
     const { lines } = terminal()
     const line = lines.next()
     const kill = process.kill.bind(process)
@@ -76,6 +77,15 @@ describe('TerminalLines', () => {
     }
     expect(await line).to.equal(undefined)
     expect(killed).to.deep.equal([process.pid, 'SIGHUP'])
+  })
+
+  it('on Windows, the interactive prompt exits with 129 when its console is closed', async () => {
+    terminal()
+    const exit = process.exit.bind(process)
+    const codes: unknown[] = []
+    process.exit = code => codes.push(code) as never
+    await asPlatform('win32', process.listeners('SIGHUP').at(-1) as () => void).finally(() => (process.exit = exit))
+    expect(codes).to.deep.equal([129])
   })
 
   it('^C invokes the interrupt callback while a command entered at the interactive prompt is running', async () => {

@@ -1,3 +1,4 @@
+import { asPlatform } from '@cephwire/tools/needs'
 import FakeTimers from '@sinonjs/fake-timers'
 import { expect } from 'chai'
 import { ENTER, LEAVE, Terminal, Canvas, Throttle } from '../../src/terminal/screen.js'
@@ -83,6 +84,14 @@ describe('Terminal', () => {
     expect(terminal.size).to.deep.equal({ columns: 200, rows: 50 })
     ;(process.listeners('SIGHUP').at(-1) as () => void)()
     expect(events).to.deep.equal(['key q', 'key ?', 'key \x03', 'resized', 'hung up'])
+    terminal.close()
+  })
+
+  it('on Windows, Terminal sends no signal for ^Z', async () => {
+    const { tty, terminal } = opened()
+    const kill = process.kill.bind(process)
+    process.kill = () => expect.fail('a signal was sent')
+    await asPlatform('win32', () => tty.press('\x1a')).finally(() => (process.kill = kill))
     terminal.close()
   })
 

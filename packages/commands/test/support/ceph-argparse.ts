@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { fileURLToPath } from 'node:url'
 import type { Release } from '@cephwire/tools/ceph'
 
 /** Client for ceph-argparse.py, which runs the argument parser of a Ceph release. */
@@ -17,7 +18,7 @@ function rootOf(release: Release): string {
 /** Starts ceph-argparse.py for a release. The scripts of every release run on the host's Python. */
 export function startCephArgparse(release: Release): CephArgparse {
   const root = rootOf(release)
-  const program = new URL('ceph-argparse.py', import.meta.url).pathname
+  const program = fileURLToPath(new URL('ceph-argparse.py', import.meta.url))
   const args = [program, join(root, 'usr/lib/python3/dist-packages'), join(root, 'usr/bin/ceph')]
   const child = spawn('/usr/bin/python3', args, { stdio: ['pipe', 'pipe', 'inherit'] })
   const ended = new Promise<void>((resolve, reject) => child.once('close', () => resolve()).once('error', reject))

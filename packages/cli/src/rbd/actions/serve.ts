@@ -37,6 +37,10 @@ function endpointOf({ socket = '', listen = '' }: RbdFlags): ServeNbdOptions {
   if ((socket === '') === (listen === '')) {
     throw new UsageError('rbd: serve needs either --socket PATH or --listen [HOST:]PORT')
   }
+  // Node would report EACCES.
+  if (process.platform === 'win32' && socket !== '' && !/^[\\/]{2}[.?][\\/]pipe[\\/]/i.test(socket)) {
+    throw new UsageError('rbd: on Windows, --socket takes a named pipe such as \\\\.\\pipe\\web; or use --listen PORT')
+  }
   return socket === '' ? listenAddress('rbd serve', { listen }) : { path: socket }
 }
 
