@@ -1,3 +1,4 @@
+import { fileURLToPath } from 'node:url'
 import { createContext, runInContext } from 'node:vm'
 import { build, stop } from 'esbuild'
 
@@ -8,7 +9,7 @@ export const runsInBrowser = (name: string): boolean => !name.endsWith('.node.ts
 export async function bundleForBrowser(module: URL): Promise<string> {
   try {
     const { outputFiles } = await build({
-      entryPoints: [module.pathname],
+      entryPoints: [fileURLToPath(module)],
       bundle: true,
       platform: 'browser',
       format: 'esm',

@@ -4,13 +4,12 @@ import { documentsOf, installedBy, packagesOf, programsOf } from '../examples/in
 
 const root = new URL('../../', import.meta.url)
 const read = (document: string): string => readFileSync(new URL(document, root), 'utf8')
+const packageNames = readdirSync(new URL('packages', root)).filter(name => !name.startsWith('.'))
 const documents = new Map([
   ...['README.md', 'docs/recipes.md', 'docs/bastion.md', 'docs/tracing.md'].map(
     document => [document, read(document)] as const
   ),
-  ...readdirSync(new URL('packages', root)).map(
-    name => [name, documentsOf(new URL(`packages/${name}/`, root))] as const
-  )
+  ...packageNames.map(name => [name, documentsOf(new URL(`packages/${name}/`, root))] as const)
 ])
 
 describe('installation instructions', () => {
@@ -25,7 +24,7 @@ describe('installation instructions', () => {
 
 describe('links', () => {
   it('every relative link of a document leads to a file', () => {
-    const packages = readdirSync(new URL('packages', root)).map(name => `packages/${name}/`)
+    const packages = packageNames.map(name => `packages/${name}/`)
     const pages = ['./', 'docs/', 'docs/adr/', ...packages].flatMap(folder =>
       readdirSync(new URL(folder, root)).flatMap(name => (name.endsWith('.md') ? [folder + name] : []))
     )
