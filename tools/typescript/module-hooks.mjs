@@ -3,7 +3,8 @@ import Module from 'node:module'
 
 /** Registers the `resolve()` and `load()` that the module at `url` exports. */
 export async function registerModuleHooks(url) {
-  if (Module.registerHooks === undefined) Module.register(url)
+  // Earlier lines have releases, such as 22.15, in which mocha does not load with registerHooks().
+  if (parseInt(process.versions.node) < 26) Module.register(url)
   else Module.registerHooks(await import(url))
 }
 

@@ -24,6 +24,7 @@ describe('Node for Windows, under Wine', function () {
 
   /** Runs node.exe, expects the exit code 0, and returns stdout and stderr together. */
   async function node(args: readonly string[], cwd = root): Promise<string> {
+    // The services of Wine outlive the program, and would keep a pipe open.
     const log = fs.openSync(path('log'), 'w')
     const child = spawn(join(import.meta.dirname, 'node.sh'), args, { cwd, stdio: ['ignore', log, log] })
     fs.closeSync(log)

@@ -1,4 +1,3 @@
-import { ownTime } from '@cephwire/tools/own-time'
 import { expect } from 'chai'
 import { Reader, Writer, encode } from '@cephwire/codec'
 import { everyTruncation, toHex } from '@cephwire/codec/testing'
@@ -75,9 +74,10 @@ for (const keyType of keyTypes) {
         const authenticator = cephx({ entity, key })
         const { session, step } = beginAuth(mon, authenticator)
         const payload = authenticator.more((step as AuthStep & { payload: Uint8Array }).payload)
-        const taken = ownTime()
+        // Windows counts CPU time in steps of 16 ms. The median leaves out the calls that were preempted.
+        const start = performance.now()
         session.more(payload)
-        return taken()
+        return performance.now() - start
       }
       const ghost = parseAuthEntity('client.ghost')
       const taken = Array.from({ length: 300 }, () => [refuse(admin), refuse(ghost)] as const)

@@ -28,7 +28,10 @@ const matches = (text: string, pattern: RegExp): string[] => [
 ]
 
 const channels = matches(source('docs/diagnostics.md'), /`(ceph:[a-z:]+)`/g)
-const variables = matches(source('packages/mon-client/src/config/resolve-config.ts'), /env\['(\w+)'\]/g)
+const variables = matches(
+  source('packages/mon-client/src/config/resolve-config.ts') + source('packages/internal/src/host.ts'),
+  /env\['(\w+)'\]/g
+)
 
 /** Returns a value in all forms in which a program might log it. */
 function printed(value: unknown): string {
@@ -49,8 +52,10 @@ function eachOption(kinds: Readonly<Record<string, OptionKind>>, text: string): 
 for (const keyType of ['aes', 'aes256k'] as const) {
   describe(`a misplaced ${keyType} key`, function () {
     this.timeout(120_000).slow(20_000)
-    const path = temporaryDirectory()
     const directory = process.cwd()
+    // First, because Windows cannot remove the working directory.
+    after(() => process.chdir(directory))
+    const path = temporaryDirectory()
     let cluster: TestCluster
     let conf: string
     /** The cluster's admin key, and a key that the cluster rejects. */
@@ -79,7 +84,6 @@ for (const keyType of ['aes', 'aes256k'] as const) {
       process.chdir(path(''))
     })
     after(async () => {
-      process.chdir(directory)
       for (const name of channels) unsubscribe(name, record)
       await cluster.destroy()
     })

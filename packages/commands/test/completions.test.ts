@@ -1,10 +1,11 @@
 import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, sep } from 'node:path'
 import { expect } from 'chai'
 import ts from 'typescript'
 
 const directory = join(import.meta.dirname, '..')
-const file = join(directory, 'test/typed.ts')
+// TypeScript names files with slashes on every system.
+const file = join(directory, 'test/typed.ts').replaceAll(sep, '/')
 
 const start = `
 import type { Command, CommandPrefix } from '@cephwire/commands'

@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { mkdir, readFile, rm, rmdir } from 'node:fs/promises'
-import { dirname, join, resolve } from 'node:path'
+import { dirname, join, resolve, toNamespacedPath } from 'node:path'
 import { checkOptions, copyOptions, optionError } from '@cephwire/internal'
 import { checkDirectory, CONF_FILES, lockDirectory } from './conf.js'
 import { createTestMonitor } from './test-cluster.js'
@@ -95,5 +95,8 @@ async function removeConf(dir: string, monHost: string): Promise<void> {
 
 /** Removes `dir` and its parents up to and including `topmost`. Directories that are not empty remain. */
 async function removeEmptyDirectories(dir: string, topmost: string): Promise<void> {
-  for (let path = dir; path.startsWith(topmost); path = dirname(path)) await rmdir(path).catch(() => undefined)
+  // On Windows, mkdir() returns a path with the prefix \\?\.
+  const top = toNamespacedPath(topmost)
+  for (let path = toNamespacedPath(dir); path.startsWith(top); path = dirname(path))
+    await rmdir(path).catch(() => undefined)
 }

@@ -67,7 +67,7 @@ describe('cephwire osdmap diff', () => {
     const io = fakeIo()
     expect(await run(['osdmap', 'diff', files()[0], file('cut', before.subarray(0, 99))], io)).to.equal(1)
     expect(io.stdout.text()).to.equal('')
-    expect(io.stderr.text()).to.match(/^Error: \S*\/cut: not an OSDMap: .* at offset \d+.*\n$/)
+    expect(io.stderr.text()).to.match(/^Error: .*[\\/]cut: not an OSDMap: .* at offset \d+.*\n$/)
   })
 
   it('`cephwire osdmap diff` names a missing file only once in its error message', async () => {

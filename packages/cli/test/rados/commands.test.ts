@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { run } from '@cephwire/cli'
 import { createTestMonitor } from '@cephwire/test-monitor'
+import { itWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { radosTable } from '../../src/rados/commands.js'
 import { temporaryDirectory } from '../support/files.js'
@@ -223,7 +224,7 @@ describe('cephwire rados', () => {
     ['-p nopool ls', /^error opening pool nopool: \(2\) No such file or directory\n$/]
   ]
   for (const [line, expected] of errors) {
-    it(`"rados ${line}" prints an error and exits with 1`, async () => {
+    itWith(`"rados ${line}" prints an error and exits with 1`, line.includes('/dev/') ? ['POSIX'] : [], async () => {
       const { code, stderr } = await rados(line)
       expect(code).to.equal(1)
       expect(stderr.text()).to.match(expected)

@@ -1,4 +1,4 @@
-import { asPlatform } from '@cephwire/tools/needs'
+import { asPlatform, itWith } from '@cephwire/tools/needs'
 import FakeTimers from '@sinonjs/fake-timers'
 import { expect } from 'chai'
 import { ENTER, LEAVE, Terminal, Canvas, Throttle } from '../../src/terminal/screen.js'
@@ -34,7 +34,7 @@ describe('Terminal', () => {
     expect(Terminal.of(io, events)).to.equal(undefined)
   })
 
-  it('Terminal re-enters full-screen mode if ^Z fails to suspend the process', () => {
+  itWith('Terminal re-enters full-screen mode if ^Z fails to suspend the process', ['POSIX'], () => {
     const clock = FakeTimers.install()
     const kill = process.kill.bind(process)
     try {

@@ -1,8 +1,8 @@
 import { constants as local } from 'node:fs'
 import { getSystemErrorName } from 'node:util'
-import { decode, Errno } from '@cephwire/codec'
+import { Errno } from '@cephwire/codec'
 import { linuxErrno } from '@cephwire/internal'
-import { MdsOp, openArgs } from '@cephwire/messages/mds'
+import { MdsOp } from '@cephwire/messages/mds'
 import { expect } from 'chai'
 import { CephFsError, CephFsTimeoutError, constants } from '../../src/index.js'
 import { useScenes } from '../support/scripted.js'
@@ -19,7 +19,7 @@ describe('numbers that differ between systems', () => {
       const { fs, mds } = await start()
       await (await fs.open('/file', local.O_RDWR | flags)).close()
       const changes = mds.requests.filter(({ op }) => op === MdsOp.Create || op === MdsOp.Setattr)
-      expect(changes.map(({ args }) => decode(openArgs, args).flags)).to.deep.equal([sent])
+      expect(changes.map(({ args }) => Buffer.from(args).readUInt32LE())).to.deep.equal([sent])
     })
   }
 

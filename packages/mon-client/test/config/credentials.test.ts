@@ -53,13 +53,17 @@ describe('loadCredentials()', () => {
     expect(entity).to.include({ id: 'admin' })
   })
 
-  it('loadCredentials() skips a keyring that cannot be opened, and reports it if no other keyring exists', async () => {
-    // Root can open any file, so use a path that fails with ENOTDIR.
-    const closed = `${write('file', '')}/keyring`
-    const { key } = await load(keyring(closed, write('open', section('client.admin', KEY))))
-    expect(key!.toBase64()).to.equal(KEY)
-    expect(await failure(keyring(closed, temporary('none')))).to.include({ file: closed })
-  })
+  itWith(
+    'loadCredentials() skips a keyring that cannot be opened, and reports it if no other keyring exists',
+    ['POSIX'],
+    async () => {
+      // Root can open any file, so use a path that fails with ENOTDIR.
+      const closed = `${write('file', '')}/keyring`
+      const { key } = await load(keyring(closed, write('open', section('client.admin', KEY))))
+      expect(key!.toBase64()).to.equal(KEY)
+      expect(await failure(keyring(closed, temporary('none')))).to.include({ file: closed })
+    }
+  )
 
   it("loadCredentials() stops at the first existing keyring even if it lacks the client's entity, and lists that keyring's entities in the error", async () => {
     const first = write('lacks', section('client.other', OTHER))

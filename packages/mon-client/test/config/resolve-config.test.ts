@@ -236,7 +236,7 @@ mon host = 10.0.0.2
     const file = write('.ceph/blue.conf', '[global]\nmon host = 1.1.1.1\n')
     const env = { HOME: temporary('.').replace(/\/\.$/, '') }
     const config = await resolveConfig({ cluster: 'blue' }, env)
-    expect(config.confFile).to.equal(file)
+    expect(config.confFile).to.equal(`${env.HOME}/.ceph/blue.conf`)
     expect((await resolveConfig({ conf: `${temporary('no.conf')},${file}` }, {})).confFile).to.equal(file)
     expect((await resolveConfig({}, { CEPH_CONF: file })).cluster).to.equal('ceph')
     expect((await resolveConfig({ config: { no_config_file: 'true' } }, env)).confFile).to.equal(undefined)
