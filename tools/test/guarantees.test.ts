@@ -8,9 +8,8 @@ type LookupFiles = (path: string, extensions: readonly string[], recursive: bool
 describe('The guarantees of npm run reliability', () => {
   it('every guarantee names test files that exist', async () => {
     // Resolve the patterns as mocha does, which only warns about a pattern that matches nothing.
-    const { lookupFiles } = (await import(join(root, 'node_modules/mocha/lib/cli/lookup-files.js'))) as {
-      lookupFiles: LookupFiles
-    }
+    const url = new URL('../../node_modules/mocha/lib/cli/lookup-files.js', import.meta.url)
+    const { lookupFiles } = (await import(url.href)) as { lookupFiles: LookupFiles }
     for (const [name, tests] of Object.entries(guarantees)) {
       expect(tests, name).not.to.deep.equal([])
       for (const { directory, files } of tests) {

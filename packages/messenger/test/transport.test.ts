@@ -73,6 +73,9 @@ describe('dialTcp()', () => {
   it('write() stays pending while the socket buffer is full, and rejects on destroy()', async () => {
     const { transport, socket } = await dialled()
     socket.pause()
+    // Winsock accepts a write of any size while its buffer is not full.
+    transport.write(new Uint8Array(16 * 1024 * 1024)).catch(() => undefined)
+    await new Promise(resolve => setImmediate(resolve))
     let settled = false
     const large = failure(transport.write(new Uint8Array(64 * 1024 * 1024)).finally(() => (settled = true)))
     await new Promise(resolve => setImmediate(resolve))

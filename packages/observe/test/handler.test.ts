@@ -2,6 +2,7 @@ import { on, once } from 'node:events'
 import { createServer, request } from 'node:http'
 import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
+import { itWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { createHandler } from '@cephwire/observe'
 import { FakeObservation } from './support/fake-observation.js'
@@ -153,9 +154,9 @@ describe('createHandler()', () => {
     expect(await text(socket)).to.match(/^HTTP\/1.1 200 OK\r\n/)
   })
 
-  it('/events skips updates under backpressure and sends the latest state on drain', async () => {
+  itWith('/events skips updates under backpressure and sends the latest state on drain', ['POSIX'], async () => {
     await serve()
-    // Larger than the socket buffers.
+    // Larger than the socket buffers. Winsock would accept it nevertheless.
     fake.model = { ...model, release: 'x'.repeat(16_000_000) }
     const response = (await open('/events')).setEncoding('utf8')
     for (let i = 0; i < 20; i++) for (const changed of fake.listeners) changed()

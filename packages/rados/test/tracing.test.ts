@@ -43,7 +43,10 @@ describe('the tracing channel ceph:rados:op', () => {
 
   it("a trace starts synchronously in the caller's async context, and only once for a resent op", async () => {
     const { pool } = await open()
-    fixture.cluster.osd(0).faults = { dropReplyEvery: 2 }
+    // On Windows, a reset also discards the replies before it, so both ops have to fit between two resets.
+    fixture.cluster.osd(0).faults = { dropReplyEvery: 3 }
+    await pool.append('a', 'earlier')
+    started.length = callers.length = 0
     const calls = ['first', 'second'].map(name => caller.run(name, () => pool.append('a', name)))
     expect(callers).to.deep.equal(['first', 'second'])
     await Promise.all(calls)
