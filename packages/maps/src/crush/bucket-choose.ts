@@ -100,7 +100,7 @@ export function choosePermuted(placement: Placement, bucket: CrushBucket, r: num
   const position = (r >>> 0) % items.length
   for (; shuffle.done <= position; shuffle.done++) {
     const to = shuffle.done
-    const from = to + (crushHash3(bucket.hash, placement.x, bucket.id, to) % (items.length - to))
+    const from = to + ((crushHash3(bucket.hash, placement.x, bucket.id, to) >>> 0) % (items.length - to))
     const moved = items[from]!
     items[from] = items[to]!
     items[to] = moved
@@ -134,21 +134,9 @@ function chooseTree({ x }: Placement, bucket: OfAlg<3>, r: number): number {
   return item
 }
 
-function highest(items: readonly number[], draw: (i: number) => number): number {
-  let best = 0
-  let maxDraw = -Infinity
-  for (let i = 0; i < items.length; i++) {
-    const drawn = draw(i)
-    if (drawn > maxDraw) {
-      best = i
-      maxDraw = drawn
-    }
-  }
-  return items[best]!
-}
-
 function chooseStraw({ x }: Placement, { hash, items, straws }: OfAlg<4>, r: number): number {
-  return highest(items, i => (crushHash3(hash, x, items[i]!, r) & 0xffff) * straws[i]!)
+  const draws = items.map((item, i) => (crushHash3(hash, x, item, r) & 0xffff) * straws[i]!)
+  return items[draws.reduce((best, draw, i) => (draw > draws[best]! ? i : best), 0)]!
 }
 
 /** Returns the effective item weights of a straw2 bucket. choose_args can override them for each result `position`. */
@@ -173,12 +161,26 @@ function chooseStraw2(placement: Placement, bucket: OfAlg<5>, r: number, positio
   const arg = chooseArgs?.get(id)
   const weights = straw2Weights(placement, bucket, position)
   const ids = arg === undefined || arg.ids.length === 0 ? items : arg.ids
-  return highest(items, i => {
+  let best = 0
+  let bestShare = 0
+  let bestWeight = 0
+  let maxDraw = -Infinity
+  for (let i = 0; i < items.length; i++) {
     // Ceph divides by a signed number.
     const weight = (weights[i] ?? 0) | 0
-    if (weight === 0) return -Infinity
-    return Math.trunc((crushLn(crushHash3(hash, x, ids[i]!, r) & 0xffff) - LN_OF_ONE) / weight)
-  })
+    if (weight === 0) continue
+    const share = crushHash3(hash, x, ids[i]!, r) & 0xffff
+    // Most items lose without the costly logarithm. It grows with its input, except at the last one.
+    if (weight > 0 && weight <= bestWeight && share <= bestShare && bestShare < 0xffff) continue
+    const drawn = Math.trunc((crushLn(share) - LN_OF_ONE) / weight)
+    if (drawn > maxDraw) {
+      best = i
+      bestShare = share
+      bestWeight = weight
+      maxDraw = drawn
+    }
+  }
+  return items[best]!
 }
 
 /** Draws one item from a non-empty bucket with the bucket's algorithm. */

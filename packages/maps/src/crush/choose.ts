@@ -38,7 +38,18 @@ function addLeaf(placement: Placement, item: number, step: FirstnStep, leaves: n
     return true
   }
   const count = step.stable ? 1 : leaves.length + 1
-  const leafStep = { ...step, count, type: 0, toLeaf: false, tries: step.leafTries }
+  const { leafTries, localTries, localFallbackTries, varyR, stable } = step
+  const leafStep = {
+    count,
+    type: 0,
+    toLeaf: false,
+    tries: leafTries,
+    leafTries,
+    localTries,
+    localFallbackTries,
+    varyR,
+    stable
+  }
   const parentR = step.varyR === 0 ? 0 : r >> (step.varyR - 1)
   const before = leaves.length
   fillFirstn(placement, bucketOf(placement, item), leafStep, { items: leaves, leaves: undefined }, Infinity, parentR)
@@ -161,7 +172,7 @@ function setLeaf(
     leaves[position] = item
     return true
   }
-  const leafStep = { ...step, type: 0, toLeaf: false, tries: step.leafTries }
+  const leafStep = { count: step.count, type: 0, toLeaf: false, tries: step.leafTries, leafTries: step.leafTries }
   fillIndep(
     placement,
     bucketOf(placement, item),

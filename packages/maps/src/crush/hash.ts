@@ -55,15 +55,70 @@ export function crushHash2(type: number, a: number, b: number): number {
   return mix(B, YY, hash) >>> 0
 }
 
-/** Hashes three 32-bit integers to a u32, like `crush_hash32_3()`. */
-export function crushHash3(type: number, a: number, b: number, c: number): number {
+/**
+ * Hashes three 32-bit integers like `crush_hash32_3()`, but to a signed number, which V8 need not allocate. It runs for each item of
+ * each straw2 bucket on a PG's way, so its five mixes are written out on local variables.
+ */
+export function crushHash3(type: number, first: number, second: number, third: number): number {
   if (type !== RJENKINS1) return 0
-  load(a, b, c, 0)
-  let hash = mix(A, B, SEED ^ a ^ b ^ c)
-  hash = mix(C, XX, hash)
-  hash = mix(YY, A, hash)
-  hash = mix(B, XX, hash)
-  return mix(YY, C, hash) >>> 0
+  let a = first | 0
+  let b = second | 0
+  let c = third | 0
+  let x = X | 0
+  let y = Y | 0
+  let hash = SEED ^ a ^ b ^ c
+
+  a = (a - b - hash) ^ (hash >>> 13)
+  b = (b - hash - a) ^ (a << 8)
+  hash = (hash - a - b) ^ (b >>> 13)
+  a = (a - b - hash) ^ (hash >>> 12)
+  b = (b - hash - a) ^ (a << 16)
+  hash = (hash - a - b) ^ (b >>> 5)
+  a = (a - b - hash) ^ (hash >>> 3)
+  b = (b - hash - a) ^ (a << 10)
+  hash = (hash - a - b) ^ (b >>> 15)
+
+  c = (c - x - hash) ^ (hash >>> 13)
+  x = (x - hash - c) ^ (c << 8)
+  hash = (hash - c - x) ^ (x >>> 13)
+  c = (c - x - hash) ^ (hash >>> 12)
+  x = (x - hash - c) ^ (c << 16)
+  hash = (hash - c - x) ^ (x >>> 5)
+  c = (c - x - hash) ^ (hash >>> 3)
+  x = (x - hash - c) ^ (c << 10)
+  hash = (hash - c - x) ^ (x >>> 15)
+
+  y = (y - a - hash) ^ (hash >>> 13)
+  a = (a - hash - y) ^ (y << 8)
+  hash = (hash - y - a) ^ (a >>> 13)
+  y = (y - a - hash) ^ (hash >>> 12)
+  a = (a - hash - y) ^ (y << 16)
+  hash = (hash - y - a) ^ (a >>> 5)
+  y = (y - a - hash) ^ (hash >>> 3)
+  a = (a - hash - y) ^ (y << 10)
+  hash = (hash - y - a) ^ (a >>> 15)
+
+  b = (b - x - hash) ^ (hash >>> 13)
+  x = (x - hash - b) ^ (b << 8)
+  hash = (hash - b - x) ^ (x >>> 13)
+  b = (b - x - hash) ^ (hash >>> 12)
+  x = (x - hash - b) ^ (b << 16)
+  hash = (hash - b - x) ^ (x >>> 5)
+  b = (b - x - hash) ^ (hash >>> 3)
+  x = (x - hash - b) ^ (b << 10)
+  hash = (hash - b - x) ^ (x >>> 15)
+
+  y = (y - c - hash) ^ (hash >>> 13)
+  c = (c - hash - y) ^ (y << 8)
+  hash = (hash - y - c) ^ (c >>> 13)
+  y = (y - c - hash) ^ (hash >>> 12)
+  c = (c - hash - y) ^ (y << 16)
+  hash = (hash - y - c) ^ (c >>> 5)
+  y = (y - c - hash) ^ (hash >>> 3)
+  c = (c - hash - y) ^ (y << 10)
+  hash = (hash - y - c) ^ (c >>> 15)
+
+  return hash
 }
 
 /** Hashes four 32-bit integers to a u32, like `crush_hash32_4()`. */
@@ -159,16 +214,11 @@ const lows = Array.from({ length: J }, (_, j) => {
   return irregular.get(j) ?? Math.floor(ONE * Math.log2(1 + j / 2 ** 15)) + (j < 2 ? 0 : OFFSET)
 })
 
-/**
- * Table of reciprocals for `crush_ln()`: entry k is 2^48/(1 + k/128), rounded up. The entries are bigints because the
- * products computed from them need 55 bits.
- */
-const reciprocals = Array.from({ length: K + 1 }, (_, k) => ((1n << 55n) + BigInt(K + k - 1)) / BigInt(K + k))
-
 /** Returns the fractional part of the fixed-point log2 of a normalized input (at least 2^15). */
 function lnOfNormal(x: number): number {
   const k = (x >> 8) - K
-  const j = Number(((BigInt(x) * reciprocals[k]!) >> 48n) & 0xffn)
+  // Ceph multiplies by a reciprocal that is rounded up, which gives the same quotient.
+  const j = Math.floor((x * K) / (K + k)) & 0xff
   return Math.floor((highs[k]! + lows[j]!) / 16)
 }
 

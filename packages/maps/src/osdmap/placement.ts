@@ -95,8 +95,7 @@ const RJENKINS1 = 0
 
 /** Maps a hash to one of `count` bins, such that few hashes move when `count` grows. Implements `ceph_stable_mod()`. */
 export function stableMod(hash: number, count: number): number {
-  const bits = count <= 1 ? 0 : 32 - Math.clz32(count - 1)
-  const mask = 2 ** bits - 1
+  const mask = count <= 1 ? 0 : -1 >>> Math.clz32(count - 1)
   const part = (hash & mask) >>> 0
   return part < count ? part : (part & (mask >>> 1)) >>> 0
 }
@@ -228,7 +227,7 @@ export function osdMapPgToOsds(map: OSDMap, pg: PgId, options: PgToOsdsOptions =
   if (cached?.last?.id === state.id) return cached.last.mapping
   const seed = placementSeed(pool, pg.pool, pg.seed)
   if (cached === undefined || !hasSameInputs(cached, state, pool, seed)) {
-    cached = runCrush(state, pool, seed, { ...options, pool: pg.pool })
+    cached = runCrush(state, pool, seed, { pool: pg.pool, ...options })
     if (state.cache.size >= MAX_CACHED_PGS) state.cache.clear()
     state.cache.set(id, cached)
   }
