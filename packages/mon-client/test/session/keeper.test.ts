@@ -149,6 +149,16 @@ describe('SessionKeeper', () => {
     expect(opened.length).to.be.within(5, 9)
   })
 
+  it('SessionKeeper yields to the event loop within a backlog of osdmaps, and keeps the order of messages', async () => {
+    await keeper.open(never)
+    const epochs = received({ type: 41, front: new Uint8Array(5000) })
+    connections[0]!.receive(epochs, epochs, epochs, ping())
+    await settle()
+    expect(events).to.deep.equal(['opened a', 'message 41', 'message 41'])
+    await clock.advance(1)
+    expect(events.slice(3)).to.deep.equal(['message 41', 'message 2'])
+  })
+
   it('SessionKeeper tolerates seven undecodable messages and drops the session on the eighth', async () => {
     onMessage = () => {
       throw new Error('does not decode')
