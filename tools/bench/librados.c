@@ -2,7 +2,7 @@
   What a program in C gets from librados. ../programs/bench/client.mts does the same with this project's packages: the same
   options, the same figures.
 
-    librados -m crc|secure|legacy -w connect|osdmap|command|read|write [-t OUTSTANDING] [-b BYTES]
+    librados -m crc|secure|legacy -w connect|osdmap|command|read|write|follow [-t OUTSTANDING] [-b BYTES]
 
   CEPH_CONF names the cluster. `read` and `write` take objects of so many bytes in the pool `bench`. librados goes back to msgr2 when the monmap has such
   addresses: `legacy` needs monitors that have none.
@@ -21,6 +21,7 @@
 #define WARM_UP_SECONDS 1
 #define SECONDS 1.5
 #define OBJECTS 16
+#define SPREAD_OBJECTS 8000
 
 static const char *mode = "crc", *work = "command";
 static int outstanding = 1, opens, reads;
@@ -52,6 +53,7 @@ static double memory(void) {
   long kib = 0;
   FILE *status = fopen("/proc/self/status", "r");
   while (status && !kib && fgets(line, sizeof line, status)) sscanf(line, "VmHWM: %ld", &kib);
+  if (status) fclose(status);
   return kib / 1024.0;
 }
 
@@ -106,6 +108,35 @@ static void *worker(void *unused) {
   return unused;
 }
 
+static void notified(void *arg, uint64_t id, uint64_t cookie, uint64_t notifier, void *data, size_t length) {}
+
+static void write_objects(int count, int watches) {
+  char name[16], data[16] = {0};
+  uint64_t cookie;
+  for (int i = 0; i < count; i++) {
+    snprintf(name, sizeof name, "o%d", i);
+    check(name, rados_write_full(pool, name, data, sizeof data));
+    if (watches) check(name, rados_watch2(pool, name, &cookie, notified, NULL, NULL));
+  }
+}
+
+/* Takes one step for each line of input, as ../programs/bench/follower.mts does. */
+static void follow(void) {
+  char step[16];
+  check("bench", rados_ioctx_create(cluster, "bench", &pool));
+  while (scanf("%15s", step) == 1) {
+    if (!strcmp(step, "watch")) write_objects(OBJECTS, 1);
+    if (!strcmp(step, "spread")) write_objects(SPREAD_OBJECTS, 0);
+    if (!strcmp(step, "sync")) {
+      check(step, rados_wait_for_latest_osdmap(cluster));
+      write_objects(1, 0);
+    }
+    printf("{\"cpu\":%.0f,\"memory\":%.1f}\n", processor_time(), memory());
+    fflush(stdout);
+  }
+  _exit(0);
+}
+
 static int by_size(const void *a, const void *b) {
   uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
   return (x > y) - (x < y);
@@ -123,6 +154,7 @@ int main(int argc, char **argv) {
   }
   opens = !strcmp(work, "connect") || !strcmp(work, "osdmap");
   if (!opens) cluster = open_cluster();
+  if (!strcmp(work, "follow")) follow();
   if (!strcmp(work, "read") || !strcmp(work, "write")) {
     check("bench", rados_ioctx_create(cluster, "bench", &pool));
     char *data = calloc(1, bytes);

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, readdirSync, rmSync, symlinkSync, writeFileS
 import { tmpdir } from 'node:os'
 import { basename, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
-import { startCluster } from '../ceph/index.js'
+import { startCluster, startLargeCluster } from '../ceph/index.js'
 import { strip } from '../typescript/strip.mjs'
 import { compare } from './report.js'
 import { startSlowLink } from './slow-link.js'
@@ -55,7 +55,8 @@ export async function* measure(
   for (const library of ['rados', 'cephfs']) {
     if (works.some(({ other }) => other.startsWith(`./lib${library} `))) await compile(library, directory)
   }
-  const cluster = await startCluster(init)
+  if ('largeOsds' in init) await compile('rados', directory)
+  const cluster = await ('largeOsds' in init ? startLargeCluster(init.largeOsds) : startCluster(init))
   let link: SlowLink | undefined
   const env: NodeJS.ProcessEnv = { ...process.env, CEPH_CONF: cluster.conf }
 
@@ -101,13 +102,14 @@ export async function* measure(
       const figures: (readonly [Figures, Figures])[] = []
       while (figures.length < times) figures.push(await runBoth(work, figures.length))
       for (const [name, figure] of rows) {
+        const goal = beside === undefined ? work.goals?.[figure] : undefined
         const compared = compare(
           figure,
-          figures.map(([ours, theirs]) => [ours[figure]!, theirs[figure]!])
+          figures.map(([ours, theirs]) => [ours[figure]!, goal ?? theirs[figure]!])
         )
         const other =
           beside === undefined ? (work.otherName ?? work.other.replace(/^\.\/(\S+).*/, '$1')) : 'other checkout'
-        yield { name, figure, other, ...compared }
+        yield { name, figure, other: goal === undefined ? other : 'goal', ...compared }
         console.error(`${name}: ${compared.ratio[0].toFixed(2)}`)
       }
     }

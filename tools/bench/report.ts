@@ -4,7 +4,7 @@ import { cpus } from 'node:os'
 /**
  * Metric of a row, named as the benchmark programs print it. Times are in microseconds; `wall` covers a whole process.
  */
-export type Figure = 'time' | 'wall' | 'cpu' | 'rate' | 'memory'
+export type Figure = 'time' | 'wall' | 'cpu' | 'rate' | 'memory' | 'stall'
 
 /** One row of the table. */
 export interface Result {

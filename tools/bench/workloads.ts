@@ -15,11 +15,14 @@ export interface Workload {
   readonly prepare?: readonly string[]
   /** Whether one round is enough, because the work takes minutes and its figure hardly varies. */
   readonly runsOnce?: true
+  /** Values to compare with, for the figures that the baseline does not have. */
+  readonly goals?: Readonly<Partial<Record<Figure, number>>>
 }
 
 /** Workloads that share a cluster. */
 export interface Group {
-  readonly init: ClusterInit
+  /** The cluster, or the number of OSDs for startLargeCluster(). */
+  readonly init: ClusterInit | { readonly largeOsds: number }
   /** `ceph` command that prepares the cluster. */
   readonly prepare?: string
   /** Whether the cluster gets a file system, and the workloads the program `libcephfs`. */
@@ -142,6 +145,47 @@ const tarMemory = (work: 'export' | 'import', kind: 'files' | 'mebibytes', size:
   runsOnce: true
 })
 
+/** Creates the workloads of a cluster with many OSDs. */
+function largeCluster(osds: number): Group {
+  const row = (name: string): string => `${osds.toLocaleString('en')} OSDs: ${name}`
+  const scale = (work: string, otherName: string, rows: Workload['rows']): Workload => ({
+    rows,
+    ours: `node scale.mjs cephwire ${work}`,
+    other: `node scale.mjs ceph ${work}`,
+    otherName
+  })
+  // These need a listener for each OSD.
+  const withConnections = [
+    scale('connections', 'librados', {
+      [row('connected to all, memory')]: 'memory',
+      [row('connected to all, CPU time of 15 s idle')]: 'cpu'
+    }),
+    scale('list', 'rados', { [row('`rados ls` of 16,384 empty PGs, CPU time')]: 'cpu' })
+  ]
+  const works: Workload[] = [
+    client('-w osdmap', { [row('connect and get the osdmap')]: 'time' }),
+    scale('replicated', 'osdmaptool', { [row('an uncached placement, 3 replicas')]: 'cpu' }),
+    scale('erasure', 'osdmaptool', { [row('an uncached placement, 8+3')]: 'cpu' }),
+    {
+      rows: { [row(`the diff of one upmap among ${(3 * osds).toLocaleString('en')}`)]: 'cpu' },
+      ours: 'node scale.mjs cephwire diff',
+      other: 'true',
+      goals: { cpu: 3000 }
+    },
+    scale('epoch', 'librados', { [row('an epoch and a write, 16 watches, CPU time')]: 'cpu' }),
+    {
+      ...scale('catch-up', 'librados', {
+        [row('catching up 500 epochs, CPU time')]: 'cpu',
+        [row('catching up 500 epochs, longest stall')]: 'stall'
+      }),
+      goals: { stall: 50_000 },
+      runsOnce: true
+    },
+    ...(osds <= 1000 ? withConnections : [])
+  ]
+  return { init: { largeOsds: osds }, works }
+}
+
 export const groups: readonly Group[] = [
   {
     init: { monitors: 1 },
@@ -178,11 +222,7 @@ export const groups: readonly Group[] = [
       client('-t 1 -m legacy', { '1 command at a time, msgr1': 'time' })
     ]
   },
-  {
-    init: { monitors: 1 },
-    prepare: 'osd setmaxosd 10000',
-    works: [client('-w osdmap', { 'connect and get the osdmap of 10,000 OSDs': 'time' })]
-  },
+  ...[100, 1000, 10_000].map(largeCluster),
   {
     init: { monitors: 1, mgr: true, osds: 1, settings: { memstore_device_bytes: '8589934592' } },
     prepare: 'osd pool create bench 16',

@@ -46,6 +46,11 @@ export interface ClusterInit {
   readonly objectstore?: 'memstore' | 'bluestore'
   /** Number of MDS daemons, `mds.a`, `mds.b`, …. They are standbys until `createFileSystem()`. */
   readonly mds?: number
+  /**
+   * Writes two files into the cluster's directory: `first-osdmap`, with which the monitors start, and `crush`, the CRUSH map of the
+   * second epoch. Default: the monitors create an empty osdmap.
+   */
+  readonly writeFirstMaps?: (cluster: Cluster) => Promise<void>
 }
 
 /** A running cluster. */
@@ -186,10 +191,14 @@ class RealCluster implements Cluster {
 
   async start(init: ClusterInit): Promise<void> {
     await Promise.all([this.#makeKeyring(init.keyType), this.#makeMonmap()])
-    await Promise.all(this.monitors.map(monitor => this.#makeStore(monitor, 'monmap')))
+    await init.writeFirstMaps?.(this)
+    const osdmap = init.writeFirstMaps === undefined ? [] : ['--osdmap', `${this.#home.inner}/first-osdmap`]
+    await Promise.all(this.monitors.map(monitor => this.#makeStore(monitor, 'monmap', osdmap)))
     // Highest rank first: the monitor that calls the election then sees all others, so one round decides it.
     for (const monitor of [...this.monitors].reverse()) await monitor.start()
     await this.waitForQuorum()
+    if (osdmap.length > 0)
+      await mustRun(this.#home.command('ceph', 'osd', 'setcrushmap', '-i', `${this.#home.inner}/crush`))
     const { mgr = false, mgrModules = [], osds = 0 } = init
     const mds = Array.from({ length: init.mds ?? 0 }, () => letter(this.#mdsCount++))
     if (mgr || osds > 0 || mds.length > 0) await startDaemons(this, this.#home, { mgr, mgrModules, osds, mds })
@@ -322,10 +331,10 @@ class RealCluster implements Cluster {
   }
 
   /** @param monmap file in the cluster's directory */
-  async #makeStore({ name }: Monitor, monmap: string): Promise<void> {
+  async #makeStore({ name }: Monitor, monmap: string, flags: readonly string[] = []): Promise<void> {
     const { inner } = this.#home
     const files = ['--monmap', `${inner}/${monmap}`, '--keyring', `${inner}/keyring`]
-    await mustRun(this.#home.command('ceph-mon', '--mkfs', '-i', name, ...files))
+    await mustRun(this.#home.command('ceph-mon', '--mkfs', '-i', name, ...files, ...flags))
   }
 
   async #makeKeyring(keyType: string | undefined): Promise<void> {

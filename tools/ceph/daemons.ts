@@ -53,6 +53,8 @@ export async function startMds(owner: Owner, home: Home, shell: Pick<Shell, 'ask
 }
 
 async function startOsds(owner: Owner, home: Home, shell: Shell, count: number): Promise<void> {
+  const countUp = async (): Promise<number> => Number((await shell.ask('osd stat'))['num_up_osds'])
+  const wereUp = await countUp()
   const ids = Array.from({ length: count }, (_, id) => id)
   const starts = ids.map(async id => {
     const uuid = randomUUID()
@@ -63,7 +65,7 @@ async function startOsds(owner: Owner, home: Home, shell: Shell, count: number):
     start(owner, home, `osd.${id}`, home.command('ceph-osd', ...options))
   })
   for (const result of await Promise.allSettled(starts)) if (result.status === 'rejected') throw result.reason
-  const up = async (): Promise<boolean> => (await shell.ask('osd stat'))['num_up_osds'] === count
+  const up = async (): Promise<boolean> => (await countUp()) === wereUp + count
   const log = (): string => ids.map(id => home.logTail(`osd.${id}`)).join('\n')
   await until(`${count} OSDs are up`, up, { log })
 }

@@ -54,6 +54,7 @@ export const guarantees = {
     of('mon-client', ['test/real/faults.test.ts'], 'has dropped them'),
     of('mon-client', ['test/real/timeout-causes.test.ts'], 'reason stalled')
   ],
+  'large-cluster': [of('mon-client', ['test/real/large-cluster.test.ts'])],
   'flat-memory': [of('mon-client', ['test/leaks.test.ts'], 'Memory leaks of a client')],
   'continuous-updates': [
     of('mon-client', [
