@@ -1,4 +1,5 @@
 import { rmSync } from 'node:fs'
+import { join } from 'node:path'
 import { describeExamples } from '@cephwire/tools/examples'
 // This example is itself a test, and runs here unchanged.
 import '../examples/02-dashboard.test.js'
@@ -8,7 +9,7 @@ describe('@cephwire/test-monitor', () => {
   after(() => rmSync('fake', { recursive: true, force: true }))
 
   describeExamples(import.meta.url, {
-    '01-quick-start.ts': ['fake/ceph.conf'],
+    '01-quick-start.ts': [join('fake', 'ceph.conf')],
     '03-custom-command.ts': ['r'],
     '04-state.ts': [new Map([[1n, 'rbd']])]
   })

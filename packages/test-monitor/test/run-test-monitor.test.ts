@@ -1,4 +1,5 @@
 import { createTestMonitor, runTestMonitor } from '@cephwire/test-monitor'
+import { itWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { spawn } from 'node:child_process'
 import { mkdtemp, readFile, readdir, rm, symlink, writeFile } from 'node:fs/promises'
@@ -122,23 +123,27 @@ describe('runTestMonitor()', () => {
     expect(await readdir(parent)).to.have.members(['ceph.conf', 'keyring'])
   })
 
-  it('runTestMonitor() refuses to overwrite a ceph.conf or keyring that no test monitor wrote', async () => {
-    const signal = AbortSignal.abort()
-    const print = (): void => undefined
-    for (const name of ['ceph.conf', 'keyring']) {
-      const dir = await mkdtemp(join(parent, 'theirs-'))
-      await writeFile(join(dir, name), '[global]\n')
-      const link = join(parent, `to-${name}`)
-      await symlink(dir, link)
-      const error = await rejection(runTestMonitor({ dir: link, signal, print }))
-      expect(error).to.include({ code: 'ERR_CEPH_TEST_MONITOR' })
-      expect(error.message).to.include(join(dir, name))
-      expect(await readFile(join(dir, name), 'utf8')).to.equal('[global]\n')
+  itWith(
+    'runTestMonitor() refuses to overwrite a ceph.conf or keyring that no test monitor wrote',
+    ['symbolic links'],
+    async () => {
+      const signal = AbortSignal.abort()
+      const print = (): void => undefined
+      for (const name of ['ceph.conf', 'keyring']) {
+        const dir = await mkdtemp(join(parent, 'theirs-'))
+        await writeFile(join(dir, name), '[global]\n')
+        const link = join(parent, `to-${name}`)
+        await symlink(dir, link)
+        const error = await rejection(runTestMonitor({ dir: link, signal, print }))
+        expect(error).to.include({ code: 'ERR_CEPH_TEST_MONITOR' })
+        expect(error.message).to.include(join(dir, name))
+        expect(await readFile(join(dir, name), 'utf8')).to.equal('[global]\n')
+      }
+      // A ceph.conf left behind by a killed test monitor is accepted.
+      await writeFile(join(parent, 'ceph.conf'), '# A test monitor of @cephwire/test-monitor: not a real cluster\n')
+      expect(await rejection(runTestMonitor({ dir: parent, signal, print }))).to.equal(signal.reason)
     }
-    // A ceph.conf left behind by a killed test monitor is accepted.
-    await writeFile(join(parent, 'ceph.conf'), '# A test monitor of @cephwire/test-monitor: not a real cluster\n')
-    expect(await rejection(runTestMonitor({ dir: parent, signal, print }))).to.equal(signal.reason)
-  })
+  )
 
   it('runTestMonitor() refuses to write to /etc/ceph', async () => {
     const signal = AbortSignal.abort()
