@@ -1,3 +1,4 @@
+import { getHeapStatistics } from 'node:v8'
 import { MessengerError } from '@cephwire/messenger'
 import { encodeBanner, encodePreamble } from '@cephwire/messenger/frames'
 import { createFakeClock } from '@cephwire/messenger/testing'
@@ -32,7 +33,7 @@ describe('Two hundred hostile servers at the same time', function () {
 
   /** Returns the bytes in use on the heap and in external buffers. */
   const used = (): number => {
-    const { heapUsed, external } = process.memoryUsage()
+    const { used_heap_size: heapUsed, external_memory: external } = getHeapStatistics()
     return heapUsed + external
   }
 
