@@ -32,7 +32,7 @@ export class RecentFrames {
   readonly #startedAt: number
   readonly #tagName: (tag: number) => string
   readonly #capacity: number
-  #frames: RecentFrame[] = []
+  readonly #frames: RecentFrame[] = []
   readonly #last: Record<FrameDirection, RecentFrame | undefined> = { in: undefined, out: undefined }
 
   constructor({ clock, capacity, tagName: name = tagName }: RecentFramesInit) {
@@ -52,7 +52,7 @@ export class RecentFrames {
     const frame = { direction, at: this.millis, tag, lengths, message: undefined }
     this.#last[direction] = frame
     this.#frames.push(frame)
-    if (this.#frames.length > 2 * this.#capacity) this.#frames = this.#frames.slice(-this.#capacity)
+    if (this.#frames.length > this.#capacity) this.#frames.shift()
   }
 
   /** Attaches a message type and tid to the most recently added frame. */
@@ -62,7 +62,7 @@ export class RecentFrames {
 
   /** Returns the most recent frames, oldest first. */
   records(): readonly FrameRecord[] {
-    return Object.freeze(this.#frames.slice(-this.#capacity).map(frame => this.#record(frame)))
+    return Object.freeze(this.#frames.map(frame => this.#record(frame)))
   }
 
   /** Returns an error message suffix such as `; last sent: MESSAGE type 50 tid 7, 2 ms ago; nothing received`. */

@@ -231,8 +231,22 @@ export function osdMapPgToOsds(map: OSDMap, pg: PgId, options: PgToOsdsOptions =
     if (state.cache.size >= MAX_CACHED_PGS) state.cache.clear()
     state.cache.set(id, cached)
   }
-  cached.last = { id: state.id, mapping: computeMapping(map, pool, id, cached) }
+  const previous = cached.last?.mapping
+  const mapping = computeMapping(map, pool, id, cached)
+  // An unchanged mapping keeps its identity, so that what callers have derived from it stays cached too.
+  cached.last = {
+    id: state.id,
+    mapping: previous !== undefined && isSameMapping(previous, mapping) ? previous : mapping
+  }
   return cached.last.mapping
+}
+
+const isSameList = (a: readonly number[], b: readonly number[]): boolean =>
+  a === b || (a.length === b.length && a.every((osd, i) => osd === b[i]))
+
+function isSameMapping(a: PgOsds, b: PgOsds): boolean {
+  if (a.upPrimary !== b.upPrimary || a.actingPrimary !== b.actingPrimary) return false
+  return isSameList(a.raw, b.raw) && isSameList(a.up, b.up) && isSameList(a.acting, b.acting)
 }
 
 function runCrush({ crush, weights }: PlacementState, pool: PgPool, seed: number, options: CrushRuleOptions): CachedPg {

@@ -136,4 +136,12 @@ describe('the placement cache', () => {
       expect(placeAll(old)).to.deep.equal(before)
     }
   })
+
+  it('a PG that an epoch does not move keeps the identity of its mapping', () => {
+    const map = randomPlacement(1, 20)
+    const mapping = osdMapPgToOsds(map, { pool: 1n, seed: 5 })
+    expect(osdMapPgToOsds(next(map, { newPgTemp: new Map([['1.0', [1, 2]]]) }), { pool: 1n, seed: 5 })).to.equal(
+      mapping
+    )
+  })
 })

@@ -86,6 +86,11 @@ const REDIRECT_FLAGS = OsdFlag.Redirected | OsdFlag.IgnoreCache | OsdFlag.Ignore
 /** Returns whether an op keeps its place among the ops on its object. Pings and renewals pass all others. */
 const isOrdered = ({ request }: Op): boolean => request.isKeepalive !== true
 
+const oversizedMapError =
+  (cause: Error): ErrorFactory =>
+  (ref, mayHaveExecuted) =>
+    new RadosError(Errno.EMSGSIZE, ref, `The osdmap is too large: ${cause.message}`, { cause, mayHaveExecuted })
+
 /** MonClients whose address has been blocklisted. A new objecter on such a MonClient is fenced from the start. */
 const fenced = new WeakSet<MonClient>()
 
@@ -134,7 +139,7 @@ export class Objecter {
           for (const op of [...this.#ops.values()].reverse()) this.#fail(op, mapError(op, error))
         })
       },
-      onClose: () => this.#stop(closedError)
+      onClose: failure => this.#stop(failure === undefined ? closedError : oversizedMapError(failure))
     })
     this.#sessions = new OsdSessions<Op>(mon, this.osdmap, {
       encode: (op, features, globalId) => this.#encode(op, features, globalId),

@@ -59,7 +59,14 @@ export class OsdSessions<Op extends SessionOp> {
   /** Closes the sessions with OSDs that are down or have a new address. A dead host may never reset its connection. */
   closeStale(map: OSDMap, previous: OSDMap | undefined): void {
     if (map.osdState === previous?.osdState && map.clientAddrs === previous.clientAddrs) return
-    this.#closeIf(({ session, addrs }) => addrsOf(map, session.osd) !== addrs, 'The OSD is down or has a new address')
+    const isUnchanged = (osd: number): boolean =>
+      previous !== undefined &&
+      map.osdState[osd] === previous.osdState[osd] &&
+      map.clientAddrs.at(osd) === previous.clientAddrs.at(osd)
+    this.#closeIf(
+      ({ session: { osd }, addrs }) => !isUnchanged(osd) && addrsOf(map, osd) !== addrs,
+      'The OSD is down or has a new address'
+    )
   }
 
   closeAll(): void {

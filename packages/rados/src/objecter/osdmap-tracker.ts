@@ -9,6 +9,7 @@
 */
 import { abortable, systemClock } from '@cephwire/internal'
 import { applyIncremental, decodeOsdMap, decodeOsdMapIncremental } from '@cephwire/maps'
+import { FrameTooLargeError } from '@cephwire/messenger'
 import { MonClientClosedError } from '@cephwire/mon-client'
 import { RadosClosedError } from '../errors.js'
 import type { OSDMap } from '@cephwire/maps'
@@ -25,8 +26,8 @@ interface TrackerCallbacks {
   readonly onClusterReset: () => void
   /** Called when an osdmap cannot be fetched or decoded. The tracker then subscribes again. */
   readonly onError: (error: unknown) => void
-  /** Called when the MonClient has been closed, after which no more osdmaps arrive. */
-  readonly onClose: () => void
+  /** Called when the MonClient has been closed, or with the error if a full osdmap exceeds its limits. No more osdmaps arrive. */
+  readonly onClose: (failure?: Error) => void
 }
 
 /** Encoded osdmaps by epoch, as a monitor or an OSD has sent them. */
@@ -52,6 +53,7 @@ export class OSDMapTracker {
   readonly #waiters = new Set<() => void>()
   #subscription: Promise<void> | undefined
   #newest: OSDMap | undefined
+  #failure: Error | undefined
   #generation = 0
   #monitorCheckedAt = -Infinity
 
@@ -80,7 +82,7 @@ export class OSDMapTracker {
    */
   async waitForEpoch(epoch: number, signal?: AbortSignal): Promise<OSDMap> {
     for (;;) {
-      if (this.#closing.signal.aborted) throw new RadosClosedError({ pool: '', oid: '' })
+      if (this.#closing.signal.aborted) throw this.#failure ?? new RadosClosedError({ pool: '', oid: '' })
       if (this.#newest !== undefined && this.#newest.epoch >= epoch) return this.#newest
       await abortable<undefined>(signal, resolve => {
         const wake = (): void => resolve(undefined)
@@ -127,17 +129,25 @@ export class OSDMapTracker {
   async #subscribe(): Promise<void> {
     const { signal } = this.#closing
     while (!signal.aborted && this.#mon.state !== 'closed') {
+      let hasFullMap = false
       try {
-        for await (const update of this.#mon.watch.osdmap({ signal, background: true })) this.#handleUpdate(update)
+        for await (const update of this.#mon.watch.osdmap({ signal, background: true })) {
+          hasFullMap = true
+          this.#handleUpdate(update)
+        }
         break
       } catch (error) {
         if (this.#closing.signal.aborted || error instanceof MonClientClosedError) break
+        // A new subscription starts with a full map. If that is too large, each attempt would cost the monitor session.
+        if (error instanceof FrameTooLargeError && !hasFullMap) {
+          this.#failure = error
+          break
+        }
         this.#callbacks.onError(error)
       }
       await systemClock.sleep(RETRY_DELAY_MS, { signal }).catch(() => undefined)
     }
-    // The MonClient was closed before the tracker.
-    if (!signal.aborted) this.#callbacks.onClose()
+    if (!signal.aborted) this.#callbacks.onClose(this.#failure)
     this.#closing.abort(new Error('The osdmap subscription has ended'))
     this.#wake()
   }

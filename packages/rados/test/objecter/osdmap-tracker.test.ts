@@ -1,5 +1,6 @@
 import { encode } from '@cephwire/codec'
 import { createOsdMap, osdMapCodec } from '@cephwire/maps'
+import { FrameTooLargeError } from '@cephwire/messenger'
 import { expect } from 'chai'
 import { OSDMapTracker } from '../../src/objecter/osdmap-tracker.js'
 import { PoolDeletedError, RadosClosedError } from '@cephwire/rados'
@@ -89,5 +90,23 @@ describe('OSDMapTracker', () => {
     void tracker.close()
     expect(await waiting).to.be.instanceOf(RadosClosedError)
     expect(await tracker.waitForEpoch(5).catch((error: unknown) => error)).to.be.instanceOf(RadosClosedError)
+  })
+
+  it('a full osdmap that exceeds the limits is requested once, and its error ends the tracker', async () => {
+    const error = new FrameTooLargeError('Front', 2, 1)
+    const seen: unknown[] = []
+    const osdmap = (): never => {
+      seen.push('subscribed')
+      throw error
+    }
+    const tracker = new OSDMapTracker({ state: 'have_session', watch: { osdmap } } as unknown as MonClient, {
+      onMaps: () => seen.push('maps'),
+      onClusterReset: () => seen.push('reset'),
+      onError: () => seen.push('retrying'),
+      onClose: failure => seen.push(failure)
+    })
+    tracker.start()
+    expect(await tracker.waitForEpoch(1).catch((error: unknown) => error)).to.equal(error)
+    expect(seen).to.deep.equal(['subscribed', error])
   })
 })
