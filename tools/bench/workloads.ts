@@ -154,8 +154,16 @@ function largeCluster(osds: number): Group {
     other: `node scale.mjs ceph ${work}`,
     otherName
   })
-  // These need a listener for each OSD.
-  const withConnections = [
+  // With 10,000 OSDs, these would need 5 GB for the osdmaps of the real OSD, or 20,000 listeners.
+  const costly: Workload[] = [
+    {
+      ...scale('catch-up', 'librados', {
+        [row('catching up 500 epochs, CPU time')]: 'cpu',
+        [row('catching up 500 epochs, longest stall')]: 'stall'
+      }),
+      goals: { stall: 50_000 },
+      runsOnce: true
+    },
     scale('connections', 'librados', {
       [row('connected to all, memory')]: 'memory',
       [row('connected to all, CPU time of 15 s idle')]: 'cpu'
@@ -173,15 +181,7 @@ function largeCluster(osds: number): Group {
       goals: { cpu: 3000 }
     },
     scale('epoch', 'librados', { [row('an epoch and a write, 16 watches, CPU time')]: 'cpu' }),
-    {
-      ...scale('catch-up', 'librados', {
-        [row('catching up 500 epochs, CPU time')]: 'cpu',
-        [row('catching up 500 epochs, longest stall')]: 'stall'
-      }),
-      goals: { stall: 50_000 },
-      runsOnce: true
-    },
-    ...(osds <= 1000 ? withConnections : [])
+    ...(osds <= 1000 ? costly : [])
   ]
   return { init: { largeOsds: osds }, works }
 }

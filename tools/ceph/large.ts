@@ -16,7 +16,9 @@ const SETTINGS = {
   mon_max_osd: '100000',
   mon_max_pg_per_osd: '100000',
   mon_min_osdmap_epochs: '100000',
-  // Nobody may miss the OSDs that do not run.
+  // The real OSD stores the full map of each epoch.
+  memstore_device_bytes: String(2 ** 33),
+  // The OSDs that do not run must not be marked down.
   mon_osd_report_timeout: '864000',
   osd_heartbeat_interval: '60',
   osd_heartbeat_grace: '86400',
