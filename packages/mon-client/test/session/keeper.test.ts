@@ -151,7 +151,7 @@ describe('SessionKeeper', () => {
 
   it('SessionKeeper yields to the event loop within a backlog of osdmaps, and keeps the order of messages', async () => {
     await keeper.open(never)
-    const epochs = received({ type: 41, front: new Uint8Array(5000) })
+    const epochs = received({ type: 41, front: new Uint8Array(3000) })
     connections[0]!.receive(epochs, epochs, epochs, ping())
     await settle()
     expect(events).to.deep.equal(['opened a', 'message 41', 'message 41'])

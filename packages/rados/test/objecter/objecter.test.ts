@@ -139,12 +139,12 @@ describe('Objecter', () => {
   })
 
   it('a 70 MiB read succeeds, and an oversized reply fails only its own op with EMSGSIZE', async () => {
-    const rados = await connect(access())
+    const rados = await connect({ ...access(), limits: { maxDataBytes: 100 << 20 } })
     const pool = await rados.openPool('data')
     await pool.writeFull('large', bytes(''))
     await pool.truncate('large', 70 << 20)
     expect(await pool.read('large')).to.have.lengthOf(70 << 20)
-    const tooMuch = errorOf(pool.readOp('large').read().read().read().read().run())
+    const tooMuch = errorOf(pool.readOp('large').read().read().run())
     // These reads are in flight when the oversized reply resets the connection.
     const others = await Promise.all(Array.from({ length: 5 }, (_, i) => pool.read('large', { length: i })))
     expect(others.map(({ length }) => length)).to.deep.equal([0, 1, 2, 3, 4])
