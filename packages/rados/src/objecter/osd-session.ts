@@ -29,6 +29,9 @@ const DIAL_JITTER = 0.2
  */
 const HIGH_WATER_MARK_BYTES = 1024 * 1024
 
+/** Size of the osdmaps after which a session yields to the event loop, so that catching up does not block it. */
+const OSDMAP_BYTES_PER_TURN = 4096
+
 /** State of an op in the objecter, from waiting in the throttle to completion. objecter.ts describes the transitions. */
 export type OpState = 'throttled' | 'blocked' | 'queued' | 'sent' | 'backoff' | 'done'
 
@@ -174,9 +177,14 @@ export class OsdSession<Op extends SessionOp> {
       this.#connection = connection
       this.#lastError = undefined
       for (const op of this.ops) if (op.state === 'queued') this.#enqueue(op)
+      let osdMapBytes = 0
       for await (const message of connection) {
         signal.throwIfAborted()
         this.#dispatch(message)
+        if (message.type === osdMap.type) osdMapBytes += message.front.length
+        if (osdMapBytes < OSDMAP_BYTES_PER_TURN) continue
+        osdMapBytes = 0
+        await this.#host.clock.sleep(1, { signal })
       }
       throw new Error('The connection was closed')
     } finally {

@@ -23,6 +23,20 @@ describe('the sequence of osdmaps', () => {
     expect(await s.time.measure(s.pool.writeFull('a', 'moved'))).to.be.below(500)
   })
 
+  it('a backlog of osdmaps from an OSD is applied over several turns of the event loop', async () => {
+    s.network.fault('partition', { to: s.cluster.monitors[0]!.addrs[0]! })
+    const heal = s.network.fault('stall')
+    for (let i = 0; i < 100; i++) s.cluster.state.osdmap.bump()
+    await s.time.advance(100)
+    heal()
+    const seen = new Set<number>()
+    for (let i = 0; i < 100; i++) {
+      await s.time.advance(1)
+      seen.add(s.rados.epoch)
+    }
+    expect(seen).to.include(s.cluster.state.osdmap.epoch).and.have.lengthOf.above(5)
+  })
+
   it('an op is resent if its pool was full in an epoch that arrives together with the next', async () => {
     const { osdmap } = s.cluster.state
     const { flags } = osdmap.pool('data')!
