@@ -1,6 +1,7 @@
 /** `scale.mjs cephwire|ceph WORK`: the work of a client in a large cluster (tools/ceph/large.ts). Times are in microseconds. */
 import { execFile, spawn } from 'node:child_process'
 import { randomInt } from 'node:crypto'
+import { once } from 'node:events'
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -46,11 +47,13 @@ function startFollower(): { child: ChildProcess; step: (name: string) => Promise
   const [program, ...args] = side === 'cephwire' ? ['node', 'follower.mjs'] : ['./librados', '-w', 'follow']
   const child = spawn(program, args, { stdio: ['pipe', 'pipe', 'inherit'] })
   process.once('exit', () => child.kill('SIGKILL'))
+  const exited = once(child, 'exit')
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
   const step = async (name: string): Promise<Figures> => {
     child.stdin.write(`${name}\n`)
     const line = await lines.next()
-    if (line.done === true) throw new Error(`${program} has exited during the step ${name}`)
+    if (line.done === true)
+      throw new Error(`${program} has exited with ${(await exited).join('')} during the step ${name}`)
     return JSON.parse(line.value) as Figures
   }
   return { child, step }
