@@ -2,10 +2,13 @@
   The Ceph options that librados reads       src/librados/RadosClient.cc, src/osdc/Objecter.cc
 */
 import type { CephOptions, MonClient } from '@cephwire/mon-client'
-import type { ThrottleLimits } from './objecter/throttle.js'
 
 /** Defaults for the options of `connect()` and of calls. Durations are in milliseconds, and 0 is no limit. */
-export interface RadosSettings extends ThrottleLimits {
+export interface RadosSettings {
+  /** Limit of the throttle: `objecter_inflight_ops`. */
+  readonly maxInflightOps: number
+  /** Limit of the throttle: `objecter_inflight_op_bytes`. */
+  readonly maxInflightBytes: number
   /** Timeout of an op: `rados_osd_op_timeout`. */
   readonly timeout: number
   /** Timeout of a call that waits for the monitors: `rados_mon_op_timeout`. */

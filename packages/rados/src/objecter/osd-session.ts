@@ -4,6 +4,7 @@
   A session outlives its connections. It alone dials the OSD, for as long as it has ops, so the number of dials does not depend
   on the number of ops and watches that wait. Each new connection gets all ops of the session again, in their order.
 */
+import { randomInt } from 'node:crypto'
 import { decodeFront, encodeMessage, osdBackoff, osdMap, osdOpReply, watchNotify } from '@cephwire/messages'
 import { compareHObjects } from '@cephwire/messages/osd-ops'
 import { PendingMap } from '@cephwire/internal'
@@ -302,5 +303,5 @@ export class OsdSession<Op extends SessionOp> {
 function dialInterval(dials: number): number {
   if (dials === 0) return 0
   const interval = Math.min(MIN_DIAL_INTERVAL_MS * 2 ** (dials - 1), MAX_DIAL_INTERVAL_MS)
-  return interval * (1 - DIAL_JITTER * Math.random())
+  return interval - randomInt(Math.ceil(DIAL_JITTER * interval))
 }

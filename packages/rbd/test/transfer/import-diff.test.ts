@@ -134,7 +134,7 @@ describe('Image#importDiff()', () => {
     const shrink = [
       assemble('f', text('x'), 't', text('y'), 's', size, 'w', 0, size),
       Buffer.alloc(size, 1),
-      assemble('e')
+      Buffer.from('e')
     ]
     failOnce(f.cluster, 'rbd.set_size')
     await rejectionOf(large.importDiff(Readable.from(shrink)))
