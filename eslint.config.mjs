@@ -11,7 +11,7 @@ const layers = {
   codec: [],
   internal: ['codec'],
   messenger: ['codec', 'internal'],
-  auth: ['codec', 'internal', 'messenger'],
+  auth: ['codec', 'internal', 'messenger', 'messages'],
   messages: ['codec'],
   maps: ['codec'],
   commands: ['codec'],

@@ -20,8 +20,5 @@ export function entryPoints() {
   })
 }
 
-/** Entry points that exist for this project's own packages. They are outside the promise of 1.0, and not in the API reference. */
-const OWN =
-  /^@cephwire\/(internal|maps\/(monmap|pool-stat)|messenger\/(frames|recorded)|messages\/(mds|osd-ops)|rados\/layout)(\/|$)/
-
-export const isPromised = ({ name }) => !OWN.test(name)
+/** Returns whether an entry point is public. One with `internal` in its path is for this project's own packages, and is not on the site. */
+export const isPublic = ({ name }) => !name.split('/').includes('internal')

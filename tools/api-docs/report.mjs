@@ -1,13 +1,15 @@
 /*
   `npm run api-report`: writes the signatures of every entry point to api/, from the built types, so that a change of the public
-  API shows in a diff. With `--check` it writes nothing, and fails if a report is out of date.
+  API shows in a diff. With `--check` it writes nothing, and fails if a report is out of date. It also fails if a public
+  signature names a type that a user cannot import, or `any`.
 */
 import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { CompilerState, Extractor, ExtractorConfig } from '@microsoft/api-extractor'
-import { entryPoints, root } from './entry-points.mjs'
+import { entryPoints, isPublic, root } from './entry-points.mjs'
+import { problemsOf } from './public-signatures.mjs'
 
 const { check } = parseArgs({ options: { check: { type: 'boolean' } } }).values
 const reportFolder = join(root, 'api')
@@ -39,9 +41,18 @@ const configOf = (entry, scratch) =>
         // A type that a signature mentions is part of the API even if it is not exported.
         includeForgottenExports: true
       },
-      messages: { extractorMessageReporting: quiet, tsdocMessageReporting: quiet }
+      messages: {
+        extractorMessageReporting: {
+          ...quiet,
+          'ae-forgotten-export': { logLevel: 'warning', addToApiReportFile: false }
+        },
+        tsdocMessageReporting: quiet
+      }
     }
   })
+
+/** Names that API Extractor has reported as forgotten exports, by entry point. */
+const forgotten = new Map(entries.map(entry => [entry, new Set()]))
 
 /** Returns the text of each report by file name. */
 function extract() {
@@ -54,7 +65,10 @@ function extract() {
         const { succeeded } = Extractor.invoke(configs[i], {
           compilerState,
           localBuild: true,
-          messageCallback: message => (message.handled = message.logLevel !== 'error')
+          messageCallback: message => {
+            if (message.messageId === 'ae-forgotten-export') forgotten.get(entry).add(/"(.+?)"/.exec(message.text)[1])
+            message.handled = message.logLevel !== 'error'
+          }
         })
         if (!succeeded) throw new Error(`API Extractor failed for ${entry.name}`)
         return [fileName(entry), signaturesOf(readFileSync(join(scratch, fileName(entry)), 'utf8'))]
@@ -69,6 +83,14 @@ function extract() {
 const signaturesOf = report => report.replaceAll(/^ *\/\/ (@public|\(undocumented\)|\(No @packageDoc).*\n/gm, '')
 
 const reports = extract()
+for (const entry of entries.filter(isPublic)) {
+  const siblings = entries.filter(other => other.folder === entry.folder && other !== entry && isPublic(other))
+  const siblingReports = siblings.map(other => reports.get(fileName(other)))
+  for (const problem of problemsOf(reports.get(fileName(entry)), forgotten.get(entry), siblingReports)) {
+    console.error(`${entry.name}: ${problem}`)
+    process.exitCode = 1
+  }
+}
 if (check) {
   const stored = readdirSync(reportFolder)
   const stale = [...new Set([...stored, ...reports.keys()])].filter(

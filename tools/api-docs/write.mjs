@@ -3,7 +3,7 @@ import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync
 import { tmpdir } from 'node:os'
 import { dirname, join, relative, resolve } from 'node:path'
 import { Application } from 'typedoc'
-import { entryPoints, isPromised, root } from './entry-points.mjs'
+import { entryPoints, isPublic, root } from './entry-points.mjs'
 
 const REPOSITORY = 'https://github.com/cephwire/cephwire'
 const markdownIn = folder =>
@@ -56,7 +56,7 @@ function copyPage(page, folder, group) {
 
 const scratch = mkdtempSync(join(tmpdir(), 'cephwire-site-'))
 process.once('exit', () => rmSync(scratch, { recursive: true, force: true }))
-const entries = entryPoints().filter(isPromised)
+const entries = entryPoints().filter(isPublic)
 const app = await Application.bootstrap({
   name: 'Cephwire',
   entryPoints: entries.map(({ source }) => source),

@@ -14,17 +14,15 @@ import {
   createOsdMap,
   createPgPool,
   crushMapCodec,
-  encodingFeatures,
   OSD_IN,
-  osdInfoCodec,
   osdMapCodec,
-  OSDMapFlag,
+  OsdMapFlag,
   osdMapPgToOsds,
   OsdState,
-  osdXinfoCodec,
   PoolFlag,
   PoolType
 } from '@cephwire/maps'
+import { encodingFeatures, osdInfoCodec, osdXinfoCodec } from '@cephwire/maps/internal'
 import type { EntityAddrvec } from '@cephwire/codec'
 import type { PgPool } from '@cephwire/maps'
 
@@ -62,7 +60,7 @@ const erasure = pool(11, { type: PoolType.Erasure, crushRule: 1, erasureCodeProf
 const tomorrow = utimeFromMillis(Date.now() + 86_400_000)
 const map = createOsdMap({
   fsid,
-  flags: OSDMapFlag.NODOWN | OSDMapFlag.NOOUT,
+  flags: OsdMapFlag.NODOWN | OsdMapFlag.NOOUT,
   crush: crushBytes,
   poolMax: 2,
   pools: new Map([

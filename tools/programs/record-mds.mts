@@ -1,11 +1,11 @@
 /**
- * Records what real MDS daemons send in a short session, as the test vectors of `@cephwire/messages/mds`. It starts a
+ * Records what real MDS daemons send in a short session, as the test vectors of `@cephwire/messages/internal/mds`. It starts a
  * cluster of each release in `CEPHWIRE_RELEASES`, and writes packages/messages/test/vectors/mds-VERSION.hex.
  */
 import { writeFileSync } from 'node:fs'
 import { decode, encode, toHex } from '@cephwire/codec'
 import { encodeMessage, messageTypeName } from '@cephwire/messages'
-import * as mds from '@cephwire/messages/mds'
+import * as mds from '@cephwire/messages/internal/mds'
 import { connect } from '@cephwire/mon-client'
 import { cephReleases, releasesUnderTest, startCluster, until } from '@cephwire/tools/ceph'
 import type { MessageCodec } from '@cephwire/messages'

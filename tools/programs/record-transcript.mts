@@ -12,17 +12,17 @@ import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { Keyring, authNone, cephx, parseAuthEntity } from '@cephwire/auth'
 import { CEPH_FEATURES_ALL, CephFeature, decode, formatEntityAddr, parseEntityAddr } from '@cephwire/codec'
-import { createRandom, toHex } from '@cephwire/codec/testing'
+import { createRandom, toHex } from '@cephwire/codec/internal/testing'
 import { monMapCodec } from '@cephwire/maps'
 import {
-  auth,
-  authReply,
   decodeFront,
   encodeMessage,
-  monCommand,
-  monCommandAck,
-  monMap,
-  monSubscribe
+  MAuth,
+  MAuthReply,
+  MMonCommand,
+  MMonCommandAck,
+  MMonMap,
+  MMonSubscribe
 } from '@cephwire/messages'
 import { ConMode, connect, conModeName, dialTcp } from '@cephwire/messenger'
 import { createFakeClock, formatTranscript } from '@cephwire/messenger/testing'
@@ -149,13 +149,13 @@ async function converse(connection: Connection): Promise<void> {
   }
   if (legacy) await authenticateByMessages(connection, receive)
   const what = new Map([['monmap', { start: 0n, flags: 0 }]])
-  connection.send(encodeMessage(monSubscribe, { what, hostname: 'transcript' }))
-  const { monmapBl } = decodeFront(monMap, await receive(monMap.type))
+  connection.send(encodeMessage(MMonSubscribe, { what, hostname: 'transcript' }))
+  const { monmapBl } = decodeFront(MMonMap, await receive(MMonMap.type))
   await connection.keepalive2()
   const { fsid } = decode(monMapCodec, monmapBl)
   const cmd = ['{"prefix":"mon stat","format":"json"}']
-  connection.send({ ...encodeMessage(monCommand, { version: 0n, fsid, cmd }), tid: 7n })
-  await receive(monCommandAck.type)
+  connection.send({ ...encodeMessage(MMonCommand, { version: 0n, fsid, cmd }), tid: 7n })
+  await receive(MMonCommandAck.type)
 }
 
 async function authenticateByMessages(
@@ -166,8 +166,8 @@ async function authenticateByMessages(
     protocol: number,
     authPayload: Uint8Array
   ): Promise<{ globalId: bigint; resultBl: Uint8Array }> => {
-    connection.send(encodeMessage(auth, { version: 0n, protocol, authPayload, monmapEpoch: 0 }))
-    const reply = decodeFront(authReply, await receive(authReply.type))
+    connection.send(encodeMessage(MAuth, { version: 0n, protocol, authPayload, monmapEpoch: 0 }))
+    const reply = decodeFront(MAuthReply, await receive(MAuthReply.type))
     if (reply.result !== 0) throw new Error(`MAuth was answered with ${reply.result}`)
     return reply
   }

@@ -4,9 +4,9 @@
     node --conditions=@cephwire/source --import @cephwire/tools/typescript tools/programs/settings-page.mts > docs/settings.md
 */
 import { join } from 'node:path'
-import { loadOptionTable } from '@cephwire/mon-client'
+import { loadOptionTable } from '@cephwire/mon-client/internal'
 import { format, resolveConfig } from 'prettier'
-import type { OptionRow } from '@cephwire/mon-client'
+import type { OptionRow } from '@cephwire/mon-client/internal'
 
 const table = await loadOptionTable()
 

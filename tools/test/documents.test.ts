@@ -22,6 +22,19 @@ describe('installation instructions', () => {
   }
 })
 
+describe('the public API', () => {
+  const guides = [...documents.values(), read('docs/diagnostics.md')].join('\n')
+  const code = guides.match(/^```[^]*?^```$|`[^`\n]+`/gm)!.join(' ')
+  const named = new Set(code.match(/\w+/g))
+
+  for (const report of readdirSync(new URL('api', root)).filter(name => !name.includes('internal'))) {
+    it(`a guide names every value of api/${report}`, () => {
+      const values = read(`api/${report}`).match(/(?<=^export (const|function|class|abstract class) )\w+/gm) ?? []
+      expect([...new Set(values)].filter(name => !named.has(name))).to.deep.equal([])
+    })
+  }
+})
+
 describe('links', () => {
   it('every relative link of a document leads to a file', () => {
     const packages = packageNames.map(name => `packages/${name}/`)

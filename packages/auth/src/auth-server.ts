@@ -125,6 +125,7 @@ export class AuthSession implements ServerAuthenticator {
   #conMode: ConMode = CRC
   #authenticated = false
 
+  /** @internal */
   constructor(init: AuthSessionInit) {
     this.#init = init
   }

@@ -10,7 +10,7 @@ import {
   randomFillSync,
   timingSafeEqual
 } from 'node:crypto'
-import { concatBytes } from '@cephwire/codec'
+import { concatBytes } from '@cephwire/codec/internal'
 import { CryptoKeyType } from './constants.js'
 import type { KeyObject } from 'node:crypto'
 

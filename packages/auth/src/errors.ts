@@ -1,4 +1,5 @@
-import { CephError, Errno, errnoName, errnoText, redactKeys } from '@cephwire/codec'
+import { CephError, Errno, errnoName, errnoText } from '@cephwire/codec'
+import { redactKeys } from '@cephwire/codec/internal'
 import type { CephErrorOptions, ErrnoName } from '@cephwire/codec'
 import type { AuthBadMethod } from '@cephwire/messenger'
 

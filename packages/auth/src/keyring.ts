@@ -8,7 +8,8 @@
   The parser works on bytes, because a key that has been copied into a string cannot be zeroed.
 */
 import { inspect } from 'node:util'
-import { CodecError, concatBytes, formatAuthEntity, parseAuthEntity, redactKeys } from '@cephwire/codec'
+import { CodecError, formatAuthEntity, parseAuthEntity } from '@cephwire/codec'
+import { concatBytes, redactKeys } from '@cephwire/codec/internal'
 import { KeyringError } from './errors.js'
 import { erasableBytes, isKey, parseKey, trim } from './parse-key.js'
 import type { AuthEntity } from '@cephwire/codec'

@@ -1,5 +1,6 @@
 import { inspect } from 'node:util'
-import { LimitError, copyBytes } from '@cephwire/codec'
+import { LimitError } from '@cephwire/codec'
+import { copyBytes } from '@cephwire/codec/internal'
 import { AuthError } from './errors.js'
 import type { AuthSecrets, ConMode } from '@cephwire/messenger'
 import type { CryptoKey } from './crypto-key.js'

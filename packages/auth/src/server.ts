@@ -8,7 +8,7 @@
 */
 export { AuthSession, createAuthServer } from './auth-server.js'
 export type { AuthMessage, AuthMessageReply, AuthServer, AuthServerInit } from './auth-server.js'
-export type { VerifiedAuthorizer } from './cephx/authorizer.js'
+export type { AuthTicket } from './cephx/structs.js'
 export type { GlobalIdStatus } from './cephx/handler.js'
 export { KeyServer } from './cephx/key-server.js'
 export type { KeyServerInit, ServiceSecret, ServiceSecrets } from './cephx/key-server.js'

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { EntityType, encode } from '@cephwire/codec'
-import { toHex } from '@cephwire/codec/testing'
-import { AuthError, authEntityCodec, formatAuthEntity, parseAuthEntity } from '@cephwire/auth'
+import { EntityType, encode, authEntityCodec } from '@cephwire/codec'
+import { toHex } from '@cephwire/codec/internal/testing'
+import { AuthError, formatAuthEntity, parseAuthEntity } from '@cephwire/auth'
 import { thrownBy } from './support/vectors.js'
 
 describe('parseAuthEntity()', () => {

@@ -1,17 +1,8 @@
 import { expect } from 'chai'
 import { Reader, Writer, encode } from '@cephwire/codec'
-import { everyTruncation, toHex } from '@cephwire/codec/testing'
-import {
-  AuthMethod,
-  CryptoKey,
-  CryptoKeyType,
-  ServiceId,
-  TicketStore,
-  cephXServerChallengeCodec,
-  cephXTicketBlobCodec,
-  cephx,
-  parseAuthEntity
-} from '@cephwire/auth'
+import { everyTruncation, toHex } from '@cephwire/codec/internal/testing'
+import { AuthMethod, CryptoKey, CryptoKeyType, ServiceId, TicketStore, cephx, parseAuthEntity } from '@cephwire/auth'
+import { cephxServerChallengeCodec, cephxTicketBlobCodec } from '@cephwire/auth/internal'
 import { calcClientServerChallenge } from '../src/cephx/encryption.js'
 import type { AuthStep } from '@cephwire/messenger/accept'
 import type { AuthEntity, Ticket } from '@cephwire/auth'
@@ -24,7 +15,7 @@ const noCaps = parseAuthEntity('client.nocaps')
 
 const resultOf = (step: AuthStep): number => (step.kind === 'bad_method' ? step.result : 0)
 const challengeOf = (step: AuthStep): bigint =>
-  step.kind === 'more' ? cephXServerChallengeCodec.decode(new Reader(step.payload)).serverChallenge : 0n
+  step.kind === 'more' ? cephxServerChallengeCodec.decode(new Reader(step.payload)).serverChallenge : 0n
 
 /** Encodes a CephXAuthenticate request by hand, with any struct_v. */
 function authenticateRequest(
@@ -35,7 +26,7 @@ function authenticateRequest(
   const { structV = 3, ticket, otherKeys = 0x20 } = fields
   const challenges = { serverChallenge, clientChallenge: 5n }
   const w = new Writer().u16(0x0100).u8(structV).u64(5n).u64(calcClientServerChallenge(key, challenges))
-  cephXTicketBlobCodec.encode(w, ticket?.blob ?? { secretId: 0n, blob: new Uint8Array(0) }, 0n)
+  cephxTicketBlobCodec.encode(w, ticket?.blob ?? { secretId: 0n, blob: new Uint8Array(0) }, 0n)
   return structV < 2 ? w.finish() : w.u32(otherKeys).finish()
 }
 
@@ -128,7 +119,7 @@ for (const keyType of keyTypes) {
       expect(end.kind).to.equal('done')
       const blank = client(mon, thief)
       blank.start()
-      blank.more(encode(cephXServerChallengeCodec, { serverChallenge: challenge }))
+      blank.more(encode(cephxServerChallengeCodec, { serverChallenge: challenge }))
       const { payload } = end as AuthStep & { payload: Uint8Array }
       expect(() => blank.done(payload, { globalId, conMode: SECURE })).to.throw('failed verification')
     })

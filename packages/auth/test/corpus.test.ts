@@ -2,27 +2,26 @@ import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { describeWithCorpus } from '@cephwire/tools/needs'
 import { expect } from 'chai'
-import { decode } from '@cephwire/codec'
-import { acceptedTruncations, checkRoundTrip } from '@cephwire/codec/testing'
+import { decode, authEntityCodec } from '@cephwire/codec'
+import { acceptedTruncations, checkRoundTrip } from '@cephwire/codec/internal/testing'
 import {
   authCapsInfoCodec,
-  authEntityCodec,
   authTicketCodec,
-  cephXAuthenticateCodec,
-  cephXAuthorizeChallengeCodec,
-  cephXAuthorizeCodec,
-  cephXAuthorizeReplyCodec,
-  cephXChallengeBlobCodec,
-  cephXRequestHeaderCodec,
-  cephXResponseHeaderCodec,
-  cephXServerChallengeCodec,
-  cephXServiceTicketCodec,
-  cephXServiceTicketInfoCodec,
-  cephXServiceTicketRequestCodec,
-  cephXTicketBlobCodec,
+  cephxAuthenticateCodec,
+  cephxAuthorizeChallengeCodec,
+  cephxAuthorizeCodec,
+  cephxAuthorizeReplyCodec,
+  cephxChallengeBlobCodec,
+  cephxRequestHeaderCodec,
+  cephxResponseHeaderCodec,
+  cephxServerChallengeCodec,
+  cephxServiceTicketCodec,
+  cephxServiceTicketInfoCodec,
+  cephxServiceTicketRequestCodec,
+  cephxTicketBlobCodec,
   cryptoKeyCodec,
   entityAuthCodec
-} from '@cephwire/auth'
+} from '@cephwire/auth/internal'
 import type { Codec } from '@cephwire/codec'
 
 /** Erases the value type of a codec, so that different codecs fit into one table. */
@@ -42,21 +41,21 @@ const unusedOfTicket = (bytes: Uint8Array, at: number): number => at + 1 + 4 + 4
 const types: Readonly<Record<string, CorpusType>> = {
   AuthCapsInfo: { codec: erase(authCapsInfoCodec) },
   AuthTicket: { codec: erase(authTicketCodec), isCurrentForm: bytes => unused(bytes, unusedOfTicket(bytes, 0)) },
-  CephXAuthenticate: { codec: erase(cephXAuthenticateCodec), isCurrentForm: bytes => bytes[0] === 3 },
-  CephXAuthorize: { codec: erase(cephXAuthorizeCodec), isCurrentForm: bytes => bytes[0] === 2 },
-  CephXAuthorizeChallenge: { codec: erase(cephXAuthorizeChallengeCodec) },
-  CephXAuthorizeReply: { codec: erase(cephXAuthorizeReplyCodec) },
-  CephXChallengeBlob: { codec: erase(cephXChallengeBlobCodec) },
-  CephXRequestHeader: { codec: erase(cephXRequestHeaderCodec) },
-  CephXResponseHeader: { codec: erase(cephXResponseHeaderCodec) },
-  CephXServerChallenge: { codec: erase(cephXServerChallengeCodec) },
-  CephXServiceTicket: { codec: erase(cephXServiceTicketCodec) },
+  CephXAuthenticate: { codec: erase(cephxAuthenticateCodec), isCurrentForm: bytes => bytes[0] === 3 },
+  CephXAuthorize: { codec: erase(cephxAuthorizeCodec), isCurrentForm: bytes => bytes[0] === 2 },
+  CephXAuthorizeChallenge: { codec: erase(cephxAuthorizeChallengeCodec) },
+  CephXAuthorizeReply: { codec: erase(cephxAuthorizeReplyCodec) },
+  CephXChallengeBlob: { codec: erase(cephxChallengeBlobCodec) },
+  CephXRequestHeader: { codec: erase(cephxRequestHeaderCodec) },
+  CephXResponseHeader: { codec: erase(cephxResponseHeaderCodec) },
+  CephXServerChallenge: { codec: erase(cephxServerChallengeCodec) },
+  CephXServiceTicket: { codec: erase(cephxServiceTicketCodec) },
   CephXServiceTicketInfo: {
-    codec: erase(cephXServiceTicketInfoCodec),
+    codec: erase(cephxServiceTicketInfoCodec),
     isCurrentForm: bytes => unused(bytes, unusedOfTicket(bytes, 1))
   },
-  CephXServiceTicketRequest: { codec: erase(cephXServiceTicketRequestCodec) },
-  CephXTicketBlob: { codec: erase(cephXTicketBlobCodec) },
+  CephXServiceTicketRequest: { codec: erase(cephxServiceTicketRequestCodec) },
+  CephXTicketBlob: { codec: erase(cephxTicketBlobCodec) },
   CryptoKey: { codec: erase(cryptoKeyCodec) },
   EntityAuth: { codec: erase(entityAuthCodec), isCurrentForm: bytes => unused(bytes, 1) },
   EntityName: { codec: erase(authEntityCodec) }

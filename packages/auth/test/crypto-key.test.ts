@@ -1,7 +1,8 @@
 import { expect } from 'chai'
 import { CodecError, decode, encode } from '@cephwire/codec'
-import { acceptedTruncations, fromHex, toHex } from '@cephwire/codec/testing'
-import { AuthError, CryptoKey, CryptoKeyType, Keyring, cryptoKeyCodec } from '@cephwire/auth'
+import { acceptedTruncations, fromHex, toHex } from '@cephwire/codec/internal/testing'
+import { AuthError, CryptoKey, CryptoKeyType, Keyring } from '@cephwire/auth'
+import { cryptoKeyCodec } from '@cephwire/auth/internal'
 
 const SECRET = 'f5d3c4b2a1908776655443322110ffee'
 const ENCODED = `0100 27b5026b 94ede40e 1000 ${SECRET}`

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import { CEPH_FEATURES_ALL, CephFeature, crc32c } from '@cephwire/codec'
 import { AuthRefusedError, FrameIntegrityError } from '@cephwire/messenger'
-import { PREAMBLE_BYTES } from '@cephwire/messenger/frames'
+import { PREAMBLE_BYTES } from '@cephwire/messenger/internal'
 import {
   AuthMethod,
   AuthMethodRejectedError,

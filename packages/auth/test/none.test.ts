@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { toHex } from '@cephwire/codec/testing'
+import { toHex } from '@cephwire/codec/internal/testing'
 import {
   AuthError,
   AuthMethodRejectedError,

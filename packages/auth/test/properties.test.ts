@@ -1,9 +1,10 @@
 import { SEED, sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { CephError, Reader } from '@cephwire/codec'
-import { createRandom } from '@cephwire/codec/testing'
+import { createRandom } from '@cephwire/codec/internal/testing'
 import fc from 'fast-check'
 import * as auth from '@cephwire/auth'
+import * as codecs from '@cephwire/auth/internal'
 import { SECURE, authenticated, beginAuth, client, createMon, keyTypes } from './support/pair.js'
 import { readVector, recordedRandom, stoppedClock } from './support/vectors.js'
 import type { Decode } from '@cephwire/codec'
@@ -23,7 +24,7 @@ function expectOnlyCephErrors(what: string, run: () => unknown): void {
 }
 
 describe('fuzzing', () => {
-  for (const [name, codec] of Object.entries(auth).filter(([, value]) => isCodec(value))) {
+  for (const [name, codec] of Object.entries(codecs).filter(([, value]) => isCodec(value))) {
     it(`${name} throws only CephError on random bytes`, () => {
       const random = createRandom(SEED)
       for (let i = 0; i < ROUNDS; i++) {

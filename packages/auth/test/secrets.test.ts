@@ -8,18 +8,21 @@ import {
   ServiceId,
   Ticket,
   TicketStore,
-  cephXAuthorizeReplyCodec,
-  cephXResponseHeaderCodec,
-  cephXServerChallengeCodec,
-  cephXServiceTicketCodec,
-  cephXTicketBlobCodec,
   cephx,
   cephxService,
-  cryptoKeyCodec,
-  entityAuthCodec,
   parseAuthEntity,
   parseKey
 } from '@cephwire/auth'
+import {
+  cephxAuthorizeReplyCodec,
+  cephxResponseHeaderCodec,
+  cephxServerChallengeCodec,
+  cephxServiceTicketCodec,
+  cephxTicketBlobCodec,
+  cryptoKeyCodec,
+  entityAuthCodec,
+  mutable
+} from '@cephwire/auth/internal'
 import { encodeEncrypt, encodeEncryptEncBl } from '../src/cephx/encryption.js'
 import { CephxKeyUsage } from '../src/constants.js'
 import { Authorizer, buildAuthorizer } from '../src/cephx/authorizer.js'
@@ -67,10 +70,10 @@ describe('secrets', () => {
 
   const done = (): Uint8Array => {
     const w = new Writer()
-    cephXResponseHeaderCodec.encode(w, { requestType: 0x0100, status: 0 }, 0n)
+    cephxResponseHeaderCodec.encode(w, { requestType: 0x0100, status: 0 }, 0n)
     w.u8(1).u32(1).u32(ServiceId.Auth).u8(1)
-    encodeEncrypt(w, cephXServiceTicketCodec, { sessionKey: key, validity }, key, CephxKeyUsage.TicketSessionKey)
-    w.u8(0).blob(encode(cephXTicketBlobCodec, { secretId: 1n, blob: secret }))
+    encodeEncrypt(w, cephxServiceTicketCodec, { sessionKey: key, validity }, key, CephxKeyUsage.TicketSessionKey)
+    w.u8(0).blob(encode(cephxTicketBlobCodec, { secretId: 1n, blob: secret }))
     const sealed = new Writer()
     encodeEncrypt(sealed, bytesCodec, connectionSecret, key, CephxKeyUsage.AuthConnectionSecret)
     return w.blob(sealed.finish()).blob(new Uint8Array(0)).finish()
@@ -91,12 +94,12 @@ describe('secrets', () => {
       now: 0
     })
     const store = new TicketStore()
-    store.authenticated(5n, [ticket])
+    mutable(store).authenticated(5n, [ticket])
     const authorizer = buildAuthorizer(ticket, 5n)
     expect(authorizer).to.be.instanceOf(Authorizer)
     const service = cephxService({ tickets: store, service: ServiceId.Osd, clock })
     service.start()
-    const values = { key, ticket, store, authorizer, service, reclaim: store.reclaim(0), clone: store.clone() }
+    const values = { key, ticket, store, authorizer, service, reclaim: mutable(store).reclaim(0), clone: store.clone() }
     for (const [name, value] of Object.entries(values)) expectNoCanary(name, value)
     const base64 = key.toBase64()
     for (const text of [`[client.admin]\nkey = ${base64}`, Buffer.from(`[client.admin]\nkey = ${base64}`)]) {
@@ -111,7 +114,7 @@ describe('secrets', () => {
     const authenticator = cephx({ entity, key, clock })
     expectNoCanary('before', authenticator)
     authenticator.start()
-    authenticator.more(encode(cephXServerChallengeCodec, { serverChallenge: 1n }))
+    authenticator.more(encode(cephxServerChallengeCodec, { serverChallenge: 1n }))
     expectNoCanary('in the middle', authenticator)
     const secrets = authenticator.done(done(), { globalId: 5n, conMode: 2 })
     expectNoCanary('after', authenticator)
@@ -124,7 +127,7 @@ describe('secrets', () => {
     const finish = (payload: Uint8Array, globalId = 5n): unknown => {
       const authenticator = cephx({ entity, key, clock })
       authenticator.start()
-      authenticator.more(encode(cephXServerChallengeCodec, { serverChallenge: 1n }))
+      authenticator.more(encode(cephxServerChallengeCodec, { serverChallenge: 1n }))
       return thrownBy(() => authenticator.done(payload, { globalId, conMode: 2 }))
     }
     const payload = done()
@@ -159,9 +162,9 @@ describe('secrets', () => {
   it('the JSON form of cephx structs does not leak secrets', () => {
     const ticket = { sessionKey: key, validity }
     expectNoCanary('CryptoKey', cryptoKeyCodec.json(key))
-    expectNoCanary('CephXServiceTicket', cephXServiceTicketCodec.json(ticket))
+    expectNoCanary('CephXServiceTicket', cephxServiceTicketCodec.json(ticket))
     expectNoCanary('EntityAuth', entityAuthCodec.json({ key, caps: new Map(), pendingKey: key }))
-    const reply = cephXAuthorizeReplyCodec.json({ noncePlusOne: 1n, connectionSecret })
+    const reply = cephxAuthorizeReplyCodec.json({ noncePlusOne: 1n, connectionSecret })
     expect(reply.connection_secret).to.deep.equal({ length: 64 })
   })
 

@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util'
-import { containsKey } from '@cephwire/codec'
+import { containsKey } from '@cephwire/codec/internal'
 import { builtinCommand, commandTable } from './help/command-table.js'
 import { messageOf, UsageError } from './errors.js'
 import { commandFlags } from './help/global-flags.js'

@@ -1,4 +1,5 @@
-import { CephError, Errno, errnoNumber, errnoText, isError } from '@cephwire/codec'
+import { CephError, Errno, errnoNumber, errnoText } from '@cephwire/codec'
+import { isError } from '@cephwire/codec/internal'
 import { escapeLine } from './escape.js'
 
 /** `ERR_CEPH_CLI_USAGE`: the command line is invalid. */

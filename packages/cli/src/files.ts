@@ -1,6 +1,6 @@
 import { promises as fs } from 'node:fs'
 import { userInfo } from 'node:os'
-import { isError } from '@cephwire/codec'
+import { isError } from '@cephwire/codec/internal'
 import { isJson } from './argparse/flags.js'
 import { FileError } from './errors.js'
 import { readAll, write } from './io.js'

@@ -1,6 +1,6 @@
 import { createReadStream, fstatSync, readFileSync, writeFileSync } from 'node:fs'
 import { Writable } from 'node:stream'
-import { decodeByteString } from '@cephwire/codec'
+import { decodeByteString } from '@cephwire/codec/internal'
 import { run } from './run.js'
 import type { Readable } from 'node:stream'
 import type { Io } from './io.js'

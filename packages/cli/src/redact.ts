@@ -1,4 +1,4 @@
-import { redactKeys } from '@cephwire/codec'
+import { redactKeys } from '@cephwire/codec/internal'
 
 /**
  * Pattern for the `user:password` part of a URL. It matches up to the last `@` on the line, because the password may

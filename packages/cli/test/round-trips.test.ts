@@ -3,6 +3,7 @@ import { buffer } from 'node:stream/consumers'
 import { systemClock } from '@cephwire/messenger'
 import { createFakeClock, createMemoryNetwork } from '@cephwire/messenger/testing'
 import { connect } from '@cephwire/rados'
+import { preconnect } from '@cephwire/rados/internal'
 import { Rbd } from '@cephwire/rbd'
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { expect } from 'chai'
@@ -98,7 +99,7 @@ describe('the number of sequential round trips', () => {
 
   it('after preconnect(), the first op on an OSD takes one', async () => {
     const client = await run(connectClient())
-    client.preconnect()
+    preconnect(client)
     const pool = await run(client.openPool('rbd'))
     await ticks.advance(10)
     expect(await roundTripsOf(() => pool.stat('rbd_directory'))).to.equal(1)

@@ -149,10 +149,10 @@ const table = [
 /** Alternative errno names that share a number with a canonical name. */
 const aliases = { EWOULDBLOCK: 11, EDEADLK: 35, EOPNOTSUPP: 95 } as const
 
-type CanonicalName = NonNullable<(typeof table)[number]>[0]
+type CanonicalName = Exclude<ErrnoName, `errno(${number})`>
 
 /** Name of a Linux errno, or `errno(N)` for an unassigned number. */
-export type ErrnoName = CanonicalName | `errno(${number})`
+export type ErrnoName = NonNullable<(typeof table)[number]>[0] | `errno(${number})`
 
 /** Positive Linux errno values by name: `Errno.ENOENT` is 2. */
 export const Errno = /* @__PURE__ */ errnosByName()

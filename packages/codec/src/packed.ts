@@ -12,7 +12,7 @@ import { isIntegerKind, spanOf } from './packed-fields.js'
 import type { Codec } from './codec.js'
 import type { IntegerKind, Packed, PackedFields, PackedKind } from './packed-fields.js'
 
-export type { Packed, PackedFields, PackedKind } from './packed-fields.js'
+export type { IntegerKind, Packed, PackedFields, PackedKind } from './packed-fields.js'
 
 /** Getter and setter for one integer field of a packed C struct. The struct must begin at offset 0 of the Buffer. */
 export interface Accessor<T> {

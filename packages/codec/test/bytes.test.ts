@@ -1,5 +1,5 @@
 import { runInNewContext } from 'node:vm'
-import { compareBytes, concatBytes, toBytes } from '@cephwire/codec'
+import { compareBytes, concatBytes, toBytes } from '@cephwire/codec/internal'
 import { expect } from 'chai'
 
 describe('toBytes()', () => {

@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { TruncatedError } from '@cephwire/codec'
 import { packed } from '@cephwire/codec/packed'
 import { createParser } from '@cephwire/codec/decode-only'
-import { fromHex } from '@cephwire/codec/testing'
+import { fromHex } from '@cephwire/codec/internal/testing'
 import type { PackedFields, PackedKind } from '@cephwire/codec/decode-only'
 
 describe('createParser()', () => {

@@ -5,11 +5,11 @@ import {
   CephError,
   CodecError,
   IncompatibleVersionError,
-  isError,
   LimitError,
   TrailingBytesError,
   TruncatedError
 } from '@cephwire/codec'
+import { isError } from '@cephwire/codec/internal'
 
 describe('CephError', () => {
   it('CephError.isCephError() recognizes errors from a second copy of the package', () => {

@@ -1,15 +1,6 @@
-import {
-  decode,
-  dumped,
-  dumpInt,
-  dumpUnsigned,
-  fieldsToJson,
-  printable,
-  stringifyJson,
-  toJson,
-  withJson
-} from '@cephwire/codec'
-import { parseJson } from '@cephwire/codec/testing'
+import { decode, stringifyJson, toJson } from '@cephwire/codec'
+import { dumped, dumpInt, dumpUnsigned, fieldsToJson, printable, withJson } from '@cephwire/codec/internal'
+import { parseJson } from '@cephwire/codec/internal/testing'
 import { expect } from 'chai'
 import type { Codec } from '@cephwire/codec'
 

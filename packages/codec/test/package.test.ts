@@ -15,7 +15,7 @@ const require = createRequire(import.meta.url)
 /** Script that relies on `instanceof CodecError` across two entry points of the package. */
 const acrossEntryPoints = `
 const { entityNameCodec } = require('@cephwire/codec')
-console.log(require('@cephwire/codec/testing').acceptedTruncations(entityNameCodec, new Uint8Array(9)).length)
+console.log(require('@cephwire/codec/internal/testing').acceptedTruncations(entityNameCodec, new Uint8Array(9)).length)
 `
 
 describeWith('the npm tarball', ['tar'], () => {

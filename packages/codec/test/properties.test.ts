@@ -13,7 +13,7 @@ import {
   uuidCodec
 } from '@cephwire/codec'
 import { packed } from '@cephwire/codec/packed'
-import { createRandom } from '@cephwire/codec/testing'
+import { createRandom } from '@cephwire/codec/internal/testing'
 import type { Codec } from '@cephwire/codec'
 
 /** Number of random inputs per decoder. */

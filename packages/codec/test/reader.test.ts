@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { CodecError, LimitError, Reader, TrailingBytesError, TruncatedError } from '@cephwire/codec'
-import { fromHex } from '@cephwire/codec/testing'
+import { fromHex } from '@cephwire/codec/internal/testing'
 import { defaultReaderLimits } from '../src/limits.js'
 
 const reader = (hex: string): Reader => new Reader(fromHex(hex))

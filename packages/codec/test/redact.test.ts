@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
-import { CodecError, containsKey, redactKeys } from '@cephwire/codec'
+import { CodecError } from '@cephwire/codec'
+import { containsKey, redactKeys } from '@cephwire/codec/internal'
 import { expect } from 'chai'
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64')

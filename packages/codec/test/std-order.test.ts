@@ -1,4 +1,4 @@
-import { compareUtf8, sortedByKey, sortedByNumber } from '@cephwire/codec'
+import { compareUtf8, sortedByKey, sortedByNumber } from '@cephwire/codec/internal'
 import { expect } from 'chai'
 
 describe('the order of std::map and std::set', () => {

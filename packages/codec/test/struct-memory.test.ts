@@ -1,7 +1,8 @@
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { Reader } from '@cephwire/codec'
-import { printed, struct, Table, u8 } from '@cephwire/codec/struct'
+import { printed } from '@cephwire/codec/internal'
+import { struct, Table, u8 } from '@cephwire/codec/struct'
 import { expect } from 'chai'
 
 setFlagsFromString('--expose-gc')

@@ -1,5 +1,6 @@
 import { runInNewContext } from 'node:vm'
-import { fieldsToJson, parseEntityAddr, toJson } from '@cephwire/codec'
+import { parseEntityAddr, toJson } from '@cephwire/codec'
+import { fieldsToJson } from '@cephwire/codec/internal'
 import { expect } from 'chai'
 
 describe('toJson()', () => {

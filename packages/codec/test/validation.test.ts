@@ -71,7 +71,7 @@ describe('the arguments of decode() and explain()', () => {
 })
 
 describe('the entry point ./testing', () => {
-  it('@cephwire/codec/testing can be bundled for a browser', async () => {
+  it('@cephwire/codec/internal/testing can be bundled for a browser', async () => {
     const script = await bundleForBrowser(new URL('../src/testing/index.ts', import.meta.url))
     expect(script).to.include('hexDump')
   })

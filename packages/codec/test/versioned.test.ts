@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { CodecError, IncompatibleVersionError, Reader, TruncatedError, Writer, decode, encode } from '@cephwire/codec'
-import { fromHex } from '@cephwire/codec/testing'
+import { fromHex } from '@cephwire/codec/internal/testing'
 import type { Codec } from '@cephwire/codec'
 
 const reader = (hex: string): Reader => new Reader(fromHex(hex))

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { CodecError, Reader, Writer } from '@cephwire/codec'
-import { createRandom, fromHex, toHex } from '@cephwire/codec/testing'
+import { createRandom, fromHex, toHex } from '@cephwire/codec/internal/testing'
 
 const written = (act: (w: Writer) => void): string => {
   const w = new Writer()

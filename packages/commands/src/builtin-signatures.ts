@@ -1,7 +1,7 @@
 import { asFloat } from './ceph-float.js'
 import { CustomCommand } from './command.js'
 import { signatures } from './generated/signatures.js'
-import { hasTypedResult } from './results/index.js'
+import { hasTypedResult } from './results/known-results.js'
 import type { CommandFields, CommandInput } from './command.js'
 
 /*

@@ -1,8 +1,5 @@
 import type { KnownArguments } from './generated/arguments.js'
-import type { KnownResults } from './results/index.js'
-
-/** Output formats that every command accepts. Some commands support more: see ceph(8). */
-type Format = 'plain' | 'json' | 'json-pretty' | 'xml' | 'xml-pretty' | (string & {})
+import type { KnownResults } from './results/known-results.js'
 
 /**
  * Arguments of each Ceph command, by prefix. Use module augmentation to add the commands of a mgr module or a test
@@ -24,7 +21,7 @@ export type CommandPrefix = keyof CommandArguments
 /** Typed command object: the `prefix` and the named arguments, as in the JSON that `rados_mon_command()` accepts. */
 export type Command<P extends CommandPrefix = CommandPrefix> = {
   readonly prefix: P
-  readonly format?: Format | undefined
+  readonly format?: 'plain' | 'json' | 'json-pretty' | 'xml' | 'xml-pretty' | (string & {}) | undefined
 } & CommandArguments[P]
 
 /** Type of the JSON output of the command with prefix `P`, or `unknown` if `CommandResults` has no entry for it. */

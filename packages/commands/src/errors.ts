@@ -1,6 +1,7 @@
-import { CephError, redactKeys } from '@cephwire/codec'
+import { CephError } from '@cephwire/codec'
+import { redactKeys } from '@cephwire/codec/internal'
 
-interface InvalidCommandInit extends ErrorOptions {
+export interface InvalidCommandInit extends ErrorOptions {
   readonly prefix?: string | undefined
   readonly argument?: string | undefined
   readonly allowed?: string | undefined

@@ -1,4 +1,5 @@
-import { CephFloat, custom, matchBuiltinSignature } from '@cephwire/commands'
+import { CephFloat, custom } from '@cephwire/commands'
+import { matchBuiltinSignature } from '@cephwire/commands/internal'
 import { expect } from 'chai'
 import type { CommandInput } from '@cephwire/commands/argparse'
 

@@ -2,14 +2,10 @@ import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import { argumentTypes, signatureTable } from '@cephwire/tools/commands'
 import { expect } from 'chai'
-import { custom, matchBuiltinSignature } from '@cephwire/commands'
-import {
-  CommandFlag,
-  commandToJson,
-  resolveCommand,
-  parseDescriptions,
-  validateCommand
-} from '@cephwire/commands/argparse'
+import { custom } from '@cephwire/commands'
+import { matchBuiltinSignature } from '@cephwire/commands/internal'
+import { CommandFlag, resolveCommand, parseDescriptions } from '@cephwire/commands/argparse'
+import { commandToJson, validateCommand } from '@cephwire/commands/internal/argparse'
 import { validateBuiltin, isCompleteCommand } from '../src/builtin-signatures.js'
 import { seeded, validValue } from './support/calls.js'
 import type { CommandFields } from '@cephwire/commands'

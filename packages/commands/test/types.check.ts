@@ -1,5 +1,6 @@
 /** Type tests, compiled but never run: commands that must type-check, and mistakes that must not. */
-import type { Command, CommandPrefix, CommandResult, CustomCommand, OsdPerf, PoolDetail } from '@cephwire/commands'
+import type { Command, CommandPrefix, CommandResult, CustomCommand } from '@cephwire/commands'
+import type { OsdPerf, PoolDetail } from '@cephwire/commands/results'
 
 /** Stub with the signature of `MonClient.command()`. */
 declare function command<const P extends CommandPrefix = never>(

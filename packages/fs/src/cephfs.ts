@@ -1,9 +1,9 @@
 /*
   The public client: the methods of node:fs/promises, the streams of node:fs, and what only CephFS has
 */
-import { copyBytes } from '@cephwire/codec'
+import { copyBytes } from '@cephwire/codec/internal'
 import { checkOptions, copyOptions, fromBytes } from '@cephwire/internal'
-import { Cap, MdsOp, STAT_RSTAT } from '@cephwire/messages/mds'
+import { Cap, MdsOp, STAT_RSTAT } from '@cephwire/messages/internal/mds'
 import { createCallbacks, syncRefusal } from './callbacks.js'
 import * as attributes from './client/attributes.js'
 import { changeSnapshot } from './client/entries.js'
@@ -62,9 +62,9 @@ export interface Snapshot {
 }
 
 /** Fields that may be omitted or undefined. */
-type Changes<T> = { readonly [Name in keyof T]?: T[Name] | undefined }
-type AsBuffer = Options.GetXattrOptions & { readonly encoding?: null | undefined }
-type AsString = (Options.GetXattrOptions & { readonly encoding: BufferEncoding }) | BufferEncoding
+export type Changes<T> = { readonly [Name in keyof T]?: T[Name] | undefined }
+export type XattrAsBuffer = Options.GetXattrOptions & { readonly encoding?: null | undefined }
+export type XattrAsString = (Options.GetXattrOptions & { readonly encoding: BufferEncoding }) | BufferEncoding
 
 const quotaKinds = { maxBytes: 'size', maxFiles: 'size' } as const
 const layoutKinds = {
@@ -207,8 +207,8 @@ export class CephFs extends FsPromises implements AsyncDisposable {
    * Returns the value of an xattr, also of one that CephFS computes, such as `ceph.dir.rbytes`. Implements `ceph_getxattr()`.
    * @throws CephFsError with ENODATA if the xattr does not exist
    */
-  getXattr(path: PathLike, name: string, options?: AsBuffer): Promise<Buffer>
-  getXattr(path: PathLike, name: string, options: AsString): Promise<string>
+  getXattr(path: PathLike, name: string, options?: XattrAsBuffer): Promise<Buffer>
+  getXattr(path: PathLike, name: string, options: XattrAsString): Promise<string>
   getXattr(path: PathLike, name: string, options?: Options.GetXattrOptions | BufferEncoding): Promise<Buffer | string>
   async getXattr(
     path: PathLike,
@@ -223,8 +223,8 @@ export class CephFs extends FsPromises implements AsyncDisposable {
   }
 
   /** Returns the xattrs of a file, without those that begin with `ceph.`. Implements `ceph_listxattr()`. */
-  getXattrs(path: PathLike, options?: AsBuffer): Promise<Map<string, Buffer>>
-  getXattrs(path: PathLike, options: AsString): Promise<Map<string, string>>
+  getXattrs(path: PathLike, options?: XattrAsBuffer): Promise<Map<string, Buffer>>
+  getXattrs(path: PathLike, options: XattrAsString): Promise<Map<string, string>>
   async getXattrs(path: PathLike, options?: Options.GetXattrOptions | BufferEncoding): Promise<Map<string, unknown>> {
     const checked = args.parseOptions<Options.GetXattrOptions>(options, kinds.getXattrKinds, 'fs.getXattrs')
     return this.#run('getXattrs', path, checked, attributes.xattrMask(), (_call, { inode }) =>

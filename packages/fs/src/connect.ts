@@ -1,6 +1,8 @@
 import { checkOptions, copyOptions, createSystemClock, onAbort, optionError } from '@cephwire/internal'
-import { inheritOptions, MonClient, monClientOptionKinds, MonCommandError } from '@cephwire/mon-client'
+import { MonClient, MonCommandError } from '@cephwire/mon-client'
+import { inheritOptions, monClientOptionKinds, connectToMds } from '@cephwire/mon-client/internal'
 import { connect as connectToRados } from '@cephwire/rados'
+import { preconnect } from '@cephwire/rados/internal'
 import { CephFs } from './cephfs.js'
 import { Client } from './client/client.js'
 import { MAX_ID, readSettings } from './client/settings.js'
@@ -11,7 +13,7 @@ import { isDirectory } from './core/constants.js'
 import { CephFsError, closedError, hasCode, ignoreCodes } from './core/errors.js'
 import { namesOf } from './mds/resolver.js'
 import type { OptionKinds } from '@cephwire/internal'
-import type { FSMap, Filesystem } from '@cephwire/maps'
+import type { FsMap, Filesystem } from '@cephwire/maps'
 import type { WatchIterator } from '@cephwire/mon-client'
 import type { Rados, RadosOptions } from '@cephwire/rados'
 import type { StallListener } from './client/stalls.js'
@@ -110,7 +112,7 @@ async function nextOf<T>(call: Call, updates: WatchIterator<T>, name: string): P
   return next.value
 }
 
-async function listFileSystems(call: Call, mon: MonClient): Promise<FSMap> {
+async function listFileSystems(call: Call, mon: MonClient): Promise<FsMap> {
   const updates = mon.watch.fsmap({ onetime: true })
   try {
     return (await nextOf(call, updates, 'list of file systems')).map
@@ -119,7 +121,7 @@ async function listFileSystems(call: Call, mon: MonClient): Promise<FSMap> {
   }
 }
 
-function findFileSystem(call: Call, { filesystems, legacyClientFscid }: FSMap, name: string | undefined): Filesystem {
+function findFileSystem(call: Call, { filesystems, legacyClientFscid }: FsMap, name: string | undefined): Filesystem {
   const all = [...filesystems.values()]
   const byDefault = filesystems.get(legacyClientFscid) ?? (all.length === 1 ? all[0] : undefined)
   const found = name === undefined ? byDefault : all.find(each => each.mdsMap.fsName === name)
@@ -210,7 +212,7 @@ export async function connect(options: CephFsOptions = {}): Promise<CephFs> {
       cleanups.push(() => stalls?.close())
       client = new Client({
         rados,
-        connect: (daemon, options) => mon.connectToMds(daemon, { ...options, timeout: 0, background: true }),
+        connect: (daemon, options) => connectToMds(mon, daemon, { ...options, timeout: 0, background: true }),
         map,
         clock,
         timeout: timeoutOf(),
@@ -228,7 +230,7 @@ export async function connect(options: CephFsOptions = {}): Promise<CephFs> {
       const monmaps = mon.watch.monmap({ background: true })
       cleanups.push(() => monmaps[Symbol.asyncDispose]())
       void client.follow(monmaps)
-      rados.preconnect()
+      preconnect(rados)
       await checkRoot(client, call)
       client.sizeCheck.isConfined = await isConfined(client, call)
       const cephFs = new CephFs(client)

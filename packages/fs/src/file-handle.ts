@@ -1,6 +1,7 @@
 import { EventEmitter } from 'node:events'
 import { createInterface } from 'node:readline'
-import { copyBytes, Errno } from '@cephwire/codec'
+import { Errno } from '@cephwire/codec'
+import { copyBytes } from '@cephwire/codec/internal'
 import { fromBytes } from '@cephwire/internal'
 import { isAclName } from './client/acl.js'
 import { changeXattr, getXattr, listXattrs, xattrMask } from './client/attributes.js'
@@ -31,8 +32,8 @@ import type {
 import type { FileIo } from './file/file-io.js'
 import type { BigIntStats, Stats } from './stats.js'
 
-type AsBuffer = (EncodingOptions & { readonly encoding?: null | undefined }) | null
-type AsString = (EncodingOptions & { readonly encoding: BufferEncoding }) | BufferEncoding
+export type AsBuffer = (EncodingOptions & { readonly encoding?: null | undefined }) | null
+export type AsString = (EncodingOptions & { readonly encoding: BufferEncoding }) | BufferEncoding
 
 /** Size of the buffer that `read()` allocates if it gets none, as in Node. */
 const DEFAULT_READ_BYTES = 16_384

@@ -36,13 +36,13 @@ import type { StatsFs } from './statfs.js'
 import type { BigIntStats, Dirent, Stats } from './stats.js'
 
 /** Options with which a call returns names as strings, or the encoding alone. */
-type AsText<T> = (T & { readonly encoding?: BufferEncoding | null | undefined }) | BufferEncoding | null
+export type AsText<T> = (T & { readonly encoding?: BufferEncoding | null | undefined }) | BufferEncoding | null
 /** Options with which a call returns names as Buffers, or the encoding alone. */
-type AsBytes<T> = (T & { readonly encoding: 'buffer' }) | 'buffer'
-type AsNumbers = Options.StatOptions & { readonly bigint?: false | undefined }
-type AsBigInts = Options.StatOptions & { readonly bigint: true }
-type Names = Options.ReaddirOptions & { readonly withFileTypes?: false | undefined }
-type Dirents = Options.ReaddirOptions & { readonly withFileTypes: true }
+export type AsBytes<T> = (T & { readonly encoding: 'buffer' }) | 'buffer'
+export type AsNumbers = Options.StatOptions & { readonly bigint?: false | undefined }
+export type AsBigInts = Options.StatOptions & { readonly bigint: true }
+export type AsNames = Options.ReaddirOptions & { readonly withFileTypes?: false | undefined }
+export type AsDirents = Options.ReaddirOptions & { readonly withFileTypes: true }
 
 /**
  * Binds the methods of a prototype to an object, since libraries call the functions of an `fs` without it. The methods
@@ -167,10 +167,10 @@ export class FsPromises {
   }
 
   /** Returns the entries of a directory, sorted by name as in Node. `.snap` is not listed. */
-  readdir(path: PathLike, options?: AsText<Names>): Promise<string[]>
-  readdir(path: PathLike, options: AsBytes<Names>): Promise<Buffer[]>
-  readdir(path: PathLike, options: Dirents & { readonly encoding: 'buffer' }): Promise<Dirent<Buffer>[]>
-  readdir(path: PathLike, options: Dirents): Promise<Dirent[]>
+  readdir(path: PathLike, options?: AsText<AsNames>): Promise<string[]>
+  readdir(path: PathLike, options: AsBytes<AsNames>): Promise<Buffer[]>
+  readdir(path: PathLike, options: AsDirents & { readonly encoding: 'buffer' }): Promise<Dirent<Buffer>[]>
+  readdir(path: PathLike, options: AsDirents): Promise<Dirent[]>
   async readdir(path: PathLike, options?: Options.ReaddirOptions | NameEncoding): Promise<unknown[]> {
     const checked = this.#parseNames<Options.ReaddirOptions>('readdir', options, kinds.readdirKinds)
     return this.#run('readdir', 'scandir', path, checked, (call, path) => readdir(this.#client, call, path, checked))

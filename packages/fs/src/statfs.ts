@@ -1,4 +1,4 @@
-import { STAT_RSTAT } from '@cephwire/messages/mds'
+import { STAT_RSTAT } from '@cephwire/messages/internal/mds'
 import type { Client } from './client/client.js'
 import type { Call } from './core/call.js'
 

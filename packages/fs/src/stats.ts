@@ -1,9 +1,9 @@
-import { Cap } from '@cephwire/messages/mds'
-import { NO_SNAP } from '@cephwire/messages/osd-ops'
+import { Cap } from '@cephwire/messages/internal/mds'
+import { NO_SNAP } from '@cephwire/messages/internal/osd-ops'
 import { constants, isDirectory, isEncrypted } from './core/constants.js'
 import { fromStoredDevice } from './core/device.js'
 import type { Utime } from '@cephwire/codec'
-import type { InodeStat } from '@cephwire/messages/mds'
+import type { InodeStat } from '@cephwire/messages/internal/mds'
 import type { ClientSettings } from './client/settings.js'
 
 const { S_IFMT, S_IFREG, S_IFDIR, S_IFLNK, S_IFBLK, S_IFCHR, S_IFIFO, S_IFSOCK } = constants

@@ -1,7 +1,7 @@
 /*
   Errors for invalid arguments, with the codes of Node's own APIs
 */
-import { redactKeys } from '@cephwire/codec'
+import { redactKeys } from '@cephwire/codec/internal'
 
 /** The `code` that Node uses for each kind of invalid argument. */
 export type ArgumentErrorCode = 'ERR_INVALID_ARG_TYPE' | 'ERR_INVALID_ARG_VALUE' | 'ERR_OUT_OF_RANGE'

@@ -1,6 +1,6 @@
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { createRandom } from '@cephwire/codec/testing'
+import { createRandom } from '@cephwire/codec/internal/testing'
 import { PendingMap } from '@cephwire/internal'
 import { expect } from 'chai'
 

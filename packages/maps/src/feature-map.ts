@@ -1,5 +1,6 @@
-import { CephFeature, dumpUnsigned, EntityType, entityTypeName, haveFeature, sortedByNumber } from '@cephwire/codec'
-import { like, map, printed, struct, u32, u64 } from '@cephwire/codec/struct'
+import { CephFeature, EntityType, entityTypeName, haveFeature } from '@cephwire/codec'
+import { dumpUnsigned, sortedByNumber, printed } from '@cephwire/codec/internal'
+import { like, map, struct, u32, u64 } from '@cephwire/codec/struct'
 import { cephReleaseName } from './releases.js'
 import type { Features } from '@cephwire/codec'
 import type { Value } from '@cephwire/codec/struct'

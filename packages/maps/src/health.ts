@@ -1,5 +1,6 @@
 import { formatUtime, utimeCodec } from '@cephwire/codec'
-import { bool, like, list, map, printed, s64, since, string, struct, u8 } from '@cephwire/codec/struct'
+import { printed } from '@cephwire/codec/internal'
+import { bool, like, list, map, s64, since, string, struct, u8 } from '@cephwire/codec/struct'
 import type { Codec } from '@cephwire/codec'
 import type { Value } from '@cephwire/codec/struct'
 

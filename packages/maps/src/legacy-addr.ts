@@ -1,17 +1,8 @@
 /*
   Single addresses for peers before Nautilus, which lack addrvecs      src/msg/msg_types.h, entity_addrvec_t
 */
-import {
-  BLANK_ADDR,
-  compareBytes,
-  concatBytes,
-  encode,
-  entityAddrCodec,
-  entityAddrvecCodec,
-  formatSockaddr,
-  legacyAddr,
-  sameEntityAddr
-} from '@cephwire/codec'
+import { encode, entityAddrCodec, entityAddrvecCodec, legacyAddr, sameEntityAddr } from '@cephwire/codec'
+import { BLANK_ADDR, compareBytes, concatBytes, formatSockaddr } from '@cephwire/codec/internal'
 import type { EntityAddr, EntityAddrvec } from '@cephwire/codec'
 import type { WireType } from '@cephwire/codec/struct'
 

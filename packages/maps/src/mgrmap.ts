@@ -1,15 +1,13 @@
-import { CephFeature, dumpInt, entityAddrvecCodec, haveFeature, sortedByNumber, utimeCodec } from '@cephwire/codec'
+import { CephFeature, entityAddrvecCodec, haveFeature, utimeCodec } from '@cephwire/codec'
+import { dumpInt, sortedByNumber, immutable, pick, printed } from '@cephwire/codec/internal'
 import {
   before,
   bool,
   convert,
-  immutable,
   like,
   list,
   map,
   onlySince,
-  pick,
-  printed,
   set,
   since,
   string,

@@ -1,5 +1,6 @@
-import { CephFeature, entityAddrToJson, entityAddrvecCodec, haveFeature, utimeCodec } from '@cephwire/codec'
-import { before, like, map, onlySince, printed, since, string, struct, Table, u16 } from '@cephwire/codec/struct'
+import { CephFeature, entityAddrvecCodec, haveFeature, utimeCodec } from '@cephwire/codec'
+import { entityAddrToJson, printed } from '@cephwire/codec/internal'
+import { before, like, map, onlySince, since, string, struct, Table, u16 } from '@cephwire/codec/struct'
 import { bitNames } from './bit-names.js'
 import { asLegacyAddr, singleAddr } from './legacy-addr.js'
 import type { Utime } from '@cephwire/codec'

@@ -1,7 +1,5 @@
 import {
-  BLANK_ADDR,
   CephFeature,
-  compareUtf8,
   entityAddrCodec,
   entityAddrvecCodec,
   entityNameCodec,
@@ -10,22 +8,26 @@ import {
   formatUtime,
   haveFeature,
   legacyAddr,
-  printable,
-  sortedByKey,
-  toBytes,
   utimeCodec,
   uuidCodec
 } from '@cephwire/codec'
 import {
-  bool,
+  BLANK_ADDR,
+  compareUtf8,
+  printable,
+  sortedByKey,
+  toBytes,
   defined,
-  derivedFrom,
   immutable,
+  printed
+} from '@cephwire/codec/internal'
+import {
+  bool,
+  derivedFrom,
   like,
   list,
   map,
   onlySince,
-  printed,
   set,
   since,
   string,

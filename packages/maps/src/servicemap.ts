@@ -1,5 +1,6 @@
-import { entityAddrCodec, formatSockaddr, utimeCodec } from '@cephwire/codec'
-import { like, map, pick, printed, since, string, struct, u32, u64 } from '@cephwire/codec/struct'
+import { entityAddrCodec, utimeCodec } from '@cephwire/codec'
+import { formatSockaddr, pick, printed } from '@cephwire/codec/internal'
+import { like, map, since, string, struct, u32, u64 } from '@cephwire/codec/struct'
 import type { Json, Value } from '@cephwire/codec/struct'
 
 const daemon = struct(

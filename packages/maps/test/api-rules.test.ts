@@ -1,5 +1,7 @@
-import { decode, NIL_UUID } from '@cephwire/codec'
+import { decode } from '@cephwire/codec'
+import { NIL_UUID } from '@cephwire/codec/internal'
 import * as api from '@cephwire/maps'
+import { pgMapDigestCodec } from '@cephwire/maps/internal'
 import { itReadsArgumentsAtTheCall, sharedMutable } from '@cephwire/tools/api-rules'
 import { expect } from 'chai'
 import { chainAt } from './osdmap/support.js'
@@ -48,7 +50,7 @@ describe('the API conventions in @cephwire/maps', () => {
     'mdsmap-without-pgid64': api.mdsMapCodec,
     'mgrmap-before-nautilus': api.mgrMapCodec,
     servicemap: api.serviceMapCodec,
-    'pgmap-digest': api.pgMapDigestCodec
+    'pgmap-digest': pgMapDigestCodec
   }
   for (const [vector, codec] of Object.entries(vectors)) {
     it(`two decoded copies of the vector ${vector} share nothing that can be changed`, () => {

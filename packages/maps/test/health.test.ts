@@ -1,14 +1,13 @@
 import { decode, encode } from '@cephwire/codec'
-import { checkRoundTrip, fromHex, toHex } from '@cephwire/codec/testing'
+import { checkRoundTrip, fromHex, toHex } from '@cephwire/codec/internal/testing'
+import { HealthStatus, healthStatusName } from '@cephwire/maps'
 import {
-  HealthStatus,
   healthCheckCodec,
   healthCheckMapCodec,
   healthCheckMapToJson,
   healthMuteCodec,
-  healthMutesCodec,
-  healthStatusName
-} from '@cephwire/maps'
+  healthMutesCodec
+} from '@cephwire/maps/internal'
 import { expect } from 'chai'
 import { describeCorpus, erase } from './support/corpus.js'
 import { expectBoundedDecode, itHandlesCorruption } from './support/hostile.js'

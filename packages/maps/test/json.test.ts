@@ -1,13 +1,28 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { CEPH_FEATURES_ALL, CephFeature, decode, encode, stringifyJson, toJson } from '@cephwire/codec'
-import { parseJson } from '@cephwire/codec/testing'
+import { parseJson } from '@cephwire/codec/internal/testing'
 import * as maps from '@cephwire/maps'
+import {
+  compatSetCodec,
+  featureMapCodec,
+  filesystemCodec,
+  healthCheckMapCodec,
+  healthMuteCodec,
+  mdsInfoCodec,
+  monInfoCodec,
+  osdStatCodec,
+  osdXinfoCodec,
+  pgMapDigestCodec,
+  pgPoolCodec,
+  poolStatCodec
+} from '@cephwire/maps/internal'
 import { findCorpus, itWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { dumpBytes, readChain } from './osdmap/support.js'
 import { erase } from './support/corpus.js'
 import { readText, readVector, releases } from './support/vectors.js'
+import type { OsdMapJson } from '@cephwire/maps/json'
 import type { Codec } from '@cephwire/codec'
 
 /** A test integer above 2⁵³ that fits both s64 and u64, and that a number would round. */
@@ -41,7 +56,7 @@ function bigIntegerCase<T>(codec: Codec<T>, value: T, names: string): BigInteger
 const osdMap = maps.decodeOsdMap(dumpBytes('18.2.7'))
 const fsMap = decode(maps.fsMapCodec, readVector('fsmap-20.2.4'))
 const mgrMap = decode(maps.mgrMapCodec, readVector('mgrmap-18.2.7'))
-const digest = decode(maps.pgMapDigestCodec, readVector('pgmap-digest-20.2.4'))
+const digest = decode(pgMapDigestCodec, readVector('pgmap-digest-20.2.4'))
 const check = { severity: 1, summary: '', count: 0n, detail: [] }
 const latency = { osCommitLatencyNs: 0n, osApplyLatencyNs: 0n }
 const mute = { code: 'A', ttl: { sec: 0, nsec: 0 }, sticky: false, summary: '', count: 0n }
@@ -58,7 +73,7 @@ const bigIntegerCases: Readonly<Record<string, BigIntegerCase>> = {
     'features quota_max_bytes begin'
   ),
   pg_pool_t: bigIntegerCase(
-    maps.pgPoolCodec,
+    pgPoolCodec,
     maps.createPgPool({
       hitSetParams: { type: 'bloom', bloom: { fppMicro: 0, targetSize: 0n, seed: 0n } },
       snaps: new Map([[1n, { snapid: 1n, stamp: { sec: 0, nsec: 0 }, name: 'a' }]])
@@ -77,21 +92,21 @@ const bigIntegerCases: Readonly<Record<string, BigIntegerCase>> = {
     decode(maps.serviceMapCodec, readVector('servicemap-18.2.7')),
     'gid'
   ),
-  FeatureMap: bigIntegerCase(maps.featureMapCodec, { m: new Map([[1, new Map([[1n, 1n]])]]) }, 'num'),
-  health_check_map_t: bigIntegerCase(maps.healthCheckMapCodec, { checks: new Map([['A', check]]) }, 'count'),
-  health_mute_t: bigIntegerCase(maps.healthMuteCodec, mute, 'count'),
+  FeatureMap: bigIntegerCase(featureMapCodec, { m: new Map([[1, new Map([[1n, 1n]])]]) }, 'num'),
+  health_check_map_t: bigIntegerCase(healthCheckMapCodec, { checks: new Map([['A', check]]) }, 'count'),
+  health_mute_t: bigIntegerCase(healthMuteCodec, mute, 'count'),
   PGMapDigest: bigIntegerCase(
-    maps.pgMapDigestCodec,
+    pgMapDigestCodec,
     digest,
     'num_pg num_pg_active num_pg_unknown num_osd num_bytes log_size'
   ),
   osd_stat_t: bigIntegerCase(
-    maps.osdStatCodec,
+    osdStatCodec,
     { ...digest.osdSum, osPerfStat: latency, encoding: undefined },
     'seq num_shards_repaired commit_latency_ns total allocated'
   ),
   pool_stat_t: bigIntegerCase(
-    maps.poolStatCodec,
+    poolStatCodec,
     digest.pgSum,
     'num_bytes num_objects_repaired log_size ondisk_log_size total'
   )
@@ -99,26 +114,26 @@ const bigIntegerCases: Readonly<Record<string, BigIntegerCase>> = {
 
 /** Codecs of the maps and their component types, keyed by Ceph type name. */
 const codecs: Readonly<Record<string, Codec<unknown>>> = {
-  CompatSet: erase(maps.compatSetCodec),
+  CompatSet: erase(compatSetCodec),
   CrushWrapper: erase(maps.crushMapCodec),
   FSMap: erase(maps.fsMapCodec),
   FSMapUser: erase(maps.fsMapUserCodec),
-  FeatureMap: erase(maps.featureMapCodec),
-  Filesystem: erase(maps.filesystemCodec),
+  FeatureMap: erase(featureMapCodec),
+  Filesystem: erase(filesystemCodec),
   MDSMap: erase(maps.mdsMapCodec),
-  'MDSMap::mds_info_t': erase(maps.mdsInfoCodec),
+  'MDSMap::mds_info_t': erase(mdsInfoCodec),
   MgrMap: erase(maps.mgrMapCodec),
   MonMap: erase(maps.monMapCodec),
   OSDMap: erase(maps.osdMapCodec),
   'OSDMap::Incremental': erase(maps.osdMapIncrementalCodec),
-  PGMapDigest: erase(maps.pgMapDigestCodec),
+  PGMapDigest: erase(pgMapDigestCodec),
   ServiceMap: erase(maps.serviceMapCodec),
-  health_check_map_t: erase(maps.healthCheckMapCodec),
-  mon_info_t: erase(maps.monInfoCodec),
-  osd_stat_t: erase(maps.osdStatCodec),
-  osd_xinfo_t: erase(maps.osdXinfoCodec),
-  pg_pool_t: erase(maps.pgPoolCodec),
-  pool_stat_t: erase(maps.poolStatCodec)
+  health_check_map_t: erase(healthCheckMapCodec),
+  mon_info_t: erase(monInfoCodec),
+  osd_stat_t: erase(osdStatCodec),
+  osd_xinfo_t: erase(osdXinfoCodec),
+  pg_pool_t: erase(pgPoolCodec),
+  pool_stat_t: erase(poolStatCodec)
 }
 
 /** Test vectors captured from real monitors and managers. */
@@ -161,7 +176,7 @@ describe('JSON of maps', () => {
 
   it('JSON.stringify() of a decoded map matches stringifyJson(), with unsafe integers as strings', () => {
     for (const [type, bytes] of vectors) expectPrinted(codecs[type]!, bytes)
-    const { osd_xinfo: printed } = JSON.parse(JSON.stringify(osdMap)) as maps.OSDMapJson
+    const { osd_xinfo: printed } = JSON.parse(JSON.stringify(osdMap)) as OsdMapJson
     expect(printed.map(({ features }) => String(features))).to.deep.equal(
       maps.osdMapToJson(osdMap).osd_xinfo.map(({ features }) => String(features))
     )
@@ -176,7 +191,7 @@ describe('JSON of maps', () => {
     const made = maps.createOsdMap({ fsid: osdMap.fsid, pools: new Map([[1n, maps.createPgPool()]]) })
     for (const map of [osdMap, applied, made]) {
       expect(map.pools.size).to.be.greaterThan(0)
-      expect((JSON.parse(JSON.stringify(map)) as maps.OSDMapJson).pools).to.have.lengthOf(map.pools.size)
+      expect((JSON.parse(JSON.stringify(map)) as OsdMapJson).pools).to.have.lengthOf(map.pools.size)
     }
   })
 

@@ -1,6 +1,7 @@
 import { decode, encode, stringifyJson, toJson } from '@cephwire/codec'
-import { laterRelease } from '@cephwire/codec/testing'
+import { laterRelease } from '@cephwire/codec/internal/testing'
 import * as maps from '@cephwire/maps'
+import { healthMutesCodec, pgMapDigestCodec, poolStatCodec } from '@cephwire/maps/internal'
 import { expect } from 'chai'
 import { dumpBytes, readChain, withCrc } from './osdmap/support.js'
 import { erase } from './support/corpus.js'
@@ -14,18 +15,18 @@ const vectors: readonly (readonly [string, Codec<unknown>, Uint8Array])[] = [
   ['FSMap', erase(maps.fsMapCodec), readVector('fsmap-20.2.4')],
   ['MDSMap', erase(maps.mdsMapCodec), readVector('mdsmap-20.2.4')],
   ['ServiceMap', erase(maps.serviceMapCodec), readVector('servicemap-20.2.4')],
-  ['PGMapDigest', erase(maps.pgMapDigestCodec), readVector('pgmap-digest-20.2.4')],
-  ['pool_stat_t', erase(maps.poolStatCodec), readVector('pool-stat-20.2.4')],
-  ['health_mute_t', erase(maps.healthMutesCodec), readVector('health-mutes-20.2.4')]
+  ['PGMapDigest', erase(pgMapDigestCodec), readVector('pgmap-digest-20.2.4')],
+  ['pool_stat_t', erase(poolStatCodec), readVector('pool-stat-20.2.4')],
+  ['health_mute_t', erase(healthMutesCodec), readVector('health-mutes-20.2.4')]
 ]
 
 /** Encodes an osdmap with the newest version of every part. Setting allowCrimson selects the newest OSD section. */
-function newest(map: maps.OSDMap): Uint8Array {
+function newest(map: maps.OsdMap): Uint8Array {
   return encode(maps.osdMapCodec, { ...map, allowCrimson: true, encoding: undefined })
 }
 
 const later = (bytes: Uint8Array): Uint8Array => withCrc(laterRelease(bytes, bytes => decode(maps.osdMapCodec, bytes)))
-const laterInc = (inc: maps.OSDMapIncremental): Uint8Array =>
+const laterInc = (inc: maps.OsdMapIncremental): Uint8Array =>
   withCrc(
     laterRelease(encode(maps.osdMapIncrementalCodec, { ...inc, mutateAllowCrimson: 1, encoding: undefined }), bytes =>
       decode(maps.osdMapIncrementalCodec, bytes)
@@ -57,7 +58,7 @@ describe('forward compatibility with a future Ceph release', () => {
 
   it('an osdmap from a future release yields the same PG placement', () => {
     const bytes = newest(maps.decodeOsdMap(dumpBytes('20.2.4')))
-    const [before, map] = [bytes, later(bytes)].map(bytes => maps.decodeOsdMap(bytes)) as [maps.OSDMap, maps.OSDMap]
+    const [before, map] = [bytes, later(bytes)].map(bytes => maps.decodeOsdMap(bytes)) as [maps.OsdMap, maps.OsdMap]
     for (const pool of before.pools.keys()) {
       for (let seed = 0; seed < 8; seed++) {
         expect(maps.osdMapPgToOsds(map, { pool, seed })).to.deep.equal(maps.osdMapPgToOsds(before, { pool, seed }))

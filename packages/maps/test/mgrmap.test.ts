@@ -8,16 +8,9 @@ import {
   stringifyJson,
   Writer
 } from '@cephwire/codec'
-import { checkRoundTrip, fromHex, parseJson, toHex } from '@cephwire/codec/testing'
-import {
-  mgrMapCodec,
-  MgrMapFlag,
-  mgrMapToJson,
-  mgrModuleInfoCodec,
-  mgrOptionLevelName,
-  mgrOptionTypeName,
-  mgrStandbyInfoCodec
-} from '@cephwire/maps'
+import { checkRoundTrip, fromHex, parseJson, toHex } from '@cephwire/codec/internal/testing'
+import { mgrMapCodec, MgrMapFlag, mgrMapToJson } from '@cephwire/maps'
+import { mgrModuleInfoCodec, mgrOptionLevelName, mgrOptionTypeName, mgrStandbyInfoCodec } from '@cephwire/maps/internal'
 import { expect } from 'chai'
 import { describeCorpus, erase } from './support/corpus.js'
 import { LARGE_INPUT_BYTES, expectBoundedDecode, itHandlesCorruption } from './support/hostile.js'

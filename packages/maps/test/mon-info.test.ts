@@ -1,6 +1,7 @@
 import { CEPH_FEATURES_ALL, CephFeature, decode, encode } from '@cephwire/codec'
-import { checkRoundTrip, fromHex, toHex } from '@cephwire/codec/testing'
-import { MonFeature, monFeatureCodec, monFeatureNames, monInfoCodec } from '@cephwire/maps'
+import { checkRoundTrip, fromHex, toHex } from '@cephwire/codec/internal/testing'
+import { MonFeature, monFeatureNames } from '@cephwire/maps'
+import { monFeatureCodec, monInfoCodec } from '@cephwire/maps/internal'
 import { expect } from 'chai'
 import type { MonInfo } from '@cephwire/maps'
 

@@ -1,5 +1,5 @@
 import { CodecError, decode, encode, IncompatibleVersionError, LimitError, TruncatedError } from '@cephwire/codec'
-import { fromHex, toHex } from '@cephwire/codec/testing'
+import { fromHex, toHex } from '@cephwire/codec/internal/testing'
 import { createMonMap, formatMonMap, monMapCodec } from '@cephwire/maps'
 import { expect } from 'chai'
 import { expectBoundedDecode } from './support/hostile.js'

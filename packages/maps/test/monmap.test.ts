@@ -1,15 +1,7 @@
 import { CEPH_FEATURES_ALL, CephFeature, decode, encode } from '@cephwire/codec'
-import { acceptedTruncations, checkRoundTrip, fromHex, toHex } from '@cephwire/codec/testing'
-import {
-  createMonMap,
-  ElectionStrategy,
-  formatMonMap,
-  monFeatureCodec,
-  monInfoCodec,
-  monMapCodec,
-  monMapToJson,
-  monsByRank
-} from '@cephwire/maps'
+import { acceptedTruncations, checkRoundTrip, fromHex, toHex } from '@cephwire/codec/internal/testing'
+import { createMonMap, ElectionStrategy, formatMonMap, monMapCodec, monMapToJson, monsByRank } from '@cephwire/maps'
+import { monFeatureCodec, monInfoCodec } from '@cephwire/maps/internal'
 import { expect } from 'chai'
 import { describeCorpus, erase } from './support/corpus.js'
 import { itHandlesCorruption } from './support/hostile.js'

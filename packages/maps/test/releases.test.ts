@@ -1,4 +1,5 @@
-import { cephReleaseName, parseCephRelease } from '@cephwire/maps'
+import { cephReleaseName } from '@cephwire/maps'
+import { parseCephRelease } from '@cephwire/maps/internal'
 import { expect } from 'chai'
 
 describe('cephReleaseName()', () => {

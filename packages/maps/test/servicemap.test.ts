@@ -1,5 +1,4 @@
 import {
-  BLANK_ADDR,
   CEPH_FEATURES_ALL,
   CephFeature,
   CodecError,
@@ -9,8 +8,10 @@ import {
   stringifyJson,
   Writer
 } from '@cephwire/codec'
-import { checkRoundTrip, fromHex, parseJson, toHex } from '@cephwire/codec/testing'
-import { serviceCodec, serviceDaemonCodec, serviceMapCodec, serviceMapToJson } from '@cephwire/maps'
+import { BLANK_ADDR } from '@cephwire/codec/internal'
+import { checkRoundTrip, fromHex, parseJson, toHex } from '@cephwire/codec/internal/testing'
+import { serviceMapCodec, serviceMapToJson } from '@cephwire/maps'
+import { serviceCodec, serviceDaemonCodec } from '@cephwire/maps/internal'
 import { expect } from 'chai'
 import { describeCorpus, erase } from './support/corpus.js'
 import { LARGE_INPUT_BYTES, expectBoundedDecode, itHandlesCorruption } from './support/hostile.js'

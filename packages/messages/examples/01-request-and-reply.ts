@@ -1,7 +1,7 @@
 import { fromHex, toHex } from '@cephwire/codec'
-import { decodeMessage, encodeMessage, monGetVersion } from '@cephwire/messages'
+import { decodeMessage, encodeMessage, MMonGetVersion } from '@cephwire/messages'
 
-const request = encodeMessage(monGetVersion, { handle: 7n, what: 'osdmap' })
+const request = encodeMessage(MMonGetVersion, { handle: 7n, what: 'osdmap' })
 console.log(request.type, request.version, toHex(request.front))
 
 const front = fromHex('0700000000000000 0500000000000000 0100000000000000')

@@ -26,28 +26,28 @@ import {
 import { logEntryCodec } from './log-entry.js'
 import { message } from './message.js'
 import { paxosVersion } from './paxos.js'
-import type { Message } from './message.js'
+import type { MessageValue } from './message.js'
 import type { Bytes, Irregular, WireType } from '@cephwire/codec/struct'
 
 /** MConfig: the options in the monitors' configuration database that apply to the receiver. */
-export const config = message('MConfig', {
+export const MConfig = message('MConfig', {
   /** Option values by option name. */
   config: map(string, text)
 })
-export type MConfig = Message<typeof config>
+export type MConfig = MessageValue<typeof MConfig>
 
 /** MGetConfig: requests the configuration options that apply to an entity. The reply is MConfig. */
-export const getConfig = message('MGetConfig', {
+export const MGetConfig = message('MGetConfig', {
   name: authEntityCodec,
   /** Host name of the entity, matched against `host:` masks; may be empty. */
   host: string,
   /** Device class of an OSD, matched against `class:` masks; may be empty. */
   deviceClass: string
 })
-export type MGetConfig = Message<typeof getConfig>
+export type MGetConfig = MessageValue<typeof MGetConfig>
 
 /** MKVData: entries of the config-key store, sent to subscribers of `kv:PREFIX`. */
-export const kvData = message('MKVData', {
+export const MKVData = message('MKVData', {
   version: u64,
   prefix: string,
   /** Whether `data` holds only changes rather than all entries under the prefix. */
@@ -55,30 +55,30 @@ export const kvData = message('MKVData', {
   /** Values by key; undefined for a deleted key. Decoded values are views of the front buffer. */
   data: map(string, optional(blob))
 })
-export type MKVData = Message<typeof kvData>
+export type MKVData = MessageValue<typeof MKVData>
 
 /** MLog: cluster log entries, sent by a daemon to the monitors or by a monitor to subscribers of `log-*`. */
-export const log = message('MLog', {
+export const MLog = message('MLog', {
   version: paxosVersion,
   fsid: uuidCodec,
   entries: list(logEntryCodec)
 })
-export type MLog = Message<typeof log>
+export type MLog = MessageValue<typeof MLog>
 
 /** MLogAck: acknowledges the entries of an MLog that the monitors have committed. */
-export const logAck = message('MLogAck', {
+export const MLogAck = message('MLogAck', {
   fsid: uuidCodec,
   /** Sequence number of the last committed log entry. */
   last: u64,
   channel: trailing(string)
 })
-export type MLogAck = Message<typeof logAck>
+export type MLogAck = MessageValue<typeof MLogAck>
 
 /**
  * MStatfs: requests the space usage of the cluster or of a pool. Monitors ignore a request that carries another
  * cluster's fsid.
  */
-export const statfs = message(
+export const MStatfs = message(
   'MStatfs',
   {
     version: paxosVersion,
@@ -88,10 +88,10 @@ export const statfs = message(
   },
   { head: 2 }
 )
-export type MStatfs = Message<typeof statfs>
+export type MStatfs = MessageValue<typeof MStatfs>
 
 /** MStatfsReply: the reply to MStatfs (`ceph_mon_statfs_reply` in src/include/ceph_fs.h). */
-export const statfsReply = message('MStatfsReply', {
+export const MStatfsReply = message('MStatfsReply', {
   fsid: uuidCodec,
   version: u64,
   /** Total capacity in KiB. */
@@ -102,16 +102,16 @@ export const statfsReply = message('MStatfsReply', {
   kbAvail: u64,
   numObjects: u64
 })
-export type MStatfsReply = Message<typeof statfsReply>
+export type MStatfsReply = MessageValue<typeof MStatfsReply>
 
 /** MGetPoolStats: requests the statistics of the named pools. */
-export const getPoolStats = message('MGetPoolStats', {
+export const MGetPoolStats = message('MGetPoolStats', {
   version: paxosVersion,
   fsid: uuidCodec,
   /** Pool names. */
   pools: list(string)
 })
-export type MGetPoolStats = Message<typeof getPoolStats>
+export type MGetPoolStats = MessageValue<typeof MGetPoolStats>
 
 const HEADER_BYTES = 6
 
@@ -137,7 +137,7 @@ const poolStat: WireType<Bytes, string> = {
 }
 
 /** MGetPoolStatsReply: the reply to MGetPoolStats. */
-export const getPoolStatsReply = message(
+export const MGetPoolStatsReply = message(
   'MGetPoolStatsReply',
   {
     version: paxosVersion,
@@ -149,7 +149,7 @@ export const getPoolStatsReply = message(
   },
   { head: 2 }
 )
-export type MGetPoolStatsReply = Message<typeof getPoolStatsReply>
+export type MGetPoolStatsReply = MessageValue<typeof MGetPoolStatsReply>
 
 /** Operation codes of MPoolOp (`POOL_OP_*` in src/include/ceph_fs.h). */
 export const PoolOpCode = {
@@ -179,7 +179,7 @@ const nameFirst: Irregular = version =>
       }
 
 /** MPoolOp: creates or deletes a pool or a snapshot. */
-export const poolOp = message(
+export const MPoolOp = message(
   'MPoolOp',
   {
     version: paxosVersion,
@@ -197,10 +197,10 @@ export const poolOp = message(
   },
   { head: 4, compat: 2, irregular: nameFirst }
 )
-export type MPoolOp = Message<typeof poolOp>
+export type MPoolOp = MessageValue<typeof MPoolOp>
 
 /** MPoolOpReply: the reply to MPoolOp. */
-export const poolOpReply = message('MPoolOpReply', {
+export const MPoolOpReply = message('MPoolOpReply', {
   version: paxosVersion,
   fsid: uuidCodec,
   /** 0 or a negative Linux errno. Ceph declares the field unsigned but interprets it as signed. */
@@ -210,4 +210,4 @@ export const poolOpReply = message('MPoolOpReply', {
   /** Operation-specific result, such as the ID of a new snapshot. Decoded as a view of the front buffer. */
   responseData: optional(blob)
 })
-export type MPoolOpReply = Message<typeof poolOpReply>
+export type MPoolOpReply = MessageValue<typeof MPoolOpReply>

@@ -6,20 +6,20 @@ import { uuidCodec } from '@cephwire/codec'
 import { list, s32, string, text } from '@cephwire/codec/struct'
 import { message } from './message.js'
 import { paxosVersion } from './paxos.js'
-import type { Message } from './message.js'
+import type { MessageValue } from './message.js'
 
 /** MMonCommand: a command to the monitors. The data section carries its input. */
-export const monCommand = message('MMonCommand', {
+export const MMonCommand = message('MMonCommand', {
   version: paxosVersion,
   /** fsid of the target cluster. Monitors of another cluster reject the command. */
   fsid: uuidCodec,
   /** The command: a single string that contains a JSON object. */
   cmd: list(string)
 })
-export type MMonCommand = Message<typeof monCommand>
+export type MMonCommand = MessageValue<typeof MMonCommand>
 
 /** MMonCommandAck: the reply to MMonCommand. The data section carries the command's output. */
-export const monCommandAck = message('MMonCommandAck', {
+export const MMonCommandAck = message('MMonCommandAck', {
   version: paxosVersion,
   /** Return code: a negative Linux errno on failure. Some commands return a positive number. */
   r: s32,
@@ -28,7 +28,7 @@ export const monCommandAck = message('MMonCommandAck', {
   /** Echo of the request's command. */
   cmd: list(text)
 })
-export type MMonCommandAck = Message<typeof monCommandAck>
+export type MMonCommandAck = MessageValue<typeof MMonCommandAck>
 
 const daemonCommand = {
   fsid: uuidCodec,
@@ -44,20 +44,20 @@ const daemonCommandReply = {
 }
 
 /** MCommand: a command to a single daemon, as sent by `ceph tell`. The data section carries its input. */
-export const command = message('MCommand', daemonCommand)
-export type MCommand = Message<typeof command>
+export const MCommand = message('MCommand', daemonCommand)
+export type MCommand = MessageValue<typeof MCommand>
 
 /** MCommandReply: the reply to MCommand. The data section carries the command's output. */
-export const commandReply = message('MCommandReply', daemonCommandReply)
-export type MCommandReply = Message<typeof commandReply>
+export const MCommandReply = message('MCommandReply', daemonCommandReply)
+export type MCommandReply = MessageValue<typeof MCommandReply>
 
 /**
  * MMgrCommand: a cluster command that the active manager executes. Monitors also use this message to forward such
  * commands to the manager. The manager ignores the fsid, so an all-zero UUID is sufficient.
  */
-export const mgrCommand = message('MMgrCommand', daemonCommand)
-export type MMgrCommand = Message<typeof mgrCommand>
+export const MMgrCommand = message('MMgrCommand', daemonCommand)
+export type MMgrCommand = MessageValue<typeof MMgrCommand>
 
 /** MMgrCommandReply: the reply to MMgrCommand. The data section carries the command's output. */
-export const mgrCommandReply = message('MMgrCommandReply', daemonCommandReply)
-export type MMgrCommandReply = Message<typeof mgrCommandReply>
+export const MMgrCommandReply = message('MMgrCommandReply', daemonCommandReply)
+export type MMgrCommandReply = MessageValue<typeof MMgrCommandReply>

@@ -1,7 +1,7 @@
 /*
   hobject_t: the identity of an object and its sort order within a PG     src/common/hobject.h
 */
-import { compareUtf8 } from '@cephwire/codec'
+import { compareUtf8 } from '@cephwire/codec/internal'
 import { bool, byteString, s64, u32, u64, versioned } from '@cephwire/codec/struct'
 import type { Value } from '@cephwire/codec/struct'
 

@@ -6,7 +6,7 @@ import { uuidCodec } from '@cephwire/codec'
 import { blob, list, map, onlySince, record, rest, s64, since, string, u32, u64, unused } from '@cephwire/codec/struct'
 import { message } from './message.js'
 import { paxosVersion } from './paxos.js'
-import type { Message } from './message.js'
+import type { MessageValue } from './message.js'
 
 const HEADER_BYTES = 6
 
@@ -26,7 +26,7 @@ const lastMap: typeof rest = {
 }
 
 /** MOSDMap: a range of osdmap epochs, as full maps, incrementals or both. */
-export const osdMap = message(
+export const MOSDMap = message(
   'MOSDMap',
   {
     fsid: uuidCodec,
@@ -43,10 +43,10 @@ export const osdMap = message(
   },
   { head: 4, compat: 3 }
 )
-export type MOSDMap = Message<typeof osdMap>
+export type MOSDMap = MessageValue<typeof MOSDMap>
 
 /** MMonGetOSDMap: requests past osdmap epochs. The reply is an MOSDMap that does not carry the request's tid. */
-export const monGetOSDMap = message('MMonGetOSDMap', {
+export const MMonGetOSDMap = message('MMonGetOSDMap', {
   version: paxosVersion,
   /** First epoch of the requested full maps. To request no full maps, set this field and `fullLast` to 0. */
   fullFirst: u32,
@@ -55,26 +55,26 @@ export const monGetOSDMap = message('MMonGetOSDMap', {
   incFirst: u32,
   incLast: u32
 })
-export type MMonGetOSDMap = Message<typeof monGetOSDMap>
+export type MMonGetOSDMap = MessageValue<typeof MMonGetOSDMap>
 
 /** MFSMap: carries the fsmap, which lists every CephFS file system and its MDS daemons. */
-export const fsMap = message('MFSMap', {
+export const MFSMap = message('MFSMap', {
   epoch: u32,
   /** Encoded FSMap. Decoded as a view of the front buffer. */
   fsmap: lastMap
 })
-export type MFSMap = Message<typeof fsMap>
+export type MFSMap = MessageValue<typeof MFSMap>
 
 /** MFSMapUser: carries the reduced fsmap for clients, with only the names and IDs of the file systems. */
-export const fsMapUser = message('MFSMapUser', {
+export const MFSMapUser = message('MFSMapUser', {
   epoch: u32,
   /** Encoded FSMapUser. Decoded as a view of the front buffer. */
   fsmap: lastMap
 })
-export type MFSMapUser = Message<typeof fsMapUser>
+export type MFSMapUser = MessageValue<typeof MFSMapUser>
 
 /** MMDSMap: carries the mdsmap of one file system. */
-export const mdsMap = message(
+export const MMDSMap = message(
   'MMDSMap',
   {
     fsid: uuidCodec,
@@ -86,27 +86,27 @@ export const mdsMap = message(
   },
   { head: 2 }
 )
-export type MMDSMap = Message<typeof mdsMap>
+export type MMDSMap = MessageValue<typeof MMDSMap>
 
 /** MMgrMap: carries the mgrmap, which names the active manager and the enabled modules. */
-export const mgrMap = message('MMgrMap', {
+export const MMgrMap = message('MMgrMap', {
   /** Encoded MgrMap. Decoded as a view of the front buffer. */
   map: lastMap
 })
-export type MMgrMap = Message<typeof mgrMap>
+export type MMgrMap = MessageValue<typeof MMgrMap>
 
 /** MMgrDigest: monitor status and cluster health for managers, sent to subscribers of `mgrdigest` every few seconds. */
-export const mgrDigest = message('MMgrDigest', {
+export const MMgrDigest = message('MMgrDigest', {
   /** Monitor status as JSON. Decoded as a view of the front buffer. */
   monStatusJson: blob,
   /** Cluster health as JSON. Decoded as a view of the front buffer. */
   healthJson: blob
 })
-export type MMgrDigest = Message<typeof mgrDigest>
+export type MMgrDigest = MessageValue<typeof MMgrDigest>
 
 /** MServiceMap: carries the servicemap, which lists gateways and other registered service daemons. */
-export const serviceMap = message('MServiceMap', {
+export const MServiceMap = message('MServiceMap', {
   /** Encoded ServiceMap. Decoded as a view of the front buffer. */
   serviceMap: lastMap
 })
-export type MServiceMap = Message<typeof serviceMap>
+export type MServiceMap = MessageValue<typeof MServiceMap>

@@ -1,5 +1,5 @@
 /*
-  Messages between CephFS clients and metadata servers. This file is the entry point `@cephwire/messages/mds`, which is
+  Messages between CephFS clients and metadata servers. This file is the entry point `@cephwire/messages/internal/mds`, which is
   separate so that programs that do not use CephFS do not load these tables.
 */
 import { clientCapRelease, clientCaps, clientLease, clientQuota } from './mds/caps.js'

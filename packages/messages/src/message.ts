@@ -29,8 +29,8 @@ export interface MessageCodec<T, Name extends string = string> {
   readonly decode: (r: Reader, version?: number) => T
 }
 
-/** The value type of a message codec, as in `type MPing = Message<typeof ping>`. */
-export type Message<C extends { readonly decode: (...args: never) => unknown }> = ReturnType<C['decode']>
+/** The value type of a message codec, as in `type MPing = MessageValue<typeof MPing>`. */
+export type MessageValue<C extends { readonly decode: (...args: never) => unknown }> = ReturnType<C['decode']>
 
 /** Ceph's class name for a message type. */
 type MessageName = `M${keyof typeof MessageType}`

@@ -4,10 +4,10 @@
 */
 import { blob, list, map, optional, record, since, string, text, u32, u64, u8, versioned } from '@cephwire/codec/struct'
 import { message } from './message.js'
-import type { Message } from './message.js'
+import type { MessageValue } from './message.js'
 
 /** MMgrOpen: opens a session with a manager, which replies with MMgrConfigure. */
-export const mgrOpen = message(
+export const MMgrOpen = message(
   'MMgrOpen',
   {
     /** Daemon ID, such as `0` for osd.0. */
@@ -27,13 +27,13 @@ export const mgrOpen = message(
   },
   { head: 3 }
 )
-export type MMgrOpen = Message<typeof mgrOpen>
+export type MMgrOpen = MessageValue<typeof MMgrOpen>
 
 /**
  * MMgrConfigure: sets the report interval and the perf counter threshold. Later versions add queries for OSDs and MDS
  * daemons.
  */
-export const mgrConfigure = message(
+export const MMgrConfigure = message(
   'MMgrConfigure',
   {
     /** Interval between MMgrReport messages in seconds; 0 disables reports. */
@@ -43,7 +43,7 @@ export const mgrConfigure = message(
   },
   { head: 2 }
 )
-export type MMgrConfigure = Message<typeof mgrConfigure>
+export type MMgrConfigure = MessageValue<typeof MMgrConfigure>
 
 /** PerfCounterType: the schema of a perf counter, declared before its first value is reported. */
 const perfCounterType = versioned(
@@ -67,7 +67,7 @@ const daemonHealthMetric = versioned({ v: 1, compat: 1 }, { type: u8, value: u64
  * MMgrReport: reports perf counters and status to the manager. Later versions add query results of OSDs and MDS
  * daemons.
  */
-export const mgrReport = message(
+export const MMgrReport = message(
   'MMgrReport',
   {
     daemonName: string,
@@ -86,8 +86,8 @@ export const mgrReport = message(
   },
   { head: 6 }
 )
-export type MMgrReport = Message<typeof mgrReport>
+export type MMgrReport = MessageValue<typeof MMgrReport>
 
 /** MMgrClose: unregisters a service daemon. The manager echoes the message as its acknowledgement. */
-export const mgrClose = message('MMgrClose', { daemonName: string, serviceName: string })
-export type MMgrClose = Message<typeof mgrClose>
+export const MMgrClose = message('MMgrClose', { daemonName: string, serviceName: string })
+export type MMgrClose = MessageValue<typeof MMgrClose>

@@ -31,7 +31,7 @@ import { hobjectCodec } from './hobject.js'
 import { message } from './message.js'
 import { eversionCodec, osdReqidCodec } from './op-ids.js'
 import { cUnion } from './wire-types.js'
-import type { Message } from './message.js'
+import type { MessageValue } from './message.js'
 import type { Irregular, Value } from '@cephwire/codec/struct'
 
 /** `spg_t`: a PG ID and, in an erasure-coded pool, the shard. */
@@ -123,7 +123,7 @@ const notBefore =
  * This codec always writes 0 for both `client_inc` and the reqid's `inc`, because an OSD fails an assertion if they
  * differ.
  */
-export const osdOp = message(
+export const MOSDOp = message(
   'MOSDOp',
   {
     pgid: shardedPg,
@@ -153,7 +153,7 @@ export const osdOp = message(
   },
   { head: 8, compat: 3, irregular: notBefore(8, 'pgid') }
 )
-export type MOSDOp = Message<typeof osdOp>
+export type MOSDOp = MessageValue<typeof MOSDOp>
 
 const redirect = versioned(
   { v: 1, compat: 1 },
@@ -189,7 +189,7 @@ const replyFields = {
 }
 
 /** MOSDOpReply: the reply to MOSDOp. */
-export const osdOpReply = message('MOSDOpReply', replyFields, {
+export const MOSDOpReply = message('MOSDOpReply', replyFields, {
   head: 8,
   compat: 2,
   irregular: version => ({
@@ -202,10 +202,10 @@ export const osdOpReply = message('MOSDOpReply', replyFields, {
     }
   })
 })
-export type MOSDOpReply = Message<typeof osdOpReply>
+export type MOSDOpReply = MessageValue<typeof MOSDOpReply>
 
 /** MOSDBackoff: blocks or unblocks a client's operations on a range of objects. The client acknowledges a block. */
-export const osdBackoff = message('MOSDBackoff', {
+export const MOSDBackoff = message('MOSDBackoff', {
   pgid: shardedPg,
   mapEpoch: u32,
   /** Backoff operation: 1 block, 2 acknowledge block, 3 unblock. */
@@ -215,12 +215,12 @@ export const osdBackoff = message('MOSDBackoff', {
   /** End of the object range: exclusive, unless it equals `begin`. */
   end: hobjectCodec
 })
-export type MOSDBackoff = Message<typeof osdBackoff>
+export type MOSDBackoff = MessageValue<typeof MOSDBackoff>
 
 /**
  * MWatchNotify: an event for a watcher or a notifier. For a notifier, the data section carries the watchers' replies.
  */
-export const watchNotify = message(
+export const MWatchNotify = message(
   'MWatchNotify',
   {
     version: like(u8, { zero: 1 }),
@@ -240,4 +240,4 @@ export const watchNotify = message(
   },
   { head: 3 }
 )
-export type MWatchNotify = Message<typeof watchNotify>
+export type MWatchNotify = MessageValue<typeof MWatchNotify>

@@ -8,22 +8,28 @@ import * as session from './session.js'
 import type { ReaderLimits } from '@cephwire/codec'
 import type { DecodedOf, EncodedMessage } from './message.js'
 
-/** All exports of the message modules: codecs and constants. */
-type Declared = typeof session & typeof commands & typeof cluster & typeof maps & typeof mgr & typeof osd
-type CodecOf = Extract<Declared[keyof Declared], { readonly headVersion: number }>
+/** The codec of any supported message type. */
+export type KnownMessageCodec = typeof session &
+  typeof commands &
+  typeof cluster &
+  typeof maps &
+  typeof mgr &
+  typeof osd extends infer Exports
+  ? Extract<Exports[keyof Exports], { readonly headVersion: number }>
+  : never
 
 /** The codecs of all supported message types. */
-export const messageCodecs: readonly CodecOf[] = [session, commands, cluster, maps, mgr, osd]
+export const messageCodecs: readonly KnownMessageCodec[] = [session, commands, cluster, maps, mgr, osd]
   .flatMap((file): unknown[] => Object.values(file))
-  .filter((value): value is CodecOf => typeof value === 'object' && value !== null && 'headVersion' in value)
+  .filter((value): value is KnownMessageCodec => typeof value === 'object' && value !== null && 'headVersion' in value)
 
 /** A decoded message of any supported type, discriminated by `name`. */
-export type DecodedMessage = DecodedOf<CodecOf>
+export type DecodedMessage = DecodedOf<KnownMessageCodec>
 
-const byType: ReadonlyMap<number, CodecOf> = new Map(messageCodecs.map(codec => [codec.type, codec]))
+const byType: ReadonlyMap<number, KnownMessageCodec> = new Map(messageCodecs.map(codec => [codec.type, codec]))
 
 /** Returns the codec for a message type number, or undefined if the type is not supported. */
-export function messageCodec(type: number): CodecOf | undefined {
+export function messageCodec(type: number): KnownMessageCodec | undefined {
   return byType.get(type)
 }
 
@@ -31,7 +37,7 @@ const decodeByType = createDecoder(messageCodecs)
 
 /**
  * Decodes a message with the codec for its type. Returns undefined if the type is not supported, and for the messages of
- * CephFS, which `decodeMdsMessage()` of `@cephwire/messages/mds` decodes.
+ * CephFS.
  * @throws IncompatibleVersionError if `header.compat_version` is newer than the codec
  * @throws CodecError if the front is malformed
  */

@@ -22,11 +22,11 @@ import {
 } from '@cephwire/codec/struct'
 import { message } from './message.js'
 import { paxosVersion } from './paxos.js'
-import type { Message } from './message.js'
+import type { MessageValue } from './message.js'
 import type { Value, WireType } from '@cephwire/codec/struct'
 
 /** MAuth: one round of authentication on msgr1, or a ticket renewal on msgr2. */
-export const auth = message('MAuth', {
+export const MAuth = message('MAuth', {
   version: paxosVersion,
   /**
    * Auth protocol (`CEPH_AUTH_*`). 0 in the first msgr1 message, whose payload lists the protocols that the client
@@ -40,10 +40,10 @@ export const auth = message('MAuth', {
    */
   monmapEpoch: trailing(u32)
 })
-export type MAuth = Message<typeof auth>
+export type MAuth = MessageValue<typeof MAuth>
 
 /** MAuthReply: the reply to MAuth. */
-export const authReply = message('MAuthReply', {
+export const MAuthReply = message('MAuthReply', {
   /** Auth protocol (`CEPH_AUTH_*`). */
   protocol: u32,
   /** 0 or a negative Linux errno. */
@@ -53,18 +53,18 @@ export const authReply = message('MAuthReply', {
   resultBl: blob,
   resultMsg: text
 })
-export type MAuthReply = Message<typeof authReply>
+export type MAuthReply = MessageValue<typeof MAuthReply>
 
 /** MMonGetMap: requests the monmap. The reply is MMonMap. */
-export const monGetMap = message('MMonGetMap', {})
+export const MMonGetMap = message('MMonGetMap', {})
 export type MMonGetMap = Readonly<Record<string, never>>
 
 /** MMonMap: carries the monmap. */
-export const monMap = message('MMonMap', {
+export const MMonMap = message('MMonMap', {
   /** MonMap, encoded for the receiver's features. Decoded as a view of the front buffer. */
   monmapBl: named('monmapbl', blob)
 })
-export type MMonMap = Message<typeof monMap>
+export type MMonMap = MessageValue<typeof MMonMap>
 
 /** Subscription flags (`CEPH_SUBSCRIBE_*` in src/include/ceph_fs.h). */
 export const SubscribeFlag = { Onetime: 1 } as const
@@ -90,7 +90,7 @@ const monSubscribeItemOld: WireType<MonSubscribeItem> = convert(
 )
 
 /** MMonSubscribe: subscribes to updates of maps, configuration or logs. */
-export const monSubscribe = message(
+export const MMonSubscribe = message(
   'MMonSubscribe',
   {
     /** Subscriptions by name, such as `monmap`, `osdmap` or `config`. */
@@ -100,27 +100,27 @@ export const monSubscribe = message(
   },
   { head: 3 }
 )
-export type MMonSubscribe = Message<typeof monSubscribe>
+export type MMonSubscribe = MessageValue<typeof MMonSubscribe>
 
 /** MMonSubscribeAck: the reply to MMonSubscribe, sent only to clients without the MON_STATEFUL_SUB feature. */
-export const monSubscribeAck = message('MMonSubscribeAck', {
+export const MMonSubscribeAck = message('MMonSubscribeAck', {
   /** Seconds after which the client must renew its subscriptions. */
   interval: u32,
   fsid: uuidCodec
 })
-export type MMonSubscribeAck = Message<typeof monSubscribeAck>
+export type MMonSubscribeAck = MessageValue<typeof MMonSubscribeAck>
 
 /** MMonGetVersion: requests the latest and oldest available versions of a map. */
-export const monGetVersion = message('MMonGetVersion', {
+export const MMonGetVersion = message('MMonGetVersion', {
   /** Request ID, echoed in the reply. */
   handle: u64,
   /** Map name: `monmap`, `osdmap`, `mdsmap` or `fsmap`. Monitors never reply to other names. */
   what: string
 })
-export type MMonGetVersion = Message<typeof monGetVersion>
+export type MMonGetVersion = MessageValue<typeof MMonGetVersion>
 
 /** MMonGetVersionReply: the reply to MMonGetVersion. */
-export const monGetVersionReply = message(
+export const MMonGetVersionReply = message(
   'MMonGetVersionReply',
   {
     /** The `handle` of the request. */
@@ -132,7 +132,7 @@ export const monGetVersionReply = message(
   },
   { head: 2, compat: 2 }
 )
-export type MMonGetVersionReply = Message<typeof monGetVersionReply>
+export type MMonGetVersionReply = MessageValue<typeof MMonGetVersionReply>
 
 /**
  * Codec for the payload of MPing. Only a reply contains a string: the front of a request is empty, without even a
@@ -146,8 +146,8 @@ const pingText: WireType<string, string> = {
 }
 
 /** MPing: requests a monitor's status. Monitors reply without a session, even when out of quorum. */
-export const ping = message('MPing', {
+export const MPing = message('MPing', {
   /** Empty in a request; JSON with `health` and `mon_status` in a reply. */
   text: pingText
 })
-export type MPing = Message<typeof ping>
+export type MPing = MessageValue<typeof MPing>

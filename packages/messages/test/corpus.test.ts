@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { CodecError, encode } from '@cephwire/codec'
-import { everyTruncation, toHex } from '@cephwire/codec/testing'
+import { everyTruncation, toHex } from '@cephwire/codec/internal/testing'
 import { decodeFront, messageCodecs } from '@cephwire/messages'
 import { describeWithCorpus } from '@cephwire/tools/needs'
 import { expect } from 'chai'

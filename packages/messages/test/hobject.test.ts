@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { compareHObjects, FIRST_HOBJECT } from '@cephwire/messages/osd-ops'
-import type { HObject } from '@cephwire/messages/osd-ops'
+import { compareHObjects, FIRST_HOBJECT } from '@cephwire/messages/internal/osd-ops'
+import type { HObject } from '@cephwire/messages/internal/osd-ops'
 
 describe('compareHObjects()', () => {
   const object = (oid: string, hash: number, more: Partial<HObject> = {}): HObject => {

@@ -1,4 +1,4 @@
-import { fromHex, laterRelease } from '@cephwire/codec/testing'
+import { fromHex, laterRelease } from '@cephwire/codec/internal/testing'
 import { decodeFront, messageCodecs } from '@cephwire/messages'
 import { expect } from 'chai'
 import { samples } from './samples/index.js'

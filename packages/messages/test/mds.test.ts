@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { CodecError, decode, encode, IncompatibleVersionError, LimitError, Writer } from '@cephwire/codec'
-import { fromHex, laterRelease, toHex } from '@cephwire/codec/testing'
+import { fromHex, laterRelease, toHex } from '@cephwire/codec/internal/testing'
 import { decodeFront, encodeMessage, MessageType } from '@cephwire/messages'
-import * as mds from '@cephwire/messages/mds'
-import { NO_SNAP } from '@cephwire/messages/osd-ops'
+import * as mds from '@cephwire/messages/internal/mds'
+import { NO_SNAP } from '@cephwire/messages/internal/osd-ops'
 import { expect } from 'chai'
 import type { EncodedMessage, MessageCodec } from '@cephwire/messages'
 

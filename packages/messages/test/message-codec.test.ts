@@ -1,11 +1,11 @@
 import { IncompatibleVersionError, TruncatedError } from '@cephwire/codec'
-import { fromHex, toHex } from '@cephwire/codec/testing'
-import { decodeFront, encodeMessage, monGetVersion, monMap } from '@cephwire/messages'
+import { fromHex, toHex } from '@cephwire/codec/internal/testing'
+import { decodeFront, encodeMessage, MMonGetVersion, MMonMap } from '@cephwire/messages'
 import { expect } from 'chai'
 
 describe('encodeMessage()', () => {
   it('encodeMessage() returns the message type, the version, the compat version and the front section', () => {
-    const { front, ...header } = encodeMessage(monMap, { monmapBl: Uint8Array.of(1) })
+    const { front, ...header } = encodeMessage(MMonMap, { monmapBl: Uint8Array.of(1) })
     expect(header).to.deep.equal({ type: 4, version: 1, compatVersion: 1 })
     expect(toHex(front)).to.equal('0100000001')
   })
@@ -14,21 +14,21 @@ describe('encodeMessage()', () => {
 describe('decodeFront()', () => {
   it('decodeFront() skips bytes after the last known field', () => {
     const front = fromHex('01000000 01 ffff')
-    expect(decodeFront(monMap, { version: 2, compatVersion: 1, front })).to.deep.equal({ monmapBl: Uint8Array.of(1) })
+    expect(decodeFront(MMonMap, { version: 2, compatVersion: 1, front })).to.deep.equal({ monmapBl: Uint8Array.of(1) })
   })
 
   it('decodeFront() throws IncompatibleVersionError if compat_version is newer than the codec', () => {
-    const read = (): unknown => decodeFront(monMap, { version: 3, compatVersion: 2, front: fromHex('00000000') })
+    const read = (): unknown => decodeFront(MMonMap, { version: 3, compatVersion: 2, front: fromHex('00000000') })
     expect(read).to.throw(IncompatibleVersionError).that.includes({ structV: 3, structCompat: 2, supported: 1 })
   })
 
   it('decodeFront() accepts a compat_version of 0', () => {
     const front = fromHex('00000000')
-    expect(decodeFront(monMap, { version: 1, compatVersion: 0, front }).monmapBl).to.have.lengthOf(0)
+    expect(decodeFront(MMonMap, { version: 1, compatVersion: 0, front }).monmapBl).to.have.lengthOf(0)
   })
 
   it('an error from decodeFront() names the message and the failing field', () => {
-    const read = (): unknown => decodeFront(monGetVersion, { version: 1, compatVersion: 1, front: new Uint8Array(9) })
+    const read = (): unknown => decodeFront(MMonGetVersion, { version: 1, compatVersion: 1, front: new Uint8Array(9) })
     expect(read)
       .to.throw(TruncatedError)
       .that.deep.includes({ path: ['MMonGetVersion', 'what'] })
@@ -36,7 +36,7 @@ describe('decodeFront()', () => {
 
   it('decodeFront() enforces the given reader limits', () => {
     const front = fromHex('02000000 0102')
-    const read = (): unknown => decodeFront(monMap, { version: 1, compatVersion: 1, front }, { maxBlobBytes: 1 })
+    const read = (): unknown => decodeFront(MMonMap, { version: 1, compatVersion: 1, front }, { maxBlobBytes: 1 })
     expect(read).to.throw('over the limit of 1')
   })
 })

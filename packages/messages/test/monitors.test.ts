@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { encode } from '@cephwire/codec'
-import { fromHex, toHex } from '@cephwire/codec/testing'
+import { fromHex, toHex } from '@cephwire/codec/internal/testing'
 import { decodeFront, messageCodecs } from '@cephwire/messages'
 import { expect } from 'chai'
 import type { MessageCodec } from '@cephwire/messages'

@@ -1,5 +1,5 @@
 import { CodecError } from '@cephwire/codec'
-import { createRandom, fromHex } from '@cephwire/codec/testing'
+import { createRandom, fromHex } from '@cephwire/codec/internal/testing'
 import { decodeFront } from '@cephwire/messages'
 import { SEED, sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'

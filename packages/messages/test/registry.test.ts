@@ -1,12 +1,13 @@
 import { CodecError } from '@cephwire/codec'
-import { fromHex } from '@cephwire/codec/testing'
-import { decodeMessage, messageCodec, messageCodecs, messageTypeName, monSubscribe } from '@cephwire/messages'
+import { fromHex } from '@cephwire/codec/internal/testing'
+import { decodeMessage, messageCodecs, messageTypeName, MMonSubscribe } from '@cephwire/messages'
+import { messageCodec } from '@cephwire/messages/internal'
 import { expect } from 'chai'
 import { samples } from './samples/index.js'
 
 describe('messageCodec()', () => {
   it('messageCodec() returns the codec for a message type', () => {
-    expect(messageCodec(15)).to.equal(monSubscribe)
+    expect(messageCodec(15)).to.equal(MMonSubscribe)
   })
 
   it('messageCodec() returns undefined for an unsupported type', () => {

@@ -1,5 +1,5 @@
 import { CodecError } from '@cephwire/codec'
-import { everyTruncation, fromHex, toHex } from '@cephwire/codec/testing'
+import { everyTruncation, fromHex, toHex } from '@cephwire/codec/internal/testing'
 import { decodeFront, encodeMessage, messageCodecs } from '@cephwire/messages'
 import { sharedMutable } from '@cephwire/tools/api-rules'
 import { expect } from 'chai'

@@ -1,6 +1,6 @@
 import { tagName } from './constants.js'
 import { frameTitle } from './errors.js'
-import type { Clock } from '@cephwire/internal'
+import type { Clock } from './clock.js'
 import type { ErrorContext, FrameDirection, FrameRecord } from './errors.js'
 
 /** Pseudo-tags for untagged handshake data. They lie outside the one-byte range of real tags. */

@@ -6,7 +6,7 @@ import { utimeFromMillis } from '@cephwire/codec'
 import { abortable, setDeadline, withDefaults } from '@cephwire/internal'
 import { ConnectionFaultError } from './errors.js'
 import type { Utime } from '@cephwire/codec'
-import type { Clock } from '@cephwire/internal'
+import type { Clock } from './clock.js'
 import type { ErrorContext } from './errors.js'
 
 interface Ping {

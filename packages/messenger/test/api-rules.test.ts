@@ -1,5 +1,6 @@
 import { EntityType, parseEntityAddr } from '@cephwire/codec'
-import { connect, ConMode, createSystemClock, createTcpDial, openLosslessSession } from '@cephwire/messenger'
+import { createSystemClock } from '@cephwire/internal'
+import { connect, ConMode, createTcpDial, openLosslessSession } from '@cephwire/messenger'
 import { accept } from '@cephwire/messenger/accept'
 import { itReadsArgumentsAtTheCall } from '@cephwire/tools/api-rules'
 import { expect } from 'chai'

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { EntityType, parseEntityAddr } from '@cephwire/codec'
-import { createRandom } from '@cephwire/codec/testing'
+import { createRandom } from '@cephwire/codec/internal/testing'
 import { ConMode, connect, socketTransport } from '@cephwire/messenger'
 import { accept } from '@cephwire/messenger/accept'
 import { expect } from 'chai'

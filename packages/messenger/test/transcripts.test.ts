@@ -1,6 +1,6 @@
 import { seeds, sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
-import { createRandom, toHex } from '@cephwire/codec/testing'
+import { createRandom, toHex } from '@cephwire/codec/internal/testing'
 import { ConnectionFaultError } from '@cephwire/messenger'
 import { formatTranscript, parseTranscript } from '@cephwire/messenger/testing'
 import type { Transcript } from '@cephwire/messenger/testing'

@@ -1,5 +1,5 @@
-import { ConMode, createSystemClock, createTcpDial, systemClock } from '@cephwire/messenger'
-import { copyOptions, onAbort, ProcessHold, readOptions, withDefaults } from '@cephwire/internal'
+import { createSystemClock, copyOptions, onAbort, ProcessHold, readOptions, withDefaults } from '@cephwire/internal'
+import { ConMode, createTcpDial, systemClock } from '@cephwire/messenger'
 import { withTimeout } from './abort.js'
 import { checkString } from './call-options.js'
 import { MonClient } from './client.js'

@@ -40,5 +40,5 @@ export interface ClientContext {
    */
   loadMonConfig(signal: AbortSignal): Promise<void>
   /** Asks the monitors for the epoch of their newest osdmap. Only the signal limits the wait. */
-  newestOsdMapEpoch(signal: AbortSignal): Promise<bigint>
+  newestOsdMapEpoch(signal: AbortSignal): Promise<number>
 }

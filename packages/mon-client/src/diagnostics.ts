@@ -1,6 +1,6 @@
 import { channel } from 'node:diagnostics_channel'
 import type { MonSubscribeItem } from '@cephwire/messages'
-import type { ConMode, Established, Message } from '@cephwire/messenger'
+import type { ConMode, Protocol, Message } from '@cephwire/messenger'
 
 /** The monitor, protocol and connection mode of the current session. */
 export interface SessionInfo {
@@ -8,7 +8,7 @@ export interface SessionInfo {
   readonly monitor: string
   /** Address of the monitor, such as `v2:10.0.0.1:3300/0`. */
   readonly addr: string
-  readonly protocol: Established['protocol']
+  readonly protocol: Protocol
   readonly conMode: ConMode
   /**
    * Round-trip time of the last acknowledged keepalive in milliseconds; undefined until a keepalive has been

@@ -30,7 +30,7 @@ export const logOptions = {
 } as const satisfies OptionKinds<ClusterLogOptions>
 export const blocklistOptions = {
   ...waitOptions,
-  expire: 'number',
+  expireSeconds: 'number',
   range: 'boolean'
 } as const satisfies OptionKinds<BlocklistAddOptions>
 const connectionOptions = {

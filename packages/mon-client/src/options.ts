@@ -1,5 +1,6 @@
 import { optionError, withDefaults, wrongOption } from '@cephwire/internal'
-import { CephError, parseUuid, redactKeys } from '@cephwire/codec'
+import { CephError, parseUuid } from '@cephwire/codec'
+import { redactKeys } from '@cephwire/codec/internal'
 import { defaultMessengerLimits } from '@cephwire/messenger'
 import { settingError } from './errors.js'
 import type { OptionKinds, WrongOption } from '@cephwire/internal'

@@ -1,13 +1,12 @@
-import { authNone } from '@cephwire/auth'
 import { systemClock } from '@cephwire/messenger'
 import * as api from '@cephwire/mon-client'
+import * as internal from '@cephwire/mon-client/internal'
 import { CommandFlag, createTestCluster } from '@cephwire/test-monitor'
 import { itFollowsTheApiRules } from '@cephwire/tools/api-rules'
 import { expect } from 'chai'
 import { rejection } from './support/canary.js'
-import { FakeConnection } from './support/fake-connection.js'
 import type { Clock } from '@cephwire/messenger'
-import type { MonClient, MonClientOptions, PoolOps, ResolvedConfig, Watch } from '@cephwire/mon-client'
+import type { MonClient, MonClientOptions, PoolOps, ResolvedConfig, MonWatch } from '@cephwire/mon-client'
 import type { TestCluster } from '@cephwire/test-monitor'
 import type { MethodEntry, NestedOption } from '@cephwire/tools/api-rules'
 
@@ -90,8 +89,8 @@ describe('the API conventions in @cephwire/mon-client', () => {
     return timing
   }
 
-  const plain = (call: MethodEntry<typeof api>['call']): MethodEntry<typeof api> => ({ call, options: 'none' })
-  itFollowsTheApiRules({
+  const plain = <T>(call: MethodEntry<T>['call']): MethodEntry<T> => ({ call, options: 'none' })
+  itFollowsTheApiRules<typeof api>({
     name: 'mon-client',
     subject: () => api,
     members: {
@@ -115,6 +114,18 @@ describe('the API conventions in @cephwire/mon-client', () => {
         call: ({ pingMonitor }, options) => pingMonitor('a', { ...connection, ...options }),
         nested: { ...connectOptions, limits: { passedTo: 'connect()' } }
       },
+      custom: plain(({ custom }) => client.command(custom({ prefix: 'log', logtext: ['text'] }))),
+      errnoName: plain(({ errnoName }) => errnoName(2)),
+      errnoNumber: plain(({ errnoNumber }) => errnoNumber('ENOENT')),
+      errnoText: plain(({ errnoText }) => errnoText(2)),
+      stringifyJson: plain(({ stringifyJson }) => stringifyJson(client.monmap))
+    }
+  })
+
+  itFollowsTheApiRules<typeof internal>({
+    name: 'mon-client/internal',
+    subject: () => internal,
+    members: {
       inheritOptions: {
         call: ({ inheritOptions }, options) => inheritOptions(client, options),
         options: 'checked',
@@ -129,22 +140,18 @@ describe('the API conventions in @cephwire/mon-client', () => {
         call: ({ parseCephArgs }, options) => parseCephArgs(['--debug_ms', '1', '--id', 'a'], options),
         options: 'checked'
       },
-      authenticateLegacy: { exempt: 'it needs a scripted monitor, and its options are tested below' },
-      loadCredentials: { ...plain(({ loadCredentials }) => loadCredentials(config)), wire: ['key'] },
+      loadCredentials: { ...plain<typeof internal>(({ loadCredentials }) => loadCredentials(config)), wire: ['key'] },
       loadOptionTable: plain(({ loadOptionTable }) => loadOptionTable()),
       parseCephConf: plain(({ parseCephConf }) => parseCephConf('[global]\n', 'ceph.conf')),
       splitCephArgs: plain(({ splitCephArgs }) => splitCephArgs('--id a')),
-      custom: plain(({ custom }) => client.command(custom({ prefix: 'log', logtext: ['text'] }))),
-      errnoName: plain(({ errnoName }) => errnoName(2)),
-      errnoNumber: plain(({ errnoNumber }) => errnoNumber('ENOENT')),
-      errnoText: plain(({ errnoText }) => errnoText(2)),
-      stringifyJson: plain(({ stringifyJson }) => stringifyJson(client.monmap))
+      connectToMds: { exempt: 'it is tested as a member of MonClient' },
+      unsupportedOptionError: { exempt: 'it returns an error' }
     }
   })
 
-  itFollowsTheApiRules<api.CephConf>({
+  itFollowsTheApiRules<internal.CephConf>({
     name: 'CephConf',
-    subject: () => api.parseCephConf('[global]\nfsid = x\n', 'ceph.conf'),
+    subject: () => internal.parseCephConf('[global]\nfsid = x\n', 'ceph.conf'),
     members: {
       file: 'property',
       sections: 'property',
@@ -166,14 +173,6 @@ describe('the API conventions in @cephwire/mon-client', () => {
       toString: { call: (reply: api.CommandReply) => reply.toString(), options: 'none' as const },
       json: { call: reply => reply.json(), options: 'none' }
     }
-  })
-
-  it('authenticateLegacy() rejects an unknown option with a TypeError', async () => {
-    const fake = new FakeConnection()
-    const options = { maxEarly: 1, monmapEpoch: 0, onphase: () => undefined }
-    const authenticator = authNone({ entity: { type: 8, id: 'admin' } })
-    const error = await rejection(api.authenticateLegacy(fake.asConnection, fake, authenticator, options), TypeError)
-    expect(error.message).to.include('did you mean onPhase?')
   })
 
   itFollowsTheApiRules<MonClient>({
@@ -232,7 +231,7 @@ describe('the API conventions in @cephwire/mon-client', () => {
         nested: { limits: { passedTo: 'connectTo()' }, keepalive: { passedTo: 'connectTo()' } },
         // The test cluster has no MDS, so a call with valid options ends at the missing address.
         call: (mon, options) =>
-          mon.connectToMds({ name: 'a', addrs: [] }, options).catch((error: unknown) => {
+          internal.connectToMds(mon, { name: 'a', addrs: [] }, options).catch((error: unknown) => {
             if (!(error instanceof api.ConfigError)) throw error
           })
       },
@@ -292,7 +291,7 @@ describe('the API conventions in @cephwire/mon-client', () => {
       },
       removeSelfManagedSnapshot: {
         async call(pools, options) {
-          const { snapid } = await pools.createSelfManagedSnapshot('images')
+          const { id: snapid } = await pools.createSelfManagedSnapshot('images')
           return pools.removeSelfManagedSnapshot('images', snapid, options)
         },
         refused: ['ENOENT', pools => pools.removeSelfManagedSnapshot('missing', 1n)]
@@ -300,8 +299,12 @@ describe('the API conventions in @cephwire/mon-client', () => {
     }
   })
 
-  const map = (call: MethodEntry<Watch>['call']): MethodEntry<Watch> => ({ call, bytes: true, wire: ['map', 'diff'] })
-  const watchers: Record<keyof Watch, MethodEntry<Watch>> = {
+  const map = (call: MethodEntry<MonWatch>['call']): MethodEntry<MonWatch> => ({
+    call,
+    bytes: true,
+    wire: ['map', 'diff']
+  })
+  const watchers: Record<keyof MonWatch, MethodEntry<MonWatch>> = {
     monmap: map((watch, options) => watch.monmap(options)),
     osdmap: map((watch, options) => watch.osdmap(options)),
     mgrmap: map((watch, options) => watch.mgrmap(options)),

@@ -4,14 +4,14 @@ import { createMonMap, monMapCodec } from '@cephwire/maps'
 import {
   decodeFront,
   encodeMessage,
-  monCommand,
-  monGetVersion,
-  monGetVersionReply,
-  monMap,
-  ping,
-  serviceMap,
-  statfs,
-  statfsReply
+  MMonCommand,
+  MMonGetVersion,
+  MMonGetVersionReply,
+  MMonMap,
+  MPing,
+  MServiceMap,
+  MStatfs,
+  MStatfsReply
 } from '@cephwire/messages'
 import { expect } from 'chai'
 import { MonClientClosedError, MonSessionError, MonTimeoutError } from '../src/errors.js'
@@ -27,7 +27,7 @@ const unknown = (type: number): OutgoingMessage => ({ type, front: new Uint8Arra
 
 /** Returns an MServiceMap whose map is truncated after the epoch field. */
 const serviceMapOf = (epoch: number): OutgoingMessage =>
-  encodeMessage(serviceMap, { serviceMap: Uint8Array.of(1, 1, 4, 0, 0, 0, epoch, 0, 0, 0) })
+  encodeMessage(MServiceMap, { serviceMap: Uint8Array.of(1, 1, 4, 0, 0, 0, epoch, 0, 0, 0) })
 
 /** Returns an iterator's next value, or undefined if it has ended. */
 async function taken<T>(iterator: AsyncIterator<T>): Promise<T | undefined> {
@@ -129,7 +129,7 @@ describe('MonClient with fake monitors', () => {
     expect(fake.tried).to.deep.equal(['v1:6789'])
     const causes = losses()
     fake.monmap = mapOf(2, ['v2:10.0.0.1:3300/0', v1])
-    await fake.receive(encodeMessage(monMap, { monmapBl: encode(monMapCodec, fake.monmap) }))
+    await fake.receive(encodeMessage(MMonMap, { monmapBl: encode(monMapCodec, fake.monmap) }))
     expect(fake.tried).to.deep.equal(['v1:6789', 'v2:3300'])
     await fake.client.close()
     expect(await causes).to.deep.equal(['The monitor now speaks msgr2'])
@@ -168,8 +168,8 @@ describe('MonClient with fake monitors', () => {
 
   describe('after a cluster reset with the same fsid', () => {
     const versionAnswer = (): OutgoingMessage => {
-      const { tid } = fake.sent(monGetVersion.type).at(-1)!
-      return { ...encodeMessage(monGetVersionReply, { handle: tid!, version: 1n, oldestVersion: 1n }), tid: tid! }
+      const { tid } = fake.sent(MMonGetVersion.type).at(-1)!
+      return { ...encodeMessage(MMonGetVersionReply, { handle: tid!, version: 1n, oldestVersion: 1n }), tid: tid! }
     }
 
     it('after a cluster reset, a watcher continues from a lower epoch with reset: true once the client has ruled out a lagging monitor', async () => {
@@ -242,13 +242,13 @@ describe('MonClient with fake monitors', () => {
     await open()
     expect((await taken(fake.client.watch.monmap()))?.epoch).to.equal(1)
     const raw = await taken(fake.client.watch.raw('monmap'))
-    expect([raw?.version, raw?.message.type]).to.deep.equal([1n, monMap.type])
+    expect([raw?.version, raw?.message.type]).to.deep.equal([1n, MMonMap.type])
   })
 
   it('watch.raw() delivers messages of an unknown type on a dedicated session', async () => {
     await open()
     const next = taken(fake.client.watch.raw('NVMeofGw', { type: 999 }))
-    await fake.receive(ack(fake.sent(monCommand.type)[0]!.tid))
+    await fake.receive(ack(fake.sent(MMonCommand.type)[0]!.tid))
     expect([fake.connections.length, fake.subscribed]).to.deep.equal([2, ['NVMeofGw 0']])
     await fake.receive(unknown(999))
     const raw = await Promise.race([next, settle().then(() => undefined)])
@@ -278,21 +278,21 @@ describe('MonClient with fake monitors', () => {
       await fake.receive(map)
       await watching.return!()
       await fake.receive(map)
-      expect(seen).to.deep.equal([serviceMap.type, serviceMap.type])
+      expect(seen).to.deep.equal([MServiceMap.type, MServiceMap.type])
     })
   })
 
   describe('statfs()', () => {
     const stats = { kb: 3n, kbUsed: 2n, kbAvail: 1n, numObjects: 4n }
     const reply = (): OutgoingMessage => ({
-      ...encodeMessage(statfsReply, { fsid: FSID, version: 1n, ...stats }),
+      ...encodeMessage(MStatfsReply, { fsid: FSID, version: 1n, ...stats }),
       tid: 1n
     })
 
     it('statfs() returns the capacity and usage of the cluster', async () => {
       await open()
       const result = fake.client.statfs()
-      const { fsid, dataPool } = decodeFront(statfs, received(fake.sent(statfs.type)[0]!))
+      const { fsid, dataPool } = decodeFront(MStatfs, received(fake.sent(MStatfs.type)[0]!))
       expect({ fsid, dataPool }).to.deep.equal({ fsid: FSID, dataPool: undefined })
       await fake.receive(reply())
       expect(await result).to.deep.equal({ kb: 3, kbUsed: 2, kbAvail: 1, objects: 4 })
@@ -317,7 +317,7 @@ describe('MonClient with fake monitors', () => {
       ] as const) {
         const waiting = rejection(fake.client.statfs({ ...options, timeout: 100 }), MonTimeoutError)
         await fake.clock.advance(50)
-        await fake.receive(encodeMessage(ping, { text: '{"mon_status":{"name":"a","state":"peon"}}' }))
+        await fake.receive(encodeMessage(MPing, { text: '{"mon_status":{"name":"a","state":"peon"}}' }))
         await fake.clock.advance(2500)
         expect(await waiting).to.include({ reason: 'caps', mayHaveExecuted: false })
         expect((await waiting).hint).to.match(likely)
@@ -350,7 +350,7 @@ describe('MonClient with fake monitors', () => {
   it('a command timeout has mayHaveExecuted: true only if the command was sent', async () => {
     await open()
     const sent = rejection(fake.client.command('osd pause', { timeout: 500 }), MonTimeoutError)
-    expect(fake.sent(monCommand.type)).to.have.lengthOf(1)
+    expect(fake.sent(MMonCommand.type)).to.have.lengthOf(1)
     await fake.clock.advance(500)
     expect(await sent).to.include({ mayHaveExecuted: true, retryable: false, reason: 'stalled' })
     fake.reachable = () => false
@@ -370,9 +370,9 @@ describe('A MonClient that lives long', () => {
     const events: MessageErrorDiagnostics[] = []
     const record = (event: unknown): void => void events.push(event as MessageErrorDiagnostics)
     subscribe('ceph:mon:message:error', record)
-    await fake.receive(unknown(monMap.type))
+    await fake.receive(unknown(MMonMap.type))
     unsubscribe('ceph:mon:message:error', record)
-    expect(events.map(({ type }) => type)).to.deep.equal([monMap.type])
+    expect(events.map(({ type }) => type)).to.deep.equal([MMonMap.type])
     expect(events[0]!.error).to.be.instanceOf(MonSessionError)
   })
 
@@ -403,7 +403,7 @@ describe('A MonClient that lives long', () => {
       // After a reply, a lost session would be blamed on the only request in flight.
       const other = fake.client.command({ prefix: 'fsid' })
       await fake.clock.advance(300)
-      await fake.receive(ack(fake.sent(monCommand.type).at(-1)!.tid))
+      await fake.receive(ack(fake.sent(MMonCommand.type).at(-1)!.tid))
       await other
       fake.connection.alive = false
       for (let i = 0; i < 20 && fake.connections.length === sessions; i++) await fake.clock.advance(100)
@@ -420,7 +420,7 @@ describe('A MonClient that lives long', () => {
     await fake.clock.advance(5000)
     const change = fake.client.command({ prefix: 'config-key set', key: 'k', val: 'v' })
     await settle()
-    expect(fake.sent(monCommand.type)).to.have.lengthOf(1)
+    expect(fake.sent(MMonCommand.type)).to.have.lengthOf(1)
     await fake.receive(ack(1n))
     await change
   })

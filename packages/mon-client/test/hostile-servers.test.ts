@@ -1,6 +1,7 @@
 import { getHeapStatistics } from 'node:v8'
 import { MessengerError } from '@cephwire/messenger'
-import { encodeBanner, encodePreamble } from '@cephwire/messenger/frames'
+import { encodeBanner } from '@cephwire/messenger/frames'
+import { encodePreamble } from '@cephwire/messenger/internal'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { connect, MonHuntError } from '@cephwire/mon-client'
 import { expect } from 'chai'

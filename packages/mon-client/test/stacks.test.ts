@@ -1,4 +1,4 @@
-import { monCommand } from '@cephwire/messages'
+import { MMonCommand } from '@cephwire/messages'
 import { expect } from 'chai'
 import { MonClientClosedError, MonCommandError, MonOutcomeUnknownError, MonTimeoutError } from '../src/errors.js'
 import { ack, FakeClient, settle } from './support/fake-client.js'
@@ -44,7 +44,7 @@ describe('Stack traces of errors', () => {
     expectCallerInStack(
       MonCommandError,
       () => client.command('osd dump'),
-      () => fake.receive(ack(fake.sent(monCommand.type)[0]!.tid, 'no', -1))
+      () => fake.receive(ack(fake.sent(MMonCommand.type)[0]!.tid, 'no', -1))
     ))
 
   it('the stack trace includes the caller after a lost session and after destroy()', async () => {

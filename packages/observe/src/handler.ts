@@ -1,5 +1,5 @@
 import { isIP } from 'node:net'
-import { isError } from '@cephwire/codec'
+import { isError } from '@cephwire/codec/internal'
 import { checkInstance, checkOptions, optionError } from '@cephwire/internal'
 import { EventStreams } from './event-streams.js'
 import { formatMetrics } from './metrics.js'

@@ -1,6 +1,6 @@
 import { formatAuthEntity } from '@cephwire/auth'
 import { checkInstance, checkOptions, onAbort } from '@cephwire/internal'
-import { logTag } from '@cephwire/messages'
+import { logTag } from '@cephwire/messages/internal'
 import { ClusterState, logKey } from './cluster-state.js'
 import { STALE_AFTER_MS } from './model.js'
 import { OsdReader } from './osds.js'

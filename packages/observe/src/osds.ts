@@ -1,17 +1,17 @@
 import { decode } from '@cephwire/codec'
-import { crushMapCodec, OSD_IN, OSDMapFlag, OsdState, osdMapFlagNames, osdStateNames } from '@cephwire/maps'
-import type { CrushMap, OSDMap } from '@cephwire/maps'
+import { crushMapCodec, OSD_IN, OsdMapFlag, OsdState, osdMapFlagNames, osdStateNames } from '@cephwire/maps'
+import type { CrushMap, OsdMap } from '@cephwire/maps'
 import type { DownView, OsdsView, OsdTree, TreeNode } from './model.js'
 
 /** Mask of the osdmap flags that record cluster features rather than operator settings. */
 const FEATURE_FLAGS =
-  OSDMapFlag.SORTBITWISE |
-  OSDMapFlag.RECOVERY_DELETES |
-  OSDMapFlag.PURGED_SNAPDIRS |
-  OSDMapFlag.PGLOG_HARDLIMIT |
-  OSDMapFlag.REQUIRE_JEWEL |
-  OSDMapFlag.REQUIRE_KRAKEN |
-  OSDMapFlag.REQUIRE_LUMINOUS
+  OsdMapFlag.SORTBITWISE |
+  OsdMapFlag.RECOVERY_DELETES |
+  OsdMapFlag.PURGED_SNAPDIRS |
+  OsdMapFlag.PGLOG_HARDLIMIT |
+  OsdMapFlag.REQUIRE_JEWEL |
+  OsdMapFlag.REQUIRE_KRAKEN |
+  OsdMapFlag.REQUIRE_LUMINOUS
 
 type OsdCounts = Omit<OsdsView, 'epoch' | 'flags'>
 
@@ -22,7 +22,7 @@ const OSD_FIELDS = ['crush', 'osdState', 'osdWeight'] as const
 export class OsdReader {
   #crush: CrushMap | undefined
   #hosts: ReadonlyMap<number, string> = new Map()
-  #osdmap: OSDMap | undefined
+  #osdmap: OsdMap | undefined
   #tree: OsdTree | undefined
   #counts: OsdCounts | undefined
 
@@ -34,7 +34,7 @@ export class OsdReader {
   }
 
   /** Returns the OSD counts, flags and down OSDs of an osdmap, and updates `tree`. */
-  read(map: OSDMap): OsdsView {
+  read(map: OsdMap): OsdsView {
     if (this.#osdmap?.crush !== map.crush) {
       this.#crush = crushOf(map.crush)
       this.#hosts = hostsIn(this.#crush)
@@ -47,7 +47,7 @@ export class OsdReader {
     return { epoch: map.epoch, flags: osdMapFlagNames(map.flags & ~FEATURE_FLAGS), ...this.#counts }
   }
 
-  #count(map: OSDMap): OsdCounts {
+  #count(map: OsdMap): OsdCounts {
     const states = new Map<string, number>()
     const down: number[] = []
     const perHost = new Map<string, number>()
@@ -70,7 +70,7 @@ export class OsdReader {
   }
 
   /** Groups the down OSDs by host, starting with the host that has the most. */
-  #byHost(map: OSDMap, down: readonly number[], perHost: ReadonlyMap<string, number>): DownView[] {
+  #byHost(map: OsdMap, down: readonly number[], perHost: ReadonlyMap<string, number>): DownView[] {
     const hosts = new Map<string, number[]>()
     for (const osd of down) {
       const host = this.#hosts.get(osd) ?? ''
@@ -122,7 +122,7 @@ function hostsIn(crush: CrushMap | undefined): ReadonlyMap<number, string> {
 /** Maximum depth of the CRUSH hierarchy that is traversed. Ceph has eleven bucket types. */
 const MAX_DEPTH = 16
 
-function treeOf(map: OSDMap, { buckets, nameMap, typeMap }: CrushMap): OsdTree {
+function treeOf(map: OsdMap, { buckets, nameMap, typeMap }: CrushMap): OsdTree {
   const inside = new Set(buckets.flatMap(bucket => bucket?.items.filter(item => item < 0) ?? []))
   const placed = new Set<number>()
   const node = (id: number, depth: number): TreeNode | undefined => {
@@ -148,7 +148,7 @@ function treeOf(map: OSDMap, { buckets, nameMap, typeMap }: CrushMap): OsdTree {
 }
 
 /** Returns the tree node of an OSD, or undefined if the OSD does not exist in the osdmap. */
-function leafOf(map: OSDMap, id: number, name = `osd.${id}`): TreeNode | undefined {
+function leafOf(map: OsdMap, id: number, name = `osd.${id}`): TreeNode | undefined {
   const state = map.osdState.at(id) ?? 0
   if ((state & OsdState.EXISTS) === 0) return undefined
   return { name, type: 'osd', id, up: (state & OsdState.UP) !== 0, weight: (map.osdWeight.at(id) ?? 0) / OSD_IN }

@@ -4,7 +4,7 @@ import { logKey } from './cluster-state.js'
 import { isRecent } from './model.js'
 import type { Command, CommandPrefix } from '@cephwire/commands'
 import type { MonClient } from '@cephwire/mon-client'
-import type { OSDMap } from '@cephwire/maps'
+import type { OsdMap } from '@cephwire/maps'
 import type { ClusterState } from './cluster-state.js'
 import type { IoView, PoolView, ProgressView, UsageView } from './model.js'
 
@@ -26,7 +26,7 @@ export class Poller {
   readonly #rates = new PoolRates()
   #isInFlight = false
   #last = -Infinity
-  osdmap: OSDMap | undefined
+  osdmap: OsdMap | undefined
 
   constructor(client: Pick<MonClient, 'command'>, cluster: ClusterState, now: () => number) {
     this.#client = client

@@ -1,5 +1,5 @@
 import { CephError, Errno, errnoName, errnoText } from '@cephwire/codec'
-import { FIRST_MISMATCH } from '@cephwire/messages/osd-ops'
+import { FIRST_MISMATCH } from '@cephwire/messages/internal/osd-ops'
 import type { CephErrorCode, CephErrorOptions } from '@cephwire/codec'
 
 /** The object that an error refers to. */

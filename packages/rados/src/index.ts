@@ -6,7 +6,16 @@ export type { CloseOptions } from './lifecycle.js'
 export { Pool } from './pool.js'
 export type { CopySource, PoolRef } from './pool.js'
 export { ReadOp, WriteOp } from './operation.js'
-export type { ChecksumOptions, ExtentOptions, OpResult, SparseReadOptions } from './operation.js'
+export type {
+  ChecksumOptions,
+  ExtentOptions,
+  MayFail,
+  ObjectOp,
+  OpKinds,
+  OpResult,
+  SparseReadOptions,
+  StepResults
+} from './operation.js'
 export type { RangeStreamOptions, ReadStreamOptions, WriteStreamOptions } from './streams.js'
 export type { PoolSnapshot, SnapshotRef } from './pool-snapshots.js'
 export type {
@@ -29,7 +38,7 @@ export type {
 export type { ReadPolicy } from './objecter/replica-read.js'
 export { Striper } from './striper/striper.js'
 export type { StripedReadOptions, StripedStat } from './striper/striper.js'
-export type { Layout, Truncation } from './layout.js'
+export type { Layout } from './layout.js'
 export { Watch } from './watch.js'
 export type { Notification, WatchEvent, WatchGap } from './watch.js'
 export type { ListOptions } from './list.js'
@@ -69,7 +78,6 @@ export type {
 export {
   BlocklistedError,
   ExtentMismatchError,
-  ignoreErrno,
   isErrno,
   LockLostError,
   PoolDeletedError,
@@ -84,3 +92,4 @@ export type { ObjectRef, RadosErrorOptions, TimeoutCause, TimeoutReason } from '
 export type { RadosOpTrace } from './tracing.js'
 export { stringifyJson } from '@cephwire/codec'
 export type { BytesLike } from '@cephwire/codec'
+export type { ThrottleLimits } from './objecter/throttle.js'

@@ -1,5 +1,5 @@
-import { copyBytes, toBytes } from '@cephwire/codec'
-import { notifyResult } from '@cephwire/messages/osd-ops'
+import { copyBytes, toBytes } from '@cephwire/codec/internal'
+import { notifyResult } from '@cephwire/messages/internal/osd-ops'
 import { abortable, onAbort, setTimer, systemClock, toBuffer } from '@cephwire/internal'
 import { RadosTimeoutError, withMayHaveExecuted } from './errors.js'
 import { LINGER_RESET } from './objecter/op.js'

@@ -1,4 +1,5 @@
-import { compareUtf8, Errno } from '@cephwire/codec'
+import { Errno } from '@cephwire/codec'
+import { compareUtf8 } from '@cephwire/codec/internal'
 import { RadosError } from './errors.js'
 import * as steps from './steps.js'
 import type { ObjectRef } from './errors.js'

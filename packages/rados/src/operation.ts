@@ -1,5 +1,5 @@
 import { checkOptions, invalidType, readEncodingOptions } from '@cephwire/internal'
-import { OsdOpFlag } from '@cephwire/messages/osd-ops'
+import { OsdOpFlag } from '@cephwire/messages/internal/osd-ops'
 import { encodingKinds, offsetKinds, rangeKinds } from './pool-options.js'
 import * as steps from './steps.js'
 import type { BytesLike } from '@cephwire/codec'
@@ -86,27 +86,27 @@ function extentOf(options: Partial<ExtentOptions> | undefined, method: string): 
   return [options.offset ?? 0, options.length]
 }
 
-type Many = readonly unknown[]
+export type StepResults = readonly unknown[]
 
 /** Type-level lookup from `'read'` or `'write'` to the matching op builder. */
-interface Kinds<Results extends Many> {
+export interface OpKinds<Results extends StepResults> {
   readonly read: ReadOp<Results>
   readonly write: WriteOp<Results>
 }
 
-type MayFail<Results extends Many> = { readonly [Index in keyof Results]: Results[Index] | RadosError }
+export type MayFail<Results extends StepResults> = { readonly [Index in keyof Results]: Results[Index] | RadosError }
 
 /** Result of `ReadOp#run()` and `WriteOp#run()`: the object version and the step results. */
-export interface OpResult<Results extends Many> extends WriteResult {
+export interface OpResult<Results extends StepResults> extends WriteResult {
   /** Results of the steps that return a value, in step order. */
   readonly results: Results
 }
 
 /** Appends a step without a result to a WriteOp. Not a method, since a protected method would be public at run time. */
-let withStep: <Results extends Many>(op: WriteOp<Results>, step: Step<undefined>) => WriteOp<Results>
+let withStep: <Results extends StepResults>(op: WriteOp<Results>, step: Step<undefined>) => WriteOp<Results>
 
 /** Immutable builder of a compound op on one object. Each method returns a new builder with one more step. */
-abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends Many> {
+export abstract class ObjectOp<Kind extends keyof OpKinds<[]>, Options, Results extends StepResults> {
   readonly #run: Run<Options>
   readonly #steps: readonly Step<unknown>[]
   /** Indexes of the steps that return a result. */
@@ -124,8 +124,11 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
   }
 
   /** Returns a new builder of the same class with the given steps appended. */
-  #with<Next extends Many>(steps: readonly Step<unknown>[], resultIndexes: readonly number[]): Kinds<Next>[Kind] {
-    const Same = this.constructor as new (...init: readonly unknown[]) => Kinds<Next>[Kind]
+  #with<Next extends StepResults>(
+    steps: readonly Step<unknown>[],
+    resultIndexes: readonly number[]
+  ): OpKinds<Next>[Kind] {
+    const Same = this.constructor as new (...init: readonly unknown[]) => OpKinds<Next>[Kind]
     return new Same(
       this.#run,
       [...this.#steps, ...steps],
@@ -133,21 +136,21 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
     )
   }
 
-  #withResultStep<T>(step: Step<T>): Kinds<[...Results, T]>[Kind] {
+  #withResultStep<T>(step: Step<T>): OpKinds<[...Results, T]>[Kind] {
     return this.#with([step], [0])
   }
 
-  #withStep(step: Step<undefined>): Kinds<Results>[Kind] {
+  #withStep(step: Step<undefined>): OpKinds<Results>[Kind] {
     return this.#with([step], [])
   }
 
   /** Guard: fails the whole operation with ENOENT unless the object exists. */
-  assertExists(): Kinds<Results>[Kind] {
+  assertExists(): OpKinds<Results>[Kind] {
     return this.#withStep({ ...steps.stat(), read: () => undefined })
   }
 
   /** Guard: fails the whole operation with ERANGE or EOVERFLOW unless the object has this version. */
-  assertVersion(version: bigint): Kinds<Results>[Kind] {
+  assertVersion(version: bigint): OpKinds<Results>[Kind] {
     if (typeof version !== 'bigint') throw invalidType(`The version must be a bigint, not ${typeof version}`)
     return this.#withStep(steps.assertVersion(version))
   }
@@ -159,7 +162,7 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
    * @param value a bigint compares the xattr as a decimal number
    * @param comparison `>` holds if the xattr is greater than `value`
    */
-  compareXattr(name: string, value: BytesLike | bigint, comparison: Comparison = '='): Kinds<Results>[Kind] {
+  compareXattr(name: string, value: BytesLike | bigint, comparison: Comparison = '='): OpKinds<Results>[Kind] {
     return this.#withStep(steps.compareXattr(name, value, comparison))
   }
 
@@ -167,32 +170,32 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
    * Guard: fails the whole operation with ECANCELED unless the omap value comparison holds. A missing key compares as
    * empty.
    */
-  compareOmap(key: string, value: BytesLike, comparison: '=' | '>' | '<' = '='): Kinds<Results>[Kind] {
+  compareOmap(key: string, value: BytesLike, comparison: '=' | '>' | '<' = '='): OpKinds<Results>[Kind] {
     return this.#withStep(steps.compareOmap(key, value, comparison))
   }
 
   /** Guard: fails the whole operation with ExtentMismatchError unless the object has these bytes at `offset`. */
-  compareExtent(data: BytesLike, options?: OffsetOptions): Kinds<Results>[Kind] {
+  compareExtent(data: BytesLike, options?: OffsetOptions): OpKinds<Results>[Kind] {
     checkOptions(options, offsetKinds, 'op.compareExtent')
     return this.#withStep(steps.compareExtent(data, options?.offset ?? 0))
   }
 
   /** Adds a step that returns the size and modification time of the object. */
-  stat(): Kinds<[...Results, ObjectStat]>[Kind] {
+  stat(): OpKinds<[...Results, ObjectStat]>[Kind] {
     return this.#withResultStep(steps.stat())
   }
 
   /** Adds a step that reads the object, or a range of it. */
   read<E extends Encoding = undefined>(
     options?: (RangeOptions & EncodingOptions<E>) | EncodingName<E>
-  ): Kinds<[...Results, Decoded<E>]>[Kind] {
+  ): OpKinds<[...Results, Decoded<E>]>[Kind] {
     return this.#withResultStep(
       steps.read(readEncodingOptions<RangeOptions & EncodingOptions<E>>(options, readKinds, 'op.read'))
     )
   }
 
   /** Adds a sparse read, which returns the allocated extents of a range with their data. */
-  sparseRead(options: SparseReadOptions): Kinds<[...Results, readonly DataExtent[]]>[Kind] {
+  sparseRead(options: SparseReadOptions): OpKinds<[...Results, readonly DataExtent[]]>[Kind] {
     checkOptions(options, sparseReadKinds, 'op.sparseRead')
     const into = options.into === undefined ? undefined : steps.bufferOf(options.into).subarray(0, options.length)
     const length = into?.length ?? options.length
@@ -203,7 +206,7 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
   /**
    * Adds a step that returns the allocated extents of a range, without data. The rest of the range consists of holes.
    */
-  mapExtents(options: ExtentOptions): Kinds<[...Results, readonly Extent[]]>[Kind] {
+  mapExtents(options: ExtentOptions): OpKinds<[...Results, readonly Extent[]]>[Kind] {
     return this.#withResultStep(steps.mapExtents(...extentOf(options, 'op.mapExtents')))
   }
 
@@ -211,7 +214,7 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
    * Adds a step that returns the CRC-32C of each chunk. As everywhere in Ceph, the seed is -1 and the result is not
    * inverted.
    */
-  checksum(options: ChecksumOptions = {}): Kinds<[...Results, readonly number[]]>[Kind] {
+  checksum(options: ChecksumOptions = {}): OpKinds<[...Results, readonly number[]]>[Kind] {
     checkOptions(options, checksumKinds, 'op.checksum')
     const { offset = 0, length, chunkBytes = 0 } = options
     return this.#withResultStep<readonly number[]>(
@@ -223,7 +226,7 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
   getXattr<E extends Encoding = undefined>(
     name: string,
     options?: EncodingOptions<E> | EncodingName<E>
-  ): Kinds<[...Results, Decoded<E>]>[Kind] {
+  ): OpKinds<[...Results, Decoded<E>]>[Kind] {
     return this.#withResultStep(
       steps.getXattr(name, readEncodingOptions<EncodingOptions<E>>(options, encodingKinds, 'op.getXattr'))
     )
@@ -232,7 +235,7 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
   /** Adds a step that returns all xattrs as a Map. */
   getXattrs<E extends Encoding = undefined>(
     options?: EncodingOptions<E> | EncodingName<E>
-  ): Kinds<[...Results, ValueMap<E>]>[Kind] {
+  ): OpKinds<[...Results, ValueMap<E>]>[Kind] {
     return this.#withResultStep(
       steps.getXattrs(readEncodingOptions<EncodingOptions<E>>(options, encodingKinds, 'op.getXattrs'))
     )
@@ -241,14 +244,14 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
   /** Adds a step that returns one page of omap entries, sorted bytewise by key. */
   listOmap<E extends Encoding = undefined>(
     options: OmapPageOptions<E> | EncodingName<E> = {}
-  ): Kinds<[...Results, OmapPage<E>]>[Kind] {
+  ): OpKinds<[...Results, OmapPage<E>]>[Kind] {
     return this.#withResultStep(
       steps.listOmap(readEncodingOptions<OmapPageOptions<E>>(options, pageKinds, 'op.listOmap'))
     )
   }
 
   /** Adds a step that returns one page of omap keys. */
-  listOmapKeys(options: OmapKeyPageOptions = {}): Kinds<[...Results, OmapKeyPage]>[Kind] {
+  listOmapKeys(options: OmapKeyPageOptions = {}): OpKinds<[...Results, OmapKeyPage]>[Kind] {
     checkOptions(options, keyPageKinds, 'op.listOmapKeys')
     return this.#withResultStep(steps.listOmapKeys(options))
   }
@@ -257,7 +260,7 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
   getOmap<E extends Encoding = undefined>(
     keys: Iterable<string>,
     options?: EncodingOptions<E> | EncodingName<E>
-  ): Kinds<[...Results, ValueMap<E>]>[Kind] {
+  ): OpKinds<[...Results, ValueMap<E>]>[Kind] {
     return this.#withResultStep(
       steps.getOmap(keys, readEncodingOptions<EncodingOptions<E>>(options, encodingKinds, 'op.getOmap'))
     )
@@ -266,7 +269,7 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
   /** Adds a step that returns the omap header. */
   getOmapHeader<E extends Encoding = undefined>(
     options?: EncodingOptions<E> | EncodingName<E>
-  ): Kinds<[...Results, Decoded<E>]>[Kind] {
+  ): OpKinds<[...Results, Decoded<E>]>[Kind] {
     return this.#withResultStep(
       steps.getOmapHeader(readEncodingOptions<EncodingOptions<E>>(options, encodingKinds, 'op.getOmapHeader'))
     )
@@ -278,7 +281,7 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
     method: string,
     input: BytesLike = '',
     options?: EncodingOptions<E> | EncodingName<E>
-  ): Kinds<[...Results, Decoded<E>]>[Kind] {
+  ): OpKinds<[...Results, Decoded<E>]>[Kind] {
     return this.#withResultStep(
       steps.call(className, method, input, readEncodingOptions<EncodingOptions<E>>(options, encodingKinds, 'op.exec'))
     )
@@ -292,10 +295,10 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
    * pool.readOp('a').read().mayFail(op => op.getXattr('colour'))
    * ```
    */
-  mayFail<More extends Many>(
-    add: (op: Kinds<[]>[Kind]) => Kinds<More>[Kind]
-  ): Kinds<readonly [...Results, ...MayFail<More>]>[Kind] {
-    const Same = this.constructor as new (run: Run<Options>) => Kinds<[]>[Kind]
+  mayFail<More extends StepResults>(
+    add: (op: OpKinds<[]>[Kind]) => OpKinds<More>[Kind]
+  ): OpKinds<readonly [...Results, ...MayFail<More>]>[Kind] {
+    const Same = this.constructor as new (run: Run<Options>) => OpKinds<[]>[Kind]
     const added = add(new Same(this.#run)) as unknown as this
     const optional = added.#steps.map(step => ({ ...step, flags: step.flags | OsdOpFlag.FailOk }))
     return this.#with(optional, added.#resultIndexes)
@@ -322,7 +325,7 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
  * const [{ size }, content] = (await pool.readOp('a').stat().read().run()).results
  * ```
  */
-export class ReadOp<Results extends Many = []> extends ObjectOp<'read', ReadOpOptions, Results> {}
+export class ReadOp<Results extends StepResults = []> extends ObjectOp<'read', ReadOpOptions, Results> {}
 
 /**
  * Builder of a compound write to one object, whose steps are executed atomically: `rados_write_op_t`.
@@ -334,7 +337,7 @@ export class ReadOp<Results extends Many = []> extends ObjectOp<'read', ReadOpOp
  * It may also have steps with results. OSDs fail the operation with EOVERFLOW if such a result exceeds 64 bytes
  * (osd_max_write_op_reply_len). A read returns the data from before the operation.
  */
-export class WriteOp<Results extends Many = []> extends ObjectOp<'write', WriteOpOptions, Results> {
+export class WriteOp<Results extends StepResults = []> extends ObjectOp<'write', WriteOpOptions, Results> {
   /** Creates the object. With `exclusive`, fails the whole operation with EEXIST if the object exists. */
   create(options?: { readonly exclusive?: boolean | undefined }): WriteOp<Results> {
     checkOptions(options, { exclusive: 'boolean' }, 'op.create')

@@ -105,8 +105,9 @@ export interface PoolView {
   /**
    * Last truncation of the object's CephFS file, which `read`, `sparseRead` and `write` then carry. An MDS truncates
    * objects in the background; the OSD uses `seq` to order these ops before or after that truncation. `size` is specific
-   * to one object: see `objectTruncation()` of `@cephwire/rados/layout`. Before Reef, `sparseRead` of a truncated
+   * to one object: see `objectTruncation()`. Before Reef, `sparseRead` of a truncated
    * file returns holes as zeros. Default: none.
+   * @internal
    */
   readonly truncation?: Truncation | undefined
   /**
@@ -124,6 +125,7 @@ export interface PoolView {
   /**
    * Signal that fails the writes that wait for space in a full pool, with PoolFullError. Other ops go on. Unlike after an abort,
    * no such write lands after an op of any client that has the current osdmap. Default: none.
+   * @internal
    */
   readonly cancelIfFull?: AbortSignal | undefined
   /**

@@ -1,5 +1,5 @@
 import { invalidType, invalidValue, readEncodingOptions, readOptions } from '@cephwire/internal'
-import { NO_SNAP, OsdFlag, SNAP_DIR } from '@cephwire/messages/osd-ops'
+import { NO_SNAP, OsdFlag, SNAP_DIR } from '@cephwire/messages/internal/osd-ops'
 import { breakLockStep, lockInfoStep, lockNamesStep } from './cls-lock.js'
 import { isErrno, PoolDeletedError } from './errors.js'
 import { listInconsistencies } from './inconsistencies.js'
@@ -67,7 +67,7 @@ export interface CopySource {
 
 const sourceKinds = { oid: 'string', pool: 'any' } as const satisfies OptionKinds<CopySource>
 
-const statResult = ({ version, outputs }: Outcome): ObjectStat & WriteResult => ({
+const statResult = ({ version, outputs }: Outcome): ObjectStat & { readonly version: bigint } => ({
   version,
   ...(outputs[0] as ObjectStat)
 })
@@ -156,7 +156,7 @@ export class Pool {
   }
 
   /** Returns size, modification time and version of an object, or rejects with ENOENT. Implements `rados_stat2()`. */
-  async stat(oid: string, options?: ReadOpOptions): Promise<ObjectStat & WriteResult> {
+  async stat(oid: string, options?: ReadOpOptions): Promise<ObjectStat & { readonly version: bigint }> {
     options = readOptions(options, schemas.readOpKinds, 'pool.stat')
     return this.#io.run('stat', oid, [steps.stat()], statResult, options)
   }

@@ -3,7 +3,7 @@ import { READER_IDLE_TIMEOUT_MS } from './calls.js'
 import { RadosClosedError, RadosError, RadosTimeoutError, withMayHaveExecuted } from './errors.js'
 import { nearestTo, roundRobin } from './objecter/replica-read.js'
 import { settingsOf } from './settings.js'
-import type { OSDMap } from '@cephwire/maps'
+import type { OsdMap } from '@cephwire/maps'
 import type { MonClient } from '@cephwire/mon-client'
 import type { Call } from './calls.js'
 import type { ObjectRef, TimeoutCause } from './errors.js'
@@ -22,9 +22,6 @@ const NO_MAP: TimeoutCause = {
 }
 
 const NO_STEPS: Outcome = { version: 0n, outputs: [], bytesReceived: 0 }
-
-/** Read policy for each value of Ceph's option rados_replica_read_policy. */
-const readPolicies = { default: 'primary', localize: 'nearest', balance: 'balanced' } as const
 
 interface Limits {
   /** Start time of the timeout, on the system clock. */
@@ -48,7 +45,7 @@ export function readPolicy(mon: MonClient, defaultPolicy: ReadPolicy | undefined
     nearest: nearestTo(() => mon.config.crushLocation),
     balanced: roundRobin(mon.globalId)
   }
-  return (read = defaultPolicy ?? readPolicies[mon.config.replicaReadPolicy]) => selectors[read]
+  return (read = defaultPolicy ?? mon.config.readPolicy) => selectors[read]
 }
 
 type Shared = Pick<RadosClient, 'mon' | 'objecter' | 'lifecycle' | 'givenTimeout' | 'onStall' | 'selectorFor' | 'rados'>
@@ -229,11 +226,11 @@ export class RadosClient {
    *
    * @param pool pool name for error messages
    */
-  latestMap(pool: string, { signal, timeout = this.#monTimeout }: OpOptions = {}): Promise<OSDMap> {
+  latestMap(pool: string, { signal, timeout = this.#monTimeout }: OpOptions = {}): Promise<OsdMap> {
     const since = systemClock.now()
     return this.#runOnMonitors({ pool, oid: '' }, { signal }, async signal => {
       const { newest } = await this.mon.getVersion('osdmap', { signal, timeout })
-      return this.#mapOf(Number(newest), pool, { since, signal, timeout })
+      return this.#mapOf(newest, pool, { since, signal, timeout })
     })
   }
 
@@ -246,7 +243,7 @@ export class RadosClient {
     epoch: number,
     pool: string,
     { signal, timeout = this.#monTimeout }: OpOptions = {}
-  ): Promise<OSDMap> {
+  ): Promise<OsdMap> {
     const ref = { pool, oid: '' }
     this.#throwIfClosing(ref)
     signal?.throwIfAborted()
@@ -261,7 +258,7 @@ export class RadosClient {
    *
    * @param pool pool name for error messages
    */
-  changePools(pool: string, options: OpOptions | undefined, change: ChangePools): Promise<OSDMap> {
+  changePools(pool: string, options: OpOptions | undefined, change: ChangePools): Promise<OsdMap> {
     const since = systemClock.now()
     const timeout = options?.timeout ?? this.#monTimeout
     return this.#runOnMonitors({ pool, oid: '' }, { signal: options?.signal, writes: true }, async signal => {
@@ -307,7 +304,7 @@ export class RadosClient {
    *
    * @throws RadosTimeoutError; RadosClosedError; the signal's reason
    */
-  #mapOf(epoch: number, pool: string, { since, timeout, signal }: Limits): Promise<OSDMap> {
+  #mapOf(epoch: number, pool: string, { since, timeout, signal }: Limits): Promise<OsdMap> {
     const onTimeout = (): Error => new RadosTimeoutError({ pool, oid: '' }, timeout, NO_MAP, false)
     const left = timeout === 0 ? undefined : Math.max(0, since + timeout - systemClock.now())
     return withDeadline({ clock: systemClock, timeout: left, onTimeout, signals: [signal] }, signal =>

@@ -1,5 +1,6 @@
 import { invalidType, invalidValue, optionError, readOptions, systemClock } from '@cephwire/internal'
-import { connect as connectToMonitors, MonClient, monClientOptionKinds } from '@cephwire/mon-client'
+import { connect as connectToMonitors, MonClient } from '@cephwire/mon-client'
+import { monClientOptionKinds } from '@cephwire/mon-client/internal'
 import { PoolDeletedError } from './errors.js'
 import { checkName, checkPoolRef, findPool, lookUpPool } from './io-context.js'
 import { Lifecycle } from './lifecycle.js'
@@ -204,6 +205,7 @@ export class Rados implements AsyncDisposable {
   /**
    * Milliseconds since `onStall` has last chosen to wait; Infinity if it never has. A caller with a timer of its own
    * restarts that timer if this is less than its timeout.
+   * @internal
    */
   get sinceStall(): number {
     const { onStall, objecter } = this.#client
@@ -215,6 +217,7 @@ export class Rados implements AsyncDisposable {
    * no op is in flight. Does no I/O. Use it for ops that have no timeout.
    *
    * @param filter selects the ops by their object. Default: all
+   * @internal
    */
   diagnose(filter: (object: ObjectRef) => boolean = () => true): TimeoutCause | undefined {
     if (typeof filter !== 'function') throw invalidType('rados.diagnose(): expected a function')
@@ -224,6 +227,7 @@ export class Rados implements AsyncDisposable {
   /**
    * Starts to connect to all OSDs in the background if at most 8 are up, and does nothing in a larger cluster. Otherwise the
    * first op on each OSD waits five round trips for its connection. A failed connection is retried by the first op that needs it.
+   * @internal
    */
   preconnect(): void {
     this.#client.objecter.preconnect().catch(() => undefined)
@@ -295,6 +299,7 @@ export class Rados implements AsyncDisposable {
   /**
    * Runs an async iteration as a single in-flight call, which `close()` waits for. The call starts with the first
    * `next()`. `close()` stops waiting once the consumer has been idle for 1 s.
+   * @internal
    */
   iterate<T>(
     items: (rados: Rados) => AsyncIterable<T>,
@@ -309,6 +314,7 @@ export class Rados implements AsyncDisposable {
    * earlier.
    *
    * @throws TypeError for a pool of another client; PoolDeletedError for a pool from before a cluster reset
+   * @internal
    */
   bind(pool: Pool): Pool {
     const io = pool instanceof Pool ? contextOf(pool) : undefined

@@ -9,8 +9,8 @@
                          ←  event 3    the OSD has dropped the watch; also reported as ENOTCONN to PING and RECONNECT
                                        ETIMEDOUT to PING means that the OSD requires a RECONNECT
 */
-import { copyBytes } from '@cephwire/codec'
-import { OsdWatchOp } from '@cephwire/messages/osd-ops'
+import { copyBytes } from '@cephwire/codec/internal'
+import { OsdWatchOp } from '@cephwire/messages/internal/osd-ops'
 import { onAbort, Queue, systemClock, toBuffer } from '@cephwire/internal'
 import { isErrno, PoolNotFoundError, RadosError, RadosTimeoutError } from './errors.js'
 import { wholeOutcome } from './io-context.js'

@@ -1,7 +1,7 @@
 import { encode } from '@cephwire/codec'
 import { list, string, u8, versioned } from '@cephwire/codec/struct'
+import { bindPool, diagnoseOps, iterateAsCall, preconnect, ignoreErrno, withView } from '@cephwire/rados/internal'
 import * as api from '@cephwire/rados'
-import * as layout from '@cephwire/rados/layout'
 import { createTestCluster } from '@cephwire/test-monitor'
 import { itFollowsTheApiRules } from '@cephwire/tools/api-rules'
 import { expect } from 'chai'
@@ -71,26 +71,8 @@ describe('the API conventions in @cephwire/rados', () => {
           connect({ monHost: cluster.monHost, key: cluster.adminKey, keepalive: { interval: 9000 }, ...options }),
         nested: { hunting: TO_MON_CLIENT, keepalive: TO_MON_CLIENT, limits: TO_MON_CLIENT }
       },
-      ignoreErrno: { exempt: 'does no I/O of its own' },
       isErrno: plain(api => api.isErrno(undefined, 'ENOENT')),
       stringifyJson: plain(api => api.stringifyJson(1n))
-    }
-  })
-
-  const stripes = { objectSize: 8, stripeUnit: 4, stripeCount: 2 }
-  itFollowsTheApiRules<typeof layout>({
-    name: '@cephwire/rados/layout',
-    subject: () => layout,
-    members: {
-      countObjects: plain(layout => layout.countObjects(stripes, 9)),
-      objectSizeAt: plain(layout => layout.objectSizeAt(stripes, 1, 9)),
-      objectTruncation: {
-        ...plain<typeof layout>(layout => layout.objectTruncation(stripes, 1, { seq: 2, size: 9n })),
-        wire: ['size']
-      },
-      periodOf: plain(layout => layout.periodOf(stripes)),
-      toImage: plain(layout => [...layout.toImage(stripes, 1, { offset: 0, length: 8 })]),
-      toObjects: plain(layout => [...layout.toObjects(stripes, { offset: 0, length: 9 })])
     }
   })
 
@@ -113,8 +95,8 @@ describe('the API conventions in @cephwire/rados', () => {
       epoch: 'property',
       timeout: 'property',
       sinceStall: 'property',
-      preconnect: { options: 'none', call: rados => rados.preconnect() },
-      diagnose: { options: 'none', call: rados => rados.diagnose() },
+      preconnect: { options: 'none', call: rados => preconnect(rados) },
+      diagnose: { options: 'none', call: rados => diagnoseOps(rados) },
       waitForEpoch: { call: (_, options) => rados.waitForEpoch(1, options) },
       listPools: { call: (_, options) => rados.listPools(options) },
       createPool: {
@@ -126,8 +108,8 @@ describe('the API conventions in @cephwire/rados', () => {
         refused: ['ENOENT', () => rados.deletePool('none')]
       },
       keepOpen: { exempt: 'it runs a function of the caller, and takes no options' },
-      iterate: { call: (_, options) => rados.iterate(inner => inner.bind(pool).list(), options) },
-      bind: plain(() => rados.bind(pool)),
+      iterate: { call: (_, options) => iterateAsCall(rados, inner => bindPool(inner, pool).list(), options) },
+      bind: plain(() => bindPool(rados, pool)),
       close: { call: (_, options) => withOwn(own => own.close(options)) },
       destroy: plain(() => withOwn(own => own.destroy()))
     }
@@ -154,7 +136,7 @@ describe('the API conventions in @cephwire/rados', () => {
 
   /** Returns the API rules entry of a scrub listing. Test OSDs do not scrub, so the call fails with ENOTSUP. */
   const scrubErrors = (method: 'listInconsistentObjects' | 'listInconsistentSnapSets'): MethodEntry<Pool> => ({
-    call: (_, options) => api.ignoreErrno<unknown>('ENOTSUP', pool[method](`${pool.id}.0`, options))
+    call: (_, options) => ignoreErrno<unknown>('ENOTSUP', pool[method](`${pool.id}.0`, options))
   })
 
   const snapContext = { seq: 1n, snaps: [1n] }
@@ -189,7 +171,7 @@ describe('the API conventions in @cephwire/rados', () => {
       isDeleted: 'property',
       fsid: 'property',
       with: {
-        call: (_, options) => pool.with({ snapContext, truncation, ...options }).stat('a'),
+        call: (_, options) => withView(pool, { snapContext, truncation, ...options }).stat('a'),
         nested: { snapContext: { whole: snapContext }, truncation: { whole: truncation } },
         options: 'checked',
         refused: ['ENOENT', () => pool.with({ snapshot: 'none' })]

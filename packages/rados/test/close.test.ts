@@ -3,6 +3,7 @@ import { text } from 'node:stream/consumers'
 import { finished } from 'node:stream/promises'
 import { dialTcp } from '@cephwire/messenger'
 import { connect, RadosClosedError, RadosError, RadosTimeoutError, Striper } from '@cephwire/rados'
+import { bindPool } from '@cephwire/rados/internal'
 import { expect } from 'chai'
 import { collect } from './support/collect.js'
 import { abortOf, rejectionOf } from './support/errors.js'
@@ -57,7 +58,7 @@ describe('Rados#close()', () => {
     'keepOpen()': [
       ({ rados, pool }) =>
         rados.keepOpen(async rados => {
-          await rados.bind(pool).append('b', 'x')
+          await bindPool(rados, pool).append('b', 'x')
           return (await (await rados.openPool('data')).stat('b')).size
         }),
       1

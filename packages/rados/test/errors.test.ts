@@ -1,4 +1,5 @@
-import { ignoreErrno, RadosError } from '@cephwire/rados'
+import { RadosError } from '@cephwire/rados'
+import { ignoreErrno } from '@cephwire/rados/internal'
 import { expect } from 'chai'
 
 const failure = (work: Promise<unknown>): Promise<unknown> =>

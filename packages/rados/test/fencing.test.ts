@@ -1,7 +1,7 @@
 import { connect as connectToMonitors } from '@cephwire/mon-client'
 import { BlocklistedError, Striper } from '@cephwire/rados'
 import { expect } from 'chai'
-import { OSDMapTracker } from '../src/objecter/osdmap-tracker.js'
+import { OsdMapTracker } from '../src/objecter/osdmap-tracker.js'
 import { abortOf, rejectionOf } from './support/errors.js'
 import { useFixture } from './support/fixture.js'
 
@@ -93,7 +93,7 @@ describe('A client that fences another', () => {
     const { cluster } = fixture
     const mon = await connectToMonitors({ monHost: cluster.monHost, key: cluster.adminKey })
     const ignore = (): void => undefined
-    const map = new OSDMapTracker(mon, { onMaps: ignore, onClusterReset: ignore, onError: ignore, onClose: ignore })
+    const map = new OsdMapTracker(mon, { onMaps: ignore, onClusterReset: ignore, onError: ignore, onClose: ignore })
     map.start()
     try {
       await map.waitForEpoch(1)

@@ -1,5 +1,5 @@
 import { encode } from '@cephwire/codec'
-import { inconsistentObjCodec, NO_SNAP, scrubLsInput, scrubLsOutput } from '@cephwire/messages/osd-ops'
+import { inconsistentObjCodec, NO_SNAP, scrubLsInput, scrubLsOutput } from '@cephwire/messages/internal/osd-ops'
 import { expect } from 'chai'
 import { inconsistencies } from '../src/inconsistencies.js'
 import { decode, listInconsistentObjects, needsPrimary } from '../src/steps.js'

@@ -1,5 +1,5 @@
 import { decode, encode, EntityType } from '@cephwire/codec'
-import { laterRelease } from '@cephwire/codec/testing'
+import { laterRelease } from '@cephwire/codec/internal/testing'
 import {
   decodeOsdMap,
   decodeOsdMapIncremental,
@@ -10,8 +10,9 @@ import {
   osdMapIncrementalCodec,
   serviceMapCodec
 } from '@cephwire/maps'
-import { decodeFront, messageCodec, osdMap, statfsReply } from '@cephwire/messages'
-import { statOutput } from '@cephwire/messages/osd-ops'
+import { decodeFront, MOSDMap, MStatfsReply } from '@cephwire/messages'
+import { messageCodec } from '@cephwire/messages/internal'
+import { statOutput } from '@cephwire/messages/internal/osd-ops'
 import { connect } from '@cephwire/rados'
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { expect } from 'chai'
@@ -31,7 +32,7 @@ const inside = new Map<string, Pick<Codec<unknown>, 'decode'>>([
 ])
 
 /** Type of the one message that cannot grow: a C struct whose length kernel clients check. */
-const FIXED = statfsReply.type
+const FIXED = MStatfsReply.type
 
 /** Re-encodes osdmaps as a later Ceph release would, with a valid CRC. */
 function laterMaps<T>(
@@ -46,14 +47,14 @@ function laterMaps<T>(
 function later<T extends EncodedMessage>(message: T): T {
   const codec = messageCodec(message.type) as MessageCodec<object>
   let { front } = message
-  if (message.type === osdMap.type) {
-    const value = decodeFront(osdMap, message)
+  if (message.type === MOSDMap.type) {
+    const value = decodeFront(MOSDMap, message)
     const lax = { verifyCrc: false }
     const maps = laterMaps(osdMapCodec, value.maps, bytes => decodeOsdMap(bytes, lax))
     const incrementalMaps = laterMaps(osdMapIncrementalCodec, value.incrementalMaps, bytes =>
       decodeOsdMapIncremental(bytes, lax)
     )
-    front = encode(osdMap, { ...value, maps, incrementalMaps })
+    front = encode(MOSDMap, { ...value, maps, incrementalMaps })
   }
   const read = (front: Uint8Array): unknown => {
     const value = decodeFront(codec, { ...message, front })

@@ -1,4 +1,4 @@
-import { countObjects, objectSizeAt, objectTruncation, toImage, toObjects } from '@cephwire/rados/layout'
+import { countObjects, objectSizeAt, objectTruncation, toImage, toObjects } from '@cephwire/rados/internal'
 import { expect } from 'chai'
 
 describe('Striping arithmetic', () => {

@@ -1,5 +1,5 @@
 import { connect } from '@cephwire/rados'
-import { createRandom } from '@cephwire/codec/testing'
+import { createRandom } from '@cephwire/codec/internal/testing'
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { SEED, sized } from '@cephwire/tools/sweep'
 import { runModel } from './support/model.js'

@@ -1,5 +1,5 @@
 import { encode } from '@cephwire/codec'
-import { notifyResult } from '@cephwire/messages/osd-ops'
+import { notifyResult } from '@cephwire/messages/internal/osd-ops'
 import { expect } from 'chai'
 import { notify } from '../src/notify.js'
 import { LINGER_RESET } from '../src/objecter/op.js'

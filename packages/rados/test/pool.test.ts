@@ -1,8 +1,8 @@
 import { once } from 'node:events'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import { createRandom } from '@cephwire/codec/testing'
-import { monGetVersion } from '@cephwire/messages'
+import { createRandom } from '@cephwire/codec/internal/testing'
+import { MMonGetVersion } from '@cephwire/messages'
 import { MonTimeoutError } from '@cephwire/mon-client'
 import { BlocklistedError, connect, RadosError, RadosTimeoutError } from '@cephwire/rados'
 import { createTestMonitor } from '@cephwire/test-monitor'
@@ -113,7 +113,7 @@ describe('Pool with test OSDs', () => {
 
   it("openPool() rejects with MonTimeoutError after the client's timeout when no monitor replies", async () => {
     const impatient = await connect({ mon: rados.mon, timeout: 50 })
-    cluster.monitor('a').faults.set({ silentTypes: [monGetVersion.type] })
+    cluster.monitor('a').faults.set({ silentTypes: [MMonGetVersion.type] })
     const error = await impatient.openPool('data').catch((error: unknown) => error)
     cluster.monitor('a').faults.clear()
     expect(error).to.be.instanceOf(MonTimeoutError).and.to.include({ timeout: 50 })

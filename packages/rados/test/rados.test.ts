@@ -1,4 +1,5 @@
 import { connect, PoolNotFoundError, RadosClosedError, RadosTimeoutError } from '@cephwire/rados'
+import { preconnect, withView } from '@cephwire/rados/internal'
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { rejectionOf } from './support/errors.js'
@@ -60,7 +61,7 @@ describe('Rados and its osdmap', () => {
         dialled.push(args[0])
         return connectTo(...args)
       }
-      rados.preconnect()
+      preconnect(rados)
       await rados.listPools()
       await rados.close()
       await cluster.destroy()
@@ -70,8 +71,8 @@ describe('Rados and its osdmap', () => {
 
   it('pool.with() rejects a truncation that lacks a field or does not fit its wire type', async () => {
     const { pool } = await fixture.open()
-    expect(() => pool.with({ truncation: { seq: 1 } as never })).to.throw(TypeError, 'size: bigint')
-    expect(() => pool.with({ truncation: { seq: 2 ** 32, size: 0n } })).to.throw(RangeError, '32-bit')
-    expect(() => pool.with({ truncation: { seq: 1, size: -1n } })).to.throw(RangeError, '64-bit')
+    expect(() => withView(pool, { truncation: { seq: 1 } as never })).to.throw(TypeError, 'size: bigint')
+    expect(() => withView(pool, { truncation: { seq: 2 ** 32, size: 0n } })).to.throw(RangeError, '32-bit')
+    expect(() => withView(pool, { truncation: { seq: 1, size: -1n } })).to.throw(RangeError, '64-bit')
   })
 })

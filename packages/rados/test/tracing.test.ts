@@ -1,5 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
+import { bindPool } from '@cephwire/rados/internal'
 import { expect } from 'chai'
 import { collect } from './support/collect.js'
 import { rejectionOf } from './support/errors.js'
@@ -32,7 +33,7 @@ describe('the tracing channel ceph:rados:op', () => {
     const { rados, pool } = await open()
     const view = pool.with({ namespace: 'ns' })
     const written = await view.writeFull('a', 'hello')
-    const read = await rados.keepOpen(inner => inner.bind(view).read('a', { length: 4 }))
+    const read = await rados.keepOpen(inner => bindPool(inner, view).read('a', { length: 4 }))
     const error = await rejectionOf(view.stat('missing'))
     const target = { client: rados, pool: 'data', namespace: 'ns', oid: 'a', bytesSent: 0, bytesReceived: 0 }
     expect(started).to.have.lengthOf(3)

@@ -5,6 +5,7 @@
 import { AsyncResource } from 'node:async_hooks'
 import { RadosError } from '@cephwire/rados'
 import { createTracer } from '@cephwire/internal'
+import { iterateAsCall } from '@cephwire/rados/internal'
 import { withSubject } from './core/errors.js'
 import { formatSpec } from './core/spec.js'
 import type { Rados } from '@cephwire/rados'
@@ -76,7 +77,7 @@ export async function* runIteration<T>(
 ): AsyncGenerator<T, void, undefined> {
   const span = startSpan(context)
   try {
-    const iterator = client.iterate(items, { signal })
+    const iterator = iterateAsCall(client, items, { signal })
     yield* span?.bind(iterator) ?? iterator
   } catch (error) {
     withSubject(error, subjectOf(context()))

@@ -2,7 +2,7 @@
   Public API of groups                       src/librbd/api/Group.cc
 */
 import { invalidValue, readOptions } from '@cephwire/internal'
-import { ignoreErrno } from '@cephwire/rados'
+import { ignoreErrno } from '@cephwire/rados/internal'
 import { contextOf, runCall } from './call.js'
 import * as admin from './cls/admin.js'
 import * as cls from './cls/rbd.js'

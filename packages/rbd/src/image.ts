@@ -12,8 +12,9 @@ import {
   readOptions,
   toBuffer
 } from '@cephwire/internal'
-import { countObjects } from '@cephwire/rados/layout'
-import { Errno, toBytes } from '@cephwire/codec'
+import { countObjects } from '@cephwire/rados/internal'
+import { Errno } from '@cephwire/codec'
+import { toBytes } from '@cephwire/codec/internal'
 import { isErrno, RadosError } from '@cephwire/rados'
 import { runCall, runIteration } from './call.js'
 import * as cls from './cls/rbd.js'
@@ -83,9 +84,9 @@ import type {
   LockInfo,
   OpOptions,
   Rados,
-  SnapshotRef
+  SnapshotRef,
+  Extent
 } from '@cephwire/rados'
-import type { Extent } from '@cephwire/rados/layout'
 import type { OptionKinds } from '@cephwire/internal'
 import type { RbdOpTrace } from './call.js'
 import type { BulkOptions } from './core/bulk.js'

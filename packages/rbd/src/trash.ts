@@ -1,7 +1,8 @@
 /*
   The RBD trash                              src/librbd/api/Trash.cc
 */
-import { ignoreErrno, RadosError } from '@cephwire/rados'
+import { RadosError } from '@cephwire/rados'
+import { ignoreErrno } from '@cephwire/rados/internal'
 import { invalidValue, outOfRange, readOptions } from '@cephwire/internal'
 import { utimeToMillis } from '@cephwire/codec'
 import { contextOf, poolContextOf, runCall, runIteration } from './call.js'

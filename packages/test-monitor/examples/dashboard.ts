@@ -1,5 +1,5 @@
 import { cephx, parseAuthEntity, parseKey } from '@cephwire/auth'
-import { decodeFront, encodeMessage, monCommand, monCommandAck } from '@cephwire/messages'
+import { decodeFront, encodeMessage, MMonCommand, MMonCommandAck } from '@cephwire/messages'
 import { connect } from '@cephwire/messenger'
 import type { ConnectInit } from '@cephwire/messenger'
 
@@ -15,10 +15,10 @@ export async function dashboardLine({ addr, fsid, key }: DashboardOptions): Prom
   const connection = await connect({ addr, authenticator: cephx({ entity, key: parseKey(key) }) })
   try {
     const cmd = [JSON.stringify({ prefix: 'health' })]
-    connection.send({ ...encodeMessage(monCommand, { version: 0n, fsid, cmd }), tid: 1n })
+    connection.send({ ...encodeMessage(MMonCommand, { version: 0n, fsid, cmd }), tid: 1n })
     for await (const message of connection) {
-      if (message.type !== monCommandAck.type) continue
-      const { r, rs } = decodeFront(monCommandAck, message)
+      if (message.type !== MMonCommandAck.type) continue
+      const { r, rs } = decodeFront(MMonCommandAck, message)
       return r < 0 ? `no access: ${rs}` : new TextDecoder().decode(message.data).trim()
     }
     return 'no reply'

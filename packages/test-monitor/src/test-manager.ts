@@ -1,13 +1,13 @@
 import { ServiceId } from '@cephwire/auth'
 import { CEPH_FEATURES_ALL, decode, EntityType, utimeFromMillis } from '@cephwire/codec'
 import { string } from '@cephwire/codec/struct'
-import { decodeFront, encodeMessage, mgrCommand, mgrCommandReply } from '@cephwire/messages'
+import { decodeFront, encodeMessage, MMgrCommand, MMgrCommandReply } from '@cephwire/messages'
 import { MonCap } from './caps/mon-cap.js'
 import { runCommand } from './command/run-command.js'
 import { DaemonPort } from './connection/daemon-port.js'
 import type { AuthEntity } from '@cephwire/auth'
 import type { EntityAddr } from '@cephwire/codec'
-import type { MgrStandbyInfo } from '@cephwire/maps'
+import type { MgrStandbyInfo } from '@cephwire/maps/internal'
 import type { Connection, Message } from '@cephwire/messenger'
 import type { CommandCaller } from './command/command-table.js'
 import type { ClientTicket, DaemonContext } from './connection/daemon-port.js'
@@ -107,7 +107,7 @@ export class TestManager implements AsyncDisposable {
   }
 
   async #handleMessage(connection: Connection, message: Message, ticket: ClientTicket): Promise<void> {
-    if (message.type !== mgrCommand.type) return
+    if (message.type !== MMgrCommand.type) return
     this.#commandCount++
     const { state, commands, limits, monitors } = this.#context
     const { signal } = this.#stopped
@@ -117,14 +117,14 @@ export class TestManager implements AsyncDisposable {
       monitor: monitor!,
       monitors: monitors(),
       caller: callerOf(connection, ticket),
-      cmd: decodeFront(mgrCommand, message).cmd,
+      cmd: decodeFront(MMgrCommand, message).cmd,
       input: Buffer.from(message.data),
       signal,
       handlerTimeout: limits.handlerTimeout,
       maxOutputBytes: limits.maxOutputBytes
     })
     if (connection.state !== 'ready') return
-    connection.send({ ...encodeMessage(mgrCommandReply, { r: code, rs: status }), tid: message.tid, data: output })
+    connection.send({ ...encodeMessage(MMgrCommandReply, { r: code, rs: status }), tid: message.tid, data: output })
   }
 }
 

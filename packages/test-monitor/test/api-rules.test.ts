@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseAuthEntity } from '@cephwire/auth'
-import { encodeMessage, monGetMap } from '@cephwire/messages'
+import { encodeMessage, MMonGetMap } from '@cephwire/messages'
 import * as api from '@cephwire/test-monitor'
 import { itFollowsTheApiRules } from '@cephwire/tools/api-rules'
 import { expect } from 'chai'
@@ -162,7 +162,7 @@ describe('the API conventions in @cephwire/test-monitor', () => {
       ...properties('monitor faults ended session authenticated refused framesSent idle'),
       ...internal('isAuthenticationOverdue'),
       drop: plain(it => it.drop()),
-      send: plain(it => it.send(encodeMessage(monGetMap, {})))
+      send: plain(it => it.send(encodeMessage(MMonGetMap, {})))
     }
   })
 
@@ -174,8 +174,8 @@ describe('the API conventions in @cephwire/test-monitor', () => {
       ...properties('conMode protocol caps subs osdEpoch configSent'),
       ...internal('end commandStarted commandEnded waitForCapacity'),
       isCapable: plain(it => it.isCapable('mon', 'r')),
-      send: plain(it => it.send(monGetMap, {})),
-      reply: plain(it => it.reply({ tid: 1n } as Parameters<typeof it.reply>[0], monGetMap, {}))
+      send: plain(it => it.send(MMonGetMap, {})),
+      reply: plain(it => it.reply({ tid: 1n } as Parameters<typeof it.reply>[0], MMonGetMap, {}))
     }
   })
 

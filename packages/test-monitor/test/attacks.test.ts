@@ -3,7 +3,7 @@ import { AuthMethod, CryptoKey, CryptoKeyType } from '@cephwire/auth'
 import { connect as connectTo, createServer } from 'node:net'
 import { connect, dialTcp } from '@cephwire/messenger'
 import { createFakeClock } from '@cephwire/messenger/testing'
-import { command, commandReply, log } from '@cephwire/messages'
+import { MCommand, MCommandReply, MLog } from '@cephwire/messages'
 import { expect } from 'chai'
 import { once } from 'node:events'
 import { TestClient, rejection } from './test-client.js'
@@ -319,7 +319,7 @@ describe('A monitor under attack', () => {
     const run = async (prefix: string): Promise<unknown> => {
       const { code, status } = await bystander.command({ prefix })
       const cmd = [JSON.stringify({ prefix })]
-      expect(await bystander.request(command, { fsid: cluster.fsid, cmd }, commandReply)).to.include({ r: code })
+      expect(await bystander.request(MCommand, { fsid: cluster.fsid, cmd }, MCommandReply)).to.include({ r: code })
       return [code, status]
     }
     expect(await Promise.all(Object.keys(handlers).map(run))).to.deep.equal([
@@ -352,7 +352,7 @@ describe('A monitor under attack', () => {
     expect(await bystander.command({ prefix: 'log', logtext: words })).to.include({ code: 0 })
     cluster.log('whole')
     const lines: string[] = []
-    while (lines.length < 2) lines.push(...(await bystander.next(log)).entries.map(({ msg }) => msg))
+    while (lines.length < 2) lines.push(...(await bystander.next(MLog)).entries.map(({ msg }) => msg))
     expect(lines).to.deep.equal(['half \ufffd', 'whole'])
   })
 

@@ -1,6 +1,6 @@
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { CephFeature, CEPH_FEATURES_ALL } from '@cephwire/codec'
-import { MessageType, monCommand, monCommandAck, monMap } from '@cephwire/messages'
+import { MessageType, MMonCommand, MMonCommandAck, MMonMap } from '@cephwire/messages'
 import { TicketStore } from '@cephwire/auth'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { expect } from 'chai'
@@ -126,8 +126,8 @@ describe('Fault injection in a monitor', () => {
       it('a command still gets its reply under the tidZero fault', async () => {
         const client = await open({ mode })
         set({ tidZero: true })
-        client.send(monCommand, { version: 0n, fsid: cluster.fsid, cmd: ['{"prefix":"fsid"}'] })
-        expect(await client.next(monCommandAck)).to.include({ r: 0 })
+        client.send(MMonCommand, { version: 0n, fsid: cluster.fsid, cmd: ['{"prefix":"fsid"}'] })
+        expect(await client.next(MMonCommandAck)).to.include({ r: 0 })
       })
 
       it('the unknownMessages fault sends its message types at the start of a session', async () => {
@@ -151,7 +151,7 @@ describe('Fault injection in a monitor', () => {
         set({ silentTypes: [MessageType.MonSubscribe] })
         client.subscribe({ monmap: 0 })
         await sendCommand(client)
-        expect(client.inbox.filter(({ type }) => type === monMap.type && mode !== 'legacy')).to.deep.equal([])
+        expect(client.inbox.filter(({ type }) => type === MMonMap.type && mode !== 'legacy')).to.deep.equal([])
       })
     })
   }
@@ -170,7 +170,7 @@ describe('Fault injection in a monitor', () => {
     set({ wrongFsid })
     const client = await open()
     client.subscribe({ monmap: 0 })
-    const { monmapBl } = await client.next(monMap)
+    const { monmapBl } = await client.next(MMonMap)
     expect(Buffer.from(monmapBl).toString('hex')).to.include(wrongFsid.replaceAll('-', ''))
   })
 

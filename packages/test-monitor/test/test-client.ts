@@ -2,13 +2,13 @@ import { EntityType } from '@cephwire/codec'
 import { ConMode, connect } from '@cephwire/messenger'
 import { AuthMethod, authNone, cephx, parseAuthEntity, parseKey } from '@cephwire/auth'
 import {
-  auth,
-  authReply,
   decodeFront,
   encodeMessage,
-  monCommand,
-  monCommandAck,
-  monSubscribe,
+  MAuth,
+  MAuthReply,
+  MMonCommand,
+  MMonCommandAck,
+  MMonSubscribe,
   SubscribeFlag
 } from '@cephwire/messages'
 import type { CephxInit, MonAuthenticator } from '@cephwire/auth'
@@ -90,8 +90,8 @@ export class TestClient {
     let payload = authenticator.hello()
     let protocol = 0
     for (;;) {
-      this.send(auth, { version: 0n, protocol, authPayload: payload, monmapEpoch: 0 })
-      const reply = await this.next(authReply)
+      this.send(MAuth, { version: 0n, protocol, authPayload: payload, monmapEpoch: 0 })
+      const reply = await this.next(MAuthReply)
       if (reply.result !== 0) throw new Error(`refused with ${reply.result}`)
       if (protocol !== 0 || reply.protocol === AuthMethod.None) {
         authenticator.done(reply.resultBl, { globalId: reply.globalId, conMode: ConMode.Crc })
@@ -126,16 +126,16 @@ export class TestClient {
    */
   async command(cmd: object | readonly string[], input?: Uint8Array, fsid = this.fsid): Promise<CommandResponse> {
     const strings = Array.isArray(cmd) ? (cmd as string[]) : [JSON.stringify(cmd)]
-    const tid = this.send(monCommand, { version: 0n, fsid, cmd: strings }, input)
-    const message = await this.#take(message => message.type === monCommandAck.type && message.tid === tid)
-    const { r, rs } = decodeFront(monCommandAck, message)
+    const tid = this.send(MMonCommand, { version: 0n, fsid, cmd: strings }, input)
+    const message = await this.#take(message => message.type === MMonCommandAck.type && message.tid === tid)
+    const { r, rs } = decodeFront(MMonCommandAck, message)
     return { code: r, status: rs, output: new TextDecoder().decode(message.data), tid: message.tid }
   }
 
   subscribe(what: Readonly<Record<string, number>>, { onetime = false } = {}): void {
     const flags = onetime ? SubscribeFlag.Onetime : 0
     const items = Object.entries(what).map(([name, start]) => [name, { start: BigInt(start), flags }] as const)
-    this.send(monSubscribe, { what: new Map(items), hostname: 'here' })
+    this.send(MMonSubscribe, { what: new Map(items), hostname: 'here' })
   }
 
   close(): Promise<void> {

@@ -1,6 +1,6 @@
 import { createTestCluster, createTestMonitor } from '@cephwire/test-monitor'
 import { decode } from '@cephwire/codec'
-import { monMap, ping } from '@cephwire/messages'
+import { MMonMap, MPing } from '@cephwire/messages'
 import { monMapCodec } from '@cephwire/maps'
 import { TicketStore } from '@cephwire/auth'
 import { createFakeClock } from '@cephwire/messenger/testing'
@@ -110,7 +110,7 @@ describe('A test cluster', () => {
     const client = await open()
     client.subscribe({ monmap: 0 })
     const names = async (): Promise<readonly string[]> => {
-      const { monmapBl } = await client.next(monMap)
+      const { monmapBl } = await client.next(MMonMap)
       const { epoch, ranks } = decode(monMapCodec, monmapBl)
       return [String(epoch), ...ranks]
     }
@@ -140,7 +140,7 @@ describe('A test cluster', () => {
       cluster.monitor('a').leaveQuorum()
       // A waitlisted command must not block the ping.
       const reply = client.command({ prefix: 'echo', what: 'late' })
-      const { text } = await client.request(ping, { text: '' }, ping)
+      const { text } = await client.request(MPing, { text: '' }, MPing)
       expect(JSON.parse(text)).to.have.nested.include({ 'mon_status.state': 'probing' })
       cluster.monitor('a').joinQuorum()
       expect(await reply).to.include({ output: 'late' })

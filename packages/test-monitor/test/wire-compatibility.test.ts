@@ -2,17 +2,17 @@ import { readFileSync } from 'node:fs'
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { CEPH_FEATURES_ALL, CephFeature } from '@cephwire/codec'
 import {
-  PoolOpCode,
-  command,
-  getPoolStats,
-  log,
+  MCommand,
   messageTypeName,
-  monCommand,
-  monGetVersion,
-  monSubscribe,
-  ping,
-  poolOp,
-  statfs
+  MGetPoolStats,
+  MLog,
+  MMonCommand,
+  MMonGetVersion,
+  MMonSubscribe,
+  MPing,
+  MPoolOp,
+  MStatfs,
+  PoolOpCode
 } from '@cephwire/messages'
 import { expect } from 'chai'
 import { TestClient } from './test-client.js'
@@ -74,15 +74,15 @@ const names = [
 /** Sends every kind of request that a monitor replies to. */
 function sendAllRequests(client: TestClient, { fsid, state }: TestCluster): void {
   const what = new Map(names.map(name => [name, { start: 0n, flags: 0 }] as const))
-  client.send(monSubscribe, { what, hostname: 'here' })
-  client.send(monCommand, { version: 0n, fsid, cmd: ['{"prefix":"fsid"}'] })
-  client.send(monGetVersion, { handle: 1n, what: 'osdmap' })
-  client.send(statfs, { version: 0n, fsid })
-  client.send(getPoolStats, { version: 0n, fsid, pools: [] })
-  client.send(poolOp, { version: 0n, fsid, pool: 0, op: PoolOpCode.Create, snapid: 0n, name: 'made', crushRule: -1 })
-  client.send(log, { version: 0n, fsid, entries: [{ ...state.log.entries[0]!.entry, seq: 41n }] })
-  client.send(ping, { text: '' })
-  client.send(command, { fsid, cmd: ['{"prefix":"version"}'] })
+  client.send(MMonSubscribe, { what, hostname: 'here' })
+  client.send(MMonCommand, { version: 0n, fsid, cmd: ['{"prefix":"fsid"}'] })
+  client.send(MMonGetVersion, { handle: 1n, what: 'osdmap' })
+  client.send(MStatfs, { version: 0n, fsid })
+  client.send(MGetPoolStats, { version: 0n, fsid, pools: [] })
+  client.send(MPoolOp, { version: 0n, fsid, pool: 0, op: PoolOpCode.Create, snapid: 0n, name: 'made', crushRule: -1 })
+  client.send(MLog, { version: 0n, fsid, entries: [{ ...state.log.entries[0]!.entry, seq: 41n }] })
+  client.send(MPing, { text: '' })
+  client.send(MCommand, { fsid, cmd: ['{"prefix":"version"}'] })
 }
 
 describe('Wire compatibility of the test monitor', () => {

@@ -37,7 +37,8 @@ export async function read({ watch }: MonClient): Promise<void> {
 /** Program that connects without a ceph.conf, and prints whether Node's errors belong to its realm. */
 const inRealm = `
 import { readFileSync } from 'node:fs'
-import { connect, parseCephConf } from '@cephwire/mon-client'
+import { connect } from '@cephwire/mon-client'
+import { parseCephConf } from '@cephwire/mon-client/internal'
 
 const [file, keyring] = process.argv.slice(3)
 const monHost = parseCephConf(readFileSync(file, 'utf8'), file).get('global', 'mon_host').value
@@ -222,6 +223,27 @@ describe('a release', function () {
     expect(registry.versions('@cephwire/mon-client')).to.deep.equal(['1.0.0', '1.1.0'])
     await expectConsumersWork(['mon-client'])
   })
+
+  for (const [change, from, to, reason] of [
+    ['renames a function', /\bsinceStall(?=: | =)/, 'renamed', /no longer has sinceStall: its plan has to say major/],
+    [
+      'changes a signature',
+      /(?<=\bsinceStall(: | = )\(rados: Rados)/,
+      ', _now: number',
+      /packages do not work.*packages\/rbd/s
+    ]
+  ] as const) {
+    it(`a feature of rados that ${change} of rados/internal, which published dependents use, is refused`, async () => {
+      const paths = ['packages/rados/src/internal.ts', 'api/rados-internal.api.md'].map(file => join(copy, file))
+      const originals = new Map(paths.map(path => [path, readFileSync(path, 'utf8')]))
+      try {
+        for (const [path, text] of originals) writeFileSync(path, text.replace(from, to))
+        expect(await refusal({ rados: 'minor' })).to.match(reason)
+      } finally {
+        for (const [path, text] of originals) writeFileSync(path, text)
+      }
+    })
+  }
 
   it('a release of messenger that renames a function is refused as a feature', async () => {
     const files = await git('grep', '--files-with-matches', 'openLosslessSession', '--', 'api', 'packages')

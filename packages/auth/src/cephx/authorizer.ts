@@ -9,15 +9,15 @@ import { ServerProofError } from '../errors.js'
 import { decodeDecrypt, decodeDecryptEncBl, encodeEncryptEncBl, plusOne } from './encryption.js'
 import {
   authorizerCodec,
-  cephXAuthorizeChallengeCodec,
-  cephXAuthorizeCodec,
-  cephXAuthorizeReplyCodec,
-  cephXServiceTicketInfoCodec
+  cephxAuthorizeChallengeCodec,
+  cephxAuthorizeCodec,
+  cephxAuthorizeReplyCodec,
+  cephxServiceTicketInfoCodec
 } from './structs.js'
 import type { RandomBytes } from '../crypto.js'
 import type { Ticket } from './ticket.js'
 import type { ServiceSecrets } from './key-server.js'
-import type { CephXAuthorize, CephXServiceTicketInfo, CephXTicketBlob } from './structs.js'
+import type { CephxAuthorize, CephxServiceTicketInfo, CephxTicketBlob } from './structs.js'
 
 export interface AuthorizerOptions {
   readonly random?: RandomBytes | undefined
@@ -51,7 +51,7 @@ export class Authorizer {
       globalId: this.#globalId,
       serviceId: service,
       ticket: blob,
-      authorize: encodeEncryptEncBl(cephXAuthorizeCodec, value, sessionKey, usage, this.#random)
+      authorize: encodeEncryptEncBl(cephxAuthorizeCodec, value, sessionKey, usage, this.#random)
     })
   }
 
@@ -69,7 +69,7 @@ export class Authorizer {
   addChallenge(challenge: Uint8Array): Uint8Array {
     const { sessionKey } = this.#ticket
     const usage = CephxKeyUsage.AuthorizeChallenge
-    const value = decodeDecryptEncBl(cephXAuthorizeChallengeCodec, challenge, sessionKey, usage, 'Challenge')
+    const value = decodeDecryptEncBl(cephxAuthorizeChallengeCodec, challenge, sessionKey, usage, 'Challenge')
     return this.#build(plusOne(value.serverChallenge))
   }
 
@@ -83,7 +83,7 @@ export class Authorizer {
   verifyReply(reply: Uint8Array): { readonly connectionSecret: Uint8Array | undefined } {
     const { sessionKey } = this.#ticket
     const [usage, what] = [CephxKeyUsage.AuthorizeReply, 'Authorizer reply']
-    const value = decodeDecrypt(new Reader(reply), cephXAuthorizeReplyCodec, sessionKey, usage, what)
+    const value = decodeDecrypt(new Reader(reply), cephxAuthorizeReplyCodec, sessionKey, usage, what)
     if (value.noncePlusOne !== plusOne(this.#nonce)) throw new ServerProofError(`${what} failed verification`)
     return { connectionSecret: value.connectionSecret.length === 0 ? undefined : value.connectionSecret }
   }
@@ -108,19 +108,19 @@ export function buildAuthorizer(ticket: Ticket, globalId: bigint, options: Autho
 export function decodeTicket(
   secrets: ServiceSecrets,
   service: number,
-  { secretId, blob }: CephXTicketBlob
-): CephXServiceTicketInfo | undefined {
+  { secretId, blob }: CephxTicketBlob
+): CephxServiceTicketInfo | undefined {
   const secret = secrets.serviceSecret(service, secretId)
   if (secret === undefined) return undefined
   return orUndefined(() =>
-    decodeDecryptEncBl(cephXServiceTicketInfoCodec, blob, secret, CephxKeyUsage.TicketInfo, 'Ticket')
+    decodeDecryptEncBl(cephxServiceTicketInfoCodec, blob, secret, CephxKeyUsage.TicketInfo, 'Ticket')
   )
 }
 
 /** Contents of an authorizer that has a valid ticket and proves possession of the session key. */
 export interface VerifiedAuthorizer {
-  readonly info: CephXServiceTicketInfo
-  readonly authorize: CephXAuthorize
+  readonly info: CephxServiceTicketInfo
+  readonly authorize: CephxAuthorize
 }
 
 /**
@@ -136,7 +136,7 @@ export function verifyAuthorizer(r: Reader, secrets: ServiceSecrets, service: nu
     const info = decodeTicket(secrets, service, ticket)
     if (info === undefined || info.ticket.globalId !== globalId) return undefined
     const usage = CephxKeyUsage.Authorize
-    const authorize = decodeDecryptEncBl(cephXAuthorizeCodec, sealed, info.sessionKey, usage, 'Authorizer')
+    const authorize = decodeDecryptEncBl(cephxAuthorizeCodec, sealed, info.sessionKey, usage, 'Authorizer')
     return { info, authorize }
   })
 }

@@ -32,12 +32,12 @@ import { calcClientServerChallenge, decodeDecrypt } from './encryption.js'
 import { openTickets } from './service-tickets.js'
 import {
   authReplyRestCodec,
-  cephXAuthenticateCodec,
-  cephXRequestHeaderCodec,
-  cephXResponseHeaderCodec,
-  cephXServerChallengeCodec,
-  cephXServiceTicketRequestCodec,
-  cephXTicketBlobCodec
+  cephxAuthenticateCodec,
+  cephxRequestHeaderCodec,
+  cephxResponseHeaderCodec,
+  cephxServerChallengeCodec,
+  cephxServiceTicketRequestCodec,
+  cephxTicketBlobCodec
 } from './structs.js'
 import type { AuthEntity } from '@cephwire/codec'
 import type { AuthBadMethod, AuthDoneResult, AuthSecrets, Clock } from '@cephwire/messenger'
@@ -146,7 +146,7 @@ class CephxClient implements CephxAuthenticator {
 
   more(payload: Uint8Array): Uint8Array {
     this.#leave('challenge', 'Server challenge')
-    this.#serverChallenge = cephXServerChallengeCodec.decode(new Reader(payload)).serverChallenge
+    this.#serverChallenge = cephxServerChallengeCodec.decode(new Reader(payload)).serverChallenge
     const request = this.#authenticate(this.#services)
     this.#phase = 'authenticate'
     return request
@@ -159,10 +159,10 @@ class CephxClient implements CephxAuthenticator {
     const authenticate = {
       clientChallenge,
       key: calcClientServerChallenge(this.#key, challenges),
-      oldTicket: this.#oldTicket?.blob ?? cephXTicketBlobCodec.zero,
+      oldTicket: this.#oldTicket?.blob ?? cephxTicketBlobCodec.zero,
       otherKeys: serviceMask(services)
     }
-    cephXAuthenticateCodec.encode(w, authenticate, 0n)
+    cephxAuthenticateCodec.encode(w, authenticate, 0n)
     return w.finish()
   }
 
@@ -218,7 +218,7 @@ class CephxClient implements CephxAuthenticator {
     this.#renewing = CephxRequestType.GetPrincipalSessionKey
     const w = request(this.#renewing)
     w.bytes(buildAuthorizer(authTicket, this.tickets.globalId, { random: this.#random }).payload)
-    cephXServiceTicketRequestCodec.encode(w, { keys: serviceMask(due) & ~ServiceId.Auth }, 0n)
+    cephxServiceTicketRequestCodec.encode(w, { keys: serviceMask(due) & ~ServiceId.Auth }, 0n)
     return w.finish()
   }
 
@@ -255,14 +255,14 @@ const outOfOrder = (event: string, phase: Phase): AuthError =>
 
 function request(requestType: CephxRequestType): Writer {
   const w = new Writer()
-  cephXRequestHeaderCodec.encode(w, { requestType }, 0n)
+  cephxRequestHeaderCodec.encode(w, { requestType }, 0n)
   return w
 }
 
 /** Checks the request type and status in a cephx response header, and returns a Reader positioned after the header. */
 function readReplyHeader(expected: CephxRequestType, payload: Uint8Array): Reader {
   const r = new Reader(payload)
-  const { requestType, status } = cephXResponseHeaderCodec.decode(r)
+  const { requestType, status } = cephxResponseHeaderCodec.decode(r)
   if (requestType !== expected) r.fail(`Received a reply to cephx request type ${requestType}, expected ${expected}`)
   if (status !== 0) throw new AuthMethodRejectedError({ method: AuthMethod.Cephx, result: status })
   return r

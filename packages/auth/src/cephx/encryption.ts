@@ -10,11 +10,11 @@
 import { CodecError, Reader, Writer, encode } from '@cephwire/codec'
 import { CephxKeyUsage, CryptoKeyType } from '../constants.js'
 import { ServerProofError } from '../errors.js'
-import { cephXChallengeBlobCodec } from './structs.js'
+import { cephxChallengeBlobCodec } from './structs.js'
 import type { Codec } from '@cephwire/codec'
 import type { CryptoKey } from '../crypto-key.js'
 import type { RandomBytes } from '../crypto.js'
-import type { CephXChallengeBlob } from './structs.js'
+import type { CephxChallengeBlob } from './structs.js'
 
 /** Magic number at the start of each plaintext, used to detect a failed decryption. */
 const AUTH_ENC_MAGIC = 0xff009cad8826aa55n
@@ -95,11 +95,11 @@ export function decodeDecrypt<T>(
  * key, it is the XOR of the u64 words of the 36-byte encrypted bufferlist, which includes the length prefix and
  * excludes the last four bytes.
  */
-export function calcClientServerChallenge(key: CryptoKey, challenges: CephXChallengeBlob): bigint {
-  if (key.type === CryptoKeyType.Aes256k) return xorWords(key.hmacSha256(encode(cephXChallengeBlobCodec, challenges)))
+export function calcClientServerChallenge(key: CryptoKey, challenges: CephxChallengeBlob): bigint {
+  if (key.type === CryptoKeyType.Aes256k) return xorWords(key.hmacSha256(encode(cephxChallengeBlobCodec, challenges)))
   const w = new Writer(64)
   // aes keys ignore the key usage, and Ceph defines none for this purpose.
-  encodeEncrypt(w, cephXChallengeBlobCodec, challenges, key, CephxKeyUsage.Authorize)
+  encodeEncrypt(w, cephxChallengeBlobCodec, challenges, key, CephxKeyUsage.Authorize)
   return xorWords(w.finish())
 }
 

@@ -16,16 +16,16 @@ import { calcClientServerChallenge, encodeEncrypt } from './encryption.js'
 import { issueServiceTickets, issueTicket, sealTickets, ticketCaps } from './service-tickets.js'
 import {
   authReplyRestCodec,
-  cephXAuthenticateCodec,
-  cephXRequestHeaderCodec,
-  cephXResponseHeaderCodec,
-  cephXServerChallengeCodec,
-  cephXServiceTicketRequestCodec
+  cephxAuthenticateCodec,
+  cephxRequestHeaderCodec,
+  cephxResponseHeaderCodec,
+  cephxServerChallengeCodec,
+  cephxServiceTicketRequestCodec
 } from './structs.js'
 import type { AuthEntity } from '@cephwire/codec'
 import type { CryptoKey } from '../crypto-key.js'
 import type { TicketIssuer } from './service-tickets.js'
-import type { CephXAuthenticate, CephXTicketBlob } from './structs.js'
+import type { CephxAuthenticate, CephxTicketBlob } from './structs.js'
 
 /** Validation status of a client's global_id: global_id_status_t in src/auth/AuthServiceHandler.h. */
 export type GlobalIdStatus =
@@ -81,7 +81,7 @@ export class CephxHandler {
     this.#globalIdStatus = start.isNewGlobalId ? 'new_pending' : 'reclaim_pending'
     while (this.#serverChallenge === 0n) this.#serverChallenge = randomU64(this.#init.random)
     const serverChallenge = this.#serverChallenge
-    return { kind: 'reply', payload: encode(cephXServerChallengeCodec, { serverChallenge }) }
+    return { kind: 'reply', payload: encode(cephxServerChallengeCodec, { serverChallenge }) }
   }
 
   /**
@@ -93,7 +93,7 @@ export class CephxHandler {
   handle(payload: Uint8Array, connectionSecretBytes: number | undefined): HandlerReply {
     try {
       const r = new Reader(payload)
-      const { requestType } = cephXRequestHeaderCodec.decode(r)
+      const { requestType } = cephxRequestHeaderCodec.decode(r)
       switch (requestType) {
         case CephxRequestType.GetAuthSessionKey:
           return this.#authenticate(r.rest(), connectionSecretBytes)
@@ -111,7 +111,7 @@ export class CephxHandler {
   }
 
   #authenticate(body: Uint8Array, connectionSecretBytes: number | undefined): HandlerReply {
-    const request = cephXAuthenticateCodec.decode(new Reader(body))
+    const request = cephxAuthenticateCodec.decode(new Reader(body))
     if (this.#start === undefined) return failed(-Errno.EACCES)
     const { entity: name, globalId } = this.#start
     const key = this.#verifyProof(name, request)
@@ -146,7 +146,7 @@ export class CephxHandler {
    * Verifies the challenge response. Returns the entity's key, or undefined if the response is wrong or the entity is
    * unknown.
    */
-  #verifyProof(entity: AuthEntity, { clientChallenge, key: proof }: CephXAuthenticate): CryptoKey | undefined {
+  #verifyProof(entity: AuthEntity, { clientChallenge, key: proof }: CephxAuthenticate): CryptoKey | undefined {
     const known = this.#init.keys(entity)?.key
     const key = known?.type === CryptoKeyType.None ? undefined : known
     const challenges = { serverChallenge: this.#serverChallenge, clientChallenge }
@@ -163,7 +163,7 @@ export class CephxHandler {
    */
   #checkGlobalId(
     globalId: bigint,
-    oldTicket: CephXTicketBlob,
+    oldTicket: CephxTicketBlob,
     { mayOmitTicket }: { readonly mayOmitTicket: boolean }
   ): { readonly status: GlobalIdStatus; readonly sessionKey?: CryptoKey } | number {
     const hasOldTicket = oldTicket.blob.length > 0
@@ -179,7 +179,7 @@ export class CephxHandler {
     const { keyServer, random } = this.#init
     const verified = verifyAuthorizer(r, keyServer, ServiceId.Auth)
     if (verified === undefined) return failed(-Errno.EACCES)
-    const { keys } = cephXServiceTicketRequestCodec.decode(r)
+    const { keys } = cephxServiceTicketRequestCodec.decode(r)
     const { ticket, sessionKey } = verified.info
     const tickets = issueServiceTickets(this.#init, keys, ticket, sessionKey.type)
     if (tickets.length === 0 && (keys & ~ServiceId.Auth) !== 0) return failed(-Errno.EACCES)
@@ -191,6 +191,6 @@ export class CephxHandler {
 
 function startReply(requestType: CephxRequestType): Writer {
   const w = new Writer()
-  cephXResponseHeaderCodec.encode(w, { requestType, status: 0 }, 0n)
+  cephxResponseHeaderCodec.encode(w, { requestType, status: 0 }, 0n)
   return w
 }

@@ -15,7 +15,7 @@ import { AuthError, AuthMethodRejectedError, TicketExpiredError } from '../error
 import { CONNECTION_SECRET_BYTES, CRC, SECURE, checkConMode, checkConnectionSecret, hiddenSecrets } from '../secrets.js'
 import { buildAuthorizer, verifyAuthorizer } from './authorizer.js'
 import { encodeEncrypt, encodeEncryptEncBl, plusOne } from './encryption.js'
-import { cephXAuthorizeChallengeCodec, cephXAuthorizeReplyCodec } from './structs.js'
+import { cephxAuthorizeChallengeCodec, cephxAuthorizeReplyCodec } from './structs.js'
 import type { ClientAuthenticator, Clock, ConMode } from '@cephwire/messenger'
 import type { AuthStep, ServerAuthenticator } from '@cephwire/messenger/accept'
 import type { ServiceId } from '../constants.js'
@@ -118,7 +118,7 @@ export function createAuthorizerServer(init: AuthorizerServerInit): AuthorizerSe
       const usage = CephxKeyUsage.AuthorizeChallenge
       return {
         kind: 'more',
-        payload: encodeEncryptEncBl(cephXAuthorizeChallengeCodec, value, sessionKey, usage, random)
+        payload: encodeEncryptEncBl(cephxAuthorizeChallengeCodec, value, sessionKey, usage, random)
       }
     },
     more(payload) {
@@ -132,7 +132,7 @@ export function createAuthorizerServer(init: AuthorizerServerInit): AuthorizerSe
       const connectionSecret = random(conMode === SECURE ? CONNECTION_SECRET_BYTES : 0)
       const reply = { noncePlusOne: plusOne(authorize.authorizerNonce), connectionSecret }
       const w = new Writer()
-      encodeEncrypt(w, cephXAuthorizeReplyCodec, reply, sessionKey, CephxKeyUsage.AuthorizeReply, random)
+      encodeEncrypt(w, cephxAuthorizeReplyCodec, reply, sessionKey, CephxKeyUsage.AuthorizeReply, random)
       ticket = info.ticket
       const secret = conMode === SECURE ? connectionSecret : undefined
       const hidden = hiddenSecrets(sessionKey, secret, signing(sessionKey))

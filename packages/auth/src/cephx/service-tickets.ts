@@ -9,9 +9,9 @@ import { ServerProofError } from '../errors.js'
 import { Ticket } from './ticket.js'
 import { decodeDecryptEncBl, encodeEncryptEncBl } from './encryption.js'
 import {
-  cephXServiceTicketCodec,
-  cephXServiceTicketInfoCodec,
-  cephXTicketBlobCodec,
+  cephxServiceTicketCodec,
+  cephxServiceTicketInfoCodec,
+  cephxTicketBlobCodec,
   ticketReplyCodec
 } from './structs.js'
 import type { AuthEntity, Writer } from '@cephwire/codec'
@@ -19,7 +19,7 @@ import type { Clock } from '@cephwire/messenger'
 import type { CryptoKeyType } from '../constants.js'
 import type { RandomBytes } from '../crypto.js'
 import type { KeyServer, ServiceSecret } from './key-server.js'
-import type { AuthTicket, CephXServiceTicketInfo, CephXTicketBlob } from './structs.js'
+import type { AuthTicket, CephxServiceTicketInfo, CephxTicketBlob } from './structs.js'
 
 const TICKET = 'Ticket'
 
@@ -47,17 +47,17 @@ export function openTickets(r: Reader, { key, oldSessionKey }: TicketKeys, now: 
     if (!isServiceId(service)) throw new CodecError(`Ticket for unknown service ${service}`)
     if (opened.has(service)) throw new CodecError(`Duplicate ticket for service ${service}`)
     const usage = CephxKeyUsage.TicketSessionKey
-    const { sessionKey, validity } = decodeDecryptEncBl(cephXServiceTicketCodec, ticket.sealed, key, usage, TICKET)
-    const ticketBlob = ticketEnc ? openBlob(blob, oldSessionKey) : cephXTicketBlobCodec.decode(new Reader(blob))
+    const { sessionKey, validity } = decodeDecryptEncBl(cephxServiceTicketCodec, ticket.sealed, key, usage, TICKET)
+    const ticketBlob = ticketEnc ? openBlob(blob, oldSessionKey) : cephxTicketBlobCodec.decode(new Reader(blob))
     opened.set(service, new Ticket({ service, sessionKey, blob: ticketBlob, validity, now }))
   }
   return opened
 }
 
-function openBlob(sealed: Uint8Array, oldSessionKey: CryptoKey | undefined): CephXTicketBlob {
+function openBlob(sealed: Uint8Array, oldSessionKey: CryptoKey | undefined): CephxTicketBlob {
   if (oldSessionKey === undefined) throw new ServerProofError(`${TICKET} failed verification`)
   const bytes = decodeDecryptEncBl(blob, sealed, oldSessionKey, CephxKeyUsage.TicketBlob, TICKET)
-  return cephXTicketBlobCodec.decode(new Reader(bytes))
+  return cephxTicketBlobCodec.decode(new Reader(bytes))
 }
 
 /** A newly issued ticket before encryption. Corresponds to Ceph's `CephXSessionAuthInfo`. */
@@ -65,7 +65,7 @@ interface IssuedTicket {
   readonly service: ServiceId
   /** The rotating secret that encrypts the ticket blob for the service. */
   readonly secret: ServiceSecret
-  readonly info: CephXServiceTicketInfo
+  readonly info: CephxServiceTicketInfo
 }
 
 /** Encrypts issued tickets and writes them to a cephx reply. */
@@ -77,9 +77,9 @@ export function sealTickets(
 ): void {
   const tickets = issued.map(({ service, secret: { key: secret, secretId, ttl }, info }) => {
     const ticket = { sessionKey: info.sessionKey, validity: utimeFromMillis(ttl) }
-    const sealed = encodeEncryptEncBl(cephXServiceTicketCodec, ticket, key, CephxKeyUsage.TicketSessionKey, random)
-    const inner = encodeEncryptEncBl(cephXServiceTicketInfoCodec, info, secret, CephxKeyUsage.TicketInfo, random)
-    const ticketBlob = encode(cephXTicketBlobCodec, { secretId, blob: inner })
+    const sealed = encodeEncryptEncBl(cephxServiceTicketCodec, ticket, key, CephxKeyUsage.TicketSessionKey, random)
+    const inner = encodeEncryptEncBl(cephxServiceTicketInfoCodec, info, secret, CephxKeyUsage.TicketInfo, random)
+    const ticketBlob = encode(cephxTicketBlobCodec, { secretId, blob: inner })
     return {
       serviceId: service,
       ticket: { sealed },

@@ -39,26 +39,26 @@ function cephxStruct<F extends Fields>(
   return versioned(vFor === undefined ? head : { ...head, vFor }, fields)
 }
 
-export const cephXServerChallengeCodec = cephxStruct(1, { serverChallenge: u64 })
-export type CephXServerChallenge = Value<typeof cephXServerChallengeCodec>
+export const cephxServerChallengeCodec = cephxStruct(1, { serverChallenge: u64 })
+export type CephxServerChallenge = Value<typeof cephxServerChallengeCodec>
 
-export const cephXRequestHeaderCodec = record({
+export const cephxRequestHeaderCodec = record({
   /** The request type: a value of `CephxRequestType`. */
   requestType: u16
 })
-export type CephXRequestHeader = Value<typeof cephXRequestHeaderCodec>
+export type CephxRequestHeader = Value<typeof cephxRequestHeaderCodec>
 
-export const cephXResponseHeaderCodec = record({
+export const cephxResponseHeaderCodec = record({
   requestType: u16,
   /** 0 on success, or a negative errno. */
   status: s32
 })
-export type CephXResponseHeader = Value<typeof cephXResponseHeaderCodec>
+export type CephxResponseHeader = Value<typeof cephxResponseHeaderCodec>
 
 /** Maximum size of a ticket blob. The blob contains the caps, which are long for a client of many file systems. */
 const MAX_TICKET_BLOB_BYTES = 65_536
 
-export const cephXTicketBlobCodec = cephxStruct(1, {
+export const cephxTicketBlobCodec = cephxStruct(1, {
   /** Id of the service's rotating secret that encrypts the blob. */
   secretId: u64,
   /** The encrypted CephXServiceTicketInfo. Empty if there is no ticket. */
@@ -72,7 +72,7 @@ export const cephXTicketBlobCodec = cephxStruct(1, {
     }
   })
 })
-export type CephXTicketBlob = Value<typeof cephXTicketBlobCodec>
+export type CephxTicketBlob = Value<typeof cephxTicketBlobCodec>
 
 /** Bitmask of the requested services. Encoding rejects 0, for which monitors generate no connection secret. */
 const otherKeys: WireType<number, number> = {
@@ -84,33 +84,33 @@ const otherKeys: WireType<number, number> = {
 }
 
 /** Codec of the request for an AUTH ticket. struct_v 3 signals that the client presents its old ticket on reconnect. */
-export const cephXAuthenticateCodec = cephxStruct(3, {
+export const cephxAuthenticateCodec = cephxStruct(3, {
   clientChallenge: u64,
   /** The challenge response that proves possession of the key. See calcClientServerChallenge(). */
   key: u64,
-  oldTicket: cephXTicketBlobCodec,
+  oldTicket: cephxTicketBlobCodec,
   otherKeys: since(2, otherKeys)
 })
-export type CephXAuthenticate = Value<typeof cephXAuthenticateCodec>
+export type CephxAuthenticate = Value<typeof cephxAuthenticateCodec>
 
-export const cephXChallengeBlobCodec = record({ serverChallenge: u64, clientChallenge: u64 })
-export type CephXChallengeBlob = Value<typeof cephXChallengeBlobCodec>
+export const cephxChallengeBlobCodec = record({ serverChallenge: u64, clientChallenge: u64 })
+export type CephxChallengeBlob = Value<typeof cephxChallengeBlobCodec>
 
 /** Codec of the request for service tickets. */
-export const cephXServiceTicketRequestCodec = cephxStruct(1, {
+export const cephxServiceTicketRequestCodec = cephxStruct(1, {
   /** Bitmask of the requested services' ServiceId values. */
   keys: u32
 })
-export type CephXServiceTicketRequest = Value<typeof cephXServiceTicketRequestCodec>
+export type CephxServiceTicketRequest = Value<typeof cephxServiceTicketRequestCodec>
 
 /** Codec of the client-readable part of a ticket: its session key and validity. */
-export const cephXServiceTicketCodec = cephxStruct(1, {
+export const cephxServiceTicketCodec = cephxStruct(1, {
   /** The session key that the client shares with the service. */
   sessionKey: cryptoKeyCodec,
   /** Lifetime of the ticket, as a duration. */
   validity: utimeCodec
 })
-export type CephXServiceTicket = Value<typeof cephXServiceTicketCodec>
+export type CephxServiceTicket = Value<typeof cephxServiceTicketCodec>
 
 const MAX_TICKETS = 32
 
@@ -182,8 +182,8 @@ export const entityAuthCodec = cephxStruct(
 export type EntityAuth = Value<typeof entityAuthCodec>
 
 /** Codec of the plaintext of a ticket blob, which only the service can decrypt: the AuthTicket and the session key. */
-export const cephXServiceTicketInfoCodec = cephxStruct(1, { ticket: authTicketCodec, sessionKey: cryptoKeyCodec })
-export type CephXServiceTicketInfo = Value<typeof cephXServiceTicketInfoCodec>
+export const cephxServiceTicketInfoCodec = cephxStruct(1, { ticket: authTicketCodec, sessionKey: cryptoKeyCodec })
+export type CephxServiceTicketInfo = Value<typeof cephxServiceTicketInfoCodec>
 
 /** Codec of an authorizer, which presents a ticket to a service. See CephXTicketHandler::build_authorizer. */
 export const authorizerCodec = record({
@@ -191,23 +191,23 @@ export const authorizerCodec = record({
   mode: u8,
   globalId: u64,
   serviceId: u32,
-  ticket: cephXTicketBlobCodec,
+  ticket: cephxTicketBlobCodec,
   /** A CephXAuthorize, encrypted with the ticket's session key. */
   authorize: blob
 })
 
-export const cephXAuthorizeChallengeCodec = cephxStruct(1, { serverChallenge: u64 })
-export type CephXAuthorizeChallenge = Value<typeof cephXAuthorizeChallengeCodec>
+export const cephxAuthorizeChallengeCodec = cephxStruct(1, { serverChallenge: u64 })
+export type CephxAuthorizeChallenge = Value<typeof cephxAuthorizeChallengeCodec>
 
-export interface CephXAuthorize {
+export interface CephxAuthorize {
   readonly authorizerNonce: bigint
   /** The response to the service's challenge, or undefined before the client has been challenged. */
   readonly serverChallengePlusOne: bigint | undefined
 }
 
-export const cephXAuthorizeCodec = convert(
+export const cephxAuthorizeCodec = convert(
   cephxStruct(2, { nonce: u64, haveChallenge: since(2, bool), serverChallengePlusOne: since(2, u64) }),
-  ({ nonce, haveChallenge, serverChallengePlusOne }): CephXAuthorize => ({
+  ({ nonce, haveChallenge, serverChallengePlusOne }): CephxAuthorize => ({
     authorizerNonce: nonce,
     serverChallengePlusOne: haveChallenge ? serverChallengePlusOne : undefined
   }),
@@ -219,7 +219,7 @@ export const cephXAuthorizeCodec = convert(
 )
 
 /** Codec of the authorizer reply, which proves that the service decrypted the ticket. */
-export const cephXAuthorizeReplyCodec = cephxStruct(
+export const cephxAuthorizeReplyCodec = cephxStruct(
   2,
   {
     noncePlusOne: u64,
@@ -228,4 +228,4 @@ export const cephXAuthorizeReplyCodec = cephxStruct(
   },
   (_features, { connectionSecret }) => ({ structV: connectionSecret.length === 0 ? 1 : 2 })
 )
-export type CephXAuthorizeReply = Value<typeof cephXAuthorizeReplyCodec>
+export type CephxAuthorizeReply = Value<typeof cephxAuthorizeReplyCodec>

@@ -1,15 +1,16 @@
 import { inspect } from 'node:util'
-import { copyBytes, utimeToMillis } from '@cephwire/codec'
+import { utimeToMillis } from '@cephwire/codec'
+import { copyBytes } from '@cephwire/codec/internal'
 import { ServiceId } from '../constants.js'
 import type { Utime } from '@cephwire/codec'
-import type { CephXTicketBlob } from './structs.js'
+import type { CephxTicketBlob } from './structs.js'
 import type { CryptoKey } from '../crypto-key.js'
 
 /** Constructor options of {@link Ticket}. */
 export interface TicketInit {
   readonly service: ServiceId
   readonly sessionKey: CryptoKey
-  readonly blob: CephXTicketBlob
+  readonly blob: CephxTicketBlob
   /** Lifetime of the ticket. It is a duration, so clock skew between client and monitor does not matter. */
   readonly validity: Utime
   /** Clock time in milliseconds at which the ticket was received. `renewAfter` and `expires` are computed from it. */
@@ -36,7 +37,7 @@ export class Ticket {
   /** Clock time in milliseconds at which the ticket expires. */
   readonly expires: number
   readonly #sessionKey: CryptoKey
-  readonly #blob: CephXTicketBlob
+  readonly #blob: CephxTicketBlob
 
   constructor({ service, sessionKey, blob, validity, now }: TicketInit) {
     const millis = utimeToMillis(validity)
@@ -54,7 +55,7 @@ export class Ticket {
   }
 
   /** The opaque ticket blob that is presented to the service. Only the service can decrypt it. */
-  get blob(): CephXTicketBlob {
+  get blob(): CephxTicketBlob {
     return this.#blob
   }
 
@@ -109,6 +110,7 @@ export class TicketStore {
   /**
    * Returns the global_id and AUTH ticket that a new connection can reclaim, or undefined if it must request a new
    * global_id.
+   * @internal
    */
   reclaim(now: number): Reclaim | undefined {
     const ticket = this.valid(ServiceId.Auth, now)
@@ -118,6 +120,7 @@ export class TicketStore {
   /**
    * Stores the global_id and tickets of a successful authentication. Drops tickets that were issued for another
    * global_id.
+   * @internal
    */
   authenticated(globalId: bigint, tickets: Iterable<Ticket>): void {
     if (globalId !== this.#globalId) this.clear()
@@ -125,7 +128,7 @@ export class TicketStore {
     this.add(tickets)
   }
 
-  /** Stores renewed or additional tickets, replacing older tickets for the same services. */
+  /** @internal Stores renewed or additional tickets, replacing older tickets for the same services. */
   add(tickets: Iterable<Ticket>): void {
     for (const ticket of tickets) this.#tickets.set(ticket.service, ticket)
   }
@@ -148,12 +151,12 @@ export class TicketStore {
     return Math.min(Math.max(due - now, MIN_RENEWAL_DELAY_MS), MAX_RENEWAL_DELAY_MS)
   }
 
-  /** Clears the store after a monitor rejected the given AUTH ticket, unless a newer ticket has replaced it. */
+  /** @internal Clears the store after a monitor rejected the given AUTH ticket, unless a newer ticket has replaced it. */
   refused(ticket: Ticket): void {
     if (this.#tickets.get(ServiceId.Auth) === ticket) this.clear()
   }
 
-  /** Drops the service tickets after a key rotation. The AUTH ticket stays valid and is used to fetch new ones. */
+  /** @internal Drops the service tickets after a key rotation. The AUTH ticket stays valid and is used to fetch new ones. */
   forgetServices(): void {
     for (const service of this.services()) if (service !== ServiceId.Auth) this.#tickets.delete(service)
   }

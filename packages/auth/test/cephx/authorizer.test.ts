@@ -1,15 +1,12 @@
 import { expect } from 'chai'
 import { Reader, Writer, decode, encode } from '@cephwire/codec'
+import { CryptoKey, CryptoKeyType, ServiceId, Ticket } from '@cephwire/auth'
 import {
-  CryptoKey,
-  CryptoKeyType,
-  ServiceId,
-  Ticket,
-  cephXAuthorizeChallengeCodec,
-  cephXAuthorizeCodec,
-  cephXAuthorizeReplyCodec,
-  cephXTicketBlobCodec
-} from '@cephwire/auth'
+  cephxAuthorizeChallengeCodec,
+  cephxAuthorizeCodec,
+  cephxAuthorizeReplyCodec,
+  cephxTicketBlobCodec
+} from '@cephwire/auth/internal'
 import { decodeDecrypt, encodeEncrypt, encodeEncryptEncBl } from '../../src/cephx/encryption.js'
 import { buildAuthorizer } from '../../src/cephx/authorizer.js'
 import { ServerProofError } from '../../src/errors.js'
@@ -25,16 +22,16 @@ for (const type of [CryptoKeyType.Aes, CryptoKeyType.Aes256k]) {
   const read = (payload: Uint8Array): { nonce: bigint; response: bigint | undefined } => {
     const r = new Reader(payload)
     expect([r.u8(), r.u64(), r.u32()]).to.deep.equal([1, 99n, ServiceId.Osd])
-    expect(cephXTicketBlobCodec.decode(r)).to.deep.equal(blob)
-    const authorize = decodeDecrypt(r, cephXAuthorizeCodec, sessionKey, CephxKeyUsage.Authorize, 'Authorizer')
+    expect(cephxTicketBlobCodec.decode(r)).to.deep.equal(blob)
+    const authorize = decodeDecrypt(r, cephxAuthorizeCodec, sessionKey, CephxKeyUsage.Authorize, 'Authorizer')
     expect(r.remaining).to.equal(0)
     return { nonce: authorize.authorizerNonce, response: authorize.serverChallengePlusOne }
   }
   const challenge = (serverChallenge: bigint, key = sessionKey): Uint8Array =>
-    encodeEncryptEncBl(cephXAuthorizeChallengeCodec, { serverChallenge }, key, CephxKeyUsage.AuthorizeChallenge)
+    encodeEncryptEncBl(cephxAuthorizeChallengeCodec, { serverChallenge }, key, CephxKeyUsage.AuthorizeChallenge)
   const reply = (noncePlusOne: bigint, connectionSecret = new Uint8Array(0), key = sessionKey): Uint8Array => {
     const w = new Writer()
-    encodeEncrypt(w, cephXAuthorizeReplyCodec, { noncePlusOne, connectionSecret }, key, CephxKeyUsage.AuthorizeReply)
+    encodeEncrypt(w, cephxAuthorizeReplyCodec, { noncePlusOne, connectionSecret }, key, CephxKeyUsage.AuthorizeReply)
     return w.finish()
   }
 
@@ -80,7 +77,7 @@ for (const type of [CryptoKeyType.Aes, CryptoKeyType.Aes256k]) {
 describe('CephXAuthorize of struct_v 1', () => {
   it('a CephXAuthorize of struct_v 1 decodes without a challenge response', () => {
     const bytes = Uint8Array.of(1, 9, 0, 0, 0, 0, 0, 0, 0)
-    expect(decode(cephXAuthorizeCodec, bytes)).to.deep.equal({ authorizerNonce: 9n, serverChallengePlusOne: undefined })
-    expect(encode(cephXAuthorizeCodec, { authorizerNonce: 9n, serverChallengePlusOne: undefined })).to.have.lengthOf(18)
+    expect(decode(cephxAuthorizeCodec, bytes)).to.deep.equal({ authorizerNonce: 9n, serverChallengePlusOne: undefined })
+    expect(encode(cephxAuthorizeCodec, { authorizerNonce: 9n, serverChallengePlusOne: undefined })).to.have.lengthOf(18)
   })
 })

@@ -7,11 +7,10 @@ import {
   CryptoKeyType,
   ServiceId,
   TicketStore,
-  cephXAuthenticateCodec,
-  cephXServiceTicketCodec,
   cephx,
   parseAuthEntity
 } from '@cephwire/auth'
+import { cephxAuthenticateCodec, cephxServiceTicketCodec } from '@cephwire/auth/internal'
 import { encodeEncryptEncBl } from '../../src/cephx/encryption.js'
 import { ServerProofError } from '../../src/errors.js'
 import { CephxKeyUsage } from '../../src/constants.js'
@@ -120,7 +119,7 @@ describe('cephx, with a hostile monitor', () => {
   })
 
   it('done() throws an identical ServerProofError for every kind of ticket decryption failure', () => {
-    const good = encode(cephXServiceTicketCodec, { sessionKey, validity: { sec: 60, nsec: 0 } })
+    const good = encode(cephxServiceTicketCodec, { sessionKey, validity: { sec: 60, nsec: 0 } })
     const key = CryptoKey.generate(CryptoKeyType.Aes)
     const patched = (at: number, ...bytes: number[]): Uint8Array => {
       const copy = good.slice()
@@ -150,7 +149,7 @@ describe('cephx, with a hostile monitor', () => {
   })
 
   it('done() rejects a correctly encrypted ticket with a flipped bit in its magic number', () => {
-    const good = encode(cephXServiceTicketCodec, { sessionKey, validity: { sec: 60, nsec: 0 } })
+    const good = encode(cephxServiceTicketCodec, { sessionKey, validity: { sec: 60, nsec: 0 } })
     const sealed = (changed?: number): Uint8Array => {
       // AUTH_ENC_MAGIC
       const magic = Uint8Array.of(0x55, 0xaa, 0x26, 0x88, 0xad, 0x9c, 0x00, 0xff)
@@ -164,7 +163,7 @@ describe('cephx, with a hostile monitor', () => {
   })
 
   it('done() accepts a ticket with a newer struct_v and appended fields', () => {
-    const good = encode(cephXServiceTicketCodec, { sessionKey, validity: { sec: 60, nsec: 0 } })
+    const good = encode(cephxServiceTicketCodec, { sessionKey, validity: { sec: 60, nsec: 0 } })
     const newer = Uint8Array.of(2, ...good.slice(1), 1, 2, 3)
     challenged().done(fakeDone({ tickets: [{ sealed: seal(newer) }] }), { globalId: 5n, conMode: CRC })
   })
@@ -334,7 +333,7 @@ describe('CephXAuthenticate.other_keys', () => {
   const authenticate = { clientChallenge: 1n, key: 2n, oldTicket: { secretId: 0n, blob: new Uint8Array(0) } }
 
   it('encoding a CephXAuthenticate with other_keys 0 throws CodecError', () => {
-    expect(() => encode(cephXAuthenticateCodec, { ...authenticate, otherKeys: 0 })).to.throw(
+    expect(() => encode(cephxAuthenticateCodec, { ...authenticate, otherKeys: 0 })).to.throw(
       CodecError,
       'must not be 0'
     )

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { CephError, Reader } from '@cephwire/codec'
-import { everyTruncation, toHex } from '@cephwire/codec/testing'
+import { everyTruncation, toHex } from '@cephwire/codec/internal/testing'
 import { AuthMethodRejectedError, ServiceId, TicketStore, cephx, parseAuthEntity } from '@cephwire/auth'
 import { readVector, recordedRandom, stoppedClock, thrownBy } from '../support/vectors.js'
 import type { CephxAuthenticator } from '@cephwire/auth'

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { CephError } from '@cephwire/codec'
-import { everyTruncation, toHex } from '@cephwire/codec/testing'
+import { everyTruncation, toHex } from '@cephwire/codec/internal/testing'
 import {
   AuthError,
   AuthMethod,

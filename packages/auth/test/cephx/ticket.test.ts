@@ -1,5 +1,6 @@
 import { expect } from 'chai'
 import { CryptoKey, CryptoKeyType, ServiceId, Ticket, TicketStore } from '@cephwire/auth'
+import { mutable } from '@cephwire/auth/internal'
 
 const HOUR = 3_600_000
 const sessionKey = CryptoKey.generate(CryptoKeyType.Aes)
@@ -38,7 +39,7 @@ describe('TicketStore', () => {
   it('a new TicketStore has global_id 0 and nothing to reclaim or renew', () => {
     const store = new TicketStore()
     expect(store.globalId).to.equal(0n)
-    expect(store.reclaim(0)).to.equal(undefined)
+    expect(mutable(store).reclaim(0)).to.equal(undefined)
     expect(store.nextRenewal(0)).to.equal(undefined)
     expect(store.needsRenewal(0)).to.deep.equal([])
     expect(store.needsRenewal(0, [ServiceId.Auth])).to.deep.equal([ServiceId.Auth])
@@ -46,36 +47,36 @@ describe('TicketStore', () => {
 
   it('needsRenewal() lists the due tickets and nextRenewal() returns the clamped delay', () => {
     const store = new TicketStore()
-    store.authenticated(5n, [ticket(ServiceId.Auth, 72 * 3600), ticket(ServiceId.Osd)])
+    mutable(store).authenticated(5n, [ticket(ServiceId.Auth, 72 * 3600), ticket(ServiceId.Osd)])
     expect(store.needsRenewal(0)).to.deep.equal([])
     expect(store.nextRenewal(0)).to.equal(0.75 * HOUR)
     expect(store.needsRenewal(0.75 * HOUR)).to.deep.equal([ServiceId.Osd])
     expect(store.nextRenewal(HOUR)).to.equal(1000)
-    store.add([ticket(ServiceId.Osd, 400 * 3600, HOUR)])
+    mutable(store).add([ticket(ServiceId.Osd, 400 * 3600, HOUR)])
     expect(store.nextRenewal(HOUR)).to.equal(24 * HOUR)
     expect(store.needsRenewal(54 * HOUR)).to.deep.equal([ServiceId.Auth])
   })
 
   it('valid() and reclaim() return undefined for an expired ticket', () => {
     const store = new TicketStore()
-    store.authenticated(5n, [ticket(ServiceId.Auth)])
+    mutable(store).authenticated(5n, [ticket(ServiceId.Auth)])
     expect(store.valid(ServiceId.Auth, HOUR - 1)).to.equal(store.get(ServiceId.Auth))
     expect(store.valid(ServiceId.Auth, HOUR)).to.equal(undefined)
-    expect(store.reclaim(HOUR - 1)!.globalId).to.equal(5n)
-    expect(store.reclaim(HOUR)).to.equal(undefined)
+    expect(mutable(store).reclaim(HOUR - 1)!.globalId).to.equal(5n)
+    expect(mutable(store).reclaim(HOUR)).to.equal(undefined)
   })
 
   it('forgetServices() keeps only the AUTH ticket and the global_id', () => {
     const store = new TicketStore()
-    store.authenticated(5n, [ticket(ServiceId.Auth), ticket(ServiceId.Osd), ticket(ServiceId.Mgr)])
-    store.forgetServices()
+    mutable(store).authenticated(5n, [ticket(ServiceId.Auth), ticket(ServiceId.Osd), ticket(ServiceId.Mgr)])
+    mutable(store).forgetServices()
     expect(store.services()).to.deep.equal([ServiceId.Auth])
     expect(store.globalId).to.equal(5n)
   })
 
   it('TicketStore.clone() returns an independent copy', () => {
     const store = new TicketStore()
-    store.authenticated(5n, [ticket(ServiceId.Auth)])
+    mutable(store).authenticated(5n, [ticket(ServiceId.Auth)])
     const copy = store.clone()
     store.clear()
     expect(copy.globalId).to.equal(5n)

@@ -1,13 +1,11 @@
 import { encode, Writer } from '@cephwire/codec'
+import { CryptoKey, CryptoKeyType, ServiceId } from '@cephwire/auth'
 import {
-  CryptoKey,
-  CryptoKeyType,
-  ServiceId,
-  cephXResponseHeaderCodec,
-  cephXServerChallengeCodec,
-  cephXServiceTicketCodec,
-  cephXTicketBlobCodec
-} from '@cephwire/auth'
+  cephxResponseHeaderCodec,
+  cephxServerChallengeCodec,
+  cephxServiceTicketCodec,
+  cephxTicketBlobCodec
+} from '@cephwire/auth/internal'
 import { encodeEncrypt, encodeEncryptEncBl } from '../../src/cephx/encryption.js'
 import { CephxKeyUsage, CephxRequestType } from '../../src/constants.js'
 import type { Utime } from '@cephwire/codec'
@@ -44,7 +42,7 @@ export interface FakeReply {
 }
 
 export function fakeChallenge(serverChallenge = 0x1122334455667788n): Uint8Array {
-  return encode(cephXServerChallengeCodec, { serverChallenge })
+  return encode(cephxServerChallengeCodec, { serverChallenge })
 }
 
 export function ticketList(
@@ -62,8 +60,8 @@ export function ticketList(
 function writeTicket(w: Writer, ticket: FakeTicket, key: CryptoKey): void {
   w.u32(ticket.service ?? ServiceId.Auth).u8(1)
   const inner = { sessionKey, validity: ticket.validity ?? { sec: 3600, nsec: 0 } }
-  w.blob(ticket.sealed ?? encodeEncryptEncBl(cephXServiceTicketCodec, inner, key, CephxKeyUsage.TicketSessionKey))
-  const known = encode(cephXTicketBlobCodec, { secretId: 7n, blob: ticket.blob ?? Uint8Array.of(1, 2, 3) })
+  w.blob(ticket.sealed ?? encodeEncryptEncBl(cephxServiceTicketCodec, inner, key, CephxKeyUsage.TicketSessionKey))
+  const known = encode(cephxTicketBlobCodec, { secretId: 7n, blob: ticket.blob ?? Uint8Array.of(1, 2, 3) })
   const blob = Uint8Array.from([...known, ...(ticket.appended ?? [])])
   w.u8(ticket.ticketEnc ?? 0)
   if (ticket.oldSessionKey === undefined) w.blob(blob)
@@ -75,7 +73,7 @@ export function fakeDone(reply: FakeReply = {}): Uint8Array {
   const { tickets = [{}], connectionSecret, extra = new Uint8Array(0) } = reply
   const w = new Writer()
   const header = { requestType: reply.requestType ?? CephxRequestType.GetAuthSessionKey, status: reply.status ?? 0 }
-  cephXResponseHeaderCodec.encode(w, header, 0n)
+  cephxResponseHeaderCodec.encode(w, header, 0n)
   w.bytes(ticketList(tickets, entityKey, reply.structV, reply.count))
   w.blob(reply.sealedSecret ?? (connectionSecret === undefined ? new Uint8Array(0) : sealSecret(connectionSecret)))
   return w.blob(extra).finish()

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { readFileSync, readdirSync } from 'node:fs'
 import { parseEntityAddr, parseEntityAddrvec } from '@cephwire/codec'
-import { fromHex } from '@cephwire/codec/testing'
+import { fromHex } from '@cephwire/codec/internal/testing'
 import { parseKey } from '@cephwire/auth'
 import type { EntityAddr, EntityAddrvec } from '@cephwire/codec'
 import type { OutgoingMessage } from '@cephwire/messenger'

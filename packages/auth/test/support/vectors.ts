@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { decode } from '@cephwire/codec'
-import { fromHex } from '@cephwire/codec/testing'
-import { cryptoKeyCodec } from '@cephwire/auth'
+import { fromHex } from '@cephwire/codec/internal/testing'
+import { cryptoKeyCodec } from '@cephwire/auth/internal'
 import type { CryptoKey, RandomBytes } from '@cephwire/auth'
 
 /** A recorded auth exchange, stored as `[name]` headers followed by hex payloads. */

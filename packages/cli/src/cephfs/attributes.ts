@@ -2,7 +2,7 @@
   Commands for snapshots, quotas and extended attributes
 */
 import { isUtf8 } from 'node:buffer'
-import { encodeByteString } from '@cephwire/codec'
+import { encodeByteString } from '@cephwire/codec/internal'
 import { readInput } from '../files.js'
 import { textTable } from '../terminal/text-table.js'
 import { formatBytes } from '../terminal/units.js'

@@ -1,4 +1,5 @@
-import { commandList, parseDescriptions } from '@cephwire/commands/argparse'
+import { parseDescriptions } from '@cephwire/commands/argparse'
+import { commandList } from '@cephwire/commands/internal/argparse'
 import { isManagerCommand } from '../builtin-commands.js'
 import { commandLine, withClient } from '../client.js'
 import { builtinCommand } from '../help/command-table.js'

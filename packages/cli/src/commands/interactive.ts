@@ -1,4 +1,4 @@
-import { shellWords } from '@cephwire/commands/argparse'
+import { shellWords } from '@cephwire/commands/internal/argparse'
 import { givenFlags, isJson, parseFlags, spellings } from '../argparse/flags.js'
 import { withClient } from '../client.js'
 import { completeLine } from '../completion/completion.js'

@@ -1,4 +1,5 @@
-import { CephError, entityAddrToJson, toJson } from '@cephwire/codec'
+import { CephError, toJson } from '@cephwire/codec'
+import { entityAddrToJson } from '@cephwire/codec/internal'
 import { decodeOsdMap, diffOsdMaps } from '@cephwire/maps'
 import { parseOwnFlags } from '../builtin-flags.js'
 import { ExitCode, FileError, UsageError } from '../errors.js'

@@ -1,5 +1,6 @@
 import { CephError } from '@cephwire/codec'
-import { complete, parseDescriptions, withNames } from '@cephwire/commands/argparse'
+import { complete, parseDescriptions } from '@cephwire/commands/argparse'
+import { withNames } from '@cephwire/commands/internal/argparse'
 import { parseFlags, withCephArgs } from '../argparse/flags.js'
 import { builtinCommandNames, isStandaloneCommand } from '../builtin-commands.js'
 import { commandLine, withClient } from '../client.js'

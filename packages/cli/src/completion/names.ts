@@ -1,4 +1,4 @@
-import { isError } from '@cephwire/codec'
+import { isError } from '@cephwire/codec/internal'
 import { fields, list } from '@cephwire/observe/json'
 import type { ValueKind } from '@cephwire/commands/argparse'
 import type { Endpoint } from '../endpoint.js'

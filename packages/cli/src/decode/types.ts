@@ -1,8 +1,59 @@
 import * as base from '@cephwire/codec'
-import { CodecError, decode, encode, explain, fieldsToJson, toJson } from '@cephwire/codec'
-import * as auth from '@cephwire/auth'
+import { entityAddrToJson, entityAddrvecToJson, fieldsToJson } from '@cephwire/codec/internal'
+import { CodecError, decode, encode, explain, toJson, authEntityCodec } from '@cephwire/codec'
+import {
+  authCapsInfoCodec,
+  authTicketCodec,
+  cephxAuthenticateCodec,
+  cephxAuthorizeChallengeCodec,
+  cephxAuthorizeCodec,
+  cephxAuthorizeReplyCodec,
+  cephxChallengeBlobCodec,
+  cephxRequestHeaderCodec,
+  cephxResponseHeaderCodec,
+  cephxServerChallengeCodec,
+  cephxServiceTicketCodec,
+  cephxServiceTicketInfoCodec,
+  cephxServiceTicketRequestCodec,
+  cephxTicketBlobCodec,
+  cryptoKeyCodec,
+  entityAuthCodec
+} from '@cephwire/auth/internal'
 import * as maps from '@cephwire/maps'
-import { decodeFront, logEntryCodec, logTag, messageCodecs } from '@cephwire/messages'
+import {
+  compatSetCodec,
+  featureMapCodec,
+  featureMapToJson,
+  filesystemCodec,
+  healthCheckCodec,
+  healthCheckMapCodec,
+  healthCheckMapToJson,
+  healthMuteCodec,
+  mdsInfoCodec,
+  mdsInfoToJson,
+  mgrModuleInfoCodec,
+  mgrModuleOptionCodec,
+  mgrStandbyInfoCodec,
+  mirrorInfoCodec,
+  monFeatureCodec,
+  monInfoCodec,
+  objectStatCollectionCodec,
+  objectStatSumCodec,
+  osdInfoCodec,
+  osdStatCodec,
+  osdXinfoCodec,
+  pgMapDigestCodec,
+  pgMapDigestToJson,
+  pgPoolCodec,
+  pgPoolToJson,
+  poolStatCodec,
+  poolStatToJson,
+  serviceCodec,
+  serviceDaemonCodec,
+  storeStatfsCodec
+} from '@cephwire/maps/internal'
+import { decodeFront, logEntryCodec, messageCodecs } from '@cephwire/messages'
+import { logTag } from '@cephwire/messages/internal'
 import { blob, record, u16, u32, u64, u8 } from '@cephwire/codec/struct'
 import type { Codec, Explanation, Features, Json } from '@cephwire/codec'
 import type { EncodedMessage, MessageCodec } from '@cephwire/messages'
@@ -119,89 +170,89 @@ function messageType(codec: MessageCodec<unknown>): Decodable {
 /** Types that `cephwire decode` supports. For a cephx key, only the key type is printed, never the secret. */
 const types: readonly Decodable[] = [
   // @cephwire/codec
-  decodable('entity_addr_t', base.entityAddrCodec, base.entityAddrToJson),
-  decodable('entity_addrvec_t', base.entityAddrvecCodec, base.entityAddrvecToJson),
+  decodable('entity_addr_t', base.entityAddrCodec, entityAddrToJson),
+  decodable('entity_addrvec_t', base.entityAddrvecCodec, entityAddrvecToJson),
   decodable('entity_name_t', base.entityNameCodec, ({ type, num }) => ({ type: base.entityTypeName(type), num })),
   decodable('utime_t', base.utimeCodec, ({ sec, nsec }) => ({ seconds: sec, nanoseconds: nsec })),
   decodable('uuid_d', base.uuidCodec, uuid => ({ uuid })),
   // @cephwire/auth
-  decodable('AuthCapsInfo', auth.authCapsInfoCodec),
-  decodable('AuthTicket', auth.authTicketCodec),
-  decodable('CephXAuthenticate', auth.cephXAuthenticateCodec),
-  decodable('CephXAuthorize', auth.cephXAuthorizeCodec, ({ authorizerNonce, serverChallengePlusOne }) => ({
+  decodable('AuthCapsInfo', authCapsInfoCodec),
+  decodable('AuthTicket', authTicketCodec),
+  decodable('CephXAuthenticate', cephxAuthenticateCodec),
+  decodable('CephXAuthorize', cephxAuthorizeCodec, ({ authorizerNonce, serverChallengePlusOne }) => ({
     nonce: authorizerNonce,
     have_challenge: serverChallengePlusOne !== undefined,
     server_challenge_plus_one: serverChallengePlusOne ?? 0n
   })),
-  decodable('CephXAuthorizeChallenge', auth.cephXAuthorizeChallengeCodec),
-  decodable('CephXAuthorizeReply', auth.cephXAuthorizeReplyCodec, ({ noncePlusOne, connectionSecret }) => ({
+  decodable('CephXAuthorizeChallenge', cephxAuthorizeChallengeCodec),
+  decodable('CephXAuthorizeReply', cephxAuthorizeReplyCodec, ({ noncePlusOne, connectionSecret }) => ({
     nonce_plus_one: noncePlusOne,
     connection_secret: { length: connectionSecret.length }
   })),
-  decodable('CephXChallengeBlob', auth.cephXChallengeBlobCodec),
-  decodable('CephXRequestHeader', auth.cephXRequestHeaderCodec),
-  decodable('CephXResponseHeader', auth.cephXResponseHeaderCodec),
-  decodable('CephXServerChallenge', auth.cephXServerChallengeCodec),
-  decodable('CephXServiceTicket', auth.cephXServiceTicketCodec, ({ sessionKey, validity }) => ({
+  decodable('CephXChallengeBlob', cephxChallengeBlobCodec),
+  decodable('CephXRequestHeader', cephxRequestHeaderCodec),
+  decodable('CephXResponseHeader', cephxResponseHeaderCodec),
+  decodable('CephXServerChallenge', cephxServerChallengeCodec),
+  decodable('CephXServiceTicket', cephxServiceTicketCodec, ({ sessionKey, validity }) => ({
     session_key: toJson(sessionKey),
     validity: { seconds: validity.sec, nanoseconds: validity.nsec }
   })),
-  decodable('CephXServiceTicketInfo', auth.cephXServiceTicketInfoCodec),
-  decodable('CephXServiceTicketRequest', auth.cephXServiceTicketRequestCodec),
-  decodable('CephXTicketBlob', auth.cephXTicketBlobCodec),
-  decodable('CryptoKey', auth.cryptoKeyCodec, key => ({
+  decodable('CephXServiceTicketInfo', cephxServiceTicketInfoCodec),
+  decodable('CephXServiceTicketRequest', cephxServiceTicketRequestCodec),
+  decodable('CephXTicketBlob', cephxTicketBlobCodec),
+  decodable('CryptoKey', cryptoKeyCodec, key => ({
     type: key.type,
     type_name: key.typeName,
     created: toJson(key.created),
     secret: { length: key.exportSecret().length }
   })),
-  decodable('EntityAuth', auth.entityAuthCodec),
-  decodable('EntityName', auth.authEntityCodec, ({ type, id }) => ({ type: base.entityTypeName(type), id })),
+  decodable('EntityAuth', entityAuthCodec),
+  decodable('EntityName', authEntityCodec, ({ type, id }) => ({ type: base.entityTypeName(type), id })),
   // @cephwire/maps
-  decodable('FeatureMap', maps.featureMapCodec, maps.featureMapToJson),
+  decodable('FeatureMap', featureMapCodec, featureMapToJson),
   decodable('MonMap', maps.monMapCodec, maps.monMapToJson),
-  decodable('mon_feature_t', maps.monFeatureCodec, features => ({ features: maps.monFeatureNames(features) })),
-  decodable('mon_info_t', maps.monInfoCodec, info => ({
-    ...maps.monInfoCodec.json(info),
-    public_addrs: base.entityAddrvecToJson(info.publicAddrs)
+  decodable('mon_feature_t', monFeatureCodec, features => ({ features: maps.monFeatureNames(features) })),
+  decodable('mon_info_t', monInfoCodec, info => ({
+    ...monInfoCodec.json(info),
+    public_addrs: entityAddrvecToJson(info.publicAddrs)
   })),
-  decodable('health_check_map_t', maps.healthCheckMapCodec, maps.healthCheckMapToJson),
-  decodable('health_check_t', maps.healthCheckCodec, maps.healthCheckCodec.json),
-  decodable('health_mute_t', maps.healthMuteCodec, maps.healthMuteCodec.json),
+  decodable('health_check_map_t', healthCheckMapCodec, healthCheckMapToJson),
+  decodable('health_check_t', healthCheckCodec, healthCheckCodec.json),
+  decodable('health_mute_t', healthMuteCodec, healthMuteCodec.json),
   decodable('CrushWrapper', maps.crushMapCodec, map => maps.crushMapToJson(map)),
   decodable('OSDMap', maps.osdMapCodec, map => maps.osdMapToJson(map)),
   decodable('OSDMap::Incremental', maps.osdMapIncrementalCodec, maps.osdMapIncrementalToJson),
-  decodable('osd_info_t', maps.osdInfoCodec),
-  decodable('osd_xinfo_t', maps.osdXinfoCodec),
-  decodable('pg_pool_t', maps.pgPoolCodec, pool => maps.pgPoolToJson(pool)),
+  decodable('osd_info_t', osdInfoCodec),
+  decodable('osd_xinfo_t', osdXinfoCodec),
+  decodable('pg_pool_t', pgPoolCodec, pool => pgPoolToJson(pool)),
   decodable('pg_t', base.pgIdCodec),
-  decodable('CompatSet', maps.compatSetCodec, maps.compatSetCodec.json),
+  decodable('CompatSet', compatSetCodec, compatSetCodec.json),
   decodable('FSMap', maps.fsMapCodec, maps.fsMapToJson),
   decodable('FSMapUser', maps.fsMapUserCodec),
-  decodable('Filesystem', maps.filesystemCodec, maps.filesystemCodec.json),
+  decodable('Filesystem', filesystemCodec, filesystemCodec.json),
   decodable('MDSMap', maps.mdsMapCodec, maps.mdsMapToJson),
-  decodable('MDSMap::mds_info_t', maps.mdsInfoCodec, info => maps.mdsInfoToJson(info)),
-  decodable('MirrorInfo', maps.mirrorInfoCodec, maps.mirrorInfoCodec.json),
+  decodable('MDSMap::mds_info_t', mdsInfoCodec, info => mdsInfoToJson(info)),
+  decodable('MirrorInfo', mirrorInfoCodec, mirrorInfoCodec.json),
   decodable('MgrMap', maps.mgrMapCodec, maps.mgrMapToJson),
-  decodable('MgrMap::ModuleInfo', maps.mgrModuleInfoCodec, maps.mgrModuleInfoCodec.json),
-  decodable('MgrMap::ModuleOption', maps.mgrModuleOptionCodec, maps.mgrModuleOptionCodec.json),
-  decodable('MgrMap::StandbyInfo', maps.mgrStandbyInfoCodec, maps.mgrStandbyInfoCodec.json),
+  decodable('MgrMap::ModuleInfo', mgrModuleInfoCodec, mgrModuleInfoCodec.json),
+  decodable('MgrMap::ModuleOption', mgrModuleOptionCodec, mgrModuleOptionCodec.json),
+  decodable('MgrMap::StandbyInfo', mgrStandbyInfoCodec, mgrStandbyInfoCodec.json),
   decodable('ServiceMap', maps.serviceMapCodec, maps.serviceMapToJson),
-  decodable('ServiceMap::Daemon', maps.serviceDaemonCodec, maps.serviceDaemonCodec.json),
-  decodable('ServiceMap::Service', maps.serviceCodec, maps.serviceCodec.json),
-  decodable('PGMapDigest', maps.pgMapDigestCodec, maps.pgMapDigestToJson),
-  decodable('object_stat_collection_t', maps.objectStatCollectionCodec, ({ sum }) => ({
-    stat_sum: maps.objectStatSumCodec.json(sum)
+  decodable('ServiceMap::Daemon', serviceDaemonCodec, serviceDaemonCodec.json),
+  decodable('ServiceMap::Service', serviceCodec, serviceCodec.json),
+  decodable('PGMapDigest', pgMapDigestCodec, pgMapDigestToJson),
+  decodable('object_stat_collection_t', objectStatCollectionCodec, ({ sum }) => ({
+    stat_sum: objectStatSumCodec.json(sum)
   })),
-  decodable('object_stat_sum_t', maps.objectStatSumCodec, maps.objectStatSumCodec.json),
-  decodable('osd_stat_t', maps.osdStatCodec, maps.osdStatCodec.json),
-  decodable('pool_stat_t', maps.poolStatCodec, maps.poolStatToJson),
-  decodable('store_statfs_t', maps.storeStatfsCodec, maps.storeStatfsCodec.json),
+  decodable('object_stat_sum_t', objectStatSumCodec, objectStatSumCodec.json),
+  decodable('osd_stat_t', osdStatCodec, osdStatCodec.json),
+  decodable('pool_stat_t', poolStatCodec, poolStatToJson),
+  decodable('store_statfs_t', storeStatfsCodec, storeStatfsCodec.json),
   // @cephwire/messages
   ...messageCodecs.map(codec => messageType(codec as unknown as MessageCodec<unknown>)),
   decodable('LogEntry', logEntryCodec, ({ prio, msg, ...entry }) => ({
     ...fieldsToJson(entry),
-    addrs: base.entityAddrvecToJson(entry.addrs),
+    addrs: entityAddrvecToJson(entry.addrs),
     priority: logTag(prio),
     message: msg
   }))

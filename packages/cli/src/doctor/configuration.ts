@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises'
-import { ConfigError, parseCephConf, resolveConfig } from '@cephwire/mon-client'
+import { ConfigError, resolveConfig } from '@cephwire/mon-client'
+import { parseCephConf } from '@cephwire/mon-client/internal'
 import { configMessage, isInvalidOption } from '../errors.js'
 import { failed, ok, warning, formatList, source } from './check.js'
 import type { Environment, MonClientOptions, ResolvedConfig } from '@cephwire/mon-client'

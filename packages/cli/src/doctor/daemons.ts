@@ -1,4 +1,5 @@
-import { CommandFlag, UNLISTED_FLAGS } from '@cephwire/commands/argparse'
+import { CommandFlag } from '@cephwire/commands/argparse'
+import { UNLISTED_FLAGS } from '@cephwire/commands/internal/argparse'
 import { fields, list, number, text } from '@cephwire/observe/json'
 import { cut } from '../escape.js'
 import { failed, formatCount, formatList, ok, skipped, warning } from './check.js'

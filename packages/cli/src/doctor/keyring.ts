@@ -1,10 +1,12 @@
 import { access, constants, stat } from 'node:fs/promises'
 import { KeyringError } from '@cephwire/auth'
-import { ConfigError, loadCredentials } from '@cephwire/mon-client'
+import { ConfigError } from '@cephwire/mon-client'
+import { loadCredentials } from '@cephwire/mon-client/internal'
 import { messageOf } from '../errors.js'
 import { failed, ok, skipped, warning, cipherName, source } from './check.js'
 import { utf16Remedy } from './configuration.js'
-import type { Credentials, KeySource, ResolvedConfig } from '@cephwire/mon-client'
+import type { KeySource, ResolvedConfig } from '@cephwire/mon-client'
+import type { Credentials } from '@cephwire/mon-client/internal'
 import type { Check, Problem } from './check.js'
 
 /**

@@ -1,7 +1,9 @@
-import { ConfigError, DnsError, resolveMonitors } from '@cephwire/mon-client'
+import { ConfigError, DnsError } from '@cephwire/mon-client'
+import { resolveMonitors } from '@cephwire/mon-client/internal'
 import { configMessage, isInvalidOption } from '../errors.js'
 import { failed, ok, warning, formatCount, source, address } from './check.js'
-import type { DnsSrvOptions, NamedMonitor, ResolvedConfig, MsMode } from '@cephwire/mon-client'
+import type { NamedMonitor, ResolvedConfig, MsMode } from '@cephwire/mon-client'
+import type { DnsSrvOptions } from '@cephwire/mon-client/internal'
 import type { EntityAddr } from '@cephwire/codec'
 import type { Check, Problem } from './check.js'
 

@@ -1,12 +1,12 @@
-import { AuthMethodRejectedError, authNone, cephx } from '@cephwire/auth'
+import { AuthMethodRejectedError, authNone, cephx, authenticateLegacy } from '@cephwire/auth'
 import { CodecError, EntityType, Errno, decode } from '@cephwire/codec'
 import { monMapCodec } from '@cephwire/maps'
-import { SubscribeFlag, decodeFront, encodeMessage, monMap, monSubscribe, ping } from '@cephwire/messages'
+import { decodeFront, encodeMessage, MMonMap, MMonSubscribe, MPing, SubscribeFlag } from '@cephwire/messages'
 import { ConMode, connect } from '@cephwire/messenger'
-import { authenticateLegacy } from '@cephwire/mon-client'
 import { isInQuorum, summarizeMonMap, parseMonStatus } from './mon-status.js'
 import type { Message } from '@cephwire/messenger'
-import type { AuthMethod, Credentials, MsMode, ResolvedConfig } from '@cephwire/mon-client'
+import type { MsMode, ResolvedConfig } from '@cephwire/mon-client'
+import type { AuthMethodName, Credentials } from '@cephwire/mon-client/internal'
 import type { Proxy } from '../proxy.js'
 import type { Target } from './mon-host.js'
 import type { MonMapSummary, MonitorInfo, MonStatus } from './mon-status.js'
@@ -14,7 +14,7 @@ import type { MonMapSummary, MonitorInfo, MonStatus } from './mon-status.js'
 /** Information that `cephwire doctor` collects during a test connection (probe) to one monitor address. */
 interface ProbeState {
   readonly target: Target
-  readonly method: AuthMethod
+  readonly method: AuthMethodName
   /**
    * Last phase that a test connection to a monitor reached. The messenger's handshake phases come first, then `PING`,
    * `MAUTH`, `MAUTH_MORE`, `MONMAP` and finally `DONE`.
@@ -71,7 +71,7 @@ export async function probe(target: Target, init: ProbeInit): Promise<Probe> {
   return result
 }
 
-async function probeBy(method: AuthMethod, target: Target, init: ProbeInit): Promise<Probe> {
+async function probeBy(method: AuthMethodName, target: Target, init: ProbeInit): Promise<Probe> {
   const state: ProbeState = {
     target,
     method,
@@ -131,19 +131,18 @@ async function runProbe(state: ProbeState, init: ProbeInit, signal: AbortSignal)
     const messages = connection[Symbol.asyncIterator]()
     // Monitors reply to a ping even without a quorum.
     state.phase = 'PING'
-    connection.send(encodeMessage(ping, { text: '' }))
-    state.status = parseMonStatus(decodeFront(ping, await nextMessage(messages, ping.type)).text)
+    connection.send(encodeMessage(MPing, { text: '' }))
+    state.status = parseMonStatus(decodeFront(MPing, await nextMessage(messages, MPing.type)).text)
     if (connection.protocol === 'msgr1') {
-      await authenticateLegacy(connection, messages, authenticator, {
+      await authenticateLegacy(connection, authenticator, {
         maxEarly: MAX_SKIPPED_MESSAGES,
-        monmapEpoch: 0,
         onPhase
       })
     }
     state.phase = 'MONMAP'
     const what = new Map([['monmap', { start: 0n, flags: SubscribeFlag.Onetime }]])
-    connection.send(encodeMessage(monSubscribe, { what, hostname: '' }))
-    const { monmapBl } = decodeFront(monMap, await nextMessage(messages, monMap.type))
+    connection.send(encodeMessage(MMonSubscribe, { what, hostname: '' }))
+    const { monmapBl } = decodeFront(MMonMap, await nextMessage(messages, MMonMap.type))
     state.cluster = summarizeMonMap(decode(monMapCodec, monmapBl))
     state.phase = 'DONE'
   } finally {

@@ -1,6 +1,7 @@
-import { loadOptionTable } from '@cephwire/mon-client'
+import { loadOptionTable } from '@cephwire/mon-client/internal'
 import { formatCount, ok, source } from './check.js'
-import type { CephOptions, OptionRow } from '@cephwire/mon-client'
+import type { CephOptions } from '@cephwire/mon-client'
+import type { OptionRow } from '@cephwire/mon-client/internal'
 import type { Check } from './check.js'
 
 /** Options that select the ceph.conf and its sections. Ceph does not count them as settings. */

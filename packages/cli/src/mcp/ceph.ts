@@ -1,13 +1,5 @@
-import {
-  ArgumentError,
-  CommandFlag,
-  commandToJson,
-  parseDescriptions,
-  prefixOf,
-  shellWords,
-  usageOf,
-  validateCommand
-} from '@cephwire/commands/argparse'
+import { CommandFlag, parseDescriptions, prefixOf, usageOf } from '@cephwire/commands/argparse'
+import { ArgumentError, commandToJson, shellWords, validateCommand } from '@cephwire/commands/internal/argparse'
 import { MonTimeoutError } from '@cephwire/mon-client'
 import { GET_DESCRIPTIONS } from '../endpoint.js'
 import { cut } from '../escape.js'

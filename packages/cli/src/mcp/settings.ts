@@ -1,6 +1,6 @@
 import { fields, list, text } from '@cephwire/observe/json'
-import { commandToJson } from '@cephwire/commands/argparse'
-import type { CommandObject } from '@cephwire/commands/argparse'
+import { commandToJson } from '@cephwire/commands/internal/argparse'
+import type { CommandObject } from '@cephwire/commands/internal/argparse'
 import type { MonClient } from '@cephwire/mon-client'
 
 /**

@@ -1,4 +1,5 @@
-import { formatSockaddr, parseEntityAddr } from '@cephwire/codec'
+import { parseEntityAddr } from '@cephwire/codec'
+import { formatSockaddr } from '@cephwire/codec/internal'
 import { defaultMessengerLimits } from '@cephwire/messenger'
 import { RecordedSession } from '@cephwire/messenger/recorded'
 import { FileError } from '../errors.js'

@@ -1,4 +1,4 @@
-import { copyBytes } from '@cephwire/codec'
+import { copyBytes } from '@cephwire/codec/internal'
 
 /** Contiguous bytes of a reassembled TCP stream, followed by a gap of `missing` bytes that were not captured. */
 export interface Chunk {

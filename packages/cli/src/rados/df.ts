@@ -1,4 +1,4 @@
-import { dumpInt } from '@cephwire/codec'
+import { dumpInt } from '@cephwire/codec/internal'
 import { formatBytes } from '../terminal/units.js'
 import { withErrorPrefix } from '../tool/error.js'
 import { formatOf, formatted } from '../tool/format.js'

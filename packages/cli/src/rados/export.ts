@@ -1,6 +1,6 @@
 import { open } from 'node:fs/promises'
 import { encode } from '@cephwire/codec'
-import { FIRST_HOBJECT, NO_SNAP } from '@cephwire/messages/osd-ops'
+import { FIRST_HOBJECT, NO_SNAP } from '@cephwire/messages/internal/osd-ops'
 import { isErrno } from '@cephwire/rados'
 import { withTransferProgress } from '../terminal/transfer.js'
 import { withErrorPrefix } from '../tool/error.js'

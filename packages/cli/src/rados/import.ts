@@ -1,7 +1,8 @@
 import { open } from 'node:fs/promises'
-import { CodecError, decode, encodeByteString, formatPgId } from '@cephwire/codec'
-import { NO_SNAP, reverseBits, SNAP_DIR } from '@cephwire/messages/osd-ops'
-import { ignoreErrno } from '@cephwire/rados'
+import { CodecError, decode, formatPgId } from '@cephwire/codec'
+import { encodeByteString } from '@cephwire/codec/internal'
+import { NO_SNAP, reverseBits, SNAP_DIR } from '@cephwire/messages/internal/osd-ops'
+import { ignoreErrno } from '@cephwire/rados/internal'
 import { RecordReader } from '../record-reader.js'
 import { FileError } from '../errors.js'
 import { printStderr } from '../io.js'
@@ -16,7 +17,7 @@ import {
   sectionsOf,
   SectionType
 } from './dump.js'
-import type { HObject } from '@cephwire/messages/osd-ops'
+import type { HObject } from '@cephwire/messages/internal/osd-ops'
 import type { Pool } from '@cephwire/rados'
 import type { PoolContext } from './context.js'
 import type { Section } from './dump.js'

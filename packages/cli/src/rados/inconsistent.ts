@@ -1,5 +1,5 @@
-import { decodeByteString, dumpInt } from '@cephwire/codec'
-import { SNAP_DIR } from '@cephwire/messages/osd-ops'
+import { decodeByteString, dumpInt } from '@cephwire/codec/internal'
+import { SNAP_DIR } from '@cephwire/messages/internal/osd-ops'
 import { isErrno } from '@cephwire/rados'
 import { ToolError, withErrorPrefix } from '../tool/error.js'
 import { formatOrJson, formatted } from '../tool/format.js'

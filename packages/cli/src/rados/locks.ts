@@ -1,4 +1,5 @@
-import { formatSockaddr, utimeFromMillis } from '@cephwire/codec'
+import { utimeFromMillis } from '@cephwire/codec'
+import { formatSockaddr } from '@cephwire/codec/internal'
 import { formatLocal } from '../terminal/units.js'
 import { ToolError, withErrorPrefix } from '../tool/error.js'
 import { formatOrJson, formatted } from '../tool/format.js'

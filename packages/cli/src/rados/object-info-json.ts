@@ -1,10 +1,11 @@
 /*
   JSON dumps of object_info_t, SnapSet and HashInfo, as Ceph prints them        src/osd/osd_types.cc
 */
-import { dumpInt, entityAddrToJson, formatEntityName, Reader } from '@cephwire/codec'
-import { hashInfoCodec, objectInfoCodec, snapSetCodec } from '@cephwire/messages/osd-ops'
+import { formatEntityName, Reader } from '@cephwire/codec'
+import { dumpInt, entityAddrToJson } from '@cephwire/codec/internal'
+import { hashInfoCodec, objectInfoCodec, snapSetCodec } from '@cephwire/messages/internal/osd-ops'
 import { formatLocal } from '../terminal/units.js'
-import type { ObjectInfo } from '@cephwire/messages/osd-ops'
+import type { ObjectInfo } from '@cephwire/messages/internal/osd-ops'
 
 /** Formats a 32-bit digest as zero-padded hexadecimal: `0x0000002a`. */
 export const hex = (digest: number): string => `0x${digest.toString(16).padStart(8, '0')}`

@@ -1,5 +1,5 @@
 import { utimeFromMillis } from '@cephwire/codec'
-import { ignoreErrno } from '@cephwire/rados'
+import { ignoreErrno } from '@cephwire/rados/internal'
 import { formatLocal } from '../terminal/units.js'
 import { ToolError, withErrorPrefix } from '../tool/error.js'
 import { print } from '../tool/output.js'

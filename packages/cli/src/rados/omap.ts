@@ -1,5 +1,5 @@
 import { writeFile } from 'node:fs/promises'
-import { encodeByteString } from '@cephwire/codec'
+import { encodeByteString } from '@cephwire/codec/internal'
 import { printStderr } from '../io.js'
 import { ToolError, withErrorPrefix } from '../tool/error.js'
 import { print, printData } from '../tool/output.js'

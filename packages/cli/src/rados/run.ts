@@ -1,5 +1,6 @@
-import { decodeByteString } from '@cephwire/codec'
-import { connect as connectRados, ignoreErrno, Striper } from '@cephwire/rados'
+import { decodeByteString } from '@cephwire/codec/internal'
+import { connect as connectRados, Striper } from '@cephwire/rados'
+import { ignoreErrno } from '@cephwire/rados/internal'
 import { withClient } from '../client.js'
 import { ExitCode, UsageError } from '../errors.js'
 import { printStderr } from '../io.js'

@@ -1,8 +1,9 @@
-import { isError } from '@cephwire/codec'
+import { isError } from '@cephwire/codec/internal'
 import { systemClock } from '@cephwire/internal'
 import { resolveConfig } from '@cephwire/mon-client'
 import { connect } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
+import { preconnect } from '@cephwire/rados/internal'
 import { connectionOptions, withClient } from '../client.js'
 import { ExitCode, UsageError } from '../errors.js'
 import { printStderr } from '../io.js'
@@ -69,7 +70,7 @@ export async function runRbd({ flags, line }: RbdLine, io: Io): Promise<number> 
     const rados = await connect({ mon, onStall })
     try {
       // The name, the header and the object map of an image are read in turn, each from another OSD.
-      rados.preconnect()
+      preconnect(rados)
       const rbd = new Rbd(rados)
       const defaultPool = (): Promise<string> =>
         withRbdErrorPrefix('rbd: error reading rbd_default_pool', rbd.config.resolve('rbd_default_pool', op))

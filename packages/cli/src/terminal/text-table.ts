@@ -1,4 +1,4 @@
-import { encodeByteString } from '@cephwire/codec'
+import { encodeByteString } from '@cephwire/codec/internal'
 
 /** A table column: its title, and `>` if its cells are right-aligned. */
 export type Column = readonly [title: string, side?: '>']

@@ -1,4 +1,4 @@
-import { encodeByteString } from '@cephwire/codec'
+import { encodeByteString } from '@cephwire/codec/internal'
 import { writeData, writeUnlessClosed } from '../io.js'
 import { forTerminal } from '../escape.js'
 import type { Io, Output } from '../io.js'

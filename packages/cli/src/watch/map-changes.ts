@@ -2,20 +2,19 @@ import { formatEntityAddrvec } from '@cephwire/codec'
 import {
   MgrMapFlag,
   OsdState,
-  filesystemCodec,
   fsMapToJson,
-  mdsInfoToJson,
   mdsMapToJson,
   mdsStateName,
   mgrMapToJson,
   monMapToJson,
-  monsByRank,
-  serviceDaemonCodec
+  monsByRank
 } from '@cephwire/maps'
+import { filesystemCodec, mdsInfoToJson, serviceDaemonCodec } from '@cephwire/maps/internal'
 import { fields, list, text } from '@cephwire/observe/json'
 import { stringify } from '../escape.js'
 import type { Json } from '@cephwire/codec'
-import type { FSMap, MdsInfo, MgrMap, MonMap, OSDMap, OSDMapDiff, ServiceDaemon, ServiceMap } from '@cephwire/maps'
+import type { FsMap, MdsInfo, MgrMap, MonMap, OsdMap, OsdMapDiff, ServiceMap } from '@cephwire/maps'
+import type { ServiceDaemon } from '@cephwire/maps/internal'
 
 /*
   Human-readable differences between two epochs of a map. If there is no previous map, the whole map is described.
@@ -158,14 +157,14 @@ export function quorumChanges(
 }
 
 /** Describes what changed in an osdmap epoch. If there are no changes to report, returns the OSD counts instead. */
-export function osdMapChanges(map: OSDMap, diff: OSDMapDiff | undefined): readonly string[] {
+export function osdMapChanges(map: OsdMap, diff: OsdMapDiff | undefined): readonly string[] {
   if (diff !== undefined && diff.lines.length > 0) return diff.lines
   const { total, up, in: isIn } = countOsds(map)
   return [`${total} total, ${up} up, ${isIn} in`]
 }
 
 /** Returns the OSD counts of an osdmap in the format of `ceph osd stat -f json`. */
-export function osdStatJson(map: OSDMap): { readonly [name: string]: Json } {
+export function osdStatJson(map: OsdMap): { readonly [name: string]: Json } {
   const { total, up, in: isIn } = countOsds(map)
   return {
     epoch: map.epoch,
@@ -177,7 +176,7 @@ export function osdStatJson(map: OSDMap): { readonly [name: string]: Json } {
   }
 }
 
-function countOsds({ osdState, osdWeight }: OSDMap): { total: number; up: number; in: number } {
+function countOsds({ osdState, osdWeight }: OsdMap): { total: number; up: number; in: number } {
   const counts = { total: 0, up: 0, in: 0 }
   let osd = 0
   for (const state of osdState) {
@@ -263,7 +262,7 @@ const FS_IGNORED_FIELDS = [
  */
 const MDS_IGNORED_FIELDS = ['name', 'rank', 'incarnation', 'state', 'state_seq', 'laggy_since']
 
-export function fsMapChanges(before: FSMap | undefined, after: FSMap): string[] {
+export function fsMapChanges(before: FsMap | undefined, after: FsMap): string[] {
   const filesystems = differences(
     before?.filesystems ?? new Map<number, never>(),
     after.filesystems,
@@ -303,7 +302,7 @@ interface MdsDaemon extends Named {
 }
 
 /** Returns the MDS daemons by global_id, each with its role, such as `up:active, cephfs rank 0`. */
-function daemonsOf(map: FSMap): ReadonlyMap<bigint, MdsDaemon> {
+function daemonsOf(map: FsMap): ReadonlyMap<bigint, MdsDaemon> {
   const daemon = (info: MdsInfo, fs = ''): MdsDaemon => {
     const assignment = fs === '' ? '' : `, ${fs}${info.rank >= 0 ? ` rank ${info.rank}` : ''}`
     const laggy = info.laggySince.sec > 0 ? ', laggy' : ''

@@ -1,7 +1,8 @@
 import { run } from '@cephwire/cli'
 import { encode, entityAddrvecCodec, parseEntityAddrvec, uuidCodec } from '@cephwire/codec'
-import { CryptoKey, cryptoKeyCodec } from '@cephwire/auth'
-import { logEntryCodec, monCommand } from '@cephwire/messages'
+import { CryptoKey } from '@cephwire/auth'
+import { cryptoKeyCodec } from '@cephwire/auth/internal'
+import { logEntryCodec, MMonCommand } from '@cephwire/messages'
 import { expect } from 'chai'
 import { temporaryDirectory } from '../support/files.js'
 import { fakeIo } from '../support/io.js'
@@ -61,7 +62,7 @@ describe('cephwire decode', () => {
   })
 
   it('`cephwire decode` accepts the front section of a message without its header and footer', async () => {
-    const front = encode(monCommand, { version: 0n, fsid: FSID, cmd: ['{"prefix":"status"}'] })
+    const front = encode(MMonCommand, { version: 0n, fsid: FSID, cmd: ['{"prefix":"status"}'] })
     const io = fakeIo({ stdin: front })
     expect(await run(['decode', '--check', 'MMonCommand', '-'], io)).to.equal(0)
     expect(JSON.parse(io.stdout.text())).to.deep.equal({ version: 0, fsid: FSID, cmd: ['{"prefix":"status"}'] })

@@ -1,20 +1,21 @@
 import { readFileSync } from 'node:fs'
 import { run } from '@cephwire/cli'
+import { CryptoKey } from '@cephwire/auth'
 import {
-  CryptoKey,
   authTicketCodec,
-  cephXAuthenticateCodec,
-  cephXAuthorizeReplyCodec,
-  cephXServiceTicketCodec,
-  cephXServiceTicketInfoCodec,
+  cephxAuthenticateCodec,
+  cephxAuthorizeReplyCodec,
+  cephxServiceTicketCodec,
+  cephxServiceTicketInfoCodec,
   cryptoKeyCodec,
   entityAuthCodec
-} from '@cephwire/auth'
+} from '@cephwire/auth/internal'
 import { TrailingBytesError, decode, encode, entityAddrvecCodec, parseEntityAddrvec, pgIdCodec } from '@cephwire/codec'
-import { fromHex } from '@cephwire/codec/testing'
+import { fromHex } from '@cephwire/codec/internal/testing'
 import * as maps from '@cephwire/maps'
-import { monCommand, objectLocatorCodec, osdBackoff, osdOp, osdOpReply } from '@cephwire/messages'
-import { hobjectCodec } from '@cephwire/messages/osd-ops'
+import { filesystemCodec, objectStatCollectionCodec, poolStatCodec } from '@cephwire/maps/internal'
+import { MMonCommand, MOSDBackoff, MOSDOp, MOSDOpReply, objectLocatorCodec } from '@cephwire/messages'
+import { hobjectCodec } from '@cephwire/messages/internal/osd-ops'
 import { expect } from 'chai'
 import { explanation } from '../../src/decode/explain.js'
 import { decodableTypes } from '../../src/decode/types.js'
@@ -59,7 +60,7 @@ describe('cephwire decode --explain', () => {
   })
 
   it('`cephwire decode --explain` truncates long fields and counts offsets from the start of the message header', async () => {
-    const front = encode(monCommand, { version: 0n, fsid: FSID, cmd: [`{"prefix":"${'x'.repeat(200)}"}`] })
+    const front = encode(MMonCommand, { version: 0n, fsid: FSID, cmd: [`{"prefix":"${'x'.repeat(200)}"}`] })
     const whole = Buffer.concat([new Uint8Array(66), Uint8Array.of(front.length, 0, 0, 0), front, new Uint8Array(8)])
     whole.writeUInt16LE(50, 16)
     whole.writeUInt16LE(1, 20)
@@ -88,9 +89,9 @@ describe('cephwire decode --explain', () => {
   for (const [type, bytes] of [
     ['CryptoKey', encode(cryptoKeyCodec, key)],
     ['EntityAuth', encode(entityAuthCodec, { key, caps: new Map(), pendingKey: key })],
-    ['CephXServiceTicket', encode(cephXServiceTicketCodec, { sessionKey: key, validity: { sec: 1, nsec: 0 } })],
-    ['CephXServiceTicketInfo', encode(cephXServiceTicketInfoCodec, { ticket: authTicketCodec.zero, sessionKey: key })],
-    ['CephXAuthorizeReply', encode(cephXAuthorizeReplyCodec, { noncePlusOne: 1n, connectionSecret: secret })]
+    ['CephXServiceTicket', encode(cephxServiceTicketCodec, { sessionKey: key, validity: { sec: 1, nsec: 0 } })],
+    ['CephXServiceTicketInfo', encode(cephxServiceTicketInfoCodec, { ticket: authTicketCodec.zero, sessionKey: key })],
+    ['CephXAuthorizeReply', encode(cephxAuthorizeReplyCodec, { noncePlusOne: 1n, connectionSecret: secret })]
   ] as const) {
     it(`\`cephwire decode --explain\` hides the secret in a ${type}`, async () => {
       const text = await explained(type, bytes)
@@ -110,7 +111,7 @@ describe('cephwire decode --explain', () => {
     const vector = (name: string): Uint8Array =>
       fromHex(readFileSync(new URL(`../../../maps/test/vectors/${name}.hex`, import.meta.url), 'utf8'))
     const [filesystem] = decode(maps.fsMapCodec, vector('fsmap-18.2.7')).filesystems.values()
-    const { stats } = decode(maps.poolStatCodec, vector('pool-stat-18.2.7'))
+    const { stats } = decode(poolStatCodec, vector('pool-stat-18.2.7'))
     const pgid = { pgid: { pool: 1n, seed: 2 }, shard: -1 }
     const [begin, oloc] = [hobjectCodec.zero, objectLocatorCodec.zero]
     const operation = {
@@ -144,15 +145,15 @@ describe('cephwire decode --explain', () => {
     }
     const examples: Readonly<Record<string, Uint8Array>> = {
       AuthTicket: encode(authTicketCodec, authTicketCodec.zero),
-      CephXAuthenticate: encode(cephXAuthenticateCodec, { ...cephXAuthenticateCodec.zero, otherKeys: 1 }),
-      CephXServiceTicketInfo: encode(cephXServiceTicketInfoCodec, { ticket: authTicketCodec.zero, sessionKey: key }),
+      CephXAuthenticate: encode(cephxAuthenticateCodec, { ...cephxAuthenticateCodec.zero, otherKeys: 1 }),
+      CephXServiceTicketInfo: encode(cephxServiceTicketInfoCodec, { ticket: authTicketCodec.zero, sessionKey: key }),
       CrushWrapper: vector('crush-cluster-18.2.7'),
-      Filesystem: encode(maps.filesystemCodec, filesystem!),
-      MOSDBackoff: encode(osdBackoff, { pgid, mapEpoch: 1, op: 1, id: 1n, begin, end: begin }),
-      MOSDOp: encode(osdOp, operation),
-      MOSDOpReply: encode(osdOpReply, reply),
+      Filesystem: encode(filesystemCodec, filesystem!),
+      MOSDBackoff: encode(MOSDBackoff, { pgid, mapEpoch: 1, op: 1, id: 1n, begin, end: begin }),
+      MOSDOp: encode(MOSDOp, operation),
+      MOSDOpReply: encode(MOSDOpReply, reply),
       PGMapDigest: vector('pgmap-digest-18.2.7'),
-      object_stat_collection_t: encode(maps.objectStatCollectionCodec, stats),
+      object_stat_collection_t: encode(objectStatCollectionCodec, stats),
       pg_t: encode(pgIdCodec, { pool: 1n, seed: 2 }),
       pool_stat_t: vector('pool-stat-18.2.7')
     }
@@ -167,7 +168,7 @@ describe('cephwire decode --explain', () => {
   })
 
   it('on a decoding error, `cephwire decode --explain` prints the fields decoded so far and the remaining bytes, then exits with 1', async () => {
-    const bytes = encode(monCommand, { version: 0n, fsid: FSID, cmd: ['status'] })
+    const bytes = encode(MMonCommand, { version: 0n, fsid: FSID, cmd: ['status'] })
     const io = fakeIo({ stdin: bytes.subarray(0, -2) })
     expect(await run(['decode', '--explain', 'MMonCommand'], io)).to.equal(1)
     expect(io.stdout.text().split('\n').slice(-3)).to.deep.equal([
@@ -181,7 +182,7 @@ describe('cephwire decode --explain', () => {
   })
 
   it('`cephwire decode --explain` shows bytes that a later release appended to a message, and exits with 0', async () => {
-    const bytes = Uint8Array.of(...encode(monCommand, { version: 0n, fsid: FSID, cmd: [] }), 7, 8)
+    const bytes = Uint8Array.of(...encode(MMonCommand, { version: 0n, fsid: FSID, cmd: [] }), 7, 8)
     expect(await explained('MMonCommand', bytes)).to.match(/\n +38 {2}07 08 +\(not decoded\) {2}2 bytes\n$/)
   })
 

@@ -1,7 +1,21 @@
 import { readFileSync } from 'node:fs'
 import { decode, encode } from '@cephwire/codec'
-import { fromHex } from '@cephwire/codec/testing'
+import { fromHex } from '@cephwire/codec/internal/testing'
 import * as maps from '@cephwire/maps'
+import {
+  compatSetCodec,
+  filesystemCodec,
+  mdsInfoCodec,
+  mgrModuleInfoCodec,
+  mgrModuleOptionCodec,
+  objectStatCollectionCodec,
+  objectStatSumCodec,
+  pgPoolCodec,
+  poolStatCodec,
+  serviceCodec,
+  serviceDaemonCodec,
+  storeStatfsCodec
+} from '@cephwire/maps/internal'
 import { expect } from 'chai'
 import { decodableTypes } from '../../src/decode/types.js'
 import { stringify } from '../../src/escape.js'
@@ -65,9 +79,9 @@ const optionJson = {
 
 describe('cephwire decode: structs nested in maps', () => {
   it('`cephwire decode` prints ServiceMap::Service and ServiceMap::Daemon as they appear in a servicemap dump', () => {
-    expect(print('ServiceMap::Daemon', maps.serviceDaemonCodec, daemon)).to.deep.equal(daemonJson)
+    expect(print('ServiceMap::Daemon', serviceDaemonCodec, daemon)).to.deep.equal(daemonJson)
     const service = { daemons: new Map([['x', daemon]]), summary: '1 daemon' }
-    expect(print('ServiceMap::Service', maps.serviceCodec, service)).to.deep.equal({
+    expect(print('ServiceMap::Service', serviceCodec, service)).to.deep.equal({
       daemons: { summary: '1 daemon', x: daemonJson }
     })
   })
@@ -79,30 +93,30 @@ describe('cephwire decode: structs nested in maps', () => {
       readonly standbys: readonly { readonly epoch: number }[]
       readonly filesystems: readonly { readonly mdsmap: unknown; readonly id: number }[]
     }
-    expect(print('CompatSet', maps.compatSetCodec, defaultCompat)).to.deep.equal(real.compat)
-    const info = print('MDSMap::mds_info_t', maps.mdsInfoCodec, [...standbyDaemons.values()][0]!)
+    expect(print('CompatSet', compatSetCodec, defaultCompat)).to.deep.equal(real.compat)
+    const info = print('MDSMap::mds_info_t', mdsInfoCodec, [...standbyDaemons.values()][0]!)
     expect({ ...(info as object), epoch: real.standbys[0]!.epoch }).to.deep.equal(real.standbys[0])
-    const printed = [...filesystems.values()].map(filesystem => print('Filesystem', maps.filesystemCodec, filesystem))
+    const printed = [...filesystems.values()].map(filesystem => print('Filesystem', filesystemCodec, filesystem))
     expect(printed).to.deep.equal(real.filesystems)
     const mdsMaps = [...filesystems.values()].map(({ mdsMap }) => print('MDSMap', maps.mdsMapCodec, mdsMap))
     expect(mdsMaps).to.deep.equal(real.filesystems.map(({ mdsmap }) => mdsmap))
   })
 
   it('`cephwire decode` prints the pool statistics types the same way as a real manager', () => {
-    const stat = decode(maps.poolStatCodec, fromHex(vector('pool-stat-18.2.7.hex')))
+    const stat = decode(poolStatCodec, fromHex(vector('pool-stat-18.2.7.hex')))
     const real = JSON.parse(vector('pool-stat-18.2.7.json')) as Record<string, unknown>
-    expect(print('pool_stat_t', maps.poolStatCodec, stat)).to.deep.equal(real)
-    expect(print('object_stat_sum_t', maps.objectStatSumCodec, stat.stats.sum)).to.deep.equal(real['stat_sum'])
-    expect(print('store_statfs_t', maps.storeStatfsCodec, stat.storeStats)).to.deep.equal(real['store_stats'])
-    expect(print('object_stat_collection_t', maps.objectStatCollectionCodec, stat.stats)).to.deep.equal({
+    expect(print('pool_stat_t', poolStatCodec, stat)).to.deep.equal(real)
+    expect(print('object_stat_sum_t', objectStatSumCodec, stat.stats.sum)).to.deep.equal(real['stat_sum'])
+    expect(print('store_statfs_t', storeStatfsCodec, stat.storeStats)).to.deep.equal(real['store_stats'])
+    expect(print('object_stat_collection_t', objectStatCollectionCodec, stat.stats)).to.deep.equal({
       stat_sum: real['stat_sum']
     })
   })
 
   it('`cephwire decode` prints MgrMap::ModuleInfo and MgrMap::ModuleOption as they appear in a mgrmap dump', () => {
-    expect(print('MgrMap::ModuleOption', maps.mgrModuleOptionCodec, option)).to.deep.equal(optionJson)
+    expect(print('MgrMap::ModuleOption', mgrModuleOptionCodec, option)).to.deep.equal(optionJson)
     const info = { name: 'm', canRun: true, errorString: '', moduleOptions: new Map([['log_level', option]]) }
-    expect(print('MgrMap::ModuleInfo', maps.mgrModuleInfoCodec, info)).to.deep.equal({
+    expect(print('MgrMap::ModuleInfo', mgrModuleInfoCodec, info)).to.deep.equal({
       name: 'm',
       can_run: true,
       error_string: '',
@@ -120,7 +134,7 @@ describe('cephwire decode: structs nested in maps', () => {
     ) as Record<string, unknown>
     expect(printed).to.deep.include({ fsid: FSID, epoch: 2, new_max_osd: -1, new_weight: {} })
     expect(printed).to.not.have.any.keys('fullmap', 'crush', 'encoding')
-    expect(printed['new_pools']).to.deep.equal({ 1: print('pg_pool_t', maps.pgPoolCodec, pool) })
+    expect(printed['new_pools']).to.deep.equal({ 1: print('pg_pool_t', pgPoolCodec, pool) })
   })
 
   it('`cephwire decode` prints an undecodable CRUSH map in an OSDMap::Incremental as hex', () => {

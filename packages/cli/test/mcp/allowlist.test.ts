@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
-import { parseDescriptions, prefixOf, validateCommand } from '@cephwire/commands/argparse'
+import { parseDescriptions, prefixOf } from '@cephwire/commands/argparse'
+import { validateCommand } from '@cephwire/commands/internal/argparse'
 import { expect } from 'chai'
 import { isPermitted, permit } from '../../src/mcp/allowlist.js'
 import type { CommandDescription } from '@cephwire/commands/argparse'

@@ -1,5 +1,5 @@
-import { command, encodeMessage } from '@cephwire/messages'
-import { clientCaps, CapOp, EMPTY_CLIENT_CAPS } from '@cephwire/messages/mds'
+import { encodeMessage, MCommand } from '@cephwire/messages'
+import { clientCaps, CapOp, EMPTY_CLIENT_CAPS } from '@cephwire/messages/internal/mds'
 import { expect } from 'chai'
 import { messageText } from '../../src/pcap/message-text.js'
 import type { Message } from '@cephwire/messenger'
@@ -9,7 +9,7 @@ describe('messageText()', () => {
     const depth = 50_000
     const deep = `{"a":${'['.repeat(depth)}${']'.repeat(depth)}}`
     const fsid = '00112233-4455-6677-8899-aabbccddeeff'
-    const message = encodeMessage(command, { fsid, cmd: [deep] }) as unknown as Message
+    const message = encodeMessage(MCommand, { fsid, cmd: [deep] }) as unknown as Message
     expect(messageText({ ...message, middle: new Uint8Array(0), data: new Uint8Array(0) })).to.include(
       `${deep.length} characters`
     )

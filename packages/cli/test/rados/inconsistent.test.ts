@@ -1,5 +1,5 @@
 import { encode } from '@cephwire/codec'
-import { hashInfoCodec, NO_SNAP, objectInfoCodec, snapSetCodec } from '@cephwire/messages/osd-ops'
+import { hashInfoCodec, NO_SNAP, objectInfoCodec, snapSetCodec } from '@cephwire/messages/internal/osd-ops'
 import { expect } from 'chai'
 import { objectToJson, snapSetErrorsToJson } from '../../src/rados/inconsistent.js'
 import type { InconsistentObject } from '@cephwire/rados'

@@ -7,7 +7,7 @@ import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/too
 import { expect } from 'chai'
 import { fakeIo } from '../support/io.js'
 import { tap } from '../support/tap.js'
-import type { OSDMap } from '@cephwire/maps'
+import type { OsdMap } from '@cephwire/maps'
 import type { MonClient } from '@cephwire/mon-client'
 import type { Cluster } from '@cephwire/tools/ceph'
 
@@ -123,7 +123,7 @@ for (const release of releases.filter(release => haveMsr.includes(release))) {
     })
 
     /** Returns the monitor's current osdmap. */
-    async function newestMap(): Promise<{ readonly map: OSDMap }> {
+    async function newestMap(): Promise<{ readonly map: OsdMap }> {
       for await (const update of mon.watch.osdmap()) return update
       throw new Error('The watch has ended')
     }

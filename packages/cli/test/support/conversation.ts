@@ -1,6 +1,6 @@
 import { Tag } from '@cephwire/messenger'
 import { crcSeal, encodeBanner, encodeMessageV2 } from '@cephwire/messenger/frames'
-import { encodeMessage as encodeFront, monCommand, monCommandAck } from '@cephwire/messages'
+import { encodeMessage as encodeFront, MMonCommand, MMonCommandAck } from '@cephwire/messages'
 import { Flags } from './packets.js'
 import type { PacketInit, Side } from './packets.js'
 
@@ -11,12 +11,12 @@ export const banner = encodeBanner({ supported: 1n, required: 0n })
 /** Builds a MESSAGE frame that carries an MMonCommand. */
 export function commandFrame(seq: bigint, command: object): Buffer {
   const cmd = [JSON.stringify(command)]
-  return frame(seq, encodeFront(monCommand, { version: 0n, fsid: FSID, cmd }), new Uint8Array(0))
+  return frame(seq, encodeFront(MMonCommand, { version: 0n, fsid: FSID, cmd }), new Uint8Array(0))
 }
 
 /** Builds a MESSAGE frame that carries an MMonCommandAck. */
 export function ackFrame(seq: bigint, output: Uint8Array): Buffer {
-  return frame(seq, encodeFront(monCommandAck, { version: 0n, r: 0, rs: '', cmd: [] }), output)
+  return frame(seq, encodeFront(MMonCommandAck, { version: 0n, r: 0, rs: '', cmd: [] }), output)
 }
 
 function frame(seq: bigint, message: ReturnType<typeof encodeFront>, data: Uint8Array): Buffer {

@@ -1,13 +1,6 @@
 import { parseEntityAddr } from '@cephwire/codec'
-import {
-  createMonMap,
-  createOsdMap,
-  diffOsdMaps,
-  fsMapCodec,
-  mdsInfoCodec,
-  serviceDaemonCodec,
-  serviceMapCodec
-} from '@cephwire/maps'
+import { createMonMap, createOsdMap, diffOsdMaps, fsMapCodec, serviceMapCodec } from '@cephwire/maps'
+import { mdsInfoCodec, serviceDaemonCodec } from '@cephwire/maps/internal'
 import { expect } from 'chai'
 import { healthChanges } from '../../src/watch/health.js'
 import { kvChanges, kvToJson } from '../../src/watch/kinds.js'
@@ -23,7 +16,8 @@ import {
   serviceMapChanges,
   configChanges
 } from '../../src/watch/map-changes.js'
-import type { FSMap, MdsInfo, MgrMap, MonMap, ServiceDaemon, ServiceMap } from '@cephwire/maps'
+import type { FsMap, MdsInfo, MgrMap, MonMap, ServiceMap } from '@cephwire/maps'
+import type { ServiceDaemon } from '@cephwire/maps/internal'
 import type { Health } from '@cephwire/mon-client'
 
 const FSID = '4180c1ff-6a1d-46f0-9360-a2e085628383'
@@ -227,7 +221,7 @@ describe('fsMapChanges()', () => {
     rank,
     laggySince: { sec, nsec: 0 }
   })
-  const map = (standbys: MdsInfo[]): FSMap => ({
+  const map = (standbys: MdsInfo[]): FsMap => ({
     ...fsMapCodec.zero,
     standbyDaemons: new Map(standbys.map((info, i) => [BigInt(i), info]))
   })

@@ -5,7 +5,7 @@ import { formatLocal } from '../../src/terminal/units.js'
 import { kindOf } from '../../src/watch/kinds.js'
 import { formatLogEntry, logEntryToJson, formatLogText } from '../../src/watch/log-entry.js'
 import type { MonClient } from '@cephwire/mon-client'
-import { logTag } from '@cephwire/messages'
+import { logTag } from '@cephwire/messages/internal'
 import type { LogEntry } from '@cephwire/messages'
 
 const entry: LogEntry = {

@@ -1,6 +1,6 @@
 /*
   Versioned structs: a header (versioned.ts), then the declared fields (table.ts), whose types come from
-  wire-types.ts. This file is the entry point `@cephwire/codec/struct`.
+  wire-types.ts.
 */
 import { copyBytes } from '../bytes.js'
 import { checkReader, checkWriter } from '../check-cursor.js'
@@ -15,11 +15,6 @@ import type { Fields, FieldsJson, FieldsValue, Irregular } from './table.js'
 import type { LegacyHeader } from '../versioned.js'
 import type { WireType } from './wire-types.js'
 import type { Writer } from '../writer.js'
-
-export { immutable } from './defaults.js'
-export * from './table.js'
-export * from './union.js'
-export * from './wire-types.js'
 
 /**
  * The struct_v and unknown trailing bytes of a decoded struct. They are kept so that the struct re-encodes byte for

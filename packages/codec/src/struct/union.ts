@@ -7,7 +7,7 @@ import { checkObject } from '../check.js'
 import { CodecError, encodingError } from '../errors.js'
 import { checkWireType } from './check-declaration.js'
 import { rest } from './wire-types.js'
-import type { Bytes, Json, Value, WireType } from './wire-types.js'
+import type { Bytes, Json, SomeWireType, Value, WireType } from './wire-types.js'
 
 /** Names of an enum's members and their numbers on the wire. */
 export type EnumMembers = Readonly<Record<string, number>>
@@ -54,8 +54,7 @@ const notAMember = (members: object): CodecError =>
   new CodecError(`Not a member of the enum, expected one of ${Object.keys(members).join(', ')}`)
 
 /** Codecs of the variants of a tagged union, keyed by tag name. */
-// eslint-disable-next-line @typescript-eslint/no-explicit-any -- variants have unrelated types; UnionValue recovers them
-export type Variants<Tag> = Readonly<Record<Tag & string, WireType<any, any>>>
+export type Variants<Tag> = Readonly<Record<Tag & string, SomeWireType>>
 
 /**
  * Decoded value of a tagged union, of the shape `{ type, value }`. Checking `type` narrows the TypeScript type of
@@ -85,7 +84,9 @@ export function union<Tag extends string | number, V extends Variants<Tag>>(
   tag: WireType<Tag>,
   variants: V
 ): WireType<UnionValue<Tag, V>, UnionJson<Tag, V>> {
-  const byName = new Map<unknown, WireType<unknown>>(Object.entries<WireType<unknown>>(variants))
+  const byName = new Map<unknown, WireType<unknown>>(
+    Object.entries<SomeWireType>(variants) as [string, WireType<unknown>][]
+  )
   checkWireType('The tag of a union', tag)
   if (typeof tag.zero !== 'string') throw new TypeError('The tag of a union must be an openEnumeration()')
   for (const [name, variant] of byName) checkWireType(`The variant "${String(name)}"`, variant)

@@ -38,6 +38,10 @@ export interface WireType<T, J = unknown> extends Codec<T> {
   readonly compare?: ((a: T, b: T) => number) | undefined
 }
 
+/** Supertype of all wire types, for collections whose members have unrelated values. */
+export interface SomeWireType
+  extends Pick<WireType<unknown>, 'decode' | 'min' | 'zero'>, Pick<WireType<never>, 'encode' | 'json'> {}
+
 /** TypeScript type of the values that `W` decodes: `Value<typeof u64>` is `bigint`. */
 export type Value<W extends { readonly zero: unknown }> = W['zero']
 
@@ -355,7 +359,12 @@ export interface TypeOverrides<T, J> {
 }
 
 /** Returns a copy of a codec with a different JSON form, default value or validation. The encoding is unchanged. */
-export function like<T, J, K = J>(type: WireType<T, J>, { json, zero, check }: TypeOverrides<T, K>): WireType<T, K> {
+export function like<T, J>(
+  type: WireType<T, J>,
+  overrides: TypeOverrides<T, never> & { readonly json?: never }
+): WireType<T, J>
+export function like<T, J, K>(type: WireType<T, J>, overrides: TypeOverrides<T, K>): WireType<T, K>
+export function like<T, J, K>(type: WireType<T, J>, { json, zero, check }: TypeOverrides<T, K>): WireType<T, K> {
   const decode = (r: Reader): T => {
     const value = type.decode(r)
     check?.(value, r)

@@ -1,8 +1,8 @@
 import { CodecError, decode, encode, IncompatibleVersionError, LimitError, TruncatedError } from '@cephwire/codec'
+import { defined, pick, printed } from '@cephwire/codec/internal'
 import {
   before,
   convert,
-  defined,
   hashMap,
   hashSet,
   like,
@@ -14,8 +14,6 @@ import {
   onlySince,
   optional,
   padded,
-  pick,
-  printed,
   record,
   sameAs,
   set,
@@ -30,7 +28,7 @@ import {
   unused,
   versioned
 } from '@cephwire/codec/struct'
-import { fromHex, toHex } from '@cephwire/codec/testing'
+import { fromHex, toHex } from '@cephwire/codec/internal/testing'
 import { expect } from 'chai'
 import type { Codec } from '@cephwire/codec'
 import type { Irregular, Json, Value } from '@cephwire/codec/struct'

@@ -1,5 +1,5 @@
 import { CodecError, decode, encode, explain, fromHex } from '@cephwire/codec'
-import { acceptedTruncations } from '@cephwire/codec/testing'
+import { acceptedTruncations } from '@cephwire/codec/internal/testing'
 import { list, openEnumeration, record, since, string, u32, u8, union, versioned } from '@cephwire/codec/struct'
 import { expect } from 'chai'
 import type { Value } from '@cephwire/codec/struct'

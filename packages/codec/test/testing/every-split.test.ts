@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { everySplit, everyTruncation, fromHex } from '@cephwire/codec/testing'
+import { everySplit, everyTruncation, fromHex } from '@cephwire/codec/internal/testing'
 
 describe('everySplit() and everyTruncation()', () => {
   const bytes = fromHex('01 02')

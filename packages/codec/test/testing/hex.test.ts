@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { CodecError } from '@cephwire/codec'
-import { fromHex, hexDump, toHex } from '@cephwire/codec/testing'
+import { fromHex, hexDump, toHex } from '@cephwire/codec/internal/testing'
 
 describe('fromHex() and toHex()', () => {
   it('fromHex() ignores whitespace and comments, and toHex() prints lowercase digits', () => {

@@ -1,6 +1,6 @@
 import { decode } from '@cephwire/codec'
 import { list, nested, struct, u16, u8 } from '@cephwire/codec/struct'
-import { fromHex, laterRelease, toHex } from '@cephwire/codec/testing'
+import { fromHex, laterRelease, toHex } from '@cephwire/codec/internal/testing'
 import { expect } from 'chai'
 
 const inner = struct({ v: 3, compat: 1 }, { a: u8 })

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { CodecError } from '@cephwire/codec'
-import { acceptedTruncations, checkRoundTrip, fromHex } from '@cephwire/codec/testing'
+import { acceptedTruncations, checkRoundTrip, fromHex } from '@cephwire/codec/internal/testing'
 import type { Codec } from '@cephwire/codec'
 
 const u16Codec: Codec<number> = { encode: (w, value) => void w.u16(value), decode: r => r.u16() }

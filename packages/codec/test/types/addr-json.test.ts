@@ -1,4 +1,4 @@
-import { entityAddrToJson, entityAddrvecToJson } from '@cephwire/codec'
+import { entityAddrToJson, entityAddrvecToJson } from '@cephwire/codec/internal'
 import { expect } from 'chai'
 import type { EntityAddr } from '@cephwire/codec'
 

@@ -1,6 +1,5 @@
 import { expect } from 'chai'
 import {
-  BLANK_ADDR,
   CEPH_FEATURES_ALL,
   CephFeature,
   CodecError,
@@ -12,7 +11,8 @@ import {
   parseEntityAddr,
   sameEntityAddr
 } from '@cephwire/codec'
-import { acceptedTruncations, checkRoundTrip, toHex } from '@cephwire/codec/testing'
+import { BLANK_ADDR } from '@cephwire/codec/internal'
+import { acceptedTruncations, checkRoundTrip, toHex } from '@cephwire/codec/internal/testing'
 import { vector } from '../vectors.js'
 import type { EntityAddr } from '@cephwire/codec'
 

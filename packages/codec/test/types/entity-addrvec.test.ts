@@ -1,6 +1,5 @@
 import { expect } from 'chai'
 import {
-  BLANK_ADDR,
   CodecError,
   LimitError,
   TruncatedError,
@@ -13,7 +12,8 @@ import {
   msgr2Addr,
   parseEntityAddrvec
 } from '@cephwire/codec'
-import { acceptedTruncations, checkRoundTrip, fromHex } from '@cephwire/codec/testing'
+import { BLANK_ADDR } from '@cephwire/codec/internal'
+import { acceptedTruncations, checkRoundTrip, fromHex } from '@cephwire/codec/internal/testing'
 import { vector } from '../vectors.js'
 import type { EntityAddr } from '@cephwire/codec'
 

@@ -2,7 +2,7 @@ import net from 'node:net'
 import { SEED } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import fc from 'fast-check'
-import { isIPv4, isIPv6 } from '@cephwire/codec'
+import { isIPv4, isIPv6 } from '@cephwire/codec/internal'
 
 const part = fc.constantFrom('', '0', '1', '01', '9', '99', '255', '256', 'ff', 'FFFF', '12345', 'g', ' 1')
 const join = (separators: readonly string[]) => (parts: string[]) =>

@@ -1,5 +1,5 @@
 import { CodecError, decode } from '@cephwire/codec'
-import { checkRoundTrip, fromHex } from '@cephwire/codec/testing'
+import { checkRoundTrip, fromHex } from '@cephwire/codec/internal/testing'
 import { formatPgId, parsePgId, pgIdCodec } from '@cephwire/codec'
 import { expect } from 'chai'
 

@@ -1,6 +1,7 @@
 import { expect } from 'chai'
-import { formatSockaddr, parseEntityAddr, decode, encode, entityAddrCodec } from '@cephwire/codec'
-import { createRandom } from '@cephwire/codec/testing'
+import { parseEntityAddr, decode, encode, entityAddrCodec } from '@cephwire/codec'
+import { formatSockaddr } from '@cephwire/codec/internal'
+import { createRandom } from '@cephwire/codec/internal/testing'
 
 describe('sockaddr', () => {
   it('formatSockaddr() prints IP address and port, with IPv6 in brackets', () => {

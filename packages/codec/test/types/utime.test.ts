@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { CodecError, encode, formatUtime, utimeCodec, utimeFromMillis, utimeToMillis } from '@cephwire/codec'
-import { checkRoundTrip, fromHex } from '@cephwire/codec/testing'
+import { checkRoundTrip, fromHex } from '@cephwire/codec/internal/testing'
 
 describe('utime_t', () => {
   it('utime_t round-trips seconds and nanoseconds', () => {

@@ -1,6 +1,7 @@
 import { expect } from 'chai'
-import { CodecError, NIL_UUID, decode, encode, parseUuid, uuidCodec } from '@cephwire/codec'
-import { fromHex } from '@cephwire/codec/testing'
+import { CodecError, decode, encode, parseUuid, uuidCodec } from '@cephwire/codec'
+import { NIL_UUID } from '@cephwire/codec/internal'
+import { fromHex } from '@cephwire/codec/internal/testing'
 
 const text = '01234567-89ab-cdef-0123-456789abcdef'
 

@@ -1,4 +1,5 @@
-import { CephError, redactKeys } from '@cephwire/codec'
+import { CephError } from '@cephwire/codec'
+import { redactKeys } from '@cephwire/codec/internal'
 
 /**
  * Value of a command argument. Integers are bigints and floats are numbers, because monitors distinguish 1 from 1.0.

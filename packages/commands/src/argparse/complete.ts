@@ -11,7 +11,7 @@ export interface Candidate {
 }
 
 /** Possible continuations of a partial command line. */
-interface Completion {
+export interface Completion {
   /** Candidates for the last word, sorted alphabetically. */
   readonly candidates: readonly Candidate[]
   /** Kinds of names, such as pools, that may also follow. The caller must fetch them from the cluster. */

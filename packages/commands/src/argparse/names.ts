@@ -1,4 +1,4 @@
-import { isIPv4, isIPv6 } from '@cephwire/codec'
+import { isIPv4, isIPv6 } from '@cephwire/codec/internal'
 import { ArgumentError } from './arg-type.js'
 import { parseDecimal } from './numbers.js'
 import type { ArgType } from './arg-type.js'

@@ -1,212 +1,76 @@
-import type { FsDump, FsInfo, FsNames, MdsStat } from './filesystems.js'
-import type { Health } from './health.js'
-import type { AppliedNfsExport, CrashReport, CreatedNfsExport, NfsExport, RbdTask } from './modules.js'
-import type {
+/** Types of the JSON output of commands, and of its parts. `CommandResult<'status'>` selects one by its command. */
+export type { FsDump, FsInfo, FsNames, MdsInfo, MdsMap, MdsStat } from './filesystems.js'
+export type { Health, HealthCheck, HealthMute, HealthStatus } from './health.js'
+export type { AppliedNfsExport, CrashReport, CreatedNfsExport, NfsExport, RbdTask } from './modules.js'
+export type {
+  Cipher,
   MgrDump,
+  MgrModule,
+  MgrModuleOption,
   MgrModules,
   MgrStat,
   MonDump,
+  MonInfo,
+  MonMap,
   MonMetadata,
   MonStat,
   QuorumStatus,
   TimeSyncStatus
 } from './monitors.js'
-import type {
+export type {
   CrushRule,
+  Latencies,
   OsdDf,
+  OsdDfNode,
   OsdDump,
+  OsdExtraInfo,
+  OsdInfo,
   OsdLocation,
   OsdMetadata,
   OsdPerf,
   OsdTree,
+  OsdTreeNode,
   OsdUtilization,
-  SafeToDestroy
+  PoolSnaps,
+  SafeToDestroy,
+  TreeNode
 } from './osds.js'
-import type { PgDump, PgList, PgMapping, PgStat } from './pgs.js'
-import type { PoolActivity, PoolDetail, PoolSettings } from './pools.js'
-import type { AuthEntry, AuthKey, AuthList, ConfigEntry } from './settings.js'
-import type { Df, Features, OsdCounts, Status, Versions } from './status.js'
-import type {
+export type { Address, AddressVector, CompatSet, HostMetadata } from './common.js'
+export type {
+  ObjectCounts,
+  OsdSum,
+  PgDump,
+  PgInfo,
+  PgList,
+  PgMap,
+  PgMapping,
+  PgStat,
+  PoolSum,
+  StoreStats
+} from './pgs.js'
+export type { PoolActivity, PoolDetail, PoolSettings, ReadBalance } from './pools.js'
+export type { AuthEntry, AuthKey, AuthList, ConfigEntry } from './settings.js'
+export type {
+  Df,
+  Features,
+  OsdCounts,
+  PoolUsage,
+  PoolUsageDetail,
+  RawUsage,
+  Status,
+  Usage,
+  Versions
+} from './status.js'
+export type {
+  CloneSource,
   CloneStatus,
+  CompleteSubvolumeInfo,
   NamedEntry,
   ResizeResult,
+  RetainedField,
+  RetainedSubvolumeInfo,
   SubvolumeGroupInfo,
   SubvolumeInfo,
   SubvolumeSnapshotInfo,
   VolumeInfo
 } from './volumes.js'
-
-/** JSON output types of the most common commands, by prefix. The objects belong to the caller, so they are mutable. */
-export interface KnownResults {
-  'auth get': [AuthEntry]
-  'auth get-key': AuthKey
-  'auth get-or-create': [AuthEntry]
-  'auth get-or-create-key': AuthKey
-  'auth ls': AuthList
-  'config dump': ConfigEntry[]
-  'config-key dump': Record<string, string>
-  'config-key ls': string[]
-  'crash info': CrashReport
-  'crash ls': CrashReport[]
-  'crash ls-new': CrashReport[]
-  df: Df
-  features: Features
-  'fs clone status': CloneStatus
-  'fs dump': FsDump
-  'fs get': FsInfo
-  'fs ls': FsNames[]
-  /** One object for each key, such as `{ app: 'rw' }`. */
-  'fs subvolume authorized_list': Record<string, 'r' | 'rw'>[]
-  'fs subvolume info': SubvolumeInfo
-  'fs subvolume ls': NamedEntry[]
-  'fs subvolume metadata ls': Record<string, string>
-  'fs subvolume resize': ResizeResult
-  'fs subvolume snapshot info': SubvolumeSnapshotInfo
-  'fs subvolume snapshot ls': NamedEntry[]
-  'fs subvolume snapshot metadata ls': Record<string, string>
-  'fs subvolumegroup info': SubvolumeGroupInfo
-  'fs subvolumegroup ls': NamedEntry[]
-  'fs subvolumegroup resize': ResizeResult
-  'fs subvolumegroup snapshot ls': NamedEntry[]
-  'fs volume info': VolumeInfo
-  'fs volume ls': NamedEntry[]
-  health: Health
-  'mds stat': MdsStat
-  'mgr dump': MgrDump
-  'mgr module ls': MgrModules
-  /** URLs of the services that mgr modules provide, by module name. */
-  'mgr services': Record<string, string>
-  'mgr stat': MgrStat
-  'mon dump': MonDump
-  /** Metadata of one monitor if the command has `id`, otherwise an array for all monitors. */
-  'mon metadata': MonMetadata | MonMetadata[]
-  'mon stat': MonStat
-  'nfs export apply': AppliedNfsExport[]
-  'nfs export create cephfs': CreatedNfsExport
-  'nfs export get': NfsExport
-  'nfs export info': NfsExport
-  /** Pseudo paths, or whole exports if the command has `detailed: true`. */
-  'nfs export ls': string[] | NfsExport[]
-  'osd crush rule dump': CrushRule | CrushRule[]
-  'osd crush rule ls': string[]
-  'osd df': OsdDf
-  'osd dump': OsdDump
-  'osd erasure-code-profile get': Record<string, string>
-  'osd erasure-code-profile ls': string[]
-  'osd find': OsdLocation
-  'osd ls': number[]
-  'osd lspools': { poolnum: number; poolname: string }[]
-  /** Metadata of one OSD if the command has `id`, otherwise an array for all OSDs. */
-  'osd metadata': OsdMetadata | OsdMetadata[]
-  'osd perf': OsdPerf
-  'osd pool get': PoolSettings
-  /** Pool names, or full pool details if the command has `detail: 'detail'`. */
-  'osd pool ls': string[] | PoolDetail[]
-  'osd pool stats': PoolActivity[]
-  'osd safe-to-destroy': SafeToDestroy
-  'osd stat': OsdCounts
-  'osd tree': OsdTree
-  'osd utilization': OsdUtilization
-  'pg dump': PgDump
-  'pg ls': PgList
-  'pg map': PgMapping
-  'pg stat': PgStat
-  quorum_status: QuorumStatus
-  'rbd task add flatten': RbdTask
-  'rbd task add migration abort': RbdTask
-  'rbd task add migration commit': RbdTask
-  'rbd task add migration execute': RbdTask
-  'rbd task add remove': RbdTask
-  'rbd task add trash remove': RbdTask
-  /** One task if the command has `task_id`, otherwise an array of all tasks. */
-  'rbd task list': RbdTask | RbdTask[]
-  status: Status
-  'time-sync-status': TimeSyncStatus
-  versions: Versions
-}
-
-const typed: Readonly<Record<keyof KnownResults, true>> = {
-  'auth get': true,
-  'auth get-key': true,
-  'auth get-or-create': true,
-  'auth get-or-create-key': true,
-  'auth ls': true,
-  'config dump': true,
-  'config-key dump': true,
-  'config-key ls': true,
-  'crash info': true,
-  'crash ls': true,
-  'crash ls-new': true,
-  df: true,
-  features: true,
-  'fs clone status': true,
-  'fs dump': true,
-  'fs get': true,
-  'fs ls': true,
-  'fs subvolume authorized_list': true,
-  'fs subvolume info': true,
-  'fs subvolume ls': true,
-  'fs subvolume metadata ls': true,
-  'fs subvolume resize': true,
-  'fs subvolume snapshot info': true,
-  'fs subvolume snapshot ls': true,
-  'fs subvolume snapshot metadata ls': true,
-  'fs subvolumegroup info': true,
-  'fs subvolumegroup ls': true,
-  'fs subvolumegroup resize': true,
-  'fs subvolumegroup snapshot ls': true,
-  'fs volume info': true,
-  'fs volume ls': true,
-  health: true,
-  'mds stat': true,
-  'mgr dump': true,
-  'mgr module ls': true,
-  'mgr services': true,
-  'mgr stat': true,
-  'mon dump': true,
-  'mon metadata': true,
-  'mon stat': true,
-  'nfs export apply': true,
-  'nfs export create cephfs': true,
-  'nfs export get': true,
-  'nfs export info': true,
-  'nfs export ls': true,
-  'osd crush rule dump': true,
-  'osd crush rule ls': true,
-  'osd df': true,
-  'osd dump': true,
-  'osd erasure-code-profile get': true,
-  'osd erasure-code-profile ls': true,
-  'osd find': true,
-  'osd ls': true,
-  'osd lspools': true,
-  'osd metadata': true,
-  'osd perf': true,
-  'osd pool get': true,
-  'osd pool ls': true,
-  'osd pool stats': true,
-  'osd safe-to-destroy': true,
-  'osd stat': true,
-  'osd tree': true,
-  'osd utilization': true,
-  'pg dump': true,
-  'pg ls': true,
-  'pg map': true,
-  'pg stat': true,
-  quorum_status: true,
-  'rbd task add flatten': true,
-  'rbd task add migration abort': true,
-  'rbd task add migration commit': true,
-  'rbd task add migration execute': true,
-  'rbd task add remove': true,
-  'rbd task add trash remove': true,
-  'rbd task list': true,
-  status: true,
-  'time-sync-status': true,
-  versions: true
-}
-
-/** Returns whether `KnownResults` declares a type for the JSON output of a command. */
-export function hasTypedResult(prefix: string): boolean {
-  return Object.hasOwn(typed, prefix)
-}

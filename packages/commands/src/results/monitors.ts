@@ -25,7 +25,7 @@ export interface MonMap {
   auth_preferred_cipher?: Cipher
 }
 
-interface Cipher {
+export interface Cipher {
   name: string
   value: number
 }
@@ -111,7 +111,7 @@ export interface MgrModule {
   module_options: Record<string, MgrModuleOption>
 }
 
-interface MgrModuleOption {
+export interface MgrModuleOption {
   name: string
   type: string
   level: string

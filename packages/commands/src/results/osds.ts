@@ -53,20 +53,17 @@ export interface OsdDump {
   }
 }
 
-interface PoolSnaps {
+export interface PoolSnaps {
   pool: number
   snaps: { begin: number; length: number }[]
 }
-
-/** Boolean that Ceph prints as 0 or 1. */
-type Flag = 0 | 1
 
 /** OSD entry in the output of `ceph osd dump`. */
 export interface OsdInfo {
   osd: number
   uuid: string
-  up: Flag
-  in: Flag
+  up: 0 | 1
+  in: 0 | 1
   /** Reweight value, from 0 (out) to 1 (fully in). */
   weight: number
   primary_affinity: number
@@ -88,7 +85,7 @@ export interface OsdInfo {
   state: string[]
 }
 
-interface OsdExtraInfo {
+export interface OsdExtraInfo {
   osd: number
   down_stamp: string
   laggy_probability: number
@@ -100,7 +97,7 @@ interface OsdExtraInfo {
 }
 
 /** Bucket or OSD in the CRUSH tree. Fields that apply to only one of the two are optional. */
-interface TreeNode {
+export interface TreeNode {
   id: number
   name: string
   /** CRUSH type name, such as `root`, `host` or `osd`. */
@@ -123,7 +120,7 @@ export interface OsdTree {
 
 /** Bucket or OSD in the output of `ceph osd tree`. */
 export interface OsdTreeNode extends TreeNode {
-  exists?: Flag
+  exists?: 0 | 1
   /** OSD status: `up`, `down` or `destroyed`. */
   status?: string
   reweight?: number

@@ -137,7 +137,7 @@ export interface ObjectCounts {
 }
 
 /** Space usage of an object store in bytes: the JSON form of `store_statfs_t`. */
-interface StoreStats {
+export interface StoreStats {
   total: number
   available: number
   internally_reserved: number
@@ -150,7 +150,7 @@ interface StoreStats {
   internal_metadata: number
 }
 
-interface PoolSum {
+export interface PoolSum {
   stat_sum: ObjectCounts
   store_stats: StoreStats
   log_size: number
@@ -160,7 +160,7 @@ interface PoolSum {
   num_store_stats: number
 }
 
-interface OsdSum {
+export interface OsdSum {
   up_from: number
   seq: number
   num_pgs: number

@@ -81,7 +81,7 @@ export interface PoolDetail {
   nonprimary_shards?: string
 }
 
-interface ReadBalance {
+export interface ReadBalance {
   score_type?: string
   score_acting: number
   score_stable: number

@@ -43,7 +43,7 @@ export interface OsdCounts {
 }
 
 /** PG states, capacity and I/O rates in `ceph status`. Fields whose value is zero are often omitted. */
-interface Usage {
+export interface Usage {
   pgs_by_state: { state_name: string; count: number }[]
   num_pgs: number
   num_pools: number
@@ -83,7 +83,7 @@ export interface Df {
   pools: { name: string; id: number; stats: PoolUsage & Partial<PoolUsageDetail> }[]
 }
 
-interface RawUsage {
+export interface RawUsage {
   total_bytes: number
   total_avail_bytes: number
   total_used_bytes: number
@@ -91,7 +91,7 @@ interface RawUsage {
   total_used_raw_ratio: number
 }
 
-interface PoolUsage {
+export interface PoolUsage {
   stored: number
   objects: number
   kb_used: number
@@ -101,7 +101,7 @@ interface PoolUsage {
 }
 
 /** Pool usage fields that only `ceph df detail` includes. */
-interface PoolUsageDetail {
+export interface PoolUsageDetail {
   stored_data: number
   stored_omap: number
   data_bytes_used: number

@@ -64,7 +64,7 @@ export interface CompleteSubvolumeInfo extends SubvolumeGroupInfo {
   source?: CloneSource | 'N/A'
 }
 
-type RetainedField = 'type' | 'features' | 'mon_addrs' | 'flavor'
+export type RetainedField = 'type' | 'features' | 'mon_addrs' | 'flavor'
 
 /** Subvolume that was removed with `retain_snapshots`. Only its snapshots exist. */
 export type RetainedSubvolumeInfo = Pick<CompleteSubvolumeInfo, RetainedField> & {

@@ -1,5 +1,6 @@
 import { expect } from 'chai'
-import { complete, parseDescriptions, withNames } from '@cephwire/commands/argparse'
+import { complete, parseDescriptions } from '@cephwire/commands/argparse'
+import { withNames } from '@cephwire/commands/internal/argparse'
 import { descriptionsOf } from '../support/descriptions.js'
 
 const reef = descriptionsOf('reef')

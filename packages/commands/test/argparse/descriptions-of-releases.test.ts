@@ -3,7 +3,8 @@
   with invalid ones. The signatures are Ceph's own; real.test.ts compares the results with ceph_argparse.py.
 */
 import { expect } from 'chai'
-import { CommandFlag, usageOf, validateCommand } from '@cephwire/commands/argparse'
+import { CommandFlag, usageOf } from '@cephwire/commands/argparse'
+import { validateCommand } from '@cephwire/commands/internal/argparse'
 import { callByName, callByPosition, invalidValue, seeded } from '../support/calls.js'
 import { descriptionsOf } from '../support/descriptions.js'
 import type { CommandDescription } from '@cephwire/commands/argparse'

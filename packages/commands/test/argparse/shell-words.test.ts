@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { shellWords } from '@cephwire/commands/argparse'
+import { shellWords } from '@cephwire/commands/internal/argparse'
 
 describe('shellWords()', () => {
   const lines = [

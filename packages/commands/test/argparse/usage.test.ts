@@ -1,5 +1,6 @@
 import { expect } from 'chai'
-import { commandList, parseDescriptions } from '@cephwire/commands/argparse'
+import { parseDescriptions } from '@cephwire/commands/argparse'
+import { commandList } from '@cephwire/commands/internal/argparse'
 import { wrap } from '../../src/argparse/usage.js'
 
 const descriptions = parseDescriptions(

@@ -1,4 +1,5 @@
-import type { ArgDesc, ArgValue, CommandObject } from '@cephwire/commands/argparse'
+import type { ArgDesc, ArgValue } from '@cephwire/commands/argparse'
+import type { CommandObject } from '@cephwire/commands/internal/argparse'
 
 /** Seeded pseudo-random generator that returns an integer below `n`. */
 export type Pick = (n: number) => number

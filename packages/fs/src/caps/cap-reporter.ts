@@ -7,11 +7,11 @@
 */
 import { setTimer } from '@cephwire/internal'
 import { encodeMessage } from '@cephwire/messages'
-import { Cap, CapOp, CapsFlag, clientCaps } from '@cephwire/messages/mds'
+import { Cap, CapOp, CapsFlag, clientCaps } from '@cephwire/messages/internal/mds'
 import { bitsOf } from '../mds/held-cap.js'
 import { nextTid } from '../mds/mds-client.js'
 import type { Clock } from '@cephwire/internal'
-import type { MClientCaps } from '@cephwire/messages/mds'
+import type { MClientCaps } from '@cephwire/messages/internal/mds'
 import type { CapDemand, HeldCap } from '../mds/held-cap.js'
 import type { FileState } from './file-state.js'
 

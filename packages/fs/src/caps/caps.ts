@@ -2,11 +2,11 @@
   The caps of the client. Each inode of each reply carries a cap, asked for or not. An open file keeps one; all others are
   released in the same turn of the event loop, as are all dentry leases. A grant of a released cap is ignored, and a revoke gets another release.
 */
-import { CapOp } from '@cephwire/messages/mds'
-import { NO_SNAP } from '@cephwire/messages/osd-ops'
+import { CapOp } from '@cephwire/messages/internal/mds'
+import { NO_SNAP } from '@cephwire/messages/internal/osd-ops'
 import { checkFile } from '../mds/reply.js'
 import { OpenFile } from './open-file.js'
-import type { InodeStat, MClientCaps } from '@cephwire/messages/mds'
+import type { InodeStat, MClientCaps } from '@cephwire/messages/internal/mds'
 import type { Access } from '../mds/held-cap.js'
 import type { Reply } from '../mds/reply.js'
 import type { ReclaimedCap, Session } from '../mds/session.js'

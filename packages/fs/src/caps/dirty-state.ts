@@ -5,7 +5,7 @@
 */
 import { utimeFromMillis } from '@cephwire/codec'
 import type { Utime } from '@cephwire/codec'
-import type { InodeStat } from '@cephwire/messages/mds'
+import type { InodeStat } from '@cephwire/messages/internal/mds'
 
 const NO_TIME: Utime = { sec: 0, nsec: 0 }
 

@@ -5,7 +5,7 @@
 import { bitsOf } from '../mds/held-cap.js'
 import { snapContextOf } from '../mds/reply.js'
 import { DirtyState } from './dirty-state.js'
-import type { InodeStat, SnapRealmInfo } from '@cephwire/messages/mds'
+import type { InodeStat, SnapRealmInfo } from '@cephwire/messages/internal/mds'
 import type { SnapContext } from '@cephwire/rados'
 import type { DataLayout } from '../mds/held-cap.js'
 

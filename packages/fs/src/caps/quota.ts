@@ -5,11 +5,11 @@
   against their recursive statistics. The statistics lag by up to 30 s, so the client credits what it has freed itself.
 */
 import { encode } from '@cephwire/codec'
-import { getattrArgs, MdsOp, STAT_RSTAT } from '@cephwire/messages/mds'
+import { getattrArgs, MdsOp, STAT_RSTAT } from '@cephwire/messages/internal/mds'
 import { isDirectory, isFile } from '../core/constants.js'
 import { ignoreCodes } from '../core/errors.js'
 import type { Clock } from '@cephwire/internal'
-import type { InodeStat, SnapRealmInfo } from '@cephwire/messages/mds'
+import type { InodeStat, SnapRealmInfo } from '@cephwire/messages/internal/mds'
 import type { Call } from '../core/call.js'
 import type { MdsClient } from '../mds/mds-client.js'
 

@@ -6,7 +6,7 @@
   size back after a flush, unless the open has proved that the key may write the file.
 */
 import { encode } from '@cephwire/codec'
-import { getattrArgs, MdsOp, STAT_RSTAT } from '@cephwire/messages/mds'
+import { getattrArgs, MdsOp, STAT_RSTAT } from '@cephwire/messages/internal/mds'
 import { constants } from '../core/constants.js'
 import { hasCode } from '../core/errors.js'
 import type { Call } from '../core/call.js'

@@ -6,8 +6,8 @@
 */
 import { encode, Reader, Writer } from '@cephwire/codec'
 import { record, u16, u32 } from '@cephwire/codec/struct'
-import { xattrMapCodec } from '@cephwire/messages/mds'
-import type { InodeStat } from '@cephwire/messages/mds'
+import { xattrMapCodec } from '@cephwire/messages/internal/mds'
+import type { InodeStat } from '@cephwire/messages/internal/mds'
 import type { Value } from '@cephwire/codec/struct'
 import type { Call } from '../core/call.js'
 

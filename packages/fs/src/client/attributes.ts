@@ -1,15 +1,16 @@
 /*
   Attributes and extended attributes of an inode
 */
-import { decodeByteString, encode, encodeByteString } from '@cephwire/codec'
+import { encode } from '@cephwire/codec'
+import { decodeByteString, encodeByteString } from '@cephwire/codec/internal'
 import { fromBytes } from '@cephwire/internal'
-import * as wire from '@cephwire/messages/mds'
+import * as wire from '@cephwire/messages/internal/mds'
 import { isDirectory, isFile, isSymlink, PERMISSION_BITS } from '../core/constants.js'
 import { ignoreCodes } from '../core/errors.js'
 import { isInSnapshot, isSnapDir, isTooLong, STAT_MASK } from '../mds/resolver.js'
 import * as acls from './acl.js'
 import type { Utime } from '@cephwire/codec'
-import type { InodeStat } from '@cephwire/messages/mds'
+import type { InodeStat } from '@cephwire/messages/internal/mds'
 import type { Call } from '../core/call.js'
 import type { Resolved, Target } from '../mds/resolver.js'
 import type { Client } from './client.js'

@@ -10,7 +10,7 @@
 import { hostname } from 'node:os'
 import { closeOrDestroy, setTimer } from '@cephwire/internal'
 import { encode, Errno } from '@cephwire/codec'
-import { getattrArgs, MdsOp, openArgs } from '@cephwire/messages/mds'
+import { getattrArgs, MdsOp, openArgs } from '@cephwire/messages/internal/mds'
 import { BlocklistedError, RadosClosedError, RadosError, RadosTimeoutError } from '@cephwire/rados'
 import { Caps } from '../caps/caps.js'
 import { Quotas } from '../caps/quota.js'
@@ -33,8 +33,8 @@ import { Ranks } from '../mds/ranks.js'
 import { Resolver } from '../mds/resolver.js'
 import { defaultSettings } from './settings.js'
 import type { Clock } from '@cephwire/internal'
-import type { MDSMap } from '@cephwire/maps'
-import type { DecodedMdsMessage } from '@cephwire/messages/mds'
+import type { MdsMap } from '@cephwire/maps'
+import type { DecodedMdsMessage } from '@cephwire/messages/internal/mds'
 import type { Pool, Rados } from '@cephwire/rados'
 import type { CallOptions, StallPolicy } from '../core/call.js'
 import type { CallRef, ErrorFactory } from '../core/errors.js'
@@ -46,7 +46,7 @@ import type { ClientSettings } from './settings.js'
 export interface ClientInit {
   readonly rados: Rados
   readonly connect: ConnectToMds
-  readonly map: MDSMap
+  readonly map: MdsMap
   readonly clock: Clock
   /** Default timeout in milliseconds. */
   readonly timeout: number

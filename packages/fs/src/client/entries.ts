@@ -2,8 +2,9 @@
   Changes of directory entries. Where the MDS and Linux differ in their errors, these functions give those of Linux.
 */
 import { randomInt } from 'node:crypto'
-import { encode, encodeByteString } from '@cephwire/codec'
-import { MdsOp, mkdirArgs, snapPayloadCodec } from '@cephwire/messages/mds'
+import { encode } from '@cephwire/codec'
+import { encodeByteString } from '@cephwire/codec/internal'
+import { MdsOp, mkdirArgs, snapPayloadCodec } from '@cephwire/messages/internal/mds'
 import { isDirectory, isEncrypted } from '../core/constants.js'
 import { hasCode, ignoreCodes } from '../core/errors.js'
 import { entryAt, isEntryName, isInSnapshot, isSnapDir, isTooLong, SNAP_DIR_NAME } from '../mds/resolver.js'

@@ -1,6 +1,7 @@
 /*
   The Ceph options that libcephfs reads      src/common/options/mds-client.yaml.in
 */
+import { unsupportedOptionError } from '@cephwire/mon-client/internal'
 import { namesOf, SNAP_DIR_NAME } from '../mds/resolver.js'
 import type { CephOptions } from '@cephwire/mon-client'
 
@@ -44,14 +45,16 @@ export function readSettings(options: CephOptions): Settings {
     return value === -1 ? undefined : value
   }
   const root = namesOf(text('client_mountpoint') ?? '/')
-  if (root.includes('..')) throw options.refusal('client_mountpoint', 'expected a path without ..')
+  if (root.includes('..')) throw unsupportedOptionError(options, 'client_mountpoint', 'expected a path without ..')
   if ((options.get('client_snapdir') ?? SNAP_DIR_NAME) !== SNAP_DIR_NAME)
-    throw options.refusal(
+    throw unsupportedOptionError(
+      options,
       'client_snapdir',
       `snapshots are always in ${SNAP_DIR_NAME}, so set it to that for this client`
     )
   if (options.boolean('client_use_faked_inos') === true)
-    throw options.refusal(
+    throw unsupportedOptionError(
+      options,
       'client_use_faked_inos',
       'inode numbers are those of the MDS, so set it to false for this client'
     )

@@ -4,9 +4,10 @@
   rados reports the stalls of reads and writes. This file has those of the MDS, and the changes that are refused for lack of
   space. An MDS does not say why it is slow, so from the first stall on the client follows the osdmap.
 */
-import { OSDMapFlag, PoolFlag } from '@cephwire/maps'
+import { OsdMapFlag, PoolFlag } from '@cephwire/maps'
+import { sinceStall } from '@cephwire/rados/internal'
 import type { Clock } from '@cephwire/internal'
-import type { OSDMap } from '@cephwire/maps'
+import type { OsdMap } from '@cephwire/maps'
 import type { Rados } from '@cephwire/rados'
 import type { Call, StallPolicy } from '../core/call.js'
 import type { TimeoutCause } from '../core/errors.js'
@@ -25,7 +26,7 @@ export class Stalls implements StallPolicy {
   readonly #metadataPool: bigint
   readonly #listener: StallListener
   readonly #closed = new AbortController()
-  #map: OSDMap | undefined
+  #map: OsdMap | undefined
   /** Settles when the first osdmap has arrived. */
   #following: Promise<void> | undefined
   #metadataFullAt = -Infinity
@@ -39,12 +40,12 @@ export class Stalls implements StallPolicy {
   }
 
   waitsOut(cause: TimeoutCause, since: number): boolean {
-    if (this.#rados.sinceStall < since) return true
+    if (sinceStall(this.#rados) < since) return true
     if (cause.reason === 'unreachable' || cause.reason === 'osd') return false
     void this.#follow()
     // The next check has the osdmap.
     if (this.#map === undefined) return false
-    if ((this.#map.flags & (OSDMapFlag.PAUSERD | OSDMapFlag.PAUSEWR)) !== 0) this.#pausedAt = this.#clock.now()
+    if ((this.#map.flags & (OsdMapFlag.PAUSERD | OsdMapFlag.PAUSEWR)) !== 0) this.#pausedAt = this.#clock.now()
     const isPaused = this.#clock.now() - this.#pausedAt <= MAP_LAG_MS
     if (isPaused) return this.#listener({ reason: 'paused', hint: 'the OSDs are paused: run ceph osd unpause' })
     // The cap of another client delays requests and grants alike, which is one stall.

@@ -1,7 +1,8 @@
 /*
   Calls: the paths, the signal and the timeout of one public method, and the waits that they limit
 */
-import { Errno, isError } from '@cephwire/codec'
+import { Errno } from '@cephwire/codec'
+import { isError } from '@cephwire/codec/internal'
 import { onAbort, ProcessHold, setTimer } from '@cephwire/internal'
 import { CephFsError, CephFsTimeoutError, closedError, hasCode } from './errors.js'
 import type { Clock } from '@cephwire/internal'

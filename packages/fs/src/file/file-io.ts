@@ -3,13 +3,13 @@
   chunks in flight.
 */
 import { forEachConcurrent, mapConcurrent, ReadAhead, withoutZeroBlocks } from '@cephwire/internal'
-import { Cap, STAT_RSTAT } from '@cephwire/messages/mds'
+import { Cap, STAT_RSTAT } from '@cephwire/messages/internal/mds'
 import { changeXattr, sendSetattr, setAttributes } from '../client/attributes.js'
 import { constants, isDirectory, PERMISSION_BITS, S_ISGID, S_ISUID } from '../core/constants.js'
 import { hasCode, ignoreCodes } from '../core/errors.js'
 import { STAT_MASK } from '../mds/resolver.js'
 import { CAP_LOST, mapObjects, readObjects, writeObjects } from './objects.js'
-import type { Filepath, InodeStat } from '@cephwire/messages/mds'
+import type { Filepath, InodeStat } from '@cephwire/messages/internal/mds'
 import type { DataExtent, Extent } from '@cephwire/rados'
 import type { FileState } from '../caps/file-state.js'
 import type { OpenFile } from '../caps/open-file.js'

@@ -5,11 +5,12 @@
   truncation and the op in order by its seq.
 */
 import { settleAll } from '@cephwire/internal'
-import { NO_SNAP } from '@cephwire/messages/osd-ops'
-import { ignoreErrno, RadosError } from '@cephwire/rados'
-import { objectTruncation, toObjects } from '@cephwire/rados/layout'
-import type { InodeStat } from '@cephwire/messages/mds'
-import type { DataExtent, Extent, Pool, PoolView } from '@cephwire/rados'
+import { NO_SNAP } from '@cephwire/messages/internal/osd-ops'
+import { RadosError } from '@cephwire/rados'
+import { ignoreErrno, objectTruncation, toObjects, diagnoseOps } from '@cephwire/rados/internal'
+import type { InodeStat } from '@cephwire/messages/internal/mds'
+import type { DataExtent, Extent, Pool } from '@cephwire/rados'
+import type { InternalPoolView } from '@cephwire/rados/internal'
 import type { Client } from '../client/client.js'
 import type { Call, CallOptions } from '../core/call.js'
 import type { CapRef } from '../mds/held-cap.js'
@@ -24,7 +25,7 @@ type FileId = Pick<InodeStat, 'ino' | 'snapid'>
 const objectName = ({ ino }: FileId, object: number): string =>
   `${ino.toString(16)}.${object.toString(16).padStart(8, '0')}`
 
-function viewOf({ data }: CapRef, object: number): PoolView {
+function viewOf({ data }: CapRef, object: number): InternalPoolView {
   const truncation = objectTruncation(data.layout, object, { seq: data.truncateSeq, size: data.truncateSize })
   return { namespace: data.poolNs, truncation }
 }
@@ -152,7 +153,7 @@ export async function writeObjects(
   try {
     await call.waitFor(translated, () => {
       const [name = ''] = pending
-      const why = client.rados.diagnose(({ oid }) => oid === name)?.hint ?? 'see ceph health detail'
+      const why = diagnoseOps(client.rados, ({ oid }) => oid === name)?.hint ?? 'see ceph health detail'
       const hint = `no OSD has acknowledged the write to ${pool.name}/${name} (${why})`
       const isHeld = ref.session?.isLive === false
       return (isHeld ? client.ranks.diagnose(ref.session.rank) : undefined) ?? { reason: 'osd', hint }

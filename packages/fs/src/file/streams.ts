@@ -191,10 +191,10 @@ const baseOptions = (
   ...(highWaterMark !== undefined && { highWaterMark })
 })
 
-type Callback = (error?: Error | null) => void
+export type StreamCallback = (error?: Error | null) => void
 
 /** Ends the construction of a stream. As in Node, only a stream that has opened its file emits `open`. */
-function announce(stream: ReadStream | WriteStream, fd: number | undefined, callback: Callback): void {
+function announce(stream: ReadStream | WriteStream, fd: number | undefined, callback: StreamCallback): void {
   stream.fd = fd ?? null
   stream.pending = false
   callback()
@@ -231,7 +231,7 @@ export class ReadStream extends Readable {
     destroyOnAbort(this, options.signal)
   }
 
-  override _construct(callback: Callback): void {
+  override _construct(callback: StreamCallback): void {
     this.#source.open().then(io => {
       this.#io = io
       const fd = this.#source.register?.(io, this)
@@ -241,7 +241,7 @@ export class ReadStream extends Readable {
   }
 
   /** Destroys the stream. `callback` is called when the stream has closed. */
-  close(callback?: Callback): void {
+  close(callback?: StreamCallback): void {
     if (callback !== undefined) finished(this, callback)
     this.destroy()
   }
@@ -256,7 +256,7 @@ export class ReadStream extends Readable {
     )
   }
 
-  override _destroy(error: Error | null, callback: Callback): void {
+  override _destroy(error: Error | null, callback: StreamCallback): void {
     this.fd = null
     void this.#chunks?.return()
     const released = this.#io && this.#source.release(this.#io, this.readableEnded)
@@ -293,7 +293,7 @@ export class WriteStream extends Writable {
     return this.#writer?.bytesWritten ?? 0
   }
 
-  override _construct(callback: Callback): void {
+  override _construct(callback: StreamCallback): void {
     const source = this.#source
     source.open().then(io => {
       const write: WriteChunk = async (data, at) => {
@@ -314,7 +314,7 @@ export class WriteStream extends Writable {
   }
 
   /** Ends the stream. `callback` is called when all data is durable, or with the error of the stream. */
-  close(callback?: Callback): void {
+  close(callback?: StreamCallback): void {
     if (callback !== undefined) finished(this, callback)
     if (!this.writableEnded) this.end()
   }
@@ -326,7 +326,7 @@ export class WriteStream extends Writable {
     return super.end('', args.find(arg => typeof arg === 'function') as (() => void) | undefined)
   }
 
-  override _write(chunk: Buffer, _encoding: BufferEncoding, callback: Callback): void {
+  override _write(chunk: Buffer, _encoding: BufferEncoding, callback: StreamCallback): void {
     this.#add(chunk).then(() => callback(), callback)
   }
 
@@ -339,7 +339,7 @@ export class WriteStream extends Writable {
     return this.#io!.appends ? writer.append(chunk) : writer.add(chunk, position)
   }
 
-  override _final(callback: Callback): void {
+  override _final(callback: StreamCallback): void {
     const finish = async (): Promise<void> => {
       await this.#writer!.finish()
       await this.#source.run(call => this.#io!.sync(call))
@@ -347,7 +347,7 @@ export class WriteStream extends Writable {
     finish().then(() => callback(), callback)
   }
 
-  override _destroy(error: Error | null, callback: Callback): void {
+  override _destroy(error: Error | null, callback: StreamCallback): void {
     this.fd = null
     const release = async (): Promise<void> => {
       await this.#writer?.cancel()

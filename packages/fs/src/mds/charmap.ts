@@ -3,7 +3,7 @@
 
   The MDS compares bytes. Clients normalize and fold each name, and keep the user's spelling as the alternate name of the entry.
 */
-import type { InodeStat } from '@cephwire/messages/mds'
+import type { InodeStat } from '@cephwire/messages/internal/mds'
 
 /** Returns whether some charmap would change a name or a path. */
 export const isMappable = (name: string): boolean => /[A-Z\u0080-\uffff]/.test(name)

@@ -1,8 +1,8 @@
 /*
   The cap of an open file: the bits that the MDS has issued, the bits that it counts as in use, and the max size
 */
-import { Cap, CapOp, EMPTY_CLIENT_CAPS } from '@cephwire/messages/mds'
-import type { InodeStat, MClientCaps } from '@cephwire/messages/mds'
+import { Cap, CapOp, EMPTY_CLIENT_CAPS } from '@cephwire/messages/internal/mds'
+import type { InodeStat, MClientCaps } from '@cephwire/messages/internal/mds'
 import type { SnapContext } from '@cephwire/rados'
 import type { ReclaimedCap, Session } from './session.js'
 

@@ -3,7 +3,7 @@
   directory that splits or merges its fragments between two pages loses and repeats nothing.
 */
 import { encode } from '@cephwire/codec'
-import { MdsOp, readdirArgs } from '@cephwire/messages/mds'
+import { MdsOp, readdirArgs } from '@cephwire/messages/internal/mds'
 import { MdsProtocolError } from '../core/errors.js'
 import { isSnapDir } from './resolver.js'
 import type { Call } from '../core/call.js'

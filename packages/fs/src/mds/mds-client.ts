@@ -8,7 +8,7 @@
 */
 import { CodecError, encode, Errno, utimeFromMillis } from '@cephwire/codec'
 import { setTimer } from '@cephwire/internal'
-import * as wire from '@cephwire/messages/mds'
+import * as wire from '@cephwire/messages/internal/mds'
 import { CephFsError, hasCode } from '../core/errors.js'
 import { decodeReply } from './reply.js'
 import {
@@ -21,7 +21,7 @@ import {
   NO_PATH
 } from './request.js'
 import type { Clock } from '@cephwire/internal'
-import type { InodeStat, MClientReply, MClientRequestForward } from '@cephwire/messages/mds'
+import type { InodeStat, MClientReply, MClientRequestForward } from '@cephwire/messages/internal/mds'
 import type { Call, Waiter } from '../core/call.js'
 import type { ErrorFactory, TimeoutCause } from '../core/errors.js'
 import type { Ranks } from './ranks.js'

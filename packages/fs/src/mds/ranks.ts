@@ -9,7 +9,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { setTimer } from '@cephwire/internal'
 import { MdsState, mdsStateName } from '@cephwire/maps'
 import { Session } from './session.js'
-import type { MdsInfo, MDSMap } from '@cephwire/maps'
+import type { MdsInfo, MdsMap } from '@cephwire/maps'
 import type { TimeoutCause } from '../core/errors.js'
 import type { SessionEnd, SessionHost, SessionMode } from './session.js'
 
@@ -36,7 +36,7 @@ export interface RanksHost extends Omit<SessionHost, 'sessionTimeout' | 'onLive'
 
 /** Keeps a session with each rank of the mdsmap, through failovers and lost connections. */
 export class Ranks {
-  map: MDSMap
+  map: MdsMap
   readonly #host: RanksHost
   readonly #sessionHost: SessionHost
   readonly #sessions = new Map<number, Session>()
@@ -50,7 +50,7 @@ export class Ranks {
   #lastUse = 0
   #cancelIdleTimer: (() => void) | undefined
 
-  constructor(host: RanksHost, map: MDSMap) {
+  constructor(host: RanksHost, map: MdsMap) {
     this.#host = host
     this.map = map
     this.#sessionHost = {

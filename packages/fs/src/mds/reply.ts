@@ -1,10 +1,11 @@
 /*
   Decoding and validation of replies. Callers can trust every name, size and layout.
 */
-import { CodecError, decode, decodeByteString } from '@cephwire/codec'
-import * as wire from '@cephwire/messages/mds'
+import { CodecError, decode } from '@cephwire/codec'
+import { decodeByteString } from '@cephwire/codec/internal'
+import * as wire from '@cephwire/messages/internal/mds'
 import { isFile } from '../core/constants.js'
-import type { InodeStat, MClientReply, SnapRealmInfo } from '@cephwire/messages/mds'
+import type { InodeStat, MClientReply, SnapRealmInfo } from '@cephwire/messages/internal/mds'
 import type { SnapContext } from '@cephwire/rados'
 
 /** An entry of a directory. */

@@ -3,9 +3,9 @@
 */
 import { Errno } from '@cephwire/codec'
 import { encodeMessage } from '@cephwire/messages'
-import * as wire from '@cephwire/messages/mds'
+import * as wire from '@cephwire/messages/internal/mds'
 import type { Utime } from '@cephwire/codec'
-import type { Filepath, InodeStat } from '@cephwire/messages/mds'
+import type { Filepath, InodeStat } from '@cephwire/messages/internal/mds'
 import type { OutgoingMessage } from '@cephwire/messenger'
 import type { Call, Waiter } from '../core/call.js'
 import type { Reply } from './reply.js'

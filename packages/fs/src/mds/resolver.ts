@@ -5,13 +5,14 @@
   these is resolved name by name. All paths begin at the root inode of the file system, also with a key for a subtree.
 */
 import { randomInt } from 'node:crypto'
-import { encode, encodeByteString } from '@cephwire/codec'
-import { Cap, getattrArgs, INO_ROOT, MdsOp, readdirArgs, STAT_RSTAT } from '@cephwire/messages/mds'
-import { NO_SNAP, SNAP_DIR } from '@cephwire/messages/osd-ops'
+import { encode } from '@cephwire/codec'
+import { encodeByteString } from '@cephwire/codec/internal'
+import { Cap, getattrArgs, INO_ROOT, MdsOp, readdirArgs, STAT_RSTAT } from '@cephwire/messages/internal/mds'
+import { NO_SNAP, SNAP_DIR } from '@cephwire/messages/internal/osd-ops'
 import { isDirectory, isEncrypted, isSymlink } from '../core/constants.js'
 import { hasCode, ignoreCodes } from '../core/errors.js'
 import { isMappable, storedName } from './charmap.js'
-import type { Filepath, InodeStat, SnapRealmInfo } from '@cephwire/messages/mds'
+import type { Filepath, InodeStat, SnapRealmInfo } from '@cephwire/messages/internal/mds'
 import type { Call } from '../core/call.js'
 import type { MdsClient } from './mds-client.js'
 import type { Reply } from './reply.js'

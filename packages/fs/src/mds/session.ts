@@ -5,16 +5,17 @@
 
   The connection reconnects by itself after a fault. A session that has ended is never used again: ranks.ts starts another.
 */
-import { CodecError, encode, Errno, isError } from '@cephwire/codec'
+import { CodecError, encode, Errno } from '@cephwire/codec'
+import { isError } from '@cephwire/codec/internal'
 import { setTimer } from '@cephwire/internal'
 import { encodeMessage } from '@cephwire/messages'
-import * as wire from '@cephwire/messages/mds'
-import { NO_SNAP } from '@cephwire/messages/osd-ops'
+import * as wire from '@cephwire/messages/internal/mds'
+import { NO_SNAP } from '@cephwire/messages/internal/osd-ops'
 import { SessionResetError } from '@cephwire/messenger'
 import { CephFsError, evictedError, MdsProtocolError } from '../core/errors.js'
 import type { Clock } from '@cephwire/internal'
 import type { MdsInfo } from '@cephwire/maps'
-import type { CapItem, DecodedMdsMessage, MClientSession } from '@cephwire/messages/mds'
+import type { CapItem, DecodedMdsMessage, MClientSession } from '@cephwire/messages/internal/mds'
 import type { LosslessSession, Message, OutgoingMessage } from '@cephwire/messenger'
 import type { ErrorFactory } from '../core/errors.js'
 import type { Lease } from './reply.js'

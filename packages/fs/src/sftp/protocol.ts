@@ -3,7 +3,8 @@
 
   Unlike Ceph's, all integers are big-endian. Names are those of the specification, without the prefixes SSH_FXP_ and SSH_FX_.
 */
-import { CephError, decodeByteString, encodeByteString } from '@cephwire/codec'
+import { CephError } from '@cephwire/codec'
+import { decodeByteString, encodeByteString } from '@cephwire/codec/internal'
 import { formatMode } from '@cephwire/internal'
 import type { BigIntStats } from '../stats.js'
 

@@ -4,7 +4,7 @@
   Requests run concurrently, but replies are sent in the order of the requests, as clients know it from OpenSSH. A request is in
   flight until the stream has taken its reply. A client that does not read therefore stalls itself, with bounded memory.
 */
-import { isError } from '@cephwire/codec'
+import { isError } from '@cephwire/codec/internal'
 import { Channel, EndOfStream } from '@cephwire/internal'
 import { clientOf } from '../cephfs.js'
 import { CephFsClosedError, EvictedError, hasCode } from '../core/errors.js'

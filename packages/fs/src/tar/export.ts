@@ -7,7 +7,7 @@
   large one is opened when its turn has come, and the OSDs tell its holes.
 */
 import { mapConcurrent, withoutZeroBlocks } from '@cephwire/internal'
-import { Cap } from '@cephwire/messages/mds'
+import { Cap } from '@cephwire/messages/internal/mds'
 import { clientOf } from '../cephfs.js'
 import { ACCESS_ACL, DEFAULT_ACL, isAclName, storedAcl } from '../client/acl.js'
 import { checkListable } from '../client/entries.js'
@@ -25,7 +25,7 @@ import { formatAcl } from './acl-text.js'
 import * as format from './format.js'
 import { BLOCK_BYTES } from './header.js'
 import type { OptionKinds } from '@cephwire/internal'
-import type { InodeStat } from '@cephwire/messages/mds'
+import type { InodeStat } from '@cephwire/messages/internal/mds'
 import type { Extent } from '@cephwire/rados'
 import type { CephFs } from '../cephfs.js'
 import type { Client } from '../client/client.js'

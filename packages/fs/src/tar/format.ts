@@ -2,7 +2,8 @@
   The entries of an archive, and the encoding of their headers          POSIX.1-2001 pax; "Storing Sparse Files" of GNU tar
 */
 import { posix } from 'node:path'
-import { encodeByteString, Errno } from '@cephwire/codec'
+import { Errno } from '@cephwire/codec'
+import { encodeByteString } from '@cephwire/codec/internal'
 import { callKinds } from '../core/arguments.js'
 import { constants } from '../core/constants.js'
 import { majorOf, minorOf } from '../core/device.js'

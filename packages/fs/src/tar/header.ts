@@ -3,7 +3,7 @@
 
   The fields are given as they are stored. Their meaning depends on the extended headers before the block.
 */
-import { decodeByteString, encodeByteString } from '@cephwire/codec'
+import { decodeByteString, encodeByteString } from '@cephwire/codec/internal'
 
 export const BLOCK_BYTES = 512
 

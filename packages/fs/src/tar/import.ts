@@ -6,7 +6,7 @@
 */
 import { Readable } from 'node:stream'
 import { isUint8Array } from 'node:util/types'
-import { encodeByteString } from '@cephwire/codec'
+import { encodeByteString } from '@cephwire/codec/internal'
 import { forEachConcurrent, onAbort, raceSignal, setTimer, SpaceLock } from '@cephwire/internal'
 import { clientOf } from '../cephfs.js'
 import * as acl from '../client/acl.js'

@@ -4,7 +4,7 @@
   GNU tar is the reference. Where it lists other entries than it extracts, the archive is refused: the data of an entry must
   never be read as headers.
 */
-import { decodeByteString } from '@cephwire/codec'
+import { decodeByteString } from '@cephwire/codec/internal'
 import { ByteReader, isAllZero } from '@cephwire/internal'
 import { PERMISSION_BITS } from '../core/constants.js'
 import { makeDevice } from '../core/device.js'

@@ -1,10 +1,10 @@
 import { MdsState } from '@cephwire/maps'
 import { encodeMessage } from '@cephwire/messages'
-import { Cap, CapOp, clientCaps, EMPTY_CLIENT_CAPS, MdsOp, SessionOp } from '@cephwire/messages/mds'
+import { Cap, CapOp, clientCaps, EMPTY_CLIENT_CAPS, MdsOp, SessionOp } from '@cephwire/messages/internal/mds'
 import { SessionResetError } from '@cephwire/messenger'
 import { expect } from 'chai'
 import { capOf, errorOf, file, FILE_INO, mapOf, MiB, READ_WRITE, realm, track, useScenes } from '../support/scripted.js'
-import type { MDSMap } from '@cephwire/maps'
+import type { MdsMap } from '@cephwire/maps'
 import type { FileHandle } from '../../src/index.js'
 import type { Scene } from '../support/scripted.js'
 
@@ -13,7 +13,7 @@ const READ_ONLY = Cap.FileShared | Cap.FileRd
 describe('caps', () => {
   const start = useScenes()
 
-  async function open(map?: MDSMap): Promise<{ scene: Scene; handle: FileHandle }> {
+  async function open(map?: MdsMap): Promise<{ scene: Scene; handle: FileHandle }> {
     const scene = await start(map)
     return { scene, handle: await scene.fs.open('/file', 'r+') }
   }

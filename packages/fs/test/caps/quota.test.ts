@@ -1,4 +1,4 @@
-import { MdsOp } from '@cephwire/messages/mds'
+import { MdsOp } from '@cephwire/messages/internal/mds'
 import { expect } from 'chai'
 import { constants } from '../../src/index.js'
 import { directory, errorOf, useScenes } from '../support/scripted.js'

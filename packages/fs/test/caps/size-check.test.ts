@@ -1,8 +1,8 @@
 import { Errno } from '@cephwire/codec'
-import { Cap, CapOp, MdsOp, SessionOp } from '@cephwire/messages/mds'
+import { Cap, CapOp, MdsOp, SessionOp } from '@cephwire/messages/internal/mds'
 import { expect } from 'chai'
 import { capOf, errorOf, file, FILE_INO, MiB, READ_WRITE, track, useScenes } from '../support/scripted.js'
-import type { InodeStat } from '@cephwire/messages/mds'
+import type { InodeStat } from '@cephwire/messages/internal/mds'
 import type { CephFsError } from '../../src/index.js'
 import type { Scene } from '../support/scripted.js'
 

@@ -1,8 +1,8 @@
-import { MdsOp } from '@cephwire/messages/mds'
+import { MdsOp } from '@cephwire/messages/internal/mds'
 import { expect } from 'chai'
 import { ACCESS, aclOf, DEFAULT } from '../support/acl.js'
 import { directory, errorOf, file, useScenes } from '../support/scripted.js'
-import type { InodeStat } from '@cephwire/messages/mds'
+import type { InodeStat } from '@cephwire/messages/internal/mds'
 import type { CephFs } from '../../src/index.js'
 
 const SHARED = aclOf('u::7 g::0 g:4000:7 m::7 o::0')

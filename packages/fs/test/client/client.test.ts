@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream'
 import { Errno } from '@cephwire/codec'
-import { MdsOp } from '@cephwire/messages/mds'
+import { MdsOp } from '@cephwire/messages/internal/mds'
 import { RadosError } from '@cephwire/rados'
 import { expect } from 'chai'
 import { importTar } from '../../src/tar/import.js'

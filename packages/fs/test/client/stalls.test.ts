@@ -1,6 +1,6 @@
 import { Errno } from '@cephwire/codec'
-import { MdsState, OSDMapFlag, PoolFlag } from '@cephwire/maps'
-import { MdsOp } from '@cephwire/messages/mds'
+import { MdsState, OsdMapFlag, PoolFlag } from '@cephwire/maps'
+import { MdsOp } from '@cephwire/messages/internal/mds'
 import { RadosError } from '@cephwire/rados'
 import { expect } from 'chai'
 import { mapOf, track, useScenes } from '../support/scripted.js'
@@ -30,7 +30,7 @@ describe('a client with onStall', () => {
   it('a slow MDS is reported as paused OSDs if the osdmap says so', async () => {
     const { scene, causes } = await begin()
     scene.mds.autoReply.requests = false
-    scene.osds.osdmap.flags = OSDMapFlag.PAUSEWR
+    scene.osds.osdmap.flags = OsdMapFlag.PAUSEWR
     const stat = track(scene.fs.stat('/file'))
     await scene.settle(2 * MINUTE)
     expect([stat.state, ...causes]).to.deep.equal(['pending', 'paused: the OSDs are paused: run ceph osd unpause'])
@@ -39,7 +39,7 @@ describe('a client with onStall', () => {
   it('an MDS that is still slow just after a pause is not reported as another stall', async () => {
     const { scene, causes } = await begin()
     scene.mds.autoReply.requests = false
-    scene.osds.osdmap.flags = OSDMapFlag.PAUSEWR
+    scene.osds.osdmap.flags = OsdMapFlag.PAUSEWR
     track(scene.fs.stat('/file'))
     await scene.settle(MINUTE)
     scene.osds.osdmap.flags = 0

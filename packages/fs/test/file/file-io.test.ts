@@ -1,4 +1,4 @@
-import { MdsOp } from '@cephwire/messages/mds'
+import { MdsOp } from '@cephwire/messages/internal/mds'
 import { expect } from 'chai'
 import { dataOf } from '../../src/file/file-io.js'
 import { file, useScenes } from '../support/scripted.js'

@@ -1,7 +1,7 @@
 import { decode, Errno } from '@cephwire/codec'
 import { MdsState } from '@cephwire/maps'
 import { encodeMessage } from '@cephwire/messages'
-import { clientRequestForward, MdsOp, readdirArgs, SessionOp } from '@cephwire/messages/mds'
+import { clientRequestForward, MdsOp, readdirArgs, SessionOp } from '@cephwire/messages/internal/mds'
 import { expect } from 'chai'
 import { directory, file, mapOf, pageOf, track, useScenes } from '../support/scripted.js'
 import type { Outcome, Scene } from '../support/scripted.js'

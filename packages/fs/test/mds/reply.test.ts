@@ -1,5 +1,5 @@
 import { encodeMessage } from '@cephwire/messages'
-import * as wire from '@cephwire/messages/mds'
+import * as wire from '@cephwire/messages/internal/mds'
 import { expect } from 'chai'
 import { MdsProtocolError } from '../../src/core/errors.js'
 import { snapContextOf } from '../../src/mds/reply.js'

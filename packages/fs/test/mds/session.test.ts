@@ -1,6 +1,13 @@
 import { MdsState } from '@cephwire/maps'
 import { encodeMessage } from '@cephwire/messages'
-import { CapOp, clientLease, clientRequestForward, LeaseAction, MdsOp, SessionOp } from '@cephwire/messages/mds'
+import {
+  CapOp,
+  clientLease,
+  clientRequestForward,
+  LeaseAction,
+  MdsOp,
+  SessionOp
+} from '@cephwire/messages/internal/mds'
 import { SessionResetError } from '@cephwire/messenger'
 import { expect } from 'chai'
 import { IDLE_TIMEOUT_MS } from '../../src/mds/ranks.js'

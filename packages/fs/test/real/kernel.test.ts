@@ -4,7 +4,7 @@
 */
 import { createReadStream } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
-import { createRandom } from '@cephwire/codec/testing'
+import { createRandom } from '@cephwire/codec/internal/testing'
 import { connect, constants } from '@cephwire/fs'
 import { exportTar, importTar } from '@cephwire/fs/tar'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'

@@ -6,11 +6,11 @@ import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { Errno } from '@cephwire/codec'
-import { createRandom } from '@cephwire/codec/testing'
+import { createRandom } from '@cephwire/codec/internal/testing'
 import { SEED, sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import type { Stats } from 'node:fs'
-import type { Random } from '@cephwire/codec/testing'
+import type { Random } from '@cephwire/codec/internal/testing'
 import type { Testbed } from './support/testbed.js'
 
 /** The type that both implementations have for these calls. */

@@ -1,6 +1,6 @@
 import { PassThrough } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
-import { createRandom } from '@cephwire/codec/testing'
+import { createRandom } from '@cephwire/codec/internal/testing'
 import { SEED, sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { MAX_HANDLES } from '../../src/sftp/handles.js'

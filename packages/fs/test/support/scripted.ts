@@ -6,16 +6,23 @@ import { abortable, Queue, systemClock } from '@cephwire/internal'
 import { createFakeClock } from '@cephwire/internal/testing'
 import { MdsState } from '@cephwire/maps'
 import { encodeMessage } from '@cephwire/messages'
-import * as wire from '@cephwire/messages/mds'
-import { NO_SNAP } from '@cephwire/messages/osd-ops'
+import * as wire from '@cephwire/messages/internal/mds'
+import { NO_SNAP } from '@cephwire/messages/internal/osd-ops'
 import { expect } from 'chai'
 import { CephFs } from '../../src/cephfs.js'
 import { Client } from '../../src/client/client.js'
 import { Stalls } from '../../src/client/stalls.js'
-import type { MDSMap } from '@cephwire/maps'
-import type { InodeStat, MClientCaps, MClientReply, MClientRequest, SnapRealmInfo } from '@cephwire/messages/mds'
+import type { MdsMap } from '@cephwire/maps'
+import type {
+  InodeStat,
+  MClientCaps,
+  MClientReply,
+  MClientRequest,
+  SnapRealmInfo
+} from '@cephwire/messages/internal/mds'
 import type { Message, OutgoingMessage } from '@cephwire/messenger'
-import type { PoolView, Rados } from '@cephwire/rados'
+import type { Rados } from '@cephwire/rados'
+import type { InternalPoolView } from '@cephwire/rados/internal'
 import type { StallListener } from '../../src/client/stalls.js'
 import type { MdsConnection } from '../../src/mds/session.js'
 
@@ -217,7 +224,7 @@ const complete = (message: OutgoingMessage): Message =>
 /** A read or write that the client has sent to an OSD. */
 export interface OsdOp {
   readonly oid: string
-  readonly view: PoolView
+  readonly view: InternalPoolView
   readonly offset: number
   /** Undefined for a read. */
   readonly data: Buffer | undefined
@@ -256,11 +263,12 @@ class ScriptedOsds {
 
   waitForEpoch = (): Promise<void> => new Promise(resolve => (this.#onEpoch = resolve))
   listPools = (): Promise<unknown> => Promise.resolve([{ id: 2n, name: 'data' }])
-  openPool = (): Promise<unknown> => Promise.resolve({ name: 'data', with: (view: PoolView) => this.#with(view) })
+  openPool = (): Promise<unknown> =>
+    Promise.resolve({ name: 'data', with: (view: InternalPoolView) => this.#with(view) })
   diagnose = (): undefined => undefined
   destroy = (): Promise<void> => Promise.resolve()
 
-  #with(view: PoolView): object {
+  #with(view: InternalPoolView): object {
     const send = async (oid: string, offset: number, data?: Buffer, signal?: AbortSignal): Promise<void> => {
       if (data !== undefined && this.refusal !== undefined) throw this.refusal
       if (this.isPaused) await abortable(signal, () => () => undefined)
@@ -284,7 +292,7 @@ class ScriptedOsds {
 }
 
 /** Returns an mdsmap with one daemon for each rank, given by its gid or by its gid and its state. */
-export function mapOf(...ranks: (number | readonly [gid: number, state: number])[]): MDSMap {
+export function mapOf(...ranks: (number | readonly [gid: number, state: number])[]): MdsMap {
   const daemons = ranks.map((each, rank) => {
     const [gid, state] = typeof each === 'number' ? [each, MdsState.ACTIVE] : each
     return { globalId: BigInt(gid), name: `${gid}`, rank, state, laggySince: { sec: 0, nsec: 0 } }
@@ -301,7 +309,7 @@ export function mapOf(...ranks: (number | readonly [gid: number, state: number])
     in: new Set(ranks.keys()),
     up: new Map(daemons.map(({ rank, globalId }) => [rank, globalId])),
     mdsInfo: new Map(daemons.map(daemon => [daemon.globalId, daemon]))
-  } as unknown as MDSMap
+  } as unknown as MdsMap
 }
 
 /** A client, its clock and its scripted cluster. */

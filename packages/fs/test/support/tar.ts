@@ -2,7 +2,7 @@
   Archives that are written by hand, and GNU tar
 */
 import { execFileSync } from 'node:child_process'
-import { encodeByteString } from '@cephwire/codec'
+import { encodeByteString } from '@cephwire/codec/internal'
 
 export const END = Buffer.alloc(1024)
 

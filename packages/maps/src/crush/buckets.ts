@@ -16,7 +16,7 @@
       straw2             … u32 item_weights
 */
 import { CodecError, LimitError, TruncatedError } from '@cephwire/codec'
-import { immutable } from '@cephwire/codec/struct'
+import { immutable } from '@cephwire/codec/internal'
 import type { Decode, Reader, Writer } from '@cephwire/codec'
 
 /** Throws a TruncatedError if `count` elements of `itemBytes` each exceed the remaining input. */
@@ -84,7 +84,7 @@ export function crushBucketAlgName(alg: number): string {
 }
 
 /** Fields common to all CRUSH bucket algorithms. Weights are 16.16 fixed point: 65536 is 1.0. */
-interface CrushBucketBase {
+export interface CrushBucketBase {
   /** Bucket id, always negative: −1 for the first entry of the CRUSH map's bucket array, −2 for the second. */
   readonly id: number
   /** Bucket type, such as host or rack: a key of `typeMap`. Never 0, which is reserved for devices. */

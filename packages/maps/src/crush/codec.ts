@@ -25,8 +25,9 @@
 
   A CRUSH map has neither a version nor a length: it fills its whole bufferlist.
 */
-import { CephFeature, CodecError, haveFeature, sortedByNumber, withJson } from '@cephwire/codec'
-import { map, readTail, record, s32, string, u32, u8 } from '@cephwire/codec/struct'
+import { CephFeature, CodecError, haveFeature } from '@cephwire/codec'
+import { sortedByNumber, withJson, readTail } from '@cephwire/codec/internal'
+import { map, record, s32, string, u32, u8 } from '@cephwire/codec/struct'
 import {
   checkDevices,
   checkFits,

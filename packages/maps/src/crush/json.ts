@@ -11,19 +11,19 @@ function asInt(value: number): number {
   return value | 0
 }
 
-interface CrushDeviceJson {
+export interface CrushDeviceJson {
   readonly id: number
   readonly name: string
   readonly class?: string
 }
 
-interface CrushTypeJson {
+export interface CrushTypeJson {
   readonly type_id: number
   readonly name: string
 }
 
 /** JSON form of a CRUSH bucket. Weights are 16.16 fixed point. */
-interface CrushBucketJson {
+export interface CrushBucketJson {
   readonly id: number
   readonly name?: string
   readonly type_id: number
@@ -35,13 +35,13 @@ interface CrushBucketJson {
 }
 
 /** JSON form of a CRUSH rule step. Ceph prints steps that it has no name for as a numeric opcode and arguments. */
-type CrushStepJson =
+export type CrushStepJson =
   | { readonly op: string }
   | { readonly op: string; readonly item: number; readonly item_name: string }
   | { readonly op: string; readonly num: number; readonly type?: string }
   | { readonly opcode: number; readonly arg1: number; readonly arg2: number }
 
-interface CrushRuleJson {
+export interface CrushRuleJson {
   readonly rule_id: number
   readonly rule_name?: string
   /** Ruleset number. Printed only before Quincy, like `min_size` and `max_size`. */
@@ -53,7 +53,7 @@ interface CrushRuleJson {
 }
 
 /** JSON form of the CRUSH tunables. Booleans are printed as 0 or 1. */
-interface CrushTunablesJson {
+export interface CrushTunablesJson {
   readonly choose_local_tries: number
   readonly choose_local_fallback_tries: number
   readonly choose_total_tries: number
@@ -85,7 +85,7 @@ interface CrushTunablesJson {
 }
 
 /** JSON form of one bucket's choose_args. */
-interface CrushChooseArgJson {
+export interface CrushChooseArgJson {
   readonly bucket_id: number
   /**
    * Item weights for each replica position, as floating-point numbers. Bucket weights, by contrast, are printed in

@@ -97,7 +97,7 @@ export function hasMsrTunables({ msrDescents, msrCollisionTries }: CrushTunables
 }
 
 /** Device classes, and the shadow hierarchies that contain only the devices of one class. */
-interface CrushClasses {
+export interface CrushClasses {
   /** Device class id of each device and shadow bucket. */
   readonly classMap: ReadonlyMap<number, number>
   /** Name of each device class, such as `hdd`, keyed by class id. */
@@ -121,7 +121,7 @@ export type CrushChooseArgMap = ReadonlyMap<number, CrushChooseArg>
 export const DEFAULT_CHOOSE_ARGS = -1n
 
 /** Details of how a decoded CRUSH map was encoded. They are kept so that the map re-encodes byte for byte. */
-interface CrushEncoding {
+export interface CrushEncoding {
   /**
    * Number of optional trailing sections, such as tunables and device classes, that the encoded CRUSH map contained.
    */

@@ -1,4 +1,5 @@
-import { immutable, like, map, printed, record, string, u64 } from '@cephwire/codec/struct'
+import { immutable, printed } from '@cephwire/codec/internal'
+import { like, map, record, string, u64 } from '@cephwire/codec/struct'
 import type { Json, Value } from '@cephwire/codec/struct'
 
 /** Codec for one feature set of a CompatSet: the on-disk features in use, as bits 1 to 63. */

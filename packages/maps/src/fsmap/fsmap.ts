@@ -1,27 +1,12 @@
-import { compareUtf8, formatUtime, sortedByNumber, utimeCodec } from '@cephwire/codec'
-import {
-  bool,
-  immutable,
-  like,
-  list,
-  map,
-  nested,
-  onlySince,
-  pick,
-  printed,
-  s32,
-  since,
-  string,
-  struct,
-  u32,
-  u64
-} from '@cephwire/codec/struct'
+import { formatUtime, utimeCodec } from '@cephwire/codec'
+import { compareUtf8, sortedByNumber, immutable, pick, printed } from '@cephwire/codec/internal'
+import { bool, like, list, map, nested, onlySince, s32, since, string, struct, u32, u64 } from '@cephwire/codec/struct'
 import { compatSetCodec } from './compat-set.js'
 import { mdsInfoCodec } from './mds-info.js'
 import { mdsMapCodec } from './mdsmap.js'
 import type { Utime } from '@cephwire/codec'
 import type { Json, CountLimit, Value, WireType } from '@cephwire/codec/struct'
-import type { MDSMapJson } from './mdsmap.js'
+import type { MdsMapJson } from './mdsmap.js'
 
 const clusterInfoCodec = struct(
   { v: 1, compat: 1 },
@@ -83,7 +68,7 @@ const filesystem = struct(
 export interface Filesystem extends Value<typeof filesystem> {}
 /** A file system in the output of `ceph fs dump -f json`. */
 export interface FilesystemJson {
-  readonly mdsmap: MDSMapJson
+  readonly mdsmap: MdsMapJson
   readonly id: number
   /** Snapshot mirroring peers. Present only if mirroring is enabled. */
   readonly mirror_info?: MirrorInfoJson
@@ -166,7 +151,7 @@ const fsMap = struct(
 )
 
 /** All CephFS file systems of a cluster, with their active and standby MDS daemons (src/mds/FSMap.cc). */
-export interface FSMap extends Value<typeof fsMap> {}
+export interface FsMap extends Value<typeof fsMap> {}
 
 /**
  * Codec for the FSMap, in all encodings since Jewel.
@@ -192,7 +177,7 @@ export const fsMapCodec = printed(
     }
   })
 )
-export type FSMapJson = Json<typeof fsMapCodec>
+export type FsMapJson = Json<typeof fsMapCodec>
 
 const fsInfoCodec = struct({ v: 1, compat: 1 }, { cid: s32, name: string })
 
@@ -216,7 +201,7 @@ export const fsMapUserCodec = printed(
     }
   )
 )
-export type FSMapUser = Value<typeof fsMapUserCodec>
+export type FsMapUser = Value<typeof fsMapUserCodec>
 
 /**
  * Converts an FSMap to JSON as `ceph fs dump -f json` prints it, with the same keys and order. Implements

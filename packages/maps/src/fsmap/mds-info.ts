@@ -1,18 +1,6 @@
-import { CephFeature, dumped, dumpInt, entityAddrvecCodec, formatUtime, haveFeature, utimeCodec } from '@cephwire/codec'
-import {
-  before,
-  bool,
-  like,
-  onlySince,
-  pick,
-  printed,
-  s32,
-  set,
-  since,
-  string,
-  struct,
-  u64
-} from '@cephwire/codec/struct'
+import { CephFeature, entityAddrvecCodec, formatUtime, haveFeature, utimeCodec } from '@cephwire/codec'
+import { dumped, dumpInt, pick, printed } from '@cephwire/codec/internal'
+import { before, bool, like, onlySince, s32, set, since, string, struct, u64 } from '@cephwire/codec/struct'
 import { formatLegacyAddr, singleAddr } from '../legacy-addr.js'
 import { compatSetCodec, PACIFIC_COMPAT } from './compat-set.js'
 import type { EntityAddrvec } from '@cephwire/codec'

@@ -8,22 +8,27 @@
     without MDSENC       struct_v 3, ev 5
     others               struct_v 5, with ev 16 in Pacific, 18 in Reef, 19 since Squid
 */
-import { CephFeature, dumpInt, haveFeature, copyBytes, sortedByNumber, utimeCodec } from '@cephwire/codec'
+import { CephFeature, haveFeature, utimeCodec } from '@cephwire/codec'
+import {
+  dumpInt,
+  copyBytes,
+  sortedByNumber,
+  defined,
+  immutable,
+  pick,
+  printed,
+  readTail
+} from '@cephwire/codec/internal'
 import {
   before,
   blob,
   bool,
   convert,
-  defined,
   hashSet,
-  immutable,
   like,
   list,
   map,
   onlySince,
-  pick,
-  printed,
-  readTail,
   s32,
   s64,
   set,
@@ -42,7 +47,7 @@ import type { CompatSet, FeatureSetJson } from './compat-set.js'
 import type { MdsInfo, MdsInfoJson } from './mds-info.js'
 
 /** Flags of a CephFS file system: CEPH_MDSMAP_* in src/include/ceph_fs.h. */
-export const MDSMapFlag = {
+export const MdsMapFlag = {
   NOT_JOINABLE: 1 << 0,
   ALLOW_SNAPS: 1 << 1,
   ALLOW_MULTIMDS_SNAPS: 1 << 4,
@@ -51,7 +56,7 @@ export const MDSMapFlag = {
   REFUSE_STANDBY_FOR_ANOTHER_FS: 1 << 7,
   BALANCE_AUTOMATE: 1 << 8
 } as const
-export type MDSMapFlag = (typeof MDSMapFlag)[keyof typeof MDSMapFlag]
+export type MdsMapFlag = (typeof MdsMapFlag)[keyof typeof MdsMapFlag]
 
 /** Names of the CephFS client features, indexed by bit (src/mds/cephfs_features.cc). */
 const clientFeatures: readonly string[] = [
@@ -92,7 +97,7 @@ const oldPool = convert(u32, BigInt, pool => Number(BigInt.asUintN(32, pool)))
 
 const baseTable = new Table({
   epoch: u32,
-  /** Bitmask of {@link MDSMapFlag}. */
+  /** Bitmask of {@link MdsMapFlag}. */
   flags: u32,
   /** MDSMap epoch of the most recent daemon failure. */
   lastFailure: u32,
@@ -125,7 +130,7 @@ const allowedFlags = before(
   10,
   convert(
     bool,
-    (allowed): number => (allowed ? MDSMapFlag.ALLOW_SNAPS : 0),
+    (allowed): number => (allowed ? MdsMapFlag.ALLOW_SNAPS : 0),
     flags => flags !== 0
   ),
   u8
@@ -163,9 +168,9 @@ const extendedTable = new Table({
   stopped: since(0, ranks),
   /** Epoch of the osdmap that blocklists the most recently failed daemon. */
   lastFailureOsdEpoch: since(4, u32),
-  /** Bitmask of the {@link MDSMapFlag} values that were ever set. */
+  /** Bitmask of the {@link MdsMapFlag} values that were ever set. */
   everAllowedFeatures: since(6, allowedFlags),
-  /** Bitmask of the {@link MDSMapFlag} values that an operator set explicitly. */
+  /** Bitmask of the {@link MdsMapFlag} values that an operator set explicitly. */
   explicitlyAllowedFeatures: since(6, allowedFlags),
   inlineDataEnabled: since(7, bool),
   enabled: since(8, bool),
@@ -205,7 +210,7 @@ const extendedTable = new Table({
 })
 
 /** Versions and unknown bytes of the encoding that an MDSMap was decoded from. */
-interface MDSMapEncoding extends StructEncoding {
+export interface MdsMapEncoding extends StructEncoding {
   /**
    * Extended version of the MDSMap: the version of the fields that the kernel client does not read. Undefined if the
    * encoded map has no such fields.
@@ -214,12 +219,12 @@ interface MDSMapEncoding extends StructEncoding {
 }
 
 /** Map of one CephFS file system: its pools, settings and MDS daemons. */
-export interface MDSMap extends ReturnType<typeof baseTable.decode>, ReturnType<typeof extendedTable.decode> {
+export interface MdsMap extends ReturnType<typeof baseTable.decode>, ReturnType<typeof extendedTable.decode> {
   /**
    * Versions and unknown bytes of the encoding that this map was decoded from, kept so that it re-encodes byte for
    * byte. Omit this property when constructing a map.
    */
-  readonly encoding?: MDSMapEncoding | undefined
+  readonly encoding?: MdsMapEncoding | undefined
 }
 
 const STRUCT_V = 5
@@ -228,7 +233,7 @@ const LEN_V = 4
 const NO_TAIL = new Uint8Array(0)
 
 /** Returns the highest extended version (`ev`) whose fields are present in an MDSMap. */
-function fullEv(map: MDSMap): number {
+function fullEv(map: MdsMap): number {
   if (map.qdbClusterLeader !== undefined) return 19
   if (map.maxXattrSize !== undefined) return 18
   return map.balRankMask === undefined ? 16 : 17
@@ -238,7 +243,7 @@ function fullEv(map: MDSMap): number {
  * Selects the struct_v and extended version with which to encode an MDSMap for a peer. A decoded map keeps its versions
  * if they match the peer's features.
  */
-function encodingFor(map: MDSMap, features: Features): MDSMapEncoding {
+function encodingFor(map: MdsMap, features: Features): MdsMapEncoding {
   const { encoding } = map
   if (haveFeature(features, CephFeature.MDSENC)) {
     const isCurrent = encoding !== undefined && encoding.structV >= LEN_V
@@ -259,13 +264,13 @@ function infoCompat({ compat = PACIFIC_COMPAT }: MdsInfo, mapCompat: CompatSet):
 function flagsState(flags: number) {
   const has = (flag: number): boolean => (flags & flag) !== 0
   return {
-    joinable: !has(MDSMapFlag.NOT_JOINABLE),
-    allow_snaps: has(MDSMapFlag.ALLOW_SNAPS),
-    allow_multimds_snaps: has(MDSMapFlag.ALLOW_MULTIMDS_SNAPS),
-    allow_standby_replay: has(MDSMapFlag.ALLOW_STANDBY_REPLAY),
-    refuse_client_session: has(MDSMapFlag.REFUSE_CLIENT_SESSION),
-    refuse_standby_for_another_fs: has(MDSMapFlag.REFUSE_STANDBY_FOR_ANOTHER_FS),
-    balance_automate: has(MDSMapFlag.BALANCE_AUTOMATE)
+    joinable: !has(MdsMapFlag.NOT_JOINABLE),
+    allow_snaps: has(MdsMapFlag.ALLOW_SNAPS),
+    allow_multimds_snaps: has(MdsMapFlag.ALLOW_MULTIMDS_SNAPS),
+    allow_standby_replay: has(MdsMapFlag.ALLOW_STANDBY_REPLAY),
+    refuse_client_session: has(MdsMapFlag.REFUSE_CLIENT_SESSION),
+    refuse_standby_for_another_fs: has(MdsMapFlag.REFUSE_STANDBY_FOR_ANOTHER_FS),
+    balance_automate: has(MdsMapFlag.BALANCE_AUTOMATE)
   }
 }
 
@@ -273,7 +278,7 @@ function flagsState(flags: number) {
  * Converts an MDSMap to JSON. The output has the format of Reef or Squid if the map contains fields that those releases
  * added. Otherwise it has the format of Pacific.
  */
-function dump(map: MDSMap) {
+function dump(map: MdsMap) {
   const json = { ...baseTable.json(map), ...extendedTable.json(map) }
   const isReef = map.maxXattrSize !== undefined
   const compat = withInline(map.compat)
@@ -297,7 +302,7 @@ function dump(map: MDSMap) {
     qdb_cluster: map.qdbClusterLeader === undefined ? undefined : (json.qdb_cluster_members ?? [])
   })
 }
-export interface MDSMapJson extends ReturnType<typeof dump> {}
+export interface MdsMapJson extends ReturnType<typeof dump> {}
 
 /**
  * Codec for the MDSMap, in all encodings from Argonaut to Tentacle.
@@ -308,7 +313,7 @@ export interface MDSMapJson extends ReturnType<typeof dump> {}
  * For peers without PGID64, the encoding ends after the pools. Such a map must be the last item in its buffer, and its
  * remaining fields decode as 0 or empty.
  */
-export const mdsMapCodec: WireType<MDSMap, MDSMapJson> = printed({
+export const mdsMapCodec: WireType<MdsMap, MdsMapJson> = printed({
   encode(w, map, features) {
     const { structV, ev, tail } = encodingFor(map, features)
     const encodeFields = (): void => {
@@ -325,7 +330,7 @@ export const mdsMapCodec: WireType<MDSMap, MDSMapJson> = printed({
     }
   },
   decode: r =>
-    r.versionedLegacy(STRUCT_V, { compatV: LEN_V, lenV: LEN_V, wide: true }, (r, structV): MDSMap => {
+    r.versionedLegacy(STRUCT_V, { compatV: LEN_V, lenV: LEN_V, wide: true }, (r, structV): MdsMap => {
       const first = baseTable.decode(r, structV)
       const endsEarly = structV < 3 && r.remaining === 0
       const ev = endsEarly ? undefined : structV < 2 ? 1 : r.field('ev', r => r.u16())

@@ -13,7 +13,7 @@ import { PoolType } from './pool/pool.js'
 import type { PgId } from '@cephwire/codec'
 import type { CrushMap } from '../crush/map.js'
 import type { CrushBudget } from '../crush/bucket-choose.js'
-import type { OSDMap } from './osdmap.js'
+import type { OsdMap } from './osdmap.js'
 import type { PgOsds } from './placement.js'
 import type { PgPool } from './pool/pool.js'
 
@@ -40,7 +40,7 @@ const MAX_DRAWS_PER_PG = 1_000_000
 /** Fixed amount by which placing one PG reduces the CRUSH work limit, even if no item is selected. */
 const BASE_DRAWS_PER_PG = 50
 
-function placePg(map: OSDMap, pg: PgId, budget: CrushBudget): PgOsds {
+function placePg(map: OsdMap, pg: PgId, budget: CrushBudget): PgOsds {
   budget.remaining -= BASE_DRAWS_PER_PG
   if (budget.remaining < 0) throw new CrushPlacementError('CRUSH placement exceeded its work budget')
   const max = Math.min(MAX_DRAWS_PER_PG, budget.remaining)
@@ -57,7 +57,7 @@ function placePg(map: OSDMap, pg: PgId, budget: CrushBudget): PgOsds {
  *
  * @throws CrushPlacementError if the CRUSH work limit is exceeded, or if CRUSH cannot place the pool.
  */
-function poolPrimaries(map: OSDMap, pool: bigint, pgNum: number, budget: CrushBudget): PoolPrimaries {
+function poolPrimaries(map: OsdMap, pool: bigint, pgNum: number, budget: CrushBudget): PoolPrimaries {
   const osds = placementState(map)
   const [pgCounts, stable, acting] = [new Map<number, number>(), new Map<number, number>(), new Map<number, number>()]
   let zeroAffinitySeed: number | undefined
@@ -142,7 +142,7 @@ interface Sums {
   hasIneligiblePrimary: boolean
 }
 
-function sumsOf(map: OSDMap, pool: PgPool, { stable, acting }: PoolPrimaries, budget: CrushBudget): Sums {
+function sumsOf(map: OsdMap, pool: PgPool, { stable, acting }: PoolPrimaries, budget: CrushBudget): Sums {
   const osds = placementState(map)
   const sums: Sums = {
     weight: 0,
@@ -178,7 +178,7 @@ const shareText = (size: number): string => (size === 8 ? '0.12' : (1 / size).to
 
 /** Computes the "fair distribution" read balance score of a pool, where 1 is optimal. Implements `set_rbi()`. */
 function fairBalance(
-  map: OSDMap,
+  map: OsdMap,
   id: bigint,
   pool: PgPool,
   primaries: PoolPrimaries,
@@ -247,7 +247,7 @@ function mostLoaded(
  * Computes the "OSD size aware" read balance score of a pool, where 1 is optimal. Implements `calc_rbs_size_optimal()`.
  */
 function loadBalance(
-  map: OSDMap,
+  map: OsdMap,
   id: bigint,
   pool: PgPool,
   { pgCounts, stable, acting }: PoolPrimaries,
@@ -282,7 +282,7 @@ function loadBalance(
 }
 
 /** Load that one pool puts on an OSD, as printed in `read_balance`. */
-interface OsdLoadJson {
+export interface OsdLoadJson {
   readonly osd: number
   readonly pgs: number
   readonly primaries: number
@@ -298,7 +298,7 @@ const SQUID = 19
 const READ_RATIO = [...poolOptNames].find(([, name]) => name === 'read_ratio')?.[0] ?? -1
 
 function balanceOf(
-  map: OSDMap,
+  map: OsdMap,
   id: bigint,
   pool: PgPool,
   release: number,
@@ -317,7 +317,7 @@ function balanceOf(
  * cannot place its PGs within the work limit.
  */
 export function readBalanceOf(
-  map: OSDMap,
+  map: OsdMap,
   id: bigint,
   release: number,
   budget: CrushBudget

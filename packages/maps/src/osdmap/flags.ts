@@ -1,7 +1,7 @@
 import { bitNames } from '../bit-names.js'
 
 /** Cluster-wide osdmap flags: CEPH_OSDMAP_* in src/include/rados.h. */
-export const OSDMapFlag = {
+export const OsdMapFlag = {
   NEARFULL: 1 << 0,
   FULL: 1 << 1,
   PAUSERD: 1 << 2,
@@ -27,7 +27,7 @@ export const OSDMapFlag = {
   PGLOG_HARDLIMIT: 1 << 22,
   NOAUTOSCALE: 1 << 23
 } as const
-export type OSDMapFlag = (typeof OSDMapFlag)[keyof typeof OSDMapFlag]
+export type OsdMapFlag = (typeof OsdMapFlag)[keyof typeof OsdMapFlag]
 
 /** State bits of an OSD, also used as flags of CRUSH nodes and device classes: CEPH_OSD_* in src/include/rados.h. */
 export const OsdState = {
@@ -62,7 +62,7 @@ const printed: Readonly<Partial<Record<string, string>>> = {
 }
 
 /** Osdmap flags in the order that Ceph prints them. NEARFULL and FULL are not printed. */
-const order: readonly (keyof typeof OSDMapFlag)[] = [
+const order: readonly (keyof typeof OsdMapFlag)[] = [
   'PAUSERD',
   'PAUSEWR',
   'PAUSEREC',
@@ -89,7 +89,7 @@ const order: readonly (keyof typeof OSDMapFlag)[] = [
 
 /** Returns the names of the osdmap flags in a mask, as `ceph osd dump` prints them. */
 export function osdMapFlagNames(flags: number): string[] {
-  const set = order.filter(name => (flags & OSDMapFlag[name]) !== 0)
+  const set = order.filter(name => (flags & OsdMapFlag[name]) !== 0)
   return set.map(name => printed[name] ?? name.toLowerCase())
 }
 
@@ -100,7 +100,7 @@ export function osdStateNames(state: number): string[] {
 }
 
 /** Osdmap flags that encoded the required OSD release before Luminous. */
-export const LEGACY_REQUIRE_FLAGS = OSDMapFlag.REQUIRE_JEWEL | OSDMapFlag.REQUIRE_KRAKEN | OSDMapFlag.REQUIRE_LUMINOUS
+export const LEGACY_REQUIRE_FLAGS = OsdMapFlag.REQUIRE_JEWEL | OsdMapFlag.REQUIRE_KRAKEN | OsdMapFlag.REQUIRE_LUMINOUS
 
 const JEWEL = 10
 const KRAKEN = 11
@@ -109,9 +109,9 @@ const NAUTILUS = 14
 
 /** Returns the OSD release that the flags of a pre-Luminous osdmap require, or 0 if they require none. */
 export function releaseOfFlags(flags: number): number {
-  if ((flags & OSDMapFlag.REQUIRE_LUMINOUS) !== 0) return LUMINOUS
-  if ((flags & OSDMapFlag.REQUIRE_KRAKEN) !== 0) return KRAKEN
-  return (flags & OSDMapFlag.REQUIRE_JEWEL) === 0 ? 0 : JEWEL
+  if ((flags & OsdMapFlag.REQUIRE_LUMINOUS) !== 0) return LUMINOUS
+  if ((flags & OsdMapFlag.REQUIRE_KRAKEN) !== 0) return KRAKEN
+  return (flags & OsdMapFlag.REQUIRE_JEWEL) === 0 ? 0 : JEWEL
 }
 
 /**
@@ -119,15 +119,15 @@ export function releaseOfFlags(flags: number): number {
  * it obsoletes.
  */
 export function flagsOfRelease(flags: number, release: number): number {
-  const luminous = release >= LUMINOUS ? (flags & ~LEGACY_REQUIRE_FLAGS) | OSDMapFlag.RECOVERY_DELETES : flags
-  return (release >= NAUTILUS ? luminous | OSDMapFlag.PGLOG_HARDLIMIT : luminous) >>> 0
+  const luminous = release >= LUMINOUS ? (flags & ~LEGACY_REQUIRE_FLAGS) | OsdMapFlag.RECOVERY_DELETES : flags
+  return (release >= NAUTILUS ? luminous | OsdMapFlag.PGLOG_HARDLIMIT : luminous) >>> 0
 }
 
 /** Converts osdmap flags to their pre-Luminous form, which encodes the required OSD release as flags. */
 export function legacyFlags(flags: number, release: number): number {
-  if (release >= LUMINOUS) return (flags | OSDMapFlag.REQUIRE_LUMINOUS | OSDMapFlag.RECOVERY_DELETES) >>> 0
-  if (release === KRAKEN) return (flags | OSDMapFlag.REQUIRE_KRAKEN) >>> 0
-  return release === JEWEL ? (flags | OSDMapFlag.REQUIRE_JEWEL) >>> 0 : flags
+  if (release >= LUMINOUS) return (flags | OsdMapFlag.REQUIRE_LUMINOUS | OsdMapFlag.RECOVERY_DELETES) >>> 0
+  if (release === KRAKEN) return (flags | OsdMapFlag.REQUIRE_KRAKEN) >>> 0
+  return release === JEWEL ? (flags | OsdMapFlag.REQUIRE_JEWEL) >>> 0 : flags
 }
 
 /** Pool flags: `pg_pool_t::FLAG_*`. */

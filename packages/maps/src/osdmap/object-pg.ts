@@ -8,10 +8,10 @@
     each block of 12 bytes is added to them as little-endian words, then mixed
     the remainder is added likewise, except that c's lowest byte takes the length, so c's input is shifted by one byte
 */
-import { encodeByteString } from '@cephwire/codec'
+import { encodeByteString } from '@cephwire/codec/internal'
 import { stableMod } from './placement.js'
 import type { PgId } from '@cephwire/codec'
-import type { OSDMap } from './osdmap.js'
+import type { OsdMap } from './osdmap.js'
 
 const GOLDEN_RATIO = 0x9e3779b9
 const SEPARATOR = '\x1f'
@@ -79,7 +79,7 @@ export interface ObjectPg {
  * @returns The hash and PG, or undefined if the pool does not exist or does not use the rjenkins hash.
  */
 export function osdMapObjectToPg(
-  map: OSDMap,
+  map: OsdMap,
   { pool: id, name, key = '', namespace = '' }: ObjectLocation
 ): ObjectPg | undefined {
   const pool = map.pools.get(id)

@@ -2,7 +2,8 @@
   Per-OSD records of an OSDMap               src/osd/OSDMap.cc, src/osd/OSDMap.h
 */
 import { CephFeature, haveFeature, utimeCodec } from '@cephwire/codec'
-import { convert, like, printed, since, struct, u32, u64 } from '@cephwire/codec/struct'
+import { printed } from '@cephwire/codec/internal'
+import { convert, like, since, struct, u32, u64 } from '@cephwire/codec/struct'
 import type { Value, WireType } from '@cephwire/codec/struct'
 
 /** A read-only vector indexed by OSD id. A plain array also satisfies this interface. */

@@ -1,15 +1,16 @@
 /*
   Text format of an OSDMap                    src/osd/OSDMap.cc, print(), and src/osd/osd_types.cc, pg_pool_t
 */
-import { formatEntityAddrvec, NIL_UUID } from '@cephwire/codec'
+import { formatEntityAddrvec } from '@cephwire/codec'
+import { NIL_UUID } from '@cephwire/codec/internal'
 import { osdMapToJson } from './osdmap-json.js'
 import { snapSet } from './pool/pool-parts.js'
 import type { JsonInteger } from '@cephwire/codec'
-import type { OsdJson, OSDMapJson, OSDMapJsonOptions } from './osdmap-json.js'
-import type { OSDMap } from './osdmap.js'
+import type { OsdJson, OsdMapJson, OsdMapJsonOptions } from './osdmap-json.js'
+import type { OsdMap } from './osdmap.js'
 
 /** An element of `pools` in an osdmap's JSON. */
-type PoolJson = OSDMapJson['pools'][number]
+type PoolJson = OsdMapJson['pools'][number]
 
 /** Formats a value like a C++ stream, which prints floats with six significant digits. */
 const valueText = (value: string | JsonInteger): string =>
@@ -79,7 +80,7 @@ export function formatPgPool(pool: PoolJson): string {
 }
 
 /** Formats a pool and its snapshots, which Ceph prints on separate lines. */
-function poolLines(pool: PoolJson, map: OSDMap): string[] {
+function poolLines(pool: PoolJson, map: OsdMap): string[] {
   const snaps = pool.pool_snaps.map(({ snapid, name, stamp }) => `\tsnap ${snapid} '${name}' ${stamp}`)
   const queue = map.removedSnapsQueue.get(BigInt(pool.pool))
   return [
@@ -89,7 +90,7 @@ function poolLines(pool: PoolJson, map: OSDMap): string[] {
   ]
 }
 
-function osdLine(osd: OsdJson, map: OSDMap): string {
+function osdLine(osd: OsdJson, map: OsdMap): string {
   const addrs = [map.clientAddrs, map.clusterAddrs].map(all => {
     const known = all.at(osd.osd) ?? []
     return known.length === 0 ? '' : formatEntityAddrvec(known)
@@ -121,7 +122,7 @@ const HEAD_FIELDS = [
   'require_osd_release'
 ] as const
 
-function headLines(json: OSDMapJson): string[] {
+function headLines(json: OsdMapJson): string[] {
   const stretch = Object.entries(json.stretch_mode).slice(1)
   return HEAD_FIELDS.map(name => `${name} ${valueText(json[name])}`).concat(
     `stretch_mode_enabled ${json.stretch_mode['stretch_mode_enabled']}`,
@@ -131,7 +132,7 @@ function headLines(json: OSDMapJson): string[] {
   )
 }
 
-function pgLines(map: OSDMap): string[] {
+function pgLines(map: OsdMap): string[] {
   return [
     ...[...map.pgUpmap].map(([pg, osds]) => `pg_upmap ${pg} [${osds.join(',')}]`),
     ...[...map.pgUpmapItems].map(([pg, items]) => `pg_upmap_items ${pg} [${items.flatMap(Object.values).join(',')}]`),
@@ -146,9 +147,9 @@ function pgLines(map: OSDMap): string[] {
  *
  * @throws CodecError if a lazily decoded part, such as a pool or an address, is malformed.
  */
-export function formatOsdMap(map: OSDMap, options?: OSDMapJsonOptions): string {
+export function formatOsdMap(map: OsdMap, options?: OsdMapJsonOptions): string {
   const json = osdMapToJson(map, options)
-  const expiry = (label: string, list: OSDMapJson['blocklist']): string[] =>
+  const expiry = (label: string, list: OsdMapJson['blocklist']): string[] =>
     Object.entries(list).map(([addr, until]) => `${label} ${addr} expires ${until}`)
   const lines = [
     ...headLines(json),

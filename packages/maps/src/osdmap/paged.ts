@@ -4,7 +4,8 @@
   An osdmap of 10,000 OSDs is 5 MB. A client looks up only a few OSDs and PGs, and an incremental changes few entries. So a page
   is decoded on first access, an update copies only the pages that it changes, and a comparison skips the shared pages.
 */
-import { CodecError, forStringify, Reader, toJson } from '@cephwire/codec'
+import { CodecError, Reader, toJson } from '@cephwire/codec'
+import { forStringify } from '@cephwire/codec/internal'
 import type { OsdVector } from './osd.js'
 
 /** Number of elements in a page. A page of a map is split when it exceeds twice this size. */

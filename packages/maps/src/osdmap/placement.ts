@@ -5,7 +5,7 @@
   results, each of which records the inputs that it depends on. Upmaps, OSD states and pg_temp are applied for each epoch.
 */
 import { formatPgId } from '@cephwire/codec'
-import { immutable } from '@cephwire/codec/struct'
+import { immutable } from '@cephwire/codec/internal'
 import { CRUSH_ITEM_NONE } from '../crush/choose.js'
 import { evaluateRule } from '../crush/do-rule.js'
 import { crushHash2 } from '../crush/hash.js'
@@ -18,7 +18,7 @@ import type { CrushLocation } from '../crush/location.js'
 import type { CrushMap } from '../crush/map.js'
 import type { CrushBudget } from '../crush/bucket-choose.js'
 import type { CrushRuleOptions, RuleResult } from '../crush/do-rule.js'
-import type { OSDMap } from './osdmap.js'
+import type { OsdMap } from './osdmap.js'
 import type { PgPool } from './pool/pool.js'
 
 /** The parts of an osdmap that PG placement needs. */
@@ -49,14 +49,14 @@ interface CachedPg extends RuleResult {
 const MAX_CACHED_PGS = 65_536
 
 const caches = new WeakMap<CrushMap, PlacementState['cache']>()
-const stateCache = new WeakMap<OSDMap, PlacementState>()
+const stateCache = new WeakMap<OsdMap, PlacementState>()
 
 /**
  * Returns the cached placement state of an osdmap, decoding the CRUSH map on first use.
  *
  * @throws CodecError if the CRUSH map is malformed.
  */
-export function placementState(map: OSDMap): PlacementState {
+export function placementState(map: OsdMap): PlacementState {
   const cached = stateCache.get(map)
   if (cached !== undefined) return cached
   const crush = decodeCrush(map.crush)
@@ -78,7 +78,7 @@ export function placementState(map: OSDMap): PlacementState {
  * Returns the CRUSH distance between an OSD and a location: the type id of their lowest common ancestor, or undefined
  * if they have none.
  */
-export const osdMapDistance = (map: OSDMap, osd: number, location: CrushLocation): number | undefined =>
+export const osdMapDistance = (map: OsdMap, osd: number, location: CrushLocation): number | undefined =>
   crushDistance(placementState(map).crush, osd, location)
 
 /** Returns whether an OSD exists in the osdmap. */
@@ -119,7 +119,7 @@ const isMarkedOut = ({ weights }: PlacementState, osd: number): boolean => weigh
  *
  * @param pg Formatted PG id.
  */
-function applyUpmap(map: OSDMap, osds: PlacementState, pg: string, raw: readonly number[]): readonly number[] {
+function applyUpmap(map: OsdMap, osds: PlacementState, pg: string, raw: readonly number[]): readonly number[] {
   const upmap = map.pgUpmap.get(pg)
   if (upmap?.some(osd => isMarkedOut(osds, osd))) return raw
   const items = map.pgUpmapItems.get(pg)
@@ -218,7 +218,7 @@ function toShardOrder({ flags, size, nonprimaryShards }: PgPool, temp: readonly 
  * @throws CodecError if the CRUSH map or the pool is malformed.
  * @throws MapError `ERR_CEPH_MAP_CRUSH` if CRUSH cannot place the PG.
  */
-export function osdMapPgToOsds(map: OSDMap, pg: PgId, options: PgToOsdsOptions = {}): PgOsds {
+export function osdMapPgToOsds(map: OsdMap, pg: PgId, options: PgToOsdsOptions = {}): PgOsds {
   const pool = map.pools.get(pg.pool)
   if (pool === undefined) return UNMAPPED
   const state = placementState(map)
@@ -274,7 +274,7 @@ function hasSameInputs(cached: CachedPg, { weights }: PlacementState, pool: PgPo
  *
  * @param id Formatted PG id.
  */
-function computeMapping(map: OSDMap, pool: PgPool, id: string, { devices, seed }: CachedPg): PgOsds {
+function computeMapping(map: OsdMap, pool: PgPool, id: string, { devices, seed }: CachedPg): PgOsds {
   const osds = placementState(map)
   const canShift = pool.type !== PoolType.Erasure
   const raw = filterOsds(devices, canShift, osd => exists(osds, osd))

@@ -1,21 +1,6 @@
-import { dumpInt, dumpUnsigned, utimeCodec } from '@cephwire/codec'
-import {
-  defined,
-  hashMap,
-  immutable,
-  like,
-  list,
-  map,
-  onlySince,
-  printed,
-  record,
-  s32,
-  s64,
-  string,
-  struct,
-  u64
-} from '@cephwire/codec/struct'
-import { formatPgId, pgIdCodec } from '@cephwire/codec'
+import { utimeCodec, formatPgId, pgIdCodec } from '@cephwire/codec'
+import { dumpInt, dumpUnsigned, defined, immutable, printed } from '@cephwire/codec/internal'
+import { hashMap, like, list, map, onlySince, record, s32, s64, string, struct, u64 } from '@cephwire/codec/struct'
 import { osdStatCodec } from './osd-stat.js'
 import { pgStateName } from './pg-state.js'
 import { poolStatCodec } from './pool-stat.js'
@@ -94,9 +79,9 @@ const digest = struct(
  *
  * Some of its Maps are unordered hash tables in Ceph. Their entries are kept in wire order.
  */
-export interface PGMapDigest extends Value<typeof digest> {}
+export interface PgMapDigest extends Value<typeof digest> {}
 
-function poolStatsJson({ pgPoolSum, numPgByPool }: PGMapDigest) {
+function poolStatsJson({ pgPoolSum, numPgByPool }: PgMapDigest) {
   return Array.from(pgPoolSum, ([poolid, stat]) => {
     const num = numPgByPool.get(BigInt(poolid))
     return defined({ poolid, num_pg: num === undefined ? undefined : dumpUnsigned(num), ...poolStatCodec.json(stat) })
@@ -107,7 +92,7 @@ function poolStatsJson({ pgPoolSum, numPgByPool }: PGMapDigest) {
  * JSON form of a pool's purged snapshots, in hexadecimal. Ceph prints every interval under the same key, `interval`, so
  * `JSON.parse()` keeps only the last interval.
  */
-interface PurgedSnapsJson {
+export interface PurgedSnapsJson {
   readonly interval?: { readonly start: string; readonly length: string }
 }
 
@@ -116,7 +101,7 @@ function purgedSnapsJson(intervals: readonly SnapInterval[]): PurgedSnapsJson {
   return last === undefined ? {} : { interval: { start: last.start.toString(16), length: last.length.toString(16) } }
 }
 
-function dump(value: PGMapDigest) {
+function dump(value: PgMapDigest) {
   return defined({
     num_pg: count.json(value.numPg),
     num_pg_active: count.json(value.numPgActive),
@@ -143,13 +128,13 @@ function dump(value: PGMapDigest) {
     }))
   })
 }
-export interface PGMapDigestJson extends ReturnType<typeof dump> {}
+export interface PgMapDigestJson extends ReturnType<typeof dump> {}
 
 /**
  * Codec for `PGMapDigest` (src/mon/PGMap.cc), in all encodings since Nautilus. A decoded digest re-encodes byte for
  * byte, including fields that newer releases appended.
  */
-export const pgMapDigestCodec: WireType<PGMapDigest, PGMapDigestJson> = printed(like(digest, { json: dump }))
+export const pgMapDigestCodec: WireType<PgMapDigest, PgMapDigestJson> = printed(like(digest, { json: dump }))
 
 /**
  * Converts a PGMapDigest to JSON as `ceph report` prints it, with the same keys and order.

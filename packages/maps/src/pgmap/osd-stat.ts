@@ -1,14 +1,12 @@
-import { CephFeature, dumpUnsigned, haveFeature } from '@cephwire/codec'
+import { CephFeature, haveFeature } from '@cephwire/codec'
+import { dumpUnsigned, immutable, pick, printed } from '@cephwire/codec/internal'
 import {
   before,
   convert,
   derivedFrom,
-  immutable,
   like,
   list,
   map,
-  pick,
-  printed,
   record,
   s32,
   s64,
@@ -25,7 +23,7 @@ import type { Value, WireType } from '@cephwire/codec/struct'
 import type { StoreStatfs } from './pool-stat.js'
 
 /** Heartbeat ping times over the last 1, 5 and 15 minutes, in microseconds. */
-type PingTriple = readonly [number, number, number]
+export type PingTriple = readonly [number, number, number]
 
 /** JSON form of the 1, 5 and 15 minute ping times, in milliseconds. */
 type PingTripleJson = Readonly<Record<'1min' | '5min' | '15min', number>>

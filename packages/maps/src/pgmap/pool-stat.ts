@@ -1,5 +1,6 @@
-import { CephFeature, dumpInt, haveFeature } from '@cephwire/codec'
-import { like, map, pick, printed, s32, s64, sameAs, since, string, struct, u64 } from '@cephwire/codec/struct'
+import { CephFeature, haveFeature } from '@cephwire/codec'
+import { dumpInt, pick, printed } from '@cephwire/codec/internal'
+import { like, map, s32, s64, sameAs, since, string, struct, u64 } from '@cephwire/codec/struct'
 import type { Json, Value, WireType } from '@cephwire/codec/struct'
 
 const objectStatSum = struct(
@@ -59,7 +60,7 @@ const objectStatSum = struct(
 )
 
 /** Counters of objects, operations and errors: `object_stat_sum_t` in src/osd/osd_types.cc. */
-interface ObjectStatSum extends Value<typeof objectStatSum> {}
+export interface ObjectStatSum extends Value<typeof objectStatSum> {}
 
 function dumpSum(sum: ObjectStatSum) {
   const json = objectStatSum.json(sum)

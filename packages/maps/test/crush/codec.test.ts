@@ -1,13 +1,7 @@
 import { CEPH_FEATURES_ALL, CephFeature, CodecError, decode, encode } from '@cephwire/codec'
-import { acceptedTruncations, checkRoundTrip, fromHex, toHex } from '@cephwire/codec/testing'
-import {
-  CrushBucketAlg,
-  crushItemWeights,
-  crushMapCodec,
-  crushMapToJson,
-  CrushRuleOp,
-  CrushRuleType
-} from '@cephwire/maps'
+import { acceptedTruncations, checkRoundTrip, fromHex, toHex } from '@cephwire/codec/internal/testing'
+import { CrushBucketAlg, crushMapCodec, crushMapToJson, CrushRuleOp, CrushRuleType } from '@cephwire/maps'
+import { crushItemWeights } from '@cephwire/maps/internal'
 import { expect } from 'chai'
 import { describeCorpus, erase } from '../support/corpus.js'
 import { itHandlesCorruption } from '../support/hostile.js'

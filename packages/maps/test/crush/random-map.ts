@@ -1,6 +1,6 @@
-import { createRandom } from '@cephwire/codec/testing'
+import { createRandom } from '@cephwire/codec/internal/testing'
 import { CrushBucketAlg, CrushRuleOp, CrushRuleType } from '@cephwire/maps'
-import type { Random } from '@cephwire/codec/testing'
+import type { Random } from '@cephwire/codec/internal/testing'
 import type {
   CrushBucket,
   CrushBucketWeights,

@@ -1,6 +1,7 @@
 import { CodecError, decode, encode } from '@cephwire/codec'
-import { checkRoundTrip, fromHex, toHex } from '@cephwire/codec/testing'
-import { compatSetCodec, fsMapUserCodec } from '@cephwire/maps'
+import { checkRoundTrip, fromHex, toHex } from '@cephwire/codec/internal/testing'
+import { fsMapUserCodec } from '@cephwire/maps'
+import { compatSetCodec } from '@cephwire/maps/internal'
 import { expect } from 'chai'
 import { itHandlesCorruption } from '../support/hostile.js'
 

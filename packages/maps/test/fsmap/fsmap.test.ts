@@ -7,14 +7,15 @@ import {
   encode,
   stringifyJson
 } from '@cephwire/codec'
-import { checkRoundTrip, parseJson, toHex } from '@cephwire/codec/testing'
-import { filesystemCodec, fsMapCodec, fsMapToJson, mirrorInfoCodec } from '@cephwire/maps'
+import { checkRoundTrip, parseJson, toHex } from '@cephwire/codec/internal/testing'
+import { fsMapCodec, fsMapToJson } from '@cephwire/maps'
+import { filesystemCodec, mirrorInfoCodec } from '@cephwire/maps/internal'
 import { expect } from 'chai'
 import { describeCorpus, erase } from '../support/corpus.js'
 import { LARGE_INPUT_BYTES, expectBoundedDecode, itHandlesCorruption } from '../support/hostile.js'
 import { readText, readVector, releases } from '../support/vectors.js'
 import { peers } from './peers.js'
-import type { FSMap, MdsInfo } from '@cephwire/maps'
+import type { FsMap, MdsInfo } from '@cephwire/maps'
 
 const vectors = releases.map(release => readVector(`fsmap-${release}`))
 const pacific = decode(fsMapCodec, vectors[0]!)
@@ -120,7 +121,7 @@ describe('fsMapCodec', () => {
 
   it('file system names such as __proto__ and control characters are preserved in an FSMap', () => {
     const { mdsMap, ...fs } = pacific.filesystems.get(1)!
-    const named = (fsName: string): FSMap => ({
+    const named = (fsName: string): FsMap => ({
       ...pacific,
       filesystems: new Map([[1, { ...fs, mdsMap: { ...mdsMap, fsName } }]])
     })

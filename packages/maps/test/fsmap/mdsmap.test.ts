@@ -1,14 +1,7 @@
 import { CEPH_FEATURES_ALL, decode, encode } from '@cephwire/codec'
-import { checkRoundTrip, fromHex, toHex } from '@cephwire/codec/testing'
-import {
-  MDSMapFlag,
-  MdsState,
-  cephFsFeatureNames,
-  mdsInfoCodec,
-  mdsMapCodec,
-  mdsMapToJson,
-  mdsStateName
-} from '@cephwire/maps'
+import { checkRoundTrip, fromHex, toHex } from '@cephwire/codec/internal/testing'
+import { MdsMapFlag, MdsState, mdsMapCodec, mdsMapToJson, mdsStateName } from '@cephwire/maps'
+import { cephFsFeatureNames, mdsInfoCodec } from '@cephwire/maps/internal'
 import { expect } from 'chai'
 import { describeCorpus, erase } from '../support/corpus.js'
 import { expectBoundedDecode, itHandlesCorruption } from '../support/hostile.js'
@@ -22,7 +15,7 @@ describe('mdsMapCodec', () => {
   it('mdsMapCodec decodes every field of a Pacific MDSMap', () => {
     const { compat, mdsInfo, inc, up, created, modified, epoch, ...rest } = pacific
     expect(rest).to.deep.equal({
-      flags: MDSMapFlag.ALLOW_SNAPS | MDSMapFlag.ALLOW_MULTIMDS_SNAPS,
+      flags: MdsMapFlag.ALLOW_SNAPS | MdsMapFlag.ALLOW_MULTIMDS_SNAPS,
       lastFailure: 0,
       root: 0,
       sessionTimeout: 60,
@@ -99,10 +92,10 @@ describe('mdsMapCodec', () => {
 
   it('mdsMapCodec converts the boolean that allowed snapshots in old MDSMaps to the ALLOW_SNAPS flag and back', () => {
     const { encoding, ...map } = pacific
-    const old = { ...map, everAllowedFeatures: MDSMapFlag.ALLOW_SNAPS, encoding: { ...encoding!, ev: 9 } }
+    const old = { ...map, everAllowedFeatures: MdsMapFlag.ALLOW_SNAPS, encoding: { ...encoding!, ev: 9 } }
     const again = checkRoundTrip(mdsMapCodec, encode(mdsMapCodec, old))
     expect(again).to.include({
-      everAllowedFeatures: MDSMapFlag.ALLOW_SNAPS,
+      everAllowedFeatures: MdsMapFlag.ALLOW_SNAPS,
       explicitlyAllowedFeatures: 0,
       balancer: ''
     })

@@ -3,13 +3,13 @@ import { once } from 'node:events'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { stringifyJson } from '@cephwire/codec'
-import { checkRoundTrip } from '@cephwire/codec/testing'
+import { checkRoundTrip } from '@cephwire/codec/internal/testing'
 import { fsMapCodec, fsMapToJson } from '@cephwire/maps'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
 import { ceph, cephJson, commandOf, innerDir, stored, waitUntil } from '../support/real.js'
 import type { ChildProcess } from 'node:child_process'
-import type { FSMapJson } from '@cephwire/maps'
+import type { FsMapJson } from '@cephwire/maps/internal'
 import type { Cluster } from '@cephwire/tools/ceph'
 
 const PEER = '5b3f1a2c-0000-4000-8000-00000000000a'
@@ -42,8 +42,8 @@ async function killDaemon(daemon: ChildProcess): Promise<void> {
   await exit
 }
 
-const dump = async (cluster: Cluster, ...epoch: string[]): Promise<FSMapJson> =>
-  cephJson<FSMapJson>(cluster, 'fs', 'dump', ...epoch)
+const dump = async (cluster: Cluster, ...epoch: string[]): Promise<FsMapJson> =>
+  cephJson<FsMapJson>(cluster, 'fs', 'dump', ...epoch)
 
 for (const release of releasesUnderTest()) {
   describeWithCeph(
@@ -63,7 +63,7 @@ for (const release of releasesUnderTest()) {
             return standbys.length === 1 && filesystems.every(({ mdsmap }) => Object.keys(mdsmap.info).length === 1)
           })
           const { epoch } = await dump(cluster)
-          const dumps = new Map<number, FSMapJson>()
+          const dumps = new Map<number, FsMapJson>()
           for (let e = epoch; e > epoch - 5; e--) dumps.set(e, await dump(cluster, String(e)))
           await cluster.monitors[0]!.kill('SIGTERM')
 

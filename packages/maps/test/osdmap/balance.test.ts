@@ -2,10 +2,11 @@ import { decode, encode } from '@cephwire/codec'
 import { createPgPool, crushMapCodec, OSD_IN, OsdState, osdMapToJson, PoolFlag, PoolType } from '@cephwire/maps'
 import { expect } from 'chai'
 import { randomPlacement } from './random-placement.js'
-import type { OSDMap, PgPool, ReadBalanceJson } from '@cephwire/maps'
+import type { OsdMap, PgPool } from '@cephwire/maps'
+import type { ReadBalanceJson } from '@cephwire/maps/json'
 
 /** Returns an osdmap with one pool, in which all OSDs are up and in. */
-function withPool(given: Partial<PgPool>, affinity: (osd: number) => number = () => OSD_IN): OSDMap {
+function withPool(given: Partial<PgPool>, affinity: (osd: number) => number = () => OSD_IN): OsdMap {
   const map = randomPlacement(5, 20)
   const each = (value: (osd: number) => number): number[] => Array.from({ length: map.maxOsd }, (_, osd) => value(osd))
   const pool = createPgPool({ type: PoolType.Replicated, size: 3, pgNum: 64, flags: PoolFlag.HASHPSPOOL, ...given })
@@ -23,7 +24,7 @@ function withPool(given: Partial<PgPool>, affinity: (osd: number) => number = ()
   }
 }
 
-const balanceOf = (map: OSDMap, release = 20): ReadBalanceJson | undefined =>
+const balanceOf = (map: OsdMap, release = 20): ReadBalanceJson | undefined =>
   osdMapToJson(map, { release }).pools[0]!.read_balance
 
 const noScore = (error: string): ReadBalanceJson => ({ error_message: error, score_acting: 0, score_stable: 0 })

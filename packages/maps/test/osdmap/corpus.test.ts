@@ -1,5 +1,6 @@
 import { pgIdCodec } from '@cephwire/codec'
-import { osdInfoCodec, osdMapCodec, osdMapIncrementalCodec, osdXinfoCodec, pgPoolCodec } from '@cephwire/maps'
+import { osdMapCodec, osdMapIncrementalCodec } from '@cephwire/maps'
+import { osdInfoCodec, osdXinfoCodec, pgPoolCodec } from '@cephwire/maps/internal'
 import { describeCorpus, erase } from '../support/corpus.js'
 
 describeCorpus({

@@ -8,12 +8,12 @@ import {
 } from '@cephwire/maps'
 import { expect } from 'chai'
 import { chainAt, readChain } from './support.js'
-import type { OSDMap, PgUpmapItem } from '@cephwire/maps'
+import type { OsdMap, PgUpmapItem } from '@cephwire/maps'
 
-const osdMapOf = (given: Partial<OSDMap>): OSDMap =>
+const osdMapOf = (given: Partial<OsdMap>): OsdMap =>
   createOsdMap({ fsid: '00112233-4455-6677-8899-aabbccddeeff', ...given })
 
-const diffLines = (a: Partial<OSDMap>, b: Partial<OSDMap>): readonly string[] =>
+const diffLines = (a: Partial<OsdMap>, b: Partial<OsdMap>): readonly string[] =>
   diffOsdMaps(osdMapOf(a), osdMapOf(b)).lines
 
 const diffLinesAt = (release: string, epoch: number): readonly string[] => {

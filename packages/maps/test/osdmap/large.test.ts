@@ -6,14 +6,14 @@ import {
   decodeOsdMap,
   decodeOsdMapIncremental,
   osdMapCodec,
-  osdMapIncrementalCodec,
-  pgPoolCodec
+  osdMapIncrementalCodec
 } from '@cephwire/maps'
+import { pgPoolCodec } from '@cephwire/maps/internal'
 import { expect } from 'chai'
 import { LARGE_INPUT_BYTES, expectBoundedDecode } from '../support/hostile.js'
 import { dumpBytes } from './support.js'
 import type { Codec, EntityAddr } from '@cephwire/codec'
-import type { OSDMap, OSDMapIncremental, PgPool } from '@cephwire/maps'
+import type { OsdMap, OsdMapIncremental, PgPool } from '@cephwire/maps'
 
 const map = decodeOsdMap(dumpBytes('18.2.7'))
 const { fsid } = map
@@ -33,9 +33,9 @@ const pgs = <V>(bytesEach: number, value: V): Map<string, V> => entries(bytesEac
 const osds = <V>(bytesEach: number, value: V): Map<number, V> => entries(bytesEach, i => [i, value])
 
 const pool = (given: Partial<PgPool>): Uint8Array => encode(pgPoolCodec, createPgPool(given))
-const full = (given: Partial<OSDMap>): Uint8Array =>
+const full = (given: Partial<OsdMap>): Uint8Array =>
   encode(osdMapCodec, createOsdMap({ fsid, ...given }), CEPH_FEATURES_ALL)
-const inc = (given: Partial<OSDMapIncremental>): Uint8Array =>
+const inc = (given: Partial<OsdMapIncremental>): Uint8Array =>
   encode(osdMapIncrementalCodec, createOsdMapIncremental({ fsid, epoch: 2, ...given }), CEPH_FEATURES_ALL)
 
 const pools: Readonly<Record<string, () => Uint8Array>> = {

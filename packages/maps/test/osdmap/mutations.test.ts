@@ -1,5 +1,5 @@
 import { CodecError, crc32c, encode, pgIdCodec, TruncatedError } from '@cephwire/codec'
-import { createRandom } from '@cephwire/codec/testing'
+import { createRandom } from '@cephwire/codec/internal/testing'
 import {
   applyIncremental,
   createOsdMapIncremental,
@@ -7,21 +7,20 @@ import {
   decodeOsdMapIncremental,
   diffOsdMaps,
   MapError,
-  osdInfoCodec,
   osdMapCodec,
   osdMapIncrementalCodec,
-  osdMapToJson,
-  osdXinfoCodec
+  osdMapToJson
 } from '@cephwire/maps'
+import { osdInfoCodec, osdXinfoCodec } from '@cephwire/maps/internal'
 import { expect } from 'chai'
 import { itHandlesCorruption } from '../support/hostile.js'
 import { chainAt, dumpBytes, readChain } from './support.js'
 import type { Codec } from '@cephwire/codec'
-import type { OSDMap, OSDMapIncremental } from '@cephwire/maps'
+import type { OsdMap, OsdMapIncremental } from '@cephwire/maps'
 
 /** Osdmap codec that skips the CRC check, since a malicious monitor would send a valid CRC. */
-const mapCodec: Codec<OSDMap> = { ...osdMapCodec, decode: r => decodeOsdMap(r.rest(), { verifyCrc: false }) }
-const incCodec: Codec<OSDMapIncremental> = {
+const mapCodec: Codec<OsdMap> = { ...osdMapCodec, decode: r => decodeOsdMap(r.rest(), { verifyCrc: false }) }
+const incCodec: Codec<OsdMapIncremental> = {
   ...osdMapIncrementalCodec,
   decode: r => decodeOsdMapIncremental(r.rest(), { verifyCrc: false })
 }

@@ -8,26 +8,25 @@ import {
   IncompatibleVersionError,
   TruncatedError
 } from '@cephwire/codec'
-import { acceptedTruncations, checkRoundTrip, fromHex, toHex } from '@cephwire/codec/testing'
+import { acceptedTruncations, checkRoundTrip, fromHex, toHex } from '@cephwire/codec/internal/testing'
 import {
   createOsdMap,
   createPgPool,
   decodeOsdMap,
   MapCrcError,
   OSD_IN,
-  osdInfoCodec,
   osdMapCodec,
-  OSDMapFlag,
+  OsdMapFlag,
   osdMapFlagNames,
   osdMapToJson,
   OsdState,
-  osdStateNames,
-  osdXinfoCodec
+  osdStateNames
 } from '@cephwire/maps'
+import { osdInfoCodec, osdXinfoCodec } from '@cephwire/maps/internal'
 import { expect } from 'chai'
 import { dumpBytes, readChain, releases } from './support.js'
 import type { EntityAddr } from '@cephwire/codec'
-import type { OSDMap } from '@cephwire/maps'
+import type { OsdMap } from '@cephwire/maps'
 
 const FSID = '00112233-4455-6677-8899-aabbccddeeff'
 const addr = (port: number): EntityAddr => ({ type: 'legacy', nonce: 7, host: '10.0.0.1', port })
@@ -44,7 +43,7 @@ const xinfo = {
 const info = { lastCleanBegin: 1, lastCleanEnd: 2, upFrom: 3, upThru: 4, downAt: 5, lostAt: 6 }
 
 /** A constructed osdmap that can be encoded for every release. */
-const constructed: OSDMap = createOsdMap({
+const constructed: OsdMap = createOsdMap({
   fsid: FSID,
   epoch: 9,
   created: { sec: 1_600_000_000, nsec: 0 },
@@ -52,7 +51,7 @@ const constructed: OSDMap = createOsdMap({
   pools: new Map([[1n, createPgPool({ pgNum: 4, size: 2, type: 1 })]]),
   poolNames: new Map([[1n, 'rbd']]),
   poolMax: 1,
-  flags: OSDMapFlag.SORTBITWISE,
+  flags: OsdMapFlag.SORTBITWISE,
   osdState: [OsdState.EXISTS | OsdState.UP, OsdState.EXISTS],
   osdWeight: [OSD_IN, 0],
   clientAddrs: addrs,
@@ -76,7 +75,7 @@ const at = (text: string, offset: number, hex: string): string =>
   text.slice(0, 2 * offset) + hex + text.slice(2 * offset + hex.length)
 
 /** Returns a function that decodes the Reef osdmap with patched bytes, without checking the CRC. */
-const reading = (offset: number, hex: string) => (): OSDMap =>
+const reading = (offset: number, hex: string) => (): OsdMap =>
   decodeOsdMap(fromHex(at(toHex(dumpBytes('18.2.7')), offset, hex)), { verifyCrc: false })
 
 describe('osdMapCodec', () => {
@@ -186,7 +185,7 @@ describe('osdMapCodec', () => {
   })
 
   it('osdMapCodec derives require_osd_release from the flags of an old osdmap, and sets the flags that the release implies', () => {
-    const old = { ...constructed, flags: OSDMapFlag.REQUIRE_JEWEL }
+    const old = { ...constructed, flags: OsdMapFlag.REQUIRE_JEWEL }
     const map = decode(osdMapCodec, encode(osdMapCodec, old, CephFeature.PGID64 | CephFeature.OSDMAP_ENC))
     expect(map.requireOsdRelease).to.equal(10)
     const luminous = { ...constructed, requireOsdRelease: 14 }

@@ -1,16 +1,17 @@
 import { stringifyJson } from '@cephwire/codec'
-import { parseJson } from '@cephwire/codec/testing'
+import { parseJson } from '@cephwire/codec/internal/testing'
 import { createOsdMap, createPgPool, decodeOsdMap, osdMapToJson } from '@cephwire/maps'
 import { expect } from 'chai'
 import { dumpBytes, readText, releases } from './support.js'
-import type { OSDMap, OSDMapJson } from '@cephwire/maps'
+import type { OsdMap } from '@cephwire/maps'
+import type { OsdMapJson } from '@cephwire/maps/json'
 
 /** Returns the recorded output of `ceph osd dump -f json` for a release. */
-const printed = (release: string): OSDMapJson => parseJson(readText(`dump-${release}.json`)) as OSDMapJson
+const printed = (release: string): OsdMapJson => parseJson(readText(`dump-${release}.json`)) as OsdMapJson
 
 const plain = (json: unknown): unknown => parseJson(stringifyJson(json))
 
-const made = (given: Partial<OSDMap>): OSDMap =>
+const made = (given: Partial<OsdMap>): OsdMap =>
   createOsdMap({ fsid: '00112233-4455-6677-8899-aabbccddeeff', ...given })
 
 describe('osdMapToJson()', () => {
@@ -18,7 +19,7 @@ describe('osdMapToJson()', () => {
     it(`osdMapToJson() matches "ceph osd dump" on ${release}, including key order`, () => {
       const json = osdMapToJson(decodeOsdMap(dumpBytes(release)))
       expect(plain(json)).to.deep.equal(printed(release))
-      const keys = (value: OSDMapJson): string[] => [...Object.keys(value), ...Object.keys(value.pools[0]!)]
+      const keys = (value: OsdMapJson): string[] => [...Object.keys(value), ...Object.keys(value.pools[0]!)]
       expect(keys(json)).to.deep.equal(keys(printed(release)))
     })
   }
@@ -65,7 +66,7 @@ describe('osdMapToJson()', () => {
     expect(plain(osdMapToJson(map).crush_node_flags)).to.deep.equal({ '-3': ['???', 'noin'] })
   })
 
-  const demands: readonly (readonly [string, Partial<OSDMap>])[] = [
+  const demands: readonly (readonly [string, Partial<OsdMap>])[] = [
     ['argonaut', {}],
     ['dumpling', { pools: new Map([[1n, createPgPool({ flags: 1n })]]) }],
     ['firefly', { osdPrimaryAffinity: [1] }],

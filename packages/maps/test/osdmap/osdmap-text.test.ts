@@ -1,7 +1,7 @@
 import { createOsdMap, createPgPool, decodeOsdMap, formatOsdMap } from '@cephwire/maps'
 import { expect } from 'chai'
 import { dumpBytes, readText, releases } from './support.js'
-import type { OSDMap } from '@cephwire/maps'
+import type { OsdMap } from '@cephwire/maps'
 
 /** Splits osdmap text into lines and sorts the blocklist entries, which Ceph prints in hash table order. */
 const sortedBlocklist = (text: string): string[] => {
@@ -20,7 +20,7 @@ describe('formatOsdMap()', () => {
 
   // The expected lines come from osdmaptool 16.2.15 for the same values.
   const time = { sec: 1_700_000_000, nsec: 0 }
-  const linesOf = (given: Partial<OSDMap>): string[] =>
+  const linesOf = (given: Partial<OsdMap>): string[] =>
     formatOsdMap(createOsdMap({ fsid: '00112233-4455-6677-8899-aabbccddeeff', requireOsdRelease: 16, ...given })).split(
       '\n'
     )

@@ -1,5 +1,5 @@
 import { encode } from '@cephwire/codec'
-import { checkRoundTrip, toHex } from '@cephwire/codec/testing'
+import { checkRoundTrip, toHex } from '@cephwire/codec/internal/testing'
 import { decodeOsdMap, decodeOsdMapIncremental, osdMapCodec, osdMapIncrementalCodec } from '@cephwire/maps'
 import { expect } from 'chai'
 import { readPeers, releases } from './support.js'

@@ -1,5 +1,5 @@
 import { parsePgId } from '@cephwire/codec'
-import { createRandom } from '@cephwire/codec/testing'
+import { createRandom } from '@cephwire/codec/internal/testing'
 import {
   applyIncremental,
   CRUSH_ITEM_NONE,
@@ -14,12 +14,12 @@ import {
 import { expect } from 'chai'
 import { randomPlacement } from './random-placement.js'
 import { readText } from './support.js'
-import type { OSDMap, OSDMapIncremental } from '@cephwire/maps'
+import type { OsdMap, OsdMapIncremental } from '@cephwire/maps'
 
 const NONE = CRUSH_ITEM_NONE
 
 /** Formats a PG's mapping like `osdmaptool --test-map-pgs-dump-all`. */
-function printed(map: OSDMap, id: string): string {
+function printed(map: OsdMap, id: string): string {
   const { raw, up, upPrimary, acting, actingPrimary } = osdMapPgToOsds(map, parsePgId(id))
   const list = (osds: readonly number[]): string => `[${osds.join(',')}]`
   const first = raw.find(osd => osd !== NONE) ?? -1
@@ -51,7 +51,7 @@ describe('osdMapPgToOsds()', () => {
   it('osdMapPgToOsds() reorders pg_temp by shard number for a pool with the EC_OPTIMIZATIONS flag', () => {
     const flags = PoolFlag.HASHPSPOOL | PoolFlag.EC_OPTIMIZATIONS
     const pool = createPgPool({ type: PoolType.Erasure, size: 4, crushRule: 1, pgNum: 1, flags })
-    const map: OSDMap = {
+    const map: OsdMap = {
       ...randomPlacement(1, 20),
       osdState: [3, 3, 3, 3],
       pools: new Map([[1n, { ...pool, nonprimaryShards: new Set([1, 2]) }]]),
@@ -64,13 +64,13 @@ describe('osdMapPgToOsds()', () => {
 })
 
 describe('the placement cache', () => {
-  const next = (map: OSDMap, changes: Partial<OSDMapIncremental>): OSDMap =>
+  const next = (map: OsdMap, changes: Partial<OsdMapIncremental>): OsdMap =>
     applyIncremental(map, createOsdMapIncremental({ fsid: map.fsid, epoch: map.epoch + 1, ...changes }))
-  const pgsOf = ({ pools }: OSDMap): string[] =>
+  const pgsOf = ({ pools }: OsdMap): string[] =>
     [...pools].flatMap(([id, { pgNum }]) => Array.from({ length: pgNum }, (_, seed) => `${id}.${seed.toString(16)}`))
 
   /** Places every PG, and returns the number of PGs for which CRUSH ran. */
-  function countCrushRuns(map: OSDMap): number {
+  function countCrushRuns(map: OsdMap): number {
     return pgsOf(map).filter(id => {
       const budget = { remaining: 1e6 }
       osdMapPgToOsds(map, parsePgId(id), { budget })
@@ -101,10 +101,10 @@ describe('the placement cache', () => {
     const random = createRandom(2)
     let map = randomPlacement(2, 20)
     const osd = (): number => random.below(map.maxOsd)
-    const pool = (fields: object): Partial<OSDMapIncremental> => ({
+    const pool = (fields: object): Partial<OsdMapIncremental> => ({
       newPools: new Map([[1n, { ...map.pools.get(1n)!, ...fields }]])
     })
-    const changes: (() => Partial<OSDMapIncremental>)[] = [
+    const changes: (() => Partial<OsdMapIncremental>)[] = [
       () => ({
         newWeight: new Map([
           [osd(), 0],
@@ -127,7 +127,7 @@ describe('the placement cache', () => {
       () => ({ crush: randomPlacement(3, 20).crush }),
       () => ({ newMaxOsd: 4 })
     ]
-    const placeAll = (map: OSDMap): string[] => pgsOf(map).map(id => printed(map, id))
+    const placeAll = (map: OsdMap): string[] => pgsOf(map).map(id => printed(map, id))
     for (const change of changes) {
       const old = map
       const before = placeAll(old)

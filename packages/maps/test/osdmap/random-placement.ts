@@ -1,9 +1,9 @@
 import { encode } from '@cephwire/codec'
-import { createRandom } from '@cephwire/codec/testing'
+import { createRandom } from '@cephwire/codec/internal/testing'
 import { createOsdMap, createPgPool, crushMapCodec, OSD_IN, OsdState, PoolFlag, PoolType } from '@cephwire/maps'
 import { randomMap, weightsOf } from '../crush/random-map.js'
-import type { Random } from '@cephwire/codec/testing'
-import type { OSDMap, PgPool } from '@cephwire/maps'
+import type { Random } from '@cephwire/codec/internal/testing'
+import type { OsdMap, PgPool } from '@cephwire/maps'
 
 const ruleOf = { firstn: 0, indep: 1 }
 
@@ -27,7 +27,7 @@ function forSome<T>(random: Random, make: () => T): ReadonlyMap<string, T> {
 /**
  * Generates an osdmap with a random CRUSH map, some out, down and missing OSDs, and random upmaps and temp mappings.
  */
-export function randomPlacement(seed: number, requireOsdRelease: number): OSDMap {
+export function randomPlacement(seed: number, requireOsdRelease: number): OsdMap {
   const random = createRandom(seed)
   const crush = randomMap(seed)
   const maxOsd = weightsOf(crush).length

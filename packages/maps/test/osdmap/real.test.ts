@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { formatPgId, parsePgId, stringifyJson } from '@cephwire/codec'
-import { checkRoundTrip, fromHex, parseJson } from '@cephwire/codec/testing'
+import { checkRoundTrip, fromHex, parseJson } from '@cephwire/codec/internal/testing'
 import {
   decodeOsdMap,
   diffOsdMaps,
@@ -17,7 +17,7 @@ import { sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { commandOf, innerDir } from '../support/real.js'
 import { nextMap } from './support.js'
-import type { OSDMapJson } from '@cephwire/maps'
+import type { OsdMapJson } from '@cephwire/maps/json'
 import type { Cluster } from '@cephwire/tools/ceph'
 
 /** Number of consecutive osdmap changes to test. */
@@ -70,7 +70,7 @@ function change(n: number): string {
 }
 
 /** Runs commands in one `ceph` process, one per line. Resolves with the output of each `osd dump`. */
-async function runCommands(cluster: Cluster, commands: readonly string[]): Promise<OSDMapJson[]> {
+async function runCommands(cluster: Cluster, commands: readonly string[]): Promise<OsdMapJson[]> {
   const input = Buffer.from(`${commands.join('\n')}\n`)
   const { code, stdout, stderr } = await cluster.ceph(['--format', 'json'], { input, timeout: 600_000 })
   if (code !== 0) throw new Error(`ceph exited with ${code}: ${stderr}`)
@@ -78,7 +78,7 @@ async function runCommands(cluster: Cluster, commands: readonly string[]): Promi
     .toString()
     .split('\n')
     .filter(line => line.startsWith('{"epoch":'))
-  return dumps.map(line => parseJson(line) as OSDMapJson)
+  return dumps.map(line => parseJson(line) as OsdMapJson)
 }
 
 /** Reads the osdmaps from a stopped monitor's store, keyed as `full_7` for full maps and `7` for incrementals. */
@@ -121,7 +121,7 @@ async function placedPgs(cluster: Cluster, map: Uint8Array): Promise<Record<stri
 }
 
 /** Asserts that this package's JSON, including key order, and its PG mappings match Ceph's for an osdmap. */
-async function expectPrinted(cluster: Cluster, printed: OSDMapJson, bytes: Uint8Array): Promise<void> {
+async function expectPrinted(cluster: Cluster, printed: OsdMapJson, bytes: Uint8Array): Promise<void> {
   const map = checkRoundTrip(osdMapCodec, bytes)
   const json = stringifyJson(osdMapToJson(map))
   expect(parseJson(json)).to.deep.equal(printed)

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs'
 import { CephFeature, crc32c, encode } from '@cephwire/codec'
-import { fromHex } from '@cephwire/codec/testing'
+import { fromHex } from '@cephwire/codec/internal/testing'
 import { applyIncremental, decodeOsdMap, decodeOsdMapIncremental, osdMapCodec } from '@cephwire/maps'
 import { expect } from 'chai'
 import type { Features } from '@cephwire/codec'
-import type { OSDMap, OSDMapIncremental } from '@cephwire/maps'
+import type { OsdMap, OsdMapIncremental } from '@cephwire/maps'
 
 /** Ceph releases from which the test vectors were captured. */
 export const releases = ['16.2.15', '18.2.7', '20.2.4'] as const
@@ -33,7 +33,7 @@ export function readChain(release: string): Chain {
 }
 
 /** Applies an incremental, and asserts that the CRC of the result equals the monitor's full_crc. */
-export function nextMap(map: OSDMap, inc: OSDMapIncremental): OSDMap {
+export function nextMap(map: OsdMap, inc: OsdMapIncremental): OsdMap {
   const next = applyIncremental(map, inc)
   // Reef's incrementals omit SERVER_REEF from encode_features, although its full maps use the newer client section.
   const isOfReef = inc.encoding?.clientV === 9
@@ -44,7 +44,7 @@ export function nextMap(map: OSDMap, inc: OSDMapIncremental): OSDMap {
 }
 
 /** Returns the recorded osdmap of an epoch, and the incremental to the next epoch. */
-export function chainAt(release: string, epoch: number): { readonly map: OSDMap; readonly inc: OSDMapIncremental } {
+export function chainAt(release: string, epoch: number): { readonly map: OsdMap; readonly inc: OsdMapIncremental } {
   const { base, incs } = readChain(release)
   const decoded = incs.map(bytes => decodeOsdMapIncremental(bytes))
   const map = decoded.slice(0, epoch - 1).reduce((map, inc) => applyIncremental(map, inc), decodeOsdMap(base))

@@ -1,17 +1,19 @@
 import { CEPH_FEATURES_ALL, CephFeature, CodecError, LimitError, decode, encode, stringifyJson } from '@cephwire/codec'
-import { checkRoundTrip, fromHex, parseJson, toHex } from '@cephwire/codec/testing'
-import { PgState, osdStatCodec, pgMapDigestCodec, pgMapDigestToJson, pgStateName } from '@cephwire/maps'
+import { checkRoundTrip, fromHex, parseJson, toHex } from '@cephwire/codec/internal/testing'
+import { PgState, pgStateName } from '@cephwire/maps'
+import { osdStatCodec, pgMapDigestCodec, pgMapDigestToJson } from '@cephwire/maps/internal'
 import { expect } from 'chai'
 import { describeCorpus, erase } from '../support/corpus.js'
 import { LARGE_INPUT_BYTES, expectBoundedDecode, itHandlesCorruption } from '../support/hostile.js'
 import { readText, readVector, releases } from '../support/vectors.js'
-import type { OsdStat, PGMapDigestJson } from '@cephwire/maps'
+import type { OsdStat } from '@cephwire/maps'
+import type { PgMapDigestJson } from '@cephwire/maps/json'
 
 const vectors = releases.map(release => readVector(`pgmap-digest-${release}`))
 const tentacle = decode(pgMapDigestCodec, vectors[2]!)
 
 /** Sorts the lists of a digest's JSON that Ceph prints in hash table order. */
-function sorted(json: PGMapDigestJson): PGMapDigestJson {
+function sorted(json: PgMapDigestJson): PgMapDigestJson {
   const byText = <T>(items: readonly T[]): T[] =>
     [...items].sort((a, b) => (stringifyJson(a) < stringifyJson(b) ? -1 : 1))
   return {
@@ -26,7 +28,7 @@ describe('pgMapDigestCodec', () => {
   for (const [i, release] of releases.entries()) {
     it(`a PGMapDigest from a ${release} manager round-trips and matches "ceph report"`, () => {
       const json = pgMapDigestToJson(checkRoundTrip(pgMapDigestCodec, vectors[i]!))
-      const printed = parseJson(readText(`pgmap-digest-${release}.json`)) as PGMapDigestJson
+      const printed = parseJson(readText(`pgmap-digest-${release}.json`)) as PgMapDigestJson
       expect(stringifyJson(sorted(json))).to.equal(stringifyJson(sorted(printed)))
     })
   }

@@ -1,6 +1,6 @@
 import { CEPH_FEATURES_ALL, CephFeature, CodecError, decode, encode } from '@cephwire/codec'
-import { checkRoundTrip, fromHex, parseJson, toHex } from '@cephwire/codec/testing'
-import { objectStatCollectionCodec, objectStatSumCodec, poolStatCodec, poolStatToJson } from '@cephwire/maps'
+import { checkRoundTrip, fromHex, parseJson, toHex } from '@cephwire/codec/internal/testing'
+import { objectStatCollectionCodec, objectStatSumCodec, poolStatCodec, poolStatToJson } from '@cephwire/maps/internal'
 import { expect } from 'chai'
 import { LARGE_INPUT_BYTES, expectBoundedDecode, itHandlesCorruption } from '../support/hostile.js'
 import { readText, readVector, releases } from '../support/vectors.js'

@@ -1,5 +1,5 @@
 import { stringifyJson } from '@cephwire/codec'
-import { checkRoundTrip } from '@cephwire/codec/testing'
+import { checkRoundTrip } from '@cephwire/codec/internal/testing'
 import {
   healthCheckMapCodec,
   healthCheckMapToJson,
@@ -7,14 +7,15 @@ import {
   healthMutesCodec,
   pgMapDigestCodec,
   pgMapDigestToJson
-} from '@cephwire/maps'
+} from '@cephwire/maps/internal'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
 import { cephJson, lastReports, stored, waitUntil } from '../support/real.js'
 import type { Json } from '@cephwire/codec/struct'
-import type { healthCheckCodec, PGMapDigestJson } from '@cephwire/maps'
+import type { healthCheckCodec } from '@cephwire/maps/internal'
+import type { PgMapDigestJson } from '@cephwire/maps/json'
 
-type Report = PGMapDigestJson & { readonly mgrstat_last_committed?: number }
+type Report = PgMapDigestJson & { readonly mgrstat_last_committed?: number }
 
 interface Health {
   readonly checks: Readonly<Record<string, Json<typeof healthCheckCodec> & { readonly muted: boolean }>>
@@ -22,7 +23,7 @@ interface Health {
 }
 
 /** Returns the given keys of a digest's JSON, sorting the lists that Ceph prints in hash table order. */
-function pick(json: PGMapDigestJson, keys: readonly string[]): Record<string, unknown> {
+function pick(json: PgMapDigestJson, keys: readonly string[]): Record<string, unknown> {
   const unordered = ['pool_stats', 'num_pg_by_state', 'num_pg_by_osd']
   const sort = (items: unknown): unknown => (items as unknown[]).map(item => stringifyJson(item)).sort()
   const pairs = Object.entries(json).filter(([key]) => keys.includes(key))

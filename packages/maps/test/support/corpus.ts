@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { CEPH_FEATURES_ALL, decode, encode } from '@cephwire/codec'
-import { toHex } from '@cephwire/codec/testing'
+import { toHex } from '@cephwire/codec/internal/testing'
 import { describeWithCorpus } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { itHandlesCorruption } from './hostile.js'

@@ -1,11 +1,11 @@
 import { getHeapStatistics } from 'node:v8'
 import { CEPH_FEATURES_ALL, CodecError, decode, encode } from '@cephwire/codec'
-import { acceptedTruncations, createRandom } from '@cephwire/codec/testing'
+import { acceptedTruncations, createRandom } from '@cephwire/codec/internal/testing'
 import { ownTime, slowness } from '@cephwire/tools/own-time'
 import { IS_FULL_SIZE, SEED, sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import type { Codec } from '@cephwire/codec'
-import type { Random } from '@cephwire/codec/testing'
+import type { Random } from '@cephwire/codec/internal/testing'
 
 /** Number of random mutations per type. */
 const MUTATIONS = sized(150, 10_000)

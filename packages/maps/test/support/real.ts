@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { Reader } from '@cephwire/codec'
-import { parseJson } from '@cephwire/codec/testing'
+import { parseJson } from '@cephwire/codec/internal/testing'
 import type { Cluster } from '@cephwire/tools/ceph'
 
 const runFile = promisify(execFile)

@@ -21,7 +21,7 @@ import {
 import { message } from '../message.js'
 import { fileLayoutCodec, INLINE_NONE, quotaInfoCodec } from './inode.js'
 import type { FieldsValue, Value } from '@cephwire/codec/struct'
-import type { Message, MessageCodec } from '../message.js'
+import type { MessageValue, MessageCodec } from '../message.js'
 
 /** Cap bits (`CEPH_CAP_*`). Ceph prints them as `pAsxLsxXsxFsxcrwbal`. */
 export const Cap = {
@@ -188,7 +188,7 @@ export const clientCapRelease = message(
   { caps: list(capItem, { max: 1_048_576, noun: 'caps' }), osdEpochBarrier: since(2, u32) },
   { head: 2 }
 )
-export type MClientCapRelease = Message<typeof clientCapRelease>
+export type MClientCapRelease = MessageValue<typeof clientCapRelease>
 
 /** Actions of MClientLease (`CEPH_MDS_LEASE_*`). */
 export const LeaseAction = { Revoke: 1, Release: 2, Renew: 3, RevokeAck: 4 } as const
@@ -205,7 +205,7 @@ export const clientLease = message('MClientLease', {
   durationMs: u32,
   dname: byteString
 })
-export type MClientLease = Message<typeof clientLease>
+export type MClientLease = MessageValue<typeof clientLease>
 
 /** MClientQuota: reports the quota and the recursive statistics of a directory. */
 export const clientQuota = message('MClientQuota', {
@@ -216,4 +216,4 @@ export const clientQuota = message('MClientQuota', {
   rsubdirs: s64,
   quota: quotaInfoCodec
 })
-export type MClientQuota = Message<typeof clientQuota>
+export type MClientQuota = MessageValue<typeof clientQuota>

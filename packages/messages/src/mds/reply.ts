@@ -10,7 +10,7 @@ import { checkCount, readItems } from '../wire-types.js'
 import { inodeStatCodec } from './inode.js'
 import type { Codec } from '@cephwire/codec'
 import type { Value } from '@cephwire/codec/struct'
-import type { Message } from '../message.js'
+import type { MessageValue } from '../message.js'
 import type { InodeStat } from './inode.js'
 
 /** MClientReply: the reply to MClientRequest. A change may get two: an unsafe one with the trace, then a safe one. */
@@ -30,7 +30,7 @@ export const clientReply = message('MClientReply', {
   /** Snap realms of the inode: a `snapTraceCodec`. */
   snapTrace: blob
 })
-export type MClientReply = Message<typeof clientReply>
+export type MClientReply = MessageValue<typeof clientReply>
 
 /** `DirStat`: the fragment of a directory, and the ranks that have it. */
 const dirStat = versioned(

@@ -24,7 +24,7 @@ import { message } from '../message.js'
 import { cUnion } from '../wire-types.js'
 import type { Reader } from '@cephwire/codec'
 import type { Value } from '@cephwire/codec/struct'
-import type { Message, MessageCodec } from '../message.js'
+import type { MessageValue, MessageCodec } from '../message.js'
 
 /** Operations of MClientRequest (`CEPH_MDS_OP_*`). */
 export const MdsOp = {
@@ -238,4 +238,4 @@ export const clientRequestForward = message('MClientRequestForward', {
   numFwd: s32,
   clientMustResend: bool
 })
-export type MClientRequestForward = Message<typeof clientRequestForward>
+export type MClientRequestForward = MessageValue<typeof clientRequestForward>

@@ -5,7 +5,7 @@ import { utimeCodec } from '@cephwire/codec'
 import { blob, bool, byteString, list, map, record, since, u32, u64, unused, versioned } from '@cephwire/codec/struct'
 import { message } from '../message.js'
 import type { Value, WireType } from '@cephwire/codec/struct'
-import type { Message } from '../message.js'
+import type { MessageValue } from '../message.js'
 
 /** Operations of MClientSession (`CEPH_SESSION_*`). A client sends those named `Request…`, and `FlushmsgAck`. */
 export const SessionOp = {
@@ -87,7 +87,7 @@ export const clientSession = message(
   },
   { head: 3 }
 )
-export type MClientSession = Message<typeof clientSession>
+export type MClientSession = MessageValue<typeof clientSession>
 
 /**
  * MClientReconnect: resumes a session with an MDS that has taken over a rank. The front is empty; the data section is a

@@ -1,9 +1,9 @@
-import { auth, authReply } from '@cephwire/messages'
+import { MAuth, MAuthReply } from '@cephwire/messages'
 import { PAXOS_HEX, sample } from '../support/sample.js'
 
 export const authSamples = [
   sample(
-    auth,
+    MAuth,
     { version: 5n, protocol: 2, authPayload: Uint8Array.of(0xab), monmapEpoch: 3 },
     `${PAXOS_HEX}
      02000000                        # protocol
@@ -11,7 +11,7 @@ export const authSamples = [
      03000000                        # monmap_epoch`
   ),
   sample(
-    authReply,
+    MAuthReply,
     { protocol: 2, result: -13, globalId: 4117n, resultBl: Uint8Array.of(0xcd), resultMsg: 'no' },
     `02000000                        # protocol
      f3ffffff                        # result

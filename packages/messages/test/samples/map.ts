@@ -1,11 +1,11 @@
-import { fsMap, fsMapUser, mdsMap, mgrDigest, mgrMap, osdMap, serviceMap } from '@cephwire/messages'
+import { MFSMap, MFSMapUser, MMDSMap, MMgrDigest, MMgrMap, MOSDMap, MServiceMap } from '@cephwire/messages'
 import { FSID, FSID_HEX, sample } from '../support/sample.js'
 
 const opaque = Uint8Array.of(9, 8)
 
 export const mapSamples = [
   sample(
-    osdMap,
+    MOSDMap,
     {
       fsid: FSID,
       incrementalMaps: new Map([[3, opaque]]),
@@ -25,17 +25,17 @@ export const mapSamples = [
      01000000 03000000               # cluster_osdmap_trim_lower_bound, newest_map
      00000000                        # gap_removed_snaps`
   ),
-  sample(fsMap, { epoch: 4, fsmap: opaque }, '04000000 0908'),
-  sample(fsMapUser, { epoch: 4, fsmap: opaque }, '04000000 0908'),
+  sample(MFSMap, { epoch: 4, fsmap: opaque }, '04000000 0908'),
+  sample(MFSMapUser, { epoch: 4, fsmap: opaque }, '04000000 0908'),
   sample(
-    mdsMap,
+    MMDSMap,
     { fsid: FSID, epoch: 4, encoded: opaque, mapFsName: '' },
     `${FSID_HEX}
      04000000                        # epoch
      02000000 0908                   # encoded
      00000000                        # map_fs_name`
   ),
-  sample(mgrMap, { map: opaque }, '0908'),
-  sample(mgrDigest, { monStatusJson: opaque, healthJson: Uint8Array.of(7) }, '02000000 0908 01000000 07'),
-  sample(serviceMap, { serviceMap: opaque }, '0908')
+  sample(MMgrMap, { map: opaque }, '0908'),
+  sample(MMgrDigest, { monStatusJson: opaque, healthJson: Uint8Array.of(7) }, '02000000 0908 01000000 07'),
+  sample(MServiceMap, { serviceMap: opaque }, '0908')
 ]

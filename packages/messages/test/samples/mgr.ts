@@ -1,9 +1,9 @@
-import { mgrClose, mgrConfigure, mgrOpen, mgrReport } from '@cephwire/messages'
+import { MMgrClose, MMgrConfigure, MMgrOpen, MMgrReport } from '@cephwire/messages'
 import { sample } from '../support/sample.js'
 
 export const mgrSamples = [
   sample(
-    mgrOpen,
+    MMgrOpen,
     {
       daemonName: 'a',
       serviceName: 'gw',
@@ -18,9 +18,9 @@ export const mgrSamples = [
      00000000                        # daemon_status
      01000000 09 00000000            # config_bl, config_defaults_bl`
   ),
-  sample(mgrConfigure, { statsPeriod: 5, statsThreshold: 8 }, '05000000 08000000'),
+  sample(MMgrConfigure, { statsPeriod: 5, statsThreshold: 8 }, '05000000 08000000'),
   sample(
-    mgrReport,
+    MMgrReport,
     {
       daemonName: 'a',
       declareTypes: [{ path: 'p', description: 'd', nick: '', type: 10, priority: 5, unit: 1 }],
@@ -42,5 +42,5 @@ export const mgrSamples = [
      00 0200000000000000
      00000000                        # config_bl`
   ),
-  sample(mgrClose, { daemonName: 'a', serviceName: 'gw' }, '01000000 61 02000000 6777')
+  sample(MMgrClose, { daemonName: 'a', serviceName: 'gw' }, '01000000 61 02000000 6777')
 ]

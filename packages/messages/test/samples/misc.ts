@@ -1,42 +1,42 @@
 import {
   ClogType,
-  command,
-  commandReply,
-  config,
-  getConfig,
-  getPoolStats,
-  getPoolStatsReply,
-  kvData,
-  log,
-  logAck,
-  mgrCommand,
-  mgrCommandReply,
-  ping,
-  poolOp,
-  PoolOpCode,
-  poolOpReply,
-  statfs,
-  statfsReply
+  MCommand,
+  MCommandReply,
+  MConfig,
+  MGetConfig,
+  MGetPoolStats,
+  MGetPoolStatsReply,
+  MKVData,
+  MLog,
+  MLogAck,
+  MMgrCommand,
+  MMgrCommandReply,
+  MPing,
+  MPoolOp,
+  MPoolOpReply,
+  MStatfs,
+  MStatfsReply,
+  PoolOpCode
 } from '@cephwire/messages'
 import { FSID, FSID_HEX, PAXOS_HEX, sample } from '../support/sample.js'
 
 export const miscSamples = [
-  sample(ping, { text: 'ok' }, '02000000 6f6b'),
+  sample(MPing, { text: 'ok' }, '02000000 6f6b'),
   sample(
-    config,
+    MConfig,
     { config: new Map([['a', '1']]) },
     `01000000                        # config: one
      01000000 61 01000000 31`
   ),
   sample(
-    getConfig,
+    MGetConfig,
     { name: { type: 8, id: 'x' }, host: 'h', deviceClass: 'ssd' },
     `08000000 01000000 78            # name
      01000000 68                     # host
      03000000 737364                 # device_class`
   ),
   sample(
-    log,
+    MLog,
     {
       version: 5n,
       fsid: FSID,
@@ -67,14 +67,14 @@ export const miscSamples = [
      05000000 6175646974             #   channel`
   ),
   sample(
-    logAck,
+    MLogAck,
     { fsid: FSID, last: 3n, channel: 'c' },
     `${FSID_HEX}
      0300000000000000                # last
      01000000 63                     # channel`
   ),
   sample(
-    kvData,
+    MKVData,
     {
       version: 3n,
       prefix: 'p/',
@@ -92,28 +92,28 @@ export const miscSamples = [
      03000000 702f62 00`
   ),
   sample(
-    statfs,
+    MStatfs,
     { version: 5n, fsid: FSID, dataPool: -1n },
     `${PAXOS_HEX}
      ${FSID_HEX}
      01 ffffffffffffffff             # data_pool`
   ),
   sample(
-    statfsReply,
+    MStatfsReply,
     { fsid: FSID, version: 5n, kb: 4n, kbUsed: 1n, kbAvail: 3n, numObjects: 2n },
     `${FSID_HEX}
      0500000000000000                # version
      0400000000000000 0100000000000000 0300000000000000 0200000000000000`
   ),
   sample(
-    getPoolStats,
+    MGetPoolStats,
     { version: 5n, fsid: FSID, pools: ['p'] },
     `${PAXOS_HEX}
      ${FSID_HEX}
      01000000 01000000 70            # pools`
   ),
   sample(
-    getPoolStatsReply,
+    MGetPoolStatsReply,
     { version: 5n, fsid: FSID, poolStats: new Map([['p', Uint8Array.of(7, 5, 1, 0, 0, 0, 0xff)]]), perPool: true },
     `${PAXOS_HEX}
      ${FSID_HEX}
@@ -122,7 +122,7 @@ export const miscSamples = [
      01                              # per_pool`
   ),
   sample(
-    poolOp,
+    MPoolOp,
     { version: 5n, fsid: FSID, pool: 1, op: PoolOpCode.CreateSnap, snapid: 2n, name: 's', crushRule: -1 },
     `${PAXOS_HEX}
      ${FSID_HEX}
@@ -133,7 +133,7 @@ export const miscSamples = [
      00 ffff                         # pad, crush_rule`
   ),
   sample(
-    poolOpReply,
+    MPoolOpReply,
     { version: 5n, fsid: FSID, replyCode: -17, epoch: 4, responseData: Uint8Array.of(1) },
     `${PAXOS_HEX}
      ${FSID_HEX}
@@ -141,17 +141,17 @@ export const miscSamples = [
      01 01000000 01                  # response_data`
   ),
   sample(
-    command,
+    MCommand,
     { fsid: FSID, cmd: ['{}', ''] },
     `${FSID_HEX}
      02000000 02000000 7b7d 00000000 # cmd`
   ),
-  sample(commandReply, { r: 1, rs: 'x' }, '01000000 01000000 78'),
+  sample(MCommandReply, { r: 1, rs: 'x' }, '01000000 01000000 78'),
   sample(
-    mgrCommand,
+    MMgrCommand,
     { fsid: FSID, cmd: ['{}', ''] },
     `${FSID_HEX}
      02000000 02000000 7b7d 00000000 # cmd`
   ),
-  sample(mgrCommandReply, { r: -22, rs: 'x' }, 'eaffffff 01000000 78')
+  sample(MMgrCommandReply, { r: -22, rs: 'x' }, 'eaffffff 01000000 78')
 ]

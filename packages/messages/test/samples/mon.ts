@@ -1,21 +1,21 @@
 import {
-  monCommand,
-  monCommandAck,
-  monGetMap,
-  monGetOSDMap,
-  monGetVersion,
-  monGetVersionReply,
-  monMap,
-  monSubscribe,
-  monSubscribeAck
+  MMonCommand,
+  MMonCommandAck,
+  MMonGetMap,
+  MMonGetOSDMap,
+  MMonGetVersion,
+  MMonGetVersionReply,
+  MMonMap,
+  MMonSubscribe,
+  MMonSubscribeAck
 } from '@cephwire/messages'
 import { FSID, FSID_HEX, PAXOS_HEX, sample } from '../support/sample.js'
 
 export const monSamples = [
-  sample(monGetMap, {}, ''),
-  sample(monMap, { monmapBl: Uint8Array.of(1, 2, 3) }, '03000000 010203'),
+  sample(MMonGetMap, {}, ''),
+  sample(MMonMap, { monmapBl: Uint8Array.of(1, 2, 3) }, '03000000 010203'),
   sample(
-    monSubscribe,
+    MMonSubscribe,
     {
       what: new Map([
         ['config', { start: 0n, flags: 0 }],
@@ -31,20 +31,20 @@ export const monSamples = [
      04000000 6e6f6465               # hostname`
   ),
   sample(
-    monSubscribeAck,
+    MMonSubscribeAck,
     { interval: 86400, fsid: FSID },
     `80510100                        # interval
      ${FSID_HEX}`
   ),
   sample(
-    monCommand,
+    MMonCommand,
     { version: 5n, fsid: FSID, cmd: ['{}'] },
     `${PAXOS_HEX}
      ${FSID_HEX}
      01000000 02000000 7b7d          # cmd`
   ),
   sample(
-    monCommandAck,
+    MMonCommandAck,
     { version: 5n, r: -22, rs: 'no', cmd: ['{}'] },
     `${PAXOS_HEX}
      eaffffff                        # r
@@ -52,20 +52,20 @@ export const monSamples = [
      01000000 02000000 7b7d          # cmd`
   ),
   sample(
-    monGetVersion,
+    MMonGetVersion,
     { handle: 7n, what: 'osdmap' },
     `0700000000000000                # handle
      06000000 6f73646d6170           # what`
   ),
   sample(
-    monGetVersionReply,
+    MMonGetVersionReply,
     { handle: 7n, version: 0xffff_ffff_ffff_ffffn, oldestVersion: 1n },
     `0700000000000000                # handle
      ffffffffffffffff                # version
      0100000000000000                # oldest_version`
   ),
   sample(
-    monGetOSDMap,
+    MMonGetOSDMap,
     { version: 5n, fullFirst: 1, fullLast: 2, incFirst: 3, incLast: 4 },
     `${PAXOS_HEX}
      01000000 02000000               # full_first, full_last

@@ -1,5 +1,5 @@
-import { osdBackoff, osdOp, osdOpReply, watchNotify } from '@cephwire/messages'
-import { OsdOpCode } from '@cephwire/messages/osd-ops'
+import { MOSDBackoff, MOSDOp, MOSDOpReply, MWatchNotify } from '@cephwire/messages'
+import { OsdOpCode } from '@cephwire/messages/internal/osd-ops'
 import { sample } from '../support/sample.js'
 
 const pgid = { pool: 2n, seed: 5 }
@@ -15,7 +15,7 @@ const HOBJECT = `0403 23000000 00000000 01000000 61 0100000000000000 45230100 00
 
 export const osdSamples = [
   sample(
-    osdOp,
+    MOSDOp,
     {
       pgid: { pgid, shard: -1 },
       hash: 0x12345,
@@ -47,7 +47,7 @@ export const osdSamples = [
      01000000 0900000000000000                        # retry_attempt, features`
   ),
   sample(
-    osdOpReply,
+    MOSDOpReply,
     {
       oid: 'a',
       pgid,
@@ -75,7 +75,7 @@ export const osdSamples = [
      ${'00'.repeat(24)}                               # trace`
   ),
   sample(
-    osdBackoff,
+    MOSDBackoff,
     { pgid: { pgid, shard: -1 }, mapEpoch: 7, op: 1, id: 4n, begin: first, end: first },
     `${SHARDED_PG}
      07000000 01 0400000000000000                     # map_epoch, op, id
@@ -83,7 +83,7 @@ export const osdSamples = [
      ${HOBJECT}`
   ),
   sample(
-    watchNotify,
+    MWatchNotify,
     {
       version: 1,
       opcode: 1,

@@ -8,7 +8,7 @@ import type { EntityAddr, EntityAddrType } from '@cephwire/codec'
 import type { Socket } from 'node:net'
 import type { Connection } from '../connection.js'
 import type { Transport } from '../transport.js'
-import type { AcceptHandshakeInit, AcceptInit } from './init.js'
+import type { AcceptHandshakeInit, AcceptInit, InternalAcceptInit } from './init.js'
 
 const PROTOCOLS: readonly unknown[] = ['msgr2', 'msgr1']
 
@@ -39,7 +39,8 @@ export async function accept(transport: Transport, init: AcceptInit): Promise<Co
       open: () => Promise.resolve(transport),
       async handshake(stream) {
         const wire = await (msgr2 ? acceptV2(new FrameStream(stream), complete) : acceptV1(stream, complete))
-        return init.wrapWire?.(wire) ?? wire
+        const { wrapWire }: InternalAcceptInit = init
+        return wrapWire?.(wire) ?? wire
       }
     })
   } catch (error) {
@@ -51,7 +52,7 @@ export async function accept(transport: Transport, init: AcceptInit): Promise<Co
 /** Prefix of an IPv4-mapped IPv6 address, as reported by a dual-stack socket. */
 const IPV4_MAPPED_PREFIX = /^::ffff:(?=\d+\.)/i
 
-type RemoteEnd = { readonly [K in 'remoteAddress' | 'remotePort']: Socket[K] | undefined }
+export type RemoteEnd = { readonly [K in 'remoteAddress' | 'remotePort']: Socket[K] | undefined }
 
 /** Returns the remote address of an accepted socket, for use as `Transport.remote`. */
 export function remoteAddr(socket: RemoteEnd, type: EntityAddrType): EntityAddr {

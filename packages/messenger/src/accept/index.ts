@@ -14,12 +14,11 @@
 
   `connection.peer` holds the client's CLIENT_IDENT: entity name with global_id, addresses and features.
 
-  Fault injection is left to the caller. A custom Transport can drop, truncate or delay bytes. `wrapWire` intercepts messages
-  and their encoded buffers after the handshake, so it can drop or corrupt a message, skip a sequence number, or ignore a
-  KEEPALIVE2. The diagnostics channels `ceph:msgr:frame:in` and `…:out` report each frame with the peer's address.
+  Fault injection is left to the caller. A custom Transport can drop, truncate or delay bytes.
+  The diagnostics channels `ceph:msgr:frame:in` and `…:out` report each frame with the peer's address.
 */
 export { accept, remoteAddr } from './accept.js'
 export type { AcceptInit } from './init.js'
 export type { AuthBegin, AuthStep, ServerAuthenticator } from '../authenticator.js'
-export type { Established, Wire, WireEvent } from '../wire.js'
 export type { Revision } from '../frames/frame.js'
+export type { RemoteEnd } from './accept.js'

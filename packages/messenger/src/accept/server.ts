@@ -10,7 +10,8 @@
     client: CLIENT_IDENT                              IDENT_MISSING_FEATURES; the client may retry
                                                       SERVER_IDENT
 */
-import { BLANK_ADDR, formatEntityAddr, formatEntityAddrvec, sameEntityAddr } from '@cephwire/codec'
+import { formatEntityAddr, formatEntityAddrvec, sameEntityAddr } from '@cephwire/codec'
+import { BLANK_ADDR } from '@cephwire/codec/internal'
 import { CONNECT_LOSSY, ConMode, Tag } from '../constants.js'
 import {
   AuthRefusedError,

@@ -1,4 +1,4 @@
-import { isError } from '@cephwire/codec'
+import { isError } from '@cephwire/codec/internal'
 import { abortable } from '@cephwire/internal'
 import { ConnectionFaultError } from '../errors.js'
 import { socketTransport } from './duplex.js'

@@ -1,7 +1,7 @@
 /*
   The msgr2 banner                           doc/dev/msgr2.rst, src/msg/async/ProtocolV2.cc
 */
-import { concatBytes } from '@cephwire/codec'
+import { concatBytes } from '@cephwire/codec/internal'
 import { packed } from '@cephwire/codec/packed'
 import { Msgr2Feature } from '../constants.js'
 import { BannerError, FeatureMismatchError, FrameTooLargeError } from '../errors.js'

@@ -2,4 +2,4 @@
 /** Decodes recorded connections, such as packet captures. A separate entry point, because it uses `new Function`. */
 export { RecordedSession } from './recorded-session.js'
 export type { RecordedSessionInit } from './recorded-session.js'
-export type { RecordedEvent, RecordedFrame, RecordedGap } from './parser.js'
+export type { RecordedEvent, RecordedFrame, RecordedGap, SideEvent } from './parser.js'

@@ -78,7 +78,7 @@ export class RecordedSession {
   }
 
   /** The detected protocol, or undefined until the first banner or frame. */
-  get protocol(): FrameMatch['protocol'] | undefined {
+  get protocol(): 'msgr1' | 'msgr2' | undefined {
     return this.#protocol
   }
 

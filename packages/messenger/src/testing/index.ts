@@ -1,6 +1,6 @@
 /// <reference types="node" preserve="true" />
-export { createFakeClock, createVirtualClock } from '@cephwire/internal/testing'
-export type { FakeClock, VirtualClock } from '@cephwire/internal/testing'
+export { createFakeClock, createVirtualClock } from './clocks.js'
+export type { FakeClock, VirtualClock } from './clocks.js'
 export { createMemoryNetwork } from './memory-network.js'
 export type { MemoryNetwork, MemoryNetworkInit, MemoryPort, NetworkEvent } from './memory-network.js'
 export type { MemoryLink } from './memory-connection.js'

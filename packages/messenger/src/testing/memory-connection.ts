@@ -1,7 +1,7 @@
-import { BLANK_ADDR } from '@cephwire/codec'
+import { BLANK_ADDR } from '@cephwire/codec/internal'
 import { Queue } from '@cephwire/internal'
 import type { EntityAddr } from '@cephwire/codec'
-import type { Clock } from '@cephwire/internal'
+import type { Clock } from '../clock.js'
 import type { Transport } from '../transport.js'
 
 /** Returns two connected in-memory transports. Each write on one end arrives as one chunk on the other end. */

@@ -1,6 +1,6 @@
 import { abortable } from '@cephwire/internal'
 import { MemoryConnection } from './memory-connection.js'
-import type { Clock } from '@cephwire/internal'
+import type { Clock } from '../clock.js'
 import type { Transport, TransportDial } from '../transport.js'
 import type { MemoryLink } from './memory-connection.js'
 

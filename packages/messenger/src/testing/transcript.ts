@@ -8,7 +8,7 @@
       hex digits               any number of lines
 */
 import { CodecError } from '@cephwire/codec'
-import { fromHex, toHex } from '@cephwire/codec/testing'
+import { fromHex, toHex } from '@cephwire/codec/internal/testing'
 
 /** The wire bytes of one frame or banner. Entries are ordered by the time at which they were complete. */
 export interface TranscriptEntry {

@@ -27,6 +27,7 @@ import {
 } from '../../src/frames/control.js'
 import { accept } from '@cephwire/messenger/accept'
 import { createFakeClock, transportPair } from '@cephwire/messenger/testing'
+import type { InternalAcceptInit } from '@cephwire/messenger/internal'
 import type { Connection } from '@cephwire/messenger'
 import type { AcceptInit, ServerAuthenticator } from '@cephwire/messenger/accept'
 import { failure } from '../support/attack.js'
@@ -135,9 +136,10 @@ describe('accept() on msgr2', () => {
   })
 
   it('accept() sends messages through the Wire that wrapWire returns', async () => {
-    const { client, server } = await connectedPair(ConMode.Crc, {
+    const init: Partial<InternalAcceptInit> = {
       wrapWire: wire => ({ ...wire, message: (message, seq, ackSeq) => wire.message(message, seq + 10n, ackSeq) })
-    })
+    }
+    const { client, server } = await connectedPair(ConMode.Crc, init)
     server.send({ type: 4, front: ascii('a') })
     expect((await client[Symbol.asyncIterator]().next()).value).to.include({ seq: 11n })
     await client.close()

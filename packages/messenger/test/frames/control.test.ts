@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { CEPH_FEATURES_ALL, decode, encode, parseEntityAddr } from '@cephwire/codec'
-import { acceptedTruncations, checkRoundTrip, createRandom, fromHex } from '@cephwire/codec/testing'
+import { acceptedTruncations, checkRoundTrip, createRandom, fromHex } from '@cephwire/codec/internal/testing'
 import {
   authBadMethodCodec,
   authDoneCodec,

@@ -1,6 +1,6 @@
 import { createCipheriv } from 'node:crypto'
 import { expect } from 'chai'
-import { createRandom, fromHex, toHex } from '@cephwire/codec/testing'
+import { createRandom, fromHex, toHex } from '@cephwire/codec/internal/testing'
 import { FrameIntegrityError, Tag } from '@cephwire/messenger'
 import { crcSeal, describeFrame, secureOpen, secureSeal } from '@cephwire/messenger/frames'
 import { NonceExhaustedError } from '../../src/onwire/secure.js'

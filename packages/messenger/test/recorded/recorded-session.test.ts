@@ -1,4 +1,4 @@
-import { createRandom } from '@cephwire/codec/testing'
+import { createRandom } from '@cephwire/codec/internal/testing'
 import { crcSeal, encodeBanner, encodeMessageV2 } from '@cephwire/messenger/frames'
 import { RecordedSession } from '@cephwire/messenger/recorded'
 import { Tag } from '@cephwire/messenger'

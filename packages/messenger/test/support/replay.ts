@@ -1,6 +1,6 @@
 import { readFileSync, readdirSync } from 'node:fs'
 import { decode, parseEntityAddr } from '@cephwire/codec'
-import { fromHex, toHex } from '@cephwire/codec/testing'
+import { fromHex, toHex } from '@cephwire/codec/internal/testing'
 import { ConMode, connect } from '@cephwire/messenger'
 import { authDoneCodec, authRequestCodec, decodeMessageV2, secureOpen } from '@cephwire/messenger/frames'
 import { authMoreCodec } from '../../src/frames/control.js'

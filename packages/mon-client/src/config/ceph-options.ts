@@ -62,7 +62,7 @@ export class CephOptions {
     return this.#values.parsed(name, 'a time such as 30 or 5m', parseDuration)?.value
   }
 
-  /** Returns the error for an option whose value the caller cannot follow. It names the option and its source. */
+  /** @internal Returns the error for an option whose value the caller cannot follow. It names the option and its source. */
   refusal(name: string, advice: string): Error {
     const [value, source] = [this.get(name) ?? '', this.sourceOf(name)]
     return settingError(source, name, `${name} = ${JSON.stringify(value)} is not supported: ${advice} (${source})`)

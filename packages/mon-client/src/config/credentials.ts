@@ -4,7 +4,7 @@ import { isInaccessible, isMissing, readSmallFile } from './files.js'
 import { readInlineKey } from './key-source.js'
 import { rejectMisplacedKey } from './values.js'
 import type { AuthEntity, CryptoKey } from '@cephwire/auth'
-import type { AuthMethod, ResolvedConfig } from './resolve-config.js'
+import type { AuthMethodName, ResolvedConfig } from './resolve-config.js'
 
 const MAX_KEYRING_BYTES = 1024 * 1024
 const MAX_KEYFILE_BYTES = 64 * 1024
@@ -15,7 +15,7 @@ export interface Credentials {
   /** The cephx secret key. Undefined if `none` is the only authentication method. */
   readonly key: CryptoKey | undefined
   /** Authentication methods in order of preference. Includes `cephx` only if there is a key. */
-  readonly methods: readonly AuthMethod[]
+  readonly methods: readonly AuthMethodName[]
   /**
    * Reloads the key after the monitors have rejected it.
    *
@@ -52,7 +52,7 @@ export class RenewedCredentials implements Credentials {
     return this.#credentials.key
   }
 
-  get methods(): readonly AuthMethod[] {
+  get methods(): readonly AuthMethodName[] {
     return this.#credentials.methods
   }
 

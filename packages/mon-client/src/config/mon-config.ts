@@ -11,7 +11,7 @@ const runtimeSettings = [
   'commandTimeout',
   'clientMsMode',
   'targetRank',
-  'replicaReadPolicy',
+  'readPolicy',
   'crushLocation'
 ] as const satisfies readonly (keyof MonClientSettings)[]
 const runtimeGroups = ['hunting', 'keepalive', 'integrity'] as const satisfies readonly (keyof MonClientSettings)[]

@@ -6,7 +6,7 @@
              | addr | name [ ":" port ]
     addr     = [ "v1:" | "v2:" | "any:" ] IP [ ":" port ] [ "/" nonce ]       IPv6 in brackets when a port follows
 */
-import { canonicalHost, isIPv4, isIPv6 } from '@cephwire/codec'
+import { canonicalHost, isIPv4, isIPv6 } from '@cephwire/codec/internal'
 import { ConfigError, DnsError } from '../errors.js'
 import { MON_PORT_LEGACY, MON_PORT_MSGR2, NamedMonitors, nonameAt, resolveNames, systemLookup } from './monitors.js'
 import type { EntityAddr, EntityAddrType, EntityAddrvec } from '@cephwire/codec'

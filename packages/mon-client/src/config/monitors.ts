@@ -1,5 +1,6 @@
 import { forEachConcurrent, raceSignal } from '@cephwire/internal'
-import { formatEntityAddr, isError } from '@cephwire/codec'
+import { formatEntityAddr } from '@cephwire/codec'
+import { isError } from '@cephwire/codec/internal'
 import { DnsError } from '../errors.js'
 import type { EntityAddr, EntityAddrvec } from '@cephwire/codec'
 

@@ -1,5 +1,5 @@
 import { hostname } from 'node:os'
-import { NIL_UUID, redactKeys } from '@cephwire/codec'
+import { NIL_UUID, redactKeys } from '@cephwire/codec/internal'
 import { copyData, copyOptions, homeDirectory, programDataDirectory } from '@cephwire/internal'
 import { settingError } from '../errors.js'
 import { defaultMonClientOptions, failOption, parseConfigEntity, verifyOptions } from '../options.js'
@@ -24,7 +24,7 @@ import type { MonitorSource } from './resolve-monitors.js'
 import type { MonClientSettings } from './settings.js'
 import type { Variables } from './values.js'
 
-export type AuthMethod = 'cephx' | 'none'
+export type AuthMethodName = ResolvedConfig['authMethods'][number]
 
 /** Effective client configuration, merged from the options, the environment, ceph.conf and the defaults. */
 export interface ResolvedConfig extends MonClientSettings {
@@ -42,7 +42,7 @@ export interface ResolvedConfig extends MonClientSettings {
   /** Expected cluster fsid. Undefined accepts any cluster. */
   readonly fsid: string | undefined
   /** Authentication methods in order of preference (`auth_client_required`). */
-  readonly authMethods: readonly AuthMethod[]
+  readonly authMethods: readonly ('cephx' | 'none')[]
   /** Whether options from the monitors' configuration database are applied. False with `no_mon_config`. */
   readonly monConfig: boolean
   /**
@@ -290,14 +290,14 @@ function resolveAuthMethods(
   values: ConfigValues,
   monitors: WithPrecedence<unknown>,
   key: WithPrecedence<unknown>
-): Sourced<readonly AuthMethod[]> {
+): Sourced<readonly AuthMethodName[]> {
   const { option = 'auth_client_required', precedence = 0 } =
     values.highestPrecedence('auth_supported', 'auth_client_required') ?? {}
-  const known = (text: string): readonly AuthMethod[] | undefined => {
+  const known = (text: string): readonly AuthMethodName[] | undefined => {
     const methods = splitList(text).filter(method => method === 'cephx' || method === 'none')
     return methods.length === 0 ? undefined : [...new Set(methods)]
   }
-  const methods = values.parsed<readonly AuthMethod[]>(option, 'cephx, none or both', known, { strict: true })
+  const methods = values.parsed<readonly AuthMethodName[]>(option, 'cephx, none or both', known, { strict: true })
   if (methods === undefined) return { value: ['cephx', 'none'], source: 'default' }
   // Explicit monitors and an explicit key imply cephx, even if ceph.conf belongs to a cluster without authentication.
   const isForOtherCluster =

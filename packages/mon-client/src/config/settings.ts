@@ -6,13 +6,25 @@ import type { HuntingOptions, KeepaliveOptions, MonClientOptions, MsMode } from 
 import type { ModeOption } from './ms-mode.js'
 import type { ConfigValues } from './values.js'
 
+/**
+ * Replica read policy: the primary, the nearest replica by CRUSH location, or round-robin. A read that a replica cannot serve is
+ * sent to the primary.
+ */
+export type ReadPolicy = 'primary' | 'nearest' | 'balanced'
+
+/** Read policies by the values of rados_replica_read_policy. */
+const READ_POLICIES = new Map<string, ReadPolicy>([
+  ['balance', 'balanced'],
+  ['localize', 'nearest']
+])
+
 /** Client settings with all defaults applied. Durations are in milliseconds. */
 export interface MonClientSettings {
   /** Connection mode for monitors and managers. */
   readonly msMode: MsMode
   /** Connection mode for OSDs and MDS daemons. */
   readonly clientMsMode: MsMode
-  /** The option that selected `clientMsMode`. */
+  /** @internal The option that selected `clientMsMode`. */
   readonly clientMsModeOption: ModeOption
   /** Connect timeout in milliseconds (`client_mount_timeout`). 0 disables it. */
   readonly connectTimeout: number
@@ -34,7 +46,7 @@ export interface MonClientSettings {
   /**
    * Replica read policy (`rados_replica_read_policy`): the primary, balanced across replicas, or the nearest replica.
    */
-  readonly replicaReadPolicy: 'default' | 'balance' | 'localize'
+  readonly readPolicy: ReadPolicy
   /** CRUSH location of this client (`crush_location`), as pairs of bucket type and name. */
   readonly crushLocation: readonly (readonly [type: string, name: string])[]
 }
@@ -111,9 +123,9 @@ export function resolveSettings(options: MonClientOptions, values: Pick<ConfigVa
       verifySignatures: check('verifySignatures', 'cephx_sign_messages')
     },
     targetRank: rankOf(number('targetRank', [options.targetRank, -1], 'target_rank', -1)),
-    replicaReadPolicy: pick(
-      'replicaReadPolicy',
-      [undefined, 'default'],
+    readPolicy: pick(
+      'readPolicy',
+      [undefined, 'primary'],
       values.parsed('rados_replica_read_policy', '"default", "balance" or "localize"', parseReadPolicy)
     ),
     crushLocation: pick(
@@ -127,8 +139,7 @@ export function resolveSettings(options: MonClientOptions, values: Pick<ConfigVa
 
 // A client that only uses the monitors needs neither the read policy nor the CRUSH location. As in Ceph, an unrecognized
 // value, such as a policy of a later release, is therefore treated as unset.
-const parseReadPolicy = (text: string): MonClientSettings['replicaReadPolicy'] =>
-  (['balance', 'localize'] as const).find(policy => policy === text) ?? 'default'
+const parseReadPolicy = (text: string): ReadPolicy => READ_POLICIES.get(text) ?? 'primary'
 
 function parseLocation(text: string): MonClientSettings['crushLocation'] {
   const pairs = text.split(/[;, \t]+/).flatMap(item => (item === '' ? [] : [/^([^=]+)=(.+)$/.exec(item)]))

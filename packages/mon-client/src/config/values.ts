@@ -1,4 +1,4 @@
-import { containsKey } from '@cephwire/codec'
+import { containsKey } from '@cephwire/codec/internal'
 import { ConfigError, settingError } from '../errors.js'
 import { normalizeOptionName, sectionsOf } from './ceph-conf.js'
 import { DEFAULT_PREFIX } from './option-names.js'

@@ -6,9 +6,10 @@ import { commonInit, conModesFor, withFreshNonce, withOverrides } from '../sessi
 import { addrFor } from '../session/targets.js'
 import { DaemonMaps } from './maps.js'
 import type { Ticket, TicketStore } from '@cephwire/auth'
-import type { OSDMap } from '@cephwire/maps'
+import type { OsdMap } from '@cephwire/maps'
 import type { Clock, Connection, Keepalive2Options, MessengerLimits, SessionState } from '@cephwire/messenger'
 import type { ResolvedConfig } from '../config/resolve-config.js'
+import type { ModeOption } from '../config/ms-mode.js'
 import type { ClientContext } from '../context.js'
 import type { MsMode } from '../options.js'
 import type { WaitOptions } from '../call-options.js'
@@ -148,7 +149,7 @@ export interface ConnectToOptions extends WaitOptions {
    * The osdmap in which to look up the OSD, for callers that already track it. Default: fetched from the monitors,
    * which requires a quorum.
    */
-  readonly osdmap?: OSDMap | undefined
+  readonly osdmap?: OsdMap | undefined
   /**
    * Whether `MonClient.close()` aborts the connection attempt instead of waiting for it, and, for a client with `ref: false`,
    * whether the process may exit while the connection is open. Default: false.
@@ -173,7 +174,7 @@ export interface DaemonMode {
  * @throws ConfigError if the configuration requires secure mode, which msgr1 does not support
  */
 export function daemonMode(
-  config: Pick<ResolvedConfig, 'msMode' | 'clientMsMode' | 'clientMsModeOption'>,
+  config: Pick<ResolvedConfig, 'msMode' | 'clientMsMode'> & { readonly clientMsModeOption: ModeOption },
   service: ServiceId
 ): DaemonMode {
   const { msMode, clientMsMode, clientMsModeOption } = config

@@ -6,7 +6,7 @@ import { Waiters } from '../abort.js'
 import { MonClientClosedError, MonSessionError, printable, TargetError } from '../errors.js'
 import type { TellProgress } from './progress.js'
 import type { EntityAddrvec } from '@cephwire/codec'
-import type { Filesystem, FSMap, MdsInfo, MgrMap, OSDMap } from '@cephwire/maps'
+import type { Filesystem, FsMap, MdsInfo, MgrMap, OsdMap } from '@cephwire/maps'
 
 /** A manager, OSD or MDS, with its addresses. */
 export interface Daemon {
@@ -21,7 +21,7 @@ export interface Daemon {
  *
  * @throws TargetError with ENOENT if the OSD does not exist, or ENXIO if it is down
  */
-export function osdIn(map: OSDMap, osd: number): Daemon {
+export function osdIn(map: OsdMap, osd: number): Daemon {
   const name = `osd.${osd}`
   const state = map.osdState.at(osd) ?? 0
   if ((state & OsdState.EXISTS) === 0) throw new TargetError('ENOENT', name, `${name} does not exist`)
@@ -35,7 +35,7 @@ export function osdIn(map: OSDMap, osd: number): Daemon {
  * @param pgid PG id, such as `2.1f`
  * @throws TargetError with ENOENT if the pool does not exist, or ENXIO if the PG has no primary
  */
-export function primaryIn(map: OSDMap, pgid: string): Daemon {
+export function primaryIn(map: OsdMap, pgid: string): Daemon {
   const pg = parsePgId(pgid)
   if (!map.pools.has(pg.pool)) throw new TargetError('ENOENT', pgid, `Pool ${pg.pool} does not exist`)
   const { actingPrimary } = osdMapPgToOsds(map, pg)
@@ -58,7 +58,7 @@ export function activeMgrIn(map: MgrMap, name = ''): Daemon | undefined {
 }
 
 /** Yields every MDS in an fsmap: the standbys, then the daemons assigned to a file system. */
-export function* allMds(map: FSMap): Iterable<MdsInfo> {
+export function* allMds(map: FsMap): Iterable<MdsInfo> {
   yield* map.standbyDaemons.values()
   for (const { mdsMap } of map.filesystems.values()) yield* mdsMap.mdsInfo.values()
 }
@@ -70,7 +70,7 @@ export function* allMds(map: FSMap): Iterable<MdsInfo> {
  * @param spec the part of the target after `mds.`
  * @throws TargetError with ENOENT if the MDS does not exist or is laggy, or EAGAIN if the rank is down
  */
-export function mdsIn(map: FSMap, spec: string): Daemon {
+export function mdsIn(map: FsMap, spec: string): Daemon {
   const info = byRole(map, spec) ?? byGidOrName(map, spec)
   if (info === undefined) throw new TargetError('ENOENT', `mds.${spec}`, `mds.${spec} does not exist`)
   if (info.laggySince.sec !== 0 || info.laggySince.nsec !== 0) {
@@ -79,7 +79,7 @@ export function mdsIn(map: FSMap, spec: string): Daemon {
   return { name: printable(`mds.${info.name}`, 128), service: ServiceId.Mds, addrs: info.addrs }
 }
 
-function byRole(map: FSMap, spec: string): MdsInfo | undefined {
+function byRole(map: FsMap, spec: string): MdsInfo | undefined {
   const [, fs, digits] = /^(?:([^:]*):)?(\d{1,9})$/.exec(spec) ?? []
   if (digits === undefined) return undefined
   const mdsMap = (fs === undefined ? map.filesystems.get(map.legacyClientFscid) : filesystemOf(map, fs))?.mdsMap
@@ -92,12 +92,12 @@ function byRole(map: FSMap, spec: string): MdsInfo | undefined {
 }
 
 /** Looks up a file system by fscid or by name. */
-function filesystemOf(map: FSMap, fs: string): Filesystem | undefined {
+function filesystemOf(map: FsMap, fs: string): Filesystem | undefined {
   const byNumber = /^\d{1,9}$/.test(fs) ? map.filesystems.get(Number(fs)) : undefined
   return byNumber ?? [...map.filesystems.values()].find(({ mdsMap }) => mdsMap.fsName === fs)
 }
 
-function byGidOrName(map: FSMap, spec: string): MdsInfo | undefined {
+function byGidOrName(map: FsMap, spec: string): MdsInfo | undefined {
   const gid = /^\d{1,20}$/.test(spec) ? BigInt(spec) : undefined
   for (const info of allMds(map)) if (gid === undefined ? info.name === spec : info.globalId === gid) return info
   return undefined

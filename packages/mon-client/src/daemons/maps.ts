@@ -2,10 +2,10 @@ import { raceSignal } from '@cephwire/internal'
 import { decode } from '@cephwire/codec'
 import { fsMapCodec, mgrMapCodec } from '@cephwire/maps'
 import { LatestBuffer } from '../subscriptions/buffers.js'
-import { OSDMapTracker } from '../subscriptions/decoded-maps.js'
+import { OsdMapTracker } from '../subscriptions/decoded-maps.js'
 import { fsMapFeed, mgrMapFeed, osdMapFeed } from '../subscriptions/maps.js'
 import { nextOf } from '../subscriptions/watcher.js'
-import type { FSMap, MgrMap, OSDMap } from '@cephwire/maps'
+import type { FsMap, MgrMap, OsdMap } from '@cephwire/maps'
 import type { ClientContext } from '../context.js'
 import type { EncodedMap } from '../subscriptions/maps.js'
 import type { Watcher, WatchOptions } from '../subscriptions/watcher.js'
@@ -16,7 +16,7 @@ type MapsContext = Pick<ClientContext, 'subscriptions' | 'newestOsdMapEpoch'>
 export class DaemonMaps {
   readonly #context: MapsContext
   /** The last osdmap fetched. Cached because it can be large and rarely changes. */
-  #osdMap: OSDMap | undefined
+  #osdMap: OsdMap | undefined
   /** Number of cluster resets that had been detected when the cached osdmap arrived. */
   #resets = 0
   readonly #osdMaps = new SharedFetch(signal => this.#nextOsdMap(signal))
@@ -30,19 +30,19 @@ export class DaemonMaps {
    *
    * @throws CodecError, MonClientClosedError or the signal's reason
    */
-  async osdMap(signal: AbortSignal): Promise<OSDMap> {
+  async osdMap(signal: AbortSignal): Promise<OsdMap> {
     const newest = await this.#context.newestOsdMapEpoch(signal)
     // After a cluster reset, the same epoch may denote a different map.
-    const isNewest = newest === BigInt(this.#osdMap?.epoch ?? -1) && this.#resets === this.#context.subscriptions.resets
+    const isNewest = newest === this.#osdMap?.epoch && this.#resets === this.#context.subscriptions.resets
     if (this.#osdMap !== undefined && isNewest) return this.#osdMap
     const joined = this.#osdMaps.inFlight
     const map = await this.#osdMaps.get(signal)
     // A fetch that was already in flight may return an older map.
-    return joined && BigInt(map.epoch) < newest ? this.#osdMaps.get(signal) : map
+    return joined && map.epoch < newest ? this.#osdMaps.get(signal) : map
   }
 
-  async #nextOsdMap(signal: AbortSignal): Promise<OSDMap> {
-    const watcher = this.#context.subscriptions.open('osdmap', osdMapFeed, new OSDMapTracker(), { onetime: true })
+  async #nextOsdMap(signal: AbortSignal): Promise<OsdMap> {
+    const watcher = this.#context.subscriptions.open('osdmap', osdMapFeed, new OsdMapTracker(), { onetime: true })
     const { map } = await nextOf(watcher, signal)
     this.#osdMap = map
     this.#resets = this.#context.subscriptions.resets
@@ -54,7 +54,7 @@ export class DaemonMaps {
    *
    * @throws the errors of osdMap()
    */
-  async fsMap(signal: AbortSignal): Promise<FSMap> {
+  async fsMap(signal: AbortSignal): Promise<FsMap> {
     const buffer = new LatestBuffer((map: EncodedMap) => map)
     const watcher = this.#context.subscriptions.open('fsmap', fsMapFeed, buffer, { onetime: true })
     const { bytes } = await nextOf(watcher, signal)

@@ -1,4 +1,4 @@
-import { commandReply, mgrCommandReply } from '@cephwire/messages'
+import { MCommandReply, MMgrCommandReply } from '@cephwire/messages'
 import { onAbort, setTimer } from '@cephwire/internal'
 import { destroyOnAbort } from '../abort.js'
 import { MonClientClosedError, MonSessionError } from '../errors.js'
@@ -162,7 +162,7 @@ class MgrSession {
     for await (const message of connection) {
       const { type, tid } = message
       // MCommandReply and MMgrCommandReply have the same fields.
-      const reply = type === commandReply.type ? { ...message, type: mgrCommandReply.type } : message
+      const reply = type === MCommandReply.type ? { ...message, type: MMgrCommandReply.type } : message
       this.#requests.handleReply(tid, reply)
     }
     throw new MonSessionError('The manager closed the connection')

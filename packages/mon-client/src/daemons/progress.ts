@@ -1,5 +1,5 @@
-import { isError } from '@cephwire/codec'
-import { isWrongPeer } from '@cephwire/messenger'
+import { isError } from '@cephwire/codec/internal'
+import { isWrongPeer } from '@cephwire/messenger/internal'
 import { isRetryable as isTransient, printable, TargetError } from '../errors.js'
 import type { MonTimeoutInit } from '../errors.js'
 import type { TimeoutCause } from '../requests/timeout-cause.js'

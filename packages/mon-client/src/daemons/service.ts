@@ -1,7 +1,7 @@
 import { arch, cpus, hostname, release, totalmem, version } from 'node:os'
 import { checkOptions, setTimer } from '@cephwire/internal'
 import { Errno } from '@cephwire/codec'
-import { decodeFront, encodeMessage, mgrClose, mgrConfigure, mgrOpen, mgrReport } from '@cephwire/messages'
+import { decodeFront, encodeMessage, MMgrClose, MMgrConfigure, MMgrOpen, MMgrReport } from '@cephwire/messages'
 import { destroyOnAbort, Waiters, withTimeout } from '../abort.js'
 import { checkCall, checkString, waitOptions } from '../call-options.js'
 import { invalidArgument, MonClientClosedError, MonCommandError, printable } from '../errors.js'
@@ -163,7 +163,7 @@ class Registration implements RegisteredService {
 
   async #close(): Promise<void> {
     if (this.#session?.state === 'ready') {
-      this.#session.send(encodeMessage(mgrClose, this.#name))
+      this.#session.send(encodeMessage(MMgrClose, this.#name))
       const confirmation = async (signal: AbortSignal): Promise<void> => {
         while (this.#session !== undefined) await this.#changes.next(signal)
       }
@@ -219,9 +219,9 @@ class Registration implements RegisteredService {
     this.#progress.stage = 'sent'
     try {
       for await (const message of connection) {
-        if (message.type === mgrClose.type) return
-        if (message.type !== mgrConfigure.type) continue
-        const { statsPeriod } = decodeFront(mgrConfigure, message)
+        if (message.type === MMgrClose.type) return
+        if (message.type !== MMgrConfigure.type) continue
+        const { statsPeriod } = decodeFront(MMgrConfigure, message)
         const report = (): void => {
           if (connection.state !== 'ready') return
           connection.send(this.#report())
@@ -241,14 +241,14 @@ class Registration implements RegisteredService {
 
   #open(): OutgoingMessage {
     const serviceDaemon = { daemonMetadata: this.#metadata, daemonStatus: this.#status }
-    return encodeMessage(mgrOpen, { ...this.#name, serviceDaemon, configBl: EMPTY, configDefaultsBl: EMPTY })
+    return encodeMessage(MMgrOpen, { ...this.#name, serviceDaemon, configBl: EMPTY, configDefaultsBl: EMPTY })
   }
 
   /** Encodes an MMgrReport, which acts as a heartbeat and includes the status only if it has changed. */
   #report(): OutgoingMessage {
     const daemonStatus = this.#status === this.#reported ? undefined : this.#status
     this.#reported = this.#status
-    return encodeMessage(mgrReport, {
+    return encodeMessage(MMgrReport, {
       ...this.#name,
       daemonStatus,
       declareTypes: [],

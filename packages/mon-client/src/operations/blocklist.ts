@@ -15,7 +15,15 @@ type BlocklistContext = Pick<
 >
 
 /** Options of `blocklistAdd()`. */
-export interface BlocklistAddOptions extends Pick<BlocklistOptions, 'expire' | 'range'>, WaitOptions {}
+export interface BlocklistAddOptions extends WaitOptions {
+  /** Lifetime of the blocklist entry in seconds. Default: the cluster's mon_osd_blocklist_default_expire, one hour. */
+  readonly expireSeconds?: number
+  /**
+   * Whether the address is a CIDR range such as `10.1.0.0/24`. Requires Quincy or a late Pacific release. Default:
+   * false.
+   */
+  readonly range?: boolean
+}
 
 /** Adds an address to the blocklist, then waits for the latest osdmap, which contains the change. */
 export async function blocklistAdd(
@@ -42,22 +50,15 @@ export async function blocklistAdd(
       if (blacklist === undefined || !isBeforeBlocklist(error)) throw error
       await run(blacklist)
     }
-    await waitForMap(context, 'osdmap', Number(await context.newestOsdMapEpoch(signal)), rest)
+    await waitForMap(context, 'osdmap', await context.newestOsdMapEpoch(signal), rest)
   }
   await calls.withTimeout(name, { signal, timeout }, add, details)
 }
 
 /** Arguments of an `osd blocklist` command. */
-interface BlocklistOptions {
+interface BlocklistOptions extends Pick<BlocklistAddOptions, 'expireSeconds' | 'range'> {
   /** Whether to add the entry or to remove it. Default: `add`. */
   readonly op?: 'add' | 'rm'
-  /** Lifetime of the blocklist entry in seconds. Default: the cluster's mon_osd_blocklist_default_expire, one hour. */
-  readonly expire?: number
-  /**
-   * Whether the address is a CIDR range such as `10.1.0.0/24`. Requires Quincy or a late Pacific release. Default:
-   * false.
-   */
-  readonly range?: boolean
 }
 
 /** The two forms of one blocklist command: `osd blocklist`, and the pre-Pacific `osd blacklist`. */
@@ -78,10 +79,10 @@ const MAX_EXPIRE_SECONDS = 0x7fffffff
  * @throws TypeError for an invalid or ambiguous address
  */
 export function blocklistCommands(addr: string, options: BlocklistOptions = {}): BlocklistCommands {
-  const { op = 'add', expire, range = false } = options
+  const { op = 'add', expireSeconds, range = false } = options
   const clause = {
     addr: range ? formatRange(addr) : formatClientAddr(addr),
-    ...(op === 'add' && expire !== undefined ? { expire: expiry(expire) } : {})
+    ...(op === 'add' && expireSeconds !== undefined ? { expire: expiry(expireSeconds) } : {})
   }
   const prepare = (command: Exclude<MonCommand, string>): PreparedCommand =>
     prepareCommand({ ...command, ...clause }, undefined)
@@ -104,7 +105,7 @@ export function isBeforeBlocklist(error: unknown): boolean {
 
 function expiry(seconds: number): CephFloat {
   if (seconds > 0 && seconds <= MAX_EXPIRE_SECONDS) return new CephFloat(seconds)
-  throw outOfRange('expire', `Option expire: expected more than 0 seconds, at most ${MAX_EXPIRE_SECONDS}`)
+  throw outOfRange('expireSeconds', `Option expireSeconds: expected more than 0 seconds, at most ${MAX_EXPIRE_SECONDS}`)
 }
 
 /** Matches an address up to the slash before its nonce, and captures the port. */

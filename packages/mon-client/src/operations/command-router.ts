@@ -1,4 +1,5 @@
-import { InvalidCommandError, matchBuiltinSignature } from '@cephwire/commands'
+import { InvalidCommandError } from '@cephwire/commands'
+import { matchBuiltinSignature } from '@cephwire/commands/internal'
 import * as argparse from '@cephwire/commands/argparse'
 import { Waiters } from '../abort.js'
 import { deferred } from '../deferred.js'

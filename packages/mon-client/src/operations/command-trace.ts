@@ -1,5 +1,5 @@
-import { redactKeys } from '@cephwire/codec'
-import { commandPrefix } from '@cephwire/commands'
+import { redactKeys } from '@cephwire/codec/internal'
+import { commandPrefix } from '@cephwire/commands/internal'
 import { createTracer } from '@cephwire/internal'
 import { isCommandLine } from './command.js'
 import type { CommandOptions, CommandReply } from './command.js'

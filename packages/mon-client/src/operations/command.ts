@@ -1,7 +1,8 @@
-import { copyBytes, redactKeys, toBytes } from '@cephwire/codec'
-import { CephFloat, commandPrefix, isReadOnly } from '@cephwire/commands'
+import { copyBytes, redactKeys, toBytes } from '@cephwire/codec/internal'
+import { CephFloat } from '@cephwire/commands'
+import { commandPrefix, isReadOnly } from '@cephwire/commands/internal'
 import { copyOptions, toBuffer } from '@cephwire/internal'
-import { command as tellMessage, decodeFront, encodeMessage, monCommand, monCommandAck } from '@cephwire/messages'
+import { decodeFront, encodeMessage, MCommand, MMonCommand, MMonCommandAck } from '@cephwire/messages'
 import { CommandOutputError, invalidArgument, MonCommandError, outOfRange } from '../errors.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { Message, OutgoingMessage } from '@cephwire/messenger'
@@ -168,7 +169,7 @@ export function commandRequest(
     operation: `command ${prefix}`,
     encode: tid => encodeCommand(command, input, fsid, tid),
     inputBytes: input?.length ?? 0,
-    replyType: monCommandAck.type,
+    replyType: MMonCommandAck.type,
     readOnly: isReadOnly(line ?? prefix),
     // No specific hints, but the presence of this object makes a timeout ping the monitor to find its cause.
     timeoutHints: {},
@@ -186,14 +187,14 @@ export function encodeCommand(
   tid: bigint
 ): OutgoingMessage {
   // `version: 0n` is the PaxosServiceMessage field, not the message version.
-  const { type, version, compatVersion, front } = encodeMessage(monCommand, { version: 0n, fsid, cmd: [json] })
+  const { type, version, compatVersion, front } = encodeMessage(MMonCommand, { version: 0n, fsid, cmd: [json] })
   const message = { type, version, compatVersion, front, tid }
   return input === undefined ? message : { ...message, data: input }
 }
 
 /** Encodes the MCommand for one daemon, without a tid. */
 export function encodeTell(fsid: string, { json }: PreparedCommand, input: BytesLike | undefined): OutgoingMessage {
-  const message = encodeMessage(tellMessage, { fsid, cmd: [json] })
+  const message = encodeMessage(MCommand, { fsid, cmd: [json] })
   return input === undefined ? message : { ...message, data: toBytes(input) }
 }
 
@@ -202,7 +203,7 @@ export function encodeTell(fsid: string, { json }: PreparedCommand, input: Bytes
  * @throws MonCommandError for a negative return code; CodecError
  */
 export function decodeCommandReply(message: Message, prefix: string, line?: string): CommandReply {
-  return commandReplyOf(decodeFront(monCommandAck, message), message.data, prefix, line)
+  return commandReplyOf(decodeFront(MMonCommandAck, message), message.data, prefix, line)
 }
 
 /**

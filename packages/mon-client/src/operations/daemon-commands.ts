@@ -1,6 +1,7 @@
-import { CephFeature, haveFeature, NIL_UUID, toBytes } from '@cephwire/codec'
+import { CephFeature, haveFeature } from '@cephwire/codec'
+import { NIL_UUID, toBytes } from '@cephwire/codec/internal'
 import { OsdState } from '@cephwire/maps'
-import { command as tellMessage, decodeFront, encodeMessage, mgrCommand, mgrCommandReply } from '@cephwire/messages'
+import { decodeFront, encodeMessage, MCommand, MMgrCommand, MMgrCommandReply } from '@cephwire/messages'
 import { MonSessionError } from '../errors.js'
 import { commandReplyOf, commandRequest, encodeTell, prepareCommand } from './command.js'
 import { openDedicatedConnection, withFreshNonce, withOverrides } from '../session/mon-connection.js'
@@ -12,7 +13,7 @@ import { mgrSessionOf } from '../daemons/mgr-session.js'
 import { parseTellTarget, parseTellWildcard, withPgid } from './tell-target.js'
 import { tellDaemon } from './tell-daemon.js'
 import { NO_MGR, TellProgress } from '../daemons/progress.js'
-import type { OSDMap } from '@cephwire/maps'
+import type { OsdMap } from '@cephwire/maps'
 import type { Connection, OutgoingMessage } from '@cephwire/messenger'
 import type { ClientContext } from '../context.js'
 import type { MonTimeoutInit } from '../errors.js'
@@ -75,13 +76,13 @@ export function commandMgr(
     inputBytes: input?.length ?? 0,
     encode: tid => {
       // A nil fsid marks a cluster command rather than a "tell". Managers before Octopus support only MCommand.
-      const type = haveFeature(session.features, CephFeature.SERVER_OCTOPUS) ? mgrCommand : tellMessage
+      const type = haveFeature(session.features, CephFeature.SERVER_OCTOPUS) ? MMgrCommand : MCommand
       const message = { ...encodeMessage(type, { fsid: NIL_UUID, cmd: [json] }), tid }
       return input === undefined ? message : { ...message, data: input }
     },
-    replyType: mgrCommandReply.type,
+    replyType: MMgrCommandReply.type,
     timeoutHints: {},
-    decode: reply => commandReplyOf(decodeFront(mgrCommandReply, reply), reply.data, prefix, line)
+    decode: reply => commandReplyOf(decodeFront(MMgrCommandReply, reply), reply.data, prefix, line)
   }
   const { requests, monmaps } = context
   return session.run(request, () => requests.run({ ...commandRequest(monmaps.monmap.fsid, cmd, options), since }))
@@ -234,6 +235,6 @@ async function namesOf(context: TellContext, { type }: TellWildcard, signal: Abo
   }
 }
 
-function existing({ osdState }: OSDMap): readonly number[] {
+function existing({ osdState }: OsdMap): readonly number[] {
   return Array.from(osdState, (state, osd) => ((state & OsdState.EXISTS) === 0 ? -1 : osd)).filter(osd => osd >= 0)
 }

@@ -1,5 +1,5 @@
 import { parseAuthEntity } from '@cephwire/auth'
-import { config, decodeFront, encodeMessage, getConfig as getConfigMessage } from '@cephwire/messages'
+import { decodeFront, encodeMessage, MConfig, MGetConfig } from '@cephwire/messages'
 import { withTimeout } from '../abort.js'
 import { isRetryable, MonSessionError } from '../errors.js'
 import { exchange, openDedicatedConnection } from '../session/mon-connection.js'
@@ -83,9 +83,9 @@ export function getConfigRequest(
 ): BareRequest<ReadonlyMap<string, string>> {
   return {
     operation: 'config of an entity',
-    encode: tid => ({ tid, ...encodeMessage(getConfigMessage, { name: entity, host, deviceClass }) }),
-    replyType: config.type,
+    encode: tid => ({ tid, ...encodeMessage(MGetConfig, { name: entity, host, deviceClass }) }),
+    replyType: MConfig.type,
     readOnly: true,
-    decode: reply => decodeFront(config, reply).config
+    decode: reply => decodeFront(MConfig, reply).config
   }
 }

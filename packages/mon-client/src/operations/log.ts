@@ -1,5 +1,5 @@
 import { utimeFromMillis } from '@cephwire/codec'
-import { ClogType, decodeFront, encodeMessage, log, logAck } from '@cephwire/messages'
+import { ClogType, decodeFront, encodeMessage, MLog, MLogAck } from '@cephwire/messages'
 import { invalidArgument, MonCommandError, MonTimeoutError, outOfRange } from '../errors.js'
 import { commandRequest } from './command.js'
 import type { AuthEntity } from '@cephwire/auth'
@@ -173,10 +173,10 @@ export function logRequest(
     operation: 'log',
     encode: tid => {
       const entries = lines.map((line, index) => entry(tid, line, index))
-      return { tid, ...encodeMessage(log, { version: 0n, fsid, entries }) }
+      return { tid, ...encodeMessage(MLog, { version: 0n, fsid, entries }) }
     },
-    replyType: logAck.type,
-    decode: reply => void decodeFront(logAck, reply)
+    replyType: MLogAck.type,
+    decode: reply => void decodeFront(MLogAck, reply)
   }
 }
 
@@ -186,7 +186,7 @@ export function logRequest(
  * @throws CodecError if the message is malformed
  */
 export function logAckTid(message: Message): bigint {
-  return decodeFront(logAck, message).last
+  return decodeFront(MLogAck, message).last
 }
 
 function linesOf(text: string): readonly string[] {

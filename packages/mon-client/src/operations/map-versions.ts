@@ -1,4 +1,4 @@
-import { decodeFront, encodeMessage, monGetVersion, monGetVersionReply } from '@cephwire/messages'
+import { decodeFront, encodeMessage, MMonGetVersion, MMonGetVersionReply } from '@cephwire/messages'
 import { MonSessionError, outOfRange, printable } from '../errors.js'
 import { LatestBuffer } from '../subscriptions/buffers.js'
 import { capsOf, needsCaps } from '../subscriptions/caps.js'
@@ -14,11 +14,11 @@ type WaitForMapContext = Pick<ClientContext, 'calls' | 'subscriptions' | 'explai
 /** Names of the maps that `getVersion()` accepts. */
 export type VersionedMap = 'monmap' | 'osdmap' | 'mdsmap' | 'fsmap'
 
-/** The range of versions of a map that the monitors store. */
+/** The range of epochs of a map that the monitors store, as `waitForMap()` and `getOsdMaps()` take them. */
 export interface MapVersions {
-  readonly newest: bigint
-  /** The oldest version that has not been trimmed. */
-  readonly oldest: bigint
+  readonly newest: number
+  /** The oldest epoch that has not been trimmed. */
+  readonly oldest: number
 }
 
 /** Creates the MMonGetVersion request for a map. */
@@ -27,7 +27,7 @@ export function versionRequest(map: VersionedMap): BareRequest<MapVersions> {
   return {
     operation: `version of ${isKnown ? map : printable(map, 128)}`,
     encode: tid => encodeGetVersion(map, tid),
-    replyType: monGetVersionReply.type,
+    replyType: MMonGetVersionReply.type,
     readOnly: true,
     timeoutHints: isKnown ? { caps: capsOf(map).caps } : { unknownName: { name: map, known: VERSIONED_MAPS } },
     decode: decodeMapVersions
@@ -35,7 +35,7 @@ export function versionRequest(map: VersionedMap): BareRequest<MapVersions> {
 }
 
 export function encodeGetVersion(map: VersionedMap, tid: bigint): OutgoingMessage {
-  return { tid, ...encodeMessage(monGetVersion, { handle: tid, what: map }) }
+  return { tid, ...encodeMessage(MMonGetVersion, { handle: tid, what: map }) }
 }
 
 /**
@@ -43,8 +43,8 @@ export function encodeGetVersion(map: VersionedMap, tid: bigint): OutgoingMessag
  * @throws CodecError
  */
 export function decodeMapVersions(reply: Message): MapVersions {
-  const { version, oldestVersion } = decodeFront(monGetVersionReply, reply)
-  return { newest: version, oldest: oldestVersion }
+  const { version, oldestVersion } = decodeFront(MMonGetVersionReply, reply)
+  return { newest: Number(version), oldest: Number(oldestVersion) }
 }
 
 /**
@@ -63,7 +63,7 @@ export function versionHandleOf(message: Message): bigint {
 
 function handleOf(message: Message): bigint {
   try {
-    return decodeFront(monGetVersionReply, message).handle
+    return decodeFront(MMonGetVersionReply, message).handle
   } catch (error) {
     if (message.tid === 0n) throw error
     return message.tid

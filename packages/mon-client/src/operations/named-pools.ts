@@ -6,7 +6,7 @@
 */
 import { randomInt } from 'node:crypto'
 import { Errno } from '@cephwire/codec'
-import { decodeFront, monCommandAck } from '@cephwire/messages'
+import { decodeFront, MMonCommandAck } from '@cephwire/messages'
 import { checkString } from '../call-options.js'
 import { invalidArgument, MonCommandError, MonOutcomeUnknownError, outOfRange } from '../errors.js'
 import { commandRequest, decodeCommandReply } from './command.js'
@@ -234,7 +234,7 @@ class Steps {
       ...commandRequest(this.#context.monmaps.monmap.fsid, command),
       decode: reply => {
         const { status } = decodeCommandReply(reply, this.#operation)
-        return { status, epoch: Number(decodeFront(monCommandAck, reply).version) }
+        return { status, epoch: Number(decodeFront(MMonCommandAck, reply).version) }
       }
     })
   }

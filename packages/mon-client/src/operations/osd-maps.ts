@@ -1,25 +1,27 @@
 import { toBuffer } from '@cephwire/internal'
-import { decodeFront, encodeMessage, monGetOSDMap, osdMap } from '@cephwire/messages'
+import { decodeFront, encodeMessage, MMonGetOSDMap, MOSDMap } from '@cephwire/messages'
 import { outOfRange } from '../errors.js'
-import type { MMonGetOSDMap, MOSDMap } from '@cephwire/messages'
 import type { OutgoingMessage } from '@cephwire/messenger'
 import type { ClientContext } from '../context.js'
 import type { BareRequest } from '../requests/request.js'
 import type { WaitOptions } from '../call-options.js'
 import type { TimeoutCause } from '../requests/timeout-cause.js'
 
-type OSDMapsContext = Pick<ClientContext, 'calls' | 'requests' | 'monmaps' | 'explainer'>
+type OsdMapsContext = Pick<ClientContext, 'calls' | 'requests' | 'monmaps' | 'explainer'>
 
-export interface GetOsdMapsOptions extends Pick<OSDMapRange, 'kind'>, WaitOptions {}
+export interface GetOsdMapsOptions extends WaitOptions {
+  /** Whether to fetch full maps, incrementals, or both. Default: `both`. */
+  readonly kind?: 'maps' | 'incrementals' | 'both'
+}
 
 /** Fetches a range of osdmaps, sending one MMonGetOSDMap after another until the range is complete. */
 export async function getOsdMaps(
-  { calls, requests, monmaps, explainer }: OSDMapsContext,
+  { calls, requests, monmaps, explainer }: OsdMapsContext,
   from: number,
   to: number,
   { signal, timeout, ...kind }: GetOsdMapsOptions
-): Promise<OSDMaps> {
-  const collector = new OSDMapsCollector(monmaps.monmap.fsid, { from, to, ...kind })
+): Promise<OsdMaps> {
+  const collector = new OsdMapsCollector(monmaps.monmap.fsid, { from, to, ...kind })
   const operation = `osdmaps ${from} to ${to}`
   const collect = async (signal: AbortSignal): Promise<void> => {
     while ((await requests.run({ ...osdMapsRequest(operation, collector), signal, timeout: 0 })) !== 'done');
@@ -29,21 +31,21 @@ export async function getOsdMaps(
   return collector.result
 }
 
-type Verdict = ReturnType<OSDMapsCollector['take']>
+type Verdict = ReturnType<OsdMapsCollector['take']>
 
 /**
  * Creates the MMonGetOSDMap request for the epochs that the collector still lacks. The MOSDMap reply has no tid, so the
  * collector recognizes it by its epochs.
  */
-function osdMapsRequest(operation: string, collector: OSDMapsCollector): BareRequest<Verdict> {
+function osdMapsRequest(operation: string, collector: OsdMapsCollector): BareRequest<Verdict> {
   let verdict: () => Verdict = () => 'wait'
   return {
     operation,
     encode: tid => encodeGetOsdMaps(collector.nextRange, tid),
-    replyType: osdMap.type,
+    replyType: MOSDMap.type,
     readOnly: true,
     isReply(message) {
-      const maps = decodeFront(osdMap, message)
+      const maps = decodeFront(MOSDMap, message)
       try {
         const taken = collector.take(maps)
         verdict = () => taken
@@ -61,17 +63,15 @@ function osdMapsRequest(operation: string, collector: OSDMapsCollector): BareReq
 }
 
 /** A range of osdmap epochs to fetch. */
-export interface OSDMapRange {
+export interface OsdMapRange extends Pick<GetOsdMapsOptions, 'kind'> {
   /** First epoch of the range. Epochs that the monitors have trimmed are omitted. */
   readonly from: number
   /** Last epoch of the range, inclusive. Epochs that do not exist yet are omitted. */
   readonly to: number
-  /** Whether to fetch full maps, incrementals, or both. Default: `both`. */
-  readonly kind?: 'maps' | 'incrementals' | 'both'
 }
 
 /** Encoded full osdmaps and incrementals, keyed by epoch. */
-export interface OSDMaps {
+export interface OsdMaps {
   readonly maps: ReadonlyMap<number, Buffer>
   /** Encoded incrementals, keyed by the epoch that each one produces. */
   readonly incrementals: ReadonlyMap<number, Buffer>
@@ -86,7 +86,7 @@ export type RequestedEpochs = Pick<MMonGetOSDMap, 'fullFirst' | 'fullLast' | 'in
  * @param tid for the header only: the reply does not carry it
  */
 export function encodeGetOsdMaps(nextRange: RequestedEpochs, tid: bigint): OutgoingMessage {
-  return { tid, ...encodeMessage(monGetOSDMap, { version: 0n, ...nextRange }) }
+  return { tid, ...encodeMessage(MMonGetOSDMap, { version: 0n, ...nextRange }) }
 }
 
 /** Maximum number and total size of the maps that one call may fetch (docs/limits.md). */
@@ -132,7 +132,7 @@ class EpochRange {
  * Collects the osdmaps of one range. Send `nextRange` to the monitor and pass every MOSDMap to `take()`, including
  * those of a subscription. After a lost session, send `nextRange` again.
  */
-export class OSDMapsCollector {
+export class OsdMapsCollector {
   readonly #fsid: string
   readonly #to: number
   readonly #maps: EpochRange
@@ -143,7 +143,7 @@ export class OSDMapsCollector {
    * Creates a collector for a range of epochs.
    * @throws RangeError for an invalid range
    */
-  constructor(fsid: string, { from, to, kind = 'both' }: OSDMapRange) {
+  constructor(fsid: string, { from, to, kind = 'both' }: OsdMapRange) {
     if (!isEpoch(from) || !isEpoch(to) || from > to) {
       throw outOfRange('from', `Osdmaps from ${from} to ${to}: expected valid epochs with from <= to`)
     }
@@ -166,7 +166,7 @@ export class OSDMapsCollector {
   }
 
   /** The maps collected so far, as views of the received messages. */
-  get result(): OSDMaps {
+  get result(): OsdMaps {
     return { maps: this.#maps.received, incrementals: this.#incrementals.received }
   }
 

@@ -1,6 +1,6 @@
 import { TicketStore } from '@cephwire/auth'
 import { parseEntityAddr } from '@cephwire/codec'
-import { decodeFront, encodeMessage, ping as pingMessage } from '@cephwire/messages'
+import { decodeFront, encodeMessage, MPing } from '@cephwire/messages'
 import { withTimeout } from '../abort.js'
 import { FsidMismatchError, MonSessionError, TargetError } from '../errors.js'
 import { connectToMonitor, exchange } from '../session/mon-connection.js'
@@ -116,12 +116,12 @@ async function pingAddress(
   const method = init.credentials.methods[0]!
   const { connection } = await connectToMonitor(method, target, init, tickets, signal)
   const own = { connection, messages: connection[Symbol.asyncIterator]() }
-  const request = encodeMessage(pingMessage, { text: '' })
-  return parseReply(await exchange(own, request, ({ type }) => type === pingMessage.type, signal, `mon.${target.name}`))
+  const request = encodeMessage(MPing, { text: '' })
+  return parseReply(await exchange(own, request, ({ type }) => type === MPing.type, signal, `mon.${target.name}`))
 }
 
 function parseReply(message: Message): unknown {
-  const { text } = decodeFront(pingMessage, message)
+  const { text } = decodeFront(MPing, message)
   try {
     return JSON.parse(text)
   } catch (cause) {

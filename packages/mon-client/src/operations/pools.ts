@@ -1,10 +1,9 @@
 import { Reader } from '@cephwire/codec'
-import { decodeFront, encodeMessage, poolOp, PoolOpCode, poolOpReply } from '@cephwire/messages'
+import { decodeFront, encodeMessage, MPoolOp, MPoolOpReply, PoolOpCode } from '@cephwire/messages'
 import { checkCall, requestOptions } from '../call-options.js'
 import { invalidArgument, MonCommandError } from '../errors.js'
 import { changeSnap, createPool, inSteps, listSnaps, nameOrId } from './named-pools.js'
 import type { OptionKinds } from '@cephwire/internal'
-import type { MPoolOp, MPoolOpReply } from '@cephwire/messages'
 import type { Message } from '@cephwire/messenger'
 import type { CreatePoolOptions, PoolContext, PoolOpResult, PoolRef, PoolSnapshot } from './named-pools.js'
 import type { BareRequest } from '../requests/request.js'
@@ -137,7 +136,7 @@ type RequestFor<T> = (fsid: string, pool: number) => BareRequest<T>
 
 /** Result of `createSelfManagedSnapshot()`: the new snapshot id and the osdmap epoch. */
 export interface SelfManagedSnapshot extends PoolOpResult {
-  readonly snapid: bigint
+  readonly id: bigint
 }
 
 /**
@@ -153,8 +152,8 @@ function request<T>(operation: string, init: PoolOpInit, decode: (reply: MPoolOp
   const message: MPoolOp = { version: 0n, snapid: 0n, name: '', crushRule: NO_RULE, ...init }
   return {
     operation,
-    encode: tid => ({ tid, ...encodeMessage(poolOp, message) }),
-    replyType: poolOpReply.type,
+    encode: tid => ({ tid, ...encodeMessage(MPoolOp, message) }),
+    replyType: MPoolOpReply.type,
     decode: reply => decode(acceptedReply(reply, operation))
   }
 }
@@ -164,7 +163,7 @@ function request<T>(operation: string, init: PoolOpInit, decode: (reply: MPoolOp
  * @throws MonCommandError for a negative return code; CodecError
  */
 function acceptedReply(message: Message, operation: string): MPoolOpReply {
-  const reply = decodeFront(poolOpReply, message)
+  const reply = decodeFront(MPoolOpReply, message)
   if (reply.replyCode < 0) throw new MonCommandError({ code: reply.replyCode, status: '' }, operation)
   return reply
 }
@@ -194,5 +193,5 @@ export const poolRequests = {
  */
 function decodeUnmanagedSnap({ epoch, responseData }: MPoolOpReply): SelfManagedSnapshot {
   const r = new Reader(responseData ?? new Uint8Array(0))
-  return { epoch, snapid: r.field('snapid', r => r.u64()) }
+  return { epoch, id: r.field('snapid', r => r.u64()) }
 }

@@ -1,6 +1,13 @@
 import { decode } from '@cephwire/codec'
-import { poolStatCodec } from '@cephwire/maps/pool-stat'
-import { decodeFront, encodeMessage, getPoolStats, getPoolStatsReply, statfs, statfsReply } from '@cephwire/messages'
+import { poolStatCodec } from '@cephwire/maps/internal'
+import {
+  decodeFront,
+  encodeMessage,
+  MGetPoolStats,
+  MGetPoolStatsReply,
+  MStatfs,
+  MStatfsReply
+} from '@cephwire/messages'
 import { invalidArgument, MonCommandError } from '../errors.js'
 import { commandRequest } from './command.js'
 import { inSteps, nameOrId } from './named-pools.js'
@@ -35,7 +42,7 @@ const REPLY_BYTES = 56
  * stays pending.
  */
 export function isStatfsReply(message: Message): boolean {
-  return message.type === statfsReply.type && message.front.length === REPLY_BYTES
+  return message.type === MStatfsReply.type && message.front.length === REPLY_BYTES
 }
 
 /**
@@ -48,9 +55,9 @@ export function statfsRequest(fsid: string, pool?: number | bigint): BareRequest
     operation: pool === undefined ? 'statfs' : `statfs of pool ${pool}`,
     encode: tid => ({
       tid,
-      ...encodeMessage(statfs, { version: 0n, fsid, dataPool: pool === undefined ? undefined : BigInt(pool) })
+      ...encodeMessage(MStatfs, { version: 0n, fsid, dataPool: pool === undefined ? undefined : BigInt(pool) })
     }),
-    replyType: statfsReply.type,
+    replyType: MStatfsReply.type,
     readOnly: true,
     timeoutHints: { caps: 'mon r', ...(pool === undefined ? {} : { otherwise: `there is no pool ${pool}` }) },
     decode: decodeClusterStats
@@ -58,7 +65,7 @@ export function statfsRequest(fsid: string, pool?: number | bigint): BareRequest
 }
 
 function decodeClusterStats(reply: Message): ClusterStats {
-  const { kb, kbUsed, kbAvail, numObjects } = decodeFront(statfsReply, reply)
+  const { kb, kbUsed, kbAvail, numObjects } = decodeFront(MStatfsReply, reply)
   return { kb: Number(kb), kbUsed: Number(kbUsed), kbAvail: Number(kbAvail), objects: Number(numObjects) }
 }
 
@@ -117,8 +124,8 @@ export interface PoolStats {
 export function poolStatsRequest(fsid: string, pools: readonly string[]): BareRequest<ReadonlyMap<string, PoolStats>> {
   return {
     operation: 'statistics of pools',
-    encode: tid => ({ tid, ...encodeMessage(getPoolStats, { version: 0n, fsid, pools }) }),
-    replyType: getPoolStatsReply.type,
+    encode: tid => ({ tid, ...encodeMessage(MGetPoolStats, { version: 0n, fsid, pools }) }),
+    replyType: MGetPoolStatsReply.type,
     readOnly: true,
     timeoutHints: { caps: 'mon r' },
     decode: decodePoolStats
@@ -180,7 +187,7 @@ async function poolNames(requests: PoolContext['requests'], fsid: string, option
 }
 
 function decodePoolStats(reply: Message): ReadonlyMap<string, PoolStats> {
-  const { poolStats, perPool } = decodeFront(getPoolStatsReply, reply)
+  const { poolStats, perPool } = decodeFront(MGetPoolStatsReply, reply)
   return new Map([...poolStats].map(([name, bytes]) => [name, statsOf(decode(poolStatCodec, bytes), perPool)]))
 }
 

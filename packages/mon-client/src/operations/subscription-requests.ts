@@ -3,7 +3,7 @@
 */
 import { TicketStore } from '@cephwire/auth'
 import { Errno } from '@cephwire/codec'
-import { decodeFront, monCommandAck } from '@cephwire/messages'
+import { decodeFront, MMonCommandAck } from '@cephwire/messages'
 import { ConMode } from '@cephwire/messenger'
 import { withTimeout } from '../abort.js'
 import { MonSessionError } from '../errors.js'
@@ -37,7 +37,7 @@ export function createDedicatedSessions(client: Client, openSession = openMonSes
       const { caps, command } = capsOf(name)
       // Each reply of a monitor service carries the service's last committed version: Monitor::reply_command.
       const decode = (reply: Message): bigint => {
-        const { r, version } = decodeFront(monCommandAck, reply)
+        const { r, version } = decodeFront(MMonCommandAck, reply)
         if (r === -Errno.EACCES) throw capsError(name, caps)
         // `config-key exists` returns ENOENT for a missing key.
         if (r < 0 && r !== -Errno.ENOENT) throw new MonSessionError(`"${command.prefix}" has failed with ${r}`)

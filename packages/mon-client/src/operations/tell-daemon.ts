@@ -1,6 +1,6 @@
 import { ServiceId } from '@cephwire/auth'
 import { Errno, formatEntityAddrvec } from '@cephwire/codec'
-import { commandReply, decodeFront, mgrCommandReply } from '@cephwire/messages'
+import { decodeFront, MCommandReply, MMgrCommandReply } from '@cephwire/messages'
 import { FrameIntegrityError } from '@cephwire/messenger'
 import { withTicket } from '../daemons/connection.js'
 import { untilReplaced } from '../daemons/locate.js'
@@ -113,7 +113,7 @@ async function sendCommand(
 }
 
 const isReply = ({ type, tid }: Message): boolean =>
-  tid === TID && (type === commandReply.type || type === mgrCommandReply.type)
+  tid === TID && (type === MCommandReply.type || type === MMgrCommandReply.type)
 
 /**
  * Decodes a daemon's reply to a command.
@@ -123,7 +123,7 @@ const isReply = ({ type, tid }: Message): boolean =>
  * @throws CodecError if the reply is malformed
  */
 function replyOf(message: Message, { name, service }: Daemon, prefix: string, line?: string): CommandReply {
-  const reply = decodeFront(message.type === commandReply.type ? commandReply : mgrCommandReply, message)
+  const reply = decodeFront(message.type === MCommandReply.type ? MCommandReply : MMgrCommandReply, message)
   // The OSD is no longer the PG's primary: see Objecter::handle_command_reply.
   if (reply.r === -Errno.EAGAIN && service === ServiceId.Osd)
     throw new MonSessionError(`${name} returned EAGAIN: ${printable(reply.rs, 1024)}`)

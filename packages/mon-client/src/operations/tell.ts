@@ -1,5 +1,5 @@
-import { isReadOnly } from '@cephwire/commands'
-import { commandReply, decodeFront } from '@cephwire/messages'
+import { isReadOnly } from '@cephwire/commands/internal'
+import { decodeFront, MCommandReply } from '@cephwire/messages'
 import { withTimeout } from '../abort.js'
 import { parseTellTarget } from './tell-target.js'
 import { isRetryable, MonOutcomeUnknownError } from '../errors.js'
@@ -110,7 +110,7 @@ async function attempt(
   const reply = await exchange(own, request, isReply, signal).catch((cause: unknown) => {
     throw tell.resend === false ? new MonOutcomeUnknownError(`tell mon.${target.name} ${prefix}`, { cause }) : cause
   })
-  return commandReplyOf(decodeFront(commandReply, reply), reply.data, prefix, line)
+  return commandReplyOf(decodeFront(MCommandReply, reply), reply.data, prefix, line)
 }
 
-const isReply = ({ type, tid }: Message): boolean => type === commandReply.type && (tid === TID || tid === 0n)
+const isReply = ({ type, tid }: Message): boolean => type === MCommandReply.type && (tid === TID || tid === 0n)

@@ -1,9 +1,10 @@
 import { readOptions } from '@cephwire/internal'
-import { printable, toJson } from '@cephwire/codec'
+import { toJson } from '@cephwire/codec'
+import { printable } from '@cephwire/codec/internal'
 import { checkString } from '../call-options.js'
 import { deferred } from '../deferred.js'
 import { outOfRange } from '../errors.js'
-import { LatestBuffer, OSDMapBuffer } from '../subscriptions/buffers.js'
+import { LatestBuffer, OsdMapBuffer } from '../subscriptions/buffers.js'
 import * as decoders from '../subscriptions/decoded-maps.js'
 import { KVBuffer, kvFeed } from '../subscriptions/kv.js'
 import { ALL_LOG_ENTRIES, LogBuffer, logFeed } from '../subscriptions/log.js'
@@ -11,9 +12,9 @@ import * as maps from '../subscriptions/maps.js'
 import { RawBuffer, rawFeedFor } from '../subscriptions/raw.js'
 import { DecodingIterator } from '../subscriptions/watcher.js'
 import type { OptionKinds, ProcessHold } from '@cephwire/internal'
-import type { FSMap, FSMapUser, MDSMap, MgrMap, ServiceMap } from '@cephwire/maps'
+import type { FsMap, FsMapUser, MdsMap, MgrMap, ServiceMap } from '@cephwire/maps'
 import type { ReaderOptions } from '../reader.js'
-import type { mapBuffers, OSDMapUpdate } from '../subscriptions/decoded-maps.js'
+import type { mapBuffers, OsdMapUpdate } from '../subscriptions/decoded-maps.js'
 import type { KVUpdate } from '../subscriptions/kv.js'
 import type { LogLevel, WatchedLogEntry } from '../subscriptions/log.js'
 import type { Digest, EncodedMap, HealthUpdate, MapUpdate, MonMapUpdate } from '../subscriptions/maps.js'
@@ -21,7 +22,7 @@ import type { RawUpdate } from '../subscriptions/raw.js'
 import type { Subscriptions } from '../subscriptions/subscriptions.js'
 import type { Feed, WatchBuffer, WatchIterator, WatchOptions } from '../subscriptions/watcher.js'
 
-export interface MDSMapWatchOptions extends WatchOptions {
+export interface MdsMapWatchOptions extends WatchOptions {
   /** Id of the file system. Default: the cluster's default file system. */
   readonly fscid?: number | undefined
 }
@@ -50,14 +51,14 @@ export interface RawWatchOptions extends WatchOptions {
  * Each `kv()`, `log()` and `mdsmap()` iterator holds its own connection to the session's monitor until it ends. It
  * throws an AuthError if the monitor no longer accepts the client's key for that connection.
  */
-export interface Watch {
+export interface MonWatch {
   /** Yields the current monmap, and then the latest monmap after each change. */
   monmap(options?: WatchOptions): WatchIterator<MonMapUpdate>
   /**
    * Yields the latest osdmap with the changes since the previous update. The client applies incrementals, and requests
    * a full map if one is missing or corrupt. Needs the caps `osd r`.
    */
-  osdmap(options?: WatchOptions): WatchIterator<OSDMapUpdate>
+  osdmap(options?: WatchOptions): WatchIterator<OsdMapUpdate>
   /**
    * Yields the current mgrmap, and then the latest mgrmap after each change. The mgrmap lists the active and standby
    * managers.
@@ -67,17 +68,17 @@ export interface Watch {
    * Yields the current fsmap, and then the latest fsmap after each change. The fsmap describes all file systems. Needs
    * the caps `mds r`.
    */
-  fsmap(options?: WatchOptions): WatchIterator<MapUpdate<FSMap>>
+  fsmap(options?: WatchOptions): WatchIterator<MapUpdate<FsMap>>
   /**
    * Yields the names and ids of the file systems (FSMapUser), first immediately and then after each change. Needs the
    * caps `mds r`.
    */
-  fsmapUser(options?: WatchOptions): WatchIterator<MapUpdate<FSMapUser>>
+  fsmapUser(options?: WatchOptions): WatchIterator<MapUpdate<FsMapUser>>
   /**
    * Yields the latest mdsmap of one file system. Needs the caps `mds r`. Without `fscid` it follows the default file
    * system: after the default changes, the first update has `reset: true` and may have a lower epoch.
    */
-  mdsmap(options?: MDSMapWatchOptions): WatchIterator<MapUpdate<MDSMap>>
+  mdsmap(options?: MdsMapWatchOptions): WatchIterator<MapUpdate<MdsMap>>
   /** Yields the latest service map, which lists gateways and other registered service daemons. */
   servicemap(options?: WatchOptions): WatchIterator<MapUpdate<ServiceMap>>
   /**
@@ -119,21 +120,21 @@ const optionKinds = {
   mgrmap: watchOptions,
   fsmap: watchOptions,
   fsmapUser: watchOptions,
-  mdsmap: { ...watchOptions, fscid: 'integer' } satisfies OptionKinds<MDSMapWatchOptions>,
+  mdsmap: { ...watchOptions, fscid: 'integer' } satisfies OptionKinds<MdsMapWatchOptions>,
   servicemap: watchOptions,
   config: unversionedOptions,
   health: unversionedOptions,
   kv: watchOptions,
   log: { ...watchOptions, channel: 'string', maxWaiting: 'size' } satisfies OptionKinds<LogWatchOptions>,
   raw: { ...watchOptions, type: 'size' } satisfies OptionKinds<RawWatchOptions>
-} as const satisfies Record<keyof Watch, object>
+} as const satisfies Record<keyof MonWatch, object>
 
 const printableConfig = printable<ReadonlyMap<string, string>>(toJson)
 
-export function createWatch(subscriptions: Subscriptions, hold?: ProcessHold): Watch {
+export function createWatch(subscriptions: Subscriptions, hold?: ProcessHold): MonWatch {
   /** Validates the options of a method, and adds the hold on the process unless the watcher is in the background. */
   const checked = <Options extends WatchOptions>(
-    method: keyof Watch,
+    method: keyof MonWatch,
     options: Options | undefined
   ): Partial<Options> & ReaderOptions => {
     const copy: Partial<Options> = readOptions(options, optionKinds[method], `mon.watch.${method}`) ?? {}
@@ -168,7 +169,7 @@ export function createWatch(subscriptions: Subscriptions, hold?: ProcessHold): W
       return subscriptions.open('monmap', maps.monMapFeed, buffer, checked('monmap', options))
     },
     osdmap: options =>
-      decoded('osdmap', maps.osdMapFeed, new OSDMapBuffer(0), all => all.osdmap(), checked('osdmap', options)),
+      decoded('osdmap', maps.osdMapFeed, new OsdMapBuffer(0), all => all.osdmap(), checked('osdmap', options)),
     mgrmap: options => newest('mgrmap', maps.mgrMapFeed, all => all.mgrmap(), checked('mgrmap', options)),
     fsmap: options => newest('fsmap', maps.fsMapFeed, all => all.fsmap(), checked('fsmap', options)),
     fsmapUser: options =>

@@ -1,7 +1,7 @@
-import { isError } from '@cephwire/codec'
+import { isError } from '@cephwire/codec/internal'
 import { FsidMismatchError, MonSessionError, seemsWithoutQuorum } from '../errors.js'
 import { PACKETS_LOST, isHalfAuthenticated, isAuthRejection } from '../session/hunt.js'
-import type { MonHuntAttempt, TimeoutReason } from '../errors.js'
+import type { MonHuntAttempt, MonTimeoutReason } from '../errors.js'
 import type { TimeoutHints } from './request.js'
 
 /** The details of a timed-out request that help to explain the timeout. */
@@ -34,7 +34,7 @@ export function isInQuorum({ state }: MonStatus): boolean {
 
 /** The most likely cause of a timeout. */
 export interface TimeoutCause {
-  readonly reason: TimeoutReason
+  readonly reason: MonTimeoutReason
   /** Human-readable explanation of `reason`. */
   readonly hint: string
   /** The underlying error, if there is one. */

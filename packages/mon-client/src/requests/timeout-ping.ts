@@ -1,4 +1,4 @@
-import { decodeFront, encodeMessage, ping } from '@cephwire/messages'
+import { decodeFront, encodeMessage, MPing } from '@cephwire/messages'
 import { MonClientClosedError, MonSessionError } from '../errors.js'
 import { explainTimeout, isInQuorum } from './timeout-cause.js'
 import type { Clock, Message } from '@cephwire/messenger'
@@ -74,7 +74,7 @@ export class TimeoutPing implements TimeoutExplainer {
     const now = this.#init.clock.now()
     if (now - this.#pingedAt <= MIN_PING_INTERVAL_MS) return
     this.#pingedAt = now
-    this.#pingedSession = this.#session.send(encodeMessage(ping, { text: '' }))
+    this.#pingedSession = this.#session.send(encodeMessage(MPing, { text: '' }))
     // Keep a recent status for deadlines that expire before the next reply.
     if (!this.#pingedSession || now - this.#seenAt > PING_TIMEOUT_MS) this.#status = undefined
     if (!this.#pingedSession) void this.#pingAll()
@@ -82,8 +82,8 @@ export class TimeoutPing implements TimeoutExplainer {
 
   /** Records the monitor's reply to a ping. Returns false if the message is not such a reply. */
   handle(message: Message): boolean {
-    if (message.type !== ping.type || !this.#pingedSession) return false
-    this.#status = statusOf(JSON.parse(decodeFront(ping, message).text))
+    if (message.type !== MPing.type || !this.#pingedSession) return false
+    this.#status = statusOf(JSON.parse(decodeFront(MPing, message).text))
     this.#seenAt = this.#init.clock.now()
     return true
   }

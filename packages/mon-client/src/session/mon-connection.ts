@@ -1,10 +1,10 @@
-import { authNone, AuthMethodRejectedError, cephx, TicketStore } from '@cephwire/auth'
+import { AuthMethodRejectedError, TicketStore, authNone, authenticateLegacy, cephx } from '@cephwire/auth'
 import { EntityType, Errno } from '@cephwire/codec'
 import { ConMode, connect } from '@cephwire/messenger'
 import { withDefaults } from '@cephwire/internal'
+import { mutable } from '@cephwire/auth/internal'
 import { destroyOnAbort } from '../abort.js'
 import { ConfigError, MonSessionError } from '../errors.js'
-import { authenticateLegacy } from './legacy-auth.js'
 import type { CryptoKey, MonAuthenticator } from '@cephwire/auth'
 import type { Features } from '@cephwire/codec'
 import type {
@@ -18,7 +18,7 @@ import type {
   OutgoingMessage
 } from '@cephwire/messenger'
 import type { Credentials } from '../config/credentials.js'
-import type { AuthMethod } from '../config/resolve-config.js'
+import type { AuthMethodName } from '../config/resolve-config.js'
 import type { MonClientSettings } from '../config/settings.js'
 import type { KeepaliveOptions, MsMode } from '../options.js'
 import type { MonTarget } from './targets.js'
@@ -67,7 +67,7 @@ export interface MonSessionInit {
 
 /** An authenticated connection to a monitor. */
 export interface MonConnection extends DedicatedConnection {
-  readonly method: AuthMethod
+  readonly method: AuthMethodName
   readonly authenticator: MonAuthenticator
   readonly globalId: bigint
   /** Messages other than MAuthReply that arrived during authentication, in order. */
@@ -116,12 +116,12 @@ export async function openConnection(
   connectTo: ConnectToMonitor = connectToMonitor
 ): Promise<MonConnection> {
   const methods = [...init.credentials.methods]
-  const reclaim = tickets.reclaim(init.clock.now())
+  const reclaim = mutable(tickets).reclaim(init.clock.now())
   let { key } = init.credentials
   for (let reclaimed = false; ;) {
     // EACCES does not say whether the key or the ticket was refused. With a new key, the ticket may still keep the global_id.
     if (key !== init.credentials.key && reclaim !== undefined) {
-      tickets.authenticated(reclaim.globalId, [reclaim.ticket])
+      mutable(tickets).authenticated(reclaim.globalId, [reclaim.ticket])
       reclaimed = false
     }
     key = init.credentials.key
@@ -157,7 +157,7 @@ const MAX_EARLY_MESSAGES = 64
 
 /** Authenticates a msgr1 connection. A msgr2 connection has already authenticated in its handshake. */
 async function authenticateIfLegacy(
-  method: AuthMethod,
+  method: AuthMethodName,
   { connection, authenticator, liftPreAuthLimits }: Connected,
   init: MonSessionInit,
   signal: AbortSignal
@@ -166,7 +166,7 @@ async function authenticateIfLegacy(
   if (connection.protocol !== 'msgr1') return { globalId: connection.globalId, early: [], ...opened }
   const options = { maxEarly: MAX_EARLY_MESSAGES, monmapEpoch: init.monmapEpoch ?? 0, onPhase: init.onPhase }
   return destroyOnAbort(signal, connection, async () => {
-    const result = await authenticateLegacy(connection, opened.messages, authenticator, options)
+    const result = await authenticateLegacy(connection, authenticator, options)
     liftPreAuthLimits?.()
     return { ...opened, ...result }
   })
@@ -181,7 +181,7 @@ interface Connected {
 
 /** Connects to a monitor. On msgr2 the handshake also authenticates; on msgr1 it does not. */
 export async function connectToMonitor(
-  method: AuthMethod,
+  method: AuthMethodName,
   target: MonTarget,
   init: MonSessionInit,
   tickets: TicketStore,
@@ -255,7 +255,7 @@ export function commonInit(
 const selfOf = (nonce: number, host: string | undefined): NonNullable<ConnectInit['self']> =>
   host === undefined ? { nonce } : { addr: { type: 'any', host, port: 0, nonce } }
 
-function createAuthenticator(method: AuthMethod, init: MonSessionInit, tickets: TicketStore): MonAuthenticator {
+function createAuthenticator(method: AuthMethodName, init: MonSessionInit, tickets: TicketStore): MonAuthenticator {
   const { entity, key } = init.credentials
   if (method === 'none' || key === undefined) return authNone({ entity, globalId: tickets.globalId })
   return cephx({ entity, key, tickets, clock: init.clock })
@@ -274,7 +274,7 @@ const conModes: Readonly<Record<MsMode, readonly ConMode[]>> = {
  *
  * @throws ConfigError if secure mode is required but the authentication method is `none`
  */
-export function conModesFor(msMode: MsMode, method: AuthMethod, option = 'msMode'): readonly ConMode[] {
+export function conModesFor(msMode: MsMode, method: AuthMethodName, option = 'msMode'): readonly ConMode[] {
   return method === 'none' ? withoutSecure(msMode, option) : conModes[msMode]
 }
 

@@ -1,6 +1,6 @@
 import { CodecError, decode } from '@cephwire/codec'
-import { monMapCodec } from '@cephwire/maps/monmap'
-import { decodeFront, encodeMessage, monMap, monSubscribe, SubscribeFlag } from '@cephwire/messages'
+import { monMapCodec } from '@cephwire/maps'
+import { decodeFront, encodeMessage, MMonMap, MMonSubscribe, SubscribeFlag } from '@cephwire/messages'
 import { destroyOnAbort } from '../abort.js'
 import { FsidMismatchError, MonSessionError } from '../errors.js'
 import { openConnection } from './mon-connection.js'
@@ -67,13 +67,13 @@ async function firstMonMap(
   messages: AsyncIterator<Message>
 ): Promise<{ readonly monmap: MonMap; readonly message: Message; readonly early: readonly Message[] }> {
   const what = new Map([['monmap', { start: 0n, flags: SubscribeFlag.Onetime }]])
-  connection.send(encodeMessage(monSubscribe, { what, hostname: '' }))
+  connection.send(encodeMessage(MMonSubscribe, { what, hostname: '' }))
   const early: Message[] = []
   for (;;) {
     const next = await messages.next()
     if (next.done === true) throw new MonSessionError('The connection was closed before the first monmap')
     const message = next.value
-    if (message.type !== monMap.type) {
+    if (message.type !== MMonMap.type) {
       if (early.push(message) > MAX_EARLY_MESSAGES)
         throw new MonSessionError('The monitor sent too many messages before its monmap')
       continue
@@ -103,7 +103,7 @@ export function decodeMonMap(message: Message): MonMap {
 
 function readMonMap(message: Message): MonMap {
   try {
-    return decode(monMapCodec, decodeFront(monMap, message).monmapBl)
+    return decode(monMapCodec, decodeFront(MMonMap, message).monmapBl)
   } catch (cause) {
     if (!(cause instanceof CodecError)) throw cause
     throw new MonSessionError(`Cannot decode the monmap: ${cause.message}`, { cause })

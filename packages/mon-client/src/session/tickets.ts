@@ -1,7 +1,8 @@
 import { AuthError, AuthMethod, ServiceId } from '@cephwire/auth'
 import { Errno } from '@cephwire/codec'
 import { setTimer } from '@cephwire/internal'
-import { auth, authReply, decodeFront, encodeMessage } from '@cephwire/messages'
+import { decodeFront, encodeMessage, MAuth, MAuthReply } from '@cephwire/messages'
+import { mutable } from '@cephwire/auth/internal'
 import { Waiters } from '../abort.js'
 import { publishTickets } from '../diagnostics.js'
 import { MonSessionError } from '../errors.js'
@@ -134,7 +135,7 @@ export class TicketRenewal {
   serviceKeysRotated(): void {
     const renewing = this.#renewing
     if (renewing === undefined) return
-    renewing.tickets.forgetServices()
+    mutable(renewing.tickets).forgetServices()
     renewing.outdated = renewing.pending
     this.validate()
   }
@@ -144,7 +145,7 @@ export class TicketRenewal {
     const authPayload = renewing.authenticator.renewal(demanded)
     if (authPayload === undefined) return false
     const { epoch: monmapEpoch } = this.#monmap
-    const request = encodeMessage(auth, { version: 0n, protocol: AuthMethod.Cephx, authPayload, monmapEpoch })
+    const request = encodeMessage(MAuth, { version: 0n, protocol: AuthMethod.Cephx, authPayload, monmapEpoch })
     renewing.pending = this.#session.send(request)
     if (!renewing.pending) return false
     renewing.demanded = demanded
@@ -193,7 +194,7 @@ export class TicketRenewal {
   /** Handles an MAuthReply. Returns false if the message is not the reply to the MAuth in flight. */
   handle(message: Message): boolean {
     const renewing = this.#renewing
-    if (message.type !== authReply.type || renewing?.pending !== true) return false
+    if (message.type !== MAuthReply.type || renewing?.pending !== true) return false
     renewing.pending = false
     renewing.cancelReplyTimeout()
     const { demanded, outdated } = renewing
@@ -201,7 +202,7 @@ export class TicketRenewal {
     if (error instanceof KeyRejectedError) void this.#reopenWithNewKey(renewing)
     if (outdated) {
       renewing.outdated = false
-      renewing.tickets.forgetServices()
+      mutable(renewing.tickets).forgetServices()
       if (this.#request(renewing, demanded)) return true
     }
     for (const service of demanded) renewing.replyCounts.set(service, (renewing.replyCounts.get(service) ?? 0) + 1)
@@ -229,7 +230,7 @@ class KeyRejectedError extends AuthError {}
  */
 function renew(authenticator: CephxAuthenticator, message: Message): unknown {
   try {
-    const { result, resultBl } = decodeFront(authReply, message)
+    const { result, resultBl } = decodeFront(MAuthReply, message)
     const text = `Ticket renewal failed with result ${result}`
     if (result !== 0) return result === -Errno.EACCES ? new KeyRejectedError(text) : new AuthError(text)
     authenticator.renewed(resultBl)

@@ -1,4 +1,4 @@
-import type { EncodedOSDMaps } from './maps.js'
+import type { EncodedOsdMaps } from './maps.js'
 import type { Update, WatchBuffer } from './watcher.js'
 
 /**
@@ -62,7 +62,7 @@ const MAX_WAITING_MAPS = 1000
  * Buffers osdmaps without gaps, each epoch once and in order. A full map supersedes everything before it. If an
  * incremental is missing or too many are buffered, the buffer discards its contents and needs a full map.
  */
-export class OSDMapBuffer implements WatchBuffer<EncodedOSDMaps, EncodedOSDMaps> {
+export class OsdMapBuffer implements WatchBuffer<EncodedOsdMaps, EncodedOsdMaps> {
   /** The last buffered epoch; undefined while a full map is needed. */
   #have: number | undefined
   #maps = new Map<number, Buffer>()
@@ -79,7 +79,7 @@ export class OSDMapBuffer implements WatchBuffer<EncodedOSDMaps, EncodedOSDMaps>
     this.#have = start === 0 ? undefined : start - 1
   }
 
-  put({ value: { maps, incrementals } }: Update<EncodedOSDMaps>): boolean {
+  put({ value: { maps, incrementals } }: Update<EncodedOsdMaps>): boolean {
     let base = this.#have ?? 0
     for (const epoch of maps.keys()) if (epoch > base) base = epoch
     if (base > (this.#have ?? 0)) this.#rebase(base, maps.get(base)!)
@@ -121,7 +121,7 @@ export class OSDMapBuffer implements WatchBuffer<EncodedOSDMaps, EncodedOSDMaps>
     return this.#have !== undefined && this.#maps.size + this.#incrementals.size > 0
   }
 
-  take(): EncodedOSDMaps | undefined {
+  take(): EncodedOsdMaps | undefined {
     if (this.#have === undefined || !this.waiting) return undefined
     const reset = this.#reset ? { reset: true as const } : {}
     const update = { epoch: this.#have, maps: this.#maps, incrementals: this.#incrementals, ...reset }

@@ -1,4 +1,5 @@
-import { decode, forStringify, toJson } from '@cephwire/codec'
+import { decode, toJson } from '@cephwire/codec'
+import { forStringify } from '@cephwire/codec/internal'
 import {
   applyIncremental,
   decodeOsdMap,
@@ -10,10 +11,10 @@ import {
   mgrMapCodec,
   serviceMapCodec
 } from '@cephwire/maps'
-import { LatestBuffer, OSDMapBuffer } from './buffers.js'
+import { LatestBuffer, OsdMapBuffer } from './buffers.js'
 import type { Codec } from '@cephwire/codec'
-import type { OSDMap, OSDMapDiff } from '@cephwire/maps'
-import type { EncodedMap, EncodedOSDMaps, MapUpdate } from './maps.js'
+import type { OsdMap, OsdMapDiff } from '@cephwire/maps'
+import type { EncodedMap, EncodedOsdMaps, MapUpdate } from './maps.js'
 import type { Update, WatchBuffer } from './watcher.js'
 
 function newest<T>(codec: Codec<T>): () => WatchBuffer<EncodedMap, MapUpdate<T>> {
@@ -22,7 +23,7 @@ function newest<T>(codec: Codec<T>): () => WatchBuffer<EncodedMap, MapUpdate<T>>
 
 /** Factories for the buffers that decode maps. The decoders are large, so the command line defers this module. */
 export const mapBuffers = {
-  osdmap: () => new OSDMapTracker(),
+  osdmap: () => new OsdMapTracker(),
   mgrmap: newest(mgrMapCodec),
   fsmap: newest(fsMapCodec),
   fsmapUser: newest(fsMapUserCodec),
@@ -71,10 +72,10 @@ export class LazyMap<T> implements MapUpdate<T> {
  * Cache of applied incrementals, keyed by their bytes. The base map is held weakly, so an old map does not retain its
  * successors.
  */
-const nextMaps = new WeakMap<Uint8Array, { readonly before: WeakRef<OSDMap>; readonly map: OSDMap }>()
+const nextMaps = new WeakMap<Uint8Array, { readonly before: WeakRef<OsdMap>; readonly map: OsdMap }>()
 
 /** Applies an incremental, or returns the cached result if another watcher has already applied it to the same map. */
-function nextMapOf(before: OSDMap, bytes: Uint8Array): OSDMap {
+function nextMapOf(before: OsdMap, bytes: Uint8Array): OsdMap {
   const known = nextMaps.get(bytes)
   if (known?.before.deref() === before) return known.map
   const map = applyIncremental(before, decodeOsdMapIncremental(bytes))
@@ -83,10 +84,10 @@ function nextMapOf(before: OSDMap, bytes: Uint8Array): OSDMap {
 }
 
 /** An update of `watch.osdmap()`: the current osdmap and the changes that led to it. */
-export interface OSDMapUpdate extends EncodedOSDMaps {
-  readonly map: OSDMap
+export interface OsdMapUpdate extends EncodedOsdMaps {
+  readonly map: OsdMap
   /** Changes since the previous update, computed lazily. Undefined for the first update and after a cluster reset. */
-  readonly diff: OSDMapDiff | undefined
+  readonly diff: OsdMapDiff | undefined
   /**
    * Set if the cluster was restored from a backup or rebuilt since the previous update. The epoch may have gone
    * backwards.
@@ -98,18 +99,18 @@ export interface OSDMapUpdate extends EncodedOSDMaps {
  * Tracks the osdmap by decoding full maps and applying incrementals. If an incremental is corrupt or does not apply,
  * the tracker requests a full map.
  */
-export class OSDMapTracker implements WatchBuffer<EncodedOSDMaps, OSDMapUpdate> {
-  readonly #bytes = new OSDMapBuffer(0)
-  #map: OSDMap | undefined
+export class OsdMapTracker implements WatchBuffer<EncodedOsdMaps, OsdMapUpdate> {
+  readonly #bytes = new OsdMapBuffer(0)
+  #map: OsdMap | undefined
   /** The map of the previous update, which is the base of the next diff. */
-  #before: OSDMap | undefined
+  #before: OsdMap | undefined
   #reset = false
 
   /**
    * Applies an update. Returns false if a full map is needed.
    * @throws CodecError or MapError for a corrupt full map, for which there is no fallback
    */
-  put(update: Update<EncodedOSDMaps>): boolean {
+  put(update: Update<EncodedOsdMaps>): boolean {
     if (!this.#bytes.put(update)) return false
     const { maps, incrementals } = update.value
     let map = this.#map
@@ -131,7 +132,7 @@ export class OSDMapTracker implements WatchBuffer<EncodedOSDMaps, OSDMapUpdate> 
     return this.#bytes.waiting
   }
 
-  take(): OSDMapUpdate | undefined {
+  take(): OsdMapUpdate | undefined {
     const encoded = this.#bytes.take()
     const map = this.#map
     if (encoded === undefined || map === undefined) return undefined
@@ -139,7 +140,7 @@ export class OSDMapTracker implements WatchBuffer<EncodedOSDMaps, OSDMapUpdate> 
     this.#before = map
     const reset = this.#reset
     this.#reset = false
-    return new TrackedOSDMap(encoded, map, before, reset)
+    return new TrackedOsdMap(encoded, map, before, reset)
   }
 
   /** Discards the current map after a cluster reset, so that no incremental is applied to it. */
@@ -152,16 +153,16 @@ export class OSDMapTracker implements WatchBuffer<EncodedOSDMaps, OSDMapUpdate> 
 }
 
 /** An osdmap update that computes its diff lazily, because a diff is expensive with many PGs. */
-class TrackedOSDMap implements OSDMapUpdate {
+class TrackedOsdMap implements OsdMapUpdate {
   readonly epoch: number
-  readonly map: OSDMap
-  readonly maps: EncodedOSDMaps['maps']
-  readonly incrementals: EncodedOSDMaps['incrementals']
+  readonly map: OsdMap
+  readonly maps: EncodedOsdMaps['maps']
+  readonly incrementals: EncodedOsdMaps['incrementals']
   declare readonly reset?: true
-  readonly #before: OSDMap | undefined
-  #diff: OSDMapDiff | undefined
+  readonly #before: OsdMap | undefined
+  #diff: OsdMapDiff | undefined
 
-  constructor({ epoch, maps, incrementals }: EncodedOSDMaps, map: OSDMap, before: OSDMap | undefined, reset: boolean) {
+  constructor({ epoch, maps, incrementals }: EncodedOsdMaps, map: OsdMap, before: OsdMap | undefined, reset: boolean) {
     this.epoch = epoch
     this.map = map
     this.maps = maps
@@ -170,7 +171,7 @@ class TrackedOSDMap implements OSDMapUpdate {
     if (reset) this.reset = true
   }
 
-  get diff(): OSDMapDiff | undefined {
+  get diff(): OsdMapDiff | undefined {
     if (this.#before !== undefined) this.#diff ??= diffOsdMaps(this.#before, this.map)
     return this.#diff
   }

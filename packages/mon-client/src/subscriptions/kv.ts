@@ -1,6 +1,6 @@
-import { fieldsToJson, printable } from '@cephwire/codec'
+import { fieldsToJson, printable } from '@cephwire/codec/internal'
 import { toBuffer } from '@cephwire/internal'
-import { decodeFront, kvData } from '@cephwire/messages'
+import { decodeFront, MKVData } from '@cephwire/messages'
 import type { Feed, Update, WatchBuffer } from './watcher.js'
 
 /** An update of `watch.kv()`: the config-key entries under a prefix, or the changes to them. */
@@ -16,11 +16,11 @@ export interface KVUpdate {
 const printableUpdate = printable<KVUpdate>(fieldsToJson)
 
 export const kvFeed: Feed<KVUpdate> = {
-  type: kvData.type,
+  type: MKVData.type,
   isSnapshot: false,
   dedicated: true,
   read(message, name) {
-    const { prefix, version, incremental, data } = decodeFront(kvData, message)
+    const { prefix, version, incremental, data } = decodeFront(MKVData, message)
     if (name !== `kv:${prefix}`) return undefined
     const values = new Map(Array.from(data, ([key, bytes]) => [key, bytes && toBuffer(bytes)]))
     return { version, value: { version, incremental, data: values } }

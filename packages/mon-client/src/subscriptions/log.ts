@@ -1,5 +1,5 @@
-import { fieldsToJson, printable } from '@cephwire/codec'
-import { ClogType, decodeFront, log } from '@cephwire/messages'
+import { fieldsToJson, printable } from '@cephwire/codec/internal'
+import { ClogType, decodeFront, MLog } from '@cephwire/messages'
 import { invalidArgument } from '../errors.js'
 import { Backlog } from '../reader.js'
 import type { LogEntry } from '@cephwire/messages'
@@ -56,12 +56,12 @@ export interface WatchedLogEntry extends LogEntry {
 const printableEntry = printable<WatchedLogEntry>(fieldsToJson)
 
 export const logFeed: Feed<readonly LogEntry[]> = {
-  type: log.type,
+  type: MLog.type,
   isSnapshot: false,
   fromNow: true,
   dedicated: true,
   read(message) {
-    const { version, entries } = decodeFront(log, message)
+    const { version, entries } = decodeFront(MLog, message)
     return { version, value: entries }
   }
 }

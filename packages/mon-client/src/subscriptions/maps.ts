@@ -1,16 +1,17 @@
-import { printable, Reader } from '@cephwire/codec'
+import { Reader } from '@cephwire/codec'
+import { printable } from '@cephwire/codec/internal'
 import { toBuffer } from '@cephwire/internal'
 import {
-  config,
   decodeFront,
-  fsMap,
-  fsMapUser,
-  mdsMap,
-  mgrDigest,
-  mgrMap,
-  monMap,
-  osdMap,
-  serviceMap
+  MConfig,
+  MFSMap,
+  MFSMapUser,
+  MMDSMap,
+  MMgrDigest,
+  MMgrMap,
+  MMonMap,
+  MOSDMap,
+  MServiceMap
 } from '@cephwire/messages'
 import { decodeMonMap } from '../session/mon-session.js'
 import type { MonMap } from '@cephwire/maps'
@@ -42,7 +43,7 @@ export interface MapUpdate<T> extends EncodedMap {
 export type MonMapUpdate = MapUpdate<MonMap>
 
 /** The encoded full osdmaps and incrementals of one update. */
-export interface EncodedOSDMaps {
+export interface EncodedOsdMaps {
   /** The highest epoch among `maps` and `incrementals`. */
   readonly epoch: number
   /** Encoded full osdmaps, keyed by epoch. */
@@ -86,21 +87,21 @@ const epochOf = (bytes: Uint8Array): number => afterStructHeader(bytes).field('e
 const printableUpdate = printable<MonMapUpdate>(({ epoch, map }) => ({ epoch, map }))
 
 export const monMapFeed: Feed<MonMapUpdate> = {
-  type: monMap.type,
+  type: MMonMap.type,
   isSnapshot: true,
   read(message) {
-    const bytes = toBuffer(decodeFront(monMap, message).monmapBl)
+    const bytes = toBuffer(decodeFront(MMonMap, message).monmapBl)
     const map = decodeMonMap(message)
     return { version: BigInt(map.epoch), value: printableUpdate({ epoch: map.epoch, map, bytes }) }
   }
 }
 
-export const fsMapFeed = mapFeed(fsMap, ({ epoch, fsmap: bytes }) => ({ epoch, bytes }))
+export const fsMapFeed = mapFeed(MFSMap, ({ epoch, fsmap: bytes }) => ({ epoch, bytes }))
 
-export const fsMapUserFeed = mapFeed(fsMapUser, ({ epoch, fsmap: bytes }) => ({ epoch, bytes }))
+export const fsMapUserFeed = mapFeed(MFSMapUser, ({ epoch, fsmap: bytes }) => ({ epoch, bytes }))
 
 export const mdsMapFeed: Feed<EncodedMap> = {
-  ...mapFeed(mdsMap, ({ epoch, encoded: bytes }) => ({ epoch, bytes })),
+  ...mapFeed(MMDSMap, ({ epoch, encoded: bytes }) => ({ epoch, bytes })),
   dedicated: true
 }
 
@@ -109,25 +110,25 @@ export const mdsMapFeed: Feed<EncodedMap> = {
  * the message has another type.
  */
 export function defaultFscidOf(message: Message): number | undefined {
-  if (message.type !== fsMapUser.type) return undefined
-  const r = afterStructHeader(decodeFront(fsMapUser, message).fsmap)
+  if (message.type !== MFSMapUser.type) return undefined
+  const r = afterStructHeader(decodeFront(MFSMapUser, message).fsmap)
   r.field('epoch', r => r.u32())
   const fscid = r.field('legacyClientFscid', r => r.s32())
   return fscid < 0 ? undefined : fscid
 }
 
-export const mgrMapFeed = mapFeed(mgrMap, ({ map: bytes }) => ({ epoch: epochOf(bytes), bytes }))
+export const mgrMapFeed = mapFeed(MMgrMap, ({ map: bytes }) => ({ epoch: epochOf(bytes), bytes }))
 
-export const serviceMapFeed = mapFeed(serviceMap, ({ serviceMap: bytes }) => ({ epoch: epochOf(bytes), bytes }))
+export const serviceMapFeed = mapFeed(MServiceMap, ({ serviceMap: bytes }) => ({ epoch: epochOf(bytes), bytes }))
 
-export const osdMapFeed: Feed<EncodedOSDMaps> = {
-  type: osdMap.type,
+export const osdMapFeed: Feed<EncodedOsdMaps> = {
+  type: MOSDMap.type,
   isSnapshot: false,
   // A monitor resends the last epoch that it sent only if the client subscribes from an earlier one:
   // Monitor::handle_subscribe.
   restart: (start, have) => (start === have && start > 0n ? start - 1n : start),
   read(message) {
-    const { maps, incrementalMaps: incrementals, newestMap } = decodeFront(osdMap, message)
+    const { maps, incrementalMaps: incrementals, newestMap } = decodeFront(MOSDMap, message)
     let epoch = 0
     for (const map of [maps, incrementals]) for (const each of map.keys()) epoch = Math.max(epoch, each)
     if (epoch === 0) return undefined
@@ -140,9 +141,9 @@ const buffersOf = (maps: ReadonlyMap<number, Uint8Array>): ReadonlyMap<number, B
   new Map(Array.from(maps, ([epoch, bytes]) => [epoch, toBuffer(bytes)]))
 
 export const configFeed: Feed<ReadonlyMap<string, string>> = {
-  type: config.type,
+  type: MConfig.type,
   isSnapshot: true,
-  read: message => ({ version: undefined, value: decodeFront(config, message).config })
+  read: message => ({ version: undefined, value: decodeFront(MConfig, message).config })
 }
 
 /** The cluster's health, in the format of `ceph health -f json`. */
@@ -177,10 +178,10 @@ export interface Digest {
 }
 
 export const mgrDigestFeed: Feed<Digest> = {
-  type: mgrDigest.type,
+  type: MMgrDigest.type,
   isSnapshot: true,
   read(message) {
-    const digest = decodeFront(mgrDigest, message)
+    const digest = decodeFront(MMgrDigest, message)
     const healthJson = new TextDecoder().decode(digest.healthJson)
     const monStatus: unknown = JSON.parse(new TextDecoder().decode(digest.monStatusJson))
     return { version: undefined, value: { health: JSON.parse(healthJson) as Health, monStatus, healthJson } }

@@ -1,4 +1,4 @@
-import { fieldsToJson, printable } from '@cephwire/codec'
+import { fieldsToJson, printable } from '@cephwire/codec/internal'
 import { invalidArgument } from '../errors.js'
 import { Backlog } from '../reader.js'
 import { kvFeed } from './kv.js'

@@ -1,5 +1,5 @@
 import { setTimer } from '@cephwire/internal'
-import { decodeFront, monSubscribeAck } from '@cephwire/messages'
+import { decodeFront, MMonSubscribeAck } from '@cephwire/messages'
 import type { Clock, Message } from '@cephwire/messenger'
 
 /**
@@ -31,7 +31,7 @@ export class SubscriptionRenewal {
    * @throws CodecError
    */
   acknowledged(message: Message): boolean {
-    const { interval } = decodeFront(monSubscribeAck, message)
+    const { interval } = decodeFront(MMonSubscribeAck, message)
     if (this.#sentAt === undefined) return false
     this.#renewAt(this.#sentAt + Math.max(Math.floor(interval / 2) * 1000, this.#minIntervalMs))
     this.#sentAt = undefined

@@ -4,7 +4,7 @@
   - shared.ts: maps, config and health share one subscription for each name on the main session.
   - dedicated.ts: the log, config-key prefixes and mdsmaps get one session for each watcher.
 */
-import { encodeMessage, monGetMap } from '@cephwire/messages'
+import { encodeMessage, MMonGetMap } from '@cephwire/messages'
 import { needsCaps, needsSecondCap } from './caps.js'
 import { DedicatedSubscription } from './dedicated.js'
 import { SubscriptionRenewal } from './renewal.js'
@@ -156,7 +156,7 @@ export class Subscriptions {
    * requires no caps.
    */
   #attachAfterBarrier(joiners: Joiner[]): void {
-    if (this.#session.send(encodeMessage(monGetMap, {}))) this.#barriers.push(joiners)
+    if (this.#session.send(encodeMessage(MMonGetMap, {}))) this.#barriers.push(joiners)
     else this.#deferred = [...this.#deferred.filter(({ watcher }) => !watcher.done), ...joiners]
   }
 

@@ -1,4 +1,4 @@
-import { encodeMessage, monSubscribe } from '@cephwire/messages'
+import { encodeMessage, MMonSubscribe } from '@cephwire/messages'
 import { onAbort } from '@cephwire/internal'
 import { publishSubscribe } from '../diagnostics.js'
 import { MonClientClosedError } from '../errors.js'
@@ -78,6 +78,8 @@ export interface WatchOptions {
  * the client closes.
  */
 export interface WatchIterator<T> extends AsyncIterator<T, undefined>, AsyncDisposable {
+  /** Unsubscribes, and ends the iteration. */
+  return(): Promise<IteratorReturnResult<undefined>>
   [Symbol.asyncIterator](): WatchIterator<T>
 }
 
@@ -206,7 +208,7 @@ export type AnyWatcher = Watcher<unknown, unknown>
 /** Returns the MMonSubscribe for these subscriptions, and publishes it to the diagnostics channel. */
 export function subscribeMessage(what: ReadonlyMap<string, MonSubscribeItem>, hostname: string): OutgoingMessage {
   publishSubscribe(what)
-  return encodeMessage(monSubscribe, { what, hostname })
+  return encodeMessage(MMonSubscribe, { what, hostname })
 }
 
 /**

@@ -12,7 +12,7 @@ import { temporaryDirectory } from '../real-tools.js'
 import { expectNoSecret, rejection } from '../support/canary.js'
 import type { Credentials } from '../../src/config/credentials.js'
 import type { KeySource } from '../../src/config/key-source.js'
-import type { AuthMethod } from '../../src/config/resolve-config.js'
+import type { AuthMethodName } from '../../src/config/resolve-config.js'
 
 const KEY = 'AQDjuAJrD1s3MxAADSnFKqHL0TfhVv6KvUjAZQ=='
 const OTHER = 'AQBzV/5iAAAAABAAgkBl0HnIYdaM5Wk0cKVvgg=='
@@ -26,7 +26,7 @@ describe('loadCredentials()', () => {
   }
   const load = (
     keySource: KeySource,
-    authMethods: readonly AuthMethod[] = ['cephx', 'none'],
+    authMethods: readonly AuthMethodName[] = ['cephx', 'none'],
     source = 'default'
   ): Promise<Credentials> =>
     loadCredentials({

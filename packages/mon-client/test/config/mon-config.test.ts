@@ -46,7 +46,7 @@ describe('MonConfig', () => {
     ['ms_crc_data', 'false', { 'integrity.verifyCrc': false }],
     ['ms_crc_header', 'false', { 'integrity.verifyHeaderCrc': false }],
     ['cephx_sign_messages', 'false', { 'integrity.verifySignatures': false }],
-    ['rados_replica_read_policy', 'localize', { replicaReadPolicy: 'localize' }],
+    ['rados_replica_read_policy', 'localize', { readPolicy: 'nearest' }],
     ['crush_location', 'rack=r1', { crushLocation: [['rack', 'r1']] }]
   ] as const) {
     it(`${option} = ${value} is followed as a local option and in the database, until it is removed there`, async () => {

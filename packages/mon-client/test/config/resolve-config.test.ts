@@ -33,8 +33,8 @@ describe('resolveConfig()', () => {
 
   it('resolveConfig() falls back to defaults for an invalid rados_replica_read_policy or crush_location', async () => {
     const settings = { rados_replica_read_policy: 'of a later release', crush_location: 'nowhere' }
-    const { replicaReadPolicy, crushLocation } = await resolveConfig({ conf, config: settings }, {})
-    expect([replicaReadPolicy, crushLocation.map(([type]) => type)]).to.deep.equal(['default', ['host', 'root']])
+    const { readPolicy, crushLocation } = await resolveConfig({ conf, config: settings }, {})
+    expect([readPolicy, crushLocation.map(([type]) => type)]).to.deep.equal(['primary', ['host', 'root']])
   })
 
   it('on Windows, resolveConfig() finds ceph.conf and the keyring in ProgramData, also without a home', async () => {

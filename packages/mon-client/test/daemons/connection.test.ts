@@ -9,9 +9,10 @@ import {
 } from '@cephwire/auth'
 import { createAuthorizerServer, createAuthServer, KeyServer } from '@cephwire/auth/server'
 import { parseEntityAddr } from '@cephwire/codec'
-import { command, encodeMessage } from '@cephwire/messages'
+import { encodeMessage, MCommand } from '@cephwire/messages'
 import { ConMode, systemClock } from '@cephwire/messenger'
 import { createFakeClock } from '@cephwire/messenger/testing'
+import { mutable } from '@cephwire/auth/internal'
 import { expect } from 'chai'
 import { connectToDaemon, credentialsFor, daemonMode, Daemons } from '../../src/daemons/connection.js'
 import { ConfigError } from '../../src/errors.js'
@@ -75,7 +76,7 @@ describe('connectToDaemon()', () => {
         const connection = await connectToDaemon(daemon, init, modeOf(msMode), credentials, never)
         expect({ protocol: connection.protocol, conMode: connection.conMode }).to.deep.equal({ protocol, conMode })
         expect(sessions[0]!.ticket).to.deep.include({ name: entity, globalId: tickets.globalId })
-        connection.send({ ...encodeMessage(command, { fsid: FSID, cmd: ['{}'] }), tid: 1n })
+        connection.send({ ...encodeMessage(MCommand, { fsid: FSID, cmd: ['{}'] }), tid: 1n })
         const { value } = (await connection[Symbol.asyncIterator]().next()) as { value: { tid: bigint } }
         expect(value.tid).to.equal(1n)
         await connection.close()
@@ -92,10 +93,10 @@ describe('connectToDaemon()', () => {
     const tickets = authenticated(CryptoKeyType.Aes, keyServer)
     const fresh = tickets.get(ServiceId.Osd)!
     let demands = 0
-    const demand = (): Promise<boolean> => (demands++, tickets.add([fresh]), Promise.resolve(true))
+    const demand = (): Promise<boolean> => (demands++, mutable(tickets).add([fresh]), Promise.resolve(true))
     // The ticket is valid by the clock that selects it, and has expired by the clock of the handshake.
     const expires = systemClock.now() - 1
-    tickets.add([ticket(expires)])
+    mutable(tickets).add([ticket(expires)])
     const daemons = new Daemons({
       clock: { now: () => expires - 1 },
       keeper: { globalId: tickets.globalId, hasTickets: true, tickets },
@@ -171,7 +172,7 @@ function owner(tickets: TicketStore | undefined, results: readonly (Ticket | boo
       demanded.push(service)
       const result = left.shift()
       if (result === undefined) throw new Error('Unexpected ticket request')
-      if (typeof result !== 'boolean') tickets!.add([result])
+      if (typeof result !== 'boolean') mutable(tickets!).add([result])
       return Promise.resolve(result !== false)
     }
   }
@@ -182,7 +183,7 @@ const signal = new AbortController().signal
 describe('credentialsFor()', () => {
   it('credentialsFor() does not contact the monitor if a valid ticket is cached or cephx is disabled', async () => {
     const tickets = new TicketStore()
-    tickets.add([ticket()])
+    mutable(tickets).add([ticket()])
     const withCephx = owner(tickets)
     expect(await credentialsFor(ServiceId.Osd, withCephx, undefined, signal)).to.deep.equal({
       globalId: 4242n,
@@ -204,7 +205,7 @@ describe('credentialsFor()', () => {
       [refused, refused]
     ] as const) {
       const tickets = new TicketStore()
-      if (before !== undefined) tickets.add([before])
+      if (before !== undefined) mutable(tickets).add([before])
       const fresh = ticket()
       const client = owner(tickets, [fresh])
       await credentialsFor(ServiceId.Osd, client, given, signal)

@@ -9,7 +9,7 @@ import { rejection, thrown } from '../support/canary.js'
 import { settle } from '../support/fake-client.js'
 import { FSID } from '../support/monmaps.js'
 import { deferred } from '../support/targets.js'
-import type { FSMap, MdsInfo, MgrMap } from '@cephwire/maps'
+import type { FsMap, MdsInfo, MgrMap } from '@cephwire/maps'
 import type { ActiveMgr } from '../../src/daemons/locate.js'
 
 const addrs = [parseEntityAddr('v2:10.0.0.3:6800/77')]
@@ -76,7 +76,7 @@ describe('mdsIn()', () => {
       [2, filesystem(2, 'two', [mds('b', 22n, 5), mds('c', 23n)])]
     ]),
     standbyDaemons: new Map([[7n, mds('s', 7n)]])
-  } as unknown as FSMap
+  } as unknown as FsMap
 
   for (const [spec, name] of [
     ['0', 'a'],

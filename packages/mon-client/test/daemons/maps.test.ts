@@ -7,12 +7,12 @@ import { deferred } from '../support/targets.js'
 describe('DaemonMaps', () => {
   const { signal } = new AbortController()
   let opened: ReturnType<typeof deferred<unknown>>[]
-  let newest: bigint
+  let newest: number
   let maps: DaemonMaps
 
   beforeEach(() => {
     opened = []
-    newest = 7n
+    newest = 7
     const open = () => {
       const next = deferred<unknown>()
       opened.push(next)
@@ -41,7 +41,7 @@ describe('DaemonMaps', () => {
   it('DaemonMaps fetches the osdmap again when the shared fetch returns a stale epoch', async () => {
     const before = maps.osdMap(signal)
     await settle()
-    newest = 8n
+    newest = 8
     const after = maps.osdMap(signal)
     await settle()
     deliver(0, 7)
@@ -57,7 +57,7 @@ describe('DaemonMaps', () => {
     await settle()
     deliver(0, 7)
     await before
-    newest = 3n
+    newest = 3
     const after = maps.osdMap(signal)
     await settle()
     deliver(1, 3)

@@ -1,14 +1,16 @@
 import { AuthMethodRejectedError, ServiceId } from '@cephwire/auth'
-import { command, encodeMessage } from '@cephwire/messages'
+import { encodeMessage, MCommand } from '@cephwire/messages'
 import { SessionResetError } from '@cephwire/messenger'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { MonClientClosedError, MonTimeoutError, TargetError, connect } from '@cephwire/mon-client'
+import { connectToMds } from '@cephwire/mon-client/internal'
 import { createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { rejection } from '../support/canary.js'
 import { until } from './support/events.js'
 import { fakeDaemons } from './support/fake-daemon.js'
-import type { MdsTarget, MonClient } from '@cephwire/mon-client'
+import type { MonClient } from '@cephwire/mon-client'
+import type { MdsTarget } from '@cephwire/mon-client/internal'
 import type { TestCluster } from '@cephwire/test-monitor'
 import type { FakeDaemon } from './support/fake-daemon.js'
 
@@ -31,24 +33,24 @@ describe('MonClient#connectToMds()', () => {
   })
 
   it("connectToMds() reaches an MDS that is in no map, from the client's own address", async () => {
-    const session = await client.connectToMds(mds)
-    session.send({ ...encodeMessage(command, { fsid: client.fsid, cmd: ['{}'] }), tid: 7n })
+    const session = await connectToMds(client, mds)
+    session.send({ ...encodeMessage(MCommand, { fsid: client.fsid, cmd: ['{}'] }), tid: 7n })
     expect((await session[Symbol.asyncIterator]().next()).value).to.include({ tid: 7n })
     const { host, nonce } = daemon.connections[0]!.peer.addrs[0]!
     expect(`${host}:0/${nonce}`).to.equal(client.addr)
   })
 
   it('connectToMds() rejects with EBUSY while another call or session has the MDS, and not afterwards', async () => {
-    const opening = client.connectToMds(mds)
-    expect(await rejection(client.connectToMds(mds), TargetError)).to.include({ code: 'EBUSY', target: 'mds.a' })
+    const opening = connectToMds(client, mds)
+    expect(await rejection(connectToMds(client, mds), TargetError)).to.include({ code: 'EBUSY', target: 'mds.a' })
     const session = await opening
-    expect(await rejection(client.connectToMds(mds), TargetError)).to.include({ code: 'EBUSY' })
+    expect(await rejection(connectToMds(client, mds), TargetError)).to.include({ code: 'EBUSY' })
     session.destroy()
-    const next = await client.connectToMds(mds)
-    expect(await rejection(client.connectToMds(mds), TargetError)).to.include({ code: 'EBUSY' })
+    const next = await connectToMds(client, mds)
+    expect(await rejection(connectToMds(client, mds), TargetError)).to.include({ code: 'EBUSY' })
     daemon.connections.at(-1)!.destroy()
     expect(await next.closed).to.be.instanceOf(SessionResetError)
-    expect((await client.connectToMds(mds)).state).to.equal('ready')
+    expect((await connectToMds(client, mds)).state).to.equal('ready')
   })
 
   it('connectToMds() reports each failed attempt, and its timeout says that the MDS cannot be reached', async () => {
@@ -58,7 +60,7 @@ describe('MonClient#connectToMds()', () => {
     client = await connect({ monHost: cluster.monHost, config: { auth_client_required: 'none' }, clock })
     const faults: Error[] = []
     const options = { timeout: 500, onFault: (error: Error) => faults.push(error) }
-    const timedOut = rejection(client.connectToMds(mds, options), MonTimeoutError)
+    const timedOut = rejection(connectToMds(client, mds, options), MonTimeoutError)
     await until(() => faults.length > 0)
     await clock.advance(500)
     const error = await timedOut
@@ -73,7 +75,7 @@ describe('MonClient#connectToMds()', () => {
     const { addr } = await start({ type: ServiceId.Mds, authenticator: () => authenticator })
     const onFault = (): never => expect.fail('The client retried')
     const error = await rejection(
-      client.connectToMds({ name: 'b', addrs: [addr] }, { onFault }),
+      connectToMds(client, { name: 'b', addrs: [addr] }, { onFault }),
       AuthMethodRejectedError
     )
     expect(error.code).to.equal('EACCES')
@@ -81,29 +83,29 @@ describe('MonClient#connectToMds()', () => {
 
   it('the signal of connectToMds() does not end an open session, but closing the client does', async () => {
     const controller = new AbortController()
-    const session = await client.connectToMds(mds, { signal: controller.signal })
+    const session = await connectToMds(client, mds, { signal: controller.signal })
     controller.abort()
-    expect(await rejection(client.connectToMds(mds), TargetError)).to.include({ code: 'EBUSY' })
+    expect(await rejection(connectToMds(client, mds), TargetError)).to.include({ code: 'EBUSY' })
     expect(session.state).to.equal('ready')
     await client.close()
     expect(await session.closed).to.be.instanceOf(MonClientClosedError)
   })
 
   it('close() lets a pending connectToMds() call succeed, and rejects a new call', async () => {
-    const opening = client.connectToMds(mds)
+    const opening = connectToMds(client, mds)
     const closed = client.close()
-    await rejection(client.connectToMds({ name: 'b', addrs: [] }), MonClientClosedError)
+    await rejection(connectToMds(client, { name: 'b', addrs: [] }), MonClientClosedError)
     const [session] = await Promise.all([opening, closed])
     expect(await session.closed).to.be.instanceOf(MonClientClosedError)
   })
 
   it('destroy() rejects a pending connectToMds() call with mayHaveExecuted: false', async () => {
-    const error = rejection(client.connectToMds(mds), MonClientClosedError)
+    const error = rejection(connectToMds(client, mds), MonClientClosedError)
     await client.destroy()
     expect(await error).to.include({ mayHaveExecuted: false })
   })
 
   it('connectToMds() rejects with TypeError for a name instead of an mdsmap entry', async () => {
-    expect((await rejection(client.connectToMds('mds.a' as never), TypeError)).message).to.include('mdsInfo')
+    expect((await rejection(connectToMds(client, 'mds.a' as never), TypeError)).message).to.include('mdsInfo')
   })
 })

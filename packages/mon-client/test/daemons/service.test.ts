@@ -1,6 +1,14 @@
 import { hostname } from 'node:os'
 import { ServiceId } from '@cephwire/auth'
-import { decodeFront, encodeMessage, mgrClose, mgrCommand, mgrConfigure, mgrOpen, mgrReport } from '@cephwire/messages'
+import {
+  decodeFront,
+  encodeMessage,
+  MMgrClose,
+  MMgrCommand,
+  MMgrConfigure,
+  MMgrOpen,
+  MMgrReport
+} from '@cephwire/messages'
 import { connect, MonClientClosedError, MonTimeoutError } from '@cephwire/mon-client'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { createTestCluster } from '@cephwire/test-monitor'
@@ -36,9 +44,9 @@ describe('MonClient#registerService()', () => {
       type: ServiceId.Mgr,
       respond({ type, front, version, compatVersion }) {
         const connection = mgr.connections.at(-1)!
-        if (type === mgrOpen.type) connection.send(encodeMessage(mgrConfigure, { statsPeriod: 1, statsThreshold: 5 }))
-        if (type === mgrClose.type && confirmsClose) connection.send({ type, front, version, compatVersion })
-        return type === mgrCommand.type ? {} : 'silence'
+        if (type === MMgrOpen.type) connection.send(encodeMessage(MMgrConfigure, { statsPeriod: 1, statsThreshold: 5 }))
+        if (type === MMgrClose.type && confirmsClose) connection.send({ type, front, version, compatVersion })
+        return type === MMgrCommand.type ? {} : 'silence'
       }
     })
     return mgr
@@ -46,8 +54,8 @@ describe('MonClient#registerService()', () => {
 
   const sent = (mgr: FakeDaemon, type: number): Message[] => mgr.messages.filter(message => message.type === type)
   const statuses = (mgr: FakeDaemon): unknown[] =>
-    sent(mgr, mgrReport.type).map(message => {
-      const { daemonStatus } = decodeFront(mgrReport, message)
+    sent(mgr, MMgrReport.type).map(message => {
+      const { daemonStatus } = decodeFront(MMgrReport, message)
       return daemonStatus && Object.fromEntries(daemonStatus)
     })
 
@@ -57,7 +65,7 @@ describe('MonClient#registerService()', () => {
     const metadata = { url: 'http://a', arch: 'mine' }
     const service = await client.registerService({ service: 'gw', daemon: 'a', metadata, status: { sessions: '0' } })
     await service.waitUntilReady()
-    const open = decodeFront(mgrOpen, sent(mgr, mgrOpen.type)[0]!)
+    const open = decodeFront(MMgrOpen, sent(mgr, MMgrOpen.type)[0]!)
     expect(open).to.include({ serviceName: 'gw', daemonName: 'a' })
     const reported = Object.fromEntries(open.serviceDaemon!.daemonMetadata)
     expect(reported).to.include({ ...metadata, hostname: hostname() })
@@ -69,7 +77,7 @@ describe('MonClient#registerService()', () => {
       client.addr
     )
     await service.close()
-    expect(decodeFront(mgrClose, sent(mgr, mgrClose.type)[0]!)).to.deep.equal({ serviceName: 'gw', daemonName: 'a' })
+    expect(decodeFront(MMgrClose, sent(mgr, MMgrClose.type)[0]!)).to.deep.equal({ serviceName: 'gw', daemonName: 'a' })
     while (mgr.connections[0]!.state !== 'closed') await tick()
   })
 
@@ -89,7 +97,7 @@ describe('MonClient#registerService()', () => {
     // Registration attempts are at least one second apart.
     await clock.advance(1000)
     setActiveMgr(cluster, second.addr, 8n)
-    while (sent(second, mgrReport.type).length === 0) await clock.advance(0)
+    while (sent(second, MMgrReport.type).length === 0) await clock.advance(0)
     while (first.connections[0]!.state !== 'closed') await tick()
     expect(statuses(second)[0]).to.deep.equal({ x: '1' })
   })
@@ -111,7 +119,7 @@ describe('MonClient#registerService()', () => {
     setActiveMgr(cluster, next.addr, 8n)
     await tick()
     await clock.advance(1000)
-    while (sent(next, mgrOpen.type).length === 0) await tick()
+    while (sent(next, MMgrOpen.type).length === 0) await tick()
     await other.close()
   })
 
@@ -120,7 +128,7 @@ describe('MonClient#registerService()', () => {
     setActiveMgr(cluster, mgr.addr, 7n)
     await (await client.registerService({ service: 'gw', daemon: 'a' })).waitUntilReady()
     mgr.connections[0]!.destroy()
-    while (sent(mgr, mgrOpen.type).length < 2) await tick()
+    while (sent(mgr, MMgrOpen.type).length < 2) await tick()
   })
 
   it('a client with a registered service sends MMgrClose when it closes, and waits at most one second for the reply', async () => {
@@ -133,13 +141,13 @@ describe('MonClient#registerService()', () => {
       await service.waitUntilReady()
       const closedAt = other.close().then(() => clock.now())
       if (!confirmsClose) {
-        while (sent(mgr, mgrClose.type).length === 0) await tick()
+        while (sent(mgr, MMgrClose.type).length === 0) await tick()
         await clock.advance(999)
         expect(mgr.connections[0]!.state).to.equal('ready')
         await clock.advance(1)
       }
       expect(await closedAt).to.equal(confirmsClose ? 0 : 1000)
-      expect(sent(mgr, mgrClose.type)).to.have.lengthOf(1)
+      expect(sent(mgr, MMgrClose.type)).to.have.lengthOf(1)
       await rejection(service.waitUntilReady(), MonClientClosedError)
       await rejection(other.registerService({ service: 'gw', daemon: 'a' }), MonClientClosedError)
     }

@@ -1,11 +1,11 @@
 import { AuthMethodRejectedError } from '@cephwire/auth'
-import { monCommand } from '@cephwire/messages'
+import { MMonCommand } from '@cephwire/messages'
 import { kernelHuntingOptions } from '@cephwire/mon-client'
 import { expect } from 'chai'
 import { tryOrder } from '../../src/session/targets.js'
 import { rejection } from '../support/canary.js'
 import { seeded, target } from '../support/targets.js'
-import { replyToCommand, sendFSMapUser, sendMgrMap, sendOSDMap } from './support/replies.js'
+import { replyToCommand, sendFsMapUser, sendMgrMap, sendOsdMap } from './support/replies.js'
 import { Peers } from './support/peers.js'
 import type { MonClientOptions } from '@cephwire/mon-client'
 
@@ -48,7 +48,7 @@ describe('Kernel parity: hunting', () => {
     const command = client.command({ prefix: 'osd pool create', pool: 'x' })
     await settled()
     const first = peers.connection.monitor
-    expect(peers.inboxOf(monCommand.type).map(({ monitor }) => monitor)).to.deep.equal([first])
+    expect(peers.inboxOf(MMonCommand.type).map(({ monitor }) => monitor)).to.deep.equal([first])
 
     peers.kill(first)
     await settled()
@@ -58,13 +58,13 @@ describe('Kernel parity: hunting', () => {
       ['monmap 0 once'],
       ['fsmap.user 0', 'mgrmap 0', 'monmap 2', 'osdmap 0']
     ])
-    const [before, again] = peers.inboxOf(monCommand.type)
+    const [before, again] = peers.inboxOf(MMonCommand.type)
     expect(again!.monitor).to.equal(connection.monitor)
     expect(again!.message.tid).to.equal(before!.message.tid)
 
     replyToCommand(again!.message, connection, { rs: 'created' })
-    sendOSDMap(connection, 7)
-    sendFSMapUser(connection, 8)
+    sendOsdMap(connection, 7)
+    sendFsMapUser(connection, 8)
     sendMgrMap(connection, 9)
     expect((await peers.clock.run(command)).status).to.equal('created')
     await client.close()

@@ -1,9 +1,9 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
-import { mdsMap, monCommand, monGetVersion, monGetVersionReply } from '@cephwire/messages'
+import { MMDSMap, MMonCommand, MMonGetVersion, MMonGetVersionReply } from '@cephwire/messages'
 import { kernelHuntingOptions } from '@cephwire/mon-client'
 import { expect } from 'chai'
 import { FSID } from '../support/monmaps.js'
-import { replyToCommand, mapBytes, sendFSMapUser } from './support/replies.js'
+import { replyToCommand, mapBytes, sendFsMapUser } from './support/replies.js'
 import { Peers } from './support/peers.js'
 import type { Message } from '@cephwire/messenger'
 import type { MonClient } from '@cephwire/mon-client'
@@ -21,7 +21,7 @@ describe('Kernel parity: messages', () => {
     subscribe('ceph:mon:message:unknown', note)
     peers = await Peers.start()
     client = await peers.connect({ hunting: kernelHuntingOptions, connectTimeout: 0 })
-    peers.on(monCommand.type, (message, connection) => replyToCommand(message, connection, { rs: 'answered' }))
+    peers.on(MMonCommand.type, (message, connection) => replyToCommand(message, connection, { rs: 'answered' }))
   })
   afterEach(async () => {
     unsubscribe('ceph:mon:message:unknown', note)
@@ -41,14 +41,14 @@ describe('Kernel parity: messages', () => {
       return type !== UNKNOWN_TYPE
     })
     peers.connection.sendRaw({ type: UNKNOWN_TYPE, front: Uint8Array.of(1) })
-    peers.connection.send(mdsMap, { fsid: FSID, epoch: 4, encoded: mapBytes(4), mapFsName: 'x' })
-    sendFSMapUser(peers.connection, 5)
+    peers.connection.send(MMDSMap, { fsid: FSID, epoch: 4, encoded: mapBytes(4), mapFsName: 'x' })
+    sendFsMapUser(peers.connection, 5)
     expect(await command()).to.equal('answered')
-    expect(offered).to.deep.equal([UNKNOWN_TYPE, mdsMap.type, 103])
+    expect(offered).to.deep.equal([UNKNOWN_TYPE, MMDSMap.type, 103])
     expect(unknown.slice(1)).to.deep.equal([{ type: UNKNOWN_TYPE, tid: 0n, bytes: 1 }])
 
     remove()
-    sendFSMapUser(peers.connection, 6)
+    sendFsMapUser(peers.connection, 6)
     expect(await command()).to.equal('answered')
     expect(offered).to.have.lengthOf(3)
     expect(peers.dials).to.have.lengthOf(1)
@@ -56,7 +56,7 @@ describe('Kernel parity: messages', () => {
 
   it('the client accepts 1 MiB replies and version replies with tid 0, and skips a 10 MiB unknown message (kernel: mon_alloc_msg)', async () => {
     const data = new Uint8Array(1024 * 1024).map((_, i) => i % 251)
-    peers.on(monCommand.type, (message, connection) =>
+    peers.on(MMonCommand.type, (message, connection) =>
       replyToCommand(message, connection, { rs: 'x'.repeat(1024 * 1024), data })
     )
     const large = await peers.clock.run(client.command('fsid'))
@@ -65,10 +65,10 @@ describe('Kernel parity: messages', () => {
 
     const size = 5 * 1024 * 1024
     peers.connection.sendRaw({ type: UNKNOWN_TYPE, front: new Uint8Array(size), data: new Uint8Array(size) })
-    peers.on(monGetVersion.type, (_, connection) =>
-      connection.send(monGetVersionReply, { handle: 2n, version: 9n, oldestVersion: 1n }, { tid: 0n })
+    peers.on(MMonGetVersion.type, (_, connection) =>
+      connection.send(MMonGetVersionReply, { handle: 2n, version: 9n, oldestVersion: 1n }, { tid: 0n })
     )
-    expect(await peers.clock.run(client.getVersion('osdmap'))).to.deep.equal({ newest: 9n, oldest: 1n })
+    expect(await peers.clock.run(client.getVersion('osdmap'))).to.deep.equal({ newest: 9, oldest: 1 })
     expect(unknown).to.deep.equal([{ type: UNKNOWN_TYPE, tid: 0n, bytes: 2 * size }])
     expect(peers.dials).to.have.lengthOf(1)
   })

@@ -1,6 +1,6 @@
 import { CephFeature, CodecError, encode, formatEntityAddr, parseEntityAddr, sameEntityAddr } from '@cephwire/codec'
 import { monMapCodec } from '@cephwire/maps'
-import { auth, decodeFront, monMap, monSubscribe } from '@cephwire/messages'
+import { decodeFront, MAuth, MMonMap, MMonSubscribe } from '@cephwire/messages'
 import { kernelHuntingOptions } from '@cephwire/mon-client'
 import { expect } from 'chai'
 import { FsidMismatchError, MonSessionError } from '../../src/errors.js'
@@ -40,7 +40,7 @@ const message = (monmapBl: Uint8Array): Message => {
   const front = new Uint8Array(4 + monmapBl.length)
   new DataView(front.buffer).setUint32(0, monmapBl.length, true)
   front.set(monmapBl, 4)
-  return received({ type: monMap.type, front })
+  return received({ type: MMonMap.type, front })
 }
 
 describe('Kernel parity: monmap', () => {
@@ -69,7 +69,7 @@ describe('Kernel parity: monmap', () => {
     const sent: number[] = []
     peers.on(15, (_, connection) => {
       sent.push(bytes.length)
-      connection.send(monMap, { monmapBl: bytes })
+      connection.send(MMonMap, { monmapBl: bytes })
     })
     const client = await peers.connect({ ...KERNEL, features: WITHOUT_NAMES })
     expect({ fsid: client.fsid, epoch: client.monmap.epoch }).to.deep.equal({ fsid: FSID, epoch: 5 })
@@ -83,7 +83,7 @@ describe('Kernel parity: monmap', () => {
     }
     const { front } = message(bytes)
     for (const length of [0, 3, 4, front.length - 1]) {
-      const cut = received({ type: monMap.type, front: front.subarray(0, length) })
+      const cut = received({ type: MMonMap.type, front: front.subarray(0, length) })
       expect(() => decodeMonMap(cut))
         .to.throw(MonSessionError)
         .with.property('cause')
@@ -173,7 +173,8 @@ describe('Kernel parity: monmap', () => {
       ['noname-b', 'v1:10.0.0.2:6789/0'],
       ['noname-c', 'v2:10.0.0.3:3300/0', 'v1:10.0.0.3:6789/0']
     ])
-    const epochs = (): number[] => peers.inboxOf(auth.type).map(({ message }) => decodeFront(auth, message).monmapEpoch)
+    const epochs = (): number[] =>
+      peers.inboxOf(MAuth.type).map(({ message }) => decodeFront(MAuth, message).monmapEpoch)
     await peers.connect(KERNEL)
     expect(epochs()).to.deep.equal([0])
     peers.network.reset()
@@ -184,7 +185,7 @@ describe('Kernel parity: monmap', () => {
   it('the client does not open a session with a monitor whose monmap has epoch 0, even if it replies first', async () => {
     await start({})
     let quickest: string | undefined
-    peers.on(monSubscribe.type, (_, connection) => {
+    peers.on(MMonSubscribe.type, (_, connection) => {
       quickest ??= connection.monitor
       peers.sendMonMap(connection, peers.mapOf(['a', 'b', 'c'], connection.monitor === quickest ? 0 : 1))
     })

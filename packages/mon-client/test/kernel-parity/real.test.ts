@@ -4,11 +4,11 @@ import { CEPH_FEATURES_ALL, CephFeature } from '@cephwire/codec'
 import {
   decodeFront,
   encodeMessage,
-  mdsMap,
-  monMap,
-  monSubscribe,
-  monSubscribeAck,
-  statfsReply,
+  MMDSMap,
+  MMonMap,
+  MMonSubscribe,
+  MMonSubscribeAck,
+  MStatfsReply,
   SubscribeFlag
 } from '@cephwire/messages'
 import { systemClock } from '@cephwire/messenger'
@@ -113,7 +113,7 @@ for (const release of releasesUnderTest()) {
     it('the client decodes the version 1 monmap that a real monitor sends to a client without MONNAMES', async () => {
       const client = await open({ msMode: 'legacy', features: WITHOUT_NAMES })
       const { value } = (await client.watch.raw('monmap', { onetime: true }).next()) as { value: { message: Message } }
-      const { monmapBl } = decodeFront(monMap, value.message)
+      const { monmapBl } = decodeFront(MMonMap, value.message)
       expect([...monmapBl.subarray(0, 2)]).to.deep.equal([1, 0])
       expect(monmapBl).to.have.lengthOf(2 + 16 + 4 + 4 + 3 * 145 + 16)
       expect({ fsid: client.fsid, mons: client.monmap.ranks.length }).to.deep.equal({ fsid: cluster.fsid, mons: 3 })
@@ -145,7 +145,7 @@ for (const release of releasesUnderTest()) {
       const maps = client.watch.raw(`mdsmap.${fscids[1]}`)
       const watching = (async () => {
         for await (const { message } of maps) {
-          const text = Buffer.from(decodeFront(mdsMap, message).encoded).toString('latin1')
+          const text = Buffer.from(decodeFront(MMDSMap, message).encoded).toString('latin1')
           names.push(...['alpha', 'beta'].filter(name => text.includes(name)))
         }
       })()
@@ -163,19 +163,19 @@ for (const release of releasesUnderTest()) {
       for (const features of [WITHOUT_STATEFUL_SUB, CEPH_FEATURES_ALL]) {
         const session = await openBare(cluster, { msMode: 'crc', features })
         const what = new Map([['osdmap', { start: 0n, flags: 0 }]])
-        session.connection.send(encodeMessage(monSubscribe, { what, hostname: '' }))
+        session.connection.send(encodeMessage(MMonSubscribe, { what, hostname: '' }))
         if (features === WITHOUT_STATEFUL_SUB) {
-          const ack = decodeFront(monSubscribeAck, await nextOf(session, monSubscribeAck.type))
+          const ack = decodeFront(MMonSubscribeAck, await nextOf(session, MMonSubscribeAck.type))
           expect(ack).to.deep.equal({ interval: 86_400, fsid: cluster.fsid })
         } else {
           const again = new Map([['monmap', { start: 0n, flags: SubscribeFlag.Onetime }]])
-          session.connection.send(encodeMessage(monSubscribe, { what: again, hostname: '' }))
+          session.connection.send(encodeMessage(MMonSubscribe, { what: again, hostname: '' }))
           const types: number[] = []
-          while (types.at(-1) !== monMap.type) {
+          while (types.at(-1) !== MMonMap.type) {
             const next = await session.messages.next()
             types.push((next.value as Message).type)
           }
-          expect(types).not.to.include(monSubscribeAck.type)
+          expect(types).not.to.include(MMonSubscribeAck.type)
         }
         session.connection.destroy()
       }
@@ -188,7 +188,7 @@ for (const release of releasesUnderTest()) {
       const session = await openBare(cluster, {})
       session.connection.send(statfsRequest(OTHER_FSID).encode(1n))
       session.connection.send(statfsRequest(cluster.fsid).encode(2n))
-      const { tid, front } = await nextOf(session, statfsReply.type)
+      const { tid, front } = await nextOf(session, MStatfsReply.type)
       expect({ tid, bytes: front.length }).to.deep.equal({ tid: 2n, bytes: 56 })
       session.connection.destroy()
       const client = await open()
@@ -200,7 +200,7 @@ for (const release of releasesUnderTest()) {
       const client = await open()
       for (const map of ['monmap', 'osdmap', 'mdsmap', 'fsmap'] as const) {
         const { newest, oldest } = await client.getVersion(map)
-        expect(newest >= oldest && newest > 0n, map).to.equal(true)
+        expect(newest >= oldest && newest > 0, map).to.equal(true)
       }
       const silent = ['mgrmap', 'config', ''].map(map =>
         rejection(client.getVersion(map as 'monmap', { timeout: 700 }), MonTimeoutError)

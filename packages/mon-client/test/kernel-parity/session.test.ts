@@ -1,5 +1,5 @@
 import { AuthMethodRejectedError, parseAuthEntity, ServiceId, TicketStore } from '@cephwire/auth'
-import { auth, decodeFront, monCommand, monGetMap, monSubscribe } from '@cephwire/messages'
+import { decodeFront, MAuth, MMonCommand, MMonGetMap, MMonSubscribe } from '@cephwire/messages'
 import { defaultMonClientOptions, kernelHuntingOptions, MonClientClosedError } from '@cephwire/mon-client'
 import { expect } from 'chai'
 import { MonClient } from '../../src/client.js'
@@ -10,7 +10,6 @@ import { rejection } from '../support/canary.js'
 import { acknowledge, replyToCommand } from './support/replies.js'
 import { collectGarbage } from './support/garbage.js'
 import { Peers } from './support/peers.js'
-import type { MAuth } from '@cephwire/messages'
 import type { Message } from '@cephwire/messenger'
 import type { MonClientOptions } from '@cephwire/mon-client'
 import type { ScriptedConnection } from './support/scripted-connection.js'
@@ -28,33 +27,33 @@ describe('Kernel parity: sessions', () => {
     for (const peers of all.splice(0)) await peers.stop()
   })
 
-  const hellos = (peers: Peers): MAuth[] => peers.inboxOf(auth.type).map(({ message }) => decodeFront(auth, message))
+  const hellos = (peers: Peers): MAuth[] => peers.inboxOf(MAuth.type).map(({ message }) => decodeFront(MAuth, message))
 
   it('the client keeps at most one MAuth in flight, during msgr1 authentication and ticket renewal (kernel: __send_prepared_auth_request)', async () => {
     const peers = await start({ auth: 'cephx', protocol: 'msgr1', ticketTtl: 20_000, names: ['a'] })
     const unanswered: [Message, ScriptedConnection][] = []
-    peers.on(auth.type, (...each) => void unanswered.push(each))
+    peers.on(MAuth.type, (...each) => void unanswered.push(each))
     const connecting = peers.connecting(KERNEL)
     for (const count of [1, 2]) {
       await peers.clock.advance(1400)
-      expect(peers.inboxOf(auth.type)).to.have.lengthOf(count)
+      expect(peers.inboxOf(MAuth.type)).to.have.lengthOf(count)
       peers.replyToAuth(...unanswered.at(-1)!)
     }
     await peers.clock.run(connecting)
 
     await peers.clock.advance(19_000)
-    expect(peers.inboxOf(auth.type)).to.have.lengthOf(3)
+    expect(peers.inboxOf(MAuth.type)).to.have.lengthOf(3)
     peers.replyToAuth(...unanswered.at(-1)!)
     await peers.clock.advance(14_900)
-    expect(peers.inboxOf(auth.type)).to.have.lengthOf(3)
+    expect(peers.inboxOf(MAuth.type)).to.have.lengthOf(3)
     await peers.clock.advance(1100)
-    expect(peers.inboxOf(auth.type)).to.have.lengthOf(4)
+    expect(peers.inboxOf(MAuth.type)).to.have.lengthOf(4)
   })
 
   it('the client ignores a late auth reply from an abandoned monitor and keeps the global_id across sessions (kernel: __close_session)', async () => {
     const peers = await start({ auth: 'cephx', protocol: 'msgr1' })
     const late: [Message, ScriptedConnection][] = []
-    peers.on(auth.type, (...each) => {
+    peers.on(MAuth.type, (...each) => {
       if (late.length === 0) late.push(each)
       else peers.replyToAuth(...each)
     })
@@ -83,8 +82,8 @@ describe('Kernel parity: sessions', () => {
     const options = client.watch.config()
     await peers.settle()
     const inbox = (): string[] => peers.inbox.map(({ message, at }) => `${message.type}@${at}`)
-    const opening = (at: number): string[] => [`${auth.type}@${at}`, `${monSubscribe.type}@${at}`]
-    expect(inbox()).to.deep.equal([...opening(0), `${monSubscribe.type}@0`, `${monSubscribe.type}@0`])
+    const opening = (at: number): string[] => [`${MAuth.type}@${at}`, `${MMonSubscribe.type}@${at}`]
+    expect(inbox()).to.deep.equal([...opening(0), `${MMonSubscribe.type}@0`, `${MMonSubscribe.type}@0`])
     expect(hellos(peers)[0]!.protocol).to.equal(0)
     expect(peers.keepalives).to.deep.equal([])
 
@@ -92,10 +91,10 @@ describe('Kernel parity: sessions', () => {
     peers.inbox.length = 0
     await peers.clock.advance(29_999)
     expect(peers.keepalives).to.deep.equal([10_000, 20_000])
-    expect(inbox()).to.deep.equal([`${monGetMap.type}@20000`])
+    expect(inbox()).to.deep.equal([`${MMonGetMap.type}@20000`])
     peers.inbox.length = 0
     await peers.clock.advance(1)
-    expect(inbox()).to.deep.equal([...opening(30_000), `${monSubscribe.type}@30000`])
+    expect(inbox()).to.deep.equal([...opening(30_000), `${MMonSubscribe.type}@30000`])
     expect(peers.subscribed.at(-1)).to.deep.equal(['config 0', 'monmap 2'])
     await options.return!()
   })
@@ -103,7 +102,7 @@ describe('Kernel parity: sessions', () => {
   it('connect() waits for the monmap and subscribes to the osdmap only on demand (kernel: ceph_monc_open_session)', async () => {
     const peers = await start({})
     const requested: ScriptedConnection[] = []
-    peers.on(monSubscribe.type, (_, connection) => void requested.push(connection))
+    peers.on(MMonSubscribe.type, (_, connection) => void requested.push(connection))
     let connected = false
     const connecting = peers.connecting(KERNEL).then(client => {
       connected = true
@@ -182,7 +181,7 @@ describe('Kernel parity: sessions', () => {
     const connected = await peers.connect(KERNEL)
     void connected.command('fsid').catch(() => undefined)
     await peers.settle()
-    expect(peers.inboxOf(monCommand.type).map(({ message }) => message.tid)).to.deep.equal([1n])
+    expect(peers.inboxOf(MMonCommand.type).map(({ message }) => message.tid)).to.deep.equal([1n])
   })
 
   it('destroy() cancels all timers and settles every pending operation exactly once (kernel: ceph_monc_stop)', async () => {
@@ -235,15 +234,15 @@ describe('Kernel parity: sessions', () => {
     peers.network.reset()
     await peers.settle()
     expect(peers.inbox.map(({ message: { type, tid } }) => `${type} ${tid}`)).to.deep.equal([
-      `${auth.type} 0`,
-      `${auth.type} 0`,
-      `${monSubscribe.type} 0`,
-      `${monSubscribe.type} 0`,
-      `${monCommand.type} 1`,
-      `${monCommand.type} 2`
+      `${MAuth.type} 0`,
+      `${MAuth.type} 0`,
+      `${MMonSubscribe.type} 0`,
+      `${MMonSubscribe.type} 0`,
+      `${MMonCommand.type} 1`,
+      `${MMonCommand.type} 2`
     ])
     expect(client.globalId).to.equal(peers.connection.auth.globalId)
-    for (const { message, connection } of peers.inboxOf(monCommand.type)) replyToCommand(message, connection)
+    for (const { message, connection } of peers.inboxOf(MMonCommand.type)) replyToCommand(message, connection)
     await peers.clock.run(Promise.all(commands))
     await client.close()
     await following
@@ -262,14 +261,14 @@ describe('Kernel parity: sessions', () => {
       const { connection } = peers
       peers.inbox.length = 0
       await peers.clock.advance(14_999)
-      expect(peers.inboxOf(auth.type)).to.deep.equal([])
+      expect(peers.inboxOf(MAuth.type)).to.deep.equal([])
       await peers.clock.advance(1)
       expect(hellos(peers).map(({ protocol, monmapEpoch }) => ({ protocol, monmapEpoch }))).to.deep.equal([
         { protocol: 2, monmapEpoch: 1 }
       ])
       await peers.clock.advance(60_000)
-      expect(peers.inboxOf(auth.type).map(({ at }) => at)).to.deep.equal([15_000, 30_000, 45_000, 60_000, 75_000])
-      expect(peers.inboxOf(auth.type).every(inbox => inbox.connection === connection)).to.equal(true)
+      expect(peers.inboxOf(MAuth.type).map(({ at }) => at)).to.deep.equal([15_000, 30_000, 45_000, 60_000, 75_000])
+      expect(peers.inboxOf(MAuth.type).every(inbox => inbox.connection === connection)).to.equal(true)
       expect(peers.dials).to.have.lengthOf(1)
       expect(client.state).to.equal('have_session')
     })

@@ -1,9 +1,9 @@
 import { hostname } from 'node:os'
-import { monSubscribe } from '@cephwire/messages'
+import { MMonSubscribe } from '@cephwire/messages'
 import { kernelHuntingOptions, MonTimeoutError } from '@cephwire/mon-client'
 import { expect } from 'chai'
 import { rejection } from '../support/canary.js'
-import { acknowledge, sendMgrMap, sendOSDMap } from './support/replies.js'
+import { acknowledge, sendMgrMap, sendOsdMap } from './support/replies.js'
 import { Peers } from './support/peers.js'
 import type { EncodedMap, MonClient, WatchIterator } from '@cephwire/mon-client'
 
@@ -49,7 +49,7 @@ describe('Kernel parity: subscriptions', () => {
     const host = `${Buffer.from(Uint8Array.of(hostname().length, 0, 0, 0)).toString('hex')}${Buffer.from(hostname()).toString('hex')}`
     const fronts = (): unknown[] =>
       peers
-        .inboxOf(monSubscribe.type)
+        .inboxOf(MMonSubscribe.type)
         .map(({ message }) => [message.version, Buffer.from(message.front).toString('hex')])
     // Version 3 is the kernel client's version 2 followed by the host name.
     const one = (what: string): unknown => [3, `01000000${what}${host}`]
@@ -66,8 +66,8 @@ describe('Kernel parity: subscriptions', () => {
 
   it('the client renews subscriptions after half the interval in MMonSubscribeAck but no sooner than 10 s, and ignores unsolicited acks (kernel: handle_subscribe_ack)', async () => {
     await nextSession()
-    const began = peers.inboxOf(monSubscribe.type).at(-1)!.at
-    const times = (): number[] => peers.inboxOf(monSubscribe.type).map(({ at }) => at - began)
+    const began = peers.inboxOf(MMonSubscribe.type).at(-1)!.at
+    const times = (): number[] => peers.inboxOf(MMonSubscribe.type).map(({ at }) => at - began)
     peers.inbox.length = 0
     acknowledge(peers.connection, 10)
     await advance(began + 9999 - peers.clock.now())
@@ -122,7 +122,7 @@ describe('Kernel parity: subscriptions', () => {
 
   it('the client resubscribes from the epoch after the last map received and drops completed onetime subscriptions (kernel: __ceph_monc_got_map)', async () => {
     const watching = [client.watch.osdmap({ onetime: true }), client.watch.mgrmap()]
-    sendOSDMap(peers.connection, 7)
+    sendOsdMap(peers.connection, 7)
     sendMgrMap(peers.connection, 9)
     peers.sendMonMap(peers.connection, peers.mapOf(['a', 'b', 'c'], 5))
     await peers.settle()
@@ -134,7 +134,7 @@ describe('Kernel parity: subscriptions', () => {
   it('waitForMap() resolves without a request when a watcher has already received the epoch (kernel: ceph_monc_got_map)', async () => {
     const watch = client.watch.osdmap()
     await peers.settle()
-    sendOSDMap(peers.connection, 7)
+    sendOsdMap(peers.connection, 7)
     await peers.settle()
     peers.inbox.length = 0
     await peers.clock.run(client.waitForMap('osdmap', 7))
@@ -148,7 +148,7 @@ describe('Kernel parity: subscriptions', () => {
     await advance(1234)
     const watch = client.watch.mgrmap()
     await peers.settle()
-    expect(peers.inboxOf(monSubscribe.type).map(({ at }) => at)).to.deep.equal([1234])
+    expect(peers.inboxOf(MMonSubscribe.type).map(({ at }) => at)).to.deep.equal([1234])
     await watch.return!()
   })
 
@@ -166,10 +166,10 @@ describe('Kernel parity: subscriptions', () => {
     const reason = new Error('not wanted any more')
     abort.abort(reason)
     expect(await peers.clock.run(aborted)).to.equal(reason)
-    sendOSDMap(peers.connection, 7)
+    sendOsdMap(peers.connection, 7)
     await advance(SECOND)
     expect(done).to.equal(false)
-    sendOSDMap(peers.connection, 9)
+    sendOsdMap(peers.connection, 9)
     await peers.clock.run(waiting)
     await peers.clock.run(client.waitForMap('osdmap', 9, { timeout: 1 }))
     expect(peers.dials).to.have.lengthOf(1)

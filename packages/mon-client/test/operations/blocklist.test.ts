@@ -1,4 +1,11 @@
-import { decodeFront, encodeMessage, monCommand, monGetVersion, monGetVersionReply, osdMap } from '@cephwire/messages'
+import {
+  decodeFront,
+  encodeMessage,
+  MMonCommand,
+  MMonGetVersion,
+  MMonGetVersionReply,
+  MOSDMap
+} from '@cephwire/messages'
 import { expect } from 'chai'
 import { MonCommandError, MonSessionError, MonTimeoutError } from '../../src/errors.js'
 import { blocklistCommands, isBeforeBlocklist } from '../../src/operations/blocklist.js'
@@ -21,17 +28,17 @@ describe('blocklistAdd()', () => {
   })
 
   const commands = (): string[] =>
-    fake.sent(monCommand.type).map(message => decodeFront(monCommand, received(message)).cmd[0]!)
+    fake.sent(MMonCommand.type).map(message => decodeFront(MMonCommand, received(message)).cmd[0]!)
   const reply = async (rs = '', r = 0): Promise<void> => {
     await settle()
-    await fake.receive(ack(fake.sent(monCommand.type).at(-1)!.tid, rs, r))
+    await fake.receive(ack(fake.sent(MMonCommand.type).at(-1)!.tid, rs, r))
   }
   const replyWithVersion = async (version: bigint): Promise<void> => {
-    const { handle } = decodeFront(monGetVersion, received(fake.sent(monGetVersion.type).at(-1)!))
-    await fake.receive({ ...encodeMessage(monGetVersionReply, { handle, version, oldestVersion: 1n }), tid: handle })
+    const { handle } = decodeFront(MMonGetVersion, received(fake.sent(MMonGetVersion.type).at(-1)!))
+    await fake.receive({ ...encodeMessage(MMonGetVersionReply, { handle, version, oldestVersion: 1n }), tid: handle })
   }
   const osdMapOf = (epoch: number): OutgoingMessage =>
-    encodeMessage(osdMap, {
+    encodeMessage(MOSDMap, {
       fsid: FSID,
       maps: new Map(),
       incrementalMaps: new Map([[epoch, Uint8Array.of(1)]]),
@@ -41,7 +48,7 @@ describe('blocklistAdd()', () => {
 
   it('blocklistAdd() sends "osd blocklist add" and waits for the latest osdmap', async () => {
     let done = false
-    const adding = fake.client.blocklistAdd(ADDR, { expire: 60 }).then(() => (done = true))
+    const adding = fake.client.blocklistAdd(ADDR, { expireSeconds: 60 }).then(() => (done = true))
     await reply()
     expect(commands()).to.deep.equal([`{"prefix":"osd blocklist","blocklistop":"add","addr":"${ADDR}","expire":60.0}`])
     await replyWithVersion(9n)
@@ -121,7 +128,7 @@ describe('blocklistCommands()', () => {
   })
 
   it('blocklistCommands() builds the "rm" commands without an expiry', () => {
-    const { blocklist, blacklist } = blocklistCommands('10.0.0.1:0/123', { op: 'rm', expire: 60 })
+    const { blocklist, blacklist } = blocklistCommands('10.0.0.1:0/123', { op: 'rm', expireSeconds: 60 })
     expect(JSON.parse(blocklist.json)).to.deep.equal({
       prefix: 'osd blocklist',
       blocklistop: 'rm',
@@ -136,7 +143,7 @@ describe('blocklistCommands()', () => {
 
   it('blocklistCommands() serializes expire as a float, as monitors require', () => {
     const written = (expire: number): readonly (string | undefined)[] => {
-      const { blocklist, blacklist } = blocklistCommands('10.0.0.1', { expire })
+      const { blocklist, blacklist } = blocklistCommands('10.0.0.1', { expireSeconds: expire })
       return [blocklist, blacklist].map(command => /"expire":(.*)}$/.exec(command!.json)?.[1])
     }
     expect(written(100)).to.deep.equal(['100.0', '100.0'])
@@ -147,7 +154,7 @@ describe('blocklistCommands()', () => {
 
   for (const expire of [0, -1, NaN, Infinity, 0x80000000]) {
     it(`blocklistCommands() throws a RangeError for expire: ${expire}`, () => {
-      expect(() => blocklistCommands('10.0.0.1', { expire })).to.throw(RangeError, 'expire')
+      expect(() => blocklistCommands('10.0.0.1', { expireSeconds: expire })).to.throw(RangeError, 'expire')
     })
   }
 
@@ -187,7 +194,7 @@ describe('blocklistCommands()', () => {
   }
 
   it('blocklistCommands() builds only "osd blocklist range" for a CIDR range', () => {
-    expect(blocklistCommands('10.1.0.0/24', { range: true, expire: 5 })).to.deep.equal({
+    expect(blocklistCommands('10.1.0.0/24', { range: true, expireSeconds: 5 })).to.deep.equal({
       blocklist: {
         prefix: 'osd blocklist',
         json: '{"prefix":"osd blocklist","range":"range","blocklistop":"add","addr":"10.1.0.0:0/24","expire":5.0}'

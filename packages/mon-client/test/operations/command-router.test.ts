@@ -1,6 +1,6 @@
 import { InvalidCommandError } from '@cephwire/commands'
 import { connect } from '@cephwire/mon-client'
-import { decodeFront, encodeMessage, monCommand, monCommandAck } from '@cephwire/messages'
+import { decodeFront, encodeMessage, MMonCommand, MMonCommandAck } from '@cephwire/messages'
 import { createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { MonClientClosedError, MonTimeoutError } from '../../src/errors.js'
@@ -20,13 +20,13 @@ describe('MonClient#command()', () => {
   afterEach(() => fake.client.destroy())
 
   const sent = (): readonly (string | undefined)[] =>
-    fake.sent(monCommand.type).map(message => decodeFront(monCommand, received(message)).cmd[0])
+    fake.sent(MMonCommand.type).map(message => decodeFront(MMonCommand, received(message)).cmd[0])
 
   /** Replies to the last command that was sent. */
   async function reply(output: string): Promise<void> {
     await loaded()
-    const { tid = 0n } = fake.sent(monCommand.type).at(-1)!
-    const ack = encodeMessage(monCommandAck, { version: 0n, r: 0, rs: '', cmd: [] })
+    const { tid = 0n } = fake.sent(MMonCommand.type).at(-1)!
+    const ack = encodeMessage(MMonCommandAck, { version: 0n, r: 0, rs: '', cmd: [] })
     await fake.receive({ ...ack, tid, data: Buffer.from(output) })
   }
 
@@ -66,7 +66,7 @@ describe('MonClient#command()', () => {
   it('command() sends a queued command with a built-in signature even if the command descriptions cannot be fetched', async () => {
     const line = rejection(fake.client.command('osd pool create k8s 128'))
     const fsid = fake.client.command('fsid')
-    await fake.receive(ack(fake.sent(monCommand.type)[0]!.tid, 'access denied', -13))
+    await fake.receive(ack(fake.sent(MMonCommand.type)[0]!.tid, 'access denied', -13))
     expect(await line).to.include({ code: 'EACCES' })
     await reply('done')
     expect((await fsid).text()).to.equal('done')
@@ -140,7 +140,7 @@ describe('MonClient#command()', () => {
     await fake.clock.advance(1)
     expect(sent()).to.deep.equal([DESCRIBE, DESCRIBE, DESCRIBE])
     await reply(JSON.stringify({ cmd1: { sig: create, help: '', flags: 0 } }))
-    for (const { tid = 0n } of fake.sent(monCommand.type).slice(3)) await fake.receive(ack(tid))
+    for (const { tid = 0n } of fake.sent(MMonCommand.type).slice(3)) await fake.receive(ack(tid))
     await Promise.all([first, second])
   })
 
@@ -166,7 +166,7 @@ describe('MonClient#command()', () => {
     await reply(JSON.stringify({ cmd1: { sig: create, help: '', flags: 0 } }))
     expect(sent()).to.have.length(101)
     expect(sent().at(-1)).to.include('"k99"')
-    for (const { tid = 0n } of fake.sent(monCommand.type).slice(1)) await fake.receive(ack(tid))
+    for (const { tid = 0n } of fake.sent(MMonCommand.type).slice(1)) await fake.receive(ack(tid))
     await Promise.all(replies)
   })
 

@@ -1,6 +1,6 @@
 import { TruncatedError } from '@cephwire/codec'
 import { CephFloat, InvalidCommandError } from '@cephwire/commands'
-import { decodeFront, encodeMessage, monCommand, monCommandAck } from '@cephwire/messages'
+import { decodeFront, encodeMessage, MMonCommand, MMonCommandAck } from '@cephwire/messages'
 import { expect } from 'chai'
 import { CommandOutputError, MonCommandError } from '../../src/errors.js'
 import { commandRequest, decodeCommandReply, encodeCommand, prepareCommand } from '../../src/operations/command.js'
@@ -11,7 +11,7 @@ import type { CommandReply, MonCommand } from '../../src/operations/command.js'
 const json = (cmd: unknown): string => prepareCommand(cmd as MonCommand, undefined).json
 
 const answer = (r: number, rs: string, data = ''): CommandReply => {
-  const message = encodeMessage(monCommandAck, { version: 0n, r, rs, cmd: [] })
+  const message = encodeMessage(MMonCommandAck, { version: 0n, r, rs, cmd: [] })
   return decodeCommandReply(received({ ...message, data: Buffer.from(data) }), 'osd dump')
 }
 
@@ -108,7 +108,7 @@ describe('encodeCommand()', () => {
     const plain = encodeCommand(command, undefined, FSID, 7n)
     expect(plain.tid).to.equal(7n)
     expect(plain.data).to.equal(undefined)
-    expect(decodeFront(monCommand, received(plain))).to.deep.include({ fsid: FSID, cmd: ['{"prefix":"fsid"}'] })
+    expect(decodeFront(MMonCommand, received(plain))).to.deep.include({ fsid: FSID, cmd: ['{"prefix":"fsid"}'] })
     expect(encodeCommand(command, Uint8Array.of(1), FSID, 8n).data).to.deep.equal(Uint8Array.of(1))
   })
 })
@@ -152,7 +152,7 @@ describe('decodeCommandReply()', () => {
   })
 
   it('decodeCommandReply() throws TruncatedError for a reply that is truncated at any byte', () => {
-    const { front, ...rest } = encodeMessage(monCommandAck, { version: 0n, r: 0, rs: 'x', cmd: [] })
+    const { front, ...rest } = encodeMessage(MMonCommandAck, { version: 0n, r: 0, rs: 'x', cmd: [] })
     for (let length = 0; length < front.length; length++) {
       const message = received({ ...rest, front: front.subarray(0, length) })
       expect(() => decodeCommandReply(message, 'x')).to.throw(TruncatedError)

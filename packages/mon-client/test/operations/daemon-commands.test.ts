@@ -1,9 +1,10 @@
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { ServiceId } from '@cephwire/auth'
-import { NIL_UUID, decode, encode } from '@cephwire/codec'
+import { decode, encode } from '@cephwire/codec'
+import { NIL_UUID } from '@cephwire/codec/internal'
 import { createOsdMap, fsMapCodec, osdMapCodec } from '@cephwire/maps'
-import { command, decodeFront, mgrCommand } from '@cephwire/messages'
+import { decodeFront, MCommand, MMgrCommand } from '@cephwire/messages'
 import { dialTcp } from '@cephwire/messenger'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { connect } from '@cephwire/mon-client'
@@ -70,8 +71,8 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
         said: `{"prefix":"version","n":${n}}`
       })
     }
-    expect(decodeFront(command, osd.messages[0]!).fsid).to.equal(cluster.fsid)
-    expect(osd.messages[0]!.type).to.equal(command.type)
+    expect(decodeFront(MCommand, osd.messages[0]!).fsid).to.equal(cluster.fsid)
+    expect(osd.messages[0]!.type).to.equal(MCommand.type)
     await client.tell('osd.0', 'x', { input: Uint8Array.of(1, 2, 3) })
     expect(osd.messages[2]!.data).to.deep.equal(Buffer.of(1, 2, 3))
     const other = await start({ type: ServiceId.Osd })
@@ -176,13 +177,13 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
     const [mgr, old] = [await start({ type: ServiceId.Mgr }), await start({ type: ServiceId.Mgr })]
     setMgr(mgr.addr, 7n)
     await client.mgrCommand('pg stat')
-    expect(mgr.messages.map(({ type }) => type)).to.deep.equal([mgrCommand.type])
+    expect(mgr.messages.map(({ type }) => type)).to.deep.equal([MMgrCommand.type])
     setMgr(old.addr, 8n, 1n)
     await mgr.stop()
     await client.mgrCommand('pg stat')
     await client.tell('mgr', 'version')
-    expect(old.messages.map(({ type }) => type)).to.deep.equal([command.type, command.type])
-    const fsids = old.messages.map(message => decodeFront(command, message).fsid)
+    expect(old.messages.map(({ type }) => type)).to.deep.equal([MCommand.type, MCommand.type])
+    const fsids = old.messages.map(message => decodeFront(MCommand, message).fsid)
     expect(fsids).to.deep.equal([NIL_UUID, cluster.fsid])
   })
 
@@ -223,7 +224,7 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
       const transport = await dialTcp(addr, options)
       return { ...transport, write: bytes => ((written += Buffer.from(bytes).toString()), transport.write(bytes)) }
     })
-    cluster.monitor('a').faults.set({ silentTypes: [command.type] })
+    cluster.monitor('a').faults.set({ silentTypes: [MCommand.type] })
     const prefixes = ['compact', 'version']
     const errors = prefixes.map(async prefix => {
       return (await rejection(client.tell('mon.a', prefix, { timeout: 300 }), MonTimeoutError)).mayHaveExecuted

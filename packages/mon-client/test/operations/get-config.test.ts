@@ -1,5 +1,5 @@
 import { CodecError } from '@cephwire/codec'
-import { config, decodeFront, encodeMessage, getConfig } from '@cephwire/messages'
+import { decodeFront, encodeMessage, MConfig, MGetConfig } from '@cephwire/messages'
 import { connect } from '@cephwire/mon-client'
 import { createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
@@ -12,12 +12,12 @@ describe('getConfigRequest()', () => {
   it('getConfigRequest() encodes the entity and the host in MGetConfig', () => {
     const message = getConfigRequest(osd, 'lab').encode(3n)
     expect(message.tid).to.equal(3n)
-    expect(decodeFront(getConfig, received(message))).to.deep.equal({ name: osd, host: 'lab', deviceClass: '' })
+    expect(decodeFront(MGetConfig, received(message))).to.deep.equal({ name: osd, host: 'lab', deviceClass: '' })
   })
 
   it('getConfigRequest() encodes the device class in MGetConfig', () => {
     const message = getConfigRequest(osd, '', 'ssd').encode(3n)
-    expect(decodeFront(getConfig, received(message))).to.deep.equal({ name: osd, host: '', deviceClass: 'ssd' })
+    expect(decodeFront(MGetConfig, received(message))).to.deep.equal({ name: osd, host: '', deviceClass: 'ssd' })
   })
 
   it('getConfigRequest() decodes the options of an MConfig reply', () => {
@@ -26,13 +26,13 @@ describe('getConfigRequest()', () => {
       ['osd_recovery_sleep', '0.500000']
     ])
     const request = getConfigRequest(osd, 'lab')
-    expect(request).to.include({ replyType: config.type, readOnly: true })
-    expect(request.decode(received(encodeMessage(config, { config: options })))).to.deep.equal(options)
-    expect(request.decode(received(encodeMessage(config, { config: new Map() })))).to.deep.equal(new Map())
+    expect(request).to.include({ replyType: MConfig.type, readOnly: true })
+    expect(request.decode(received(encodeMessage(MConfig, { config: options })))).to.deep.equal(options)
+    expect(request.decode(received(encodeMessage(MConfig, { config: new Map() })))).to.deep.equal(new Map())
   })
 
   it('getConfigRequest() throws CodecError for a reply that is truncated at any byte', () => {
-    const { front, ...rest } = encodeMessage(config, { config: new Map([['a', 'b']]) })
+    const { front, ...rest } = encodeMessage(MConfig, { config: new Map([['a', 'b']]) })
     for (let length = 0; length < front.length; length++) {
       const cut = received({ ...rest, front: front.subarray(0, length) })
       expect(() => getConfigRequest(osd, '').decode(cut), `${length} bytes`).to.throw(CodecError)

@@ -1,12 +1,12 @@
 import { CodecError } from '@cephwire/codec'
-import { ClogType, decodeFront, encodeMessage, log, logAck, monCommand, monCommandAck } from '@cephwire/messages'
+import { ClogType, decodeFront, encodeMessage, MLog, MLogAck, MMonCommand, MMonCommandAck } from '@cephwire/messages'
 import { expect } from 'chai'
 import { MonTimeoutError } from '../../src/errors.js'
 import { logAckTid, logRequest } from '../../src/operations/log.js'
 import { rejection } from '../support/canary.js'
 import { FakeClient, settle } from '../support/fake-client.js'
 import { FSID, received } from '../support/monmaps.js'
-import type { LogEntry, MLog } from '@cephwire/messages'
+import type { LogEntry } from '@cephwire/messages'
 import type { LogOptions, LogSender } from '../../src/operations/log.js'
 
 const RANK = 'client.4242'
@@ -26,18 +26,18 @@ describe('MonClient#log()', () => {
   const sent = (type: number): readonly { readonly tid?: bigint; readonly front: Uint8Array }[] =>
     fake.connections.at(-1)!.sent.filter(message => message.type === type)
   const written = (): readonly (readonly LogEntry[])[] =>
-    sent(log.type).map(message => decodeFront(log, received({ ...message, type: log.type })).entries)
+    sent(MLog.type).map(message => decodeFront(MLog, received({ ...message, type: MLog.type })).entries)
   const acknowledge = (last: bigint): void =>
-    fake.connections.at(-1)!.receive(received(encodeMessage(logAck, { fsid: FSID, last, channel: '' })))
+    fake.connections.at(-1)!.receive(received(encodeMessage(MLogAck, { fsid: FSID, last, channel: '' })))
 
   /** Replies to the latest `log last` command with entries that have the given sequence numbers. */
   async function showLog(seqs: readonly number[], r = 0): Promise<void> {
     await settle()
-    const { tid } = sent(monCommand.type).at(-1)!
+    const { tid } = sent(MMonCommand.type).at(-1)!
     const data = new TextEncoder().encode(JSON.stringify(seqs.map(seq => ({ rank: RANK, seq }))))
     fake.connections
       .at(-1)!
-      .receive(received({ ...encodeMessage(monCommandAck, { version: 0n, r, rs: '', cmd: [] }), tid: tid!, data }))
+      .receive(received({ ...encodeMessage(MMonCommandAck, { version: 0n, r, rs: '', cmd: [] }), tid: tid!, data }))
     await settle()
   }
 
@@ -59,8 +59,8 @@ describe('MonClient#log()', () => {
     )
     acknowledge(1n)
     await settle()
-    const [question] = sent(monCommand.type)
-    expect(decodeFront(monCommand, received({ ...question!, type: monCommand.type })).cmd[0]).to.include('"audit"')
+    const [question] = sent(MMonCommand.type)
+    expect(decodeFront(MMonCommand, received({ ...question!, type: MMonCommand.type })).cmd[0]).to.include('"audit"')
     await showLog([1])
     await writing
   })
@@ -80,7 +80,7 @@ describe('MonClient#log()', () => {
   it('log() reads the cluster log when no MLogAck arrives within two seconds', async () => {
     const writing = fake.client.log('sent to a peon')
     await fake.clock.advance(1999)
-    expect(sent(monCommand.type)).to.have.lengthOf(0)
+    expect(sent(MMonCommand.type)).to.have.lengthOf(0)
     await fake.clock.advance(1)
     await showLog([1])
     await writing
@@ -116,7 +116,7 @@ const stamp = { sec: 1_700_000_000, nsec: 999_999_998 }
 const sent = (text: string, tid: bigint, options?: LogOptions): MLog => {
   const message = logRequest(FSID, sender, text, stamp, options).encode(tid)
   expect(message.tid).to.equal(tid)
-  return decodeFront(log, received(message))
+  return decodeFront(MLog, received(message))
 }
 
 const common = {
@@ -184,8 +184,8 @@ describe('logRequest()', () => {
 
   it('the request from logRequest() expects an MLogAck, and throws CodecError if the MLogAck is truncated', () => {
     const request = logRequest(FSID, sender, 'x', stamp)
-    expect(request).to.include({ operation: 'log', replyType: logAck.type })
-    const ack = received(encodeMessage(logAck, { fsid: FSID, last: 7n, channel: '' }))
+    expect(request).to.include({ operation: 'log', replyType: MLogAck.type })
+    const ack = received(encodeMessage(MLogAck, { fsid: FSID, last: 7n, channel: '' }))
     expect(request.decode(ack)).to.equal(undefined)
     expect(() => request.decode({ ...ack, front: new Uint8Array(23) })).to.throw(CodecError)
   })
@@ -194,12 +194,12 @@ describe('logRequest()', () => {
 describe('logAckTid()', () => {
   it('logAckTid() returns the sequence number of the last acknowledged entry', () => {
     const last = 2n ** 64n - 1n
-    expect(logAckTid(received(encodeMessage(logAck, { fsid: FSID, last, channel: '' })))).to.equal(last)
+    expect(logAckTid(received(encodeMessage(MLogAck, { fsid: FSID, last, channel: '' })))).to.equal(last)
   })
 
   it('logAckTid() throws CodecError for an MLogAck that is truncated at any byte', () => {
     for (let length = 0; length < 24; length++) {
-      const cut = received({ type: logAck.type, front: new Uint8Array(length) })
+      const cut = received({ type: MLogAck.type, front: new Uint8Array(length) })
       expect(() => logAckTid(cut), `${length} bytes`).to.throw(CodecError)
     }
   })

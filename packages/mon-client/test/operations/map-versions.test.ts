@@ -1,5 +1,5 @@
 import { CodecError } from '@cephwire/codec'
-import { decodeFront, encodeMessage, mgrMap, monGetVersion, monGetVersionReply, osdMap } from '@cephwire/messages'
+import { decodeFront, encodeMessage, MMgrMap, MMonGetVersion, MMonGetVersionReply, MOSDMap } from '@cephwire/messages'
 import { expect } from 'chai'
 import { MonClientClosedError, MonSessionError, MonTimeoutError } from '../../src/errors.js'
 import { decodeMapVersions, encodeGetVersion, versionHandleOf } from '../../src/operations/map-versions.js'
@@ -8,17 +8,17 @@ import { FakeClient, settle } from '../support/fake-client.js'
 import { FSID, received } from '../support/monmaps.js'
 import type { OutgoingMessage } from '@cephwire/messenger'
 
-const reply = encodeMessage(monGetVersionReply, { handle: 7n, version: 2n ** 64n - 1n, oldestVersion: 1n })
+const reply = encodeMessage(MMonGetVersionReply, { handle: 7n, version: 2n ** 32n - 1n, oldestVersion: 1n })
 
 describe('MMonGetVersion', () => {
   it('encodeGetVersion() uses the tid as the handle', () => {
     const message = encodeGetVersion('osdmap', 7n)
     expect(message.tid).to.equal(7n)
-    expect(decodeFront(monGetVersion, received(message))).to.deep.equal({ handle: 7n, what: 'osdmap' })
+    expect(decodeFront(MMonGetVersion, received(message))).to.deep.equal({ handle: 7n, what: 'osdmap' })
   })
 
-  it('an MMonGetVersionReply is decoded with exact 64-bit versions and matched by its handle', () => {
-    expect(decodeMapVersions(received(reply))).to.deep.equal({ newest: 2n ** 64n - 1n, oldest: 1n })
+  it('an MMonGetVersionReply is decoded with epochs up to 2^32 - 1 and matched by its handle', () => {
+    expect(decodeMapVersions(received(reply))).to.deep.equal({ newest: 2 ** 32 - 1, oldest: 1 })
     for (const tid of [0n, 7n]) expect(versionHandleOf(received({ ...reply, tid }))).to.equal(7n)
   })
 
@@ -37,7 +37,7 @@ describe('MMonGetVersion', () => {
 })
 
 const osdMapOf = (epoch: number): OutgoingMessage =>
-  encodeMessage(osdMap, {
+  encodeMessage(MOSDMap, {
     fsid: FSID,
     maps: new Map(),
     incrementalMaps: new Map([[epoch, Uint8Array.of(1)]]),
@@ -45,7 +45,7 @@ const osdMapOf = (epoch: number): OutgoingMessage =>
     newestMap: epoch
   })
 const mgrMapOf = (epoch: number): OutgoingMessage =>
-  encodeMessage(mgrMap, { map: Uint8Array.of(1, 1, 4, 0, 0, 0, epoch, 0, 0, 0) })
+  encodeMessage(MMgrMap, { map: Uint8Array.of(1, 1, 4, 0, 0, 0, epoch, 0, 0, 0) })
 
 describe('waitForMap()', () => {
   let fake: FakeClient

@@ -1,4 +1,4 @@
-import { decodeFront, monCommand, poolOp } from '@cephwire/messages'
+import { decodeFront, MMonCommand, MPoolOp } from '@cephwire/messages'
 import { expect } from 'chai'
 import { MonCommandError, MonOutcomeUnknownError, MonTimeoutError } from '../../src/errors.js'
 import { rejection } from '../support/canary.js'
@@ -26,12 +26,12 @@ describe('Pools and their snapshots', () => {
   })
 
   const commands = (): readonly Sent[] =>
-    fake.sent(monCommand.type).map(message => JSON.parse(decodeFront(monCommand, received(message)).cmd[0]!) as Sent)
+    fake.sent(MMonCommand.type).map(message => JSON.parse(decodeFront(MMonCommand, received(message)).cmd[0]!) as Sent)
   /** Replies to the last command: with a string as the status text, or with any other value as JSON output. */
   const reply = async (prefix: string, what: unknown): Promise<void> => {
     await settle()
     expect(commands().at(-1)!.prefix).to.equal(prefix)
-    const { tid } = fake.sent(monCommand.type).at(-1)!
+    const { tid } = fake.sent(MMonCommand.type).at(-1)!
     const isStatus = typeof what === 'string'
     const output = isStatus ? {} : { data: Buffer.from(JSON.stringify(what)) }
     await fake.receive({ ...ack(tid, isStatus ? what : ''), ...output })
@@ -69,7 +69,7 @@ describe('Pools and their snapshots', () => {
       call('4').catch(() => undefined)
       await reply('osd pool ls', numbered)
       if (method in byName) expect(commands().at(-1)).to.include({ pool: '4' })
-      else expect(fake.sent(poolOp.type).map(sent => decodeFront(poolOp, received(sent)).pool)).to.deep.equal([7])
+      else expect(fake.sent(MPoolOp.type).map(sent => decodeFront(MPoolOp, received(sent)).pool)).to.deep.equal([7])
       const missing = rejection(call('7'), MonCommandError)
       await reply('osd pool ls', numbered)
       expect((await missing).message).to.include("ENOENT: there is no pool named '7'")
@@ -78,7 +78,7 @@ describe('Pools and their snapshots', () => {
     it(`pools.${method}() rejects pool ids of the wrong type or out of range instead of coercing them`, async () => {
       for (const pool of [true, null, undefined, [4], 4.5, NaN]) await rejection(call(pool as never), TypeError)
       for (const pool of [-1, 2 ** 32 + 4, 2n ** 32n + 4n]) await rejection(call(pool), RangeError)
-      expect([...commands(), ...fake.sent(poolOp.type)]).to.deep.equal([])
+      expect([...commands(), ...fake.sent(MPoolOp.type)]).to.deep.equal([])
     })
   }
 

@@ -1,9 +1,9 @@
-import { decodeFront, monGetOSDMap } from '@cephwire/messages'
+import { decodeFront, MMonGetOSDMap } from '@cephwire/messages'
 import { expect } from 'chai'
-import { encodeGetOsdMaps, OSDMapsCollector } from '../../src/operations/osd-maps.js'
+import { encodeGetOsdMaps, OsdMapsCollector } from '../../src/operations/osd-maps.js'
 import { FSID, received } from '../support/monmaps.js'
 import type { MOSDMap } from '@cephwire/messages'
-import type { OSDMapRange, RequestedEpochs } from '../../src/operations/osd-maps.js'
+import type { OsdMapRange, RequestedEpochs } from '../../src/operations/osd-maps.js'
 
 const bytesOf = (epoch: number): Uint8Array => Uint8Array.of(epoch & 0xff)
 
@@ -41,8 +41,8 @@ class Monitor {
 const NONE = new Map<number, Uint8Array>()
 
 /** Runs a collector against the fake monitor until the range is complete. */
-function collect(range: OSDMapRange, monitor = new Monitor()): { maps: string; incrementals: string; asked: number } {
-  const collector = new OSDMapsCollector(FSID, range)
+function collect(range: OsdMapRange, monitor = new Monitor()): { maps: string; incrementals: string; asked: number } {
+  const collector = new OsdMapsCollector(FSID, range)
   while (collector.take(monitor.answer(collector.nextRange)) === 'request');
   const { maps, incrementals } = collector.result
   return { maps: epochs(maps), incrementals: epochs(incrementals), asked: monitor.asked }
@@ -53,14 +53,14 @@ describe('encodeGetOsdMaps()', () => {
     const nextRange = { fullFirst: 1, fullLast: 2, incFirst: 3, incLast: 0xffffffff }
     const message = encodeGetOsdMaps(nextRange, 9n)
     expect(message.tid).to.equal(9n)
-    expect(decodeFront(monGetOSDMap, received(message))).to.deep.equal({ version: 0n, ...nextRange })
+    expect(decodeFront(MMonGetOSDMap, received(message))).to.deep.equal({ version: 0n, ...nextRange })
   })
 })
 
 describe('OSDMapsCollector', () => {
   it('OSDMapsCollector requests full maps, incrementals or both, according to kind', () => {
     const nextRange = (kind?: 'maps' | 'incrementals'): RequestedEpochs =>
-      new OSDMapsCollector(FSID, { from: 3, to: 5, ...(kind === undefined ? {} : { kind }) }).nextRange
+      new OsdMapsCollector(FSID, { from: 3, to: 5, ...(kind === undefined ? {} : { kind }) }).nextRange
     expect(nextRange()).to.deep.equal({ fullFirst: 3, fullLast: 5, incFirst: 3, incLast: 5 })
     expect(nextRange('maps')).to.deep.equal({ fullFirst: 3, fullLast: 5, incFirst: 0, incLast: 0 })
     expect(nextRange('incrementals')).to.deep.equal({ fullFirst: 0, fullLast: 0, incFirst: 3, incLast: 5 })
@@ -68,7 +68,7 @@ describe('OSDMapsCollector', () => {
 
   it('OSDMapsCollector returns the received maps by epoch', () => {
     const monitor = new Monitor()
-    const collector = new OSDMapsCollector(FSID, { from: 3, to: 4 })
+    const collector = new OsdMapsCollector(FSID, { from: 3, to: 4 })
     expect(collector.take(monitor.answer(collector.nextRange))).to.equal('done')
     expect(collector.result).to.deep.equal({ maps: mapsOf(3, 4), incrementals: mapsOf(3, 4) })
   })
@@ -96,7 +96,7 @@ describe('OSDMapsCollector', () => {
 
   it('OSDMapsCollector skips epochs that are trimmed between two requests', () => {
     const monitor = new Monitor()
-    const collector = new OSDMapsCollector(FSID, { from: 1, to: 70, kind: 'maps' })
+    const collector = new OsdMapsCollector(FSID, { from: 1, to: 70, kind: 'maps' })
     expect(collector.take(monitor.answer(collector.nextRange))).to.equal('request')
     monitor.lowest = 61
     expect(collector.take(monitor.answer(collector.nextRange))).to.equal('done')
@@ -105,14 +105,14 @@ describe('OSDMapsCollector', () => {
 
   it('OSDMapsCollector requests only the missing epochs after a lost session', () => {
     const monitor = new Monitor()
-    const collector = new OSDMapsCollector(FSID, { from: 1, to: 70, kind: 'maps' })
+    const collector = new OsdMapsCollector(FSID, { from: 1, to: 70, kind: 'maps' })
     collector.take(monitor.answer(collector.nextRange))
     expect(collector.nextRange).to.deep.equal({ fullFirst: 41, fullLast: 70, incFirst: 0, incLast: 0 })
   })
 
   it('OSDMapsCollector ignores subscription updates outside its range', () => {
     const monitor = new Monitor()
-    const collector = new OSDMapsCollector(FSID, { from: 1, to: 70, kind: 'maps' })
+    const collector = new OsdMapsCollector(FSID, { from: 1, to: 70, kind: 'maps' })
     for (const pushed of [monitor.message(NONE, mapsOf(111, 111)), monitor.message(mapsOf(71, 71), mapsOf(1, 40))]) {
       expect(collector.take(pushed)).to.equal('wait')
     }
@@ -121,7 +121,7 @@ describe('OSDMapsCollector', () => {
 
   it('OSDMapsCollector keeps subscription updates inside its range and does not request them again', () => {
     const monitor = new Monitor()
-    const collector = new OSDMapsCollector(FSID, { from: 109, to: 112, kind: 'incrementals' })
+    const collector = new OsdMapsCollector(FSID, { from: 109, to: 112, kind: 'incrementals' })
     const answer = monitor.answer(collector.nextRange)
     monitor.newest = 111
     expect(collector.take(monitor.message(NONE, mapsOf(111, 111)))).to.equal('wait')
@@ -135,7 +135,7 @@ describe('OSDMapsCollector', () => {
     const monitor = Object.assign(new Monitor(), { newest: 70 })
     const older = monitor.message(NONE, mapsOf(70, 70))
     monitor.newest = 72
-    const collector = new OSDMapsCollector(FSID, { from: 71, to: 72, kind: 'incrementals' })
+    const collector = new OsdMapsCollector(FSID, { from: 71, to: 72, kind: 'incrementals' })
     expect(collector.take(older)).to.equal('wait')
     expect(collector.take(monitor.answer(collector.nextRange))).to.equal('done')
     expect(epochs(collector.result.incrementals)).to.equal('71..72 (2)')
@@ -143,7 +143,7 @@ describe('OSDMapsCollector', () => {
 
   it('OSDMapsCollector sends a new request when a subscription delivers its first missing epochs', () => {
     const monitor = new Monitor()
-    const collector = new OSDMapsCollector(FSID, { from: 30, to: 110 })
+    const collector = new OsdMapsCollector(FSID, { from: 30, to: 110 })
     const answer = monitor.answer(collector.nextRange)
     expect(collector.take(monitor.message(NONE, mapsOf(30, 69)))).to.equal('request')
     expect(collector.nextRange).to.deep.equal({ fullFirst: 30, fullLast: 110, incFirst: 70, incLast: 110 })
@@ -154,8 +154,8 @@ describe('OSDMapsCollector', () => {
   it('OSDMapsCollector does not treat its range as complete after an empty reply to a request for another range', () => {
     const monitor = new Monitor()
     const [own, other] = [
-      new OSDMapsCollector(FSID, { from: 2, to: 6 }),
-      new OSDMapsCollector(FSID, { from: 111, to: 120 })
+      new OsdMapsCollector(FSID, { from: 2, to: 6 }),
+      new OsdMapsCollector(FSID, { from: 111, to: 120 })
     ]
     const end = monitor.answer(other.nextRange)
     expect([other.take(end), own.take(end)]).to.deep.equal(['done', 'wait'])
@@ -165,7 +165,7 @@ describe('OSDMapsCollector', () => {
 
   it('OSDMapsCollector ignores duplicate maps and maps with another fsid', () => {
     const monitor = new Monitor()
-    const collector = new OSDMapsCollector(FSID, { from: 1, to: 50, kind: 'maps' })
+    const collector = new OsdMapsCollector(FSID, { from: 1, to: 50, kind: 'maps' })
     const answer = monitor.answer(collector.nextRange)
     const elsewhere = { ...answer, fsid: '00000000-0000-4000-8000-000000000001' }
     expect(collector.take(elsewhere)).to.equal('wait')
@@ -178,13 +178,13 @@ describe('OSDMapsCollector', () => {
   it('OSDMapsCollector throws a RangeError beyond 65,536 maps or 1 GiB', () => {
     const everything = { from: 1, to: 0xffffffff, kind: 'maps' } as const
     const monitor = Object.assign(new Monitor(), { newest: 0xffffffff })
-    const many = new OSDMapsCollector(FSID, everything)
+    const many = new OsdMapsCollector(FSID, everything)
     expect(many.take(monitor.message(mapsOf(1, 65_536), NONE))).to.equal('request')
     expect(() => many.take(monitor.message(mapsOf(65_537, 65_537), NONE))).to.throw(
       RangeError,
       'request a smaller range'
     )
-    const large = new OSDMapsCollector(FSID, everything)
+    const large = new OsdMapsCollector(FSID, everything)
     const mebibytes = new Uint8Array(1024 * 1024)
     for (let epoch = 1; epoch <= 1024; epoch++) large.take(monitor.message(new Map([[epoch, mebibytes]]), NONE))
     expect(() => large.take(monitor.message(mapsOf(1025, 1025), NONE))).to.throw(RangeError, 'request a smaller range')
@@ -199,7 +199,7 @@ describe('OSDMapsCollector', () => {
     [1, NaN]
   ] as const) {
     it(`OSDMapsCollector rejects the epoch range from ${from} to ${to}`, () => {
-      expect(() => new OSDMapsCollector(FSID, { from, to })).to.throw(RangeError, `from ${from} to ${to}`)
+      expect(() => new OsdMapsCollector(FSID, { from, to })).to.throw(RangeError, `from ${from} to ${to}`)
     })
   }
 })

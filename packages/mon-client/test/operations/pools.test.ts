@@ -1,15 +1,14 @@
 import { CodecError } from '@cephwire/codec'
-import { decodeFront, encodeMessage, poolOp, PoolOpCode, poolOpReply } from '@cephwire/messages'
+import { decodeFront, encodeMessage, MPoolOp, MPoolOpReply, PoolOpCode } from '@cephwire/messages'
 import { expect } from 'chai'
 import { MonCommandError } from '../../src/errors.js'
 import { poolRequests } from '../../src/operations/pools.js'
 import { thrown } from '../support/canary.js'
 import { FSID, received } from '../support/monmaps.js'
-import type { MPoolOpReply } from '@cephwire/messages'
 import type { Message } from '@cephwire/messenger'
 
 const reply = (init: Partial<MPoolOpReply> = {}): Message =>
-  received(encodeMessage(poolOpReply, { version: 9n, fsid: FSID, replyCode: 0, epoch: 9, ...init }))
+  received(encodeMessage(MPoolOpReply, { version: 9n, fsid: FSID, replyCode: 0, epoch: 9, ...init }))
 
 const nothing = { version: 0n, fsid: FSID, pool: 0, snapid: 0n, name: '', crushRule: -1 }
 const requests = [
@@ -35,8 +34,8 @@ describe('MPoolOp requests', () => {
     it(`the MPoolOp for ${operation} sets only the required fields`, () => {
       const message = request.encode(6n)
       expect(message.tid).to.equal(6n)
-      expect(decodeFront(poolOp, received(message))).to.deep.equal(sent)
-      expect(request).to.include({ operation, replyType: poolOpReply.type })
+      expect(decodeFront(MPoolOp, received(message))).to.deep.equal(sent)
+      expect(request).to.include({ operation, replyType: MPoolOpReply.type })
       expect(request.readOnly).to.equal(undefined)
     })
 

@@ -1,5 +1,12 @@
 import { CodecError } from '@cephwire/codec'
-import { decodeFront, encodeMessage, getPoolStats, getPoolStatsReply, statfs, statfsReply } from '@cephwire/messages'
+import {
+  decodeFront,
+  encodeMessage,
+  MGetPoolStats,
+  MGetPoolStatsReply,
+  MStatfs,
+  MStatfsReply
+} from '@cephwire/messages'
 import { connect } from '@cephwire/mon-client'
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { expect } from 'chai'
@@ -15,14 +22,14 @@ const STATFS_REPLY = Buffer.from(
     '0000040000000000bd0200000000000042fd0300000000000200000000000000',
   'hex'
 )
-const statfsAnswer = received({ type: statfsReply.type, front: STATFS_REPLY, tid: 5n })
+const statfsAnswer = received({ type: MStatfsReply.type, front: STATFS_REPLY, tid: 5n })
 
 describe('statfsRequest()', () => {
   it('statfsRequest() encodes MStatfs for the cluster or for one pool', () => {
     const asked = (pool?: bigint): unknown => {
       const message = statfsRequest(FSID, pool).encode(5n)
       expect(message.tid).to.equal(5n)
-      return decodeFront(statfs, received(message))
+      return decodeFront(MStatfs, received(message))
     }
     expect(asked()).to.deep.equal({ version: 0n, fsid: FSID, dataPool: undefined })
     expect(asked(3n)).to.deep.equal({ version: 0n, fsid: FSID, dataPool: 3n })
@@ -34,7 +41,7 @@ describe('statfsRequest()', () => {
   })
 
   it('statfsRequest() returns a read-only request whose operation name includes the pool', () => {
-    expect(statfsRequest(FSID)).to.include({ operation: 'statfs', replyType: statfsReply.type, readOnly: true })
+    expect(statfsRequest(FSID)).to.include({ operation: 'statfs', replyType: MStatfsReply.type, readOnly: true })
     expect(statfsRequest(FSID, 7n).operation).to.equal('statfs of pool 7')
   })
 
@@ -59,7 +66,7 @@ describe('isStatfsReply()', () => {
   it('isStatfsReply() accepts an MStatfsReply of 56 bytes', () => {
     expect(isStatfsReply(statfsAnswer)).to.equal(true)
     const ours = { fsid: FSID, version: 1n, kb: 1n, kbUsed: 1n, kbAvail: 0n, numObjects: 2n ** 64n - 1n }
-    expect(isStatfsReply(received(encodeMessage(statfsReply, ours)))).to.equal(true)
+    expect(isStatfsReply(received(encodeMessage(MStatfsReply, ours)))).to.equal(true)
   })
 
   for (const length of [0, 55, 57, 1024]) {
@@ -69,7 +76,7 @@ describe('isStatfsReply()', () => {
   }
 
   it('isStatfsReply() rejects other message types', () => {
-    expect(isStatfsReply({ ...statfsAnswer, type: statfsReply.type + 1 })).to.equal(false)
+    expect(isStatfsReply({ ...statfsAnswer, type: MStatfsReply.type + 1 })).to.equal(false)
   })
 })
 
@@ -90,7 +97,7 @@ const REPLY = Buffer.from(
 )
 
 const reply = (front: Uint8Array, version = 2): Message =>
-  received({ type: getPoolStatsReply.type, front, version, tid: 4n })
+  received({ type: MGetPoolStatsReply.type, front, version, tid: 4n })
 
 const request = poolStatsRequest(FSID, ['p1', 'p2'])
 
@@ -123,8 +130,12 @@ describe('poolStatsRequest()', () => {
   it('poolStatsRequest() encodes the pool names in MGetPoolStats', () => {
     const message = request.encode(4n)
     expect(message.tid).to.equal(4n)
-    expect(decodeFront(getPoolStats, received(message))).to.deep.equal({ version: 0n, fsid: FSID, pools: ['p1', 'p2'] })
-    expect(request).to.include({ replyType: getPoolStatsReply.type, readOnly: true })
+    expect(decodeFront(MGetPoolStats, received(message))).to.deep.equal({
+      version: 0n,
+      fsid: FSID,
+      pools: ['p1', 'p2']
+    })
+    expect(request).to.include({ replyType: MGetPoolStatsReply.type, readOnly: true })
   })
 
   it('poolStatsRequest() computes the same statistics as librados from a recorded reply', () => {

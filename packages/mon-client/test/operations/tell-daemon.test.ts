@@ -1,8 +1,9 @@
 import { AuthError, AuthMethodRejectedError, ServiceId, TicketStore } from '@cephwire/auth'
 import { CodecError } from '@cephwire/codec'
-import { commandReply, encodeMessage, mgrCommandReply } from '@cephwire/messages'
+import { encodeMessage, MCommandReply, MMgrCommandReply } from '@cephwire/messages'
 import { FrameIntegrityError, PeerMismatchError } from '@cephwire/messenger'
 import { createFakeClock } from '@cephwire/messenger/testing'
+import { mutable } from '@cephwire/auth/internal'
 import { expect } from 'chai'
 import { tellDaemon } from '../../src/operations/tell-daemon.js'
 import { TellProgress } from '../../src/daemons/progress.js'
@@ -18,7 +19,7 @@ import type { Daemon } from '../../src/daemons/locate.js'
 import type { DaemonCommand } from '../../src/operations/tell-daemon.js'
 import type { CommandReply } from '../../src/operations/command.js'
 
-const reply = (r: number, rs = '', output = '', codec = commandReply, tid = 1n): Message =>
+const reply = (r: number, rs = '', output = '', codec = MCommandReply, tid = 1n): Message =>
   received({ ...encodeMessage(codec, { r, rs }), tid, data: Buffer.from(output) })
 
 type Attempt = Error | 'silence' | ((connection: FakeConnection) => void)
@@ -121,11 +122,11 @@ describe('tellDaemon()', () => {
   })
 
   it('tellDaemon() accepts MMgrCommandReply as the reply to a tell command', async () => {
-    expect((await new Script(replies(reply(0, 'ok', '', mgrCommandReply as never))).tell()).status).to.equal('ok')
+    expect((await new Script(replies(reply(0, 'ok', '', MMgrCommandReply as never))).tell()).status).to.equal('ok')
   })
 
   it('tellDaemon() ignores command replies with a different tid', async () => {
-    const foreign = [0n, 2n, 2n ** 64n - 1n].map(tid => reply(0, `to ${tid}`, '', commandReply, tid))
+    const foreign = [0n, 2n, 2n ** 64n - 1n].map(tid => reply(0, `to ${tid}`, '', MCommandReply, tid))
     expect((await new Script(replies(...foreign, reply(0, 'mine'))).tell()).status).to.equal('mine')
   })
 
@@ -136,7 +137,7 @@ describe('tellDaemon()', () => {
   })
 
   it('tellDaemon() does not retry after a CodecError, an AuthError or a TargetError', async () => {
-    const cut = received({ type: commandReply.type, front: new Uint8Array(3), tid: 1n })
+    const cut = received({ type: MCommandReply.type, front: new Uint8Array(3), tid: 1n })
     expect(await rejection(new Script(replies(cut)).tell())).to.be.instanceOf(CodecError)
     const error = new AuthError('no')
     expect(await rejection(new Script(error).tell())).to.equal(error)
@@ -222,12 +223,12 @@ describe('tellDaemon()', () => {
   it('tellDaemon() retries once, immediately, with a new ticket when the daemon rejects the ticket', async () => {
     const ticket = { service: ServiceId.Osd } as unknown as Ticket
     const script = new Script(forbidden, replies(reply(0)))
-    script.tickets.add([ticket])
+    mutable(script.tickets).add([ticket])
     await script.tell()
     expect(script.refused).to.deep.equal([undefined, ticket])
     expect(script.opened).to.deep.equal([0, 0])
     const again = new Script(forbidden, forbidden)
-    again.tickets.add([ticket])
+    mutable(again.tickets).add([ticket])
     expect(await rejection(again.tell())).to.equal(forbidden)
     expect(await rejection(new Script(forbidden).tell()), 'without tickets').to.equal(forbidden)
   })

@@ -1,6 +1,6 @@
 import { AuthError } from '@cephwire/auth'
 import { CodecError } from '@cephwire/codec'
-import { command, commandReply, decodeFront, encodeMessage } from '@cephwire/messages'
+import { decodeFront, encodeMessage, MCommand, MCommandReply } from '@cephwire/messages'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { expect } from 'chai'
 import { MonCommandError, MonOutcomeUnknownError, MonSessionError, MonTimeoutError } from '../../src/errors.js'
@@ -17,7 +17,7 @@ import type { MonSessionInit } from '../../src/session/mon-connection.js'
 import type { DedicatedConnection } from '../../src/session/mon-connection.js'
 
 const reply = (r: number, rs = '', output = '', tid = 1n): Message =>
-  received({ ...encodeMessage(commandReply, { r, rs }), tid, data: Buffer.from(output) })
+  received({ ...encodeMessage(MCommandReply, { r, rs }), tid, data: Buffer.from(output) })
 
 type Attempt = 'hangs' | Error | ((connection: FakeConnection) => void)
 
@@ -76,9 +76,9 @@ describe('tellMonitor()', () => {
     expect(connection!.state).to.equal('closed')
     expect(connection!.sent).to.have.lengthOf(1)
     const sent = connection!.sent[0]!
-    expect(sent).to.include({ type: command.type, tid: 1n })
+    expect(sent).to.include({ type: MCommand.type, tid: 1n })
     expect(sent.data).to.equal(undefined)
-    expect(decodeFront(command, received(sent))).to.deep.equal({ fsid: FSID, cmd: ['{"prefix":"version"}'] })
+    expect(decodeFront(MCommand, received(sent))).to.deep.equal({ fsid: FSID, cmd: ['{"prefix":"version"}'] })
     expect(script.clock.sleepers).to.equal(0)
   })
 
@@ -102,7 +102,7 @@ describe('tellMonitor()', () => {
   })
 
   it('tellMonitor() rejects with CodecError for a malformed reply, without a retry', async () => {
-    const cut = received({ type: commandReply.type, front: new Uint8Array(3), tid: 1n })
+    const cut = received({ type: MCommandReply.type, front: new Uint8Array(3), tid: 1n })
     expect(await rejection(new Script(answers(cut)).tell())).to.be.instanceOf(CodecError)
   })
 

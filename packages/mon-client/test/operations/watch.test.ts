@@ -1,24 +1,24 @@
 import {
-  config,
   decodeFront,
   encodeMessage,
-  fsMap,
-  fsMapUser,
-  mgrDigest,
-  mgrMap,
-  osdMap,
-  serviceMap
+  MConfig,
+  MFSMap,
+  MFSMapUser,
+  MMgrDigest,
+  MMgrMap,
+  MOSDMap,
+  MServiceMap
 } from '@cephwire/messages'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { expect } from 'chai'
 import { createWatch } from '../../src/operations/watch.js'
 import { FSID, monMapMessage, monmapOf, received } from '../support/monmaps.js'
-import { fullOSDMap, incrementalOSDMap } from '../support/osdmaps.js'
+import { fullOsdMap, incrementalOsdMap } from '../support/osdmaps.js'
 import { SubscribedSession } from '../support/subscribed.js'
 import type { Message, OutgoingMessage } from '@cephwire/messenger'
 import type { EncodedMap } from '../../src/subscriptions/maps.js'
 import type { Subscriptions } from '../../src/subscriptions/subscriptions.js'
-import type { Watch } from '../../src/operations/watch.js'
+import type { MonWatch } from '../../src/operations/watch.js'
 
 const bytes = Uint8Array.of(1, 2, 3)
 /** ENCODE_START(1, 1) and an epoch. */
@@ -27,7 +27,7 @@ const versioned = (epoch: number): Uint8Array => Uint8Array.of(1, 1, 4, 0, 0, 0,
 describe('createWatch()', () => {
   let session: SubscribedSession
   let subscriptions: Subscriptions
-  let watch: Watch
+  let watch: MonWatch
 
   beforeEach(() => {
     session = new SubscribedSession(createFakeClock())
@@ -41,12 +41,12 @@ describe('createWatch()', () => {
     return next.done === true ? undefined : next.value
   }
   const optionsOf = (entries: Readonly<Record<string, string>>): OutgoingMessage =>
-    encodeMessage(config, { config: new Map(Object.entries(entries)) })
+    encodeMessage(MConfig, { config: new Map(Object.entries(entries)) })
   const osdMapOf = (full: readonly number[], incremental: readonly number[]): OutgoingMessage =>
-    encodeMessage(osdMap, {
+    encodeMessage(MOSDMap, {
       fsid: FSID,
-      maps: new Map(full.map(epoch => [epoch, fullOSDMap(epoch)])),
-      incrementalMaps: new Map(incremental.map(epoch => [epoch, incrementalOSDMap(epoch)])),
+      maps: new Map(full.map(epoch => [epoch, fullOsdMap(epoch)])),
+      incrementalMaps: new Map(incremental.map(epoch => [epoch, incrementalOsdMap(epoch)])),
       clusterOsdmapTrimLowerBound: 1,
       newestMap: Math.max(...full, ...incremental)
     })
@@ -79,10 +79,14 @@ describe('createWatch()', () => {
 
   it('the fsmap, mgrmap and servicemap watchers yield only the latest unread epoch', async () => {
     const small = [
-      [watch.fsmap(), (epoch: number) => encodeMessage(fsMap, { epoch, fsmap: bytes }), bytes],
-      [watch.fsmapUser(), (epoch: number) => encodeMessage(fsMapUser, { epoch, fsmap: bytes }), bytes],
-      [watch.mgrmap(), (epoch: number) => encodeMessage(mgrMap, { map: versioned(epoch) }), versioned(8)],
-      [watch.servicemap(), (epoch: number) => encodeMessage(serviceMap, { serviceMap: versioned(epoch) }), versioned(8)]
+      [watch.fsmap(), (epoch: number) => encodeMessage(MFSMap, { epoch, fsmap: bytes }), bytes],
+      [watch.fsmapUser(), (epoch: number) => encodeMessage(MFSMapUser, { epoch, fsmap: bytes }), bytes],
+      [watch.mgrmap(), (epoch: number) => encodeMessage(MMgrMap, { map: versioned(epoch) }), versioned(8)],
+      [
+        watch.servicemap(),
+        (epoch: number) => encodeMessage(MServiceMap, { serviceMap: versioned(epoch) }),
+        versioned(8)
+      ]
     ] as const
     for (const [iterator, messageOf, last] of small) {
       for (const epoch of [6, 7, 8, 7]) expect(handle(messageOf(epoch))).to.equal(true)
@@ -132,8 +136,8 @@ describe('createWatch()', () => {
     const iterator = watch.osdmap()
     handle(osdMapOf([6], []))
     expect((await taken(iterator))!.epoch).to.equal(6)
-    const damaged = { ...decodeFront(osdMap, received(osdMapOf([], [7]))), incrementalMaps: new Map([[7, bytes]]) }
-    handle(encodeMessage(osdMap, damaged))
+    const damaged = { ...decodeFront(MOSDMap, received(osdMapOf([], [7]))), incrementalMaps: new Map([[7, bytes]]) }
+    handle(encodeMessage(MOSDMap, damaged))
     const next = taken(iterator)
     while (session.sent.length < 2) await new Promise(setImmediate)
     handle(osdMapOf([7], []))
@@ -163,7 +167,7 @@ describe('createWatch()', () => {
   it('watch.health() yields every MMgrDigest, with changed: true only if the health differs from the previous update', async () => {
     const iterator = watch.health()
     const digest = (status: string): OutgoingMessage =>
-      encodeMessage(mgrDigest, {
+      encodeMessage(MMgrDigest, {
         monStatusJson: Buffer.from('{"name":"a"}'),
         healthJson: Buffer.from(JSON.stringify({ status, checks: {}, mutes: [] }))
       })

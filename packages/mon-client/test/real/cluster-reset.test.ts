@@ -58,7 +58,7 @@ for (const release of releasesUnderTest()) {
       const { newest } = await client.getVersion('osdmap')
       await until(
         'the updates before the reset',
-        () => osdmaps.at(-1)?.epoch === Number(newest) && lines.some(l => l.msg === 'old 4')
+        () => osdmaps.at(-1)?.epoch === newest && lines.some(l => l.msg === 'old 4')
       )
 
       const [monitor] = cluster.monitors
@@ -70,7 +70,7 @@ for (const release of releasesUnderTest()) {
       await set('new', '2')
       await until('an osdmap after the reset', () => osdmaps.some(({ reset }) => reset === true))
       const first = osdmaps.findIndex(({ reset }) => reset === true)
-      expect(osdmaps[first]!.epoch).to.be.lessThan(Number(newest))
+      expect(osdmaps[first]!.epoch).to.be.lessThan(newest)
       expect(osdmaps[first]!.diff).to.equal(undefined)
       expect(osdmaps.filter(({ reset }) => reset === true)).to.have.lengthOf(1)
 

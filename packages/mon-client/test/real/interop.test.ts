@@ -33,7 +33,7 @@ for (const release of releasesUnderTest()) {
     }
 
     it('an address added with blocklistAdd() appears in "ceph osd blocklist ls"', async () => {
-      await client.blocklistAdd('10.9.8.7:0/654', { expire: 600 })
+      await client.blocklistAdd('10.9.8.7:0/654', { expireSeconds: 600 })
       expect(await ceph('osd', 'blocklist', 'ls')).to.include('10.9.8.7:0/654 ')
     })
 
@@ -86,14 +86,14 @@ for (const release of releasesUnderTest()) {
     })
 
     it('waitForMap() resolves only once a future osdmap epoch has been committed', async () => {
-      const next = Number((await client.getVersion('osdmap')).newest) + 1
+      const next = (await client.getVersion('osdmap')).newest + 1
       let waited = false
       const waiting = client.waitForMap('osdmap', next).then(() => (waited = true))
       await client.waitForMap('osdmap', next - 1)
       expect(waited).to.equal(false)
       await client.command({ prefix: 'osd set', key: 'nodeep-scrub' })
       await waiting
-      expect(Number((await client.getVersion('osdmap')).newest)).to.be.at.least(next)
+      expect((await client.getVersion('osdmap')).newest).to.be.at.least(next)
       const { maps, incrementals } = await client.getOsdMaps(next - 1, next)
       expect([...maps.keys(), ...incrementals.keys()]).to.include.members([next - 1, next])
     })

@@ -3,13 +3,13 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { encode, formatPgId, parsePgId } from '@cephwire/codec'
-import { createRandom } from '@cephwire/codec/testing'
+import { createRandom } from '@cephwire/codec/internal/testing'
 import { decodeOsdMap, decodeOsdMapIncremental, osdMapCodec, osdMapPgToOsds } from '@cephwire/maps'
 import { connect } from '@cephwire/mon-client'
 import { describeWithCeph, startLargeCluster } from '@cephwire/tools/ceph'
 import { IS_FULL_SIZE, SEED } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
-import type { OSDMap } from '@cephwire/maps'
+import type { OsdMap } from '@cephwire/maps'
 import type { Cluster } from '@cephwire/tools/ceph'
 
 const OSDS = 1000
@@ -19,7 +19,7 @@ const CHECK_INTERVAL = 50
 const CRUSH_INTERVAL = 170
 
 /** Yields commands that change the osdmap, of each kind in turn. */
-function* changes(map: OSDMap): Generator<string, never> {
+function* changes(map: OsdMap): Generator<string, never> {
   const random = createRandom(SEED)
   const osd = (): number => 1 + random.below(OSDS - 2)
   const pg = (): string => formatPgId({ pool: 1n, seed: random.below(map.pools.get(1n)!.pgNum) })
@@ -50,7 +50,7 @@ function* changes(map: OSDMap): Generator<string, never> {
 }
 
 /** Asserts that a map has the monitor's bytes, and places each PG as osdmaptool does. */
-async function expectAsInCeph(cluster: Cluster, map: OSDMap, features: bigint): Promise<void> {
+async function expectAsInCeph(cluster: Cluster, map: OsdMap, features: bigint): Promise<void> {
   const { stdout: theirs } = await cluster.ceph(['osd', 'getmap', String(map.epoch)])
   expect(decodeOsdMap(encode(osdMapCodec, map, features)).crc, `CRC of epoch ${map.epoch}`).to.equal(
     decodeOsdMap(theirs).crc

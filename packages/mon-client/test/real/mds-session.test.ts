@@ -1,13 +1,15 @@
 import { decodeFront, encodeMessage } from '@cephwire/messages'
-import { SessionOp, clientSession } from '@cephwire/messages/mds'
+import { SessionOp, clientSession } from '@cephwire/messages/internal/mds'
 import { SessionResetError, dialTcp } from '@cephwire/messenger'
 import { TargetError, connect } from '@cephwire/mon-client'
+import { connectToMds } from '@cephwire/mon-client/internal'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { scaleTimeout } from '@cephwire/tools/own-time'
 import { expect } from 'chai'
 import { rejection } from '../support/canary.js'
 import type { LosslessSession, Transport, TransportDial } from '@cephwire/messenger'
-import type { MdsTarget, MonClient, MonClientOptions } from '@cephwire/mon-client'
+import type { MonClient, MonClientOptions } from '@cephwire/mon-client'
+import type { MdsTarget } from '@cephwire/mon-client/internal'
 import type { Cluster } from '@cephwire/tools/ceph'
 
 const programs = ['ceph-mon', 'ceph-osd', 'ceph-mds'] as const
@@ -98,7 +100,7 @@ for (const release of releasesUnderTest()) {
     }
 
     async function open(): Promise<LosslessSession> {
-      const session = await client.connectToMds(cutter.mds!, { onFault: error => faults.push(error) })
+      const session = await connectToMds(client, cutter.mds!, { onFault: error => faults.push(error) })
       send(session, SessionOp.RequestOpen)
       expect((await nextReply(session)).op).to.equal(SessionOp.Open)
       return session

@@ -82,9 +82,9 @@ for (const release of releasesUnderTest()) {
         it('getVersion() returns the oldest and newest version of each map', async () => {
           for (const map of ['monmap', 'osdmap', 'mdsmap', 'fsmap'] as const) {
             const { newest, oldest } = await client.getVersion(map)
-            expect(newest >= oldest && newest > 0n, `${map} ${oldest} to ${newest}`).to.equal(true)
+            expect(newest >= oldest && newest > 0, `${map} ${oldest} to ${newest}`).to.equal(true)
           }
-          expect((await client.getVersion('monmap')).newest).to.equal(BigInt(client.monmap.epoch))
+          expect((await client.getVersion('monmap')).newest).to.equal(client.monmap.epoch)
         })
 
         it('the client runs 100 concurrent requests over one session', async () => {

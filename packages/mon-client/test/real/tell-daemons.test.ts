@@ -1,5 +1,5 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
-import { command, commandReply, decodeFront, encodeMessage } from '@cephwire/messages'
+import { decodeFront, encodeMessage, MCommand, MCommandReply } from '@cephwire/messages'
 import { ConMode } from '@cephwire/messenger'
 import { MonCommandError, TargetError, connect } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
@@ -101,10 +101,10 @@ for (const release of releasesUnderTest()) {
       await withClient({}, async client => {
         for (const target of ['osd.0', 'mgr', 'mds.a', 'mon.a']) {
           const connection = await client.connectTo(target)
-          connection.send({ ...encodeMessage(command, { fsid: client.fsid, cmd: ['{"prefix":"version"}'] }), tid: 7n })
+          connection.send({ ...encodeMessage(MCommand, { fsid: client.fsid, cmd: ['{"prefix":"version"}'] }), tid: 7n })
           for await (const message of connection) {
-            if (message.type !== commandReply.type) continue
-            expect(decodeFront(commandReply, message).r, target).to.equal(0)
+            if (message.type !== MCommandReply.type) continue
+            expect(decodeFront(MCommandReply, message).r, target).to.equal(0)
             expect(message.tid).to.equal(7n)
             break
           }

@@ -10,13 +10,13 @@ import { describeWithCeph, releasesUnderTest, startCluster, until } from '@cephw
 import { rejection } from '../support/canary.js'
 import type { Dial } from '@cephwire/messenger'
 import type { Cluster, Monitor } from '@cephwire/tools/ceph'
-import type { MonClient, MonClientOptions, TimeoutReason, VersionedMap } from '@cephwire/mon-client'
+import type { MonClient, MonClientOptions, MonTimeoutReason, VersionedMap } from '@cephwire/mon-client'
 
 const run = promisify(execFile)
 
 /** Expected fields of a MonTimeoutError. */
 interface Explained {
-  readonly reason: TimeoutReason
+  readonly reason: MonTimeoutReason
   readonly hint: RegExp
   readonly mayHaveExecuted: boolean
 }

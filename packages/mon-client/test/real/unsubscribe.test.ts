@@ -1,4 +1,4 @@
-import { mgrMap } from '@cephwire/messages'
+import { MMgrMap } from '@cephwire/messages'
 import { expect } from 'chai'
 import { connect } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
@@ -71,7 +71,7 @@ for (const release of releasesUnderTest()) {
         await change['kv:app/']!()
         await change['mgrmap']!()
       }
-      expect(late).to.deep.equal([mgrMap.type])
+      expect(late).to.deep.equal([MMgrMap.type])
     })
   })
 }

@@ -1,5 +1,5 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
-import { decodeFront, monCommand } from '@cephwire/messages'
+import { decodeFront, MMonCommand } from '@cephwire/messages'
 import { ConnectionFaultError, FrameTooLargeError } from '@cephwire/messenger'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { expect } from 'chai'
@@ -235,8 +235,8 @@ describe('A client with a command that makes every monitor drop the session', ()
 
   it('a command that makes monitors drop the session rejects with MonOutcomeUnknownError, and nine other commands succeed within three seconds', async () => {
     const peers = await Peers.start()
-    peers.on(monCommand.type, (message, connection) => {
-      if (decodeFront(monCommand, message).cmd[0]!.includes('bad')) connection.drop()
+    peers.on(MMonCommand.type, (message, connection) => {
+      if (decodeFront(MMonCommand, message).cmd[0]!.includes('bad')) connection.drop()
       else replyToCommand(message, connection)
     })
     const client = await peers.connect()
@@ -250,7 +250,7 @@ describe('A client with a command that makes every monitor drop the session', ()
     expect(peers.clock.now() - began).to.be.lessThan(3000)
     expect(error).to.include({ mayHaveExecuted: true, sessions: MAX_SESSIONS_ENDED })
     expect(error.cause).to.be.instanceOf(ConnectionFaultError)
-    expect(peers.inboxOf(monCommand.type).filter(({ message }) => message.tid === 1n)).to.have.length.of.at.most(
+    expect(peers.inboxOf(MMonCommand.type).filter(({ message }) => message.tid === 1n)).to.have.length.of.at.most(
       MAX_SESSIONS_ENDED + 2
     )
     await peers.stop()
@@ -258,8 +258,8 @@ describe('A client with a command that makes every monitor drop the session', ()
 
   it('ten commands succeed within five seconds although three earlier commands make monitors drop the session', async () => {
     const peers = await Peers.start()
-    peers.on(monCommand.type, (message, connection) => {
-      if (decodeFront(monCommand, message).cmd[0]!.includes('bad')) connection.drop()
+    peers.on(MMonCommand.type, (message, connection) => {
+      if (decodeFront(MMonCommand, message).cmd[0]!.includes('bad')) connection.drop()
       else replyToCommand(message, connection)
     })
     const client = await peers.connect()

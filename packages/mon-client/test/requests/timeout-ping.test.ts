@@ -1,4 +1,4 @@
-import { encodeMessage, ping } from '@cephwire/messages'
+import { encodeMessage, MPing } from '@cephwire/messages'
 import { expect } from 'chai'
 import { MonClientClosedError } from '../../src/errors.js'
 import { TimeoutPing } from '../../src/requests/timeout-ping.js'
@@ -38,7 +38,7 @@ class Harness {
   }
 
   reply(reply: unknown): boolean {
-    const { type, front } = encodeMessage(ping, { text: JSON.stringify(reply) })
+    const { type, front } = encodeMessage(MPing, { text: JSON.stringify(reply) })
     return this.explainer.handle({ type, tid: 0n, front } as Message)
   }
 }

@@ -1,4 +1,4 @@
-import { monCommand, monGetMap } from '@cephwire/messages'
+import { MMonCommand, MMonGetMap } from '@cephwire/messages'
 import { CommandFlag } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { MonTimeoutError } from '../../src/errors.js'
@@ -98,7 +98,7 @@ describe('Changes on a path that stalls', () => {
 
   it('a change is not written to a hung monitor just before the client leaves it', async () => {
     const { faults } = world.cluster.monitor(first)
-    faults.set({ silentTypes: [monGetMap.type, monCommand.type] })
+    faults.set({ silentTypes: [MMonGetMap.type, MMonCommand.type] })
     const pending = client.command({ prefix: 'config-key set', key: 'other', val: 'a' })
     await world.clock.advance(33_000)
     await run(client.keepalive())
@@ -109,7 +109,7 @@ describe('Changes on a path that stalls', () => {
   })
 
   it('a hung monitor that replies during the hunt for another monitor keeps its session', async () => {
-    world.cluster.monitor(first).faults.set({ silentTypes: [monGetMap.type] })
+    world.cluster.monitor(first).faults.set({ silentTypes: [MMonGetMap.type] })
     const others = world.cluster.monitors.filter(({ name }) => name !== first)
     for (const to of others.flatMap(({ bindAddrs }) => bindAddrs)) world.network.fault('stall', { to })
     await world.clock.advance(36_000)

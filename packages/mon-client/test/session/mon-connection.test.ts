@@ -1,5 +1,5 @@
 import { AuthMethod, AuthMethodRejectedError, authNone } from '@cephwire/auth'
-import { auth, authReply, encodeMessage } from '@cephwire/messages'
+import { encodeMessage, MAuth, MAuthReply } from '@cephwire/messages'
 import { systemClock } from '@cephwire/messenger'
 import { expect } from 'chai'
 import { destroyOnAbort } from '../../src/abort.js'
@@ -52,7 +52,7 @@ function monitor(connection: FakeConnection, refuse: (method: string) => Error |
 
 const accepted = (result = 0): Message =>
   received(
-    encodeMessage(authReply, {
+    encodeMessage(MAuthReply, {
       protocol: AuthMethod.None,
       result,
       globalId: 7n,
@@ -74,7 +74,7 @@ describe('openDedicatedConnection()', () => {
     const wanted = received({ type: 98, front: new Uint8Array(0) })
     connection.receive(received({ type: 4, front: new Uint8Array(0) }), accepted(), wanted)
     const { messages } = await monitor(connection).open()
-    expect(connection.sent.map(({ type }) => type)).to.deep.equal([auth.type])
+    expect(connection.sent.map(({ type }) => type)).to.deep.equal([MAuth.type])
     expect(await messages.next()).to.deep.equal({ value: wanted, done: false })
   })
 

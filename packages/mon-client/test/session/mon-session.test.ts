@@ -1,7 +1,7 @@
 import { parseKey, TicketStore } from '@cephwire/auth'
 import { encode } from '@cephwire/codec'
 import { monMapCodec } from '@cephwire/maps'
-import { encodeMessage, monMap, monSubscribe } from '@cephwire/messages'
+import { encodeMessage, MMonMap, MMonSubscribe } from '@cephwire/messages'
 import { systemClock } from '@cephwire/messenger'
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { expect } from 'chai'
@@ -27,13 +27,13 @@ describe('decodeMonMap()', () => {
   it('decodeMonMap() throws MonSessionError for a monmap truncated at any byte', () => {
     const bytes = encode(monMapCodec, monmapOf({ a: 1 }))
     for (let length = 0; length < bytes.length; length++) {
-      const message = received(encodeMessage(monMap, { monmapBl: bytes.subarray(0, length) }))
+      const message = received(encodeMessage(MMonMap, { monmapBl: bytes.subarray(0, length) }))
       expect(() => decodeMonMap(message), `${length} bytes`).to.throw(MonSessionError, 'Cannot decode the monmap')
     }
   })
 
   it('decodeMonMap() throws MonSessionError for a malformed MMonMap message', () => {
-    expect(() => decodeMonMap(received({ type: monMap.type, front: Uint8Array.of(255, 255, 255, 255) }))).to.throw(
+    expect(() => decodeMonMap(received({ type: MMonMap.type, front: Uint8Array.of(255, 255, 255, 255) }))).to.throw(
       MonSessionError
     )
   })
@@ -86,7 +86,7 @@ describe('openMonSession()', () => {
       const tickets = new TicketStore()
       const session = await open({ msMode, fsid: cluster.fsid }, { tickets })
       expect(session.monmap).to.include({ fsid: cluster.fsid, epoch: cluster.state.monmap.epoch })
-      expect(session.monmapMessage.type).to.equal(monMap.type)
+      expect(session.monmapMessage.type).to.equal(MMonMap.type)
       expect(session.globalId > 0n && session.globalId === tickets.globalId).to.equal(true)
       expect(session.tickets).to.equal(tickets)
       expect(phases[0]).to.equal('CONNECTING')
@@ -122,7 +122,7 @@ describe('openMonSession()', () => {
   })
 
   it('openMonSession() stays in the MONMAP phase until it is aborted if the monitor sends no monmap', async () => {
-    cluster.monitor('a').faults.set({ silentTypes: [monSubscribe.type] })
+    cluster.monitor('a').faults.set({ silentTypes: [MMonSubscribe.type] })
     const controller = new AbortController()
     const reason = new Error('enough')
     const opening = rejection(open({}, { signal: controller.signal }))

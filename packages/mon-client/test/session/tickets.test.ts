@@ -1,8 +1,9 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { AuthError, CryptoKey, CryptoKeyType, ServiceId, TicketStore } from '@cephwire/auth'
-import { auth, authReply, decodeFront, encodeMessage } from '@cephwire/messages'
+import { decodeFront, encodeMessage, MAuth, MAuthReply } from '@cephwire/messages'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { connect } from '@cephwire/mon-client'
+import { mutable } from '@cephwire/auth/internal'
 import { createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { TicketRenewal } from '../../src/session/tickets.js'
@@ -62,7 +63,7 @@ describe('TicketRenewal', () => {
   /** Stores an AUTH ticket as a monitor would issue it, due for renewal after 3/4 of its lifetime. */
   const grant = (life: number): void => {
     const now = clock.now()
-    tickets.authenticated(42n, [ticket(ServiceId.Auth, now + (3 * life) / 4, now + life)])
+    mutable(tickets).authenticated(42n, [ticket(ServiceId.Auth, now + (3 * life) / 4, now + life)])
   }
   const opened = (renew: (payload: Uint8Array) => void = () => grant(40_000)): void => {
     const authenticator = {
@@ -79,7 +80,7 @@ describe('TicketRenewal', () => {
   }
   const reply = (init: { readonly result?: number; readonly payload?: Uint8Array } = {}): Message =>
     received(
-      encodeMessage(authReply, {
+      encodeMessage(MAuthReply, {
         protocol: 2,
         result: init.result ?? 0,
         globalId: 42n,
@@ -94,7 +95,7 @@ describe('TicketRenewal', () => {
     await clock.advance(29_999)
     expect(sent).to.deep.equal([])
     await clock.advance(1)
-    const { protocol, authPayload, monmapEpoch } = decodeFront(auth, received(sent[0]!))
+    const { protocol, authPayload, monmapEpoch } = decodeFront(MAuth, received(sent[0]!))
     expect({ protocol, authPayload, monmapEpoch }).to.deep.equal({ protocol: 2, authPayload: REQUEST, monmapEpoch: 7 })
     expect(renewal.handle(reply())).to.equal(true)
     expect(renewed).to.deep.equal([REPLY])
@@ -106,7 +107,7 @@ describe('TicketRenewal', () => {
   })
 
   it("TicketRenewal schedules each renewal at the ticket's exact due time, not on a one-second tick", async () => {
-    const renewed = (): void => tickets.add([ticket(ServiceId.Auth, clock.now() + 1050, clock.now() + 1400)])
+    const renewed = (): void => mutable(tickets).add([ticket(ServiceId.Auth, clock.now() + 1050, clock.now() + 1400)])
     renewed()
     opened(renewed)
     for (let asked = 0; asked < 20; asked++) {
@@ -162,7 +163,7 @@ describe('TicketRenewal', () => {
 
   it('TicketRenewal renews at most once per second even if new tickets are already due', async () => {
     grant(40_000)
-    opened(() => tickets.add([ticket(ServiceId.Auth, 0, clock.now() + 40_000)]))
+    opened(() => mutable(tickets).add([ticket(ServiceId.Auth, 0, clock.now() + 40_000)]))
     await clock.advance(30_000)
     for (let i = 0; i < 10; i++) {
       renewal.handle(reply())
@@ -193,9 +194,9 @@ describe('TicketRenewal', () => {
     })
     await clock.advance(30_000)
     expect(renewal.handle(reply())).to.equal(true)
-    renewal.handle(received({ type: authReply.type, front: new Uint8Array(2) }))
+    renewal.handle(received({ type: MAuthReply.type, front: new Uint8Array(2) }))
     await clock.advance(1000)
-    expect(renewal.handle(received({ type: authReply.type, front: new Uint8Array(2) }))).to.equal(true)
+    expect(renewal.handle(received({ type: MAuthReply.type, front: new Uint8Array(2) }))).to.equal(true)
     expect((published as { error: Error }[]).map(({ error }) => error.name)).to.deep.equal([
       'AuthError',
       'TruncatedError'
@@ -215,7 +216,7 @@ describe('TicketRenewal', () => {
   it('TicketRenewal reopens the session when the AUTH ticket expired while the process was suspended', () => {
     grant(40_000)
     opened()
-    tickets.add([ticket(ServiceId.Auth, 0, 0)])
+    mutable(tickets).add([ticket(ServiceId.Auth, 0, 0)])
     expect(renewal.validate()).to.equal(false)
     expect(expired).to.deep.equal(['The ticket has expired'])
     expect(sent).to.deep.equal([])
@@ -315,7 +316,7 @@ describe('TicketRenewal', () => {
     grant(40_000)
     opened(() => {
       grant(40_000)
-      tickets.add([ticket(ServiceId.Osd, clock.now() + 30_000, clock.now() + 40_000)])
+      mutable(tickets).add([ticket(ServiceId.Osd, clock.now() + 30_000, clock.now() + 40_000)])
     })
     await clock.advance(30_000)
     const outcome = renewal.demand(ServiceId.Osd, never)
@@ -340,9 +341,9 @@ describe('TicketRenewal', () => {
     const osd = (): Ticket => ticket(ServiceId.Osd, clock.now() + 30_000, clock.now() + 40_000)
     grant(40_000)
     const old = osd()
-    tickets.add([old])
+    mutable(tickets).add([old])
     const replies = [old, osd(), osd()]
-    opened(() => tickets.add([replies.shift()!]))
+    opened(() => mutable(tickets).add([replies.shift()!]))
     const outcome = renewal.demand(ServiceId.Osd, never)
     renewal.serviceKeysRotated()
     expect({ services: tickets.services(), sent: sent.length }).to.deep.equal({ services: [ServiceId.Auth], sent: 1 })

@@ -1,4 +1,4 @@
-import { monCommand, monGetMap } from '@cephwire/messages'
+import { MMonCommand, MMonGetMap } from '@cephwire/messages'
 import { createTestCluster, CommandError } from '@cephwire/test-monitor'
 import type { TestCluster, TestMonitor } from '@cephwire/test-monitor'
 import type { Clock } from '@cephwire/messenger'
@@ -147,7 +147,7 @@ export class SimCluster {
         break
       case 'hang':
         this.#with(fault.monitor, ({ faults }) => {
-          faults.set({ silentTypes: [monCommand.type, monGetMap.type] })
+          faults.set({ silentTypes: [MMonCommand.type, MMonGetMap.type] })
           this.#until(fault.millis, () => faults.set({ silentTypes: undefined }))
         })
         break

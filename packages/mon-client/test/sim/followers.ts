@@ -32,7 +32,7 @@ export function createFollower(kind: FollowerKind, cluster: SimCluster, init: Fo
     case 'monmap':
       return followMonMap(cluster)
     case 'osdmap':
-      return followOSDMap(cluster, init)
+      return followOsdMap(cluster, init)
     case 'kv':
       return followKV(cluster)
     case 'log':
@@ -63,7 +63,7 @@ function followMonMap({ cluster: { state } }: SimCluster): Follower {
 /**
  * Checks that osdmaps start with a full map and continue with each epoch once and in order, or with a newer full map.
  */
-function followOSDMap({ cluster: { state } }: SimCluster, { start }: FollowerInit): Follower {
+function followOsdMap({ cluster: { state } }: SimCluster, { start }: FollowerInit): Follower {
   const { osdmap } = state
   let last = 0
   const equal = (a: Uint8Array, b: Uint8Array | undefined): boolean => b !== undefined && Buffer.compare(a, b) === 0

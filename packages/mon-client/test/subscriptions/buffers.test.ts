@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { LatestBuffer, OSDMapBuffer } from '../../src/subscriptions/buffers.js'
-import type { EncodedOSDMaps } from '../../src/subscriptions/maps.js'
+import { LatestBuffer, OsdMapBuffer } from '../../src/subscriptions/buffers.js'
+import type { EncodedOsdMaps } from '../../src/subscriptions/maps.js'
 import type { Update } from '../../src/subscriptions/watcher.js'
 
 const update = (value: number): Update<number> => ({ version: BigInt(value), value })
@@ -83,25 +83,25 @@ describe('LatestBuffer', () => {
 const bytes = (epoch: number): Buffer => Buffer.of(epoch)
 const mapsOf = (epochs: readonly number[]): Map<number, Buffer> => new Map(epochs.map(epoch => [epoch, bytes(epoch)]))
 
-function osdMaps(full: readonly number[], incremental: readonly number[]): Update<EncodedOSDMaps> {
+function osdMaps(full: readonly number[], incremental: readonly number[]): Update<EncodedOsdMaps> {
   const epoch = Math.max(...full, ...incremental)
   return { version: BigInt(epoch), value: { epoch, maps: mapsOf(full), incrementals: mapsOf(incremental) } }
 }
 
 /** Formats an update as `full epochs|incremental epochs to latest epoch`. */
-const shown = ({ epoch, maps, incrementals }: EncodedOSDMaps): string =>
+const shown = ({ epoch, maps, incrementals }: EncodedOsdMaps): string =>
   `${[...maps.keys()].join()}|${[...incrementals.keys()].join()} to ${epoch}`
 
 describe('OSDMapBuffer', () => {
-  const put = (buffer: OSDMapBuffer, full: readonly number[], incremental: readonly number[]): boolean =>
+  const put = (buffer: OsdMapBuffer, full: readonly number[], incremental: readonly number[]): boolean =>
     buffer.put(osdMaps(full, incremental))
-  const taken = (buffer: OSDMapBuffer): string | undefined => {
+  const taken = (buffer: OsdMapBuffer): string | undefined => {
     const update = buffer.take()
     return update === undefined ? undefined : shown(update)
   }
 
   it('OSDMapBuffer yields a full map, then each incremental once', () => {
-    const buffer = new OSDMapBuffer(0)
+    const buffer = new OsdMapBuffer(0)
     expect(buffer.waiting).to.equal(false)
     expect(put(buffer, [5], [])).to.equal(true)
     expect(taken(buffer)).to.equal('5| to 5')
@@ -113,7 +113,7 @@ describe('OSDMapBuffer', () => {
   })
 
   it('OSDMapBuffer merges unread maps into one update, in epoch order', () => {
-    const buffer = new OSDMapBuffer(0)
+    const buffer = new OsdMapBuffer(0)
     put(buffer, [5], [])
     put(buffer, [], [7, 6])
     put(buffer, [], [7, 8])
@@ -121,7 +121,7 @@ describe('OSDMapBuffer', () => {
   })
 
   it('OSDMapBuffer passes the encoded maps through unchanged', () => {
-    const buffer = new OSDMapBuffer(0)
+    const buffer = new OsdMapBuffer(0)
     put(buffer, [5], [6])
     expect(buffer.take()).to.deep.equal({
       epoch: 6,
@@ -131,26 +131,26 @@ describe('OSDMapBuffer', () => {
   })
 
   it('OSDMapBuffer with a start epoch accepts incrementals without a full map', () => {
-    const buffer = new OSDMapBuffer(6)
+    const buffer = new OsdMapBuffer(6)
     expect(put(buffer, [], [6, 7])).to.equal(true)
     expect(taken(buffer)).to.equal('|6,7 to 7')
   })
 
   it('OSDMapBuffer with a start epoch accepts a later full map if that epoch was trimmed', () => {
-    const buffer = new OSDMapBuffer(6)
+    const buffer = new OsdMapBuffer(6)
     expect(put(buffer, [9], [10])).to.equal(true)
     expect(taken(buffer)).to.equal('9|10 to 10')
   })
 
   it('OSDMapBuffer discards earlier maps when a newer full map arrives', () => {
-    const buffer = new OSDMapBuffer(0)
+    const buffer = new OsdMapBuffer(0)
     put(buffer, [5], [6, 7])
     expect(put(buffer, [9], [8, 9, 10])).to.equal(true)
     expect(taken(buffer)).to.equal('9|10 to 10')
   })
 
   it('OSDMapBuffer keeps the newest of several full maps, and ignores those that it already has', () => {
-    const buffer = new OSDMapBuffer(0)
+    const buffer = new OsdMapBuffer(0)
     put(buffer, [3, 5, 4], [])
     expect(taken(buffer)).to.equal('5| to 5')
     put(buffer, [4, 5], [])
@@ -158,7 +158,7 @@ describe('OSDMapBuffer', () => {
   })
 
   it('OSDMapBuffer reports a gap when an epoch is missing, and resumes with the next full map', () => {
-    const buffer = new OSDMapBuffer(0)
+    const buffer = new OsdMapBuffer(0)
     put(buffer, [5], [])
     expect(put(buffer, [], [7])).to.equal(false)
     expect(buffer.waiting).to.equal(false)
@@ -169,11 +169,11 @@ describe('OSDMapBuffer', () => {
   })
 
   it('OSDMapBuffer reports a gap when an incremental arrives before any full map', () => {
-    expect(put(new OSDMapBuffer(0), [], [7])).to.equal(false)
+    expect(put(new OsdMapBuffer(0), [], [7])).to.equal(false)
   })
 
   it('OSDMapBuffer requires a full map instead of buffering more than 1000 incrementals', () => {
-    const buffer = new OSDMapBuffer(1)
+    const buffer = new OsdMapBuffer(1)
     for (let epoch = 1; epoch <= 1000; epoch++) expect(put(buffer, [], [epoch])).to.equal(true)
     expect(put(buffer, [], [1001])).to.equal(false)
     expect(buffer.waiting).to.equal(false)
@@ -182,7 +182,7 @@ describe('OSDMapBuffer', () => {
   })
 
   it('OSDMapBuffer counts only unread incrementals towards its limit', () => {
-    const buffer = new OSDMapBuffer(1)
+    const buffer = new OsdMapBuffer(1)
     for (let epoch = 1; epoch <= 3000; epoch++) {
       expect(put(buffer, [], [epoch]), `epoch ${epoch}`).to.equal(true)
       if (epoch % 900 === 0) buffer.take()
@@ -190,7 +190,7 @@ describe('OSDMapBuffer', () => {
   })
 
   it('OSDMapBuffer requires a full map instead of buffering more than 64 MiB of incrementals', () => {
-    const buffer = new OSDMapBuffer(1)
+    const buffer = new OsdMapBuffer(1)
     const large = Buffer.alloc(32 * 1024 * 1024)
     const putLarge = (epoch: number): boolean =>
       buffer.put({
@@ -203,7 +203,7 @@ describe('OSDMapBuffer', () => {
   })
 
   it('OSDMapBuffer accepts a full map larger than 64 MiB', () => {
-    const buffer = new OSDMapBuffer(0)
+    const buffer = new OsdMapBuffer(0)
     const large = Buffer.alloc(65 * 1024 * 1024)
     expect(
       buffer.put({ version: 1n, value: { epoch: 1, maps: new Map([[1, large]]), incrementals: new Map() } })

@@ -1,11 +1,11 @@
 import { TruncatedError } from '@cephwire/codec'
 import { MapCrcError } from '@cephwire/maps'
 import { expect } from 'chai'
-import { LazyMap, OSDMapTracker } from '../../src/subscriptions/decoded-maps.js'
+import { LazyMap, OsdMapTracker } from '../../src/subscriptions/decoded-maps.js'
 import { thrown } from '../support/canary.js'
-import { fullOSDMap, incrementalOSDMap } from '../support/osdmaps.js'
+import { fullOsdMap, incrementalOsdMap } from '../support/osdmaps.js'
 import type { Codec, Reader } from '@cephwire/codec'
-import type { EncodedOSDMaps } from '../../src/subscriptions/maps.js'
+import type { EncodedOsdMaps } from '../../src/subscriptions/maps.js'
 import type { Update } from '../../src/subscriptions/watcher.js'
 
 describe('LazyMap', () => {
@@ -29,14 +29,14 @@ type Maps = readonly (readonly [number, Uint8Array])[]
 const buffers = (maps: Maps): Map<number, Buffer> => new Map(maps.map(([epoch, bytes]) => [epoch, Buffer.from(bytes)]))
 
 /** Builds an osdmap update from encoded full maps and incrementals. */
-function update(full: Maps, incremental: Maps = []): Update<EncodedOSDMaps> {
+function update(full: Maps, incremental: Maps = []): Update<EncodedOsdMaps> {
   const [maps, incrementals] = [buffers(full), buffers(incremental)]
   const epoch = Math.max(...maps.keys(), ...incrementals.keys())
   return { version: BigInt(epoch), value: { epoch, maps, incrementals } }
 }
 
-const full = (epoch: number): readonly [number, Uint8Array] => [epoch, fullOSDMap(epoch)]
-const inc = (epoch: number): readonly [number, Uint8Array] => [epoch, incrementalOSDMap(epoch)]
+const full = (epoch: number): readonly [number, Uint8Array] => [epoch, fullOsdMap(epoch)]
+const inc = (epoch: number): readonly [number, Uint8Array] => [epoch, incrementalOsdMap(epoch)]
 
 /** Flips one bit in the last byte of an encoded map, so that its CRC is wrong. */
 function corrupted([epoch, bytes]: readonly [number, Uint8Array]): readonly [number, Uint8Array] {
@@ -46,10 +46,10 @@ function corrupted([epoch, bytes]: readonly [number, Uint8Array]): readonly [num
 }
 
 describe('OSDMapTracker', () => {
-  let tracker: OSDMapTracker
+  let tracker: OsdMapTracker
 
   beforeEach(() => {
-    tracker = new OSDMapTracker()
+    tracker = new OsdMapTracker()
   })
 
   it('OSDMapTracker yields nothing until it has a full map', () => {
@@ -68,7 +68,7 @@ describe('OSDMapTracker', () => {
   })
 
   it('100 OSDMapTrackers share one decoded map, and each incremental is applied only once', () => {
-    const trackers = Array.from({ length: 100 }, () => new OSDMapTracker())
+    const trackers = Array.from({ length: 100 }, () => new OsdMapTracker())
     const maps = [update([full(6)], [inc(7)]), update([], [inc(8)])].map(brought => {
       for (const tracker of trackers) tracker.put(brought)
       return new Set(trackers.map(tracker => tracker.take()!.map))
@@ -107,7 +107,7 @@ describe('OSDMapTracker', () => {
 
   it('OSDMapTracker throws for a corrupt or truncated full map', () => {
     thrown(() => tracker.put(update([corrupted(full(6))])), MapCrcError)
-    thrown(() => new OSDMapTracker().put(update([[6, fullOSDMap(6).subarray(0, 40)]])), TruncatedError)
+    thrown(() => new OsdMapTracker().put(update([[6, fullOsdMap(6).subarray(0, 40)]])), TruncatedError)
   })
 
   it('OSDMapTracker ignores duplicate and older maps', () => {

@@ -1,4 +1,4 @@
-import { monCommand } from '@cephwire/messages'
+import { MMonCommand } from '@cephwire/messages'
 import { expect } from 'chai'
 import { FakeClient } from '../support/fake-client.js'
 
@@ -7,7 +7,7 @@ describe('A watcher with a dedicated session', () => {
     const fake = await FakeClient.open()
     fake.client.watch.log()
     for (let sent = 1; sent <= 4; sent++) {
-      expect(fake.sent(monCommand.type)).to.have.lengthOf(sent)
+      expect(fake.sent(MMonCommand.type)).to.have.lengthOf(sent)
       await fake.clock.advance(5000)
     }
     await fake.client.destroy()

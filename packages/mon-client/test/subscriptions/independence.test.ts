@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { AuthMethodRejectedError } from '@cephwire/auth'
 import { decode } from '@cephwire/codec'
 import { fsMapCodec } from '@cephwire/maps'
-import { ClogType, decodeFront, osdMap } from '@cephwire/messages'
+import { ClogType, decodeFront, MOSDMap } from '@cephwire/messages'
 import { expect } from 'chai'
 import { rejection } from '../support/canary.js'
 import { NOTHING, SmallWorld } from '../support/small-world.js'
@@ -306,7 +306,7 @@ describe('Independent watchers of one client', () => {
       await start()
       await next(client.watch.osdmap())
       state.osdmap.bump()
-      const { maps, incrementalMaps } = decodeFront(osdMap, (await next(client.watch.raw('osdmap'))).message)
+      const { maps, incrementalMaps } = decodeFront(MOSDMap, (await next(client.watch.raw('osdmap'))).message)
       expect(epochsOf({ maps, incrementals: incrementalMaps })).to.equal(`=${state.osdmap.epoch}`)
     })
 

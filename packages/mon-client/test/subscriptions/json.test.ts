@@ -1,8 +1,8 @@
 import { encode } from '@cephwire/codec'
 import { createMonMap, createOsdMap, createPgPool, monMapCodec, osdMapCodec } from '@cephwire/maps'
-import { encodeMessage, kvData, monMap } from '@cephwire/messages'
+import { encodeMessage, MKVData, MMonMap } from '@cephwire/messages'
 import { expect } from 'chai'
-import { LazyMap, OSDMapTracker } from '../../src/subscriptions/decoded-maps.js'
+import { LazyMap, OsdMapTracker } from '../../src/subscriptions/decoded-maps.js'
 import { KVBuffer, kvFeed } from '../../src/subscriptions/kv.js'
 import { monMapFeed } from '../../src/subscriptions/maps.js'
 import { received } from '../support/monmaps.js'
@@ -15,7 +15,7 @@ const print = (value: unknown): unknown => JSON.parse(JSON.stringify(value))
 describe('JSON.stringify of an update', () => {
   it("JSON.stringify() of a map update has the map in Ceph's format, without the encoded bytes", () => {
     const bytes = Buffer.from(encode(monMapCodec, createMonMap({ fsid, epoch: 3, mons: [mon] })))
-    const update = monMapFeed.read(received(encodeMessage(monMap, { monmapBl: bytes })), 'monmap')!.value
+    const update = monMapFeed.read(received(encodeMessage(MMonMap, { monmapBl: bytes })), 'monmap')!.value
     for (const each of [update, new LazyMap({ epoch: 3, bytes }, monMapCodec)]) {
       const { map, ...rest } = print(each) as { map: Record<string, unknown> }
       expect(rest).to.deep.equal({ epoch: 3 })
@@ -24,7 +24,7 @@ describe('JSON.stringify of an update', () => {
   })
 
   it('JSON.stringify() of an osdmap update has the pools and the diff', () => {
-    const tracker = new OSDMapTracker()
+    const tracker = new OsdMapTracker()
     const take = (epoch: number, names: readonly string[]): unknown => {
       const pools = new Map(names.map((_, i) => [BigInt(i), createPgPool()]))
       const poolNames = new Map(names.map((name, i) => [BigInt(i), name]))
@@ -46,7 +46,7 @@ describe('JSON.stringify of an update', () => {
 
   it('JSON.stringify() of a kv update has the values in hex', () => {
     const data = new Map([['app/a', Buffer.from('x')]])
-    const message = received(encodeMessage(kvData, { prefix: 'app/', version: 2n ** 60n, incremental: false, data }))
+    const message = received(encodeMessage(MKVData, { prefix: 'app/', version: 2n ** 60n, incremental: false, data }))
     const buffer = new KVBuffer(0)
     buffer.put(kvFeed.read(message, 'kv:app/')!)
     expect(print(buffer.take())).to.deep.equal({

@@ -1,4 +1,4 @@
-import { encodeMessage, kvData } from '@cephwire/messages'
+import { encodeMessage, MKVData } from '@cephwire/messages'
 import { expect } from 'chai'
 import { KVBuffer, kvFeed } from '../../src/subscriptions/kv.js'
 import { received } from '../support/monmaps.js'
@@ -10,7 +10,7 @@ const dataOf = (data: Data): Map<string, Buffer | undefined> =>
 
 describe('kvFeed', () => {
   const message = received(
-    encodeMessage(kvData, { prefix: 'app/', version: 7n, incremental: true, data: dataOf({ 'app/a': 'x' }) })
+    encodeMessage(MKVData, { prefix: 'app/', version: 7n, incremental: true, data: dataOf({ 'app/a': 'x' }) })
   )
 
   it('kvFeed decodes the entries of an MKVData for its prefix', () => {

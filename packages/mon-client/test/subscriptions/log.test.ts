@@ -1,4 +1,4 @@
-import { ClogType, encodeMessage, log } from '@cephwire/messages'
+import { ClogType, encodeMessage, MLog } from '@cephwire/messages'
 import { expect } from 'chai'
 import { LogBuffer, logFeed } from '../../src/subscriptions/log.js'
 import { FSID, received } from '../support/monmaps.js'
@@ -13,7 +13,7 @@ function entry(msg: string, prio: number = ClogType.Info, channel = 'cluster'): 
 describe('logFeed', () => {
   it('logFeed decodes the entries and the version of an MLog', () => {
     const entries = [entry('one'), entry('two', ClogType.Warn, 'audit')]
-    const message = received(encodeMessage(log, { version: 7n, fsid: FSID, entries }))
+    const message = received(encodeMessage(MLog, { version: 7n, fsid: FSID, entries }))
     expect(logFeed.read(message, 'log-info')).to.deep.equal({ version: 7n, value: entries })
   })
 })

@@ -1,15 +1,15 @@
 import { CodecError, encode } from '@cephwire/codec'
 import { monMapCodec } from '@cephwire/maps'
 import {
-  config,
   encodeMessage,
-  fsMap,
-  fsMapUser,
-  mdsMap,
-  mgrDigest,
-  mgrMap,
-  osdMap,
-  serviceMap
+  MConfig,
+  MFSMap,
+  MFSMapUser,
+  MMDSMap,
+  MMgrDigest,
+  MMgrMap,
+  MOSDMap,
+  MServiceMap
 } from '@cephwire/messages'
 import { expect } from 'chai'
 import * as feeds from '../../src/subscriptions/maps.js'
@@ -35,9 +35,9 @@ describe('Map feeds', () => {
   it('the decoders of fsmap and mdsmap subscriptions read the epoch from the message', () => {
     const epoch = 7
     for (const [feed, outgoing] of [
-      [feeds.fsMapFeed, encodeMessage(fsMap, { epoch, fsmap: bytes })],
-      [feeds.fsMapUserFeed, encodeMessage(fsMapUser, { epoch, fsmap: bytes })],
-      [feeds.mdsMapFeed, encodeMessage(mdsMap, { fsid: FSID, epoch, encoded: bytes, mapFsName: 'cephfs' })]
+      [feeds.fsMapFeed, encodeMessage(MFSMap, { epoch, fsmap: bytes })],
+      [feeds.fsMapUserFeed, encodeMessage(MFSMapUser, { epoch, fsmap: bytes })],
+      [feeds.mdsMapFeed, encodeMessage(MMDSMap, { fsid: FSID, epoch, encoded: bytes, mapFsName: 'cephfs' })]
     ] as const) {
       expect(feed.type).to.equal(outgoing.type)
       expect(feed.read(message(outgoing), 'any')).to.deep.equal({ version: 7n, value: { epoch, bytes } })
@@ -46,8 +46,8 @@ describe('Map feeds', () => {
 
   it('the decoders of mgrmap and servicemap subscriptions read the epoch from the first field of the encoded map', () => {
     for (const [feed, outgoing] of [
-      [feeds.mgrMapFeed, encodeMessage(mgrMap, { map: versioned })],
-      [feeds.serviceMapFeed, encodeMessage(serviceMap, { serviceMap: versioned })]
+      [feeds.mgrMapFeed, encodeMessage(MMgrMap, { map: versioned })],
+      [feeds.serviceMapFeed, encodeMessage(MServiceMap, { serviceMap: versioned })]
     ] as const) {
       const epoch = 0x01020304
       expect(feed.read(message(outgoing), 'any')).to.deep.equal({
@@ -59,7 +59,7 @@ describe('Map feeds', () => {
 
   it('mgrMapFeed throws CodecError for a map that is truncated before the end of its epoch', () => {
     for (let length = 0; length < versioned.length; length++) {
-      const cut = message(encodeMessage(mgrMap, { map: versioned.subarray(0, length) }))
+      const cut = message(encodeMessage(MMgrMap, { map: versioned.subarray(0, length) }))
       expect(() => feeds.mgrMapFeed.read(cut, 'mgrmap'), `${length} bytes`).to.throw(CodecError)
     }
   })
@@ -68,7 +68,7 @@ describe('Map feeds', () => {
     const read = (full: readonly number[], incremental: readonly number[]): unknown => {
       const mapsOf = (epochs: readonly number[]): Map<number, Uint8Array> =>
         new Map(epochs.map(epoch => [epoch, Uint8Array.of(epoch)]))
-      const outgoing = encodeMessage(osdMap, {
+      const outgoing = encodeMessage(MOSDMap, {
         fsid: FSID,
         incrementalMaps: mapsOf(incremental),
         maps: mapsOf(full),
@@ -110,7 +110,7 @@ describe('Map feeds', () => {
 
   it('configFeed decodes the options, without a version', () => {
     const options = new Map([['debug_ms', '1/5']])
-    expect(feeds.configFeed.read(message(encodeMessage(config, { config: options })), 'config')).to.deep.equal({
+    expect(feeds.configFeed.read(message(encodeMessage(MConfig, { config: options })), 'config')).to.deep.equal({
       version: undefined,
       value: options
     })
@@ -119,7 +119,7 @@ describe('Map feeds', () => {
   it('mgrDigestFeed decodes the health and the monitor status, without a version', () => {
     const healthJson = '{"status":"HEALTH_OK","checks":{},"mutes":[]}'
     const digest = { monStatusJson: Buffer.from('{"name":"a"}'), healthJson: Buffer.from(healthJson) }
-    expect(feeds.mgrDigestFeed.read(message(encodeMessage(mgrDigest, digest)), 'mgrdigest')).to.deep.equal({
+    expect(feeds.mgrDigestFeed.read(message(encodeMessage(MMgrDigest, digest)), 'mgrdigest')).to.deep.equal({
       version: undefined,
       value: {
         health: { status: 'HEALTH_OK', checks: {}, mutes: [] },
@@ -131,7 +131,9 @@ describe('Map feeds', () => {
 
   it('mgrDigestFeed throws SyntaxError for a digest that is not JSON', () => {
     const digest = { monStatusJson: Buffer.from('{}'), healthJson: Buffer.from('HEALTH_OK') }
-    expect(() => feeds.mgrDigestFeed.read(message(encodeMessage(mgrDigest, digest)), 'mgrdigest')).to.throw(SyntaxError)
+    expect(() => feeds.mgrDigestFeed.read(message(encodeMessage(MMgrDigest, digest)), 'mgrdigest')).to.throw(
+      SyntaxError
+    )
   })
 
   it('every map subscription except the osdmap delivers complete snapshots', () => {

@@ -1,4 +1,4 @@
-import { encodeMessage, osdMap } from '@cephwire/messages'
+import { encodeMessage, MOSDMap } from '@cephwire/messages'
 import { expect } from 'chai'
 import { kvFeed } from '../../src/subscriptions/kv.js'
 import { logFeed } from '../../src/subscriptions/log.js'
@@ -50,7 +50,7 @@ describe('RawBuffer', () => {
   it('RawBuffer yields the received messages unchanged and in order', () => {
     const buffer = new RawBuffer()
     const message = received(
-      encodeMessage(osdMap, {
+      encodeMessage(MOSDMap, {
         fsid: FSID,
         incrementalMaps: new Map(),
         maps: new Map([[7, Uint8Array.of(1)]]),

@@ -1,5 +1,5 @@
 import { CodecError } from '@cephwire/codec'
-import { encodeMessage, monSubscribeAck } from '@cephwire/messages'
+import { encodeMessage, MMonSubscribeAck } from '@cephwire/messages'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { expect } from 'chai'
 import { LatestBuffer } from '../../src/subscriptions/buffers.js'
@@ -517,7 +517,7 @@ describe('Subscriptions', () => {
   describe('renewal after MMonSubscribeAck', () => {
     let renewed: number[]
     const ack = (interval: number): boolean =>
-      subscriptions.acknowledged(received(encodeMessage(monSubscribeAck, { interval, fsid: FSID })))
+      subscriptions.acknowledged(received(encodeMessage(MMonSubscribeAck, { interval, fsid: FSID })))
     /** Opens another subscription, which has no acknowledgement yet. */
     const subscribe = (start: number): void => {
       newest('osdmap', { start })
@@ -572,7 +572,7 @@ describe('Subscriptions', () => {
     })
 
     it('a truncated MMonSubscribeAck throws CodecError, and a valid one is still accepted afterwards', () => {
-      const short = received({ type: monSubscribeAck.type, front: new Uint8Array(19) })
+      const short = received({ type: MMonSubscribeAck.type, front: new Uint8Array(19) })
       expect(() => subscriptions.acknowledged(short)).to.throw(CodecError)
       expect(ack(60)).to.equal(true)
     })

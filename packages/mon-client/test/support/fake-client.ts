@@ -1,4 +1,4 @@
-import { encodeMessage, monCommandAck, monGetMap, monSubscribe } from '@cephwire/messages'
+import { encodeMessage, MMonCommandAck, MMonGetMap, MMonSubscribe } from '@cephwire/messages'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { MonClient } from '../../src/client.js'
 import { resolveConfig } from '../../src/config/resolve-config.js'
@@ -70,7 +70,7 @@ export class FakeClient {
     this.tried.push(`${target.addr.type === 'legacy' ? 'v1' : 'v2'}:${port}`)
     if (!this.reachable(port)) throw new Error('Cannot connect: ECONNREFUSED')
     const connection = new FakeConnection()
-    connection.answer = ({ type }) => (type === monGetMap.type ? monMapMessage(this.monmap) : undefined)
+    connection.answer = ({ type }) => (type === MMonGetMap.type ? monMapMessage(this.monmap) : undefined)
     this.connections.push(connection)
     this.onConnection(connection)
     return {
@@ -98,7 +98,7 @@ export class FakeClient {
 
   /** The subscriptions that were sent on the current connection, such as `osdmap 3 once`. */
   get subscribed(): string[] {
-    return this.sent(monSubscribe.type).flatMap(subscriptionsIn)
+    return this.sent(MMonSubscribe.type).flatMap(subscriptionsIn)
   }
 
   /** Delivers messages on the current connection, and waits until the client has handled them. */
@@ -116,6 +116,6 @@ export class FakeClient {
 
 /** Returns an MMonCommandAck with the given tid, status text and return code. */
 export const ack = (tid: bigint | undefined, rs = '', r = 0): OutgoingMessage => ({
-  ...encodeMessage(monCommandAck, { version: 0n, r, rs, cmd: [] }),
+  ...encodeMessage(MMonCommandAck, { version: 0n, r, rs, cmd: [] }),
   tid: tid!
 })

@@ -1,6 +1,6 @@
 import { encode, parseEntityAddr } from '@cephwire/codec'
 import { createMonMap, monMapCodec } from '@cephwire/maps'
-import { encodeMessage, monMap } from '@cephwire/messages'
+import { encodeMessage, MMonMap } from '@cephwire/messages'
 import type { MonMap } from '@cephwire/maps'
 import type { Message } from '@cephwire/messenger'
 
@@ -27,5 +27,5 @@ export function received(init: Partial<Message> & Pick<Message, 'type' | 'front'
 }
 
 export function monMapMessage(monmap: MonMap): Message {
-  return received(encodeMessage(monMap, { monmapBl: encode(monMapCodec, monmap) }))
+  return received(encodeMessage(MMonMap, { monmapBl: encode(monMapCodec, monmap) }))
 }

@@ -3,11 +3,11 @@ import { createOsdMap, createOsdMapIncremental, osdMapCodec, osdMapIncrementalCo
 import { FSID } from './monmaps.js'
 
 /** Returns an encoded, empty osdmap of the given epoch. */
-export function fullOSDMap(epoch: number): Uint8Array {
+export function fullOsdMap(epoch: number): Uint8Array {
   return encode(osdMapCodec, createOsdMap({ fsid: FSID, epoch }))
 }
 
-/** Returns an encoded, empty incremental that produces the {@link fullOSDMap} of the given epoch. */
-export function incrementalOSDMap(epoch: number): Uint8Array {
+/** Returns an encoded, empty incremental that produces the {@link fullOsdMap} of the given epoch. */
+export function incrementalOsdMap(epoch: number): Uint8Array {
   return encode(osdMapIncrementalCodec, createOsdMapIncremental({ fsid: FSID, epoch }))
 }

@@ -1,11 +1,11 @@
-import { decodeFront, monGetMap, monSubscribe, SubscribeFlag } from '@cephwire/messages'
+import { decodeFront, MMonGetMap, MMonSubscribe, SubscribeFlag } from '@cephwire/messages'
 import { Subscriptions } from '../../src/subscriptions/subscriptions.js'
 import { received } from './monmaps.js'
 import type { Clock, OutgoingMessage } from '@cephwire/messenger'
 
 /** Formats the items of an MMonSubscribe as strings such as `osdmap 3 once`. */
 export const subscriptionsIn = (message: OutgoingMessage): string[] =>
-  [...decodeFront(monSubscribe, received(message)).what].map(
+  [...decodeFront(MMonSubscribe, received(message)).what].map(
     ([name, { start, flags }]) => `${name} ${start}${flags === SubscribeFlag.Onetime ? ' once' : ''}`
   )
 
@@ -25,7 +25,7 @@ export class SubscribedSession {
 
   send(message: OutgoingMessage): boolean {
     if (this.state !== 'have_session') return false
-    if (message.type === monGetMap.type) this.#barriers++
+    if (message.type === MMonGetMap.type) this.#barriers++
     else this.sent.push(...subscriptionsIn(message))
     return true
   }

@@ -1,7 +1,7 @@
 import { encode } from '@cephwire/codec'
 import { createOsdMap, crushMapCodec, OSD_IN, OsdState } from '@cephwire/maps'
 import { OsdReader } from '../../src/osds.js'
-import type { CrushMap, OSDMap } from '@cephwire/maps'
+import type { CrushMap, OsdMap } from '@cephwire/maps'
 import type { OsdTree } from '@cephwire/observe'
 
 const FSID = '4180c1ff-6a1d-46f0-9360-a2e085628383'
@@ -16,7 +16,7 @@ export interface OsdsInit {
 }
 
 /** Builds an osdmap with hosts `node0`, `node1`, …, in which the last OSD of `down` went down 200 s ago. */
-export function osdMapOf({ count, perHost, down, out }: OsdsInit): OSDMap {
+export function osdMapOf({ count, perHost, down, out }: OsdsInit): OsdMap {
   const each = <T>(value: (osd: number) => T): T[] => Array.from({ length: count }, (_, osd) => value(osd))
   const [isDown, isOut] = [new Set(down), new Set(out)]
   const blank = createOsdMap({ fsid: FSID, maxOsd: 1 }).osdXinfo.at(0)!

@@ -3,11 +3,12 @@
 
   As on the OSDs, an entry applies until the monitors remove it from the map, regardless of its expiry time.
 */
-import { parseEntityAddr, parseIPv6 } from '@cephwire/codec'
+import { parseEntityAddr } from '@cephwire/codec'
+import { parseIPv6 } from '@cephwire/codec/internal'
 import type { EntityAddr } from '@cephwire/codec'
-import type { OSDMap } from '@cephwire/maps'
+import type { OsdMap } from '@cephwire/maps'
 
-type Blocklists = Pick<OSDMap, 'blocklist' | 'rangeBlocklist'>
+type Blocklists = Pick<OsdMap, 'blocklist' | 'rangeBlocklist'>
 
 /**
  * Returns whether a client address is blocklisted: exactly, by its host (port and nonce 0), or by a CIDR range.

@@ -10,13 +10,13 @@
   An OSD that learns of the full pool before the client drops a write silently, and may then execute a later removal.
 */
 import { PoolFlag } from '@cephwire/maps'
-import { OsdFlag } from '@cephwire/messages/osd-ops'
+import { OsdFlag } from '@cephwire/messages/internal/osd-ops'
 import { Errno } from '@cephwire/codec'
 import { onAbort } from '@cephwire/internal'
 import { PoolFullError } from '../errors.js'
 import { isSameObject, mayHaveExecuted } from './op.js'
 import { isFull } from './target.js'
-import type { OSDMap } from '@cephwire/maps'
+import type { OsdMap } from '@cephwire/maps'
 import type { Op, Request } from './op.js'
 
 /** Returns whether an op may be sent to a full pool: reads, removals, and writes with FULL_TRY or FULL_FORCE. */
@@ -24,7 +24,7 @@ const ignoresFull = ({ freesSpace, writes, flags = 0 }: Request): boolean =>
   freesSpace || !writes || (flags & (OsdFlag.FullTry | OsdFlag.FullForce)) !== 0
 
 /** Returns whether an op skips the throttle. In a full pool, blocked writes may hold all of the throttle's capacity. */
-export const bypassesThrottle = (map: OSDMap | undefined, request: Request): boolean =>
+export const bypassesThrottle = (map: OsdMap | undefined, request: Request): boolean =>
   request.isKeepalive === true || (ignoresFull(request) && map !== undefined && isFull(map, request.locator.pool))
 
 /** Returns the ops on the same object that were submitted before `op`. */
@@ -72,7 +72,7 @@ export function resolveConflict(op: Op, blocker: Op): 'pass' | 'wait' | 'superse
  * Creates the error for a write that is cancelled in a full pool: EDQUOT for a quota, otherwise ENOSPC, as on the OSD.
  */
 export function poolFullError(
-  map: OSDMap,
+  map: OsdMap,
   op: Op,
   why = 'a later call on the object has superseded this write'
 ): PoolFullError {

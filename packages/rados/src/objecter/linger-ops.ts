@@ -1,7 +1,7 @@
 import { onAbort } from '@cephwire/internal'
 import { LINGER_RESET } from './op.js'
 import { retainTarget } from './target.js'
-import type { OSDMap } from '@cephwire/maps'
+import type { OsdMap } from '@cephwire/maps'
 import type { Op, Request } from './op.js'
 import type { OsdSession } from './osd-session.js'
 import type { Target, TargetSpec } from './target.js'
@@ -40,7 +40,7 @@ export class LingerOps {
   }
 
   /** Aborts the linger ops whose PG interval or session has ended, or all linger ops if osdmap epochs were skipped. */
-  scan(map: OSDMap, skipped: boolean): void {
+  scan(map: OsdMap, skipped: boolean): void {
     this.#abortIf(
       ({ spec, session, target }) =>
         skipped || session.isClosed || retainTarget(map, spec, target, 'interval') === undefined

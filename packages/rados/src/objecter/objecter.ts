@@ -20,7 +20,7 @@
   the exceptions. A resent op keeps its tid, so the OSD detects the duplicate and repeats its reply without executing it again.
 */
 import { Errno } from '@cephwire/codec'
-import { OsdFlag } from '@cephwire/messages/osd-ops'
+import { OsdFlag } from '@cephwire/messages/internal/osd-ops'
 import { onAbort, PendingMap, releaseBuffer } from '@cephwire/internal'
 import { FrameTooLargeError } from '@cephwire/messenger'
 import { ConfigError } from '@cephwire/mon-client'
@@ -56,12 +56,12 @@ import {
 } from './op.js'
 import { OpDeadlines } from './op-deadlines.js'
 import { OsdSessions } from './osd-sessions.js'
-import { OSDMapTracker } from './osdmap-tracker.js'
+import { OsdMapTracker } from './osdmap-tracker.js'
 import { PendingWrites } from './pending-writes.js'
 import { Stalls } from './stalls.js'
 import { calcTarget, failsAllIo, retainTarget } from './target.js'
 import { Throttle } from './throttle.js'
-import type { OSDMap } from '@cephwire/maps'
+import type { OsdMap } from '@cephwire/maps'
 import type { MOSDOpReply, MWatchNotify } from '@cephwire/messages'
 import type { OutgoingMessage } from '@cephwire/messenger'
 import type { MonClient } from '@cephwire/mon-client'
@@ -96,7 +96,7 @@ const fenced = new WeakSet<MonClient>()
 
 /** Sends ops to their OSDs, and resends them after osdmap changes and connection resets: Ceph's `Objecter`. */
 export class Objecter {
-  readonly osdmap: OSDMapTracker
+  readonly osdmap: OsdMapTracker
   readonly limits: ThrottleLimits
   readonly stalls: Stalls = new Stalls()
   readonly #mon: MonClient
@@ -131,7 +131,7 @@ export class Objecter {
     this.limits = limits
     this.#throttle = new Throttle(limits)
     if (fenced.has(mon)) this.#stopped = blocklistedError
-    this.osdmap = new OSDMapTracker(mon, {
+    this.osdmap = new OsdMapTracker(mon, {
       onMaps: (maps, previous) => this.#throttle.pause(() => this.#handleMaps(maps, previous)),
       onClusterReset: () => this.#throttle.pause(() => this.#abortAll(clusterResetError)),
       onError: error => {
@@ -224,7 +224,7 @@ export class Objecter {
   }
 
   /** Calculates the target of an op, and hands the op to the session of that OSD, unless it already has a session. */
-  #sendToTarget(op: Op, map: OSDMap): void {
+  #sendToTarget(op: Op, map: OsdMap): void {
     if (op.session !== undefined) return
     let target: Target | TimeoutCause | undefined
     try {
@@ -369,7 +369,7 @@ export class Objecter {
   }
 
   /** Fails the earlier writes to an object that wait for space in a full pool, then sends the remaining reads and `op`. */
-  #supersede(op: Op, map: OSDMap): void {
+  #supersede(op: Op, map: OsdMap): void {
     const earlier = fullPool.opsBefore(op, this.#admitted.values())
     this.#blockers.delete(objectKey(op))
     for (const other of earlier.filter(fullPool.waitsForSpace)) this.#fail(other, fullPool.poolFullError(map, other))
@@ -393,7 +393,7 @@ export class Objecter {
   // Resending
 
   /** Scans the ops in each new epoch, and then sends the blocked ones with the last: `Objecter::handle_osd_map()`. */
-  #handleMaps(maps: readonly OSDMap[], before: OSDMap | undefined): void {
+  #handleMaps(maps: readonly OsdMap[], before: OsdMap | undefined): void {
     this.#blockers.clear()
     for (const [i, map] of maps.entries()) {
       if (isBlocklisted(map, this.#mon.addr)) return this.#fence()
@@ -411,7 +411,7 @@ export class Objecter {
    * Takes the ops that their OSDs drop in this epoch out of their sessions, and with them the unsent ops on the same objects:
    * `Objecter::_scan_requests()`.
    */
-  #scanRequests(map: OSDMap, skipped: boolean): void {
+  #scanRequests(map: OsdMap, skipped: boolean): void {
     const resentObjects = new Set<string>()
     for (const op of this.#admitted.values()) {
       op.timeoutCause = undefined
@@ -486,7 +486,7 @@ export class Objecter {
    * earlier map, so it has been deleted. Only the target of a redirect may be newer than the map; such an op waits if the monitors
    * have a newer epoch.
    */
-  async #failWithoutPool(op: Op, map: OSDMap): Promise<void> {
+  async #failWithoutPool(op: Op, map: OsdMap): Promise<void> {
     const { ref, locator, flags = 0 } = op.request
     if (failsAllIo(map, locator.pool)) {
       return this.#fail(op, sendError(op, new RadosError(Errno.EIO, ref, 'The pool has the flag eio')))

@@ -1,7 +1,7 @@
 import { CodecError, formatPgId, utimeFromMillis } from '@cephwire/codec'
-import { encodeMessage, osdOp } from '@cephwire/messages'
+import { encodeMessage, MOSDOp } from '@cephwire/messages'
 import { systemClock } from '@cephwire/internal'
-import { NO_SNAP, OsdFlag, OsdOpCode, OsdOpFlag } from '@cephwire/messages/osd-ops'
+import { NO_SNAP, OsdFlag, OsdOpCode, OsdOpFlag } from '@cephwire/messages/internal/osd-ops'
 import { ConnectionFaultError } from '@cephwire/messenger'
 import { errorForResult, RadosOutcomeUnknownError, RadosTimeoutError, withMayHaveExecuted } from '../errors.js'
 import { EMPTY } from '../steps/step.js'
@@ -142,7 +142,7 @@ export function encodeOp(op: Op, features: bigint, globalId: bigint, priority: n
   op.attempts++
   op.wasSentToReplica = target!.isReplica
   const { type, version, compatVersion, front } = encodeMessage(
-    osdOp,
+    MOSDOp,
     {
       pgid: { pgid: pg, shard },
       hash,

@@ -5,14 +5,13 @@
   on the number of ops and watches that wait. Each new connection gets all ops of the session again, in their order.
 */
 import { randomInt } from 'node:crypto'
-import { decodeFront, encodeMessage, osdBackoff, osdMap, osdOpReply, watchNotify } from '@cephwire/messages'
-import { compareHObjects } from '@cephwire/messages/osd-ops'
+import { decodeFront, encodeMessage, MOSDBackoff, MOSDMap, MOSDOpReply, MWatchNotify } from '@cephwire/messages'
+import { compareHObjects } from '@cephwire/messages/internal/osd-ops'
 import { PendingMap } from '@cephwire/internal'
 import { ConfigError } from '@cephwire/mon-client'
 import type { PgId } from '@cephwire/codec'
 import type { Clock } from '@cephwire/internal'
-import type { MOSDBackoff, MOSDMap, MOSDOpReply, MWatchNotify } from '@cephwire/messages'
-import type { HObject } from '@cephwire/messages/osd-ops'
+import type { HObject } from '@cephwire/messages/internal/osd-ops'
 import type { Connection, Message, OutgoingMessage } from '@cephwire/messenger'
 
 /** Opcodes of MOSDBackoff: CEPH_OSD_BACKOFF_OP_* in src/include/rados.h. */
@@ -182,7 +181,7 @@ export class OsdSession<Op extends SessionOp> {
       for await (const message of connection) {
         signal.throwIfAborted()
         this.#dispatch(message)
-        if (message.type === osdMap.type) osdMapBytes += message.front.length
+        if (message.type === MOSDMap.type) osdMapBytes += message.front.length
         if (osdMapBytes < OSDMAP_BYTES_PER_TURN) continue
         osdMapBytes = 0
         await this.#host.clock.sleep(1, { signal })
@@ -256,16 +255,16 @@ export class OsdSession<Op extends SessionOp> {
   #dispatch(message: Message): void {
     const { type, tid, data } = message
     switch (type) {
-      case osdOpReply.type:
+      case MOSDOpReply.type:
         // Watches reconnect on every connection, so their replies do not show that it gets any work done.
         if (this.#dials > 1 && this.#ops.get(tid)?.request.isKeepalive !== true) this.#dials = 1
-        return this.#host.onReply(tid, decodeFront(osdOpReply, message), data)
-      case watchNotify.type:
-        return this.#host.onWatchNotify(decodeFront(watchNotify, message), data)
-      case osdMap.type:
-        return this.#host.onOsdMap(decodeFront(osdMap, message))
-      case osdBackoff.type:
-        return this.#handleBackoff(decodeFront(osdBackoff, message))
+        return this.#host.onReply(tid, decodeFront(MOSDOpReply, message), data)
+      case MWatchNotify.type:
+        return this.#host.onWatchNotify(decodeFront(MWatchNotify, message), data)
+      case MOSDMap.type:
+        return this.#host.onOsdMap(decodeFront(MOSDMap, message))
+      case MOSDBackoff.type:
+        return this.#handleBackoff(decodeFront(MOSDBackoff, message))
     }
   }
 
@@ -278,7 +277,7 @@ export class OsdSession<Op extends SessionOp> {
         this.#queue.delete(op)
       }
       // With a higher priority, the ack would pass the dropped ops in the OSD's queue, and the OSD would then execute them.
-      const ack = encodeMessage(osdBackoff, { ...backoff, op: BackoffOp.AckBlock })
+      const ack = encodeMessage(MOSDBackoff, { ...backoff, op: BackoffOp.AckBlock })
       this.#connection!.send({ ...ack, priority: this.#host.priority() })
     } else if (backoff.op === BackoffOp.Unblock) {
       this.#backoffs.delete(backoff.id)

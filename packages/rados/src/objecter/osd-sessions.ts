@@ -2,11 +2,11 @@ import { formatEntityAddrvec } from '@cephwire/codec'
 import { createSystemClock, setTimer } from '@cephwire/internal'
 import { OsdState } from '@cephwire/maps'
 import { OsdSession } from './osd-session.js'
-import type { OSDMap } from '@cephwire/maps'
+import type { OsdMap } from '@cephwire/maps'
 import type { Connection } from '@cephwire/messenger'
 import type { MonClient } from '@cephwire/mon-client'
 import type { SessionHandler, SessionHost, SessionOp } from './osd-session.js'
-import type { OSDMapTracker } from './osdmap-tracker.js'
+import type { OsdMapTracker } from './osdmap-tracker.js'
 
 /** Time in milliseconds after which a session without ops and watches is closed: `osd_idle_ttl` of the kernel client. */
 const IDLE_TTL_MS = 60_000
@@ -30,12 +30,12 @@ interface SessionsHandler<Op extends SessionOp> extends SessionHandler<Op> {
 /** The sessions of an objecter, one per OSD. A session ends when its OSD is down or has moved, or when it is idle. */
 export class OsdSessions<Op extends SessionOp> {
   readonly #mon: MonClient
-  readonly #osdmap: OSDMapTracker
+  readonly #osdmap: OsdMapTracker
   readonly #host: SessionHost<Op> & SessionsHandler<Op>
   readonly #entries = new Map<number, Entry<Op>>()
   #cancelIdleCheck: (() => void) | undefined
 
-  constructor(mon: MonClient, osdmap: OSDMapTracker, handler: SessionsHandler<Op>) {
+  constructor(mon: MonClient, osdmap: OsdMapTracker, handler: SessionsHandler<Op>) {
     this.#mon = mon
     this.#osdmap = osdmap
     this.#host = { ...handler, clock, dial: (osd, signal) => this.#dial(osd, signal) }
@@ -57,7 +57,7 @@ export class OsdSessions<Op extends SessionOp> {
   }
 
   /** Closes the sessions with OSDs that are down or have a new address. A dead host may never reset its connection. */
-  closeStale(map: OSDMap, previous: OSDMap | undefined): void {
+  closeStale(map: OsdMap, previous: OsdMap | undefined): void {
     if (map.osdState === previous?.osdState && map.clientAddrs === previous.clientAddrs) return
     const isUnchanged = (osd: number): boolean =>
       previous !== undefined &&
@@ -116,7 +116,7 @@ export class OsdSessions<Op extends SessionOp> {
 }
 
 /** Returns the addresses of an OSD as text; empty while it is down. */
-function addrsOf(map: OSDMap, osd: number): string {
+function addrsOf(map: OsdMap, osd: number): string {
   const isUp = ((map.osdState.at(osd) ?? 0) & OsdState.UP) !== 0
   return isUp ? formatEntityAddrvec(map.clientAddrs.at(osd) ?? []) : ''
 }

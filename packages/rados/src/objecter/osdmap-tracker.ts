@@ -12,16 +12,16 @@ import { applyIncremental, decodeOsdMap, decodeOsdMapIncremental } from '@cephwi
 import { FrameTooLargeError } from '@cephwire/messenger'
 import { MonClientClosedError } from '@cephwire/mon-client'
 import { RadosClosedError } from '../errors.js'
-import type { OSDMap } from '@cephwire/maps'
+import type { OsdMap } from '@cephwire/maps'
 import type { MOSDMap } from '@cephwire/messages'
-import type { MonClient, OSDMapUpdate } from '@cephwire/mon-client'
+import type { MonClient, OsdMapUpdate } from '@cephwire/mon-client'
 
 interface TrackerCallbacks {
   /**
    * Called with new osdmaps in ascending order, the last of which is already `newest`. An epoch is missing only if the
    * cluster has sent a later full map in its place.
    */
-  readonly onMaps: (maps: readonly OSDMap[], previous: OSDMap | undefined) => void
+  readonly onMaps: (maps: readonly OsdMap[], previous: OsdMap | undefined) => void
   /** Called before the first osdmap of a cluster that was redeployed or restored from a backup. */
   readonly onClusterReset: () => void
   /** Called when an osdmap cannot be fetched or decoded. The tracker then subscribes again. */
@@ -35,7 +35,7 @@ interface Epochs {
   readonly maps: ReadonlyMap<number, Uint8Array>
   readonly incrementals: ReadonlyMap<number, Uint8Array>
   /** The last of these epochs, if it is already decoded. */
-  readonly map?: OSDMap
+  readonly map?: OsdMap
 }
 
 /** Delay in milliseconds before the osdmap subscription is renewed after an error. */
@@ -46,13 +46,13 @@ const GET_VERSION_TIMEOUT_MS = 10_000
 const MONITOR_CHECK_INTERVAL_MS = 2000
 
 /** Merges the osdmaps from the monitors and from OSDs into one sequence, and keeps the latest epoch. */
-export class OSDMapTracker {
+export class OsdMapTracker {
   readonly #mon: MonClient
   readonly #callbacks: TrackerCallbacks
   readonly #closing = new AbortController()
   readonly #waiters = new Set<() => void>()
   #subscription: Promise<void> | undefined
-  #newest: OSDMap | undefined
+  #newest: OsdMap | undefined
   #failure: Error | undefined
   #generation = 0
   #monitorCheckedAt = -Infinity
@@ -67,7 +67,7 @@ export class OSDMapTracker {
     this.#subscription = this.#subscribe()
   }
 
-  get newest(): OSDMap | undefined {
+  get newest(): OsdMap | undefined {
     return this.#newest
   }
 
@@ -80,7 +80,7 @@ export class OSDMapTracker {
    * Waits for an osdmap with at least the given epoch.
    * @throws RadosClosedError; the signal's reason
    */
-  async waitForEpoch(epoch: number, signal?: AbortSignal): Promise<OSDMap> {
+  async waitForEpoch(epoch: number, signal?: AbortSignal): Promise<OsdMap> {
     for (;;) {
       if (this.#closing.signal.aborted) throw this.#failure ?? new RadosClosedError({ pool: '', oid: '' })
       if (this.#newest !== undefined && this.#newest.epoch >= epoch) return this.#newest
@@ -96,7 +96,7 @@ export class OSDMapTracker {
   async getLatestEpoch(): Promise<number> {
     const options = { timeout: GET_VERSION_TIMEOUT_MS, signal: this.#closing.signal }
     const { newest } = await this.#mon.getVersion('osdmap', options)
-    return Number(newest)
+    return newest
   }
 
   /** Sends a request to the monitor. The MonClient leaves a dead monitor within seconds only if a reply is overdue. */
@@ -110,7 +110,7 @@ export class OSDMapTracker {
   /** Takes the epochs that an OSD has sent, as far as they continue the sequence. */
   handleOsdMessage({ fsid, maps, incrementalMaps }: MOSDMap): void {
     if (fsid !== this.#newest?.fsid) return
-    let next: OSDMap[]
+    let next: OsdMap[]
     try {
       next = mapsAfter(this.#newest, { maps, incrementals: incrementalMaps })
     } catch {
@@ -152,7 +152,7 @@ export class OSDMapTracker {
     this.#wake()
   }
 
-  #handleUpdate(update: OSDMapUpdate): void {
+  #handleUpdate(update: OsdMapUpdate): void {
     if (this.#newest !== undefined && isClusterReset(this.#newest, update)) {
       this.#newest = undefined
       this.#generation++
@@ -161,7 +161,7 @@ export class OSDMapTracker {
     this.#publish(this.#newest === undefined ? [update.map] : mapsAfter(this.#newest, update))
   }
 
-  #publish(maps: readonly OSDMap[]): void {
+  #publish(maps: readonly OsdMap[]): void {
     if (maps.length === 0) return
     const previous = this.#newest
     this.#newest = maps.at(-1)
@@ -176,21 +176,21 @@ export class OSDMapTracker {
 }
 
 /** Returns whether an update starts another history of the cluster. The first update of a subscription never has `reset`. */
-const isClusterReset = ({ created }: OSDMap, { reset, map }: OSDMapUpdate): boolean =>
+const isClusterReset = ({ created }: OsdMap, { reset, map }: OsdMapUpdate): boolean =>
   reset === true || map.created.sec !== created.sec || map.created.nsec !== created.nsec
 
 /**
  * Decodes the osdmaps that follow `current`.
  * @throws CodecError; MapError
  */
-function mapsAfter(current: OSDMap, epochs: Epochs): OSDMap[] {
-  const maps: OSDMap[] = []
+function mapsAfter(current: OsdMap, epochs: Epochs): OsdMap[] {
+  const maps: OsdMap[] = []
   for (let map = mapAfter(current, epochs); map !== undefined; map = mapAfter(map, epochs)) maps.push(map)
   return maps
 }
 
 /** Returns the next osdmap or, if that is missing, the earliest complete one after it. */
-function mapAfter(current: OSDMap, { maps, incrementals, map: last }: Epochs): OSDMap | undefined {
+function mapAfter(current: OsdMap, { maps, incrementals, map: last }: Epochs): OsdMap | undefined {
   const next = current.epoch + 1
   if (last?.epoch === next) return last
   const incremental = incrementals.get(next)

@@ -4,7 +4,7 @@
   An OSD delays a write while it scrubs or recovers the object, but serves reads meanwhile, and a replica has not seen the
   write at all. So a read that follows an in-flight write goes to the primary, with the RWORDERED flag.
 */
-import { OsdFlag } from '@cephwire/messages/osd-ops'
+import { OsdFlag } from '@cephwire/messages/internal/osd-ops'
 import type { Request } from './op.js'
 
 /**

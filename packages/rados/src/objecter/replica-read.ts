@@ -1,14 +1,11 @@
-import { osdMapDistance } from '@cephwire/maps'
-import type { CrushLocation, OSDMap } from '@cephwire/maps'
+import { osdMapDistance } from '@cephwire/maps/internal'
+import type { OsdMap } from '@cephwire/maps'
+import type { CrushLocation } from '@cephwire/maps/internal'
 
-/**
- * Replica read policy: the primary, the nearest replica by CRUSH location, or round-robin. A read that a replica cannot serve is
- * sent to the primary.
- */
-export type ReadPolicy = 'primary' | 'nearest' | 'balanced'
+export type { ReadPolicy } from '@cephwire/mon-client'
 
 /** Selects the OSD for a replica read from the acting set of a PG, whose first entry is the primary. */
-export type ReplicaSelector = (osds: readonly number[], map: OSDMap) => number
+export type ReplicaSelector = (osds: readonly number[], map: OsdMap) => number
 
 /**
  * Creates a replica selector that cycles through the acting set.

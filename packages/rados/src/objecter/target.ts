@@ -1,17 +1,17 @@
 import { formatPgId } from '@cephwire/codec'
 import {
   CRUSH_ITEM_NONE,
-  OSDMapFlag,
+  OsdMapFlag,
   osdMapObjectToPg,
   osdMapPgToOsds,
   OsdState,
   PoolFlag,
-  PoolType,
-  stableMod
+  PoolType
 } from '@cephwire/maps'
-import { OsdFlag } from '@cephwire/messages/osd-ops'
+import { stableMod } from '@cephwire/maps/internal'
+import { OsdFlag } from '@cephwire/messages/internal/osd-ops'
 import type { PgId } from '@cephwire/codec'
-import type { OSDMap, PgOsds, PgPool } from '@cephwire/maps'
+import type { OsdMap, PgOsds, PgPool } from '@cephwire/maps'
 import type { ObjectLocator } from '@cephwire/messages'
 import type { TimeoutCause } from '../errors.js'
 import type { ReplicaSelector } from './replica-read.js'
@@ -57,7 +57,7 @@ export interface Target {
  * @returns the target; a TimeoutCause if the op cannot be sent now; undefined if the pool is not in the map, or has the flag EIO
  * @throws MapError `ERR_CEPH_MAP_CRUSH`; CodecError
  */
-export function calcTarget(map: OSDMap, spec: TargetSpec): Target | TimeoutCause | undefined {
+export function calcTarget(map: OsdMap, spec: TargetSpec): Target | TimeoutCause | undefined {
   const { oid, isKeepalive = false } = spec
   const locator = tierOf(map, spec)
   const pool = map.pools.get(locator.pool)
@@ -69,7 +69,7 @@ export function calcTarget(map: OSDMap, spec: TargetSpec): Target | TimeoutCause
   const timeoutCause = (reason: TimeoutCause['reason'], hint: string): TimeoutCause => {
     return { reason, pg: formatPgId(pg), osds: acting.filter(osd => osd !== CRUSH_ITEM_NONE), hint }
   }
-  const pause = spec.writes && !isKeepalive ? OSDMapFlag.PAUSEWR : OSDMapFlag.PAUSERD
+  const pause = spec.writes && !isKeepalive ? OsdMapFlag.PAUSEWR : OsdMapFlag.PAUSERD
   if ((map.flags & pause) !== 0) {
     return timeoutCause('paused', `${spec.writes ? 'writes' : 'reads'} are paused: run ceph osd unpause`)
   }
@@ -102,7 +102,7 @@ export function calcTarget(map: OSDMap, spec: TargetSpec): Target | TimeoutCause
  * @param key the field of the target that must not change. A linger op needs its `interval`
  */
 export function retainTarget(
-  map: OSDMap,
+  map: OsdMap,
   spec: TargetSpec,
   sent: Target,
   key: 'interval' | 'resendKey' = sent.isReplica ? 'interval' : 'resendKey'
@@ -128,9 +128,9 @@ interface PgInfo extends Pick<Target, 'shard' | 'interval' | 'resendKey'> {
 const pgInfos = new WeakMap<PgOsds, PgInfo>()
 
 /** Osdmap flags whose change starts a new PG interval. */
-const INTERVAL_FLAGS = OSDMapFlag.SORTBITWISE | OSDMapFlag.RECOVERY_DELETES
+const INTERVAL_FLAGS = OsdMapFlag.SORTBITWISE | OsdMapFlag.RECOVERY_DELETES
 
-function pgInfoOf(map: OSDMap, osds: PgOsds, pool: PgPool, pg: PgId): PgInfo {
+function pgInfoOf(map: OsdMap, osds: PgOsds, pool: PgPool, pg: PgId): PgInfo {
   const mapFlags = map.flags & INTERVAL_FLAGS
   const known = pgInfos.get(osds)
   if (known?.pool === pool && known.mapFlags === mapFlags) return known
@@ -173,19 +173,19 @@ function primaryShard({ nonprimaryShards }: PgPool, { acting, actingPrimary }: P
 }
 
 /** Returns whether a pool has the flag EIO, with which an operator fails all its ops. */
-export const failsAllIo = (map: OSDMap, pool: bigint): boolean =>
+export const failsAllIo = (map: OsdMap, pool: bigint): boolean =>
   ((map.pools.get(pool)?.flags ?? 0n) & PoolFlag.EIO) !== 0n
 
 /** Returns whether the cluster or the pool is flagged full, or the pool has reached its quota. */
-export function isFull(map: OSDMap, pool: bigint): boolean {
+export function isFull(map: OsdMap, pool: bigint): boolean {
   const { flags = 0n } = map.pools.get(pool) ?? {}
-  return (map.flags & OSDMapFlag.FULL) !== 0 || (flags & (PoolFlag.FULL | PoolFlag.FULL_QUOTA)) !== 0n
+  return (map.flags & OsdMapFlag.FULL) !== 0 || (flags & (PoolFlag.FULL | PoolFlag.FULL_QUOTA)) !== 0n
 }
 
 /**
  * Redirects an object locator to the read or write cache tier of its pool, if any, as `Objecter::_calc_target()` does.
  */
-function tierOf(map: OSDMap, { locator, writes, flags = 0 }: TargetSpec): ObjectLocator {
+function tierOf(map: OsdMap, { locator, writes, flags = 0 }: TargetSpec): ObjectLocator {
   const pool = map.pools.get(locator.pool)
   if (pool === undefined || locator.hash !== -1n || (flags & OsdFlag.IgnoreOverlay) !== 0) return locator
   const tier = writes ? pool.writeTier : pool.readTier
@@ -194,7 +194,7 @@ function tierOf(map: OSDMap, { locator, writes, flags = 0 }: TargetSpec): Object
 
 /** Maps an object to its hash and PG. A PG op carries an explicit hash, which stays valid when pg_num changes. */
 function placementOf(
-  map: OSDMap,
+  map: OsdMap,
   { pool, key, nspace: namespace, hash }: ObjectLocator,
   oid: string
 ): Found | undefined {
@@ -213,7 +213,7 @@ interface Found {
  */
 const missingPrimaries = new WeakMap<PgOsds, string>()
 
-function noPrimary(map: OSDMap, pg: PgId, osds: PgOsds): string {
+function noPrimary(map: OsdMap, pg: PgId, osds: PgOsds): string {
   const known = missingPrimaries.get(osds) ?? describeDownOsds(map, pg, osds.up)
   missingPrimaries.set(osds, known)
   return known
@@ -223,9 +223,9 @@ function noPrimary(map: OSDMap, pg: PgId, osds: PgOsds): string {
  * Cache of a copy of each osdmap with all OSDs up. Reusing the copy keeps its derived data, such as the CRUSH map,
  * cached.
  */
-const withAllUp = new WeakMap<OSDMap, OSDMap>()
+const withAllUp = new WeakMap<OsdMap, OsdMap>()
 
-function allUpIn(map: OSDMap): OSDMap {
+function allUpIn(map: OsdMap): OsdMap {
   const known = withAllUp.get(map)
   if (known !== undefined) return known
   const allUp = { ...map, osdState: Array.from(map.osdState, state => state | OsdState.UP) }
@@ -234,7 +234,7 @@ function allUpIn(map: OSDMap): OSDMap {
 }
 
 /** Builds the timeout hint for a PG without a primary, naming the OSDs that are down. */
-function describeDownOsds(map: OSDMap, pg: PgId, up: readonly number[]): string {
+function describeDownOsds(map: OsdMap, pg: PgId, up: readonly number[]): string {
   const { up: wanted } = osdMapPgToOsds(allUpIn(map), pg)
   const missing = wanted.filter(osd => !up.includes(osd)).map(osd => `osd.${osd}`)
   const cause =

@@ -2,7 +2,8 @@
   Steps on the data of an object, and on the object as a whole
 */
 import { invalidType, toBuffer } from '@cephwire/internal'
-import { CodecError, copyBytes, encode, toBytes, utimeToMillis } from '@cephwire/codec'
+import { CodecError, encode, utimeToMillis } from '@cephwire/codec'
+import { copyBytes, toBytes } from '@cephwire/codec/internal'
 import { list, u32 } from '@cephwire/codec/struct'
 import {
   allocHintUnion,
@@ -17,7 +18,7 @@ import {
   statOutput,
   truncatedExtentUnion,
   writeSameUnion
-} from '@cephwire/messages/osd-ops'
+} from '@cephwire/messages/internal/osd-ops'
 import { NEVER_TRUNCATED } from '../layout.js'
 import { decode, decoderOf, EMPTY, extent, stepWithoutOutput, stepWithOutput, toUint64 } from './step.js'
 import type { BytesLike } from '@cephwire/codec'

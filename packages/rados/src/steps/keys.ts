@@ -2,7 +2,8 @@
   Steps on xattrs and on the omap
 */
 import { invalidType, invalidValue } from '@cephwire/internal'
-import { copyBytes, encode, encodeByteString, toBytes } from '@cephwire/codec'
+import { encode } from '@cephwire/codec'
+import { copyBytes, encodeByteString, toBytes } from '@cephwire/codec/internal'
 import { u64 } from '@cephwire/codec/struct'
 import {
   CmpXattrMode,
@@ -17,7 +18,7 @@ import {
   OsdOpCode,
   valuesByKey,
   xattrUnion
-} from '@cephwire/messages/osd-ops'
+} from '@cephwire/messages/internal/osd-ops'
 import { decode, decoderOf, EMPTY, stepWithoutOutput, stepWithOutput } from './step.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { Decoded, Encoding, Step, WithEncoding } from './step.js'

@@ -1,7 +1,8 @@
 /*
   Steps for object classes, snapshots, watch/notify and PG listings
 */
-import { encode, toBytes } from '@cephwire/codec'
+import { encode } from '@cephwire/codec'
+import { toBytes } from '@cephwire/codec/internal'
 import {
   callUnion,
   copyFromInput,
@@ -17,11 +18,11 @@ import {
   pgNlsUnion,
   rollbackUnion,
   watchUnion
-} from '@cephwire/messages/osd-ops'
+} from '@cephwire/messages/internal/osd-ops'
 import { EMPTY, stepWithoutOutput, stepWithOutput, decode, decoderOf } from './step.js'
 import type { BytesLike, EntityAddr } from '@cephwire/codec'
 import type { ObjectLocator } from '@cephwire/messages'
-import type { HObject } from '@cephwire/messages/osd-ops'
+import type { HObject } from '@cephwire/messages/internal/osd-ops'
 import type { Extent } from './data.js'
 import type { Decoded, Encoding, Step, WithEncoding } from './step.js'
 

@@ -10,7 +10,7 @@ import {
   OsdOpCode,
   scrubLsInput,
   scrubLsOutput
-} from '@cephwire/messages/osd-ops'
+} from '@cephwire/messages/internal/osd-ops'
 import { decodeValues } from './keys.js'
 import { stepWithOutput, decode, EMPTY } from './step.js'
 import type { Step } from './step.js'

@@ -1,6 +1,6 @@
 import { invalidType, outOfRange, toBuffer } from '@cephwire/internal'
 import { encode, Reader } from '@cephwire/codec'
-import { extentUnion, OSD_OP_MODE_WR, OsdOpCode } from '@cephwire/messages/osd-ops'
+import { extentUnion, OSD_OP_MODE_WR, OsdOpCode } from '@cephwire/messages/internal/osd-ops'
 import type { Codec } from '@cephwire/codec'
 import type { OsdStep } from '@cephwire/messages'
 

@@ -5,7 +5,7 @@
   xattrs hold the layout and the size, in decimal. The other objects may be short or missing, which reads as a hole.
 */
 import { invalidType } from '@cephwire/internal'
-import { decodeByteString } from '@cephwire/codec'
+import { decodeByteString } from '@cephwire/codec/internal'
 import { StriperFormatError } from '../errors.js'
 import { countObjects } from '../layout.js'
 import type { ObjectRef } from '../errors.js'

@@ -8,7 +8,7 @@ import {
   readEncodingOptions,
   readOptions
 } from '@cephwire/internal'
-import { toBytes } from '@cephwire/codec'
+import { toBytes } from '@cephwire/codec/internal'
 import { READER_IDLE_TIMEOUT_MS } from '../calls.js'
 import { ignoreErrno } from '../errors.js'
 import { listKinds } from '../list.js'

@@ -1,4 +1,5 @@
-import { ignoreErrno, PoolDeletedError, PoolFullError, PoolNotFoundError, Striper } from '@cephwire/rados'
+import { PoolDeletedError, PoolFullError, PoolNotFoundError, Striper } from '@cephwire/rados'
+import { ignoreErrno, withView } from '@cephwire/rados/internal'
 import { expect } from 'chai'
 import { collect } from '../support/collect.js'
 import { rejectionOf } from '../support/errors.js'
@@ -47,7 +48,7 @@ describe('In a full pool', () => {
   it('cancelIfFull fails the writes that wait for space, blocked or throttled, and no other op', async () => {
     const { rados, pool } = await open({ maxInflightOps: 2 })
     const cancel = new AbortController()
-    const view = pool.with({ cancelIfFull: cancel.signal })
+    const view = withView(pool, { cancelIfFull: cancel.signal })
     await setFull(rados, pool, true)
     const waiting = ['a', 'a', 'b'].map(oid => rejectionOf(view.append(oid, 'cancelled')))
     cancel.abort()

@@ -2,13 +2,13 @@ import { encode } from '@cephwire/codec'
 import { createOsdMap, osdMapCodec } from '@cephwire/maps'
 import { FrameTooLargeError } from '@cephwire/messenger'
 import { expect } from 'chai'
-import { OSDMapTracker } from '../../src/objecter/osdmap-tracker.js'
+import { OsdMapTracker } from '../../src/objecter/osdmap-tracker.js'
 import { PoolDeletedError, RadosClosedError } from '@cephwire/rados'
 import { rejectionOf } from '../support/errors.js'
 import { useSimulation } from '../support/simulation.js'
-import type { MonClient, OSDMapUpdate } from '@cephwire/mon-client'
+import type { MonClient, OsdMapUpdate } from '@cephwire/mon-client'
 
-const mapOf = (epoch: number): Partial<OSDMapUpdate> => ({
+const mapOf = (epoch: number): Partial<OsdMapUpdate> => ({
   map: createOsdMap({ fsid: '00112233-4455-6677-8899-aabbccddeeff', epoch }),
   maps: new Map(),
   incrementals: new Map()
@@ -91,7 +91,7 @@ describe('OSDMapTracker', () => {
       await new Promise(() => undefined)
     }
     const seen: unknown[] = []
-    const tracker = new OSDMapTracker({ state: 'have_session', watch: { osdmap } } as unknown as MonClient, {
+    const tracker = new OsdMapTracker({ state: 'have_session', watch: { osdmap } } as unknown as MonClient, {
       onMaps: (maps, previous) => seen.push([previous?.epoch, ...maps.map(({ epoch }) => epoch)]),
       onClusterReset: () => seen.push('reset'),
       onError: error => seen.push((error as Error).message),
@@ -113,7 +113,7 @@ describe('OSDMapTracker', () => {
       seen.push('subscribed')
       throw error
     }
-    const tracker = new OSDMapTracker({ state: 'have_session', watch: { osdmap } } as unknown as MonClient, {
+    const tracker = new OsdMapTracker({ state: 'have_session', watch: { osdmap } } as unknown as MonClient, {
       onMaps: () => seen.push('maps'),
       onClusterReset: () => seen.push('reset'),
       onError: () => seen.push('retrying'),

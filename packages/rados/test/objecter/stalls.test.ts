@@ -1,4 +1,5 @@
 import { systemClock } from '@cephwire/internal'
+import { sinceStall } from '@cephwire/rados/internal'
 import { stepTime } from '@cephwire/tools/own-time'
 import { expect } from 'chai'
 import { rejectionOf } from '../support/errors.js'
@@ -15,14 +16,14 @@ describe('A client with onStall', () => {
     const reasons = new Set<string>()
     const { rados, pool } = await fixture.open({ maxInflightOps: 2, onStall: ({ reason }) => !!reasons.add(reason) })
     await pool.writeFull('watched', '')
-    expect(rados.sinceStall).to.equal(Infinity)
+    expect(sinceStall(rados)).to.equal(Infinity)
     pause(true)
     await rados.openPool('data')
     const watch = pool.watch('watched')
     const writes = ['1', '2', '3'].map(text => pool.append('a', text))
     const all = Promise.all([watch.ready(), pool.notify('watched', '', { replyTimeout: 1000 }), ...writes])
     await systemClock.sleep(35_000)
-    expect(rados.sinceStall).to.be.below(1000)
+    expect(sinceStall(rados)).to.be.below(1000)
     pause(false)
     await all
     expect([...reasons]).to.deep.equal(['paused'])

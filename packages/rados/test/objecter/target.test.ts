@@ -1,16 +1,16 @@
-import { CRUSH_ITEM_NONE, OSDMapFlag, PoolFlag, PoolType } from '@cephwire/maps'
-import { OsdFlag } from '@cephwire/messages/osd-ops'
+import { CRUSH_ITEM_NONE, OsdMapFlag, PoolFlag, PoolType } from '@cephwire/maps'
+import { OsdFlag } from '@cephwire/messages/internal/osd-ops'
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { calcTarget, retainTarget } from '../../src/objecter/target.js'
-import type { OSDMap, PgPool } from '@cephwire/maps'
+import type { OsdMap, PgPool } from '@cephwire/maps'
 import type { TargetSpec, Target } from '../../src/objecter/target.js'
 
 const [EXISTS, UP] = [1, 3]
 
 describe('calcTarget()', () => {
   /** An osdmap with three OSDs, and a pool whose single PG is upmapped to osd.1 and osd.2. */
-  let map: OSDMap
+  let map: OsdMap
   let pool: bigint
 
   before(async () => {
@@ -30,7 +30,7 @@ describe('calcTarget()', () => {
     freesSpace: false,
     ...more
   })
-  const withPool = (flags: bigint): OSDMap => ({
+  const withPool = (flags: bigint): OsdMap => ({
     ...map,
     pools: new Map([[pool, { ...map.pools.get(pool)!, flags }]])
   })
@@ -48,7 +48,7 @@ describe('calcTarget()', () => {
   })
 
   it('the PG interval key changes with the acting set and with last_force_op_resend, but not with the epoch', () => {
-    const interval = (map: OSDMap): string => (calcTarget(map, spec()) as { readonly interval: string }).interval
+    const interval = (map: OsdMap): string => (calcTarget(map, spec()) as { readonly interval: string }).interval
     const others = { ...map, pgUpmap: new Map([[`${pool}.0`, [1, 0]]]) }
     const split = { ...map, pools: new Map([[pool, { ...map.pools.get(pool)!, lastForceOpResend: 5 }]]) }
     expect(new Set([map, others, split].map(interval)).size).to.equal(3)
@@ -56,7 +56,7 @@ describe('calcTarget()', () => {
   })
 
   it('the PG interval key changes with size, min_size, pg_num_pending, stretch settings, flags and the up set', () => {
-    const interval = (map: OSDMap): string => (calcTarget(map, spec()) as { readonly interval: string }).interval
+    const interval = (map: OsdMap): string => (calcTarget(map, spec()) as { readonly interval: string }).interval
     const { flags } = map.pools.get(pool)!
     const peeringCrush = { bucketCount: 2, bucketTarget: 1, bucketBarrier: 8, mandatoryMember: CRUSH_ITEM_NONE }
     const changes = [
@@ -72,7 +72,7 @@ describe('calcTarget()', () => {
       ...map,
       pools: new Map([[pool, { ...map.pools.get(pool)!, minSize: 1, ...change }]])
     }))
-    const unordered = { ...changed[0]!, flags: map.flags ^ OSDMapFlag.SORTBITWISE }
+    const unordered = { ...changed[0]!, flags: map.flags ^ OsdMapFlag.SORTBITWISE }
     expect(new Set([...changed, unordered].map(interval)).size).to.equal(changes.length + 1)
     const moved = { ...map, pgUpmap: new Map([[`${pool}.0`, [1, 0]]]), pgTemp: new Map([[`${pool}.0`, [1, 2]]]) }
     expect(interval(moved)).to.not.equal(interval(map))
@@ -104,7 +104,7 @@ describe('calcTarget()', () => {
   ]
   for (const [event, change, expected] of epochs) {
     it(`when ${event}, the client resends: ${expected.join(', ') || 'nothing'}`, () => {
-      const mapWith = ({ osds = [1, 2], ...fields }: typeof change): OSDMap => ({
+      const mapWith = ({ osds = [1, 2], ...fields }: typeof change): OsdMap => ({
         ...map,
         pools: new Map([[pool, { ...map.pools.get(pool)!, pgNum: 6, pgNumPending: 6, ...fields }]]),
         pgUpmap: new Map([[`${pool}.1`, osds]])
@@ -165,12 +165,12 @@ describe('calcTarget()', () => {
   it('the timeout cause omits CRUSH_ITEM_NONE from the OSDs of an erasure-coded PG with a missing shard', () => {
     const pools = new Map([[pool, { ...map.pools.get(pool)!, type: PoolType.Erasure, size: 3 }]])
     const pgTemp = new Map([[`${pool}.0`, [1, CRUSH_ITEM_NONE, 2]]])
-    const paused = { ...map, pools, pgTemp, flags: OSDMapFlag.PAUSEWR }
+    const paused = { ...map, pools, pgTemp, flags: OsdMapFlag.PAUSEWR }
     expect(calcTarget(paused, spec())).to.deep.include({ reason: 'paused', osds: [1, 2] })
   })
 
   it('calcTarget() blocks writes under pausewr, but not reads or keepalives', () => {
-    const paused = { ...map, flags: OSDMapFlag.PAUSEWR }
+    const paused = { ...map, flags: OsdMapFlag.PAUSEWR }
     expect(calcTarget(paused, spec())).to.include({ reason: 'paused' })
     for (const more of [{ writes: false }, { isKeepalive: true }]) {
       expect(calcTarget(paused, spec(more))).to.include({ osd: 1 })

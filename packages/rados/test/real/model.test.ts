@@ -1,4 +1,4 @@
-import { createRandom } from '@cephwire/codec/testing'
+import { createRandom } from '@cephwire/codec/internal/testing'
 import { connect } from '@cephwire/rados'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { SEED, sized } from '@cephwire/tools/sweep'

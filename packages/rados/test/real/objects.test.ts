@@ -2,9 +2,10 @@ import { readFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import { encodeByteString } from '@cephwire/codec'
+import { encodeByteString } from '@cephwire/codec/internal'
 import { connect as connectToMonitors } from '@cephwire/mon-client'
 import { BlocklistedError, connect, RadosError, RadosTimeoutError } from '@cephwire/rados'
+import { withView } from '@cephwire/rados/internal'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { programsOf, runProgram } from '@cephwire/tools/examples'
 import { expect } from 'chai'
@@ -56,22 +57,22 @@ for (const release of releasesUnderTest()) {
     })
 
     it('a write with a newer truncation first truncates the object, and a write with the same truncation does not', async () => {
-      await pool.with({ truncation: { seq: 1, size: 2n ** 64n - 1n } }).write('truncated', 'abcdefgh')
-      const after = pool.with({ truncation: { seq: 2, size: 2n } })
+      await withView(pool, { truncation: { seq: 1, size: 2n ** 64n - 1n } }).write('truncated', 'abcdefgh')
+      const after = withView(pool, { truncation: { seq: 2, size: 2n } })
       await after.write('truncated', 'X', { offset: 4 })
       await after.write('truncated', 'Y', { offset: 5 })
       expect(await pool.read('truncated', 'latin1')).to.equal('ab\0\0XY')
     })
 
     it('a write with an older truncation does not extend the object beyond the newer truncation', async () => {
-      await pool.with({ truncation: { seq: 3, size: 4n } }).write('late', 'abcd')
-      await pool.with({ truncation: { seq: 2, size: 8n } }).write('late', 'WXYZ', { offset: 2 })
+      await withView(pool, { truncation: { seq: 3, size: 4n } }).write('late', 'abcd')
+      await withView(pool, { truncation: { seq: 2, size: 8n } }).write('late', 'WXYZ', { offset: 2 })
       expect(await pool.read('late', 'latin1')).to.equal('abWX')
     })
 
     it('read and sparseRead with a newer truncation do not return the bytes that the MDS has yet to remove', async () => {
-      await pool.with({ truncation: { seq: 2, size: 8n } }).write('pending', 'abcdefgh')
-      const after = pool.with({ truncation: { seq: 3, size: 3n } })
+      await withView(pool, { truncation: { seq: 2, size: 8n } }).write('pending', 'abcdefgh')
+      const after = withView(pool, { truncation: { seq: 3, size: 3n } })
       expect(await after.read('pending', { length: 8, encoding: 'latin1' })).to.equal('abc')
       const { results } = await after.readOp('pending').sparseRead({ length: 8 }).run()
       expect(results[0].map(({ offset, data }) => [offset, data.toString()])).to.deep.equal([[0, 'abc']])
@@ -321,7 +322,7 @@ for (const release of releasesUnderTest()) {
       await cluster.configure('mon', 'mon_allow_pool_delete', true)
       await cluster.ask('osd pool delete small small --yes-i-really-really-mean-it')
       // Until the client or the OSD has the new osdmap, a read still succeeds.
-      await rados!.waitForEpoch(Number((await rados!.mon.getVersion('osdmap')).newest))
+      await rados!.waitForEpoch((await rados!.mon.getVersion('osdmap')).newest)
       expect((await failure(small.read('b'))).message).to.include('No such pool')
     })
 

@@ -6,15 +6,8 @@ import { createConnection } from 'node:net'
 import { PoolFlag } from '@cephwire/maps'
 import { socketTransport } from '@cephwire/messenger'
 import { connect as connectToMonitors } from '@cephwire/mon-client'
-import {
-  BlocklistedError,
-  connect,
-  ignoreErrno,
-  LockLostError,
-  PoolFullError,
-  PoolNotFoundError,
-  Striper
-} from '@cephwire/rados'
+import { BlocklistedError, connect, LockLostError, PoolFullError, PoolNotFoundError, Striper } from '@cephwire/rados'
+import { ignoreErrno } from '@cephwire/rados/internal'
 import { expect } from 'chai'
 import { takeLock } from '../../src/object-lock.js'
 import { collect } from '../support/collect.js'

@@ -138,7 +138,7 @@ for (const release of releasesUnderTest()) {
       const own = await rados!.openPool('own')
       const { mon } = rados!
       await own.writeFull('page', bytes('one'))
-      const { snapid } = await mon.pools.createSelfManagedSnapshot(own.id)
+      const { id: snapid } = await mon.pools.createSelfManagedSnapshot(own.id)
       const writer = own.with({ snapContext: { seq: snapid, snaps: [snapid] } })
       await writer.writeFull('page', bytes('two'))
       expect(text(await own.with({ snapshot: snapid }).read('page'))).to.equal('one')

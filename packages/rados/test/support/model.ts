@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from 'node:util'
-import { FIRST_MISMATCH } from '@cephwire/messages/osd-ops'
+import { FIRST_MISMATCH } from '@cephwire/messages/internal/osd-ops'
 import { expect } from 'chai'
 import { collect } from './collect.js'
 import { resultOf } from './python.js'
-import type { Random } from '@cephwire/codec/testing'
+import type { Random } from '@cephwire/codec/internal/testing'
 import type { Pool } from '@cephwire/rados'
 import type { Python, PythonResult } from './python.js'
 

@@ -1,5 +1,5 @@
 import { createInterface } from 'node:readline'
-import { FIRST_MISMATCH } from '@cephwire/messages/osd-ops'
+import { FIRST_MISMATCH } from '@cephwire/messages/internal/osd-ops'
 import { ExtentMismatchError, RadosError } from '@cephwire/rados'
 import type { Cluster } from '@cephwire/tools/ceph'
 

@@ -1,4 +1,5 @@
-import { Errno, isError } from '@cephwire/codec'
+import { Errno } from '@cephwire/codec'
+import { isError } from '@cephwire/codec/internal'
 import { isErrno, PoolNotFoundError, RadosError } from '@cephwire/rados'
 import type { Pool } from '@cephwire/rados'
 

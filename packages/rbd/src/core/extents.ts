@@ -1,4 +1,4 @@
-import type { Extent } from '@cephwire/rados/layout'
+import type { Extent } from '@cephwire/rados'
 
 /** Returns the union of extent lists, sorted, with adjacent and overlapping extents merged. */
 export function union(...all: readonly (readonly Extent[])[]): readonly Extent[] {

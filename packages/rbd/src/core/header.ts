@@ -1,11 +1,10 @@
 import { isDeepStrictEqual } from 'node:util'
 import { utimeToMillis } from '@cephwire/codec'
-import { ignoreErrno } from '@cephwire/rados'
+import { ignoreErrno } from '@cephwire/rados/internal'
 import * as cls from '../cls/rbd.js'
 import { imageError, isMissing } from './errors.js'
 import type { OptionKinds } from '@cephwire/internal'
-import type { OpOptions, Pool } from '@cephwire/rados'
-import type { Layout } from '@cephwire/rados/layout'
+import type { OpOptions, Pool, Layout } from '@cephwire/rados'
 import type { ParentSpec } from '../cls/rbd.js'
 
 /** Names of the image features, indexed by bit number: RBD_FEATURE_* in src/include/rbd/features.h. */

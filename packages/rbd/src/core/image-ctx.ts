@@ -3,7 +3,8 @@
 */
 import { isDeepStrictEqual } from 'node:util'
 import { systemClock } from '@cephwire/internal'
-import { ignoreErrno, isErrno, PoolDeletedError } from '@cephwire/rados'
+import { isErrno, PoolDeletedError } from '@cephwire/rados'
+import { ignoreErrno, bindPool } from '@cephwire/rados/internal'
 import * as cls from '../cls/rbd.js'
 import { ignoreMissingPool, imageError, withSubject } from './errors.js'
 import { headerOid, readHeader } from './header.js'
@@ -198,8 +199,8 @@ export function atSnapshot<T extends ImageCtx>(state: T, snapshot: SnapshotRef):
 export const bindImageCtx = (state: ImageCtx, rados: Rados): ImageCtx => ({
   ...state,
   rados,
-  pool: rados.bind(state.pool),
-  data: state.hasDataPool ? rados.bind(state.data) : state.data
+  pool: bindPool(rados, state.pool),
+  data: state.hasDataPool ? bindPool(rados, state.data) : state.data
 })
 
 /** Opens the parent of a clone by ID, since the parent image or its snapshot may be in the trash. */

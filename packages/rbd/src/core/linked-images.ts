@@ -3,7 +3,8 @@
 
   A format 2 clone is recorded in the header of its parent, a format 1 clone in the object `rbd_children` of its own pool.
 */
-import { ignoreErrno, isErrno, RadosClosedError } from '@cephwire/rados'
+import { isErrno, RadosClosedError } from '@cephwire/rados'
+import { ignoreErrno } from '@cephwire/rados/internal'
 import { TrashSource } from '../cls/lifecycle.js'
 import * as cls from '../cls/rbd.js'
 import { listedName, lookUp } from './directory.js'
@@ -152,7 +153,7 @@ export async function latestOsdmap({ mon }: Rados, pool: Pool, { signal, timeout
     throw signal?.reason ?? new RadosClosedError(ref)
   }
   try {
-    await mon.waitForMap('osdmap', Number(newest), { signal, timeout })
+    await mon.waitForMap('osdmap', newest, { signal, timeout })
     return await read()
   } finally {
     await updates[Symbol.asyncDispose]()

@@ -6,7 +6,7 @@
 import { crc32c, Reader } from '@cephwire/codec'
 import { u64, versioned } from '@cephwire/codec/struct'
 import { isErrno } from '@cephwire/rados'
-import { countObjects } from '@cephwire/rados/layout'
+import { countObjects } from '@cephwire/rados/internal'
 import * as cls from '../cls/rbd.js'
 import { imageError } from './errors.js'
 import { headerOid } from './header.js'

@@ -3,6 +3,7 @@
 */
 import { invalidValue, outOfRange, readOptions } from '@cephwire/internal'
 import { Pool } from '@cephwire/rados'
+import { bindPool } from '@cephwire/rados/internal'
 import type { OptionKinds } from '@cephwire/internal'
 import type { PoolRef, Rados, SnapshotRef } from '@cephwire/rados'
 
@@ -70,7 +71,12 @@ const isId = (value: unknown): boolean => typeof value === 'bigint' || Number.is
  */
 export function parsePoolRef(rados: Rados, pool: PoolRef, namespace: string | undefined, method: string): ParsedPool {
   if (pool instanceof Pool) {
-    return { pool: rados.bind(pool).id, poolLabel: pool.name, namespace: namespace ?? pool.namespace, isOpen: true }
+    return {
+      pool: bindPool(rados, pool).id,
+      poolLabel: pool.name,
+      namespace: namespace ?? pool.namespace,
+      isOpen: true
+    }
   }
   if (typeof pool !== 'string' && !isId(pool))
     throw invalidValue(`${method}(): expected a Pool, a pool name or a pool id`)

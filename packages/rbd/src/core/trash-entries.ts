@@ -5,7 +5,8 @@
   name is removed, and deleted after the name is restored, so an interrupted move or restore never loses the image.
 */
 import { utimeFromMillis, utimeToMillis } from '@cephwire/codec'
-import { ignoreErrno, isErrno } from '@cephwire/rados'
+import { isErrno } from '@cephwire/rados'
+import { ignoreErrno } from '@cephwire/rados/internal'
 import * as lifecycle from '../cls/lifecycle.js'
 import { TrashState } from '../cls/lifecycle.js'
 import * as cls from '../cls/rbd.js'

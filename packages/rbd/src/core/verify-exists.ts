@@ -4,7 +4,8 @@
   An OSD returns ENOENT both for an object that was never written and for a removed object, and still serves some reads of a
   removed snapshot. Only the metadata is reliable: librbd moves a snapshot or an image to the trash before it removes any data.
 */
-import { ignoreErrno, PoolDeletedError } from '@cephwire/rados'
+import { PoolDeletedError } from '@cephwire/rados'
+import { ignoreErrno } from '@cephwire/rados/internal'
 import * as cls from '../cls/rbd.js'
 import { imageError, withSubject } from './errors.js'
 import { headerOid } from './header.js'

@@ -1,5 +1,6 @@
 import { raceSignal, setTimer, systemClock } from '@cephwire/internal'
-import { ignoreErrno, RadosTimeoutError } from '@cephwire/rados'
+import { RadosTimeoutError } from '@cephwire/rados'
+import { ignoreErrno, diagnoseOps, sinceStall } from '@cephwire/rados/internal'
 import { headerOid } from './header.js'
 import type { OpOptions, Pool, Rados, TimeoutCause } from '@cephwire/rados'
 import type { ImageCtx } from './image-ctx.js'
@@ -25,7 +26,7 @@ export const timeoutOf = (rados: Rados, { timeout }: OpOptions): number =>
 
 /** Returns whether the client has waited out a stall of the cluster within the default timeout, which then starts again. */
 export const wasStalled = (rados: Rados, { timeout }: OpOptions): boolean =>
-  (timeout ?? rados.timeout) === undefined && rados.sinceStall < DEFAULT_TIMEOUT_MS
+  (timeout ?? rados.timeout) === undefined && sinceStall(rados) < DEFAULT_TIMEOUT_MS
 
 /**
  * Keeps a write without an effect in the objecter while this client waits for another, which may be waiting for space. A full
@@ -71,9 +72,9 @@ export function waitFor<T>(
     const expire = (): void => {
       const verdict = wasStalled(rados, options) ? 'progress' : onTimeout?.(timeout)
       if (verdict === 'progress') return void (cancel = setTimer(systemClock, timeout, expire))
-      const cause = rados.diagnose(({ oid }) => oid.includes(header.id) || oid.startsWith(header.prefix))
+      const cause = diagnoseOps(rados, ({ oid }) => oid.includes(header.id) || oid.startsWith(header.prefix))
       const ref = { pool: pool.name, oid: headerOid(header.id) }
-      reject(verdict ?? new RadosTimeoutError(ref, timeout, cause ?? rados.diagnose() ?? NO_OP_IN_FLIGHT, writes))
+      reject(verdict ?? new RadosTimeoutError(ref, timeout, cause ?? diagnoseOps(rados) ?? NO_OP_IN_FLIGHT, writes))
     }
     let cancel = setTimer(systemClock, timeout, expire)
     waited.finally(() => cancel()).then(resolve, reject)

@@ -3,8 +3,7 @@
 */
 import { HEAD } from '../cls/rbd.js'
 import { union, upTo, without } from '../core/extents.js'
-import type { Clone, SnapSet } from '@cephwire/rados'
-import type { Extent } from '@cephwire/rados/layout'
+import type { Clone, SnapSet, Extent } from '@cephwire/rados'
 
 export interface ObjectChanges {
   /** Extents of the object whose data may have changed. */

@@ -4,8 +4,8 @@
   An object is marked as existing before it is written, and as nonexistent after it is removed. The map may therefore list
   an object that does not exist, but never omits one that does.
 */
-import { ignoreErrno, isErrno } from '@cephwire/rados'
-import { countObjects } from '@cephwire/rados/layout'
+import { isErrno } from '@cephwire/rados'
+import { ignoreErrno, countObjects } from '@cephwire/rados/internal'
 import { setFlags, updateMap } from '../cls/io.js'
 import * as cls from '../cls/rbd.js'
 import { headerOid } from '../core/header.js'

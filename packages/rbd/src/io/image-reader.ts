@@ -8,7 +8,7 @@
   of pieces, each of which is data or a hole.
 */
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { toObjects } from '@cephwire/rados/layout'
+import { toObjects, ignoreErrno } from '@cephwire/rados/internal'
 import {
   mapConcurrent,
   optionError,
@@ -18,7 +18,6 @@ import {
   systemClock,
   toBuffer
 } from '@cephwire/internal'
-import { ignoreErrno } from '@cephwire/rados'
 import * as cls from '../cls/rbd.js'
 import { DEFAULT_CONCURRENCY } from '../core/bulk.js'
 import { objectName } from '../core/header.js'
@@ -26,8 +25,7 @@ import { checkReadable, openParent } from '../core/image-ctx.js'
 import { existingObjects } from '../core/object-map.js'
 import { verifyExists } from '../core/verify-exists.js'
 import type { ReadAheadInit } from '@cephwire/internal'
-import type { DataExtent, Encoding, OpOptions } from '@cephwire/rados'
-import type { Extent } from '@cephwire/rados/layout'
+import type { DataExtent, Encoding, OpOptions, Extent } from '@cephwire/rados'
 import type { ImageCtx } from '../core/image-ctx.js'
 import type { ReadOptions } from '../core/image-types.js'
 

@@ -8,8 +8,8 @@
   "clean", so an object is marked as dirty only if it is really going to change.
 */
 import { isAllZero, settleAll } from '@cephwire/internal'
-import { ignoreErrno, isErrno } from '@cephwire/rados'
-import { countObjects, toImage } from '@cephwire/rados/layout'
+import { isErrno } from '@cephwire/rados'
+import { ignoreErrno, countObjects, toImage, bindPool } from '@cephwire/rados/internal'
 import { sparseCopyup, sparsify, updateMap } from '../cls/io.js'
 import * as cls from '../cls/rbd.js'
 import { upTo } from '../core/extents.js'
@@ -18,8 +18,7 @@ import { bindImageCtx, openParent, readThroughParents } from '../core/image-ctx.
 import { objectMapOid, ObjectState } from '../core/object-map.js'
 import { invalidateMap } from './head-map.js'
 import { ImageReader } from './image-reader.js'
-import type { DataExtent, OpOptions, Pool, Rados, SendGuard, SnapSet, WriteOp } from '@cephwire/rados'
-import type { Extent } from '@cephwire/rados/layout'
+import type { DataExtent, OpOptions, Pool, Rados, SendGuard, SnapSet, WriteOp, Extent } from '@cephwire/rados'
 import type { Header } from '../core/header.js'
 import type { ImageCtx } from '../core/image-ctx.js'
 import type { HeadMap } from './head-map.js'
@@ -101,7 +100,7 @@ export class ObjectWriter {
     this.header = context.image.header
     this.#context = context
     this.#rados = rados
-    this.#data = rados.bind(context.data)
+    this.#data = bindPool(rados, context.data)
     this.#map = context.map
     this.#track = track
   }
@@ -337,7 +336,7 @@ export class ObjectWriter {
    * the map as invalid.
    */
   async #markInSnapshot(snapshot: bigint, object: number, state: number): Promise<void> {
-    const pool = this.#rados.bind(this.#context.image.pool).with({ full: 'try' })
+    const pool = bindPool(this.#rados, this.#context.image.pool).with({ full: 'try' })
     const { id } = this.header
     const update = updateMap(object, object + 1, state, ObjectState.None)
     try {

@@ -10,6 +10,7 @@
 import { isErrno, PoolFullError, RadosClosedError, RadosError, RadosTimeoutError } from '@cephwire/rados'
 import { raceSignal, RwLock, settleAll } from '@cephwire/internal'
 import { encode, Errno } from '@cephwire/codec'
+import { bindPool, withView } from '@cephwire/rados/internal'
 import { setModifyTimestamp } from '../cls/io.js'
 import * as cls from '../cls/rbd.js'
 import { checkWritable, headerOid } from '../core/header.js'
@@ -297,7 +298,7 @@ export class ExclusiveLock implements LocalOwner {
   async #loadContext(rados: Rados, options: OpOptions): Promise<WriteContext> {
     const image = bindImageCtx(this.lease.image, rados)
     const beforeSend = this.lease.guardFor(image.header)
-    const data = dataPoolFor(image, beforeSend).with({ cancelIfFull: this.#givenUp.signal })
+    const data = withView(dataPoolFor(image, beforeSend), { cancelIfFull: this.#givenUp.signal })
     const known = this.#context
     if (known !== undefined && isSameForWrites(known.image.header, image.header))
       return (this.#context = { ...known, image, data })
@@ -340,7 +341,7 @@ export class ExclusiveLock implements LocalOwner {
   async #updateMtime(rados: Rados): Promise<void> {
     if (this.#mtimeIntervalMs === 0 || performance.now() - this.#mtimeUpdatedAt < this.#mtimeIntervalMs) return
     this.#mtimeUpdatedAt = performance.now()
-    const op = this.locks.headerOp(evenIfFull(rados.bind(this.lease.image.pool)))
+    const op = this.locks.headerOp(evenIfFull(bindPool(rados, this.lease.image.pool)))
     await cls
       .addUpdates(op, setModifyTimestamp)
       .run()
@@ -389,7 +390,7 @@ export class ExclusiveLock implements LocalOwner {
     await this.lease.refresh(options)
     if (!this.locks.isHeld) return
     const { pool, header } = this.lease.image
-    if (header.features.has('object-map')) await this.locks.lockMap(evenIfFull(rados.bind(pool)), options)
+    if (header.features.has('object-map')) await this.locks.lockMap(evenIfFull(bindPool(rados, pool)), options)
     else await this.locks.unlockMap(options)
   }
 
@@ -427,7 +428,7 @@ export class ExclusiveLock implements LocalOwner {
     { requestsLock = true } = {}
   ): Promise<Locker | undefined> {
     const options = { signal, timeout }
-    const image = { rados, pool: evenIfFull(rados.bind(this.lease.image.pool)), id: this.#id }
+    const image = { rados, pool: evenIfFull(bindPool(rados, this.lease.image.pool)), id: this.#id }
     const limit = timeoutOf(rados, options)
     await drainEndedOwners(this, options)
     let stopProbing: (() => void) | undefined
@@ -471,7 +472,7 @@ export class ExclusiveLock implements LocalOwner {
     // A third client may have blocklisted the previous owner, and the previous owner may have changed the header.
     await settleAll([
       locking.fetchLatestOsdmap(rados, options),
-      this.#announce(rados.bind(this.lease.image.pool), NotifyOp.AcquiredLock, options),
+      this.#announce(bindPool(rados, this.lease.image.pool), NotifyOp.AcquiredLock, options),
       this.refresh(rados, options)
     ])
     this.#isLockReady = true

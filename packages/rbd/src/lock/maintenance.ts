@@ -9,7 +9,8 @@
 */
 import { encode } from '@cephwire/codec'
 import { forEachConcurrent, onAbort, systemClock } from '@cephwire/internal'
-import { ignoreErrno, PoolFullError } from '@cephwire/rados'
+import { PoolFullError } from '@cephwire/rados'
+import { ignoreErrno, withView } from '@cephwire/rados/internal'
 import * as cls from '../cls/rbd.js'
 import { DEFAULT_CONCURRENCY, forEachObject } from '../core/bulk.js'
 import { imageError } from '../core/errors.js'
@@ -377,7 +378,7 @@ export async function withLock<T>(
   work: (image: WritableImage) => Promise<T>
 ): Promise<T> {
   const run = (lock: ExclusiveLock): Promise<T> =>
-    work({ ...image, lock, pool: image.pool.with({ cancelIfFull: signal }) }).catch((error: unknown) => {
+    work({ ...image, lock, pool: withView(image.pool, { cancelIfFull: signal }) }).catch((error: unknown) => {
       if (error instanceof PoolFullError && !('leftover' in error)) signal?.throwIfAborted()
       throw error
     })

@@ -7,7 +7,8 @@
 */
 import { encode, Errno, formatEntityAddr } from '@cephwire/codec'
 import { string, u8, versioned } from '@cephwire/codec/struct'
-import { ignoreErrno, isErrno, LockLostError } from '@cephwire/rados'
+import { isErrno, LockLostError } from '@cephwire/rados'
+import { ignoreErrno } from '@cephwire/rados/internal'
 import { imageError } from '../core/errors.js'
 import { headerOid } from '../core/header.js'
 import { objectMapOid } from '../core/object-map.js'
@@ -141,7 +142,7 @@ export async function breakLock(
   if (!isOurs) {
     const settings = await readSettings({ rados, pool, id }, { signal, timeout })
     const expire = Math.min(settings.number('rbd_blocklist_expire_seconds'), MAX_EXPIRE_SECONDS)
-    await rados.mon.blocklistAdd(addr, { signal, timeout, ...(expire > 0 && { expire }) })
+    await rados.mon.blocklistAdd(addr, { signal, timeout, ...(expire > 0 && { expireSeconds: expire }) })
     await fetchLatestOsdmap(rados, { signal, timeout })
   }
   await ignoreErrno('ENOENT', pool.breakLock(headerOid(id), LOCK_NAME, locker, { signal, timeout }))

@@ -2,7 +2,7 @@
   The locks that an open image holds: the exclusive lock on its header, and the lock on HEAD's object map
 */
 import { settleAll } from '@cephwire/internal'
-import { ignoreErrno } from '@cephwire/rados'
+import { ignoreErrno } from '@cephwire/rados/internal'
 import { headerOid } from '../core/header.js'
 import { objectMapOid } from '../core/object-map.js'
 import * as locking from './managed-lock.js'

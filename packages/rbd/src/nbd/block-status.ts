@@ -2,7 +2,7 @@
   Metadata contexts and block status         doc/proto.md of NBD; docs/interop/nbd.rst of QEMU
 */
 import { MAX_STRING_BYTES } from './protocol.js'
-import type { Extent } from '@cephwire/rados/layout'
+import type { Extent } from '@cephwire/rados'
 import type { BlockDevice, ExtentLister } from './device.js'
 import type { Descriptor } from './protocol.js'
 

@@ -1,4 +1,4 @@
-import type { Extent } from '@cephwire/rados/layout'
+import type { Extent } from '@cephwire/rados'
 
 /** Lists extents within a range, in ascending order. The result is valid only if the iteration ends without an error. */
 export type ExtentLister = (range: Extent, signal: AbortSignal) => AsyncIterable<Extent> | Iterable<Extent>

@@ -1,4 +1,4 @@
-import { periodOf } from '@cephwire/rados/layout'
+import { periodOf } from '@cephwire/rados/internal'
 import type { Snapshot } from '../core/image-types.js'
 import type { Image } from '../image.js'
 import type { BlockDevice, ExtentLister } from './device.js'

@@ -3,7 +3,7 @@
 
   Unlike Ceph's, all integers are big-endian. Names are those of the specification, without the prefix NBD_.
 */
-import type { Extent } from '@cephwire/rados/layout'
+import type { Extent } from '@cephwire/rados'
 
 const INIT_MAGIC = 0x4e42444d41474943n
 const OPTION_MAGIC = 0x49484156454f5054n

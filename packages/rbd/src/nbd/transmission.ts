@@ -4,7 +4,7 @@
   A request counts against its connection's throttle until the socket has taken its reply. A client that does not read
   therefore stalls only itself, holds a bounded amount of memory, and ties up no RADOS ops.
 */
-import { isError } from '@cephwire/codec'
+import { isError } from '@cephwire/codec/internal'
 import { blockStatus, MAX_DESCRIPTORS } from './block-status.js'
 import {
   Cmd,
@@ -21,7 +21,7 @@ import {
 } from './protocol.js'
 import { ReadBuffers } from './read-buffers.js'
 import type { Channel } from '@cephwire/internal'
-import type { Extent } from '@cephwire/rados/layout'
+import type { Extent } from '@cephwire/rados'
 import type { Export, Negotiated } from './handshake.js'
 import type { Request } from './protocol.js'
 import type { WriteOrder } from './write-order.js'

@@ -1,5 +1,5 @@
 import { endOf } from '../core/extents.js'
-import type { Extent } from '@cephwire/rados/layout'
+import type { Extent } from '@cephwire/rados'
 
 /**
  * Runs the overlapping modifications of an NBD export in the order of their arrival, across all connections.

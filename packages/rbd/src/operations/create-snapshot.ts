@@ -4,7 +4,8 @@
   Each is a single op, or a sequence of ops that can be interrupted at any point without losing data.
 */
 import { settleAll } from '@cephwire/internal'
-import { ignoreErrno, isErrno, RadosError } from '@cephwire/rados'
+import { isErrno, RadosError } from '@cephwire/rados'
+import { ignoreErrno } from '@cephwire/rados/internal'
 import { addSnapshotTo } from '../cls/io.js'
 import { Protection } from '../cls/lifecycle.js'
 import * as cls from '../cls/rbd.js'
@@ -174,7 +175,7 @@ async function addSnapshot(
   const { options } = operation
   const { rados, data } = operation.image
   const { signal, timeout } = options
-  const { snapid: id } = await rados.mon.pools.createSelfManagedSnapshot(data.id, { signal, timeout })
+  const { id } = await rados.mon.pools.createSelfManagedSnapshot(data.id, { signal, timeout })
   try {
     await cls.addUpdates(operation.headerOp(), addSnapshotTo({ name, id, namespace })).run(options)
     return id

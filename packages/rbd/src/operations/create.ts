@@ -3,7 +3,7 @@
 */
 import { invalidValue, outOfRange, readOptions, withDefaults } from '@cephwire/internal'
 import { isErrno } from '@cephwire/rados'
-import { countObjects } from '@cephwire/rados/layout'
+import { countObjects } from '@cephwire/rados/internal'
 import { DirectoryState } from '../cls/lifecycle.js'
 import * as cls from '../cls/rbd.js'
 import {
@@ -21,8 +21,7 @@ import { readSettings } from '../core/settings.js'
 import { formatSpec, parsePoolRef } from '../core/spec.js'
 import { validatePool } from './pools.js'
 import type { OptionKind, OptionKinds } from '@cephwire/internal'
-import type { OpOptions, Pool, PoolRef, Rados } from '@cephwire/rados'
-import type { Layout } from '@cephwire/rados/layout'
+import type { OpOptions, Pool, PoolRef, Rados, Layout } from '@cephwire/rados'
 import type { NamedImage } from '../core/directory.js'
 import type { Feature } from '../core/header.js'
 import type { ImageLocation } from '../core/image-ctx.js'

@@ -4,8 +4,7 @@
   The feature bits are updated last, so an interrupted change can be retried.
 */
 import { forEachConcurrent, invalidValue } from '@cephwire/internal'
-import { ignoreErrno } from '@cephwire/rados'
-import { countObjects } from '@cephwire/rados/layout'
+import { ignoreErrno, countObjects } from '@cephwire/rados/internal'
 import { setFeatures } from '../cls/admin.js'
 import { setFlags } from '../cls/io.js'
 import * as cls from '../cls/rbd.js'

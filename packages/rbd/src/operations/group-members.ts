@@ -4,7 +4,8 @@
   A group lists its member images, and each image points back to its group. A member is marked incomplete while the two
   may disagree.
 */
-import { ignoreErrno, isErrno } from '@cephwire/rados'
+import { isErrno } from '@cephwire/rados'
+import { ignoreErrno } from '@cephwire/rados/internal'
 import * as admin from '../cls/admin.js'
 import * as cls from '../cls/rbd.js'
 import { generateId } from '../core/directory.js'

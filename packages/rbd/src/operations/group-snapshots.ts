@@ -7,7 +7,8 @@
 */
 import { decode, encode } from '@cephwire/codec'
 import { settleAll } from '@cephwire/internal'
-import { ignoreErrno, isErrno } from '@cephwire/rados'
+import { isErrno } from '@cephwire/rados'
+import { ignoreErrno } from '@cephwire/rados/internal'
 import * as admin from '../cls/admin.js'
 import * as cls from '../cls/rbd.js'
 import { generateId } from '../core/directory.js'

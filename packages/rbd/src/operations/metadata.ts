@@ -1,7 +1,7 @@
 /*
   Image metadata                             src/librbd/Operations.cc
 */
-import { ignoreErrno } from '@cephwire/rados'
+import { ignoreErrno } from '@cephwire/rados/internal'
 import * as admin from '../cls/admin.js'
 import * as cls from '../cls/rbd.js'
 import { imageError } from '../core/errors.js'

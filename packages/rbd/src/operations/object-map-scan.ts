@@ -4,8 +4,7 @@
   Both query every data object while the image is in use. Only the objects that have changed meanwhile are queried again with
   writes blocked.
 */
-import { ignoreErrno } from '@cephwire/rados'
-import { countObjects } from '@cephwire/rados/layout'
+import { ignoreErrno, countObjects } from '@cephwire/rados/internal'
 import { saveMap } from '../cls/admin.js'
 import { setFlags, updateMap } from '../cls/io.js'
 import * as cls from '../cls/rbd.js'

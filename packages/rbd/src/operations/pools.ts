@@ -1,7 +1,8 @@
 /*
   Pools and namespaces for images            src/librbd/api/Pool.cc, Namespace.cc, src/librbd/image/ValidatePoolRequest.cc
 */
-import { ignoreErrno, isErrno, RadosError } from '@cephwire/rados'
+import { isErrno, RadosError } from '@cephwire/rados'
+import { ignoreErrno } from '@cephwire/rados/internal'
 import * as lifecycle from '../cls/lifecycle.js'
 import { DirectoryState } from '../cls/lifecycle.js'
 import * as cls from '../cls/rbd.js'
@@ -42,7 +43,7 @@ export async function validatePool({ mon }: Rados, given: Pool, options: OpOptio
   const invalid = (why: string): Error => imageError('EINVAL', pool, POOL_INFO_OID, `Pool ${pool.name} ${why}`)
   if (pool.alignment > 1) throw invalid('is erasure-coded, and needs allow_ec_overwrites')
   if ((await ignoreErrno('ENOENT', pool.read(POOL_INFO_OID, options)))?.toString() === VALIDATED) return
-  const { snapid } = await mon.pools.createSelfManagedSnapshot(pool.id, options).catch((error: unknown) => {
+  const { id: snapid } = await mon.pools.createSelfManagedSnapshot(pool.id, options).catch((error: unknown) => {
     const isRefused = (error as { readonly code?: unknown }).code === 'EINVAL'
     throw isRefused ? invalid('has pool snapshots, which rule out image snapshots') : error
   })

@@ -8,8 +8,8 @@
   The two depend on each other: the removal of a clone releases its parent's snapshot, which may release the parent.
 */
 import { forEachConcurrent, settleAll } from '@cephwire/internal'
-import { ignoreErrno, isErrno } from '@cephwire/rados'
-import { countObjects } from '@cephwire/rados/layout'
+import { isErrno } from '@cephwire/rados'
+import { ignoreErrno, countObjects } from '@cephwire/rados/internal'
 import { decodeNamespace } from '../cls/admin.js'
 import * as lifecycle from '../cls/lifecycle.js'
 import { TrashSource, TrashState } from '../cls/lifecycle.js'

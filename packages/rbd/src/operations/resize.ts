@@ -8,7 +8,7 @@
 */
 import { Reader } from '@cephwire/codec'
 import { isErrno } from '@cephwire/rados'
-import { countObjects } from '@cephwire/rados/layout'
+import { countObjects } from '@cephwire/rados/internal'
 import * as cls from '../cls/rbd.js'
 import { bulkKinds } from '../core/bulk.js'
 import { imageError } from '../core/errors.js'

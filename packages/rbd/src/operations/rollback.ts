@@ -4,7 +4,7 @@
   librbd copies the snapshot's object map over HEAD's, after which fast-diff misses the rollback. Here each object that
   changes is marked, as for a write. An interrupted rollback is completed by running it again.
 */
-import { countObjects } from '@cephwire/rados/layout'
+import { countObjects } from '@cephwire/rados/internal'
 import { forEachObject } from '../core/bulk.js'
 import { findSnapshot } from '../core/image-ctx.js'
 import { existingObjects } from '../core/object-map.js'

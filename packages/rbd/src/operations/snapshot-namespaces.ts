@@ -1,7 +1,7 @@
 /*
   Snapshots in all namespaces                src/librbd/api/Snapshot.cc
 */
-import { ignoreErrno } from '@cephwire/rados'
+import { ignoreErrno } from '@cephwire/rados/internal'
 import * as admin from '../cls/admin.js'
 import * as cls from '../cls/rbd.js'
 import { ignoreMissingPool } from '../core/errors.js'

@@ -2,7 +2,8 @@
   Operations on existing snapshots           src/librbd/operation/SnapshotUnprotectRequest.cc, SnapshotRenameRequest.cc,
                                              src/librbd/api/Snapshot.cc
 */
-import { ignoreErrno, isErrno } from '@cephwire/rados'
+import { isErrno } from '@cephwire/rados'
+import { ignoreErrno } from '@cephwire/rados/internal'
 import * as lifecycle from '../cls/lifecycle.js'
 import { Protection } from '../cls/lifecycle.js'
 import * as cls from '../cls/rbd.js'

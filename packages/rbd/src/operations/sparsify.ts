@@ -1,7 +1,7 @@
 /*
   Deallocation of zeros                      src/librbd/operation/SparsifyRequest.cc
 */
-import { countObjects } from '@cephwire/rados/layout'
+import { countObjects } from '@cephwire/rados/internal'
 import { bulkKinds } from '../core/bulk.js'
 import { imageError } from '../core/errors.js'
 import { headerOid } from '../core/header.js'

@@ -7,12 +7,13 @@
   In version 2, each tag except `e` and `E` is followed by the length of its record as a u64, and `p` u8 follows `t`.
   The formats have no checksums, so damage is detected only where it breaks their structure.
 */
-import { decodeByteString, encode } from '@cephwire/codec'
+import { encode } from '@cephwire/codec'
+import { decodeByteString } from '@cephwire/codec/internal'
 import { createParser } from '@cephwire/codec/decode-only'
 import { byteString, u64 } from '@cephwire/codec/struct'
 import { streamError } from './input.js'
 import { isZero } from './output.js'
-import type { Extent } from '@cephwire/rados/layout'
+import type { Extent } from '@cephwire/rados'
 import type { Input } from './input.js'
 
 export const Banner = {

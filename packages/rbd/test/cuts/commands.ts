@@ -1,4 +1,4 @@
-import { ignoreErrno } from '@cephwire/rados'
+import { ignoreErrno } from '@cephwire/rados/internal'
 import { KiB } from '../support/fixture.js'
 import { diffOf, fill, streamOf } from '../support/transfer.js'
 import type { Image, Rbd } from '@cephwire/rbd'

@@ -4,7 +4,8 @@
 */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { crc32c } from '@cephwire/codec'
-import { connect, ignoreErrno } from '@cephwire/rados'
+import { connect } from '@cephwire/rados'
+import { ignoreErrno } from '@cephwire/rados/internal'
 import { Rbd } from '@cephwire/rbd'
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { stepTime } from '@cephwire/tools/own-time'

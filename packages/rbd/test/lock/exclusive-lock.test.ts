@@ -141,7 +141,7 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
   it('a write after a system suspend uses the latest snapshot context even if the snapshot notification was missed', async () => {
     const { image, header, other } = await create({ features: [] })
     await image.write('first')
-    const { snapid } = await other.rados.mon.pools.createSelfManagedSnapshot(other.pool.id)
+    const { id: snapid } = await other.rados.mon.pools.createSelfManagedSnapshot(other.pool.id)
     const id = Buffer.from(BigUint64Array.of(snapid).buffer)
     const input = Buffer.concat([Buffer.from('0100000073', 'hex'), id, Buffer.from('01010400000000000000', 'hex')])
     await other.pool.exec(header, 'rbd', 'snapshot_add', input, { writes: true })

@@ -3,7 +3,8 @@
 */
 import { connect as connectSocket } from 'node:net'
 import { Duplex } from 'node:stream'
-import { connect, ignoreErrno } from '@cephwire/rados'
+import { connect } from '@cephwire/rados'
+import { ignoreErrno } from '@cephwire/rados/internal'
 import { Rbd } from '@cephwire/rbd'
 import { bytesOf } from './model.js'
 import type { Rados, RadosOptions } from '@cephwire/rados'

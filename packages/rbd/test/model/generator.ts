@@ -1,9 +1,9 @@
 /*
   Random steps for the model. A step depends only on the seed and the earlier steps.
 */
-import { createRandom } from '@cephwire/codec/testing'
+import { createRandom } from '@cephwire/codec/internal/testing'
 import { apply, hasFeature } from './model.js'
-import type { Random } from '@cephwire/codec/testing'
+import type { Random } from '@cephwire/codec/internal/testing'
 import type { Feature } from '@cephwire/rbd'
 import type { Action, ImageModel, Job, Layout, Model, Request } from './model.js'
 

@@ -1,7 +1,7 @@
 /*
   One random run with some images, from their creation to their removal. It is compared with the model after each step.
 */
-import { ignoreErrno } from '@cephwire/rados'
+import { ignoreErrno } from '@cephwire/rados/internal'
 import { Rbd } from '@cephwire/rbd'
 import { until } from '@cephwire/tools/ceph'
 import { expect } from 'chai'

@@ -14,7 +14,7 @@ describe('An interrupted snapshot', () => {
     const image = await rbd.create('rbd/disk', 4 * KiB, { features: ['layering'] })
     const writer = await (await fixture.connect()).rbd.open('rbd/disk', { writable: true })
     await writer.write('old')
-    const { snapid } = await rados.mon.pools.createSelfManagedSnapshot(pool.id)
+    const { id: snapid } = await rados.mon.pools.createSelfManagedSnapshot(pool.id)
     const { method, input } = addSnapshotTo({ name: 'monday', id: snapid, namespace: USER_NAMESPACE })
     await pool.exec(`rbd_header.${image.id}`, 'rbd', method, input, { writes: true })
 
@@ -26,7 +26,7 @@ describe('An interrupted snapshot', () => {
 
   const interruptions: Record<string, (image: Image) => Promise<unknown>> = {
     async "before it saved the snapshot's object map"({ id }) {
-      const { snapid } = await fixture.rados.mon.pools.createSelfManagedSnapshot(fixture.pool.id)
+      const { id: snapid } = await fixture.rados.mon.pools.createSelfManagedSnapshot(fixture.pool.id)
       const { method, input } = addSnapshotTo({ name: 'tuesday', id: snapid, namespace: USER_NAMESPACE })
       await fixture.pool.exec(`rbd_header.${id}`, 'rbd', method, input, { writes: true })
     },
@@ -80,7 +80,7 @@ describe('An interrupted snapshot', () => {
 
   it('getInfo() of an older handle counts a new snapshot, and a mirror snapshot is left to librbd', async () => {
     const image = await fixture.rbd.create('rbd/disk', 4 * KiB)
-    const { snapid: id } = await fixture.rados.mon.pools.createSelfManagedSnapshot(fixture.pool.id)
+    const { id } = await fixture.rados.mon.pools.createSelfManagedSnapshot(fixture.pool.id)
     const { method, input } = addSnapshotTo({
       name: 'mirror',
       id,

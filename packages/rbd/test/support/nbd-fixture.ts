@@ -6,7 +6,7 @@ import { createFakeClock } from '@cephwire/internal/testing'
 import { listen } from '../../src/nbd/server.js'
 import { NbdClient } from './nbd-client.js'
 import type { FakeClock } from '@cephwire/internal/testing'
-import type { Extent } from '@cephwire/rados/layout'
+import type { Extent } from '@cephwire/rados'
 import type { BlockDevice, ExtentLister } from '../../src/nbd/device.js'
 import type { NbdServer } from '../../src/nbd/server.js'
 

@@ -1,4 +1,5 @@
-import { CodecError, Errno, isError, toBytes } from '@cephwire/codec'
+import { CodecError, Errno } from '@cephwire/codec'
+import { isError, toBytes } from '@cephwire/codec/internal'
 import { CommandError, fail } from '../errors.js'
 import { formatJson } from '../format.js'
 import { badField, validateArgs } from './signature.js'

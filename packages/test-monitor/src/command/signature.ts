@@ -14,7 +14,7 @@ import type { JsonValue } from '../format.js'
 */
 
 /** Descriptor of one argument in a command signature. */
-interface ArgDesc {
+export interface ArgDesc {
   readonly name: string
   readonly type: string
   readonly required: boolean

@@ -5,6 +5,7 @@ import { MonSession } from '../services/mon-session.js'
 import { ConnectionFaults } from '../faults/faults.js'
 import { FaultyOutput, faultyAuthenticator, faultyTransport, faultyWire } from '../faults/fault-injection.js'
 import { messageHandlers, subscriptionKinds } from '../services/index.js'
+import type { InternalAcceptInit } from '@cephwire/messenger/internal'
 import type { AuthSession } from '@cephwire/auth/server'
 import type { Connection, Message, Transport } from '@cephwire/messenger'
 import type { FaultSet } from '../faults/faults.js'
@@ -69,6 +70,7 @@ export class MonConnection {
   /** Promise that resolves when the connection has closed. Never rejects. */
   readonly ended: Promise<void>
 
+  /** @internal */
   constructor(init: MonConnectionInit) {
     this.monitor = init.monitor
     this.faults = new ConnectionFaults(init.monitorFaults)
@@ -146,7 +148,7 @@ export class MonConnection {
       waitUntilReadable: () => (protocol === 'msgr1' || this.authenticated ? undefined : monitor.quorumAwaited),
       onData: () => (this.#lastActivity = this.#now())
     })
-    return accept(transport, {
+    const init: InternalAcceptInit = {
       protocol: v1OnV2Port ? 'msgr1' : protocol,
       addrs: monitor.addrs,
       name: { type: EntityType.Mon, num: BigInt(Math.max(0, monitor.rank)) },
@@ -158,7 +160,8 @@ export class MonConnection {
       wrapWire: wire => faultyWire(wire, { faults: this.faults, output: this.#output, transport }),
       ...(msgr20 ? { revision: 0 } : {}),
       ...(requiredFeatures === undefined ? {} : { requiredFeatures })
-    })
+    }
+    return accept(transport, init)
   }
 
   async #serve(connection: Connection): Promise<void> {

@@ -1,6 +1,7 @@
 import type { AuthSession } from '@cephwire/auth/server'
 import type { Transport } from '@cephwire/messenger'
-import type { ServerAuthenticator, Wire } from '@cephwire/messenger/accept'
+import type { ServerAuthenticator } from '@cephwire/messenger/accept'
+import type { Wire } from '@cephwire/messenger/internal'
 import type { ConnectionFaults } from './faults.js'
 
 /** The bytes to send for a frame after faults have been applied. */

@@ -1,7 +1,7 @@
 import { inspect } from 'node:util'
 import { decode, encode, Errno } from '@cephwire/codec'
 import { osdMapObjectToPg, PoolFlag } from '@cephwire/maps'
-import { encodeMessage, osdOpReply } from '@cephwire/messages'
+import { encodeMessage, MOSDOpReply } from '@cephwire/messages'
 import {
   compareHObjects,
   hobjectCodec,
@@ -14,7 +14,7 @@ import {
   pgNlsUnion,
   reverseBits,
   SNAP_DIR
-} from '@cephwire/messages/osd-ops'
+} from '@cephwire/messages/internal/osd-ops'
 import { CommandError, fail } from '../errors.js'
 import { contentAt } from '../state/object-store.js'
 import { runStep } from './steps.js'
@@ -22,7 +22,7 @@ import { isWatchStep } from './watches.js'
 import type { PgId } from '@cephwire/codec'
 import type { PgPool } from '@cephwire/maps'
 import type { EncodedMessage, MOSDOp } from '@cephwire/messages'
-import type { HObject } from '@cephwire/messages/osd-ops'
+import type { HObject } from '@cephwire/messages/internal/osd-ops'
 import type { ObjectName, SnapContext, StoredObject } from '../state/object-store.js'
 import type { ClusterState } from '../state/cluster-state.js'
 import type { ClassMethod } from './classes/class-method.js'
@@ -189,7 +189,7 @@ function encodeReply(
   const { epoch } = state.osdmap
   const outputs = steps.map(({ output }) => (output === undefined || omitOutputs ? NO_BYTES : output))
   const replyVersion = { version, epoch }
-  const message = encodeMessage(osdOpReply, {
+  const message = encodeMessage(MOSDOpReply, {
     oid: op.oid,
     pgid: op.pgid.pgid,
     flags: BigInt(op.flags | OsdFlag.OnDisk),

@@ -1,7 +1,8 @@
 /*
   Execution of the steps of an OSD op           src/osd/PrimaryLogPG.cc, do_osd_ops()
 */
-import { CodecError, compareUtf8, crc32c, decode, decodeByteString, encode, Errno } from '@cephwire/codec'
+import { CodecError, crc32c, decode, encode, Errno } from '@cephwire/codec'
+import { compareUtf8, decodeByteString } from '@cephwire/codec/internal'
 import { list, u32 } from '@cephwire/codec/struct'
 import {
   assertVerUnion,
@@ -33,7 +34,7 @@ import {
   valuesByKey,
   writeSameUnion,
   xattrUnion
-} from '@cephwire/messages/osd-ops'
+} from '@cephwire/messages/internal/osd-ops'
 import { toBuffer } from '@cephwire/internal'
 import { fail, CommandError } from '../errors.js'
 import { ALL_BYTES, contentAt, emptyContent, MAX_OBJECT_BYTES } from '../state/object-store.js'

@@ -1,14 +1,14 @@
 import { ServiceId } from '@cephwire/auth'
 import { Errno, formatEntityAddr } from '@cephwire/codec'
 import { osdMapPgToOsds, PoolFlag } from '@cephwire/maps'
-import { command, commandReply, decodeFront, encodeMessage, osdMap, osdOp } from '@cephwire/messages'
-import { OSD_OP_MODE_WR, OsdFlag, OsdOpCode } from '@cephwire/messages/osd-ops'
+import { decodeFront, encodeMessage, MCommand, MCommandReply, MOSDMap, MOSDOp } from '@cephwire/messages'
+import { OSD_OP_MODE_WR, OsdFlag, OsdOpCode } from '@cephwire/messages/internal/osd-ops'
 import { checkOptions, copyOptions } from '@cephwire/internal'
 import { DaemonPort } from '../connection/daemon-port.js'
 import { osdMapsMessage } from '../services/osd/map-message.js'
 import { executeOp } from './execute-op.js'
 import type { EntityAddr } from '@cephwire/codec'
-import type { MOSDOp, OsdStep } from '@cephwire/messages'
+import type { OsdStep } from '@cephwire/messages'
 import type { Connection, Message } from '@cephwire/messenger'
 import type { DaemonContext } from '../connection/daemon-port.js'
 import type { OpContext } from './execute-op.js'
@@ -112,14 +112,14 @@ export class TestOsd implements AsyncDisposable {
   async #handleMessage(connection: Connection, message: Message): Promise<void> {
     const { delay, silent, dropReplyEvery } = this.faults
     const { tid } = message
-    if (message.type === command.type) {
+    if (message.type === MCommand.type) {
       const rs = 'a test OSD has no commands'
-      connection.send({ ...encodeMessage(commandReply, { r: -Errno.EINVAL, rs }), tid })
+      connection.send({ ...encodeMessage(MCommandReply, { r: -Errno.EINVAL, rs }), tid })
     }
-    if (message.type !== osdOp.type) return
+    if (message.type !== MOSDOp.type) return
     if (delay !== undefined) await this.#context.state.time.clock.sleep(delay)
     if (silent === true) return
-    const op = decodeFront(osdOp, message)
+    const op = decodeFront(MOSDOp, message)
     const { epoch } = this.#context.state.osdmap
     if (op.osdmapEpoch < epoch) this.#sendMaps(connection, op.osdmapEpoch)
     if (!this.#shouldServe(op)) return
@@ -164,7 +164,7 @@ export class TestOsd implements AsyncDisposable {
   #sendMaps(connection: Connection, peerEpoch: number): void {
     const { state } = this.#context
     if (connection.state !== 'ready') return
-    connection.send(encodeMessage(osdMap, osdMapsMessage(state, connection.peer.features, peerEpoch)))
+    connection.send(encodeMessage(MOSDMap, osdMapsMessage(state, connection.peer.features, peerEpoch)))
   }
 }
 

@@ -3,8 +3,9 @@
 
   A watch outlives its client's connection until the watch timeout expires. Meanwhile, notifies wait for it to reconnect.
 */
-import { decode, encode, EntityType, Errno, copyBytes } from '@cephwire/codec'
-import { encodeMessage, watchNotify } from '@cephwire/messages'
+import { decode, encode, EntityType, Errno } from '@cephwire/codec'
+import { copyBytes } from '@cephwire/codec/internal'
+import { encodeMessage, MWatchNotify } from '@cephwire/messages'
 import {
   listWatchersOutput,
   notifyAckInput,
@@ -13,11 +14,10 @@ import {
   OsdOpCode,
   OsdWatchOp,
   watchUnion
-} from '@cephwire/messages/osd-ops'
+} from '@cephwire/messages/internal/osd-ops'
 import { setTimer } from '@cephwire/internal'
 import { fail } from '../errors.js'
 import type { EntityAddr } from '@cephwire/codec'
-import type { MWatchNotify } from '@cephwire/messages'
 import type { Clock, Connection } from '@cephwire/messenger'
 import type { StepInput, StepOutput } from './steps.js'
 
@@ -240,6 +240,6 @@ function send(
   event: Partial<MWatchNotify> & Pick<MWatchNotify, 'opcode' | 'cookie'>,
   data?: Uint8Array
 ): void {
-  const message = encodeMessage(watchNotify, { ...NO_EVENT, ...event })
+  const message = encodeMessage(MWatchNotify, { ...NO_EVENT, ...event })
   connection.send(data === undefined ? message : { ...message, data })
 }

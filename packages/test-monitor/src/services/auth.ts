@@ -1,6 +1,6 @@
 import { AuthError, formatAuthEntity, Keyring, KeyringError, parseAuthEntity } from '@cephwire/auth'
 import { EntityType, Errno } from '@cephwire/codec'
-import { auth, authReply } from '@cephwire/messages'
+import { MAuth, MAuthReply } from '@cephwire/messages'
 import { MonCap } from '../caps/mon-cap.js'
 import { CommandFlag, commandsOf } from '../command/command-table.js'
 import { fail } from '../errors.js'
@@ -228,11 +228,11 @@ const remove: CommandHandler = context => {
 
 /** Handles MAuth: the whole authentication exchange on msgr1, and ticket renewal on both protocols. */
 const handleAuth = onMessage(
-  auth,
+  MAuth,
   (session, { protocol, authPayload, monmapEpoch }, message) => {
     const step = session.auth.message({ protocol, payload: authPayload, features: session.features })
     const { result, globalId, payload: resultBl, finished } = step
-    session.reply(message, authReply, { protocol: step.protocol, result, globalId, resultBl, resultMsg: '' })
+    session.reply(message, MAuthReply, { protocol: step.protocol, result, globalId, resultBl, resultMsg: '' })
     if (finished && monmapEpoch < session.monitor.cluster.state.monmap.epoch) sendMonMap(session)
   },
   { allowUnauthenticated: true }

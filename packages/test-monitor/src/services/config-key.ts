@@ -1,5 +1,5 @@
 import { Errno } from '@cephwire/codec'
-import { kvData } from '@cephwire/messages'
+import { MKVData } from '@cephwire/messages'
 import { CommandFlag, commandsOf } from '../command/command-table.js'
 import { fail } from '../errors.js'
 import { jsonLine } from '../format.js'
@@ -68,7 +68,7 @@ const checkKV: CheckSub = (session, { name, next }) => {
   const data = incremental
     ? configKey.changesSince(Number(next) - 1, prefix)
     : new Map<string, Uint8Array | undefined>(configKey.entries(prefix))
-  session.send(kvData, { version: BigInt(version), prefix, incremental, data })
+  session.send(MKVData, { version: BigInt(version), prefix, incremental, data })
   return version
 }
 

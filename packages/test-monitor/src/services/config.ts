@@ -1,6 +1,6 @@
 import { Errno } from '@cephwire/codec'
 import { AuthError, parseAuthEntity } from '@cephwire/auth'
-import { config, getConfig } from '@cephwire/messages'
+import { MConfig, MGetConfig } from '@cephwire/messages'
 import { commandsOf } from '../command/command-table.js'
 import { fail } from '../errors.js'
 import { formatTable, words } from '../format.js'
@@ -156,14 +156,14 @@ const checkConfig: CheckSub = (session, { next }) => {
   const text = JSON.stringify([...values].sort())
   if (text !== session.configSent) {
     session.configSent = text
-    session.send(config, { config: values })
+    session.send(MConfig, { config: values })
   }
   return state.version
 }
 
 /** Handles MGetConfig: replies with the effective options of an entity. */
-const handleGetConfig = onMessage(getConfig, (session, { name, host }, message) => {
-  session.reply(message, config, { config: valuesOf(session.monitor.cluster.state.config.effective(name, host)) })
+const handleGetConfig = onMessage(MGetConfig, (session, { name, host }, message) => {
+  session.reply(message, MConfig, { config: valuesOf(session.monitor.cluster.state.config.effective(name, host)) })
 })
 
 const WHO = 'name=who,type=CephString'

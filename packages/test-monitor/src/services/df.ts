@@ -2,8 +2,8 @@
   `ceph df`, MStatfs and MGetPoolStats       src/mon/PGMap.cc, src/mon/MgrStatMonitor.cc
 */
 import { encode } from '@cephwire/codec'
-import { poolStatCodec } from '@cephwire/maps'
-import { getPoolStats, getPoolStatsReply, statfs, statfsReply } from '@cephwire/messages'
+import { poolStatCodec } from '@cephwire/maps/internal'
+import { MGetPoolStats, MGetPoolStatsReply, MStatfs, MStatfsReply } from '@cephwire/messages'
 import { commandsOf } from '../command/command-table.js'
 import { formatBytes, formatCount, formatTable, jsonLine } from '../format.js'
 import { onMessage } from './service.js'
@@ -115,13 +115,13 @@ function usageOfPool(pool: PoolStats): ClusterUsage {
 }
 
 /** Handles MStatfs. Sends no reply if the peer lacks caps, the fsid is foreign, or the pool does not exist. */
-const handleStatfs = onMessage(statfs, (session, { fsid, dataPool }, message) => {
+const handleStatfs = onMessage(MStatfs, (session, { fsid, dataPool }, message) => {
   const { state } = session.monitor.cluster
   if (!session.isCapable('pg', 'r') || fsid !== state.fsid) return
   if (dataPool !== undefined && !state.osdmap.map.pools.has(dataPool)) return
   const pool = dataPool === undefined ? undefined : state.pgmap.pools.find(({ id }) => id === dataPool)
   const { kb, kbUsed, kbAvail, numObjects } = pool === undefined ? state.usage : usageOfPool(pool)
-  session.reply(message, statfsReply, {
+  session.reply(message, MStatfsReply, {
     fsid,
     version: BigInt(state.osdmap.epoch),
     kb: BigInt(kb),
@@ -157,7 +157,7 @@ function poolStatOf(stats: PoolStats, osdCount: number): PoolStat {
 }
 
 /** Handles MGetPoolStats. The reply omits pools that do not exist or that no manager has reported. */
-const handleGetPoolStats = onMessage(getPoolStats, (session, { fsid, pools: names }, message) => {
+const handleGetPoolStats = onMessage(MGetPoolStats, (session, { fsid, pools: names }, message) => {
   const { state } = session.monitor.cluster
   if (!session.isCapable('pg', 'r') || fsid !== state.fsid) return
   const { pools, osds } = state.pgmap
@@ -166,7 +166,7 @@ const handleGetPoolStats = onMessage(getPoolStats, (session, { fsid, pools: name
       .filter(({ name }) => names.includes(name))
       .map(pool => [pool.name, encode(poolStatCodec, poolStatOf(pool, osds.size), session.features)])
   )
-  session.reply(message, getPoolStatsReply, { version: BigInt(state.osdmap.epoch), fsid, poolStats, perPool: true })
+  session.reply(message, MGetPoolStatsReply, { version: BigInt(state.osdmap.epoch), fsid, poolStats, perPool: true })
 })
 
 /** Counterpart of Ceph's MgrStatMonitor: cluster and pool usage. */

@@ -1,11 +1,12 @@
 import { encode, Errno } from '@cephwire/codec'
-import { filesystemCodec, fsMapToJson, fsMapUserCodec, mdsMapCodec, mdsStateName } from '@cephwire/maps'
-import { fsMap, fsMapUser, mdsMap } from '@cephwire/messages'
+import { fsMapToJson, fsMapUserCodec, mdsMapCodec, mdsStateName } from '@cephwire/maps'
+import { filesystemCodec } from '@cephwire/maps/internal'
+import { MFSMap, MFSMapUser, MMDSMap } from '@cephwire/messages'
 import { CommandFlag, commandsOf } from '../command/command-table.js'
 import { fail } from '../errors.js'
 import { asJson, jsonLine } from '../format.js'
 import { EPOCH, mapSubscription } from './service.js'
-import type { Filesystem, FSMap, FSMapUser } from '@cephwire/maps'
+import type { Filesystem, FsMap, FsMapUser } from '@cephwire/maps'
 import type { CommandHandler } from '../command/command-table.js'
 import type { CheckSub } from './mon-session.js'
 import type { JsonValue } from '../format.js'
@@ -13,7 +14,7 @@ import type { ClusterState } from '../state/cluster-state.js'
 import type { Service } from './service.js'
 
 /** Formats the fsmap like `FSMap::print()` in src/mds/FSMap.cc, but with only one line per file system. */
-function formatFsMap(map: FSMap): string {
+function formatFsMap(map: FsMap): string {
   const incompat = Array.from(map.defaultCompat.incompat.names, ([number, name]) => `${number}=${name}`).join(',')
   const filesystems = Array.from(map.filesystems, ([id, { mdsMap }]) => `Filesystem '${mdsMap.fsName}' (${id})`)
   return `e${map.epoch}
@@ -34,7 +35,7 @@ const checkMdsMap: CheckSub = (session, { name, next }) => {
   const fscid = name === 'mdsmap' ? fsmap.map.legacyClientFscid : Number(name.slice('mdsmap.'.length))
   const map = fsmap.map.filesystems.get(fscid)?.mdsMap
   if (map === undefined || next > map.epoch) return undefined
-  session.send(mdsMap, { fsid, epoch: map.epoch, encoded: encode(mdsMapCodec, map, session.features), mapFsName: '' })
+  session.send(MMDSMap, { fsid, epoch: map.epoch, encoded: encode(mdsMapCodec, map, session.features), mapFsName: '' })
   return map.epoch
 }
 
@@ -84,7 +85,7 @@ const stat: CommandHandler = ({ cluster: { fsmap }, json, format }) => {
 }
 
 /** Returns the fsmap summary of `ceph status -f json`, like `FSMap::print_summary()`. */
-export function fsSummary({ epoch, filesystems, standbyDaemons }: FSMap): JsonValue {
+export function fsSummary({ epoch, filesystems, standbyDaemons }: FsMap): JsonValue {
   const maps = [...filesystems.values()]
   const counts = maps.map(({ fscid, mdsMap }) => {
     return { id: fscid, up: mdsMap.up.size, in: mdsMap.in.size, max: mdsMap.maxMds }
@@ -100,7 +101,7 @@ export function fsSummary({ epoch, filesystems, standbyDaemons }: FSMap): JsonVa
 }
 
 /** Reduces the fsmap to the FSMapUser that clients receive: file system names and IDs. */
-const userMap = ({ epoch, legacyClientFscid, filesystems }: FSMap): FSMapUser => {
+const userMap = ({ epoch, legacyClientFscid, filesystems }: FsMap): FsMapUser => {
   const names = Array.from(filesystems, ([cid, { mdsMap }]) => [cid, { cid, name: mdsMap.fsName }] as const)
   return { epoch, legacyClientFscid, filesystems: new Map(names) }
 }
@@ -123,11 +124,11 @@ export const fsService: Service = {
   subscriptions: [
     mapSubscription('fsmap', 'fsmap', 'mds', session => {
       const { fsmap } = session.monitor.cluster.state
-      session.send(fsMap, { epoch: fsmap.epoch, fsmap: fsmap.bytesFor(session.features) })
+      session.send(MFSMap, { epoch: fsmap.epoch, fsmap: fsmap.bytesFor(session.features) })
     }),
     mapSubscription('fsmap.user', 'fsmap', 'mds', session => {
       const { map } = session.monitor.cluster.state.fsmap
-      session.send(fsMapUser, { epoch: map.epoch, fsmap: encode(fsMapUserCodec, userMap(map)) })
+      session.send(MFSMapUser, { epoch: map.epoch, fsmap: encode(fsMapUserCodec, userMap(map)) })
     }),
     { names: ['mdsmap', 'mdsmap.'], topic: 'fsmap', service: 'mds', check: checkMdsMap }
   ]

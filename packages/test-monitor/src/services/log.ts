@@ -1,6 +1,7 @@
-import { entityAddrToJson, EntityType, Errno, formatEntityName, formatUtime } from '@cephwire/codec'
+import { EntityType, Errno, formatEntityName, formatUtime } from '@cephwire/codec'
+import { entityAddrToJson } from '@cephwire/codec/internal'
 import { formatAuthEntity } from '@cephwire/auth'
-import { ClogType, log, logAck } from '@cephwire/messages'
+import { ClogType, MLog, MLogAck } from '@cephwire/messages'
 import { commandsOf } from '../command/command-table.js'
 import { fail } from '../errors.js'
 import { onMessage } from './service.js'
@@ -100,7 +101,7 @@ const checkLog: CheckSub = (session, { name, next }) => {
   const entries = state.since(from).map(({ entry }) => entry)
   const wanted = entries.filter(({ prio }) => prio >= subLevel(name))
   if (next !== 0n && next < BigInt(from)) wanted.unshift(skipped(Number(next), from, time.now()))
-  if (wanted.length > 0) session.send(log, { version: BigInt(version), fsid, entries: wanted })
+  if (wanted.length > 0) session.send(MLog, { version: BigInt(version), fsid, entries: wanted })
   return version
 }
 
@@ -108,14 +109,14 @@ const checkLog: CheckSub = (session, { name, next }) => {
  * Handles MLog: appends entries to the cluster log. Acknowledges only if some entries are new, like
  * `LogMonitor::preprocess_log()`.
  */
-const handleLog = onMessage(log, (session, { fsid, entries }, message) => {
+const handleLog = onMessage(MLog, (session, { fsid, entries }, message) => {
   const { state } = session.monitor.cluster
   const last = entries.at(-1)
   if (!session.isCapable('log', 'w') || fsid !== state.fsid || last === undefined) return
   const unknown = entries.filter(entry => !state.log.contains(entry))
   if (unknown.length === 0) return
   state.log.append(...unknown)
-  session.reply(message, logAck, { fsid, last: last.seq, channel: '' })
+  session.reply(message, MLogAck, { fsid, last: last.seq, channel: '' })
 })
 
 const LEVEL = 'name=level,type=CephChoices,strings=debug|info|sec|warn|error,req=false'

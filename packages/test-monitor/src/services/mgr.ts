@@ -1,5 +1,5 @@
 import { asJson, formatJson, formatTimespan } from '../format.js'
-import { mgrDigest, mgrMap } from '@cephwire/messages'
+import { MMgrDigest, MMgrMap } from '@cephwire/messages'
 import { mgrMapToJson } from '@cephwire/maps'
 import { commandsOf } from '../command/command-table.js'
 import { healthJson } from './health.js'
@@ -58,7 +58,7 @@ const checkMgrDigest: CheckSub = session => {
   const { monitor } = session
   const { state } = monitor.cluster
   const bytes = (json: JsonValue): Uint8Array => new TextEncoder().encode(formatJson(json))
-  session.send(mgrDigest, {
+  session.send(MMgrDigest, {
     monStatusJson: bytes(monStatusJson(state, monitor)),
     healthJson: bytes(healthJson(state, { detail: true }))
   })
@@ -86,7 +86,7 @@ export const mgrService: Service = {
   ],
   subscriptions: [
     mapSubscription('mgrmap', 'mgrmap', 'mon', session => {
-      session.send(mgrMap, { map: session.monitor.cluster.state.mgrmap.bytesFor(session.features) })
+      session.send(MMgrMap, { map: session.monitor.cluster.state.mgrmap.bytesFor(session.features) })
     }),
     { names: ['mgrdigest'], topic: 'health', service: 'mon', check: checkMgrDigest }
   ]

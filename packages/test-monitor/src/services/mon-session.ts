@@ -41,7 +41,7 @@ export interface MonitorContext extends CommandMonitor {
 }
 
 /** A client's subscription to a map or another stream of updates. */
-interface Subscription {
+export interface Subscription {
   readonly name: string
   readonly onetime: boolean
   /** Next version to send to the subscriber. */
@@ -157,6 +157,7 @@ export class MonSession implements SessionInfo {
   #onCapacity: (() => void) | undefined
   #caps = MonCap.nothing
 
+  /** @internal */
   constructor({ monitor, connection, auth, faults, kinds }: MonSessionInit) {
     this.monitor = monitor
     this.connection = connection

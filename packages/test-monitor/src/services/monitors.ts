@@ -8,7 +8,7 @@ import {
   haveFeature
 } from '@cephwire/codec'
 import { cephReleaseName, formatMonMap, monFeatureNames, monMapCodec, monMapToJson, monsByRank } from '@cephwire/maps'
-import { monGetMap, monGetVersion, monGetVersionReply, monMap } from '@cephwire/messages'
+import { MMonGetMap, MMonGetVersion, MMonGetVersionReply, MMonMap } from '@cephwire/messages'
 import { commandsOf } from '../command/command-table.js'
 import { fail } from '../errors.js'
 import { asJson, jsonLine, words } from '../format.js'
@@ -27,7 +27,7 @@ export function sendMonMap(session: MonSession): void {
   const { map } = session.monitor.cluster.state.monmap
   const { wrongFsid } = session.faults.current
   const sent = wrongFsid === undefined ? map : { ...map, fsid: wrongFsid }
-  session.send(monMap, { monmapBl: encode(monMapCodec, sent, session.features) })
+  session.send(MMonMap, { monmapBl: encode(monMapCodec, sent, session.features) })
 }
 
 /**
@@ -203,13 +203,13 @@ const timeSyncStatus: CommandHandler = ({ cluster: { quorum } }) => {
 }
 
 /** Handles MMonGetVersion. Sends no reply for an unknown map name. */
-const handleGetVersion = onMessage(monGetVersion, (session, { handle, what }, message) => {
+const handleGetVersion = onMessage(MMonGetVersion, (session, { handle, what }, message) => {
   const { monmap, osdmap, fsmap } = session.monitor.cluster.state
   const maps = new Map(Object.entries({ monmap, osdmap, mdsmap: fsmap, fsmap }))
   const map = maps.get(what)
   if (map === undefined || !session.isCapable('mon', 'r')) return
   const [version, oldestVersion] = [BigInt(map.epoch), BigInt(map.firstCommitted)]
-  session.reply(message, monGetVersionReply, { handle, version, oldestVersion })
+  session.reply(message, MMonGetVersionReply, { handle, version, oldestVersion })
 })
 
 const read = commandsOf('mon', 'r')
@@ -241,6 +241,6 @@ export const monitorService: Service = {
     })),
     read('quorum_status', 'show the monitor quorum', quorumStatus)
   ],
-  messages: [handleGetVersion, onMessage(monGetMap, sendMonMap)],
+  messages: [handleGetVersion, onMessage(MMonGetMap, sendMonMap)],
   subscriptions: [mapSubscription('monmap', 'monmap', undefined, sendMonMap)]
 }

@@ -1,12 +1,12 @@
 import { formatAuthEntity } from '@cephwire/auth'
 import { CephFeature, Errno, formatEntityAddrvec, formatEntityName, haveFeature } from '@cephwire/codec'
 import {
-  command,
-  commandReply,
-  monCommand,
-  monCommandAck,
-  monSubscribe,
-  monSubscribeAck,
+  MCommand,
+  MCommandReply,
+  MMonCommand,
+  MMonCommandAck,
+  MMonSubscribe,
+  MMonSubscribeAck,
   SubscribeFlag
 } from '@cephwire/messages'
 import { CommandFlag, commandsOf } from '../command/command-table.js'
@@ -35,12 +35,12 @@ function serviceVersion(state: ClusterState, cmd: readonly string[]): number {
 }
 
 /** Handles MMonCommand and replies with MMonCommandAck. */
-const handleCommand = onMessage(monCommand, (session, { fsid, cmd }, message) => {
+const handleCommand = onMessage(MMonCommand, (session, { fsid, cmd }, message) => {
   const { state, commands } = session.monitor.cluster
   const reply = ({ code, status, output }: CommandReply): void =>
     session.reply(
       message,
-      monCommandAck,
+      MMonCommandAck,
       { version: BigInt(serviceVersion(state, cmd)), r: code, rs: status, cmd },
       output
     )
@@ -50,11 +50,11 @@ const handleCommand = onMessage(monCommand, (session, { fsid, cmd }, message) =>
 
 /** Handles MCommand (`ceph tell mon.a`) and replies with MCommandReply. */
 const handleTellCommand = onMessage(
-  command,
+  MCommand,
   (session, { fsid, cmd }, message) => {
     const { state, tellCommands } = session.monitor.cluster
     const reply = ({ code, status, output }: CommandReply): void =>
-      session.reply(message, commandReply, { r: code, rs: status }, output)
+      session.reply(message, MCommandReply, { r: code, rs: status }, output)
     if (fsid !== state.fsid) reply(errorReply(Errno.EACCES, 'wrong fsid'))
     else if (!session.isCapable('mon', 'rwx')) reply(errorReply(Errno.EACCES, 'insufficient caps'))
     else run(session, tellCommands, cmd, message.data, reply)
@@ -102,7 +102,7 @@ function isSilent({ faults }: MonSession, cmd: readonly string[]): boolean {
 /** Renewal interval of subscriptions in seconds (`mon_subscribe_interval`). */
 const SUBSCRIBE_INTERVAL_SECONDS = 86_400
 
-const subscribe = onMessage(monSubscribe, (session, { what, hostname }, message) => {
+const subscribe = onMessage(MMonSubscribe, (session, { what, hostname }, message) => {
   if (hostname !== '') session.hostname = hostname
   let hasContinuous = false
   for (const [name, { start, flags }] of what) {
@@ -113,7 +113,7 @@ const subscribe = onMessage(monSubscribe, (session, { what, hostname }, message)
   }
   if (hasContinuous && !haveFeature(session.features, CephFeature.MON_STATEFUL_SUB)) {
     const { fsid } = session.monitor.cluster.state
-    session.reply(message, monSubscribeAck, { interval: SUBSCRIBE_INTERVAL_SECONDS, fsid })
+    session.reply(message, MMonSubscribeAck, { interval: SUBSCRIBE_INTERVAL_SECONDS, fsid })
   }
 })
 

@@ -1,6 +1,6 @@
 import { crc32c, formatUtime } from '@cephwire/codec'
 import { cephReleaseName, fsMapToJson, monMapToJson, PgState, serviceMapToJson } from '@cephwire/maps'
-import { ping, serviceMap } from '@cephwire/messages'
+import { MPing, MServiceMap } from '@cephwire/messages'
 import { commandsOf } from '../command/command-table.js'
 import { asJson, formatJson, formatTimespan, jsonLine } from '../format.js'
 import { fsSummary } from './fs.js'
@@ -98,12 +98,12 @@ const report: CommandHandler = ({ cluster, args, json, format }) => {
 
 /** Handles MPing: replies with health and mon_status, even to unauthenticated peers and while out of quorum. */
 const handlePing = onMessage(
-  ping,
+  MPing,
   (session, _ping, message) => {
     const { monitor } = session
     const { state } = monitor.cluster
     const status = { health: healthJson(state), mon_status: monStatusJson(state, monitor) }
-    session.reply(message, ping, { text: formatJson(status, { pretty: true }) })
+    session.reply(message, MPing, { text: formatJson(status, { pretty: true }) })
   },
   { allowUnauthenticated: true, allowOutOfQuorum: true }
 )
@@ -121,7 +121,7 @@ export const statusService: Service = {
   messages: [handlePing],
   subscriptions: [
     mapSubscription('servicemap', 'servicemap', 'mon', session => {
-      session.send(serviceMap, { serviceMap: session.monitor.cluster.state.servicemap.bytesFor(session.features) })
+      session.send(MServiceMap, { serviceMap: session.monitor.cluster.state.servicemap.bytesFor(session.features) })
     })
   ]
 }

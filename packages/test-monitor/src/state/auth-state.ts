@@ -37,6 +37,7 @@ export class AuthState {
   #version = 1
   #lastGlobalId = FIRST_GLOBAL_ID
 
+  /** @internal */
   constructor(keyType: CryptoKeyType, random: RandomBytes, time: Timekeeper, notify: Notify) {
     this.keyType = keyType
     this.#random = random

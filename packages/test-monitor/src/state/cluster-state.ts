@@ -11,14 +11,14 @@ import { derivedHealth, HealthState } from './health-state.js'
 import { LogState } from './log-state.js'
 import { MapState } from './map-state.js'
 import { MonMapState, newMonInfo } from './monmap-state.js'
-import { OSDMapState } from './osdmap-state.js'
+import { OsdMapState } from './osdmap-state.js'
 import { QuorumState } from './quorum-state.js'
 import { IoCounters } from './io-counters.js'
 import { ObjectStore } from './object-store.js'
 import { computePgMap, emptyPgMap } from './pgmap.js'
 import type { RandomBytes } from '@cephwire/auth'
 import type { Utime, Uuid } from '@cephwire/codec'
-import type { FSMap, MgrMap, ServiceMap } from '@cephwire/maps'
+import type { FsMap, MgrMap, ServiceMap } from '@cephwire/maps'
 import type { Clock } from '@cephwire/messenger'
 import type { ChangeListener, Topic } from './change-feed.js'
 import type { NewMon } from './monmap-state.js'
@@ -87,9 +87,9 @@ export class ClusterState {
   readonly auth: AuthState
   readonly configKey: ConfigKeyState
   readonly config: ConfigState
-  readonly osdmap: OSDMapState
+  readonly osdmap: OsdMapState
   readonly mgrmap: MapState<MgrMap>
-  readonly fsmap: MapState<FSMap>
+  readonly fsmap: MapState<FsMap>
   readonly servicemap: MapState<ServiceMap>
   readonly health: HealthState
   readonly log: LogState
@@ -115,7 +115,7 @@ export class ClusterState {
     this.auth = new AuthState(keyType, random, this.time, notify)
     this.configKey = new ConfigKeyState(notify)
     this.config = new ConfigState(notify)
-    this.osdmap = new OSDMapState(initialOsdMap(this.fsid, now), this.time, notify)
+    this.osdmap = new OsdMapState(initialOsdMap(this.fsid, now), this.time, notify)
     const mgrMapFields = { ...initialMgrMap, flags: undefined, forceDisabledModules: undefined }
     this.mgrmap = new MapState('mgrmap', mgrMapCodec, initialMgrMap, mgrMapFields, notify)
     this.fsmap = new MapState('fsmap', fsMapCodec, initialFsMap, { ...initialFsMap, btime: undefined }, notify)

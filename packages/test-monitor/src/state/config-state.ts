@@ -1,5 +1,6 @@
 import { formatAuthEntity } from '@cephwire/auth'
-import { entityTypeName, toBytes } from '@cephwire/codec'
+import { entityTypeName } from '@cephwire/codec'
+import { toBytes } from '@cephwire/codec/internal'
 import type { AuthEntity } from '@cephwire/auth'
 import type { Notify } from './change-feed.js'
 import type { BytesLike } from '@cephwire/codec'
@@ -18,6 +19,7 @@ export class ConfigState {
   readonly #entries = new Map<string, ConfigEntry>()
   #version = 1
 
+  /** @internal @internal */
   constructor(notify: Notify) {
     this.#notify = notify
   }

@@ -2,10 +2,10 @@ import { formatEntityAddrvec } from '@cephwire/codec'
 import { OsdState, PoolFlag, poolFlagNames, PoolType } from '@cephwire/maps'
 import { checkOptions, copyOptions, withDefaults } from '@cephwire/internal'
 import { words } from '../format.js'
-import type { OSDMap } from '@cephwire/maps'
+import type { OsdMap } from '@cephwire/maps'
 import type { Notify } from './change-feed.js'
 import type { MonMapState } from './monmap-state.js'
-import type { OSDMapState } from './osdmap-state.js'
+import type { OsdMapState } from './osdmap-state.js'
 import type { QuorumState } from './quorum-state.js'
 import type { OptionKinds } from '@cephwire/internal'
 
@@ -37,7 +37,7 @@ export class HealthState {
   readonly #notify: Notify
   readonly #checks = new Map<string, HealthCheck>()
 
-  /** @param derive computes the health checks that follow from the rest of the state */
+  /** @internal @param derive computes the health checks that follow from the rest of the state */
   constructor(derive: () => ReadonlyMap<string, HealthCheck>, notify: Notify) {
     this.#derive = derive
     this.#notify = notify
@@ -76,7 +76,7 @@ export class HealthState {
 interface HealthSources {
   readonly monmap: MonMapState
   readonly quorum: QuorumState
-  readonly osdmap: OSDMapState
+  readonly osdmap: OsdMapState
 }
 
 /** Osdmap flags that raise the OSDMAP_FLAGS warning, in Ceph's order. */
@@ -115,7 +115,7 @@ function monDown({ map, names }: MonMapState, quorum: QuorumState): HealthCheck 
 }
 
 /** Returns the OSD_DOWN check. OSDs that are marked out are not counted. */
-function osdDown({ osdState, osdWeight }: OSDMap): HealthCheck | undefined {
+function osdDown({ osdState, osdWeight }: OsdMap): HealthCheck | undefined {
   const detail = [...osdState].flatMap((state, osd) => {
     const isDown = (state & (OsdState.EXISTS | OsdState.UP)) === OsdState.EXISTS
     return isDown && osdWeight.at(osd) !== 0 ? [`osd.${osd} is down`] : []
@@ -129,7 +129,7 @@ function osdMapFlags(flags: ReadonlySet<string>): HealthCheck | undefined {
   return set === '' ? undefined : warning(`${set} flag(s) set`, set.length, [])
 }
 
-function poolNoRedundancy({ pools, poolNames }: OSDMap): HealthCheck | undefined {
+function poolNoRedundancy({ pools, poolNames }: OsdMap): HealthCheck | undefined {
   const unreplicated = [...pools].filter(([, { type, size }]) => type === PoolType.Replicated && size === 1)
   if (unreplicated.length === 0) return undefined
   const detail = unreplicated.map(([id]) => `pool '${poolNames.get(id)}' has no replicas configured`)
@@ -139,7 +139,7 @@ function poolNoRedundancy({ pools, poolNames }: OSDMap): HealthCheck | undefined
 const { NOSCRUB, NODEEP_SCRUB } = PoolFlag
 
 /** Returns the POOL_SCRUB_FLAGS check. Its severity is HEALTH_OK, so it does not affect the overall status. */
-function poolScrubFlags({ pools, poolNames }: OSDMap): HealthCheck | undefined {
+function poolScrubFlags({ pools, poolNames }: OsdMap): HealthCheck | undefined {
   const found = [...pools].filter(([, { flags }]) => (flags & (NOSCRUB | NODEEP_SCRUB)) !== 0n)
   if (found.length === 0) return undefined
   const detail = found.flatMap(([id, { flags }]) =>

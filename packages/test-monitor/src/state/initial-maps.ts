@@ -11,10 +11,10 @@ import {
   CrushRuleOp,
   CrushRuleType,
   MonFeature,
-  OSDMapFlag
+  OsdMapFlag
 } from '@cephwire/maps'
 import { words } from '../format.js'
-import type { FSMap, MgrMap, MonInfo, MonMap, OSDMap, ServiceMap } from '@cephwire/maps'
+import type { FsMap, MgrMap, MonInfo, MonMap, OsdMap, ServiceMap } from '@cephwire/maps'
 import type { Utime, Uuid } from '@cephwire/codec'
 
 /** Ceph release numbers (`CEPH_RELEASE_*`). */
@@ -104,8 +104,8 @@ function initialCrushMap(): Uint8Array {
 }
 
 /** Creates the initial osdmap, without OSDs or pools. */
-export function initialOsdMap(fsid: Uuid, now: Utime): OSDMap {
-  const { SORTBITWISE, RECOVERY_DELETES, PURGED_SNAPDIRS, PGLOG_HARDLIMIT } = OSDMapFlag
+export function initialOsdMap(fsid: Uuid, now: Utime): OsdMap {
+  const { SORTBITWISE, RECOVERY_DELETES, PURGED_SNAPDIRS, PGLOG_HARDLIMIT } = OsdMapFlag
   return createOsdMap({
     fsid,
     epoch: 1,
@@ -165,7 +165,7 @@ const incompat = new Map([
 const NO_FEATURES = { mask: 0n, names: new Map<bigint, string>() }
 
 /** The initial fsmap, without file systems or MDS daemons. */
-export const initialFsMap: FSMap = {
+export const initialFsMap: FsMap = {
   epoch: 1,
   nextFilesystemId: 1n,
   legacyClientFscid: -1,

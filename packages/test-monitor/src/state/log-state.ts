@@ -38,6 +38,7 @@ export class LogState {
   #version = 1
   #seq = 0n
 
+  /** @internal */
   constructor(time: Timekeeper, notify: Notify) {
     this.#time = time
     this.#notify = notify

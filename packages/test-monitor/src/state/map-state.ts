@@ -1,4 +1,5 @@
-import { CEPH_FEATURES_ALL, CodecError, decode, encode, toBytes } from '@cephwire/codec'
+import { CEPH_FEATURES_ALL, CodecError, decode, encode } from '@cephwire/codec'
+import { toBytes } from '@cephwire/codec/internal'
 import { checkOptions, copyOptions, toBuffer } from '@cephwire/internal'
 import type { BytesLike, Codec, Features } from '@cephwire/codec'
 import type { Notify, Topic } from './change-feed.js'
@@ -37,6 +38,7 @@ export class MapState<T extends { readonly epoch: number } = { readonly epoch: n
   /** Encoded map supplied through `set()`, which is sent verbatim. */
   #rawBytes: Uint8Array | undefined
 
+  /** @internal */
   constructor(topic: Topic, codec: Codec<T>, first: T, fields: Fields<T>, notify: Notify) {
     this.#topic = topic
     this.#codec = codec

@@ -27,6 +27,7 @@ export class MonMapState {
   readonly #history = new Map<number, MonMap>()
   #map: MonMap
 
+  /** @internal */
   constructor(map: MonMap, time: Timekeeper, notify: Notify) {
     this.#map = map
     this.#history.set(map.epoch, map)

@@ -5,7 +5,7 @@
 */
 import { osdMapObjectToPg, osdMapPgToOsds, OsdState, PgState, PoolType } from '@cephwire/maps'
 import { noIo } from './io-counters.js'
-import type { OSDMap, PgPool } from '@cephwire/maps'
+import type { OsdMap, PgPool } from '@cephwire/maps'
 import type { IoCounters, IoStats } from './io-counters.js'
 import type { ObjectContent, ObjectStore } from './object-store.js'
 
@@ -80,7 +80,7 @@ export const emptyPgMap: PgMap = {
   ioRate: noIo
 }
 
-export function computePgMap(map: OSDMap, store: ObjectStore, io: IoCounters): PgMap {
+export function computePgMap(map: OsdMap, store: ObjectStore, io: IoCounters): PgMap {
   const loads = new Map(inOsds(map).map(osd => [osd, { data: 0, omap: 0, pgs: 0 }]))
   const pgsByState = new Map<bigint, number>()
   const pools = Array.from(map.pools, ([id, pool]) => {
@@ -124,7 +124,7 @@ export function computePgMap(map: OSDMap, store: ObjectStore, io: IoCounters): P
 
 const UNMAPPED: Readonly<Record<'raw' | 'acting', readonly number[]>> = { raw: [], acting: [] }
 
-const inOsds = ({ osdState, osdWeight }: OSDMap): number[] =>
+const inOsds = ({ osdState, osdWeight }: OsdMap): number[] =>
   [...osdState].flatMap((state, osd) => ((state & OsdState.EXISTS) !== 0 && osdWeight.at(osd) !== 0 ? [osd] : []))
 
 /** Returns the raw space available. All OSDs have equal weights, so the fullest OSD is the limit. */
@@ -142,7 +142,7 @@ function pgStateOf({ size, minSize }: PgPool, replicas: number, objects: number)
 }
 
 /** Returns the counters of each PG of a pool, by seed. */
-function statsByPg(map: OSDMap, id: bigint, { pgNum }: PgPool, store: ObjectStore): ObjectStats[] {
+function statsByPg(map: OsdMap, id: bigint, { pgNum }: PgPool, store: ObjectStore): ObjectStats[] {
   const pgs = Array.from({ length: pgNum }, () => sumStats([]))
   for (const { name, head, clones } of store.withClones(id)) {
     const location = { pool: id, name: name.oid, key: name.key, namespace: name.nspace }

@@ -1,4 +1,5 @@
-import { createPgPool, PoolFlag, poolFlagNames, poolOptNames, PoolType } from '@cephwire/maps'
+import { createPgPool, PoolFlag, poolFlagNames, PoolType } from '@cephwire/maps'
+import { poolOptNames } from '@cephwire/maps/internal'
 import { checkOptions, optionError } from '@cephwire/internal'
 import { words } from '../format.js'
 import type { Utime } from '@cephwire/codec'

@@ -14,6 +14,7 @@ export class QuorumState {
   #members: readonly string[] = []
   #since: Utime
 
+  /** @internal */
   constructor(monmap: MonMapState, time: Timekeeper, notify: Notify) {
     this.#monmap = monmap
     this.#time = time

@@ -1,6 +1,7 @@
 import { ClusterState } from '@cephwire/test-monitor'
 import { crc32c, decode, encode, uuidCodec } from '@cephwire/codec'
-import { decodeOsdMap, encodingFeatures, fsMapCodec, mgrMapCodec, osdMapCodec, serviceMapCodec } from '@cephwire/maps'
+import { decodeOsdMap, fsMapCodec, mgrMapCodec, osdMapCodec, serviceMapCodec } from '@cephwire/maps'
+import { encodingFeatures } from '@cephwire/maps/internal'
 import { expect } from 'chai'
 import { initialFsMap, initialMgrMap, initialOsdMap, initialServiceMap, PACIFIC } from '../../src/state/initial-maps.js'
 import * as recorded from './recorded-maps.js'

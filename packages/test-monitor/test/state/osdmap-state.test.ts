@@ -1,22 +1,22 @@
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { CEPH_FEATURES_ALL, CephFeature, encode } from '@cephwire/codec'
 import { applyIncremental, createOsdMap, decodeOsdMap, decodeOsdMapIncremental, osdMapCodec } from '@cephwire/maps'
-import { osdMap } from '@cephwire/messages'
+import { MOSDMap } from '@cephwire/messages'
 import { expect } from 'chai'
 import { TestClient } from '../test-client.js'
 import type { TestCluster } from '@cephwire/test-monitor'
-import type { OSDMap, OSDMapIncremental } from '@cephwire/maps'
+import type { OsdMap, OsdMapIncremental } from '@cephwire/maps'
 
 /** Applies an incremental and verifies the resulting map against its `full_crc`. */
-function nextMap(map: OSDMap, inc: OSDMapIncremental): OSDMap {
+function nextMap(map: OsdMap, inc: OsdMapIncremental): OsdMap {
   const next = applyIncremental(map, inc)
   expect(decodeOsdMap(encode(osdMapCodec, next, inc.encodeFeatures)).crc).to.equal(inc.fullCrc)
   return next
 }
 
 /** Receives the next MOSDMap and applies it as librados does, verifying every CRC. */
-async function follow(client: TestClient, map: OSDMap | undefined): Promise<OSDMap> {
-  const { maps, incrementalMaps } = await client.next(osdMap)
+async function follow(client: TestClient, map: OsdMap | undefined): Promise<OsdMap> {
+  const { maps, incrementalMaps } = await client.next(MOSDMap)
   const full = [...maps.values()].map(bytes => decodeOsdMap(bytes))
   const incs = [...incrementalMaps.values()].map(bytes => decodeOsdMapIncremental(bytes))
   return incs.reduce(nextMap, full.at(-1) ?? map!)
@@ -119,7 +119,7 @@ describe('The osdmap of a test monitor', () => {
     await text('osd pool create', { pool: 'x' })
     expect(osdmap.map).to.include({ epoch: 8, maxOsd: 2 })
     client.subscribe({ osdmap: 1 })
-    const first = await client.next(osdMap)
+    const first = await client.next(MOSDMap)
     expect([...first.maps.keys()]).to.deep.equal([7])
     expect((await follow(client, undefined)).poolNames.size).to.equal(1)
   })
@@ -129,7 +129,7 @@ describe('The osdmap of a test monitor', () => {
     osdmap.addPool('x')
     osdmap.set(Uint8Array.of(1, 2, 3))
     client.subscribe({ osdmap: 3 })
-    expect([...(await client.next(osdMap)).maps.values()]).to.deep.equal([Buffer.of(1, 2, 3)])
+    expect([...(await client.next(MOSDMap)).maps.values()]).to.deep.equal([Buffer.of(1, 2, 3)])
     expect(await text('osd lspools')).to.equal('1 x\n')
   })
 })

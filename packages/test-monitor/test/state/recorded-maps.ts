@@ -1,7 +1,7 @@
 /*
   The epoch 1 maps of a new Ceph 16.2.15 cluster without OSDs or managers, captured from its monitor.
 */
-import { fromHex } from '@cephwire/codec/testing'
+import { fromHex } from '@cephwire/codec/internal/testing'
 
 export const osdmap = fromHex(`
   0807800200000901320200007e1e1e1eaaaabbbbcccc0123456789ab01000000068e026b31925d00068e026b31925d0000000000

@@ -1,7 +1,7 @@
 import { connect as connectTo } from 'node:net'
 import { once, setMaxListeners } from 'node:events'
 import { CryptoKey, CryptoKeyType } from '@cephwire/auth'
-import { monSubscribe } from '@cephwire/messages'
+import { MMonSubscribe } from '@cephwire/messages'
 import { TestClient } from '../test-client.js'
 import type { Socket } from 'node:net'
 import type { TestCluster } from '@cephwire/test-monitor'
@@ -73,7 +73,7 @@ export const attacks: Readonly<Record<string, Attack>> = {
   '20 clients try wrong keys': loops(20, victim => connect(victim, CryptoKey.generate(CryptoKeyType.Aes).toBase64())),
   '20 clients connect and disconnect in a loop': loops(20, async victim => (await connect(victim)).close()),
   'a client subscribes to 100,000 names': asUser(user => {
-    user.send(monSubscribe, { what: MANY, hostname: '' })
+    user.send(MMonSubscribe, { what: MANY, hostname: '' })
     return user.command({ prefix: 'fsid' })
   }),
   'a client sends JSON nested 100,000 levels deep': asUser(user => user.command([DEEP])),

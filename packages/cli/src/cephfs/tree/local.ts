@@ -1,6 +1,6 @@
 import { constants, promises as fs } from 'node:fs'
 import { posix } from 'node:path'
-import { decodeByteString, encodeByteString } from '@cephwire/codec'
+import { decodeByteString, encodeByteString } from '@cephwire/codec/internal'
 import { temporaryName, toBuffer } from '@cephwire/internal'
 import { changedError, ifExists, joinPath } from './file-system.js'
 import { copyAcl, findAclInTree, findAcls } from './local-acl.js'

@@ -1,7 +1,8 @@
 /*
   Atomic replacement of one file: the new file gets its name only when it is complete
 */
-import { CephError, isError } from '@cephwire/codec'
+import { CephError } from '@cephwire/codec'
+import { isError } from '@cephwire/codec/internal'
 import { forEachConcurrent, temporaryName, toBuffer, withoutZeroBlocks } from '@cephwire/internal'
 import { joinPath } from './file-system.js'
 import type { Extent, FileSystem, NewFile, Times } from './file-system.js'

@@ -1,7 +1,7 @@
 /*
   `rbd group`                                src/tools/rbd/action/Group.cc
 */
-import { ignoreErrno } from '@cephwire/rados'
+import { ignoreErrno } from '@cephwire/rados/internal'
 import { notFoundError, openPool, printResult, withRbdErrorPrefix } from '../context.js'
 import { quiesceModeOf } from '../layout.js'
 import { specOf } from './list.js'

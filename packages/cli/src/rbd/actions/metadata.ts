@@ -1,4 +1,4 @@
-import { decodeByteString, encodeByteString } from '@cephwire/codec'
+import { decodeByteString, encodeByteString } from '@cephwire/codec/internal'
 import { textTable } from '../../terminal/text-table.js'
 import { print } from '../../tool/output.js'
 import { isMissing, openHead, printResult, withRbdErrorPrefix, withSummaryLine } from '../context.js'

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { run } from '@cephwire/cli'
-import { redactKeys } from '@cephwire/codec'
+import { redactKeys } from '@cephwire/codec/internal'
 import { fakeIo } from '../../support/io.js'
 import { parts } from './command.js'
 import { rules } from './rules.js'

@@ -3,11 +3,11 @@
   calls that are aborted at random.
 */
 import { setImmediate, setTimeout } from 'node:timers/promises'
-import { createRandom } from '@cephwire/codec/testing'
+import { createRandom } from '@cephwire/codec/internal/testing'
 import { until } from '@cephwire/tools/ceph'
 import { SEED, sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
-import type { Random } from '@cephwire/codec/testing'
+import type { Random } from '@cephwire/codec/internal/testing'
 import type { CephFs } from '@cephwire/fs'
 import type { Testbed } from '../support/testbed.js'
 

@@ -4,10 +4,10 @@
 */
 import { posix } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import { createRandom } from '@cephwire/codec/testing'
+import { createRandom } from '@cephwire/codec/internal/testing'
 import { expect } from 'chai'
 import { ModelFile, STRIPE_UNIT } from './file.js'
-import type { Random } from '@cephwire/codec/testing'
+import type { Random } from '@cephwire/codec/internal/testing'
 import type { Client } from './client.js'
 import type { Clients, Side } from './file.js'
 

@@ -1,8 +1,8 @@
 /*
   Codec and JSON of pg_pool_t                src/osd/osd_types.cc
 */
-import { CephFeature, dumped, haveFeature, printable } from '@cephwire/codec'
-import { immutable, readTail } from '@cephwire/codec/struct'
+import { CephFeature, haveFeature } from '@cephwire/codec'
+import { dumped, printable, immutable, readTail } from '@cephwire/codec/internal'
 import { PoolFlag, poolFlagNames } from '../flags.js'
 import { pgPoolTable } from './pool.js'
 import type { Features, JsonInteger, Reader } from '@cephwire/codec'
@@ -120,7 +120,7 @@ export function createPgPool(given: Partial<Omit<PgPool, 'encoding'>> = {}): PgP
 }
 
 /** Properties of a pool's JSON that are computed, or named differently from the wire field. */
-interface Derived {
+export interface DerivedPoolJson {
   readonly flags_names: string
   readonly peering_crush_bucket_count: number
   readonly peering_crush_bucket_target: number
@@ -135,13 +135,13 @@ interface Derived {
   readonly options: Readonly<Record<string, string | JsonInteger>>
 }
 
-type Unprinted =
+export type UnprintedPoolField =
   | ('peering_crush' | 'pgp_num' | 'pgp_num_target' | 'snaps' | 'properties' | 'opts' | 'nonprimary_shards')
   | ('shard_mapping' | 'ec_data_shard_count' | 'ec_coding_shard_count')
 
 /** A pool in the output of `ceph osd dump -f json`, without the pool's id and name. */
-export type PgPoolJson = Omit<PoolFieldsJson, Unprinted> &
-  Derived & {
+export type PgPoolJson = Omit<PoolFieldsJson, UnprintedPoolField> &
+  DerivedPoolJson & {
     /** Erasure code shards that can never be primary. Ceph prints this field and `is_stretch_pool` since Tentacle. */
     readonly nonprimary_shards?: string
   }
@@ -189,7 +189,7 @@ export function pgPoolToJson(
 ): PgPoolJson {
   const json = pgPoolTable.json(pool)
   const peering = pool.peeringCrush
-  const derived: Derived = {
+  const derived: DerivedPoolJson = {
     flags_names: poolFlagNames(pool.flags).join(','),
     peering_crush_bucket_count: peering?.bucketCount ?? 0,
     peering_crush_bucket_target: peering?.bucketTarget ?? 0,

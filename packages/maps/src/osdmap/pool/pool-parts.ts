@@ -1,12 +1,12 @@
 /*
   Structs inside pg_pool_t                   src/osd/osd_types.cc, src/osd/HitSet.cc
 */
-import { CephFeature, compareUtf8, dumpInt, haveFeature, pgIdCodec, utimeCodec } from '@cephwire/codec'
+import { CephFeature, haveFeature, pgIdCodec, utimeCodec } from '@cephwire/codec'
+import { compareUtf8, dumpInt, immutable } from '@cephwire/codec/internal'
 import {
   before,
   convert,
   f64,
-  immutable,
   like,
   list,
   map,

@@ -1,7 +1,8 @@
 /*
   pg_pool_t                                  src/osd/osd_types.cc, src/osd/osd_types.h
 */
-import { LimitError, sortedByNumber, utimeCodec } from '@cephwire/codec'
+import { LimitError, utimeCodec } from '@cephwire/codec'
+import { sortedByNumber } from '@cephwire/codec/internal'
 import {
   bool,
   like,
@@ -33,7 +34,7 @@ export const PoolType = { Replicated: 1, Erasure: 3 } as const
 export type PoolType = (typeof PoolType)[keyof typeof PoolType]
 
 /** The struct_v, unknown bytes and obsolete fields of the encoding that a pool was decoded from. */
-interface PgPoolEncoding extends StructEncoding {
+export interface PgPoolEncoding extends StructEncoding {
   /** The obsolete lpg_num and lpgp_num, which counted localized PGs. */
   readonly localized: readonly [number, number]
   readonly crashReplayInterval: number

@@ -1,5 +1,5 @@
 import { CEPH_FEATURES_ALL, CephFeature, CodecError, encode, LimitError } from '@cephwire/codec'
-import { createRandom, toHex } from '@cephwire/codec/testing'
+import { createRandom, toHex } from '@cephwire/codec/internal/testing'
 import {
   applyIncremental,
   createOsdMap,
@@ -10,14 +10,14 @@ import {
   MapGapError,
   OSD_IN,
   osdMapCodec,
-  OSDMapFlag,
+  OsdMapFlag,
   OsdState
 } from '@cephwire/maps'
 import { MapFsidError } from '../../../src/errors.js'
 import { expect } from 'chai'
 import { chainAt, nextMap, readChain, releases } from '../support.js'
 import type { EntityAddr } from '@cephwire/codec'
-import type { OSDMap, OSDMapIncremental } from '@cephwire/maps'
+import type { OsdMap, OsdMapIncremental } from '@cephwire/maps'
 
 const FSID = '00112233-4455-6677-8899-aabbccddeeff'
 const time = { sec: 1_700_000_000, nsec: 0 }
@@ -35,7 +35,7 @@ const blankXinfo = {
 }
 
 /** Returns an osdmap with `count` OSDs that are up and in. */
-function mapOf(count: number, given: Partial<OSDMap> = {}): OSDMap {
+function mapOf(count: number, given: Partial<OsdMap> = {}): OsdMap {
   const each = <T>(value: T): T[] => Array.from({ length: count }, () => value)
   const addrs = each([addr])
   return createOsdMap({
@@ -51,15 +51,15 @@ function mapOf(count: number, given: Partial<OSDMap> = {}): OSDMap {
     osdXinfo: each(blankXinfo),
     osdUuid: each(FSID),
     requireOsdRelease: 18,
-    flags: OSDMapFlag.RECOVERY_DELETES | OSDMapFlag.PGLOG_HARDLIMIT,
+    flags: OsdMapFlag.RECOVERY_DELETES | OsdMapFlag.PGLOG_HARDLIMIT,
     ...given
   })
 }
 
-const incOf = (given: Partial<OSDMapIncremental>): OSDMapIncremental =>
+const incOf = (given: Partial<OsdMapIncremental>): OsdMapIncremental =>
   createOsdMapIncremental({ fsid: FSID, epoch: 2, modified: time, encodeFeatures: CEPH_FEATURES_ALL, ...given })
 
-const applied = (map: OSDMap, given: Partial<OSDMapIncremental>): OSDMap => applyIncremental(map, incOf(given))
+const applied = (map: OsdMap, given: Partial<OsdMapIncremental>): OsdMap => applyIncremental(map, incOf(given))
 
 describe('applyIncremental()', () => {
   for (const release of releases) {
@@ -231,11 +231,11 @@ describe('applyIncremental()', () => {
   })
 
   it('applyIncremental() updates require_osd_release together with the flags that it implies', () => {
-    const old = mapOf(1, { requireOsdRelease: 10, flags: OSDMapFlag.REQUIRE_JEWEL | OSDMapFlag.NOOUT })
+    const old = mapOf(1, { requireOsdRelease: 10, flags: OsdMapFlag.REQUIRE_JEWEL | OsdMapFlag.NOOUT })
     const map = applied(old, { newRequireOsdRelease: 14, newRequireMinCompatClient: 12 })
     expect([map.requireOsdRelease, map.requireMinCompatClient]).to.deep.equal([14, 12])
-    expect(map.flags).to.equal(OSDMapFlag.NOOUT | OSDMapFlag.RECOVERY_DELETES | OSDMapFlag.PGLOG_HARDLIMIT)
-    expect(applied(old, { newFlags: OSDMapFlag.REQUIRE_KRAKEN }).requireOsdRelease).to.equal(11)
+    expect(map.flags).to.equal(OsdMapFlag.NOOUT | OsdMapFlag.RECOVERY_DELETES | OsdMapFlag.PGLOG_HARDLIMIT)
+    expect(applied(old, { newFlags: OsdMapFlag.REQUIRE_KRAKEN }).requireOsdRelease).to.equal(11)
   })
 
   it('applyIncremental() increments crush_version, and clears cluster_snapshot unless the incremental sets it', () => {

@@ -1,5 +1,5 @@
 import { CEPH_FEATURES_ALL, CephFeature, CodecError, decode, encode } from '@cephwire/codec'
-import { acceptedTruncations, checkRoundTrip, fromHex, toHex } from '@cephwire/codec/testing'
+import { acceptedTruncations, checkRoundTrip, fromHex, toHex } from '@cephwire/codec/internal/testing'
 import {
   createOsdMapIncremental,
   createPgPool,
@@ -10,7 +10,7 @@ import {
 import { expect } from 'chai'
 import { readChain, releases } from '../support.js'
 import type { EntityAddr } from '@cephwire/codec'
-import type { OSDMapIncremental } from '@cephwire/maps'
+import type { OsdMapIncremental } from '@cephwire/maps'
 
 const addr: EntityAddr = { type: 'any', nonce: 7, host: '10.0.0.1', port: 0 }
 const legacy: EntityAddr = { ...addr, type: 'legacy', port: 6800 }
@@ -19,7 +19,7 @@ const time = { sec: 1_700_000_000, nsec: 1 }
 const addrs = new Map([[3, [legacy]]])
 
 /** An incremental with every field populated. */
-const full: OSDMapIncremental = createOsdMapIncremental({
+const full: OsdMapIncremental = createOsdMapIncremental({
   fsid: '00112233-4455-6677-8899-aabbccddeeff',
   epoch: 7,
   modified: time,
@@ -83,7 +83,7 @@ const full: OSDMapIncremental = createOsdMapIncremental({
 })
 
 /** Normalizes an incremental for comparison: drops the encoding metadata, and reduces each pool to its pg_num. */
-function values(inc: OSDMapIncremental): unknown {
+function values(inc: OsdMapIncremental): unknown {
   const newPools = new Map([...inc.newPools].map(([id, { pgNum }]) => [id, pgNum]))
   return { ...inc, newPools, encoding: undefined, incCrc: undefined }
 }

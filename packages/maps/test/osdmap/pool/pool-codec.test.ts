@@ -1,15 +1,7 @@
 import { CEPH_FEATURES_ALL, CephFeature, CodecError, LimitError, decode, encode } from '@cephwire/codec'
-import { checkRoundTrip, toHex } from '@cephwire/codec/testing'
-import {
-  createPgPool,
-  decodeOsdMap,
-  pgPoolCodec,
-  pgPoolToJson,
-  PoolFlag,
-  poolFlagNames,
-  poolOptNames,
-  PoolType
-} from '@cephwire/maps'
+import { checkRoundTrip, toHex } from '@cephwire/codec/internal/testing'
+import { createPgPool, decodeOsdMap, PoolFlag, poolFlagNames, PoolType } from '@cephwire/maps'
+import { pgPoolCodec, pgPoolToJson, poolOptNames } from '@cephwire/maps/internal'
 import { expect } from 'chai'
 import { itHandlesCorruption } from '../../support/hostile.js'
 import { dumpBytes } from '../support.js'

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { AuthMethod } from '@cephwire/auth'
-import { commandReply, encodeMessage, mgrCommand, mgrCommandReply } from '@cephwire/messages'
+import { encodeMessage, MCommandReply, MMgrCommand, MMgrCommandReply } from '@cephwire/messages'
 import { socketTransport } from '@cephwire/messenger'
 import { accept, remoteAddr } from '@cephwire/messenger/accept'
 import type { AddressInfo, Server, Socket } from 'node:net'
@@ -92,7 +92,7 @@ export class FakeDaemon {
       return
     }
     const { r = 0, rs = '', output = '' } = reply
-    const codec = message.type === mgrCommand.type ? mgrCommandReply : commandReply
+    const codec = message.type === MMgrCommand.type ? MMgrCommandReply : MCommandReply
     connection.send({ ...encodeMessage(codec, { r, rs }), tid: message.tid, data: Buffer.from(output) })
   }
 

@@ -2,7 +2,7 @@ import { AuthMethod, CryptoKey, CryptoKeyType } from '@cephwire/auth'
 import { createAuthServer, KeyServer } from '@cephwire/auth/server'
 import { encode, formatEntityAddr, parseEntityAddr } from '@cephwire/codec'
 import { createMonMap, monMapCodec } from '@cephwire/maps'
-import { auth, authReply, decodeFront, monGetMap, monMap, monSubscribe } from '@cephwire/messages'
+import { decodeFront, MAuth, MAuthReply, MMonGetMap, MMonMap, MMonSubscribe } from '@cephwire/messages'
 import { createMemoryNetwork, createVirtualClock } from '@cephwire/messenger/testing'
 import { connect } from '@cephwire/mon-client'
 import { expect } from 'chai'
@@ -143,25 +143,25 @@ export class Peers {
     this.inbox.push({ at: this.clock.now(), monitor: connection.monitor, connection, message })
     const script = this.#scripts.get(message.type)
     if (script !== undefined) script(message, connection)
-    else if (message.type === auth.type) this.replyToAuth(message, connection)
-    else if (message.type === monSubscribe.type) this.replyToSubscribe(message, connection)
-    else if (message.type === monGetMap.type && this.acksKeepalives) this.sendMonMap(connection)
+    else if (message.type === MAuth.type) this.replyToAuth(message, connection)
+    else if (message.type === MMonSubscribe.type) this.replyToSubscribe(message, connection)
+    else if (message.type === MMonGetMap.type && this.acksKeepalives) this.sendMonMap(connection)
   }
 
   replyToAuth(message: Message, connection: ScriptedConnection): void {
-    const { protocol, authPayload: payload } = decodeFront(auth, message)
+    const { protocol, authPayload: payload } = decodeFront(MAuth, message)
     const answer = connection.auth.message({ protocol, payload, features: connection.features })
     const { result, globalId, payload: resultBl } = answer
-    connection.send(authReply, { protocol: answer.protocol, result, globalId, resultBl, resultMsg: '' })
+    connection.send(MAuthReply, { protocol: answer.protocol, result, globalId, resultBl, resultMsg: '' })
   }
 
   replyToSubscribe(message: Message, connection: ScriptedConnection): void {
-    const want = decodeFront(monSubscribe, message).what.get('monmap')
+    const want = decodeFront(MMonSubscribe, message).what.get('monmap')
     if (want !== undefined && want.start <= BigInt(this.monmap.epoch)) this.sendMonMap(connection)
   }
 
   sendMonMap(connection: ScriptedConnection, monmap = this.monmap): void {
-    connection.send(monMap, { monmapBl: encode(monMapCodec, monmap, connection.features) })
+    connection.send(MMonMap, { monmapBl: encode(monMapCodec, monmap, connection.features) })
   }
 
   /** Connects a client, in virtual time. */
@@ -220,8 +220,8 @@ export class Peers {
 
   /** The subscriptions in each MMonSubscribe received, such as `monmap 0 once` or `osdmap 5`. */
   get subscribed(): readonly string[][] {
-    return this.inboxOf(monSubscribe.type).map(({ message }) =>
-      [...decodeFront(monSubscribe, message).what].map(
+    return this.inboxOf(MMonSubscribe.type).map(({ message }) =>
+      [...decodeFront(MMonSubscribe, message).what].map(
         ([name, { start, flags }]) => `${name} ${start}${flags === 1 ? ' once' : ''}`
       )
     )

@@ -1,5 +1,5 @@
-import { fsMapUser, mgrMap, monCommandAck, monGetVersionReply, monSubscribeAck, osdMap } from '@cephwire/messages'
-import { fullOSDMap } from '../../support/osdmaps.js'
+import { MFSMapUser, MMgrMap, MMonCommandAck, MMonGetVersionReply, MMonSubscribeAck, MOSDMap } from '@cephwire/messages'
+import { fullOsdMap } from '../../support/osdmaps.js'
 import { FSID } from '../../support/monmaps.js'
 import type { Message } from '@cephwire/messenger'
 import type { ScriptedConnection } from './scripted-connection.js'
@@ -15,7 +15,7 @@ export function replyToCommand(
   connection: ScriptedConnection,
   { r = 0, rs = '', data = new Uint8Array(0) }: { r?: number; rs?: string; data?: Uint8Array } = {}
 ): void {
-  connection.send(monCommandAck, { version: 0n, r, rs, cmd: [] }, { tid, data })
+  connection.send(MMonCommandAck, { version: 0n, r, rs, cmd: [] }, { tid, data })
 }
 
 /** Replies to an MMonGetVersion, using its tid as the handle. */
@@ -24,29 +24,29 @@ export function replyToGetVersion(
   connection: ScriptedConnection,
   version: bigint
 ): void {
-  connection.send(monGetVersionReply, { handle: tid, version, oldestVersion: 1n }, { tid })
+  connection.send(MMonGetVersionReply, { handle: tid, version, oldestVersion: 1n }, { tid })
 }
 
 /** Sends an MOSDMap with the full osdmap of one epoch. */
-export function sendOSDMap(connection: ScriptedConnection, epoch: number): void {
-  connection.send(osdMap, {
+export function sendOsdMap(connection: ScriptedConnection, epoch: number): void {
+  connection.send(MOSDMap, {
     fsid: FSID,
     incrementalMaps: new Map(),
-    maps: new Map([[epoch, fullOSDMap(epoch)]]),
+    maps: new Map([[epoch, fullOsdMap(epoch)]]),
     clusterOsdmapTrimLowerBound: 1,
     newestMap: epoch
   })
 }
 
 export function sendMgrMap(connection: ScriptedConnection, epoch: number): void {
-  connection.send(mgrMap, { map: mapBytes(epoch) })
+  connection.send(MMgrMap, { map: mapBytes(epoch) })
 }
 
-export function sendFSMapUser(connection: ScriptedConnection, epoch: number): void {
-  connection.send(fsMapUser, { epoch, fsmap: mapBytes(epoch) })
+export function sendFsMapUser(connection: ScriptedConnection, epoch: number): void {
+  connection.send(MFSMapUser, { epoch, fsmap: mapBytes(epoch) })
 }
 
 /** Sends an MMonSubscribeAck that asks for renewal within `interval` seconds. */
 export function acknowledge(connection: ScriptedConnection, interval: number): void {
-  connection.send(monSubscribeAck, { interval, fsid: FSID })
+  connection.send(MMonSubscribeAck, { interval, fsid: FSID })
 }

@@ -4,7 +4,7 @@ import { encodeMessage } from '@cephwire/messages'
 import type { AuthSession } from '@cephwire/auth/server'
 import type { EntityAddr } from '@cephwire/codec'
 import type { Clock, Connection, Message, OutgoingMessage, Transport } from '@cephwire/messenger'
-import type { Wire } from '@cephwire/messenger/accept'
+import type { InternalAcceptInit, Wire } from '@cephwire/messenger/internal'
 import type { MessageCodec } from '@cephwire/messages'
 
 /** Callbacks from a connection to its scripted monitor. */
@@ -43,14 +43,15 @@ export class ScriptedConnection {
 
   async #run(): Promise<void> {
     const { addr, transport, auth, clock, opened, message, keepalive2, ended } = this.#init
-    const connection = await accept(transport, {
+    const init: InternalAcceptInit = {
       protocol: addr.type === 'legacy' ? 'msgr1' : 'msgr2',
       addrs: [addr],
       name: { type: EntityType.Mon, num: 0n },
       authenticator: auth,
       clock,
       wrapWire: wire => withKeepaliveHook(wire, keepalive2)
-    })
+    }
+    const connection = await accept(transport, init)
     this.#connection = connection
     opened(this)
     try {

@@ -80,7 +80,7 @@ export class UpdateRecorder {
     await this.#client.command({ prefix: 'log', logtext: [this.#last] })
     await this.#client.command({ prefix: 'config-key set', key: this.#lastKey, val: 'end' })
     const { newest } = await this.#client.getVersion('osdmap')
-    await this.until(() => this.#hasLastKey && this.lines.includes(this.#last) && this.epochs.at(-1)! >= Number(newest))
+    await this.until(() => this.#hasLastKey && this.lines.includes(this.#last) && this.epochs.at(-1)! >= newest)
     this.#ending.abort()
     await this.#reading
   }

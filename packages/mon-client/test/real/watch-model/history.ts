@@ -1,4 +1,4 @@
-import { decodeFront, log } from '@cephwire/messages'
+import { decodeFront, MLog } from '@cephwire/messages'
 import { LEVELS } from '../../sim/followers.js'
 import type { LogLevel, MonClient } from '@cephwire/mon-client'
 import type { Random } from '../../sim/random.js'
@@ -72,7 +72,7 @@ export class History {
   async #recordLogStarts(): Promise<void> {
     let skipped = 0
     for await (const { version, message } of this.#writer.watch.raw('log-debug')) {
-      skipped += decodeFront(log, message).entries.filter(({ msg }) => isLine(msg)).length
+      skipped += decodeFront(MLog, message).entries.filter(({ msg }) => isLine(msg)).length
       this.logStarts.push({ start: version! + 1n, skipped })
     }
   }

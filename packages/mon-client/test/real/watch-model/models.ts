@@ -1,14 +1,14 @@
 import { LEVELS } from '../../sim/followers.js'
 import { CHANNELS, CONFIG_OPTION, FILE_SYSTEMS, isLine } from './history.js'
-import type { FSMap, MDSMap } from '@cephwire/maps'
-import type { KVUpdate, Watch, WatchIterator, WatchedLogEntry, WatchOptions } from '@cephwire/mon-client'
+import type { FsMap, MdsMap } from '@cephwire/maps'
+import type { KVUpdate, MonWatch, WatchIterator, WatchedLogEntry, WatchOptions } from '@cephwire/mon-client'
 import type { Random } from '../../sim/random.js'
 import type { FileSystem, History, State } from './history.js'
 
 /** Model of the updates that one watcher must yield, regardless of other watchers and lost sessions. */
 export interface Model<T = unknown> {
   readonly name: string
-  open(watch: Watch, options: Pick<WatchOptions, 'onetime'>): WatchIterator<T>
+  open(watch: MonWatch, options: Pick<WatchOptions, 'onetime'>): WatchIterator<T>
   /** Checks an update against the model. Throws if a fresh client would not receive it. */
   take(update: T): void
   /** Describes what the watcher has not yet yielded; undefined if it is up to date. */
@@ -25,7 +25,7 @@ export class OutdatedError extends Error {}
 /** A kind of watcher that yields a part of the cluster's state. */
 interface View<T> {
   readonly name: string
-  open(watch: Watch, options: WatchOptions): WatchIterator<T>
+  open(watch: MonWatch, options: WatchOptions): WatchIterator<T>
   expected(state: State): string
   /** Renders an update in the format of `expected`. `before` is the rendering of the previous update. */
   actual(update: T, before: string | undefined): string
@@ -84,9 +84,9 @@ const kvView = (prefix: string): View<KVUpdate> => ({
   version: ({ version }) => version
 })
 
-const textOfFs = ({ fsName, maxFileSize }: MDSMap): string => `${fsName}:${maxFileSize}`
+const textOfFs = ({ fsName, maxFileSize }: MdsMap): string => `${fsName}:${maxFileSize}`
 const expectedFs = (state: State, name: FileSystem): string => `${name}:${state.maxFileSize[name]}`
-const textOfFsMap = ({ filesystems }: FSMap): string =>
+const textOfFsMap = ({ filesystems }: FsMap): string =>
   Array.from(filesystems.values(), ({ mdsMap }) => textOfFs(mdsMap)).join()
 
 const view = <T>(definition: View<T>): View<unknown> => definition

@@ -1,7 +1,8 @@
 /*
   Methods of object classes                  src/objclass/objclass.h
 */
-import { compareUtf8, encode, Errno, Reader } from '@cephwire/codec'
+import { encode, Errno, Reader } from '@cephwire/codec'
+import { compareUtf8 } from '@cephwire/codec/internal'
 import { record } from '@cephwire/codec/struct'
 import { toBuffer } from '@cephwire/internal'
 import { fail } from '../../errors.js'

@@ -4,7 +4,6 @@
   An advisory lock is stored in the xattr `lock.NAME` of its object.
 */
 import {
-  compareUtf8,
   decode,
   encode,
   entityAddrCodec,
@@ -14,6 +13,7 @@ import {
   utimeFromMillis,
   utimeToMillis
 } from '@cephwire/codec'
+import { compareUtf8 } from '@cephwire/codec/internal'
 import { list, record, string, u8, versioned } from '@cephwire/codec/struct'
 import { toBuffer } from '@cephwire/internal'
 import { fail } from '../../errors.js'

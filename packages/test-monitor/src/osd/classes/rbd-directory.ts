@@ -4,7 +4,8 @@
   `rbd_directory` maps image names to IDs and back, and `rbd_id.NAME` stores the ID of one image. `rbd_trash`,
   `rbd_namespace` and `rbd_children` list trashed images, namespaces and v1 clones.
 */
-import { decode, decodeByteString, encode, Errno, utimeCodec } from '@cephwire/codec'
+import { decode, encode, Errno, utimeCodec } from '@cephwire/codec'
+import { decodeByteString } from '@cephwire/codec/internal'
 import { byteString, list, map, record, rest, s64, set, string, u32, u64, u8, versioned } from '@cephwire/codec/struct'
 import { toBuffer } from '@cephwire/internal'
 import { fail } from '../../errors.js'

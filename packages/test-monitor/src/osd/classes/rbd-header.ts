@@ -20,7 +20,7 @@ import {
   u8,
   versioned
 } from '@cephwire/codec/struct'
-import { NO_SNAP } from '@cephwire/messages/osd-ops'
+import { NO_SNAP } from '@cephwire/messages/internal/osd-ops'
 import { fail } from '../../errors.js'
 import { creator, noInput, reader, writer } from './class-method.js'
 import { pageInput } from './rbd-directory.js'

@@ -2,9 +2,10 @@
   `ceph osd tree`                            src/osd/OSDMap.cc, OSDTreePlainDumper and OSDTreeFormattingDumper
 */
 import { decode } from '@cephwire/codec'
-import { crushItemWeights, crushMapCodec, OSD_IN, OsdState } from '@cephwire/maps'
+import { crushMapCodec, OSD_IN, OsdState } from '@cephwire/maps'
+import { crushItemWeights } from '@cephwire/maps/internal'
 import { formatTable, jsonLine, words } from '../../format.js'
-import type { OSDMap } from '@cephwire/maps'
+import type { OsdMap } from '@cephwire/maps'
 import type { CommandContext, CommandResult } from '../../command/command-table.js'
 import type { JsonValue } from '../../format.js'
 
@@ -39,7 +40,7 @@ export const formatWeight = (weight: number): string => (weight === 0 ? '0' : we
  * @param states includes only OSDs in one of these states, such as `up` or `out`. Default: all OSDs
  */
 export function treeOf(
-  map: OSDMap,
+  map: OsdMap,
   states: readonly string[] = []
 ): { readonly nodes: TreeNode[]; readonly stray: TreeNode[] } {
   const crush = decode(crushMapCodec, map.crush)
@@ -112,7 +113,7 @@ function nodeRow({ id, deviceClass, crushWeight, label, osd }: TreeNode): string
   return [...row, osd.status, formatWeight(osd.reweight), formatWeight(osd.primaryAffinity)]
 }
 
-export function osdTree({ args, json, format }: CommandContext, map: OSDMap): CommandResult {
+export function osdTree({ args, json, format }: CommandContext, map: OsdMap): CommandResult {
   const { nodes, stray } = treeOf(map, args.strings('states'))
   if (!json) return { output: formatTable(columns, [...nodes, ...stray].map(nodeRow)) }
   return { output: jsonLine({ nodes: nodes.map(nodeJson), stray: stray.map(nodeJson) }, format) }

@@ -3,14 +3,14 @@ import {
   createOsdMapIncremental,
   crushMapCodec,
   formatOsdMap,
-  OSDMapFlag,
-  parseCephRelease,
+  OsdMapFlag,
   osdMapFlagNames,
   osdMapIncrementalCodec,
   osdMapToJson,
   OsdState
 } from '@cephwire/maps'
-import { monGetOSDMap, osdMap } from '@cephwire/messages'
+import { parseCephRelease } from '@cephwire/maps/internal'
+import { MMonGetOSDMap, MOSDMap } from '@cephwire/messages'
 import { commandsOf } from '../../command/command-table.js'
 import { fail } from '../../errors.js'
 import { asJson, formatTimespan, jsonLine } from '../../format.js'
@@ -20,8 +20,7 @@ import { osdTree } from './osd-tree.js'
 import { EPOCH, noMap, onMessage } from '../service.js'
 import { osdMetadata, versionCounts } from '../daemons.js'
 import type { Utime } from '@cephwire/codec'
-import type { OSDMap } from '@cephwire/maps'
-import type { MOSDMap } from '@cephwire/messages'
+import type { OsdMap } from '@cephwire/maps'
 import type { CommandContext, CommandHandler } from '../../command/command-table.js'
 import type { CheckSub, MonSession } from '../mon-session.js'
 import type { JsonValue } from '../../format.js'
@@ -33,17 +32,17 @@ import type { Service } from '../service.js'
  * Returns the osdmap at the epoch that a command requests, by default the latest.
  * @throws CommandError ENOENT if the epoch is trimmed or does not exist
  */
-function requestedMap({ cluster: { osdmap }, args }: CommandContext): OSDMap {
+function requestedMap({ cluster: { osdmap }, args }: CommandContext): OsdMap {
   const epoch = args.number('epoch', 0) || osdmap.epoch
   return osdmap.at(epoch) ?? noMap(epoch)
 }
 
 /** Returns the IDs of the OSDs whose state has all the given bits set. */
-const osdsWith = ({ osdState }: OSDMap, bits: number): number[] =>
+const osdsWith = ({ osdState }: OsdMap, bits: number): number[] =>
   [...osdState].flatMap((state, osd) => ((state & bits) === bits ? [osd] : []))
 
 /** Returns the JSON of `ceph osd dump`. */
-export const osdDumpJson = (map: OSDMap): JsonValue => asJson(osdMapToJson(map, { release: PACIFIC }))
+export const osdDumpJson = (map: OsdMap): JsonValue => asJson(osdMapToJson(map, { release: PACIFIC }))
 
 const dump: CommandHandler = context => {
   const map = requestedMap(context)
@@ -69,7 +68,7 @@ const listRules: CommandHandler = ({ cluster: { osdmap }, json }) => {
 
 /** CEPH_OSDMAP_SEMIHIDDEN_FLAGS: flags that are always set since Pacific, and that summaries omit. */
 const SEMIHIDDEN =
-  OSDMapFlag.SORTBITWISE | OSDMapFlag.RECOVERY_DELETES | OSDMapFlag.PURGED_SNAPDIRS | OSDMapFlag.PGLOG_HARDLIMIT
+  OsdMapFlag.SORTBITWISE | OsdMapFlag.RECOVERY_DELETES | OsdMapFlag.PURGED_SNAPDIRS | OsdMapFlag.PGLOG_HARDLIMIT
 
 interface OSDCounts {
   readonly exist: number
@@ -77,14 +76,14 @@ interface OSDCounts {
   readonly in: number
 }
 
-export function countOsds(map: OSDMap): OSDCounts {
+export function countOsds(map: OsdMap): OSDCounts {
   const existing = osdsWith(map, OsdState.EXISTS)
   const up = osdsWith(map, OsdState.EXISTS | OsdState.UP).length
   return { exist: existing.length, up, in: existing.filter(osd => map.osdWeight.at(osd) !== 0).length }
 }
 
 /** Returns the JSON of `osd stat`, also used in `status`, like `OSDMap::print_summary()`. */
-export function osdSummary(map: OSDMap): JsonValue {
+export function osdSummary(map: OsdMap): JsonValue {
   const osds = countOsds(map)
   return {
     epoch: map.epoch,
@@ -141,14 +140,14 @@ const setMinCompatClient: CommandHandler = ({ cluster, args }) => {
 
 function sendMaps(session: MonSession, first: number, last: number, encoding: MapEncoding): void {
   session.osdEpoch = last
-  session.send(osdMap, buildMaps(session.monitor.cluster.state, session.features, first, last, encoding))
+  session.send(MOSDMap, buildMaps(session.monitor.cluster.state, session.features, first, last, encoding))
 }
 
 /**
  * Serves an `osdmap` subscription. A start epoch of 0 requests the latest full map; otherwise the peer gets the
  * incrementals after its epoch, up to 40 per message.
  */
-const checkOSDMap: CheckSub = (session, { next, onetime }) => {
+const checkOsdMap: CheckSub = (session, { next, onetime }) => {
   const { osdmap } = session.monitor.cluster.state
   if (next > osdmap.epoch) return undefined
   if (next === 0n) {
@@ -172,7 +171,7 @@ const checkOSDMap: CheckSub = (session, { next, onetime }) => {
 }
 
 /** Handles MMonGetOSDMap. The MOSDMap reply does not carry the request's tid. A last epoch of 0 requests no maps. */
-const handleGetOSDMap = onMessage(monGetOSDMap, (session, { fullFirst, fullLast, incFirst, incLast }) => {
+const handleGetOsdMap = onMessage(MMonGetOSDMap, (session, { fullFirst, fullLast, incFirst, incLast }) => {
   const { state } = session.monitor.cluster
   const { firstCommitted, epoch } = state.osdmap
   const build = (first: number, last: number, encoding: MapEncoding): MOSDMap => {
@@ -187,7 +186,7 @@ const handleGetOSDMap = onMessage(monGetOSDMap, (session, { fullFirst, fullLast,
     const incremental = createOsdMapIncremental({ fsid: state.fsid, epoch, fullmap })
     incrementalMaps.set(epoch, encode(osdMapIncrementalCodec, incremental, session.features))
   }
-  session.send(osdMap, { ...reply, incrementalMaps, maps: build(fullFirst, fullLast, 'full').maps })
+  session.send(MOSDMap, { ...reply, incrementalMaps, maps: build(fullFirst, fullLast, 'full').maps })
 })
 
 const read = commandsOf('osd', 'r')
@@ -231,6 +230,6 @@ export const osdService: Service = {
       setMinCompatClient
     )
   ],
-  messages: [handleGetOSDMap],
-  subscriptions: [{ names: ['osdmap'], topic: 'osdmap', service: 'osd', check: checkOSDMap }]
+  messages: [handleGetOsdMap],
+  subscriptions: [{ names: ['osdmap'], topic: 'osdmap', service: 'osd', check: checkOsdMap }]
 }

@@ -1,17 +1,17 @@
 import { Errno, Writer } from '@cephwire/codec'
-import { formatPgPool, osdMapToJson, PoolFlag } from '@cephwire/maps'
-import { poolOp, PoolOpCode, poolOpReply } from '@cephwire/messages'
+import { osdMapToJson, PoolFlag } from '@cephwire/maps'
+import { formatPgPool } from '@cephwire/maps/internal'
+import { MPoolOp, MPoolOpReply, PoolOpCode } from '@cephwire/messages'
 import { CommandFlag, commandsOf } from '../../command/command-table.js'
 import { CommandError, fail } from '../../errors.js'
 import { asJson, jsonLine } from '../../format.js'
 import { PACIFIC } from '../../state/initial-maps.js'
 import { checkPgNum, checkSize, defaultMinSize, getVariable, setVariable, variableChoices } from './pool-variables.js'
 import { onMessage } from '../service.js'
-import type { MPoolOp } from '@cephwire/messages'
 import type { PgPool } from '@cephwire/maps'
 import type { CommandContext, CommandHandler, CommandResult } from '../../command/command-table.js'
 import type { JsonValue } from '../../format.js'
-import type { OSDMapChanges, OSDMapState } from '../../state/osdmap-state.js'
+import type { OsdMapChanges, OsdMapState } from '../../state/osdmap-state.js'
 import type { Pool } from '../../state/pool.js'
 import type { Service } from '../service.js'
 import type { ClusterState } from '../../state/cluster-state.js'
@@ -188,7 +188,7 @@ function changeSnaps(
   }
 }
 
-function performPoolOp(osdmap: OSDMapState, request: PoolOpRequest, now: PgPool['createTime']): PoolOpResult {
+function performPoolOp(osdmap: OsdMapState, request: PoolOpRequest, now: PgPool['createTime']): PoolOpResult {
   const { op, pool: id, name } = request
   if (op === PoolOpCode.Create) {
     if (name === '') return { replyCode: -Errno.EINVAL }
@@ -205,7 +205,7 @@ function performPoolOp(osdmap: OSDMapState, request: PoolOpRequest, now: PgPool[
   const result = changeSnaps(pool, request, now)
   if ('replyCode' in result) return result
   const { changed, removed, created } = result
-  const changes: OSDMapChanges = {
+  const changes: OsdMapChanges = {
     newPools: new Map([[key, { ...pool, ...changed, snapEpoch: osdmap.epoch + 1 }]]),
     ...(removed === undefined ? {} : { newRemovedSnaps: new Map([[key, [{ start: removed, length: 1n }]]]) })
   }
@@ -242,14 +242,14 @@ const mayWrite = (caps: string, pool: string): boolean =>
   })
 
 /** Handles MPoolOp, like `OSDMonitor::prepare_pool_op()`. */
-const handlePoolOp = onMessage(poolOp, (session, request, message) => {
+const handlePoolOp = onMessage(MPoolOp, (session, request, message) => {
   const { osdmap, fsid, time } = session.monitor.cluster.state
   const pool = osdmap.map.poolNames.get(BigInt(request.pool)) ?? ''
   const osdCaps = session.monitor.cluster.state.auth.get(session.entity)?.caps.get('osd') ?? ''
   const isAllowed = session.isCapable('osd', 'w') || (unmanaged.has(request.op) && mayWrite(osdCaps, pool))
   const result =
     isAllowed && request.fsid === fsid ? performPoolOp(osdmap, request, time.now()) : { replyCode: -Errno.EPERM }
-  session.reply(message, poolOpReply, { version: BigInt(osdmap.epoch), fsid, epoch: osdmap.epoch, ...result })
+  session.reply(message, MPoolOpReply, { version: BigInt(osdmap.epoch), fsid, epoch: osdmap.epoch, ...result })
 })
 
 const int = (name: string): string => `name=${name},type=CephInt,range=0,req=false`

@@ -5,14 +5,14 @@
     →  MAuth protocol 2: the proof                                            cephx only
     ←  MAuthReply: tickets                                                    cephx only
 */
-import { AuthError, AuthMethod } from '@cephwire/auth'
 import { CodecError } from '@cephwire/codec'
 import { checkOptions } from '@cephwire/internal'
-import { auth, authReply, decodeFront, encodeMessage } from '@cephwire/messages'
+import { decodeFront, encodeMessage, MAuth, MAuthReply } from '@cephwire/messages'
 import { ConMode, defaultMessengerLimits } from '@cephwire/messenger'
-import type { MonAuthenticator } from '@cephwire/auth'
-import type { MAuthReply } from '@cephwire/messages'
+import { AuthMethod } from './constants.js'
+import { AuthError } from './errors.js'
 import type { Connection, Message } from '@cephwire/messenger'
+import type { MonAuthenticator } from './auth-request.js'
 
 /** Result of authentication on msgr1. */
 export interface LegacyAuthenticated {
@@ -21,35 +21,37 @@ export interface LegacyAuthenticated {
   readonly early: readonly Message[]
 }
 
+/** Options of `authenticateLegacy()`. */
 export interface LegacyAuthOptions {
-  /** Maximum number of messages other than MAuthReply that are accepted during authentication. */
-  readonly maxEarly: number
-  /** Epoch of the client's monmap, or 0 if it has no monmap. The monitor sends a newer monmap unsolicited. */
-  readonly monmapEpoch: number
+  /** Maximum number of messages other than MAuthReply that are accepted during authentication. Default: 16. */
+  readonly maxEarly?: number | undefined
+  /** Epoch of the client's monmap. The monitor sends a newer monmap unsolicited. Default: 0, no monmap. */
+  readonly monmapEpoch?: number | undefined
   /** Progress callback. Called with MAUTH, then with MAUTH_MORE once the proof of the key has been sent. */
   readonly onPhase?: ((phase: string) => void) | undefined
 }
 
 /**
- * Authenticates to a monitor on a msgr1 connection by exchanging MAuth and MAuthReply messages.
+ * Authenticates to a monitor on a msgr1 connection by exchanging MAuth and MAuthReply messages. Call it after
+ * `connect()`, before anything else reads from the connection. On msgr2, `connect()` has authenticated already.
  *
  * @throws AuthError if the monitor rejects the client or its reply is invalid
  * @throws the connection's error if it fails
  */
 export async function authenticateLegacy(
-  connection: Connection,
-  messages: AsyncIterator<Message>,
+  connection: Pick<Connection, 'send' | typeof Symbol.asyncIterator>,
   authenticator: MonAuthenticator,
-  options: LegacyAuthOptions
+  options: LegacyAuthOptions = {}
 ): Promise<LegacyAuthenticated> {
   checkOptions(options, { maxEarly: 'size', monmapEpoch: 'size', onPhase: 'function' }, 'authenticateLegacy')
-  const { maxEarly, monmapEpoch, onPhase } = options
+  const { maxEarly = 16, monmapEpoch = 0, onPhase } = options
+  const messages = connection[Symbol.asyncIterator]()
   const early: Message[] = []
   // On msgr1 the messenger limits each message before authentication, but not their total size.
   const { maxPreAuthBytes } = defaultMessengerLimits
   let receivedBytes = 0
   const send = (protocol: number, authPayload: Uint8Array): void =>
-    connection.send(encodeMessage(auth, { version: 0n, protocol, authPayload, monmapEpoch }))
+    connection.send(encodeMessage(MAuth, { version: 0n, protocol, authPayload, monmapEpoch }))
   const reply = async (): Promise<MAuthReply> => {
     for (;;) {
       const next = await messages.next()
@@ -59,7 +61,7 @@ export async function authenticateLegacy(
       if (receivedBytes > maxPreAuthBytes) {
         throw new AuthError(`The monitor sent more than ${maxPreAuthBytes} bytes before authentication`)
       }
-      if (message.type === authReply.type) return checkReply(decodeReply(message), authenticator)
+      if (message.type === MAuthReply.type) return checkReply(decodeReply(message), authenticator)
       if (early.push(message) > maxEarly)
         throw new AuthError('The monitor sent too many messages without replying to MAuth')
     }
@@ -78,7 +80,7 @@ export async function authenticateLegacy(
 
 function decodeReply(message: Message): MAuthReply {
   try {
-    return decodeFront(authReply, message)
+    return decodeFront(MAuthReply, message)
   } catch (cause) {
     if (cause instanceof CodecError) throw new AuthError('Cannot decode the reply to MAuth', { cause })
     throw cause

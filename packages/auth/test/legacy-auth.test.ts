@@ -1,19 +1,37 @@
-import { AuthError, AuthMethod, AuthMethodRejectedError, authNone } from '@cephwire/auth'
-import { auth, authReply, decodeFront, encodeMessage } from '@cephwire/messages'
+import { AuthError, AuthMethod, AuthMethodRejectedError, authenticateLegacy, authNone } from '@cephwire/auth'
+import { Queue } from '@cephwire/internal'
+import { decodeFront, encodeMessage, MAuth, MAuthReply } from '@cephwire/messages'
 import { expect } from 'chai'
-import { authenticateLegacy } from '../../src/session/legacy-auth.js'
-import { rejection } from '../support/canary.js'
-import { FakeConnection } from '../support/fake-connection.js'
-import { received } from '../support/monmaps.js'
-import type { MonAuthenticator } from '@cephwire/auth'
-import type { MAuth, MAuthReply } from '@cephwire/messages'
-import type { Message } from '@cephwire/messenger'
-import type { LegacyAuthenticated } from '../../src/session/legacy-auth.js'
+import type { LegacyAuthenticated, MonAuthenticator } from '@cephwire/auth'
+import type { Message, OutgoingMessage } from '@cephwire/messenger'
+
+const EMPTY = new Uint8Array(0)
+const DEFAULTS = { seq: 0n, tid: 0n, priority: 0, version: 1, compatVersion: 1, middle: EMPTY, data: EMPTY }
+const received = (message: OutgoingMessage): Message => ({ ...DEFAULTS, ...message })
+const rejection = (call: Promise<unknown>): Promise<Error> =>
+  call.then(
+    () => expect.fail('Expected a rejection'),
+    (error: unknown) => error as Error
+  )
+
+/** A connection whose incoming messages a test provides. */
+class FakeConnection {
+  readonly sent: OutgoingMessage[] = []
+  readonly incoming = new Queue<Message>()
+
+  send(message: OutgoingMessage): void {
+    this.sent.push(message)
+  }
+
+  [Symbol.asyncIterator](): AsyncIterableIterator<Message> {
+    return this.incoming
+  }
+}
 
 const entity = { type: 8, id: 'admin' } as const
 const reply = (init: Partial<MAuthReply> = {}): Message =>
   received(
-    encodeMessage(authReply, {
+    encodeMessage(MAuthReply, {
       protocol: AuthMethod.Cephx,
       result: 0,
       globalId: 7n,
@@ -46,10 +64,10 @@ describe('authenticateLegacy()', () => {
   })
 
   const run = (authenticator: MonAuthenticator, ...script: Message[]): Promise<LegacyAuthenticated> => {
-    connection.receive(...script)
-    return authenticateLegacy(connection.asConnection, connection, authenticator, { maxEarly: 4, monmapEpoch: 7 })
+    for (const message of script) connection.incoming.push(message)
+    return authenticateLegacy(connection, authenticator, { maxEarly: 4, monmapEpoch: 7 })
   }
-  const sent = (): MAuth[] => connection.sent.map(message => decodeFront(auth, received(message)))
+  const sent = (): MAuth[] => connection.sent.map(message => decodeFront(MAuth, received(message)))
 
   it('authenticateLegacy() completes the two MAuth round trips of cephx and returns the global_id', async () => {
     const script = [reply({ resultBl: Uint8Array.of(8) }), reply({ resultBl: Uint8Array.of(9), globalId: 42n })]
@@ -120,7 +138,7 @@ describe('authenticateLegacy()', () => {
   }
 
   it('authenticateLegacy() rejects an MAuthReply truncated at any byte', async () => {
-    const { front, ...rest } = encodeMessage(authReply, {
+    const { front, ...rest } = encodeMessage(MAuthReply, {
       protocol: 2,
       result: 0,
       globalId: 1n,
@@ -134,15 +152,23 @@ describe('authenticateLegacy()', () => {
     }
   })
 
+  it('authenticateLegacy() rejects an unknown option with a TypeError', async () => {
+    const options = { maxEarly: 1, onphase: () => undefined }
+    const error = await rejection(authenticateLegacy(connection, scripted(calls), options))
+    expect(error)
+      .to.be.instanceOf(TypeError)
+      .and.to.match(/did you mean onPhase\?/)
+  })
+
   it('authenticateLegacy() rejects when the connection closes during authentication', async () => {
     const closed = rejection(run(scripted(calls)))
-    connection.destroy()
+    connection.incoming.end()
     expect(await closed).to.be.instanceOf(AuthError)
     connection = new FakeConnection()
     const cause = new Error('reset')
     const reset = rejection(run(scripted(calls), reply()))
     await new Promise(resolve => setImmediate(resolve))
-    connection.destroy(cause)
+    connection.incoming.end(cause)
     expect(await reset).to.equal(cause)
   })
 })

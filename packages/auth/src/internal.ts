@@ -1,0 +1,34 @@
+/// <reference types="node" preserve="true" />
+// For the other packages of Cephwire. Not part of the public API.
+import type { Reclaim, Ticket, TicketStore } from './cephx/ticket.js'
+
+/** The members that the published type of TicketStore omits. Its source documents them. */
+export interface TicketStoreMutators {
+  add(tickets: Iterable<Ticket>): void
+  authenticated(globalId: bigint, tickets: Iterable<Ticket>): void
+  forgetServices(): void
+  refused(ticket: Ticket): void
+  reclaim(now: number): Reclaim | undefined
+}
+
+export const mutable = (tickets: TicketStore): TicketStore & TicketStoreMutators => tickets
+
+export { cryptoKeyCodec } from './crypto-key.js'
+export {
+  authCapsInfoCodec,
+  authTicketCodec,
+  cephxAuthenticateCodec,
+  cephxAuthorizeChallengeCodec,
+  cephxAuthorizeCodec,
+  cephxAuthorizeReplyCodec,
+  cephxChallengeBlobCodec,
+  cephxRequestHeaderCodec,
+  cephxResponseHeaderCodec,
+  cephxServerChallengeCodec,
+  cephxServiceTicketCodec,
+  cephxServiceTicketInfoCodec,
+  cephxServiceTicketRequestCodec,
+  cephxTicketBlobCodec,
+  entityAuthCodec
+} from './cephx/structs.js'
+export type { CephxAuthorize } from './cephx/structs.js'

@@ -1,0 +1,35 @@
+/** Wire tables, which declare a struct once for its encoder, decoder, JSON form and type. */
+export { struct, versioned } from './struct.js'
+export type { StructEncoding, StructHead, StructType, VersionFor } from './struct.js'
+export * from './table.js'
+export * from './union.js'
+export {
+  blob,
+  bool,
+  byteString,
+  convert,
+  f32,
+  f64,
+  hashMap,
+  hashSet,
+  like,
+  list,
+  map,
+  nested,
+  optional,
+  padded,
+  rest,
+  s16,
+  s32,
+  s64,
+  s8,
+  set,
+  string,
+  text,
+  trailing,
+  u16,
+  u32,
+  u64,
+  u8
+} from './wire-types.js'
+export type { Bytes, CountLimit, Defined, Json, SomeWireType, TypeOverrides, Value, WireType } from './wire-types.js'

@@ -1,0 +1,10 @@
+// For the other packages of Cephwire. Not part of the public API.
+export { ArgumentError, commandToJson } from './arg-type.js'
+export type { CommandObject } from './arg-type.js'
+export { withNames } from './complete.js'
+export { UNLISTED_FLAGS } from './descriptions.js'
+export { findCommand, validateCommand } from './find-command.js'
+export type { FoundCommand } from './find-command.js'
+export { cephName } from './names.js'
+export { shellWords } from './shell-words.js'
+export { commandList } from './usage.js'

@@ -1,0 +1,29 @@
+/// <reference types="node" preserve="true" />
+// For the other packages of Cephwire. Not part of the public API.
+import type { LosslessSession } from '@cephwire/messenger'
+import type { MonClient } from './client.js'
+import type { CephOptions } from './config/ceph-options.js'
+import type { ConnectToMdsOptions, MdsTarget } from './daemons/mds.js'
+
+// The published types of MonClient and CephOptions omit the following members, and their sources document them.
+
+export const connectToMds = (mon: MonClient, mds: MdsTarget, options?: ConnectToMdsOptions): Promise<LosslessSession> =>
+  mon.connectToMds(mds, options)
+
+export const unsupportedOptionError = (options: CephOptions, name: string, advice: string): Error =>
+  options.refusal(name, advice)
+
+export { inheritOptions } from './connect.js'
+export type { ConnectToMdsOptions, MdsTarget } from './daemons/mds.js'
+export { monClientOptionKinds } from './options.js'
+export type { AuthMethodName } from './config/resolve-config.js'
+export { loadOptionTable } from './config/option-names.js'
+export type { OptionRow, OptionTable } from './config/option-table.js'
+export { CephConf, parseCephConf } from './config/ceph-conf.js'
+export { parseCephArgs, splitCephArgs } from './config/ceph-args.js'
+export type { CephArgsOptions, ConfigOverride, ParsedCephArgs } from './config/ceph-args.js'
+export { resolveMonitors } from './config/resolve-monitors.js'
+export type { ResolvedMonitors } from './config/mon-host.js'
+export type { DnsSrvOptions } from './config/resolve-monitors.js'
+export { loadCredentials } from './config/credentials.js'
+export type { Credentials } from './config/credentials.js'

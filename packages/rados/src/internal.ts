@@ -1,0 +1,44 @@
+/// <reference types="node" preserve="true" />
+// For the other packages of Cephwire. Not part of the public API.
+import type { ObjectRef, TimeoutCause } from './errors.js'
+import type { Truncation } from './layout.js'
+import type { Pool } from './pool.js'
+import type { OpOptions, PoolView } from './pool-options.js'
+import type { Rados } from './rados.js'
+
+// The published types of Rados and PoolView omit the following members, and their sources document them.
+
+export const bindPool = (rados: Rados, pool: Pool): Pool => rados.bind(pool)
+
+export const diagnoseOps = (rados: Rados, filter?: (object: ObjectRef) => boolean): TimeoutCause | undefined =>
+  rados.diagnose(filter)
+
+export const iterateAsCall = <T>(
+  rados: Rados,
+  items: (rados: Rados) => AsyncIterable<T>,
+  options?: Pick<OpOptions, 'signal'>
+): AsyncGenerator<T, void, undefined> => rados.iterate(items, options)
+
+export const preconnect = (rados: Rados): void => rados.preconnect()
+
+export const sinceStall = (rados: Rados): number => rados.sinceStall
+
+export interface InternalPoolView extends PoolView {
+  readonly truncation?: Truncation | undefined
+  readonly cancelIfFull?: AbortSignal | undefined
+}
+
+export const withView = (pool: Pool, view: InternalPoolView): Pool => pool.with(view)
+
+export {
+  countObjects,
+  NEVER_TRUNCATED,
+  objectSizeAt,
+  objectTruncation,
+  periodOf,
+  toImage,
+  toObjects
+} from './layout.js'
+export type { ObjectExtent } from './layout.js'
+export type { Truncation } from './layout.js'
+export { ignoreErrno } from './errors.js'
