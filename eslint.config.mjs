@@ -145,6 +145,19 @@ const noCodeFromDisk = {
   message: 'A library loads all its code when it is imported: use a static import'
 }
 
+/** Code that hides a step. A callback that only assigns, and a lazy `return (x ??= y)`, hide nothing. */
+const noHiddenSteps = [
+  {
+    selector:
+      ":not(ExpressionStatement, ArrowFunctionExpression, ArrowFunctionExpression > UnaryExpression, ForStatement, SequenceExpression, ReturnStatement) > AssignmentExpression, ReturnStatement > AssignmentExpression[operator!='??=']",
+    message: 'Give the assignment a statement of its own'
+  },
+  {
+    selector: "VariableDeclarator[id.type='ArrayPattern'] > ArrayExpression.init:not(:has(> SpreadElement))",
+    message: 'Declare each value by itself'
+  }
+]
+
 export default defineConfig(
   globalIgnores([
     '**/dist',
@@ -233,13 +246,15 @@ export default defineConfig(
     plugins: { '@nx': nx },
     rules: {
       '@nx/enforce-module-boundaries': boundaries([]),
-      'no-restricted-syntax': [...noRandom, noForeignInstance]
+      'no-restricted-syntax': [...noRandom, ...noHiddenSteps, noForeignInstance],
+      'no-cond-assign': ['error', 'always'],
+      'no-multi-assign': 'error'
     }
   },
   {
     files: ['packages/*/src/**/*.ts'],
     ignores: ['packages/cli/**'],
-    rules: { 'no-restricted-syntax': [...noRandom, noForeignInstance, noCodeFromDisk] }
+    rules: { 'no-restricted-syntax': [...noRandom, ...noHiddenSteps, noForeignInstance, noCodeFromDisk] }
   },
   {
     files: ['packages/*/test/**/*.ts', 'tools/**/*.{ts,mts}'],

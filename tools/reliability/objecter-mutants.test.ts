@@ -17,8 +17,8 @@ const mutants: readonly Mutant[] = [
   {
     what: 'the interval between dials grows without limit',
     file: SESSION,
-    code: 'const MAX_DIAL_INTERVAL_MS = 2500',
-    instead: 'const MAX_DIAL_INTERVAL_MS = Infinity',
+    code: '2 ** (dials - 1), MAX_DIAL_INTERVAL_MS',
+    instead: '4 ** (dials - 1)',
     tests: [FAULT_COST, 'ops on OSDs that refuse', 'fs']
   },
   {

@@ -28,7 +28,8 @@ export const systemRandom: RandomBytes = length => {
     pool.used = 0
   }
   const taken = pool.bytes.slice(pool.used, pool.used + length)
-  pool.bytes.fill(0, pool.used, (pool.used += length))
+  pool.bytes.fill(0, pool.used, pool.used + length)
+  pool.used += length
   return taken
 }
 

@@ -54,7 +54,8 @@ function reasonOf(bytes: Uint8Array, error: CodecError): string {
   if (isKey(bytes)) return 'The key is encoded in base64 twice: decode it once'
   if (bytes.length < HEADER_BYTES) return `The key is truncated: ${bytes.length} bytes`
   const header = new DataView(bytes.buffer)
-  const [type, length] = [header.getUint16(0, true), header.getUint16(HEADER_BYTES - 2, true)]
+  const type = header.getUint16(0, true)
+  const length = header.getUint16(HEADER_BYTES - 2, true)
   if (!Object.values<number>(CryptoKeyType).includes(type)) return `Unknown key type ${type}`
   return error.code === 'ERR_CEPH_CODEC_TRUNCATED'
     ? `The key is truncated: expected ${length} secret bytes, found ${bytes.length - HEADER_BYTES}`

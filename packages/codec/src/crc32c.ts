@@ -42,7 +42,8 @@ function buildTables(): Uint32Array {
 
 /** Computes {@link crc32c} in plain JavaScript (slicing-by-8), without WebAssembly. */
 export function crc32cPortable(seed: number, bytes: Uint8Array): number {
-  const t = (tables ??= buildTables())
+  tables ??= buildTables()
+  const t = tables
   const length = bytes.length
   let crc = seed | 0
   let i = 0

@@ -137,7 +137,8 @@ function integerValidator(kind: IntegerKind): (value: unknown) => void {
   const min = kind.startsWith('s') ? -(1n << BigInt(bits - 1)) : 0n
   const max = min + (1n << BigInt(bits)) - 1n
   if (bits === 64) return value => checkBig(kind, value, min, max)
-  const [minNumber, maxNumber] = [Number(min), Number(max)]
+  const minNumber = Number(min)
+  const maxNumber = Number(max)
   return value => checkInt(kind, value, minNumber, maxNumber)
 }
 

@@ -20,7 +20,8 @@ const isHighSurrogate = (unit: number): boolean => unit >= 0xd800 && unit < 0xdc
 export function compareUtf8(a: string, b: string): number {
   const length = Math.min(a.length, b.length)
   for (let i = 0; i < length; i++) {
-    const [x, y] = [a.charCodeAt(i), b.charCodeAt(i)]
+    const x = a.charCodeAt(i)
+    const y = b.charCodeAt(i)
     if (x === y) continue
     // An escaped byte (invalid UTF-8) can sort anywhere among the characters, so compare the encoded bytes.
     const isByte = (isEscape(x) || isEscape(y)) && !isHighSurrogate(a.charCodeAt(i - 1))

@@ -138,7 +138,10 @@ export function validateBuiltin(command: CommandFields): CommandFields | undefin
     const arg = known.args.get(name)
     if (arg === undefined || !accepts(arg, value)) return undefined
     if (arg.required) required++
-    if (arg.kind === 'f') (ready ??= { ...command })[name] = asFloat(value as number)
+    if (arg.kind === 'f') {
+      ready ??= { ...command }
+      ready[name] = asFloat(value as number)
+    }
   }
   if (required < known.required) return undefined
   return withFormat(ready ?? command)

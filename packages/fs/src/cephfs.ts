@@ -239,7 +239,8 @@ export class CephFs extends FsPromises implements AsyncDisposable {
    */
   async setXattr(path: PathLike, name: string, value: BytesLike, options?: Options.SetXattrOptions): Promise<void> {
     const checked = args.parseOptions(options, kinds.setXattrKinds, 'fs.setXattr')
-    const [key, bytes] = [args.parsePath(name, 'name'), copyBytes(args.parseData(value, 'utf8', 'value'))]
+    const key = args.parsePath(name, 'name')
+    const bytes = copyBytes(args.parseData(value, 'utf8', 'value'))
     return this.#run('setXattr', path, checked, 0, (call, target) =>
       attributes.changeXattr(this.#client, call, target, key, bytes, checked.flag)
     )
@@ -437,7 +438,8 @@ export class CephFs extends FsPromises implements AsyncDisposable {
           shared = state.source(operation, syscall, options)
           state.track(stream)
         }
-        return (fd = new FileHandle(client, io, path, { ignoresUnknownOptions: true, share }).fd)
+        fd = new FileHandle(client, io, path, { ignoresUnknownOptions: true, share }).fd
+        return fd
       },
       get cursor() {
         return shared?.cursor

@@ -45,7 +45,8 @@ class Walker {
 
   /** Returns the next buffered entry, or undefined if the walk is complete or needs `fetch()`. */
   next(): { readonly dirent: Dirent<string | Buffer>; readonly relativePath: string } | undefined {
-    for (let level; (level = this.#levels.at(-1)) !== undefined; this.#levels.pop()) {
+    for (; this.#levels.length > 0; this.#levels.pop()) {
+      const level = this.#levels.at(-1)!
       const entry = level.page.pop()
       if (entry === undefined && level.listing.isDone) continue
       if (entry === undefined) return undefined
@@ -118,9 +119,10 @@ export class Dir<Name extends string | Buffer = string> implements AsyncIterable
       const next = walker.next()
       if (next !== undefined) return next.dirent as Dirent<Name>
       if (walker.isDone) return null
-      await (this.#fetching ??= this.#client
+      this.#fetching ??= this.#client
         .run(init, this.#options, call => walker.fetch(call))
-        .finally(() => (this.#fetching = undefined)))
+        .finally(() => (this.#fetching = undefined))
+      await this.#fetching
     }
   }
 
@@ -139,7 +141,7 @@ export class Dir<Name extends string | Buffer = string> implements AsyncIterable
   /** Yields the remaining entries, and closes the directory when the loop ends. */
   async *[Symbol.asyncIterator](): AsyncGenerator<Dirent<Name>, void, undefined> {
     try {
-      for (let entry; (entry = await this.read()) !== null;) yield entry
+      for (let entry = await this.read(); entry !== null; entry = await this.read()) yield entry
     } finally {
       this.#walker = undefined
     }
@@ -177,7 +179,7 @@ export async function readdir(client: Client, call: Call, path: string, options:
   const found: (readonly [relativePath: string, result: unknown])[] = []
   while (!walker.isDone) {
     await walker.fetch(call)
-    for (let next; (next = walker.next()) !== undefined;) {
+    for (let next = walker.next(); next !== undefined; next = walker.next()) {
       const { dirent, relativePath } = next
       const result = options.withFileTypes === true ? dirent : encodeName(relativePath, options.encoding)
       found.push([relativePath, result])

@@ -127,7 +127,10 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
     const all = Buffer.allocUnsafe(views.reduce((sum, { length }) => sum + length, 0))
     const bytesRead = await this.#read('readv', all, args.parsePosition(position), checked)
     let at = 0
-    for (const view of views) view.set(all.subarray(Math.min(at, bytesRead), Math.min((at += view.length), bytesRead)))
+    for (const view of views) {
+      view.set(all.subarray(Math.min(at, bytesRead), Math.min(at + view.length, bytesRead)))
+      at += view.length
+    }
     return { bytesRead, buffers }
   }
 
@@ -312,7 +315,8 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
   /** Sets an xattr, as `CephFs#setXattr()` does. Implements `ceph_fsetxattr()`. */
   async setXattr(name: string, value: BytesLike, options?: HandleSetXattrOptions): Promise<void> {
     const checked = this.#parse(options, kinds.handleSetXattrKinds, 'handle.setXattr')
-    const [key, bytes] = [args.parsePath(name, 'name'), copyBytes(args.parseData(value, 'utf8', 'value'))]
+    const key = args.parsePath(name, 'name')
+    const bytes = copyBytes(args.parseData(value, 'utf8', 'value'))
     return this.#state.run('setXattr', 'setXattr', checked, async call => {
       // An ACL changes the mode, after which an MDS may refuse the flush of earlier writes.
       if (isAclName(key)) await this.#state.flushWriters(call).then(() => this.#io.sync(call))

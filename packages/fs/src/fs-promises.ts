@@ -136,7 +136,8 @@ export class FsPromises {
     options: Options.WriteFileOptions | string | null | undefined
   ): Promise<void> {
     const checked = this.#parse<Options.WriteFileOptions>(operation, options, kinds.writeFileKinds)
-    const [flags, mode] = [args.parseFlags(checked.flag, defaultFlags), args.parseMode(checked.mode, 0o666)]
+    const flags = args.parseFlags(checked.flag, defaultFlags)
+    const mode = args.parseMode(checked.mode, 0o666)
     if (path instanceof FileHandle) return path.writeFile(data, { ...forHandle(checked), flush: checked.flush })
     const source = args.parseFileData(data, checked.encoding)
     return this.#run(operation, 'open', path, checked, async (call, path) => {
@@ -151,7 +152,8 @@ export class FsPromises {
    * @throws CephFsError with ENOTSUP for an encrypted file, a file with inline data, a FIFO, a socket or a device
    */
   async open(path: PathLike, flags?: OpenFlags, mode?: Mode, options?: CallOptions): Promise<FileHandle> {
-    const [bits, permissions] = [args.parseFlags(flags, 'r'), args.parseMode(mode, 0o666)]
+    const bits = args.parseFlags(flags, 'r')
+    const permissions = args.parseMode(mode, 0o666)
     return this.#run('open', 'open', path, this.#parse('open', options), async (call, path) => {
       const io = await openFile(this.#client, call, path, bits, permissions)
       return new FileHandle(this.#client, io, path, { ignoresUnknownOptions: this.#ignoresUnknownOptions })
@@ -453,7 +455,8 @@ export class FsPromises {
     options: CallOptions,
     work: (client: Client, call: Call, path: string, dest: string) => Promise<void>
   ): Promise<void> {
-    const [path, dest] = [args.parsePath(first), args.parsePath(second, 'dest')]
+    const path = args.parsePath(first)
+    const dest = args.parsePath(second, 'dest')
     return this.#client.run({ operation, syscall, path, dest }, options, call => work(this.#client, call, path, dest))
   }
 }

@@ -269,7 +269,8 @@ export class Copy {
     const mode = (await client.resolver.refresh(call, source, Cap.AuthShared)).mode & PERMISSION_BITS
     if (existing === undefined) await mkdir(client, call, to, mode | constants.S_IRWXU)
     await this.#walk.forEach(new Listing(client.mds, source).entries(call), async ({ name, inode }) => {
-      const [childFrom, childTo] = [joinPath(from, name), joinPath(to, name)]
+      const childFrom = joinPath(from, name)
+      const childTo = joinPath(to, name)
       if (filter !== undefined && !(await filter(childFrom, childTo))) return
       const child =
         dereference === true && isSymlink(inode) ? await this.#stat(childFrom) : childOf(source, name, inode)
@@ -304,7 +305,8 @@ export class Copy {
     if (existing !== undefined && isSymlink(existing)) {
       const resolve = (path: string, target: string): string =>
         joinPath(posix.resolve('/', posix.dirname(path), target), '')
-      const [next, old] = [resolve(from, verbatim), resolve(to, targetOf(call, existing))]
+      const next = resolve(from, verbatim)
+      const old = resolve(to, targetOf(call, existing))
       // The target with a slash at its end resolves only to a directory.
       const isNested = next !== old && (old.startsWith(next) || next.startsWith(old))
       if (

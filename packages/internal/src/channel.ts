@@ -67,7 +67,10 @@ export class Channel {
     for (;;) {
       if (this.#socket.destroyed || this.#socket.readableEnded) throw new EndOfStream()
       const chunk = this.#socket.read() as Buffer | null
-      if (chunk !== null) return void (this.#buffered = chunk)
+      if (chunk !== null) {
+        this.#buffered = chunk
+        return
+      }
       await new Promise<void>(resolve => (this.#wake = resolve))
     }
   }

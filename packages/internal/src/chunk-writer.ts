@@ -108,7 +108,8 @@ export class ChunkWriter {
       this.#free.pop() ??
       Buffer.allocUnsafe(Math.min(chunkBytes, needed <= FIRST_BUFFER_BYTES ? FIRST_BUFFER_BYTES : Infinity))
     this.#buffer?.copy(buffer, 0, 0, this.#filled)
-    return (this.#buffer = buffer)
+    this.#buffer = buffer
+    return buffer
   }
 
   #send(): void {

@@ -112,7 +112,8 @@ interface TrackedSignal extends AbortSignal {
  */
 export function onAbort(signal: TrackedSignal | undefined, callback: () => void): () => void {
   if (signal === undefined) return () => undefined
-  const { callbacks, listener } = (signal[abortCallbacks] ??= listen(signal))
+  signal[abortCallbacks] ??= listen(signal)
+  const { callbacks, listener } = signal[abortCallbacks]
   // The wrapper allows the same callback to be registered several times.
   const entry = (): void => callback()
   callbacks.add(entry)

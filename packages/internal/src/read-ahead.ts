@@ -69,7 +69,8 @@ export class ReadAhead implements AsyncIterable<Buffer> {
   constructor(init: ReadAheadInit) {
     this.#init = init
     this.#clock = init.clock ?? createSystemClock({ ref: false })
-    this.#position = this.#resumedAt = init.start
+    this.#resumedAt = init.start
+    this.#position = this.#resumedAt
     this.#end = init.end
   }
 
@@ -84,7 +85,8 @@ export class ReadAhead implements AsyncIterable<Buffer> {
       while (!this.isDone) {
         const chunk = await this.#nextChunk()
         if (chunk.length === 0) return
-        const yieldedAt = (this.#yieldedAt = this.#clock.now())
+        this.#yieldedAt = this.#clock.now()
+        const yieldedAt = this.#yieldedAt
         this.#watchForPause()
         yield chunk
         this.#yieldedAt = undefined
@@ -125,7 +127,8 @@ export class ReadAhead implements AsyncIterable<Buffer> {
     // Aligned powers of two do not cross the boundary of an object.
     const size = 2 ** Math.floor(Math.log2(Math.min(MAX_READ_BYTES, wanted)))
     for (;;) {
-      const [first, last] = [this.#reads[0], this.#reads.at(-1)]
+      const first = this.#reads[0]
+      const last = this.#reads.at(-1)
       const offset = last === undefined ? this.#position : last.offset + last.length
       const length = Math.min(readBytes ?? size - (offset % size), this.#end - offset)
       if (length <= 0 || (first !== undefined && offset + length - first.offset > window)) return

@@ -53,7 +53,8 @@ export function compareHObjects(a: HObject, b: HObject): number {
   if (a.pool !== b.pool) return a.pool < b.pool ? -1 : 1
   if (a.hash !== b.hash) return reverseBits(a.hash) < reverseBits(b.hash) ? -1 : 1
   const names = ({ nspace, key, oid }: HObject): readonly string[] => [nspace, key === '' ? oid : key, oid]
-  const [left, right] = [names(a), names(b)]
+  const left = names(a)
+  const right = names(b)
   for (const [i, text] of left.entries()) {
     const order = compareUtf8(text, right[i]!)
     if (order !== 0) return order

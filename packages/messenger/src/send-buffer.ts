@@ -54,7 +54,8 @@ export class SendBuffer {
   readonly #write = async (): Promise<void> => {
     this.#isWriting = true
     while (this.#pieces.length > 0) {
-      const [pieces, waiting] = [this.#pieces, this.#pending.length]
+      const pieces = this.#pieces
+      const waiting = this.#pending.length
       this.#pieces = []
       try {
         for (const piece of coalesce(pieces)) {

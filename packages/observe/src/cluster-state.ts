@@ -65,7 +65,8 @@ export class ClusterState {
   }
 
   status(status: MonClientStatus): void {
-    const [since, before] = [this.#now(), this.#session]
+    const since = this.#now()
+    const before = this.#session
     if (status.state === 'have_session') {
       const { monitor, addr } = status
       const last = before.state === 'have_session' ? before.monitor : before.previousMonitor

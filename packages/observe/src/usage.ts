@@ -159,7 +159,8 @@ function statesOf(value: unknown): [state: string, count: number][] {
 
 function poolOf(value: unknown, at: number, pgsOf: UsageInit['pgsOf'], ioOf: UsageInit['ioOf']): PoolView {
   const { name, id: idField, stats: statsField } = fields(value)
-  const [id, stats] = [number(idField), fields(statsField)]
+  const id = number(idField)
+  const stats = fields(statsField)
   const n = (field: string): number => number(stats[field])
   const ioTotals = { readBytes: n('rd_bytes'), writeBytes: n('wr_bytes'), reads: n('rd'), writes: n('wr') }
   return {

@@ -90,7 +90,8 @@ export class Lifecycle implements OpOwner {
   async close(options: CloseOptions): Promise<void> {
     const isFirst = this.#closed === undefined
     const close = async (): Promise<void> => {
-      await (this.#closed ??= this.processHold.during(() => this.#close())).catch((error: unknown) => {
+      this.#closed ??= this.processHold.during(() => this.#close())
+      await this.#closed.catch((error: unknown) => {
         if (isFirst) throw error
       })
       await this.#destroyed

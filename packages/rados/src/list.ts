@@ -94,7 +94,10 @@ async function* listObjects(
   const cursor = after === undefined ? cursorAt(from, pool) : cursorAfter(after, pool, hashOf(after))
   for await (let page of mapConcurrent(splitByPg({ cursor, end }, pool, pgPool.pgNum), readPage, READ_AHEAD_PGS)) {
     yield* page.objects
-    while (page.rest !== undefined) yield* (page = await readPage(page.rest)).objects
+    while (page.rest !== undefined) {
+      page = await readPage(page.rest)
+      yield* page.objects
+    }
   }
 }
 

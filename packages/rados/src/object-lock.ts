@@ -144,7 +144,8 @@ export class ObjectLock implements AsyncDisposable {
     const lock = new ObjectLock(host, { name, cookie, shared, tag, description, duration })
     if (options.cookie !== undefined)
       withGivenCookie.set(host.mon, (withGivenCookie.get(host.mon) ?? new Set<ObjectLock>()).add(lock))
-    await (lock.#taken = lock.#take(options))
+    lock.#taken = lock.#take(options)
+    await lock.#taken
     return lock
   }
 
@@ -254,7 +255,8 @@ export class ObjectLock implements AsyncDisposable {
    */
   release(options?: OpOptions): Promise<void> {
     return joinRequest('lock.release', options, timeout => {
-      const released = (this.#released ??= this.#unlock(timeout))
+      this.#released ??= this.#unlock(timeout)
+      const released = this.#released
       this.#end(new Error('The lock was released'))
       return released
     })

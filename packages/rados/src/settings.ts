@@ -38,7 +38,10 @@ const cache = new WeakMap<CephOptions, RadosSettings>()
 export function settingsOf({ config }: Pick<MonClient, 'config'>): RadosSettings {
   const { options } = config
   let settings = cache.get(options)
-  if (settings === undefined) cache.set(options, (settings = readSettings(config)))
+  if (settings === undefined) {
+    settings = readSettings(config)
+    cache.set(options, settings)
+  }
   return settings
 }
 

@@ -116,7 +116,8 @@ function consistentReader(
     const from = offset - start
     if (from >= atomicBytes) return first
     let data = first
-    if (version !== (knownVersion ??= version)) {
+    knownVersion ??= version
+    if (version !== knownVersion) {
       const [all, current] = await read(start, atomicBytes + length)
       if (earlier.some(({ from, to, crc }) => crc32c(0, all.subarray(from, to)) !== crc)) {
         throw new RadosError(

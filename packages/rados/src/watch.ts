@@ -187,7 +187,8 @@ export class Watch implements AsyncIterableIterator<WatchEvent>, AsyncDisposable
         await this.#send(isRegistered ? OsdWatchOp.Reconnect : OsdWatchOp.Watch, gen, limit, since)
         // Notifications sent during the interruption may have timed out.
         if (wasRegistered) this.#events.push({ kind: 'gap' })
-        isRegistered = wasRegistered = true
+        wasRegistered = true
+        isRegistered = true
         isInterrupted = false
         limit = UNLIMITED
         ready()

@@ -132,7 +132,8 @@ export class Config {
 
   #call<T>(operation: string, scope: ConfigScope, options: OpOptions, work: (level: Level) => Promise<T>): Promise<T> {
     const client = this.#rados
-    const [method, traced] = [`rbd.config.${operation}`, `config.${operation}`]
+    const method = `rbd.config.${operation}`
+    const traced = `config.${operation}`
     if (Object.keys(Object(scope) as object).length !== 1) {
       throw invalidValue(`${method}(): expected a scope as { entity }, { pool } or { image }`)
     }

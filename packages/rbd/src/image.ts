@@ -776,7 +776,8 @@ export class Image implements AsyncDisposable {
    *   that is disabled; with ENOTSUP for `journaling`
    */
   async enableFeatures(features: readonly Feature[], options: OpOptions = {}): Promise<void> {
-    checkFeatureNames((features = copyData(features)), 'image.enableFeatures')
+    features = copyData(features)
+    checkFeatureNames(features, 'image.enableFeatures')
     options = readOptions(options, opKinds, 'image.enableFeatures')
     await this.#modify('enableFeatures', options, image =>
       updateFeatures(image, features, { ...options, enable: true })
@@ -790,7 +791,8 @@ export class Image implements AsyncDisposable {
    * @throws RadosError with EINVAL if a feature is already disabled, is immutable, or is required by another feature
    */
   async disableFeatures(features: readonly Feature[], options: OpOptions = {}): Promise<void> {
-    checkFeatureNames((features = copyData(features)), 'image.disableFeatures')
+    features = copyData(features)
+    checkFeatureNames(features, 'image.disableFeatures')
     options = readOptions(options, opKinds, 'image.disableFeatures')
     await this.#modify('disableFeatures', options, image =>
       updateFeatures(image, features, { ...options, enable: false })

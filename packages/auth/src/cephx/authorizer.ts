@@ -82,7 +82,8 @@ export class Authorizer {
    */
   verifyReply(reply: Uint8Array): { readonly connectionSecret: Uint8Array | undefined } {
     const { sessionKey } = this.#ticket
-    const [usage, what] = [CephxKeyUsage.AuthorizeReply, 'Authorizer reply']
+    const usage = CephxKeyUsage.AuthorizeReply
+    const what = 'Authorizer reply'
     const value = decodeDecrypt(new Reader(reply), cephxAuthorizeReplyCodec, sessionKey, usage, what)
     if (value.noncePlusOne !== plusOne(this.#nonce)) throw new ServerProofError(`${what} failed verification`)
     return { connectionSecret: value.connectionSecret.length === 0 ? undefined : value.connectionSecret }

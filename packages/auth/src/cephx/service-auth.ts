@@ -113,7 +113,8 @@ export function createAuthorizerServer(init: AuthorizerServerInit): AuthorizerSe
       if (conMode === undefined || method !== AuthMethod.Cephx) return refuse(-Errno.EOPNOTSUPP)
       const verified = verify(payload)
       if (verified === undefined) return refuse(-Errno.EACCES)
-      const value = { serverChallenge: (challenge = randomU64(random)) }
+      challenge = randomU64(random)
+      const value = { serverChallenge: challenge }
       const { sessionKey } = verified.info
       const usage = CephxKeyUsage.AuthorizeChallenge
       return {

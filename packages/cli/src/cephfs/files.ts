@@ -44,7 +44,8 @@ export function makeDirectories(context: CephfsContext): Promise<void> {
 /** Runs `cephfs mv PATH... DEST`. */
 export async function move(context: CephfsContext): Promise<void> {
   const { fs, args, op } = context
-  const [sources, destination] = [args.slice(0, -1), args.at(-1)!]
+  const sources = args.slice(0, -1)
+  const destination = args.at(-1)!
   const isDirectory = (await ifExists(fs.stat(destination, op)))?.isDirectory() === true
   if (!isDirectory && sources.length > 1) throw notDirectoryError(destination)
   const moved = new Set<string>()

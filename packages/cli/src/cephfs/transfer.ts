@@ -75,7 +75,8 @@ export async function syncPut(context: CephfsContext): Promise<void> {
 /** Copies the sources to the last argument, or into it if that is a directory, like cp(1). */
 export async function copy(context: CopyContext, verb: string, from: Side, to: Side): Promise<void> {
   const { args, flags } = context
-  const [paths, destination] = [args.slice(0, -1), args.at(-1)!]
+  const paths = args.slice(0, -1)
+  const destination = args.at(-1)!
   const isIntoDirectory = await isDirectory(to, destination)
   if (!isIntoDirectory && paths.length > 1) throw notDirectoryError(destination)
   const walk = startWalk(context)

@@ -138,8 +138,11 @@ const widthOf = ({ nick }: Counter): number => Math.max(nick.length, 4)
 /** Returns as many perf counters from the start of the list as fit side by side within the terminal width. */
 export function countersThatFit(counters: readonly Counter[], columns: number): readonly Counter[] {
   let width = 0
-  const end = counters.findIndex(counter => (width += widthOf(counter) + 1) > columns)
-  return end < 0 ? counters : counters.slice(0, end)
+  for (const [i, counter] of counters.entries()) {
+    width += widthOf(counter) + 1
+    if (width > columns) return counters.slice(0, i)
+  }
+  return counters
 }
 
 /** Formats the two heading lines of `cephwire daemonperf`: section names, then counter nicknames. */

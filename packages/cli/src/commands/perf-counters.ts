@@ -66,9 +66,11 @@ export function valueOf({ section, name, isMonotonic, isAverage }: Counter, now:
 
 /** Returns whether a name matches a glob pattern with `*`, `?`, `[a-z]` and `[!a]`. */
 export function globMatches(name: string, pattern: string): boolean {
-  let [n, p] = [0, 0]
+  let n = 0
+  let p = 0
   // Backtracking point: only the last `*` is retried, so the time is bounded by the product of the lengths.
-  let [starName, starPattern] = [-1, -1]
+  let starName = -1
+  let starPattern = -1
   while (n < name.length) {
     const next = p < pattern.length ? matchOne(name[n]!, pattern, p) : undefined
     if (pattern[p] === '*') {

@@ -79,7 +79,8 @@ function wrap(text: string, width: number): readonly string[] {
  */
 export function verdict(checks: readonly Check[]): string {
   const of = (wanted: CheckResult): readonly Check[] => checks.filter(({ result }) => result === wanted)
-  const [failures, warnings] = [of('failed'), of('warning')]
+  const failures = of('failed')
+  const warnings = of('warning')
   const works = checks.some(({ check, result }) => check === 'caps' && result !== 'failed' && result !== 'skipped')
   // A lost quorum is more informative than the individual monitors that are down.
   const first = failures.find(({ check }) => check !== 'monitor') ?? failures[0] ?? warnings[0]

@@ -141,7 +141,8 @@ export class BenchReport {
     const { finished } = this
     const seconds = Math.max(this.#endedAt - this.#startedAt, 1) / 1000
     if (this.#perSecond.count === 0) this.#perSecond.add(finished)
-    const [iops, latency] = [this.#perSecond, this.#latency]
+    const iops = this.#perSecond
+    const latency = this.#latency
     const bandwidth = (count: number): number => (count * this.#opSize) / MB
     const ofWrites = (...totals: readonly Total[]): readonly Total[] => (mode === 'write' ? totals : [])
     return [

@@ -138,7 +138,8 @@ async function writeBench(run: Run): Promise<void> {
   const metadata = reusesObjects
     ? await requireMetadata(run, 'using reuse_bench for a write benchmark')
     : newMetadata(context)
-  const [objectSize, opSize] = [Number(metadata.objectSize), Number(metadata.opSize)]
+  const objectSize = Number(metadata.objectSize)
+  const opSize = Number(metadata.opSize)
   const objects = parseSize('max-objects', flags.maxObjects, 0)
   const what = `${concurrent} concurrent writes of ${opSize} bytes to objects of size ${objectSize}`
   await printTimedInfo(context, `Maintaining ${what} for up to ${seconds} seconds or ${objects} objects\n`)
@@ -303,7 +304,8 @@ export async function cleanUp(context: PoolContext): Promise<void> {
     const summary = 'error during cleanup: (22) Invalid argument'
     throw new ToolError(`Specified --prefix invalid, it must begin with "${PREFIX}"\n${summary}`)
   }
-  const [namespacesWithMetadata, namespacesWithData] = [new Set<string>(), new Set<string>()]
+  const namespacesWithMetadata = new Set<string>()
+  const namespacesWithData = new Set<string>()
   for await (const { oid, namespace } of pool.list({ allNamespaces: isAllNamespaces(flags), signal: io.signal })) {
     if (oid === runName) namespacesWithMetadata.add(namespace)
     if (oid.startsWith(prefix)) namespacesWithData.add(namespace)

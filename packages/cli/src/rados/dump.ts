@@ -85,7 +85,8 @@ export async function* sectionsOf(input: RecordReader): AsyncGenerator<Section, 
     throw new FileError(`unsupported format version ${version}; the latest supported version is ${VERSION}`)
   for (;;) {
     const header = decode(headerCodec, await readExactly(input, HEADER_BYTES))
-    const [type, size] = [header.type >>> 24, Number(header.size)]
+    const type = header.type >>> 24
+    const size = Number(header.size)
     if (header.type !== typeWithMagic(type) || size < 0) throw new FileError('invalid section header')
     const isRead = type !== SectionType.PgMetadata && type <= SectionType.PoolEnd
     if (isRead && size > MAX_SECTION_BYTES)

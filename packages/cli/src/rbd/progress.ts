@@ -31,7 +31,8 @@ export function progressOf({ flags, io }: Pick<RbdContext, 'flags' | 'io'>, labe
     io.stderr.write(`\r${label}: ${text.padEnd(shown.length)}${end}`, () => undefined)
   return {
     show(fraction) {
-      const [percent, at] = [Math.floor(fraction * 100), Date.now()]
+      const percent = Math.floor(fraction * 100)
+      const at = Date.now()
       if (percent <= shown.percent && at - shown.at < RATE_INTERVAL_MS) return
       const elapsedMs = at - startedAt
       const rate =

@@ -113,7 +113,8 @@ export function clip(text: string, columns: number): string {
   if (columns <= 0) return ''
   if (isPrintableAscii(text) && text.length <= columns) return text
   if (widthOf(text) <= columns) return text
-  let [cut, left] = ['', columns - 1]
+  let cut = ''
+  let left = columns - 1
   for (const { segment } of graphemes.segment(text)) {
     left -= widthOf(segment)
     if (left < 0) break

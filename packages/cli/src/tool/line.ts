@@ -84,7 +84,8 @@ export async function parseToolLine<ValueFlags extends Spellings, BooleanFlags e
   const given: Record<string, string | true> = {}
   const toolSpellings: Spellings = { ...valueFlags, ...booleanFlags }
   const set = (name: string, value: string | true): void => {
-    const [previous, flag] = [given[name], toolSpellings[name]?.at(-1)]
+    const previous = given[name]
+    const flag = toolSpellings[name]?.at(-1)
     const isRepeated = previous !== undefined && flag !== undefined && repeated !== undefined
     given[name] = isRepeated ? repeated(name, flag, String(previous), String(value)) : value
   }

@@ -31,7 +31,8 @@ export function monitorSection(
 function monitorSummary(monitors: readonly MonitorView[]): Line {
   const names = (inQuorum: boolean): string =>
     monitors.flatMap(mon => (mon.inQuorum === inQuorum ? [mon.name] : [])).join(',')
-  const [quorum, others] = [names(true), names(false)]
+  const quorum = names(true)
+  const others = names(false)
   const daemons = `${monitors.length} daemon${monitors.length === 1 ? '' : 's'}, `
   return [
     span(daemons),

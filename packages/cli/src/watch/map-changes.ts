@@ -42,13 +42,16 @@ function differences<K, V>(
  * @param ignored fields to skip, because they are reported separately or change in every map epoch
  */
 export function fieldChanges(before: object, after: object, ignored: readonly string[] = []): string[] {
-  const [old, now] = [fields(before), fields(after)]
+  const old = fields(before)
+  const now = fields(after)
   return Object.keys({ ...old, ...now }).flatMap(name => {
-    const [from, to] = [old[name], now[name]]
+    const from = old[name]
+    const to = now[name]
     if (ignored.includes(name) || from === to || jsonOf(from) === jsonOf(to)) return []
     const field = name.replace(/: $/, '')
     if (isObject(from) && isObject(to)) return fieldChanges(from, to).map(lines => `${field}.${lines}`)
-    const [was, is] = [formatValue(from), formatValue(to)]
+    const was = formatValue(from)
+    const is = formatValue(to)
     return [was === is || was.length + is.length > MAX_VALUES_LENGTH ? `${field} changed` : `${field} ${was} → ${is}`]
   })
 }
@@ -317,10 +320,12 @@ function daemonsOf(map: FsMap): ReadonlyMap<bigint, MdsDaemon> {
 }
 
 export function serviceMapChanges(before: ServiceMap | undefined, after: ServiceMap): string[] {
-  const [old, now] = [before?.services, after.services]
+  const old = before?.services
+  const now = after.services
   const none: ReadonlyMap<string, ServiceDaemon> = new Map()
   const lines = [...new Set([...(old?.keys() ?? []), ...now.keys()])].sort().flatMap(kind => {
-    const [was, is] = [old?.get(kind), now.get(kind)]
+    const was = old?.get(kind)
+    const is = now.get(kind)
     const { summary = '' } = is ?? {}
     return [
       ...differences(

@@ -123,7 +123,8 @@ class Versioned<F extends Fields> {
    */
   decoder<T>(finish: (value: FieldsValue<F>, structV: number, r: Reader) => T): Decode<T> {
     const { v, oldest = 1, oldestRelease } = this.#head
-    const [table, legacy] = [this.#table, this.#legacy]
+    const table = this.#table
+    const legacy = this.#legacy
     const decode = (r: Reader, structV: number): T => {
       if (structV < oldest) {
         const release = oldestRelease === undefined ? '' : ` (${oldestRelease})`

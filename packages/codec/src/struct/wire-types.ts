@@ -332,7 +332,8 @@ export function padded<T, J>(
   type: WireType<T, J>,
   back: readonly number[] = []
 ): WireType<T, J> {
-  const [head, tail] = [Uint8Array.from(front), Uint8Array.from(back)]
+  const head = Uint8Array.from(front)
+  const tail = Uint8Array.from(back)
   return {
     ...type,
     decode(r) {

@@ -57,12 +57,14 @@ export class DirtyState {
 
   /** Requests a flush of the completed writes. Returns a function that tells whether the MDS has acknowledged them. */
   requestFlush(): () => boolean {
-    const target = (this.#due = this.#completed)
+    this.#due = this.#completed
+    const target = this.#due
     return () => this.#acknowledged >= target
   }
 
   startFlush(tid: bigint): void {
-    this.#inFlight.set(tid, (this.#sent = this.#completed))
+    this.#sent = this.#completed
+    this.#inFlight.set(tid, this.#sent)
   }
 
   acknowledge(tid: bigint): void {

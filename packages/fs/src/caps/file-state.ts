@@ -41,7 +41,8 @@ export class FileState {
 
   constructor(inode: InodeStat) {
     this.ino = inode.ino
-    this.size = this.accountedSize = Number(inode.size)
+    this.accountedSize = Number(inode.size)
+    this.size = this.accountedSize
     this.mode = inode.mode
     this.uid = inode.uid
     this.data = inode

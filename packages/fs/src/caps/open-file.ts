@@ -297,7 +297,8 @@ export class OpenFile {
     this.state.awaitsSize = true
     this.#lostCap = undefined
     this.#mayBePurged = false
-    return (this.#cap = new HeldCap(session, capId, isAuth))
+    this.#cap = new HeldCap(session, capId, isAuth)
+    return this.#cap
   }
 
   #takeGrant(

@@ -142,7 +142,8 @@ export class Quotas {
   }
 
   async #fetch(call: Call, quota: RealmQuota): Promise<void> {
-    const [{ ino }, now] = [quota, this.#clock.now()]
+    const { ino } = quota
+    const now = this.#clock.now()
     const args = encode(getattrArgs, { mask: STAT_RSTAT })
     const spec = { op: MdsOp.Getattr, path: { ino, path: '' }, args, batchKey: `quota ${ino}` }
     // A key that is limited to a path cannot see the realms above that path.

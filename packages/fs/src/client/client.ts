@@ -339,7 +339,8 @@ export class Client {
   async close(options: CallOptions): Promise<void> {
     const isFirst = this.#closed === undefined
     const close = async (): Promise<void> => {
-      await (this.#closed ??= this.#close()).catch((error: unknown) => {
+      this.#closed ??= this.#close()
+      await this.#closed.catch((error: unknown) => {
         if (isFirst && this.#destroyed === undefined) throw error
       })
       await this.#destroyed

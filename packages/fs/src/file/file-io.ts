@@ -326,7 +326,8 @@ export class FileIo implements Target {
       return paid === undefined ? size : refusedSize
     }
     const checked = this.#quotaChecks === undefined ? check(Infinity) : call.waitFor(this.#quotaChecks).then(check)
-    const last = (this.#quotaChecks = checked.catch(() => Infinity))
+    this.#quotaChecks = checked.catch(() => Infinity)
+    const last = this.#quotaChecks
     try {
       if (size >= (await checked)) throw call.error('EDQUOT')
     } finally {

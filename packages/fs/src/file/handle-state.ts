@@ -80,7 +80,11 @@ export class HandleState {
 
   /** Returns the position after the earlier calls that use it, and advances it by `length`. */
   #takePosition(length: number): Promise<number> {
-    const taken = this.#lastSequential.then(() => (this.position += length) - length)
+    const taken = this.#lastSequential.then(() => {
+      const start = this.position
+      this.position += length
+      return start
+    })
     this.#lastSequential = taken
     return taken
   }
@@ -105,7 +109,10 @@ export class HandleState {
         take: length => this.#takePosition(length),
         set: position => (this.position = position)
       },
-      onWriter: created => this.#writers.add((writer = created)),
+      onWriter: created => {
+        writer = created
+        return this.#writers.add(created)
+      },
       flushOthers: (offset, length) => {
         const precedes = (other: ChunkWriter): boolean =>
           other !== writer && (this.#io.appends || other.overlaps(offset, length))
@@ -114,7 +121,8 @@ export class HandleState {
       release: (_io, hasEnded) => {
         if (writer !== undefined) this.#writers.delete(writer)
         if (options.autoClose === false || !this.isOpen) return undefined
-        const closed = (this.#autoClosed = this.#closeHandle()).catch(() => undefined)
+        this.#autoClosed = this.#closeHandle()
+        const closed = this.#autoClosed.catch(() => undefined)
         return hasEnded === true ? closed : undefined
       }
     }
@@ -136,7 +144,10 @@ export class HandleState {
   close(options: CallOptions): Promise<void> {
     const autoClosed = this.#autoClosed
     this.#autoClosed = undefined
-    return autoClosed ?? this.#closed?.catch(() => undefined) ?? (this.#closed = this.#close(options))
+    if (autoClosed !== undefined) return autoClosed
+    if (this.#closed !== undefined) return this.#closed.catch(() => undefined)
+    this.#closed = this.#close(options)
+    return this.#closed
   }
 
   async #close(options: CallOptions): Promise<void> {

@@ -89,7 +89,8 @@ export async function mapObjects(
     }
     const extents = (await client.request(call, options => ignoreErrno('ENOENT', map(options)))) ?? []
     return extents.flatMap(extent => {
-      const [start, end] = [Math.max(offset, extent.offset), Math.min(offset + length, extent.offset + extent.length)]
+      const start = Math.max(offset, extent.offset)
+      const end = Math.min(offset + length, extent.offset + extent.length)
       return start < end ? { offset: logicalOffset + start - offset, length: end - start } : []
     })
   })

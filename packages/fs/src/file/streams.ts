@@ -56,7 +56,10 @@ async function* chunksOf(
 ): AsyncGenerator<Buffer, void, undefined> {
   let position = start ?? (cursor === undefined ? 0 : await run(call => cursor.get(call)))
   for await (const chunk of io.buffers(run, position, start === undefined ? position + end : end, highWaterMark)) {
-    if (start === undefined) cursor?.set((position += chunk.length))
+    if (start === undefined && cursor !== undefined) {
+      position += chunk.length
+      cursor.set(position)
+    }
     yield chunk
   }
 }
@@ -116,7 +119,9 @@ export async function writeAll(
     })
   try {
     // A source that has stalled must not outlast the signal, the client or a failed write.
-    for (let next; (next = await call.waitFor(nextPiece())).done !== true;) {
+    for (;;) {
+      const next = await call.waitFor(nextPiece())
+      if (next.done === true) break
       const piece = parseData(next.value, encoding)
       await (io.appends ? writer.append(piece) : writer.add(piece))
     }

@@ -91,7 +91,8 @@ export class HeldCap {
   /** Gives up the write bits and the max size with the next update. */
   stopWriting(): void {
     this.issued &= ~WRITE_BITS
-    this.maxSize = this.#requestedMaxSize = 0
+    this.#requestedMaxSize = 0
+    this.maxSize = 0
   }
 
   /** Returns whether a demand needs a max size that has not been requested yet. */

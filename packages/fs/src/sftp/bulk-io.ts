@@ -198,7 +198,8 @@ export class BulkIo {
 
   /** Appends to the file. Once an append has failed, all later ones fail too, since they would take its place. */
   append(data: Buffer): Promise<void> {
-    return (this.#lastAppend = this.#lastAppend.then(() => this.#handle.writeFile(data)))
+    this.#lastAppend = this.#lastAppend.then(() => this.#handle.writeFile(data))
+    return this.#lastAppend
   }
 
   async #writeInBatch(data: Buffer, position: number): Promise<void> {

@@ -73,7 +73,9 @@ function checkWritable({ readOnly }: Context): void {
 // Files
 
 function open(packet: PacketReader, context: Context): Job {
-  const [path, given, { mode = 0o666 }] = [packet.path(), packet.u32(), packet.attrs()]
+  const path = packet.path()
+  const given = packet.u32()
+  const { mode = 0o666 } = packet.attrs()
   const bitIf = (flag: number, bit: number): number => ((given & flag) === 0 ? 0 : bit)
   const access = bitIf(OpenFlag.Write, bitIf(OpenFlag.Read, O_RDWR) || O_WRONLY)
   const changes = bitIf(OpenFlag.Creat, O_CREAT) | bitIf(OpenFlag.Trunc, O_TRUNC)
@@ -90,7 +92,9 @@ function close(packet: PacketReader, { handles }: Context): Job {
 }
 
 function read(packet: PacketReader, { handles }: Context): Job {
-  const [handle, offset, length] = [packet.bytes(), packet.u64(), Math.min(packet.u32(), MAX_DATA_BYTES)]
+  const handle = packet.bytes()
+  const offset = packet.u64()
+  const length = Math.min(packet.u32(), MAX_DATA_BYTES)
   const { io } = handles.file(handle)
   const run = async (): Promise<Reply> => {
     const data = Number.isSafeInteger(offset + length) ? await io.read(offset, length) : []
@@ -100,7 +104,9 @@ function read(packet: PacketReader, { handles }: Context): Job {
 }
 
 function write(packet: PacketReader, { handles }: Context): Job {
-  const [given, start, data] = [packet.bytes(), packet.u64(), packet.bytes()]
+  const given = packet.bytes()
+  const start = packet.u64()
+  const data = packet.bytes()
   const { io, flags } = handles.file(given)
   if ((flags & O_APPEND) !== 0) return { claims: [writing(io.ino)], run: () => io.append(data) }
   const end = start + data.length
@@ -131,24 +137,28 @@ function fstat(packet: PacketReader, { handles }: Context): Job {
 }
 
 function setstat(packet: PacketReader, context: Context): Job {
-  const [path, attrs] = [packet.path(), packet.attrs()]
+  const path = packet.path()
+  const attrs = packet.attrs()
   return changeFile(() => setPathAttrs(context, path, attrs, true))
 }
 
 function lsetstat(packet: PacketReader, context: Context): Job {
-  const [path, attrs] = [packet.path(), packet.attrs()]
+  const path = packet.path()
+  const attrs = packet.attrs()
   if (attrs.size !== undefined) throw new Refusal(Status.BadMessage, 'lsetstat does not set the size')
   return changeFile(() => setPathAttrs(context, path, attrs, false))
 }
 
 function fsetstat(packet: PacketReader, { handles, user }: Context): Job {
-  const [given, attrs] = [packet.bytes(), packet.attrs()]
+  const given = packet.bytes()
+  const attrs = packet.attrs()
   const { io, handle } = handles.file(given)
   return { claims: [writing(io.ino)], run: () => setHandleAttrs(handle, user, attrs) }
 }
 
 function statvfsReply({ bsize, blocks, bfree, bavail, files, ffree }: StatsFs<bigint>, readOnly: boolean): Reply {
-  const [fsid, flags] = [0n, readOnly ? ST_RDONLY : 0n]
+  const fsid = 0n
+  const flags = readOnly ? ST_RDONLY : 0n
   const fields = [bsize, bsize, blocks, bfree, bavail, files + ffree, ffree, ffree, fsid, flags, MAX_NAME_BYTES]
   return { type: PacketType.ExtendedReply, fields }
 }
@@ -190,8 +200,11 @@ function readdir(packet: PacketReader, { fs, handles }: Context): Job {
   const run = async (): Promise<Reply> => {
     for (;;) {
       const names = dir.dots.splice(0)
-      for (let next; names.length < ENTRIES_PER_REPLY && (next = await dir.handle.read()) !== null;)
+      while (names.length < ENTRIES_PER_REPLY) {
+        const next = await dir.handle.read()
+        if (next === null) break
         names.push(next.name)
+      }
       if (names.length === 0) return EOF
       const entries = (await Promise.all(names.map(entryOf))).flat()
       if (entries.length > 0) return entriesReply(entries)
@@ -201,7 +214,8 @@ function readdir(packet: PacketReader, { fs, handles }: Context): Job {
 }
 
 function mkdir(packet: PacketReader, { fs }: Context): Job {
-  const [path, { mode = 0o777 }] = [packet.path(), packet.attrs()]
+  const path = packet.path()
+  const { mode = 0o777 } = packet.attrs()
   return changeTree(() => fs.mkdir(path, mode).then(() => OK))
 }
 
@@ -219,7 +233,8 @@ function remove(packet: PacketReader, { fs }: Context): Job {
 
 /** Renames unless the new path exists. The MDS has no such request, so a file that another client creates meanwhile is replaced. */
 function rename(packet: PacketReader, { fs }: Context): Job {
-  const [oldPath, newPath] = [packet.path(), packet.path()]
+  const oldPath = packet.path()
+  const newPath = packet.path()
   return changeTree(async () => {
     // As with OpenSSH, a dangling link is in the way only of a regular file.
     const isFile = (await fs.lstat(oldPath)).isFile()
@@ -230,18 +245,21 @@ function rename(packet: PacketReader, { fs }: Context): Job {
 }
 
 function posixRename(packet: PacketReader, { fs }: Context): Job {
-  const [oldPath, newPath] = [packet.path(), packet.path()]
+  const oldPath = packet.path()
+  const newPath = packet.path()
   return changeTree(() => fs.rename(oldPath, newPath))
 }
 
 function hardlink(packet: PacketReader, { fs }: Context): Job {
-  const [existingPath, newPath] = [packet.path(), packet.path()]
+  const existingPath = packet.path()
+  const newPath = packet.path()
   return changeTree(() => fs.link(existingPath, newPath))
 }
 
 /** The target comes first, as OpenSSH and its clients have it. The specification has the reverse order. */
 function symlink(packet: PacketReader, { fs }: Context): Job {
-  const [target, path] = [packet.path(), packet.path()]
+  const target = packet.path()
+  const path = packet.path()
   return changeTree(() => fs.symlink(target, path))
 }
 

@@ -128,7 +128,8 @@ export class Session {
 
   /** Starts a request, and queues its reply behind the earlier ones. */
   #start(packet: PacketReader): void {
-    const [type, id] = [packet.u8(), packet.u32()]
+    const type = packet.u8()
+    const id = packet.u32()
     const reply = this.#execute(type, packet)
       .then(reply => encodeReply(id, reply))
       .catch((error: unknown) => encodeReply(id, this.#errorReply(error)))

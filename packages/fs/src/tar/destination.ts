@@ -75,7 +75,8 @@ export class Destination {
    * @returns the directory; without `metadata`, whatever has the name
    */
   async directory(metadata?: Metadata): Promise<FoundDirectory> {
-    const [client, call] = [this.#client, this.#call]
+    const client = this.#client
+    const call = this.#call
     const refusal = await refusalToCreate(client, call, this.#dir, 'directory')
     const args = encode(mkdirArgs, { mode: metadata === undefined ? 0o777 & ~client.umask : initialMode(metadata) })
     const spec = { op: MdsOp.Mkdir, path: entryAt(this.#dir, this.#name), args, data: encodeAcls(metadata) }
@@ -156,7 +157,9 @@ export class Destination {
     create: (name: string) => Promise<T>,
     complete: (created: T) => Promise<void>
   ): Promise<void> {
-    const [client, call, dir] = [this.#client, this.#call, this.#dir]
+    const client = this.#client
+    const call = this.#call
+    const dir = this.#dir
     const refusal = await refusalToCreate(client, call, dir, kind)
     if (refusal !== undefined) throw refusal
     let name = this.#name
@@ -165,7 +168,8 @@ export class Destination {
       if (!hasCode(error, 'EEXIST')) throw error
       replaced = await this.#lookUp(name)
       if (isDirectory(replaced.inode)) throw call.error('EISDIR', 'a file cannot replace a directory')
-      return create((name = temporaryName()))
+      name = temporaryName()
+      return create(name)
     })
     try {
       await complete(created)

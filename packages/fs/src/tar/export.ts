@@ -200,7 +200,13 @@ class Export {
       return yield { bytes: isSmall ? Number(inode.size) : 0, run }
     }
     let before: Promise<Content> | undefined
-    yield { bytes: 0, run: async () => this.#encode(item, await (before = this.#describe(item))) }
+    yield {
+      bytes: 0,
+      run: async () => {
+        before = this.#describe(item)
+        return this.#encode(item, await before)
+      }
+    }
     let finish = async (): Promise<Output> => {
       // An entry that was renamed meanwhile may be missing from the listing.
       if (!isInSnapshot(item)) await this.#verify(item, (await before!).inode)

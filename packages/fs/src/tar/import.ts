@@ -95,7 +95,8 @@ export async function importTar(
     }
   })()
   const { signal, timeout } = checked
-  const [failure, requests] = [new AbortController(), new AbortController()]
+  const failure = new AbortController()
+  const requests = new AbortController()
   let cancelTimer: (() => void) | undefined
   // Requests get time to end. A Create that is given up would leave an empty file, which may not be ours to remove.
   const unsubscribe = onAbort(signal, () => {
@@ -153,7 +154,8 @@ class Import {
   }
 
   async run(): Promise<void> {
-    const [client, call] = [this.#client, this.#call]
+    const client = this.#client
+    const call = this.#call
     try {
       // Input that is not an archive creates no directory.
       let entry = await this.#reader.next()
@@ -178,7 +180,8 @@ class Import {
 
   /** Starts to create an entry, and resolves when its data has been read. */
   async #add(root: Resolved, entry: TarEntry): Promise<void> {
-    const [client, reader] = [this.#client, this.#reader]
+    const client = this.#client
+    const reader = this.#reader
     const { type } = entry
     const names = this.#namesOf(entry.path, 'the path')
     const key = names.join('/')
@@ -269,7 +272,9 @@ class Import {
     let { ready } = this.#directories.get('')!
     let path = ''
     for (const name of names) {
-      const [parent, key] = [ready, (path += path === '' ? name : `/${name}`)]
+      path += path === '' ? name : `/${name}`
+      const parent = ready
+      const key = path
       const { entryOffset } = this.#reader
       const create = async (): Promise<FoundDirectory> => {
         const found = await new Destination(this.#client, this.#step(key), await parent, name).directory()

@@ -157,7 +157,8 @@ export class TarReader {
     const extents: string[] = []
     for (let at = 0; at < body.length && !(body[at] === 0 && isAllZero(body.subarray(at)));) {
       const digits = /^\d+ /.exec(body.toString('latin1', at, at + 20))?.[0] ?? ''
-      const [end, equals] = [at + Number(digits), body.indexOf('=', at)]
+      const end = at + Number(digits)
+      const equals = body.indexOf('=', at)
       if (equals <= at + digits.length || equals >= end || body[end - 1] !== 0x0a) {
         throw this.error('a pax record is damaged')
       }
@@ -245,7 +246,8 @@ export class TarReader {
     this.#integer(size, 'size')
     const extents: Extent[] = []
     for (let i = 0, end = 0; i < numbers.length; i += 2) {
-      const [offset, length] = [numbers[i]!, numbers[i + 1] ?? NaN]
+      const offset = numbers[i]!
+      const length = numbers[i + 1] ?? NaN
       if (!(offset >= end && offset + length <= size)) throw this.error('a sparse map is damaged')
       end = offset + length
       extents.push({ offset, length })
@@ -257,11 +259,7 @@ export class TarReader {
   /** Reads offsets and lengths from the header, and from the blocks that continue it. */
   async #readGnuMap(header: Buffer): Promise<number[]> {
     const numbers: number[] = []
-    for (
-      let [block, start, end] = [header, 386, 482];
-      ;
-      [block, start, end] = [await this.#read(BLOCK_BYTES), 0, 504]
-    ) {
+    for (let block = header, start = 386, end = 482; ; [block, start, end] = [await this.#read(BLOCK_BYTES), 0, 504]) {
       for (let at = start; at < end && block[at] !== 0; at += 12) numbers.push(numberAt(block, [at, 12]))
       if (block[end] === 0) return numbers
       if (block[end - 12] === 0) throw this.error('a sparse map is damaged')

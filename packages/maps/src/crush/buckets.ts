@@ -45,7 +45,8 @@ export const readS32: Decode<number> = r => r.s32()
 /** Reads `count` interleaved pairs of u32 into two arrays. */
 function readPairs(r: Reader, count: number): readonly [number[], number[]] {
   checkFits(r, count, 8)
-  const [left, right]: [number[], number[]] = [[], []]
+  const left: number[] = []
+  const right: number[] = []
   for (let i = 0; i < count; i++) {
     left.push(r.u32())
     right.push(r.u32())

@@ -92,7 +92,8 @@ function choose(
   if (count <= 0) return chosen
   for (const item of from) {
     if (item >= 0) continue
-    const [root, capacity] = [bucketOf(placement, item), resultMax - chosen.length]
+    const root = bucketOf(placement, item)
+    const capacity = resultMax - chosen.length
     const below = isFirstn(op)
       ? chooseFirstn(placement, root, step, capacity)
       : chooseIndep(placement, root, step, capacity)

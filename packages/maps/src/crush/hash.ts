@@ -235,5 +235,6 @@ const table = new Float64Array(0x10000)
 
 /** Returns approximately 2^44·log2(input + 1) for a 16-bit input. Bit-exact with Ceph's `crush_ln()`. */
 export function crushLn(input: number): number {
-  return (table[input] ||= lnOf(input))
+  table[input] ||= lnOf(input)
+  return table[input]
 }

@@ -143,7 +143,8 @@ function stepJson({ op, arg1, arg2 }: CrushRuleStep, map: CrushMap, squid: boole
 
 function ruleJson(rule: CrushRule, id: number, map: CrushMap, release: number): CrushRuleJson {
   const name = map.ruleNameMap.get(id)
-  const [quincy, squid] = [release >= 17, release >= 19]
+  const quincy = release >= 17
+  const squid = release >= 19
   return {
     rule_id: id,
     ...(name === undefined ? {} : { rule_name: name }),
@@ -335,7 +336,8 @@ function typesJson({ typeMap }: CrushMap): CrushTypeJson[] {
 }
 
 function bucketJson(bucket: CrushBucket, { nameMap, typeMap }: CrushMap): CrushBucketJson {
-  const [name, typeName] = [nameMap.get(bucket.id), typeMap.get(bucket.type)]
+  const name = nameMap.get(bucket.id)
+  const typeName = typeMap.get(bucket.type)
   const weights = crushItemWeights(bucket)
   return {
     id: bucket.id,

@@ -14,7 +14,8 @@ export function crushDistance(map: CrushMap, item: number, location: CrushLocati
   const distances: number[] = []
   for (let id: number | undefined = item; id !== undefined; id = parentOf(map, id)) {
     const type = id >= 0 ? 0 : map.buckets[-1 - id]!.type
-    const [typeName, name] = [map.typeMap.get(type), map.nameMap.get(id)]
+    const typeName = map.typeMap.get(type)
+    const name = map.nameMap.get(id)
     if (location.some(at => at[0] === typeName && at[1] === name)) distances.push(type)
   }
   return distances.length === 0 ? undefined : Math.min(...distances)

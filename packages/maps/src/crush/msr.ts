@@ -134,7 +134,7 @@ function fill(block: Block, root: CrushBucket, level: number, range: Stride): nu
   const devices = steps[levels - 1]!.used
   const fruitless: number[] = []
   let filled = 0
-  for (let [index, start] = [0, range.start]; start < range.end; index++, start += length) {
+  for (let index = 0, start = range.start; start < range.end; index++, start += length) {
     const stride = { index, start, end: Math.min(start + length, range.end) }
     spend(placement, 1)
     if (!isIn(stride, devices.indexOf(CRUSH_ITEM_NONE, start))) continue

@@ -59,7 +59,9 @@ function placePg(map: OsdMap, pg: PgId, budget: CrushBudget): PgOsds {
  */
 function poolPrimaries(map: OsdMap, pool: bigint, pgNum: number, budget: CrushBudget): PoolPrimaries {
   const osds = placementState(map)
-  const [pgCounts, stable, acting] = [new Map<number, number>(), new Map<number, number>(), new Map<number, number>()]
+  const pgCounts = new Map<number, number>()
+  const stable = new Map<number, number>()
+  const acting = new Map<number, number>()
   let zeroAffinitySeed: number | undefined
   for (let seed = 0; seed < pgNum; seed++) {
     const placed = placePg(map, { pool, seed }, budget)
@@ -265,7 +267,8 @@ function loadBalance(
   }
   const total = (100 + (pool.size - 1) * (100 - readRatio)) * pool.pgNum
   const average = f32(Math.floor(total / pgCounts.size))
-  const [byStable, byActing] = [mostLoaded(pgCounts, stable, readRatio), mostLoaded(pgCounts, acting, readRatio)]
+  const byStable = mostLoaded(pgCounts, stable, readRatio)
+  const byActing = mostLoaded(pgCounts, acting, readRatio)
   const warning =
     `Warning: pool ${id} has primary_affinity set to non-default value on some OSDs, ` +
     'this is ignored by the size-optimal read balancer'

@@ -22,7 +22,9 @@ const RJENKINS = 2
 /** Hashes an object name to a u32. Implements `ceph_str_hash_rjenkins()`. */
 function hashObjectName(name: string): number {
   const bytes = encodeByteString(name)
-  let [a, b, c] = [GOLDEN_RATIO | 0, GOLDEN_RATIO | 0, 0]
+  let a = GOLDEN_RATIO | 0
+  let b = GOLDEN_RATIO | 0
+  let c = 0
   const mix = (): void => {
     a = (a - b - c) ^ (c >>> 13)
     b = (b - c - a) ^ (a << 8)

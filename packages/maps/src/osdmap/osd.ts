@@ -40,7 +40,8 @@ export const osdInfoCodec: WireType<OsdInfo, OsdInfo> = {
   decode(r) {
     const version = r.u8()
     if (version !== 1) r.fail(`osd_info_t of version ${version}, expected 1`)
-    const [lastCleanBegin, lastCleanEnd] = [r.u32(), r.u32()]
+    const lastCleanBegin = r.u32()
+    const lastCleanEnd = r.u32()
     return { lastCleanBegin, lastCleanEnd, upFrom: r.u32(), upThru: r.u32(), downAt: r.u32(), lostAt: r.u32() }
   },
   json: info => info,

@@ -205,7 +205,8 @@ function filterOsds(osds: readonly number[], canShift: boolean, isKept: (osd: nu
  */
 function toShardOrder({ flags, size, nonprimaryShards }: PgPool, temp: readonly number[]): readonly number[] {
   if ((flags & PoolFlag.EC_OPTIMIZATIONS) === 0n || temp.length !== size) return temp
-  let [primary, nonprimary] = [0, size - nonprimaryShards.size]
+  let primary = 0
+  let nonprimary = size - nonprimaryShards.size
   return temp.map((_, shard) => temp[nonprimaryShards.has(shard) ? nonprimary++ : primary++] ?? CRUSH_ITEM_NONE)
 }
 

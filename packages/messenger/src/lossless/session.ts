@@ -243,7 +243,8 @@ export class LosslessSession implements AsyncIterable<Message> {
   /** Replaces each connection that faults. Rejects with the error that ends the session. */
   async #run(): Promise<void> {
     for (;;) {
-      const [openedAt, progress] = [this.#clock.now(), this.#progress]
+      const openedAt = this.#clock.now()
+      const progress = this.#progress
       const error = await this.#connection!.closed
       if (this.#isClosing) return
       if (error === undefined || this.#isClosed) return this.destroy()

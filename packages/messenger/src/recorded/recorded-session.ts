@@ -231,7 +231,8 @@ export class RecordedSession {
 function emitUnread(side: SideState): void {
   const { owner, unread: bytes, missing, why } = side
   if (bytes > 0 || missing > 0) owner.emit({ kind: 'unread', bytes, missing, why })
-  side.unread = side.missing = 0
+  side.missing = 0
+  side.unread = 0
 }
 
 function createSide(owner: ParserOwner): SideState {

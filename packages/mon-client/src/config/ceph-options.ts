@@ -64,7 +64,8 @@ export class CephOptions {
 
   /** @internal Returns the error for an option whose value the caller cannot follow. It names the option and its source. */
   refusal(name: string, advice: string): Error {
-    const [value, source] = [this.get(name) ?? '', this.sourceOf(name)]
+    const value = this.get(name) ?? ''
+    const source = this.sourceOf(name)
     return settingError(source, name, `${name} = ${JSON.stringify(value)} is not supported: ${advice} (${source})`)
   }
 

@@ -58,7 +58,10 @@ export function findCephConf(
       return { conf: readCephConf(file), tried }
     } catch (error) {
       if (!(error instanceof ConfigError && isInaccessible(error))) throw error
-      if (!isMissing(error)) warnings.push((denied = error).message)
+      if (!isMissing(error)) {
+        denied = error
+        warnings.push(error.message)
+      }
     }
   }
   const missing = `No such configuration file: ${tried.join(', ')} (given by ${source!})`

@@ -51,7 +51,8 @@ export function keyFromStdin(): string {
   try {
     for (let read = 1; read > 0 && length < bytes.length; length += read)
       read = readSync(0, bytes, length, bytes.length - length, null)
-    return (stdinKey = bytes.toString('latin1', 0, length))
+    stdinKey = bytes.toString('latin1', 0, length)
+    return stdinKey
   } catch (cause) {
     throw new ConfigError('Cannot read the key from standard input', { option: 'keyfile', cause })
   } finally {

@@ -45,7 +45,8 @@ export function parseMonHost(text: string): readonly MonHostCandidate[] {
 
 /** Returns a `mon_host` value without its invalid items, and reports those. A value without a valid item stays as it is. */
 export function withoutInvalidItems(text: string, report: (error: ConfigError) => void): string {
-  const [valid, errors]: [string[], ConfigError[]] = [[], []]
+  const valid: string[] = []
+  const errors: ConfigError[] = []
   for (const [item, pos] of itemsOf(text)) {
     try {
       parseItem(item, pos)

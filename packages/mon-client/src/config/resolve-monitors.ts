@@ -33,7 +33,8 @@ export async function resolveMonitors(
   options: DnsSrvOptions = {}
 ): Promise<ResolvedMonitors> {
   checkCall(options, dnsSrvOptions, 'resolveMonitors')
-  const [source, origin] = [copyData(config.monitorSource), config.sources['monitors']]
+  const source = copyData(config.monitorSource)
+  const origin = config.sources['monitors']
   switch (source.kind) {
     case 'mon_host':
       return resolveMonHost(parseSetting(source.text, origin), options)

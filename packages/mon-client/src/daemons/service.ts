@@ -96,7 +96,9 @@ export function registerService(context: ServiceContext, init: ServiceInit): Reg
     const status = 'this client has already registered a service: close it first, or use another client'
     throw new MonCommandError({ code: -Errno.EEXIST, status }, 'service register')
   }
-  return (context.service = new Registration(context, init))
+  const registration = new Registration(context, init)
+  context.service = registration
+  return registration
 }
 
 /** Throws a TypeError unless the value is an object whose values are all strings. */

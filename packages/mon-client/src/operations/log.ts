@@ -44,7 +44,10 @@ export async function clusterLog(context: LogContext, text: string, options: Clu
   const since = Date.now()
   const request = logRequest(context.monmaps.monmap.fsid, sender, text, utimeFromMillis(since), entryOptions)
   let seq: bigint | undefined
-  const encode: typeof request.encode = tid => request.encode((seq = tid))
+  const encode: typeof request.encode = tid => {
+    seq = tid
+    return request.encode(tid)
+  }
   let sent = false
   const onSent = (): void => void (sent = true)
   const key = { rank: `client.${sender.globalId}`, seq: () => seq, since, channel: entryOptions.channel ?? 'cluster' }

@@ -161,7 +161,10 @@ export async function inSteps<T>(
   return context.calls.withTimeout(
     operation,
     { signal, timeout },
-    signal => run((steps = new Steps(context, operation, { signal, timeout: 0, resend }))),
+    signal => {
+      steps = new Steps(context, operation, { signal, timeout: 0, resend })
+      return run(steps)
+    },
     () => {
       const { attempts = 0, mayHaveExecuted = false } = steps ?? {}
       return { mayHaveExecuted, ...context.explainer.explain({ operation, hints: {}, attempts }) }

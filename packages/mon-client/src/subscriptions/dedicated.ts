@@ -90,7 +90,8 @@ export class DedicatedSubscription {
         const current = await this.#sessions.currentVersion(this.#watcher.name, closing)
         closing.throwIfAborted()
         this.#checkPosition(current)
-        await this.#serve((this.#attempt = new AbortController()).signal)
+        this.#attempt = new AbortController()
+        await this.#serve(this.#attempt.signal)
       } catch (error) {
         closing.throwIfAborted()
         if (error === RECONNECT) continue

@@ -239,7 +239,8 @@ export class DecodingIterator<U extends { readonly reset?: true }, T> implements
       const { value, done } = await this.#watcher.next()
       if (done === true) return { value: undefined, done }
       try {
-        const buffer = (this.#buffer ??= await this.#load())
+        this.#buffer ??= await this.#load()
+        const buffer = this.#buffer
         if (value.reset === true) buffer.reset?.()
         const decoded = buffer.put({ version: undefined, value }) ? buffer.take() : undefined
         if (decoded !== undefined) {

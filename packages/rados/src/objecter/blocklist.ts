@@ -24,7 +24,8 @@ export function isBlocklisted({ blocklist, rangeBlocklist }: Blocklists, addr: s
 
 /** Returns whether an address is in a CIDR range of the blocklist. A range stores its prefix length in `nonce`. */
 function isInRange({ host }: EntityAddr, { host: network, nonce: prefix }: EntityAddr): boolean {
-  const [own, range] = [bitsOf(host), bitsOf(network)]
+  const own = bitsOf(host)
+  const range = bitsOf(network)
   if (network === '' || own.length !== range.length || prefix > range.length) return false
   return own.startsWith(range.slice(0, prefix))
 }

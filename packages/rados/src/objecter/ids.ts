@@ -8,7 +8,8 @@
 const COUNTERS = Symbol.for('cephwire.rados.ids')
 
 const shared = globalThis as unknown as Record<symbol, { tid: bigint; cookie: bigint } | undefined>
-const last = (shared[COUNTERS] ??= { tid: 0n, cookie: 0n })
+shared[COUNTERS] ??= { tid: 0n, cookie: 0n }
+const last = shared[COUNTERS]
 
 /** Returns the next transaction ID (tid). Tids increase monotonically within the process. */
 export const nextTid = (): bigint => ++last.tid

@@ -270,7 +270,8 @@ export function outputsOf(
   }
   let at = 0
   return steps.map((step, i) => {
-    const output = data.subarray(at, (at += ops[i]!.payloadLen))
+    const output = data.subarray(at, at + ops[i]!.payloadLen)
+    at += output.length
     const rval = rvals[i]!
     if ((step.flags & OsdOpFlag.FailOk) !== 0 && rval < 0) return errorForResult(rval, ref)
     // Fall back to the result of the whole op, which is where a listing reports its end.

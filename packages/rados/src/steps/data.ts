@@ -147,7 +147,11 @@ function dataExtentsOf(output: Uint8Array): readonly DataExtent[] {
   let at = 0
   // With memstore, a range beyond a pending truncation has an extent of length 0.
   const filled = extentsOf(extents).filter(({ length }) => length > 0)
-  return filled.map(({ offset, length }) => ({ offset, data: data.subarray(at, (at += length)) }))
+  return filled.map(({ offset, length }) => {
+    const start = at
+    at += length
+    return { offset, data: data.subarray(start, at) }
+  })
 }
 
 /**

@@ -32,7 +32,8 @@ function xattr(
   comparison = NO_COMPARISON
 ): readonly [union: Uint8Array, input: Uint8Array] {
   if (typeof name !== 'string') throw invalidType(`The xattr name must be a string, not ${typeof name}`)
-  const [key, bytes] = [encodeByteString(name), toBytes(value, 'The value')]
+  const key = encodeByteString(name)
+  const bytes = toBytes(value, 'The value')
   const union = encode(xattrUnion, { nameLen: key.length, valueLen: bytes.length, ...comparison })
   return [union, Buffer.concat([key, bytes])]
 }

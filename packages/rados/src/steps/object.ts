@@ -32,7 +32,9 @@ export function call<E extends Encoding = undefined>(
   input: BytesLike,
   options?: WithEncoding<E>
 ): Step<Decoded<E>> {
-  const [first, second, data] = [Buffer.from(className), Buffer.from(method), toBytes(input, 'The input')]
+  const first = Buffer.from(className)
+  const second = Buffer.from(method)
+  const data = toBytes(input, 'The input')
   const lengths = { classLen: first.length, methodLen: second.length, argc: 0, indataLen: data.length }
   return stepWithOutput(
     OsdOpCode.Call,

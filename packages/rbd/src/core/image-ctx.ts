@@ -210,7 +210,8 @@ export async function openParent(state: ImageCtx, options?: OpOptions): Promise<
   const spec = `parent of ${state.spec}`
   try {
     const location = { pool, namespace, id, name: id }
-    const parent = (cache.parent ??= atSnapshot(await openImageCtx(rados, location, options), snapshot))
+    cache.parent ??= atSnapshot(await openImageCtx(rados, location, options), snapshot)
+    const parent = cache.parent
     return { ...bindImageCtx(parent, rados), spec }
   } catch (error) {
     throw withSubject(error, spec)

@@ -71,7 +71,10 @@ export function waitFor<T>(
   return new Promise((resolve, reject) => {
     const expire = (): void => {
       const verdict = wasStalled(rados, options) ? 'progress' : onTimeout?.(timeout)
-      if (verdict === 'progress') return void (cancel = setTimer(systemClock, timeout, expire))
+      if (verdict === 'progress') {
+        cancel = setTimer(systemClock, timeout, expire)
+        return
+      }
       const cause = diagnoseOps(rados, ({ oid }) => oid.includes(header.id) || oid.startsWith(header.prefix))
       const ref = { pool: pool.name, oid: headerOid(header.id) }
       reject(verdict ?? new RadosTimeoutError(ref, timeout, cause ?? diagnoseOps(rados) ?? NO_OP_IN_FLIGHT, writes))

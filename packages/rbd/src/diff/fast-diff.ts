@@ -49,13 +49,13 @@ export async function loadMapDiff(
     const [{ snaps }] = await cls.read(pool, headerOid(header.id), [cls.getSnapContext()], options)
     if (snaps[0] !== header.snapshots.at(-1)?.id) return undefined
   }
-  const [first, last, later] = [maps[0]!, maps.at(-1)!, maps.slice(1)]
+  const first = maps[0]!
+  const last = maps.at(-1)!
+  const later = maps.slice(1)
   const hasCleanState = header.features.has('fast-diff')
   const all = [{ offset: 0, length: header.layout.objectSize }]
-  const [written, removed] = [
-    { data: all, zeros: [] },
-    { data: [], zeros: all }
-  ]
+  const written = { data: all, zeros: [] }
+  const removed = { data: [], zeros: all }
 
   function changesOf(object: number): ObjectChanges | undefined {
     const existed = !isFromStart && stateOf(first, object) !== ObjectState.None

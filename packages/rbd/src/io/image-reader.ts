@@ -117,8 +117,8 @@ export class ImageReader {
   async read(offset: number, into: Uint8Array): Promise<void> {
     let at = 0
     for (const piece of await this.#readPieces(offset, into.length, into)) {
-      if (typeof piece === 'number') into.fill(0, at, (at += piece))
-      else at += piece.length
+      if (typeof piece === 'number') into.fill(0, at, at + piece)
+      at += typeof piece === 'number' ? piece : piece.length
     }
     await this.#verifyExists()
   }
@@ -229,7 +229,8 @@ export class ImageReader {
         return { imageOffset, length, into: into?.subarray(0, length), stored }
       })
     if (withinOverlap.length === 0) return
-    const parent = await (this.#parent ??= this.#openParent())
+    this.#parent ??= this.#openParent()
+    const parent = await this.#parent
     await parent.#fill(withinOverlap)
   }
 
@@ -308,7 +309,8 @@ export function copyPieces(pieces: readonly Piece[], start: number, into: Uint8A
   let at = -start
   for (const piece of pieces) {
     const end = at + (typeof piece === 'number' ? piece : piece.length)
-    const [from, to] = [Math.max(0, at), Math.min(end, into.length)]
+    const from = Math.max(0, at)
+    const to = Math.min(end, into.length)
     if (from < to && typeof piece === 'number') into.fill(0, from, to)
     else if (from < to && typeof piece !== 'number') into.set(piece.subarray(from - at, to - at), from)
     at = end

@@ -300,8 +300,10 @@ export class ExclusiveLock implements LocalOwner {
     const beforeSend = this.lease.guardFor(image.header)
     const data = withView(dataPoolFor(image, beforeSend), { cancelIfFull: this.#givenUp.signal })
     const known = this.#context
-    if (known !== undefined && isSameForWrites(known.image.header, image.header))
-      return (this.#context = { ...known, image, data })
+    if (known !== undefined && isSameForWrites(known.image.header, image.header)) {
+      this.#context = { ...known, image, data }
+      return this.#context
+    }
     // Writes from a timed-out operation may still be in flight, and would not be ordered with those of a new context.
     await waitFor(Promise.allSettled(this.#inFlight), image, options)
     // A mark needs no space. If it waited for some, so would the removal of a snapshot, which updates the same map.
@@ -310,7 +312,8 @@ export class ExclusiveLock implements LocalOwner {
       headerOp: () => this.locks.headerOp(evenIfFull(image.pool)),
       mapOp: () => this.locks.objectMapOp(guarded)
     })
-    return (this.#context = { image, data, map, queue: new ObjectQueue(), copiedUp: new Set() })
+    this.#context = { image, data, map, queue: new ObjectQueue(), copiedUp: new Set() }
+    return this.#context
   }
 
   /** Records a modification as in flight, and reports its end to the listeners. */
@@ -540,7 +543,8 @@ export class ExclusiveLock implements LocalOwner {
     await Promise.allSettled(this.#updates)
     this.releaseCount++
     this.#context = undefined
-    this.#isLockReady = this.#isManual = false
+    this.#isManual = false
+    this.#isLockReady = false
     return this.locks.release({ timeout })
   }
 

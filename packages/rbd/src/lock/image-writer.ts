@@ -50,7 +50,8 @@ const MAX_CONCURRENT_DISCARDS = 32
  * @throws RadosError with EINVAL if an extent exceeds the image
  */
 export function writeImage(image: WritableImage, extents: readonly WriteExtent[], options: OpOptions): Promise<void> {
-  const [{ offset: start }, last] = [extents[0]!, extents.at(-1)!]
+  const { offset: start } = extents[0]!
+  const last = extents.at(-1)!
   return submit(image, { offset: start, length: last.offset + last.data.length - start }, options, writer => {
     const byObject = new Map<number, WriteExtent[]>()
     for (const extent of extents) {

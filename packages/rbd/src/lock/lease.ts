@@ -193,7 +193,8 @@ export class Lease {
       .then(() => this.#check({ signal: this.ended, timeout }))
       .finally(() => (this.#renewal = undefined))
     done.catch(() => undefined)
-    return (this.#renewal = { done, timeout })
+    this.#renewal = { done, timeout }
+    return this.#renewal
   }
 
   /**

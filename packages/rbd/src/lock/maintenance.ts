@@ -289,7 +289,8 @@ export class Operation {
     signal: AbortSignal | undefined,
     visit: ObjectTask
   ): (object: number) => Promise<void> {
-    const [lock, cursor] = [this.#lock!, this.#cursor!]
+    const lock = this.#lock!
+    const cursor = this.#cursor!
     const { releaseCount } = lock
     // Steps start in ascending order, and a handover waits for the running ones. The walk therefore resumes at the lowest
     // object whose step is rejected, or at the end if there is none.

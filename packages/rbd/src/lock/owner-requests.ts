@@ -149,11 +149,12 @@ export class ForwardedRequest {
   }
 
   async #takeQueuedResult(): Promise<number | undefined> {
-    for (let event; (event = await this.#events.next(0, this.#options.signal)) !== undefined;) {
+    for (;;) {
+      const event = await this.#events.next(0, this.#options.signal)
+      if (event === undefined) return undefined
       const result = this.#handle(event)
       if (result !== undefined) return result
     }
-    return undefined
   }
 
   async #waitForResult({ isAccepted }: { readonly isAccepted: boolean }): Promise<number | undefined> {
@@ -273,7 +274,8 @@ export class RequestServer {
     const progress = (fraction: number): void => {
       if (performance.now() < nextReportAt) return
       nextReportAt = Infinity
-      const [done, total] = [BigInt(Math.round(fraction * PROGRESS_TOTAL)), BigInt(PROGRESS_TOTAL)]
+      const done = BigInt(Math.round(fraction * PROGRESS_TOTAL))
+      const total = BigInt(PROGRESS_TOTAL)
       const notified = this.#host.notify(encode(progressMessage, { op: NotifyOp.AsyncProgress, id, done, total }))
       void notified.then(() => (nextReportAt = performance.now() + PROGRESS_INTERVAL_MS))
     }

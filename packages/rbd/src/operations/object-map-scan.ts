@@ -95,7 +95,8 @@ async function scan(
 /** Runs `scan()`, and starts over if the size or the preceding snapshot, which decides what is clean, changes meanwhile. */
 async function stableScan(operation: Operation, snapshot: bigint, options: BulkOptions): Promise<ObjectMap> {
   for (;;) {
-    const [previous, view] = [previousOf(operation.header, snapshot), viewOf(operation, snapshot)]
+    const previous = previousOf(operation.header, snapshot)
+    const view = viewOf(operation, snapshot)
     const map = await scan(operation, view, options, { isLocked: snapshot === cls.HEAD })
     await operation.refresh()
     if (viewOf(operation, snapshot).size === view.size && previousOf(operation.header, snapshot) === previous)

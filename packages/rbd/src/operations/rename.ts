@@ -35,10 +35,8 @@ export async function renameImage(
   opened?: OpenImage
 ): Promise<void> {
   const id = await idOf(pool, from, options)
-  const [before, after] = [
-    { rados, pool, id, name: from },
-    { rados, pool, id, name: to }
-  ]
+  const before = { rados, pool, id, name: from }
+  const after = { rados, pool, id, name: to }
   if (from === to) throw existsError(pool, to)
   const listed = await listedName(pool, id, options)
   if (listed === to) return removeIdObject(before, options)

@@ -78,7 +78,9 @@ export async function verifyBase(
   let position = held.length === 0 ? 0 : endOf(held.at(-1)!)
   /** Reads records from the diff into `held` until all records within a range are buffered. Returns false if it stops early. */
   async function consume(range: Extent): Promise<boolean> {
-    while ((rest ??= await diff.next()) !== undefined && rest.offset < endOf(range)) {
+    for (;;) {
+      rest ??= await diff.next()
+      if (rest === undefined || rest.offset >= endOf(range)) return true
       const { offset, length: left, hasData }: DiffRecord = rest
       if (offset < position) throw changed()
       const length = hasData ? Math.min(left, MAX_CHUNK_BYTES) : left
@@ -86,14 +88,14 @@ export async function verifyBase(
       position = offset + length
       rest = length < left ? { offset: position, length: left - length, hasData } : undefined
       held.push(record)
-      if ((cost += costOf(record)) < maxMissing + PRUNE_BYTES) continue
+      cost += costOf(record)
+      if (cost < maxMissing + PRUNE_BYTES) continue
       const missing = await withoutApplied(head, held, range.offset, options)
       cost = missing.reduce((sum, each) => sum + costOf(each), 0)
       if (cost > maxMissing) throw changed()
       if (!isLocked) return false
       held = missing
     }
-    return true
   }
 
   // Relative to an empty image, data that a clone inherits from its parent also counts as changed.

@@ -205,7 +205,9 @@ export async function readImageHeader(input: Input): Promise<ImageHeader> {
   const numbers: Partial<Record<string, number>> = {}
   const metadata = new Map<string, Uint8Array>()
   const limit = input.position + MAX_METADATA_BYTES
-  for (let record; (record = await readTag(input, 2, 'OTUCM', 'E')).tag !== 'E';) {
+  for (;;) {
+    const record = await readTag(input, 2, 'OTUCM', 'E')
+    if (record.tag === 'E') break
     if (record.tag === 'M') {
       const key = decodeByteString(await readBlob(input, limit - input.position))
       metadata.set(key, await readBlob(input, limit - input.position))

@@ -87,7 +87,8 @@ export async function* streamContent(
   let done = 0
   for await (const chunk of reader.stream({ start: range.offset, end: endOf(range), chunkBytes, concurrency })) {
     yield chunk
-    progress?.((done += chunk.length) / range.length)
+    done += chunk.length
+    progress?.(done / range.length)
   }
   if (range.length > 0) await verifyNotShrunk(image, endOf(range), options)
   else progress?.(1)

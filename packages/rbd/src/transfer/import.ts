@@ -202,7 +202,10 @@ async function importContent(rados: Rados, spec: ParsedImage, input: Input, opti
     let capacity = 0
     const fromStream = async (into: Buffer): Promise<number> => {
       const filled = await input.readUpTo(into)
-      if (input.position > capacity) await resizeTo(image, (capacity = Math.max(4 * capacity, input.position)), options)
+      if (input.position > capacity) {
+        capacity = Math.max(4 * capacity, input.position)
+        await resizeTo(image, capacity, options)
+      }
       return filled
     }
     const fromFile = async (into: Buffer): Promise<number> => {

@@ -55,7 +55,8 @@ async function* merge(older: Input, newer: Input, progress: MergeDiffOptions['pr
   const first = await readDiff(older, 1)
   const second = await readDiff(newer, 1)
   if (first.to === undefined || first.to !== second.from) {
-    const [end, start] = [first.to ?? 'HEAD', second.from ?? 'an empty image']
+    const end = first.to ?? 'HEAD'
+    const start = second.from ?? 'an empty image'
     throw streamError('EINVAL', `The first diff ends at ${end}, but the second starts at ${start}`)
   }
   const { size } = second
@@ -114,11 +115,12 @@ async function* ascending(
   tail: Omit<DiffRecord, 'hasData'> | undefined
 ): AsyncGenerator<DiffRecord, undefined, undefined> {
   let end = 0
-  for (let record; (record = await diff.next()) !== undefined; end = endOf(record)) {
+  for (let record = await diff.next(); record !== undefined; record = await diff.next()) {
     if (record.offset < end) {
       throw streamError('ENOTSUP', `The offsets of a diff must ascend, but ${record.offset} follows ${end}`)
     }
     yield record
+    end = endOf(record)
   }
   await checkEnd(diff.input)
   if (tail !== undefined) yield { ...tail, hasData: false }

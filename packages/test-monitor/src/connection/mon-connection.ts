@@ -77,7 +77,8 @@ export class MonConnection {
     this.#transport = init.transport
     this.#auth = init.monitor.cluster.authServer.session()
     this.#output = new FaultyOutput(this.faults)
-    this.#openedAt = this.#lastActivity = this.#now()
+    this.#lastActivity = this.#now()
+    this.#openedAt = this.#lastActivity
     this.ended = this.#run(init).catch(() => undefined)
   }
 

@@ -137,7 +137,11 @@ function execute(context: OpContext, { op, data, client, errno }: ReceivedOp): O
 
 function inputsOf({ ops }: MOSDOp, data: Uint8Array): readonly StepInput[] {
   let at = 0
-  return ops.map(step => ({ step, input: data.subarray(at, (at += step.payloadLen)) }))
+  return ops.map(step => {
+    const input = data.subarray(at, at + step.payloadLen)
+    at += step.payloadLen
+    return { step, input }
+  })
 }
 
 /** Returns the snapshot context of a write: the pool's snapshots, or the client's self-managed snapshots. */

@@ -33,7 +33,8 @@ const types = words('global mon mgr osd mds client')
 
 /** Compares config targets in the order of `config dump`: `global`, then each daemon type followed by its daemons. */
 function compareTargets(a: string, b: string): number {
-  const [x, y] = [splitTarget(a).section, splitTarget(b).section]
+  const x = splitTarget(a).section
+  const y = splitTarget(b).section
   const rank = (section: string): number => types.indexOf(section.split('.', 1)[0]!)
   return rank(x) - rank(y) || compare(x, y)
 }
@@ -51,7 +52,8 @@ function maskJson(mask: string): Readonly<Record<string, string>> {
   const json: Record<string, string> = {}
   for (const part of mask.split('/').filter(part => part !== '')) {
     const colon = part.indexOf(':')
-    const [type, value] = [part.slice(0, colon), part.slice(colon + 1)]
+    const type = part.slice(0, colon)
+    const value = part.slice(colon + 1)
     if (type === 'class') json['device_class'] = value
     else Object.assign(json, { location_type: type, location_value: value })
   }

@@ -110,7 +110,8 @@ function formatDf({ usage, pools }: PgMap, { detail }: { readonly detail: boolea
 
 function usageOfPool(pool: PoolStats): ClusterUsage {
   const { stored, max_avail: maxAvail } = poolDetails(pool)
-  const [kbUsed, kbAvail] = [toKib(stored), Math.floor(maxAvail / 1024)]
+  const kbUsed = toKib(stored)
+  const kbAvail = Math.floor(maxAvail / 1024)
   return { kb: kbUsed + kbAvail, kbUsed, kbAvail, numObjects: pool.objects }
 }
 

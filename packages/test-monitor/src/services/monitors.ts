@@ -208,7 +208,8 @@ const handleGetVersion = onMessage(MMonGetVersion, (session, { handle, what }, m
   const maps = new Map(Object.entries({ monmap, osdmap, mdsmap: fsmap, fsmap }))
   const map = maps.get(what)
   if (map === undefined || !session.isCapable('mon', 'r')) return
-  const [version, oldestVersion] = [BigInt(map.epoch), BigInt(map.firstCommitted)]
+  const version = BigInt(map.epoch)
+  const oldestVersion = BigInt(map.firstCommitted)
   session.reply(message, MMonGetVersionReply, { handle, version, oldestVersion })
 })
 

@@ -344,8 +344,8 @@ export class TreeCopy {
     await slots?.acquire()
     try {
       // Temporary files that exceed a quota would also fail the writes of the other clients.
-      const free =
-        existing && (await (this.#freeBytes ??= target.fs.freeBytes?.(target.directory).catch(() => Infinity)))
+      if (existing !== undefined) this.#freeBytes ??= target.fs.freeBytes?.(target.directory).catch(() => Infinity)
+      const free = existing && (await this.#freeBytes)
       if (existing === undefined) this.#addedBytes += size
       const isTight = size * (slots?.count ?? FILE_CONCURRENCY) > (free ?? Infinity) - this.#addedBytes
       await this.#space.write(copy, { isTight })
@@ -412,7 +412,8 @@ export class TreeCopy {
         if (original !== undefined && !(await spellings.isAlias(entry.name))) {
           if (!isCopyable(original) || !conflictsWith(entry.stats ?? (await destination.lstat(path)), original)) return
         }
-        await (listing ??= readToEnd(source.list(from), walk.signal))
+        listing ??= readToEnd(source.list(from), walk.signal)
+        await listing
         if ((await source.stat(from)).ino !== directory.ino) throw refusal(`${from} was replaced`, Errno.ESTALE)
         await this.#checkInPlace(directories)
         await removeTree({ fs: destination, walk, dryRun, unlocks: archive, onRemoved }, path, entry)

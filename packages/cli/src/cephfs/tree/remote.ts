@@ -53,7 +53,10 @@ export function remoteFileSystem(fs: CephFs): FileSystem {
       // An empty value removes an inherited ACL.
       const acl = (await xattrsOf(from)).get(ACCESS_ACL) ?? Buffer.alloc(0)
       // The last two entries are the mask and the others. Without their permissions, the file stays private until the chmod.
-      if (acl.length > 16) acl[acl.length - 14] = acl[acl.length - 6] = 0
+      if (acl.length > 16) {
+        acl[acl.length - 6] = 0
+        acl[acl.length - 14] = 0
+      }
       await fs.setXattr(to, ACCESS_ACL, acl, { follow: false })
       return true
     },

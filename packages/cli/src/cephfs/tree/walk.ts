@@ -20,7 +20,8 @@ export class Semaphore {
   readonly #waiters: (() => void)[] = []
 
   constructor(count: number) {
-    this.count = this.#free = count
+    this.#free = count
+    this.count = count
   }
 
   tryAcquire(): boolean {

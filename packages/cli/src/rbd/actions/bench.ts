@@ -135,8 +135,10 @@ async function runWorkload({ io }: RbdContext, image: Image, workload: Workload,
     while (started < count && errors.length === 0 && !io.signal.aborted) {
       const offset = blockOf(workload, started++, blocks) * size
       const isRead = randomInt(100) < readPercent
-      if (isRead) await withRbdErrorPrefix('read error', image.read({ offset, into: (into ??= Buffer.alloc(size)) }))
-      else await withRbdErrorPrefix('write error', image.write(data, { offset }))
+      if (isRead) {
+        into ??= Buffer.alloc(size)
+        await withRbdErrorPrefix('read error', image.read({ offset, into: into }))
+      } else await withRbdErrorPrefix('write error', image.write(data, { offset }))
       const line = report.complete(isRead)
       if (line !== undefined) await print(io, line)
     }

@@ -28,7 +28,8 @@ export const renamedGroup: Operand = input => {
   const kind = groupKind({ pool: 'destPool', namespace: 'destNamespace', image: 'destGroup' })
   const destination = readSpec(input, { ...kind, prefix: 'destination ' }, { validation: 'all' })
   for (const part of ['pool', 'namespace'] as const) {
-    const [from, to] = [input.operands.target[part], destination[part]]
+    const from = input.operands.target[part]
+    const to = destination[part]
     if (from === to) continue
     throw invalidArgumentError(
       `group rename across ${part}s not supported\nsource ${part}: ${from}, dest ${part}: ${to}`

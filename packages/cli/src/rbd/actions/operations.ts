@@ -12,7 +12,8 @@ import type { RbdContext } from '../context.js'
 export async function create(context: RbdContext): Promise<void> {
   const { rbd, target, flags, op } = context
   const { image: name = '' } = target
-  const [size, layout] = [sizeOf(flags), layoutOf(flags)]
+  const size = sizeOf(flags)
+  const layout = layoutOf(flags)
   const pool = await openPool(context)
   await withRbdErrorPrefix('rbd: create error', rbd.create({ pool, name }, size, { ...layout, ...op }))
   if (flags.thickProvision === true)

@@ -115,7 +115,8 @@ function findSnapshot(image: Image, snapshot: string | bigint): Image | undefine
 /** Runs `rbd clone IMAGE@SNAP CLONE`, which creates a copy-on-write clone of a snapshot. */
 export async function clone(context: RbdContext): Promise<void> {
   const { rbd, target, destination, flags, op } = context
-  const [snapshot, layout] = [snapshotRefOf(context)!, layoutOf(flags)]
+  const snapshot = snapshotRefOf(context)!
+  const layout = layoutOf(flags)
   const source = { ...imageSpecOf(target), pool: await openPool(context) }
   const child = { ...imageSpecOf(destination), pool: await openPool({ ...context, target: destination }) }
   const parent = findSnapshot(await withRbdErrorPrefix('rbd: clone error', rbd.open(source, op)), snapshot)

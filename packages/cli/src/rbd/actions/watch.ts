@@ -48,7 +48,8 @@ function opNameOf(payload: Buffer): string {
  */
 export async function watchImage(context: RbdContext): Promise<void> {
   const { io, op } = context
-  const [image, pool] = [await openHead(context), await openPool(context)]
+  const image = await openHead(context)
+  const pool = await openPool(context)
   const watch = pool.watch(`rbd_header.${image.id}`, op)
   const follow = async (): Promise<void> => {
     await watch.ready()

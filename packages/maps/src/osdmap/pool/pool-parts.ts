@@ -93,7 +93,8 @@ export const hitSetParams = like(
   {
     json({ type, bloom = bloomParams.zero }): HitSetParamsJson {
       if (type !== 'bloom') return { type }
-      const [targetSize, seed] = [dumpInt(bloom.targetSize), dumpInt(bloom.seed)]
+      const targetSize = dumpInt(bloom.targetSize)
+      const seed = dumpInt(bloom.seed)
       return { type, false_positive_probability: bloom.fppMicro / 1e6, target_size: targetSize, seed }
     }
   }

@@ -275,7 +275,8 @@ const pgNumPending = step(
 const oldSnaps: Readonly<Record<string, Step>> = {
   snaps: step(
     (r, pool) => {
-      const [snapCount, rangeCount] = [r.count(poolSnapInfo.min), r.count(snapRange.min)]
+      const snapCount = r.count(poolSnapInfo.min)
+      const rangeCount = r.count(snapRange.min)
       pool.auid = r.u64()
       const snaps = Array.from({ length: snapCount }, () => [r.u64(), poolSnapInfo.decode(r)] as const)
       pool.removedSnaps = Array.from({ length: rangeCount }, () => snapRange.decode(r))

@@ -134,7 +134,8 @@ export const lockMethods = {
   set_cookie: writer(versioned(V1, { ...assertFields, newCookie: string }), (object, op) => {
     assertLocked(object, op)
     const lock = readLock(object, op.name)
-    const [oldId, id] = [callerId(object, op.cookie), callerId(object, op.newCookie)]
+    const oldId = callerId(object, op.cookie)
+    const id = callerId(object, op.newCookie)
     if (lock.lockers.some(locker => isSameLocker(locker.id, id))) throw fail(Errno.EBUSY, 'the cookie is in use')
     const lockers = lock.lockers.map(locker => (isSameLocker(locker.id, oldId) ? { ...locker, id } : locker))
     writeLock(object, op.name, { ...lock, lockers })

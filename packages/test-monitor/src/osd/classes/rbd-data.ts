@@ -114,7 +114,8 @@ export const objectMapMethods = {
   }),
   /** Merges the object map of a removed snapshot: objects that changed in that snapshot lose their clean state. */
   object_map_snap_remove: writer(rest, (object, bytes) => {
-    const [removed, map] = [ObjectMap.decode(bytes), load(object)]
+    const removed = ObjectMap.decode(bytes)
+    const map = load(object)
     const wasChanged = (at: number): boolean => at >= removed.count || removed.get(at) === ObjectState.Exists
     map.update(0, map.count, (state, at) => {
       return state === ObjectState.ExistsClean && wasChanged(at) ? ObjectState.Exists : state

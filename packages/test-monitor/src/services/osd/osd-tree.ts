@@ -51,7 +51,9 @@ export function treeOf(
   const indented = (depth: number, name: string): string => '    '.repeat(depth) + name
 
   function osdNode(id: number, crushWeight: number, depth: number): TreeNode[] {
-    const [state, name, deviceClass] = [map.osdState.at(id) ?? 0, nameOf(id), classOf(id)]
+    const state = map.osdState.at(id) ?? 0
+    const name = nameOf(id)
+    const deviceClass = classOf(id)
     const reweight = (map.osdWeight.at(id) ?? 0) / OSD_IN
     const primaryAffinity = (map.osdPrimaryAffinity.at(id) ?? OSD_IN) / OSD_IN
     const status = (state & OsdState.UP) === 0 ? 'down' : 'up'
@@ -81,7 +83,8 @@ export function treeOf(
       .map(({ item, weight }) => nodesFrom(item, weight, depth + 1))
     const children = below.flatMap(([child]) => child ?? [])
     if (states.length > 0 && children.length === 0) return []
-    const [name, type] = [nameOf(id), crush.typeMap.get(bucket.type) ?? '']
+    const name = nameOf(id)
+    const type = crush.typeMap.get(bucket.type) ?? ''
     const fields = { id, name, type, type_id: bucket.type, pool_weights: poolWeights(depth) }
     const label = indented(depth, `${type} ${name}`)
     return [{ id, name, deviceClass: '', crushWeight, label, fields, children }, ...below.flat()]

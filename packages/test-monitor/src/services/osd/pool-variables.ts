@@ -111,7 +111,8 @@ export function getVariable({ args, json }: CommandContext, pool: Pool): Command
 
 /** Handles `osd pool set`. */
 export function setVariable({ cluster, args }: CommandContext, pool: Pool): CommandResult {
-  const [name, value] = [args.string('var'), args.string('val')]
+  const name = args.string('var')
+  const value = args.string('val')
   cluster.osdmap.updatePool(pool.id, changeOf(pool, name, value, args.bool('yes_i_really_mean_it')))
   return { status: `set pool ${pool.id} ${name} to ${value}` }
 }

@@ -88,7 +88,8 @@ const remove: CommandHandler = ({ cluster: { osdmap }, args }) => {
 
 const rename: CommandHandler = context => {
   const { osdmap } = context.cluster
-  const [from, to] = [context.args.string('srcpool'), context.args.string('destpool')]
+  const from = context.args.string('srcpool')
+  const to = context.args.string('destpool')
   const exists = osdmap.pool(to) !== undefined
   if (exists && osdmap.pool(from) === undefined) {
     return { status: `pool '${from}' does not exist; pool '${to}' does -- assuming successful rename` }
