@@ -21,24 +21,24 @@ describe('The programs of README.md', () => {
   })
   after(() => Promise.all([demo.close(), withoutCephx.close()]))
 
-  /** The programs in the order of the page, each with its expected output and its argument. */
-  const cases: readonly (readonly [subject: string, output: RegExp, argument?: () => string])[] = [
-    ['osdmap subscription', /\nosdmap \d+\nrbd 3 32\n/],
-    ['rados and rbd', /^hello\n268435456 <Buffer /],
-    ['codec', /^4096 512\n$/],
-    ['messenger', /^msgr2\.1 [\d.]+\n$/, () => /v2:[^,\]]+/.exec(withoutCephx.monHost)![0]],
-    ['auth', /^2\n$/, () => path('demo/keyring')],
-    ['mon-client', /^\[ 'rbd', 'vms', 'data' \]\n$/]
+  /** The programs by a call that only one of them has, each with its expected output and its argument. */
+  const cases: readonly (readonly [call: string, output: RegExp, argument?: () => string])[] = [
+    ['watch.osdmap', /\nosdmap \d+\nrbd 3 32\n/],
+    ['new Rbd', /^hello\n268435456 <Buffer /],
+    ['struct', /^4096 512\n$/],
+    ['keepalive2', /^msgr2\.1 [\d.]+\n$/, () => /v2:[^,\]]+/.exec(withoutCephx.monHost)![0]],
+    ['Keyring.parse', /^2\n$/, () => path('demo/keyring')]
   ]
 
   it('every program in README.md has a test', () => {
     expect(programs).to.have.lengthOf(cases.length)
   })
 
-  for (const [index, [subject, output, argument]] of cases.entries()) {
-    it(`the ${subject} example of README.md prints the documented output`, async () => {
+  for (const [call, output, argument] of cases) {
+    it(`the example of README.md with ${call}() prints the documented output`, async () => {
+      const program = programs.find(text => text.includes(`${call}(`))!
       const args = argument === undefined ? [] : [argument()]
-      const { code, stdout, stderr } = await runProgram(programs[index]!, { args, env: { CEPH_CONF: conf } }).ended
+      const { code, stdout, stderr } = await runProgram(program, { args, env: { CEPH_CONF: conf } }).ended
       expect([code, stderr]).to.deep.equal([0, ''])
       expect(stdout).to.match(output)
     })

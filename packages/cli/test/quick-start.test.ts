@@ -12,7 +12,7 @@ const read = (document: string): string => readFileSync(new URL(`../../../${docu
 
 /** Returns the arguments of each `cephwire` line in the shell blocks of a README's quick start. */
 function quickStartOf(document: string): string[] {
-  const [, section = ''] = /^## Quick start\n(.*?)^## /ms.exec(read(document)) ?? []
+  const [, section = ''] = /^## (?:Quick start|The command line)\n(.*?)^## /ms.exec(read(document)) ?? []
   const shell = Array.from(section.matchAll(/^```sh\n(.*?)^```$/gms), ([, block]) => block).join('')
   return Array.from(shell.matchAll(/^(?:npx )?cephwire (.+?) *(?:#.*)?$/gm), ([, line]) => line!)
 }
@@ -42,11 +42,14 @@ const endlessOutputs: Readonly<Record<string, RegExp>> = {
   'rbd serve vms/web --socket web.sock': /^nbd\+unix:\/\/.*web\.sock$/m
 }
 
-/** Expected output of the first program in each README that uses the demo pools. */
-const programOutputs: Readonly<Record<string, RegExp>> = {
-  'README.md': /\nosdmap \d+\nrbd 3 32\nvms 3 32\ndata 3 32\n$/,
-  'packages/rados/README.md': /^hello world\n11 bytes\n$/,
-  'packages/rbd/README.md': /^db: 67108864 of 536870912 bytes, 1 snapshots\nweb: 83886080 of 268435456 bytes/
+/** A program of each README that uses the demo pools, by a part of its text, and its expected output. */
+const programOutputs: Readonly<Record<string, readonly [text: string, output: RegExp]>> = {
+  'README.md': ['watch.osdmap', /\nosdmap \d+\nrbd 3 32\nvms 3 32\ndata 3 32\n$/],
+  'packages/rados/README.md': ['greeting', /^hello world\n11 bytes\n$/],
+  'packages/rbd/README.md': [
+    'snapshots`',
+    /^db: 67108864 of 536870912 bytes, 1 snapshots\nweb: 83886080 of 268435456 bytes/
+  ]
 }
 
 for (const document of ['README.md', 'packages/cephwire/README.md']) {
@@ -127,9 +130,10 @@ for (const document of ['README.md', 'packages/cephwire/README.md']) {
       }).timeout(30_000)
     }
 
-    for (const [readme, output] of Object.entries(document === 'README.md' ? programOutputs : {})) {
-      it(`the first example program in ${readme} works on the demo cluster`, async () => {
-        const { code, stdout, stderr } = await runProgram(programsOf(read(readme))[0]!, { env }).ended
+    for (const [readme, [text, output]] of Object.entries(document === 'README.md' ? programOutputs : {})) {
+      it(`the introductory program in ${readme} works on the demo cluster`, async () => {
+        const program = programsOf(read(readme)).find(each => each.includes(text))!
+        const { code, stdout, stderr } = await runProgram(program, { env }).ended
         expect([code, stderr]).to.deep.equal([0, ''])
         expect(stdout).to.match(output)
       }).timeout(60_000)

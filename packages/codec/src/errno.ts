@@ -149,17 +149,17 @@ const table = [
 /** Alternative errno names that share a number with a canonical name. */
 const aliases = { EWOULDBLOCK: 11, EDEADLK: 35, EOPNOTSUPP: 95 } as const
 
-type CanonicalName = Exclude<ErrnoName, `errno(${number})`>
+export type KnownErrnoName = NonNullable<(typeof table)[number]>[0]
 
 /** Name of a Linux errno, or `errno(N)` for an unassigned number. */
-export type ErrnoName = NonNullable<(typeof table)[number]>[0] | `errno(${number})`
+export type ErrnoName = KnownErrnoName | `errno(${number})`
 
 /** Positive Linux errno values by name: `Errno.ENOENT` is 2. */
 export const Errno = /* @__PURE__ */ errnosByName()
 
-function errnosByName(): Readonly<Record<CanonicalName | keyof typeof aliases, number>> {
+function errnosByName(): Readonly<Record<KnownErrnoName | keyof typeof aliases, number>> {
   const entries = table.flatMap((entry, errno) => (entry === undefined ? [] : [[entry[0], errno] as const]))
-  return { ...(Object.fromEntries(entries) as Record<CanonicalName, number>), ...aliases }
+  return { ...(Object.fromEntries(entries) as Record<KnownErrnoName, number>), ...aliases }
 }
 
 /**

@@ -36,7 +36,7 @@ export {
 export type { EntityAddrvec, EntityAddrvecJson } from './types/entity-addrvec.js'
 export type { Sockaddr } from './types/sockaddr.js'
 export { Errno, errnoName, errnoNumber, errnoText } from './errno.js'
-export type { ErrnoName } from './errno.js'
+export type { ErrnoName, KnownErrnoName } from './errno.js'
 export { formatPgId, parsePgId, pgIdCodec } from './types/pg-id.js'
 export type { PgId } from './types/pg-id.js'
 export { formatUtime, utimeCodec, utimeFromMillis, utimeToMillis } from './types/utime.js'

@@ -19,7 +19,7 @@ const read = (document: string): string =>
 const programs: readonly (readonly [document: string, text: string, prints: RegExp])[] = [
   ['README.md', 'mon.watch.osdmap()', /health: HEALTH_\w+[^]*\nosdmap \d+\n/],
   ['packages/auth/README.md', 'new TicketStore()', /^client\.\d+ \[ /],
-  ['packages/messenger/README.md', 'monGetVersion', /^\d+n\n$/],
+  ['packages/messenger/README.md', 'MMonGetVersion', /^\d+n\n$/],
   ['packages/messenger/README.md', 'cephxService', /"osd_max_backfills": "\d+"/],
   ['packages/mon-client/README.md', 'listTellTargets', /^osd\.0 \{ osd_max_backfills: '\d+' \}\n\d+ pgs: /],
   ['packages/test-monitor/README.md', 'managers: 2', /^plenty\n$/],

@@ -111,7 +111,7 @@ export class HandleState {
       },
       onWriter: created => {
         writer = created
-        return this.#writers.add(created)
+        this.#writers.add(created)
       },
       flushOthers: (offset, length) => {
         const precedes = (other: ChunkWriter): boolean =>

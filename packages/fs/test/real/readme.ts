@@ -1,5 +1,5 @@
 /*
-  The programs of README.md, in their order.
+  The programs of README.md.
 */
 import { readFileSync } from 'node:fs'
 import { programsOf, runProgram } from '@cephwire/tools/examples'
@@ -26,7 +26,7 @@ export function describeReadme(testbed: Testbed): void {
         const withoutPath = Object.fromEntries(Object.entries(volume).filter(([name]) => name !== 'VOLUME_PATH'))
         expect((await runProgram(program, { env: withoutPath }).ended).stderr).to.include('root: expected a path')
       }
-      expect(printed).to.deep.equal([
+      expect(printed).to.have.members([
         'hello world\ntoday.txt: 11 bytes\n',
         "[ 'hello.txt' ]\n",
         '42 bytes\n',

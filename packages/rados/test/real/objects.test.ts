@@ -225,11 +225,12 @@ for (const release of releasesUnderTest()) {
         expect([code, stderr]).to.deep.equal([0, ''])
         printed.push(stdout)
       }
-      const [hello, taken, ...others] = printed
-      expect(others.pop()).to.match(/^\[.*\{"id":\d+,"name":"data"\}.*\]\n$/)
-      expect(hello).to.equal('hello world\n11 bytes\n')
-      expect(taken!.match(/true/g)).to.have.lengthOf(1)
-      expect(others).to.deep.equal(['blue\ngreen\n', `[ '${hostname()}' ]\n`, 'stored\n10000000\n'])
+      const exact = ['hello world\n11 bytes\n', 'blue\ngreen\n', `[ '${hostname()}' ]\n`, 'stored\n10000000\n']
+      expect(printed)
+        .to.include.members(exact)
+        .and.to.have.lengthOf(exact.length + 2)
+      expect(printed.filter(text => /^\[.*\{"id":\d+,"name":"data"\}.*\]\n$/.test(text))).to.have.lengthOf(1)
+      expect(printed.join('').match(/true/g)).to.have.lengthOf(1)
     })
 
     it('a write stream aligns its writes in an erasure-coded pool, and list() works while the PGs merge', async () => {
