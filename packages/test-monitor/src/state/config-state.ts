@@ -19,7 +19,7 @@ export class ConfigState {
   readonly #entries = new Map<string, ConfigEntry>()
   #version = 1
 
-  /** @internal @internal */
+  /** @internal */
   constructor(notify: Notify) {
     this.#notify = notify
   }
@@ -87,6 +87,7 @@ export class ConfigKeyState {
   readonly #changedIn = new Map<string, number>()
   #version = 1
 
+  /** @internal */
   constructor(notify: Notify) {
     this.#notify = notify
   }
