@@ -76,7 +76,9 @@ export function useSimulatedTime(): SimulatedTime {
   return {
     measure,
     run: promise => measure(promise).then(() => promise),
-    advance: async millis => void (await measure(new Promise(resolve => setTimeout(resolve, millis))))
+    advance: async millis => {
+ await measure(new Promise(resolve => setTimeout(resolve, millis)))
+}
   }
 }
 

@@ -105,7 +105,7 @@ async function showPushed(mon: MonClient, stage: Stage): Promise<void> {
   line('cluster log', `"${text}", ${millis(performance.now() - start)} after the write began`)
   const { value: changed } = await keys.next()
   line('config-key', `${[...(changed?.data.keys() ?? [])].join()}, ${millis(performance.now() - start)} after`)
-  await keys.return?.()
+  await keys.return()
 }
 
 async function showFailover(mon: MonClient, stage: Stage): Promise<void> {

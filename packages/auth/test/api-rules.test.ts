@@ -1,6 +1,18 @@
-import { authNone, authNoneService, cephx, CryptoKey, CryptoKeyType, parseAuthEntity, ServiceId } from '@cephwire/auth'
+import {
+  authenticateLegacy,
+  AuthError,
+  authNone,
+  authNoneService,
+  cephx,
+  CryptoKey,
+  CryptoKeyType,
+  parseAuthEntity,
+  ServiceId
+} from '@cephwire/auth'
 import { createAuthorizerServer, createAuthServer, KeyServer } from '@cephwire/auth/server'
+import { Queue } from '@cephwire/internal'
 import { itReadsArgumentsAtTheCall } from '@cephwire/tools/api-rules'
+import { expect } from 'chai'
 
 describe('the API conventions in @cephwire/auth', () => {
   const entity = { ...parseAuthEntity('client.admin') }
@@ -9,6 +21,13 @@ describe('the API conventions in @cephwire/auth', () => {
   const unknownMethod = { method: 99, peerType: 8, preferredModes: [1], payload: new Uint8Array(0) }
 
   itReadsArgumentsAtTheCall(['auth', 'auth-server'], {
+    authenticateLegacy: async watch => {
+      const messages = new Queue<never>()
+      messages.end()
+      const closed = { send: () => undefined, [Symbol.asyncIterator]: () => messages }
+      const call = watch(authenticateLegacy)(closed, authNone({ entity }), { maxEarly: 1, monmapEpoch: 1 })
+      expect(await call.catch((error: unknown) => error)).to.be.instanceOf(AuthError)
+    },
     authNone: watch => watch(authNone)({ entity }).start(),
     authNoneService: watch => watch(authNoneService)({ entity, globalId: 1n, service }).start(),
     cephx: watch => watch(cephx)({ entity, key: CryptoKey.generate(CryptoKeyType.Aes), wantKeys: [service] }).start(),

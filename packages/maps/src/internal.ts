@@ -14,8 +14,6 @@ export type { HealthCheck, HealthCheckMap } from './health.js'
 export {
   mgrModuleInfoCodec,
   mgrModuleOptionCodec,
-  mgrOptionLevelName,
-  mgrOptionTypeName,
   mgrStandbyInfoCodec
 } from './mgrmap.js'
 export type { MgrMapJson, MgrStandbyInfo } from './mgrmap.js'
@@ -25,7 +23,6 @@ export { compatSetCodec } from './fsmap/compat-set.js'
 export { filesystemCodec, mirrorInfoCodec } from './fsmap/fsmap.js'
 export type { FsMapJson, MirrorInfo } from './fsmap/fsmap.js'
 export { mdsInfoCodec, mdsInfoToJson } from './fsmap/mds-info.js'
-export { cephFsFeatureNames } from './fsmap/mdsmap.js'
 export { pgMapDigestCodec, pgMapDigestToJson } from './pgmap/digest.js'
 export { osdStatCodec } from './pgmap/osd-stat.js'
 export {

@@ -12,7 +12,7 @@ describe('the API conventions in @cephwire/maps', () => {
   const fsid = NIL_UUID
   const mon = { name: 'a', publicAddrs: [], priority: 0, weight: 0, crushLoc: new Map<string, string>() }
 
-  itReadsArgumentsAtTheCall(['maps', 'maps-monmap', 'maps-pool-stat'], {
+  itReadsArgumentsAtTheCall(['maps', 'maps-internal'], {
     createMonMap: watch => watch(api.createMonMap)({ fsid, epoch: 1, mons: [mon] }),
     createOsdMap: watch => watch(api.createOsdMap)({ fsid, poolNames: new Map([[1n, 'a']]) }),
     createOsdMapIncremental: watch => watch(api.createOsdMapIncremental)({ fsid, epoch: 1, oldPools: new Set([1n]) }),

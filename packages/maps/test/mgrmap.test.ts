@@ -1,16 +1,7 @@
-import {
-  CEPH_FEATURES_ALL,
-  CephFeature,
-  CodecError,
-  decode,
-  encode,
-  LimitError,
-  stringifyJson,
-  Writer
-} from '@cephwire/codec'
+import { CEPH_FEATURES_ALL, CephFeature, CodecError, decode, encode, LimitError, stringifyJson, Writer } from '@cephwire/codec'
 import { checkRoundTrip, fromHex, parseJson, toHex } from '@cephwire/codec/internal/testing'
-import { mgrMapCodec, MgrMapFlag, mgrMapToJson } from '@cephwire/maps'
-import { mgrModuleInfoCodec, mgrOptionLevelName, mgrOptionTypeName, mgrStandbyInfoCodec } from '@cephwire/maps/internal'
+import { mgrMapCodec, MgrMapFlag, mgrMapToJson, mgrOptionLevelName, mgrOptionTypeName } from '@cephwire/maps'
+import { mgrModuleInfoCodec, mgrStandbyInfoCodec } from '@cephwire/maps/internal'
 import { expect } from 'chai'
 import { describeCorpus, erase } from './support/corpus.js'
 import { LARGE_INPUT_BYTES, expectBoundedDecode, itHandlesCorruption } from './support/hostile.js'

@@ -1,18 +1,7 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { encode, parseEntityAddr } from '@cephwire/codec'
 import { createMonMap, monMapCodec } from '@cephwire/maps'
-import {
-  decodeFront,
-  encodeMessage,
-  MMonCommand,
-  MMonGetVersion,
-  MMonGetVersionReply,
-  MMonMap,
-  MPing,
-  MServiceMap,
-  MStatfs,
-  MStatfsReply
-} from '@cephwire/messages'
+import { decodeFront, encodeMessage, MMonCommand, MMonGetVersion, MMonGetVersionReply, MMonMap, MPing, MServiceMap, MStatfs, MStatfsReply } from '@cephwire/messages'
 import { expect } from 'chai'
 import { MonClientClosedError, MonSessionError, MonTimeoutError } from '../src/errors.js'
 import { rejection } from './support/canary.js'
@@ -185,7 +174,7 @@ describe('MonClient with fake monitors', () => {
       expect(fake.subscribed.slice(3)).to.deep.equal(['servicemap 0'])
       await fake.receive(serviceMapOf(3), serviceMapOf(4))
       expect(await taken(watching)).to.include({ epoch: 4, reset: true })
-      await watching.return!()
+      await watching.return()
     })
 
     it('the client replaces its monmap with a lower epoch after it detects a cluster reset', async () => {
@@ -204,7 +193,7 @@ describe('MonClient with fake monitors', () => {
       expect(await taken(watching))
         .to.include({ epoch: 4 })
         .and.not.have.property('reset')
-      await watching.return!()
+      await watching.return()
     })
 
     it('the client still detects a cluster reset after an earlier session with a monitor that was only lagging', async () => {
@@ -231,11 +220,11 @@ describe('MonClient with fake monitors', () => {
     fake.reachable = () => false
     await fake.lose()
     const watching = fake.client.watch.osdmap()
-    await fake.client.watch.raw('fsmap').return!()
+    await fake.client.watch.raw('fsmap').return()
     fake.reachable = () => true
     await fake.clock.advance(10_000)
     expect(fake.subscribed).to.deep.equal(['monmap 2', 'osdmap 0'])
-    await watching.return!()
+    await watching.return()
   })
 
   it('a new watch.monmap() or watch.raw() watcher immediately gets the cached monmap', async () => {
@@ -276,7 +265,7 @@ describe('MonClient with fake monitors', () => {
       await fake.receive(map)
       const watching = fake.client.watch.servicemap()
       await fake.receive(map)
-      await watching.return!()
+      await watching.return()
       await fake.receive(map)
       expect(seen).to.deep.equal([MServiceMap.type, MServiceMap.type])
     })

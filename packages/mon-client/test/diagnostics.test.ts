@@ -100,7 +100,7 @@ describe('Diagnostics channels of MonClient', () => {
     const watching = fake.client.watch.fsmap()
     await settle()
     await fake.receive(monMapMessage(monmapOf(MONITORS, 7)))
-    await watching.return!()
+    await watching.return()
     expect(of('subscribe')).to.deep.equal([
       { what: new Map([['monmap', { start: 2n, flags: 0 }]]) },
       { what: new Map([['fsmap', { start: 0n, flags: 0 }]]) },

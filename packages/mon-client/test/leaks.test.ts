@@ -122,14 +122,14 @@ describe('Memory leaks of a client', function () {
         for (const connection of cluster.monitor(name).connections) connection.drop()
         issued.push(...requests, once)
         await Promise.all([...requests, once])
-        await log.return!()
+        await log.return()
       }
       await Promise.all(issued.splice(0))
     }
     try {
       const warmUp = IS_FULL_SIZE ? 500 : 20
       await expectFlat(warmUp, RECONNECTS, run)
-      await maps.return!()
+      await maps.return()
       await client.close()
       // Three requests in each round, plus the log watcher's request for the current log version.
       const asked = 4 * (warmUp + RECONNECTS)

@@ -68,7 +68,7 @@ async function createListing(): Promise<void> {
   const pool = BigInt(mdsmap.metadata_pool)
   const maps = mon.watch.osdmap()
   const { map } = (await maps.next()).value!
-  await maps.return!()
+  await maps.return()
   const objectOf = (name: string): string => {
     const value = osdMapObjectToPg(map, { pool, name })!.hash & (2 ** 24 - 2 ** (24 - bits))
     return `${directory.toString(16)}.${((bits << 24) | value).toString(16).padStart(8, '0')}`

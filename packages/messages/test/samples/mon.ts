@@ -1,14 +1,4 @@
-import {
-  MMonCommand,
-  MMonCommandAck,
-  MMonGetMap,
-  MMonGetOSDMap,
-  MMonGetVersion,
-  MMonGetVersionReply,
-  MMonMap,
-  MMonSubscribe,
-  MMonSubscribeAck
-} from '@cephwire/messages'
+import { MMonCommand, MMonCommandAck, MMonGetMap, MMonGetOSDMap, MMonGetVersion, MMonGetVersionReply, MMonMap, MMonSubscribe, MMonSubscribeAck } from '@cephwire/messages'
 import { FSID, FSID_HEX, PAXOS_HEX, sample } from '../support/sample.js'
 
 export const monSamples = [

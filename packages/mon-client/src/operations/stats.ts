@@ -1,13 +1,6 @@
 import { decode } from '@cephwire/codec'
-import { poolStatCodec } from '@cephwire/maps/internal'
-import {
-  decodeFront,
-  encodeMessage,
-  MGetPoolStats,
-  MGetPoolStatsReply,
-  MStatfs,
-  MStatfsReply
-} from '@cephwire/messages'
+import { poolStatCodec } from '@cephwire/maps/internal/minimal'
+import { decodeFront, encodeMessage, MGetPoolStats, MGetPoolStatsReply, MStatfs, MStatfsReply } from '@cephwire/messages'
 import { invalidArgument, MonCommandError } from '../errors.js'
 import { commandRequest } from './command.js'
 import { inSteps, nameOrId } from './named-pools.js'

@@ -1,5 +1,5 @@
 import { CodecError, decode } from '@cephwire/codec'
-import { monMapCodec } from '@cephwire/maps'
+import { monMapCodec } from '@cephwire/maps/internal/minimal'
 import { decodeFront, encodeMessage, MMonMap, MMonSubscribe, SubscribeFlag } from '@cephwire/messages'
 import { destroyOnAbort } from '../abort.js'
 import { FsidMismatchError, MonSessionError } from '../errors.js'

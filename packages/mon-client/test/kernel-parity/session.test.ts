@@ -96,7 +96,7 @@ describe('Kernel parity: sessions', () => {
     await peers.clock.advance(1)
     expect(inbox()).to.deep.equal([...opening(30_000), `${MMonSubscribe.type}@30000`])
     expect(peers.subscribed.at(-1)).to.deep.equal(['config 0', 'monmap 2'])
-    await options.return!()
+    await options.return()
   })
 
   it('connect() waits for the monmap and subscribes to the osdmap only on demand (kernel: ceph_monc_open_session)', async () => {
@@ -121,7 +121,7 @@ describe('Kernel parity: sessions', () => {
     const osdmap = client.watch.osdmap({ onetime: true })
     await peers.settle()
     expect(peers.subscribed.at(-1)).to.deep.equal(['osdmap 0 once'])
-    await osdmap.return!()
+    await osdmap.return()
   })
 
   it('the client sends keepalives every 10 s, fails over after 30 s without an ack and renews subscriptions at half their interval (kernel: delayed_work)', async () => {
@@ -146,7 +146,7 @@ describe('Kernel parity: sessions', () => {
     expect(peers.dials).to.have.lengthOf(1)
     expect(peers.connection.monitor).not.to.equal(first)
     expect(client.state).to.equal('have_session')
-    await watching.return!()
+    await watching.return()
   })
 
   it('the client starts in the state "hunting" with global_id 0, and requests auth, mon, osd, mds and mgr tickets (kernel: ceph_monc_init)', async () => {

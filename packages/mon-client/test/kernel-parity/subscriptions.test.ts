@@ -35,7 +35,7 @@ describe('Kernel parity: subscriptions', () => {
     const watches = [client.watch.monmap(), client.watch.osdmap(), client.watch.fsmapUser()]
     await nextSession()
     expect(requested()).to.deep.equal([['fsmap.user 0', 'monmap 2', 'osdmap 0']])
-    for (const watch of watches) await watch.return!()
+    for (const watch of watches) await watch.return()
   })
 
   it('the client sends only new subscriptions in MMonSubscribe, but sends all subscriptions on a renewal or a new session (kernel: __send_subscribe)', async () => {
@@ -61,7 +61,7 @@ describe('Kernel parity: subscriptions', () => {
     expect(fronts()).to.deep.equal([one(osdmap), one(mgrmap), all])
     await nextSession()
     expect(fronts().slice(1)).to.deep.equal([all])
-    for (const watch of watching) await watch.return!()
+    for (const watch of watching) await watch.return()
   })
 
   it('the client renews subscriptions after half the interval in MMonSubscribeAck but no sooner than 10 s, and ignores unsolicited acks (kernel: handle_subscribe_ack)', async () => {
@@ -94,7 +94,7 @@ describe('Kernel parity: subscriptions', () => {
     acknowledge(peers.connection, 7300)
     await advance(100 * SECOND)
     expect(times().slice(3)).to.deep.equal([3_690_000])
-    await watch.return!()
+    await watch.return()
   })
 
   it('the client sends a subscription only when its start epoch or onetime flag changes (kernel: __ceph_monc_want_map)', async () => {
@@ -104,7 +104,7 @@ describe('Kernel parity: subscriptions', () => {
       await peers.settle()
     }
     expect(requested()).to.deep.equal([['osdmap 6 once'], ['osdmap 6'], ['osdmap 5']])
-    for (const watch of watching) await watch.return!()
+    for (const watch of watching) await watch.return()
   })
 
   it('the client shares one subscription among several watchers of the same map (kernel: ceph_monc_want_map)', async () => {
@@ -117,7 +117,7 @@ describe('Kernel parity: subscriptions', () => {
     await peers.settle()
     expect(requested()).to.deep.equal([['mgrmap 0']])
     expect((await peers.clock.run(watches[3]!.next())).value).to.include({ epoch: 4 })
-    for (const watch of watches) await watch.return!()
+    for (const watch of watches) await watch.return()
   })
 
   it('the client resubscribes from the epoch after the last map received and drops completed onetime subscriptions (kernel: __ceph_monc_got_map)', async () => {
@@ -128,7 +128,7 @@ describe('Kernel parity: subscriptions', () => {
     await peers.settle()
     await nextSession()
     expect(requested()).to.deep.equal([['mgrmap 10', 'monmap 6']])
-    for (const watch of watching) await watch.return!()
+    for (const watch of watching) await watch.return()
   })
 
   it('waitForMap() resolves without a request when a watcher has already received the epoch (kernel: ceph_monc_got_map)', async () => {
@@ -141,7 +141,7 @@ describe('Kernel parity: subscriptions', () => {
     expect(peers.inbox).to.deep.equal([])
     await nextSession()
     expect(requested()).to.deep.equal([['monmap 2', 'osdmap 8']])
-    await watch.return!()
+    await watch.return()
   })
 
   it('the client sends a new subscription immediately instead of on the next tick (kernel: ceph_monc_renew_subs)', async () => {
@@ -149,7 +149,7 @@ describe('Kernel parity: subscriptions', () => {
     const watch = client.watch.mgrmap()
     await peers.settle()
     expect(peers.inboxOf(MMonSubscribe.type).map(({ at }) => at)).to.deep.equal([1234])
-    await watch.return!()
+    await watch.return()
   })
 
   it('waitForMap() waits until the epoch arrives, the timeout expires or the signal is aborted (kernel: ceph_monc_wait_osdmap)', async () => {

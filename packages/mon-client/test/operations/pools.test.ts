@@ -64,7 +64,7 @@ describe('MPoolOp requests', () => {
   it("createSelfManagedSnapshot returns the snapshot id from the reply's response data", () => {
     const responseData = Uint8Array.of(3, 0, 0, 0, 0, 0, 0, 0x80)
     const decoded = poolRequests.createSelfManagedSnapshot(FSID, 4).decode(reply({ responseData }))
-    expect(decoded).to.deep.equal({ epoch: 9, snapid: 0x8000000000000003n })
+    expect(decoded).to.deep.equal({ epoch: 9, id: 0x8000000000000003n })
   })
 
   it('createSelfManagedSnapshot throws CodecError if the reply has no complete snapshot id', () => {

@@ -62,7 +62,7 @@ for (const release of releasesUnderTest()) {
       expect(await next()).to.deep.equal({ incremental: true, data: [['app/x', '1']] })
       await client.command({ prefix: 'config-key rm', key: 'app/x' })
       expect(await next()).to.deep.equal({ incremental: true, data: [['app/x', undefined]] })
-      await updates.return!()
+      await updates.return()
     })
 
     it('watch.health() reports "ceph osd set noout" within ten seconds', async () => {

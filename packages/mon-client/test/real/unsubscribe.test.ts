@@ -45,7 +45,7 @@ for (const release of releasesUnderTest()) {
         const watching = client.watch.raw(name)
         await make()
         await watching.next()
-        await watching.return!()
+        await watching.return()
         for (let i = 0; i < 3; i++) await make()
       })
     }
@@ -65,7 +65,7 @@ for (const release of releasesUnderTest()) {
       const watching = [client.watch.raw('kv:app/'), client.watch.raw('mgrmap')]
       for (const each of watching) {
         await each.next()
-        await each.return!()
+        await each.return()
       }
       for (let i = 0; i < 3; i++) {
         await change['kv:app/']!()

@@ -140,7 +140,7 @@ class Round {
     this.events.push(`closes ${running.model.name}`)
     running.closed = true
     this.#running.delete(running)
-    await running.iterator.return!()
+    await running.iterator.return()
   }
 
   async #catchUp(running: Running): Promise<void> {
