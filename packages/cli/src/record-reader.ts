@@ -1,4 +1,4 @@
-import { ByteReader } from '@cephwire/internal'
+import { ByteReader } from '@cephwire/internal/streams'
 import { FileError } from './errors.js'
 
 /** Reads the records of a file or pipe. */

@@ -1,11 +1,7 @@
 /// <reference types="node" preserve="true" />
 export { acquireBuffer, markReleasable, releaseBuffer } from './buffer-pool.js'
 export { fromBytes, isAllZero, toBuffer, withoutZeroBlocks } from './buffers.js'
-export { ByteReader } from './byte-reader.js'
-export type { NextChunk } from './byte-reader.js'
 export { Channel, EndOfStream } from './channel.js'
-export { ChunkWriter, PREMATURE_CLOSE } from './chunk-writer.js'
-export type { ChunkWriterInit } from './chunk-writer.js'
 export {
   abortable,
   closeOrDestroy,
@@ -38,8 +34,6 @@ export type { OptionKind, OptionKinds, WrongOption } from './options.js'
 export { PendingMap } from './pending-map.js'
 export { ProcessHold } from './process-hold.js'
 export { Queue } from './queue.js'
-export { ReadAhead } from './read-ahead.js'
-export type { ReadAheadInit } from './read-ahead.js'
 export { SpaceLock, temporaryName } from './replacement.js'
 export type { SpaceOptions } from './replacement.js'
 export { RwLock } from './rw-lock.js'

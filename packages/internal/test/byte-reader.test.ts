@@ -1,4 +1,4 @@
-import { ByteReader } from '@cephwire/internal'
+import { ByteReader } from '@cephwire/internal/streams'
 import { expect } from 'chai'
 
 const readerOf = (...chunks: number[][]): ByteReader =>

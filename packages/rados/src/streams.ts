@@ -1,21 +1,14 @@
 import { Readable, Writable } from 'node:stream'
-import {
-  ChunkWriter,
-  destroyOnAbort,
-  invalidType,
-  onAbort,
-  outOfRange,
-  ReadAhead,
-  readEncodingOptions,
-  readOptions
-} from '@cephwire/internal'
+import { destroyOnAbort, invalidType, onAbort, outOfRange, readEncodingOptions, readOptions } from '@cephwire/internal'
+import { ChunkWriter, ReadAhead } from '@cephwire/internal/streams'
 import { crc32c, Errno } from '@cephwire/codec'
 import { READER_IDLE_TIMEOUT_MS } from './calls.js'
 import { RadosError } from './errors.js'
 import { checkName, wholeOutcome } from './io-context.js'
 import { getKinds, opKinds } from './pool-options.js'
 import * as steps from './steps.js'
-import type { OptionKinds, ReadAheadInit } from '@cephwire/internal'
+import type { OptionKinds } from '@cephwire/internal'
+import type { ReadAheadInit } from '@cephwire/internal/streams'
 import type { IoContext } from './io-context.js'
 import type { OpOptions, ReadOpOptions } from './pool-options.js'
 

@@ -2,7 +2,8 @@
   The data of one opened file. Each chunk of a read or write takes its own cap reference, so that a revoke waits only for the
   chunks in flight.
 */
-import { forEachConcurrent, mapConcurrent, ReadAhead, withoutZeroBlocks } from '@cephwire/internal'
+import { forEachConcurrent, mapConcurrent, withoutZeroBlocks } from '@cephwire/internal'
+import { ReadAhead } from '@cephwire/internal/streams'
 import { Cap, STAT_RSTAT } from '@cephwire/messages/internal/mds'
 import { changeXattr, sendSetattr, setAttributes } from '../client/attributes.js'
 import { constants, isDirectory, PERMISSION_BITS, S_ISGID, S_ISUID } from '../core/constants.js'

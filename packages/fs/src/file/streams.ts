@@ -4,7 +4,8 @@
 */
 import { finished, Readable, Writable } from 'node:stream'
 import { ReadableStream } from 'node:stream/web'
-import { ChunkWriter, destroyOnAbort, PREMATURE_CLOSE } from '@cephwire/internal'
+import { destroyOnAbort } from '@cephwire/internal'
+import { ChunkWriter, PREMATURE_CLOSE } from '@cephwire/internal/streams'
 import { outOfRange, parseData, parseInteger } from '../core/arguments.js'
 import { CHUNK_BYTES, CHUNKS_IN_FLIGHT, dataOf } from './file-io.js'
 import type { DataExtent } from '@cephwire/rados'

@@ -5,7 +5,8 @@
   A write still resolves only when the OSDs have its data, and fails with their error. It could not report an error later: sshfs
   ignores the reply to Close.
 */
-import { ChunkWriter, settleAll } from '@cephwire/internal'
+import { settleAll } from '@cephwire/internal'
+import { ChunkWriter } from '@cephwire/internal/streams'
 import { CephFsTimeoutError } from '../core/errors.js'
 import { CHUNK_BYTES } from '../file/file-io.js'
 import type { Readable } from 'node:stream'

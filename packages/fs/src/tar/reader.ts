@@ -5,7 +5,8 @@
   never be read as headers.
 */
 import { decodeByteString } from '@cephwire/codec/internal'
-import { ByteReader, isAllZero } from '@cephwire/internal'
+import { isAllZero } from '@cephwire/internal'
+import { ByteReader } from '@cephwire/internal/streams'
 import { PERMISSION_BITS } from '../core/constants.js'
 import { makeDevice } from '../core/device.js'
 import { split } from '../file/file-io.js'

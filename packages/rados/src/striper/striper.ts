@@ -4,10 +4,10 @@ import {
   destroyOnAbort,
   invalidType,
   outOfRange,
-  ReadAhead,
   readEncodingOptions,
   readOptions
 } from '@cephwire/internal'
+import { ReadAhead } from '@cephwire/internal/streams'
 import { toBytes } from '@cephwire/codec/internal'
 import { READER_IDLE_TIMEOUT_MS } from '../calls.js'
 import { ignoreErrno } from '../errors.js'

@@ -9,22 +9,15 @@
 */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { toObjects, ignoreErrno } from '@cephwire/rados/internal'
-import {
-  mapConcurrent,
-  optionError,
-  ReadAhead,
-  releaseBuffer,
-  settleAll,
-  systemClock,
-  toBuffer
-} from '@cephwire/internal'
+import { mapConcurrent, optionError, releaseBuffer, settleAll, systemClock, toBuffer } from '@cephwire/internal'
+import { ReadAhead } from '@cephwire/internal/streams'
 import * as cls from '../cls/rbd.js'
 import { DEFAULT_CONCURRENCY } from '../core/bulk.js'
 import { objectName } from '../core/header.js'
 import { checkReadable, openParent } from '../core/image-ctx.js'
 import { existingObjects } from '../core/object-map.js'
 import { verifyExists } from '../core/verify-exists.js'
-import type { ReadAheadInit } from '@cephwire/internal'
+import type { ReadAheadInit } from '@cephwire/internal/streams'
 import type { DataExtent, Encoding, OpOptions, Extent } from '@cephwire/rados'
 import type { ImageCtx } from '../core/image-ctx.js'
 import type { ReadOptions } from '../core/image-types.js'

@@ -3,10 +3,11 @@
 */
 import { open } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
-import { ByteReader, invalidType, invalidValue, raceSignal } from '@cephwire/internal'
+import { invalidType, invalidValue, raceSignal } from '@cephwire/internal'
+import { ByteReader } from '@cephwire/internal/streams'
 import { Errno } from '@cephwire/codec'
 import { RadosError } from '@cephwire/rados'
-import type { NextChunk } from '@cephwire/internal'
+import type { NextChunk } from '@cephwire/internal/streams'
 import type { FileHandle } from 'node:fs/promises'
 import type { Readable } from 'node:stream'
 
