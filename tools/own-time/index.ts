@@ -77,8 +77,8 @@ export function useSimulatedTime(): SimulatedTime {
     measure,
     run: promise => measure(promise).then(() => promise),
     advance: async millis => {
- await measure(new Promise(resolve => setTimeout(resolve, millis)))
-}
+      await measure(new Promise(resolve => setTimeout(resolve, millis)))
+    }
   }
 }
 

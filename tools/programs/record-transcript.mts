@@ -14,7 +14,16 @@ import { Keyring, authNone, cephx, parseAuthEntity } from '@cephwire/auth'
 import { CEPH_FEATURES_ALL, CephFeature, decode, formatEntityAddr, parseEntityAddr } from '@cephwire/codec'
 import { createRandom, toHex } from '@cephwire/codec/internal/testing'
 import { monMapCodec } from '@cephwire/maps'
-import { decodeFront, encodeMessage, MAuth, MAuthReply, MMonCommand, MMonCommandAck, MMonMap, MMonSubscribe } from '@cephwire/messages'
+import {
+  decodeFront,
+  encodeMessage,
+  MAuth,
+  MAuthReply,
+  MMonCommand,
+  MMonCommandAck,
+  MMonMap,
+  MMonSubscribe
+} from '@cephwire/messages'
 import { ConMode, connect, conModeName, dialTcp } from '@cephwire/messenger'
 import { createFakeClock, formatTranscript } from '@cephwire/messenger/testing'
 import { annotateV1, annotateV2, mergeByCompletion } from './transcript-frames.mjs'

@@ -11,11 +11,7 @@ export {
   healthMutesCodec
 } from './health.js'
 export type { HealthCheck, HealthCheckMap } from './health.js'
-export {
-  mgrModuleInfoCodec,
-  mgrModuleOptionCodec,
-  mgrStandbyInfoCodec
-} from './mgrmap.js'
+export { mgrModuleInfoCodec, mgrModuleOptionCodec, mgrStandbyInfoCodec } from './mgrmap.js'
 export type { MgrMapJson, MgrStandbyInfo } from './mgrmap.js'
 export { serviceCodec, serviceDaemonCodec } from './servicemap.js'
 export type { Service, ServiceDaemon, ServiceMapJson } from './servicemap.js'

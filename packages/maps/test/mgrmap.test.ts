@@ -1,4 +1,13 @@
-import { CEPH_FEATURES_ALL, CephFeature, CodecError, decode, encode, LimitError, stringifyJson, Writer } from '@cephwire/codec'
+import {
+  CEPH_FEATURES_ALL,
+  CephFeature,
+  CodecError,
+  decode,
+  encode,
+  LimitError,
+  stringifyJson,
+  Writer
+} from '@cephwire/codec'
 import { checkRoundTrip, fromHex, parseJson, toHex } from '@cephwire/codec/internal/testing'
 import { mgrMapCodec, MgrMapFlag, mgrMapToJson, mgrOptionLevelName, mgrOptionTypeName } from '@cephwire/maps'
 import { mgrModuleInfoCodec, mgrStandbyInfoCodec } from '@cephwire/maps/internal'

@@ -1,5 +1,15 @@
 import { fromHex, toHex } from '@cephwire/codec/internal/testing'
-import { decodeFront, encodeMessage, MGetPoolStatsReply, MMDSMap, MMonGetVersionReply, MMonSubscribe, MOSDMap, MPoolOp, MStatfs } from '@cephwire/messages'
+import {
+  decodeFront,
+  encodeMessage,
+  MGetPoolStatsReply,
+  MMDSMap,
+  MMonGetVersionReply,
+  MMonSubscribe,
+  MOSDMap,
+  MPoolOp,
+  MStatfs
+} from '@cephwire/messages'
 import { expect } from 'chai'
 import { FSID, FSID_HEX, PAXOS_HEX } from './support/sample.js'
 

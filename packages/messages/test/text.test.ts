@@ -1,6 +1,15 @@
 import { CodecError } from '@cephwire/codec'
 import { fromHex } from '@cephwire/codec/internal/testing'
-import { decodeFront, MAuth, MAuthReply, MCommandReply, MLogAck, MMonCommandAck, MMonGetVersion, MPing } from '@cephwire/messages'
+import {
+  decodeFront,
+  MAuth,
+  MAuthReply,
+  MCommandReply,
+  MLogAck,
+  MMonCommandAck,
+  MMonGetVersion,
+  MPing
+} from '@cephwire/messages'
 import { expect } from 'chai'
 import { FSID, FSID_HEX, PAXOS_HEX } from './support/sample.js'
 

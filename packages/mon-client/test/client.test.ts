@@ -1,5 +1,12 @@
 import { custom } from '@cephwire/mon-client'
-import { decodeFront, encodeMessage, MMonCommand, MMonCommandAck, MMonGetVersionReply, MMonSubscribe } from '@cephwire/messages'
+import {
+  decodeFront,
+  encodeMessage,
+  MMonCommand,
+  MMonCommandAck,
+  MMonGetVersionReply,
+  MMonSubscribe
+} from '@cephwire/messages'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { expect } from 'chai'
 import { MonClient } from '../src/client.js'

@@ -1,7 +1,18 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { encode, parseEntityAddr } from '@cephwire/codec'
 import { createMonMap, monMapCodec } from '@cephwire/maps'
-import { decodeFront, encodeMessage, MMonCommand, MMonGetVersion, MMonGetVersionReply, MMonMap, MPing, MServiceMap, MStatfs, MStatfsReply } from '@cephwire/messages'
+import {
+  decodeFront,
+  encodeMessage,
+  MMonCommand,
+  MMonGetVersion,
+  MMonGetVersionReply,
+  MMonMap,
+  MPing,
+  MServiceMap,
+  MStatfs,
+  MStatfsReply
+} from '@cephwire/messages'
 import { expect } from 'chai'
 import { MonClientClosedError, MonSessionError, MonTimeoutError } from '../src/errors.js'
 import { rejection } from './support/canary.js'

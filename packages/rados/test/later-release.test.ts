@@ -1,6 +1,15 @@
 import { decode, encode, EntityType } from '@cephwire/codec'
 import { laterRelease } from '@cephwire/codec/internal/testing'
-import { decodeOsdMap, decodeOsdMapIncremental, fsMapCodec, mgrMapCodec, monMapCodec, osdMapCodec, osdMapIncrementalCodec, serviceMapCodec } from '@cephwire/maps'
+import {
+  decodeOsdMap,
+  decodeOsdMapIncremental,
+  fsMapCodec,
+  mgrMapCodec,
+  monMapCodec,
+  osdMapCodec,
+  osdMapIncrementalCodec,
+  serviceMapCodec
+} from '@cephwire/maps'
 import { decodeFront, MOSDMap, MStatfsReply } from '@cephwire/messages'
 import { messageCodec } from '@cephwire/messages/internal'
 import { statOutput } from '@cephwire/messages/internal/osd-ops'

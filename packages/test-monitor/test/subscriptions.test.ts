@@ -1,6 +1,31 @@
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { CEPH_FEATURES_ALL, CephFeature, crc32c, decode } from '@cephwire/codec'
-import { ClogType, MConfig, MFSMap, MFSMapUser, MGetConfig, MGetPoolStats, MGetPoolStatsReply, MKVData, MLog, MLogAck, MMgrDigest, MMgrMap, MMonGetOSDMap, MMonGetVersion, MMonGetVersionReply, MMonMap, MMonSubscribeAck, MOSDMap, MPoolOp, MPoolOpReply, MServiceMap, MStatfs, MStatfsReply, PoolOpCode } from '@cephwire/messages'
+import {
+  ClogType,
+  MConfig,
+  MFSMap,
+  MFSMapUser,
+  MGetConfig,
+  MGetPoolStats,
+  MGetPoolStatsReply,
+  MKVData,
+  MLog,
+  MLogAck,
+  MMgrDigest,
+  MMgrMap,
+  MMonGetOSDMap,
+  MMonGetVersion,
+  MMonGetVersionReply,
+  MMonMap,
+  MMonSubscribeAck,
+  MOSDMap,
+  MPoolOp,
+  MPoolOpReply,
+  MServiceMap,
+  MStatfs,
+  MStatfsReply,
+  PoolOpCode
+} from '@cephwire/messages'
 import { monMapCodec } from '@cephwire/maps'
 import { parseAuthEntity } from '@cephwire/auth'
 import { expect } from 'chai'

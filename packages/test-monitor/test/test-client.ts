@@ -1,7 +1,16 @@
 import { EntityType } from '@cephwire/codec'
 import { ConMode, connect } from '@cephwire/messenger'
 import { AuthMethod, authNone, cephx, parseAuthEntity, parseKey } from '@cephwire/auth'
-import { decodeFront, encodeMessage, MAuth, MAuthReply, MMonCommand, MMonCommandAck, MMonSubscribe, SubscribeFlag } from '@cephwire/messages'
+import {
+  decodeFront,
+  encodeMessage,
+  MAuth,
+  MAuthReply,
+  MMonCommand,
+  MMonCommandAck,
+  MMonSubscribe,
+  SubscribeFlag
+} from '@cephwire/messages'
 import type { CephxInit, MonAuthenticator } from '@cephwire/auth'
 import type { Connection, ConnectInit, Message } from '@cephwire/messenger'
 import type { MessageCodec } from '@cephwire/messages'

@@ -1,7 +1,19 @@
 import { readFileSync } from 'node:fs'
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { CEPH_FEATURES_ALL, CephFeature } from '@cephwire/codec'
-import { MCommand, messageTypeName, MGetPoolStats, MLog, MMonCommand, MMonGetVersion, MMonSubscribe, MPing, MPoolOp, MStatfs, PoolOpCode } from '@cephwire/messages'
+import {
+  MCommand,
+  messageTypeName,
+  MGetPoolStats,
+  MLog,
+  MMonCommand,
+  MMonGetVersion,
+  MMonSubscribe,
+  MPing,
+  MPoolOp,
+  MStatfs,
+  PoolOpCode
+} from '@cephwire/messages'
 import { expect } from 'chai'
 import { TestClient } from './test-client.js'
 import type { Message } from '@cephwire/messenger'

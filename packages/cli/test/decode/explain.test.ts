@@ -1,7 +1,15 @@
 import { readFileSync } from 'node:fs'
 import { run } from '@cephwire/cli'
 import { CryptoKey } from '@cephwire/auth'
-import { authTicketCodec, cephxAuthenticateCodec, cephxAuthorizeReplyCodec, cephxServiceTicketCodec, cephxServiceTicketInfoCodec, cryptoKeyCodec, entityAuthCodec } from '@cephwire/auth/internal'
+import {
+  authTicketCodec,
+  cephxAuthenticateCodec,
+  cephxAuthorizeReplyCodec,
+  cephxServiceTicketCodec,
+  cephxServiceTicketInfoCodec,
+  cryptoKeyCodec,
+  entityAuthCodec
+} from '@cephwire/auth/internal'
 import { TrailingBytesError, decode, encode, entityAddrvecCodec, parseEntityAddrvec, pgIdCodec } from '@cephwire/codec'
 import { fromHex } from '@cephwire/codec/internal/testing'
 import * as maps from '@cephwire/maps'

@@ -1,4 +1,23 @@
-import { ClogType, MCommand, MCommandReply, MConfig, MGetConfig, MGetPoolStats, MGetPoolStatsReply, MKVData, MLog, MLogAck, MMgrCommand, MMgrCommandReply, MPing, MPoolOp, MPoolOpReply, MStatfs, MStatfsReply, PoolOpCode } from '@cephwire/messages'
+import {
+  ClogType,
+  MCommand,
+  MCommandReply,
+  MConfig,
+  MGetConfig,
+  MGetPoolStats,
+  MGetPoolStatsReply,
+  MKVData,
+  MLog,
+  MLogAck,
+  MMgrCommand,
+  MMgrCommandReply,
+  MPing,
+  MPoolOp,
+  MPoolOpReply,
+  MStatfs,
+  MStatfsReply,
+  PoolOpCode
+} from '@cephwire/messages'
 import { FSID, FSID_HEX, PAXOS_HEX, sample } from '../support/sample.js'
 
 export const miscSamples = [

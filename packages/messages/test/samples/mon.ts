@@ -1,4 +1,14 @@
-import { MMonCommand, MMonCommandAck, MMonGetMap, MMonGetOSDMap, MMonGetVersion, MMonGetVersionReply, MMonMap, MMonSubscribe, MMonSubscribeAck } from '@cephwire/messages'
+import {
+  MMonCommand,
+  MMonCommandAck,
+  MMonGetMap,
+  MMonGetOSDMap,
+  MMonGetVersion,
+  MMonGetVersionReply,
+  MMonMap,
+  MMonSubscribe,
+  MMonSubscribeAck
+} from '@cephwire/messages'
 import { FSID, FSID_HEX, PAXOS_HEX, sample } from '../support/sample.js'
 
 export const monSamples = [

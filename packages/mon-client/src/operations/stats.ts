@@ -1,6 +1,13 @@
 import { decode } from '@cephwire/codec'
 import { poolStatCodec } from '@cephwire/maps/internal/minimal'
-import { decodeFront, encodeMessage, MGetPoolStats, MGetPoolStatsReply, MStatfs, MStatfsReply } from '@cephwire/messages'
+import {
+  decodeFront,
+  encodeMessage,
+  MGetPoolStats,
+  MGetPoolStatsReply,
+  MStatfs,
+  MStatfsReply
+} from '@cephwire/messages'
 import { invalidArgument, MonCommandError } from '../errors.js'
 import { commandRequest } from './command.js'
 import { inSteps, nameOrId } from './named-pools.js'

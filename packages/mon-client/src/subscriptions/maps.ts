@@ -1,7 +1,18 @@
 import { Reader } from '@cephwire/codec'
 import { printable } from '@cephwire/codec/internal'
 import { toBuffer } from '@cephwire/internal'
-import { decodeFront, MConfig, MFSMap, MFSMapUser, MMDSMap, MMgrDigest, MMgrMap, MMonMap, MOSDMap, MServiceMap } from '@cephwire/messages'
+import {
+  decodeFront,
+  MConfig,
+  MFSMap,
+  MFSMapUser,
+  MMDSMap,
+  MMgrDigest,
+  MMgrMap,
+  MMonMap,
+  MOSDMap,
+  MServiceMap
+} from '@cephwire/messages'
 import { decodeMonMap } from '../session/mon-session.js'
 import type { MonMap } from '@cephwire/maps'
 import type { MessageCodec } from '@cephwire/messages'

@@ -1,4 +1,12 @@
-import { cephx, CryptoKey, CryptoKeyType, parseAuthEntity, ServiceId, TicketExpiredError, TicketStore } from '@cephwire/auth'
+import {
+  cephx,
+  CryptoKey,
+  CryptoKeyType,
+  parseAuthEntity,
+  ServiceId,
+  TicketExpiredError,
+  TicketStore
+} from '@cephwire/auth'
 import { createAuthorizerServer, createAuthServer, KeyServer } from '@cephwire/auth/server'
 import { parseEntityAddr } from '@cephwire/codec'
 import { encodeMessage, MCommand } from '@cephwire/messages'

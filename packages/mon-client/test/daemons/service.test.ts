@@ -1,6 +1,14 @@
 import { hostname } from 'node:os'
 import { ServiceId } from '@cephwire/auth'
-import { decodeFront, encodeMessage, MMgrClose, MMgrCommand, MMgrConfigure, MMgrOpen, MMgrReport } from '@cephwire/messages'
+import {
+  decodeFront,
+  encodeMessage,
+  MMgrClose,
+  MMgrCommand,
+  MMgrConfigure,
+  MMgrOpen,
+  MMgrReport
+} from '@cephwire/messages'
 import { connect, MonClientClosedError, MonTimeoutError } from '@cephwire/mon-client'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { createTestCluster } from '@cephwire/test-monitor'

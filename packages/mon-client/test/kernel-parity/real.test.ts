@@ -1,7 +1,16 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { AuthMethodRejectedError, TicketStore } from '@cephwire/auth'
 import { CEPH_FEATURES_ALL, CephFeature } from '@cephwire/codec'
-import { decodeFront, encodeMessage, MMDSMap, MMonMap, MMonSubscribe, MMonSubscribeAck, MStatfsReply, SubscribeFlag } from '@cephwire/messages'
+import {
+  decodeFront,
+  encodeMessage,
+  MMDSMap,
+  MMonMap,
+  MMonSubscribe,
+  MMonSubscribeAck,
+  MStatfsReply,
+  SubscribeFlag
+} from '@cephwire/messages'
 import { systemClock } from '@cephwire/messenger'
 import { connect, defaultMonClientOptions, MonTimeoutError } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster, until } from '@cephwire/tools/ceph'

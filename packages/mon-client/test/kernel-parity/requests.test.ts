@@ -1,5 +1,14 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
-import { decodeFront, MMonCommand, MMonCommandAck, MMonGetVersion, MMonGetVersionReply, MMonSubscribe, MStatfs, MStatfsReply } from '@cephwire/messages'
+import {
+  decodeFront,
+  MMonCommand,
+  MMonCommandAck,
+  MMonGetVersion,
+  MMonGetVersionReply,
+  MMonSubscribe,
+  MStatfs,
+  MStatfsReply
+} from '@cephwire/messages'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { kernelHuntingOptions, MonCommandError, MonTimeoutError, custom } from '@cephwire/mon-client'
 import { expect } from 'chai'

@@ -1,4 +1,11 @@
-import { decodeFront, encodeMessage, MMonCommand, MMonGetVersion, MMonGetVersionReply, MOSDMap } from '@cephwire/messages'
+import {
+  decodeFront,
+  encodeMessage,
+  MMonCommand,
+  MMonGetVersion,
+  MMonGetVersionReply,
+  MOSDMap
+} from '@cephwire/messages'
 import { expect } from 'chai'
 import { MonCommandError, MonSessionError, MonTimeoutError } from '../../src/errors.js'
 import { blocklistCommands, isBeforeBlocklist } from '../../src/operations/blocklist.js'

@@ -1,5 +1,12 @@
 import { CodecError } from '@cephwire/codec'
-import { decodeFront, encodeMessage, MGetPoolStats, MGetPoolStatsReply, MStatfs, MStatfsReply } from '@cephwire/messages'
+import {
+  decodeFront,
+  encodeMessage,
+  MGetPoolStats,
+  MGetPoolStatsReply,
+  MStatfs,
+  MStatfsReply
+} from '@cephwire/messages'
 import { connect } from '@cephwire/mon-client'
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { expect } from 'chai'

@@ -1,4 +1,14 @@
-import { decodeFront, encodeMessage, MConfig, MFSMap, MFSMapUser, MMgrDigest, MMgrMap, MOSDMap, MServiceMap } from '@cephwire/messages'
+import {
+  decodeFront,
+  encodeMessage,
+  MConfig,
+  MFSMap,
+  MFSMapUser,
+  MMgrDigest,
+  MMgrMap,
+  MOSDMap,
+  MServiceMap
+} from '@cephwire/messages'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { expect } from 'chai'
 import { createWatch } from '../../src/operations/watch.js'

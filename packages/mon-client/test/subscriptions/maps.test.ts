@@ -1,6 +1,16 @@
 import { CodecError, encode } from '@cephwire/codec'
 import { monMapCodec } from '@cephwire/maps'
-import { encodeMessage, MConfig, MFSMap, MFSMapUser, MMDSMap, MMgrDigest, MMgrMap, MOSDMap, MServiceMap } from '@cephwire/messages'
+import {
+  encodeMessage,
+  MConfig,
+  MFSMap,
+  MFSMapUser,
+  MMDSMap,
+  MMgrDigest,
+  MMgrMap,
+  MOSDMap,
+  MServiceMap
+} from '@cephwire/messages'
 import { expect } from 'chai'
 import * as feeds from '../../src/subscriptions/maps.js'
 import { FSID, monMapMessage, monmapOf, received } from '../support/monmaps.js'

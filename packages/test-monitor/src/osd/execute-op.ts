@@ -2,7 +2,19 @@ import { inspect } from 'node:util'
 import { decode, encode, Errno } from '@cephwire/codec'
 import { osdMapObjectToPg, PoolFlag } from '@cephwire/maps'
 import { encodeMessage, MOSDOpReply } from '@cephwire/messages'
-import { compareHObjects, hobjectCodec, NO_SNAP, OSD_OP_MODE_WR, OsdFlag, OsdOpCode, OsdOpFlag, pgNlsOutput, pgNlsUnion, reverseBits, SNAP_DIR } from '@cephwire/messages/internal/osd-ops'
+import {
+  compareHObjects,
+  hobjectCodec,
+  NO_SNAP,
+  OSD_OP_MODE_WR,
+  OsdFlag,
+  OsdOpCode,
+  OsdOpFlag,
+  pgNlsOutput,
+  pgNlsUnion,
+  reverseBits,
+  SNAP_DIR
+} from '@cephwire/messages/internal/osd-ops'
 import { CommandError, fail } from '../errors.js'
 import { contentAt } from '../state/object-store.js'
 import { runStep } from './steps.js'

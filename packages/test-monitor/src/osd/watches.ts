@@ -6,7 +6,15 @@
 import { decode, encode, EntityType, Errno } from '@cephwire/codec'
 import { copyBytes } from '@cephwire/codec/internal'
 import { encodeMessage, MWatchNotify } from '@cephwire/messages'
-import { listWatchersOutput, notifyAckInput, notifyInput, notifyResult, OsdOpCode, OsdWatchOp, watchUnion } from '@cephwire/messages/internal/osd-ops'
+import {
+  listWatchersOutput,
+  notifyAckInput,
+  notifyInput,
+  notifyResult,
+  OsdOpCode,
+  OsdWatchOp,
+  watchUnion
+} from '@cephwire/messages/internal/osd-ops'
 import { setTimer } from '@cephwire/internal'
 import { fail } from '../errors.js'
 import type { EntityAddr } from '@cephwire/codec'

@@ -1,4 +1,12 @@
-import { CEPH_FEATURES_ALL, CephFeature, encode, entityTypeName, Errno, formatEntityAddrvec, haveFeature } from '@cephwire/codec'
+import {
+  CEPH_FEATURES_ALL,
+  CephFeature,
+  encode,
+  entityTypeName,
+  Errno,
+  formatEntityAddrvec,
+  haveFeature
+} from '@cephwire/codec'
 import { cephReleaseName, formatMonMap, monFeatureNames, monMapCodec, monMapToJson, monsByRank } from '@cephwire/maps'
 import { MMonGetMap, MMonGetVersion, MMonGetVersionReply, MMonMap } from '@cephwire/messages'
 import { commandsOf } from '../command/command-table.js'

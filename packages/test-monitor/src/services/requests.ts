@@ -1,6 +1,14 @@
 import { formatAuthEntity } from '@cephwire/auth'
 import { CephFeature, Errno, formatEntityAddrvec, formatEntityName, haveFeature } from '@cephwire/codec'
-import { MCommand, MCommandReply, MMonCommand, MMonCommandAck, MMonSubscribe, MMonSubscribeAck, SubscribeFlag } from '@cephwire/messages'
+import {
+  MCommand,
+  MCommandReply,
+  MMonCommand,
+  MMonCommandAck,
+  MMonSubscribe,
+  MMonSubscribeAck,
+  SubscribeFlag
+} from '@cephwire/messages'
 import { CommandFlag, commandsOf } from '../command/command-table.js'
 import { runCommand } from '../command/run-command.js'
 import { monStatusJson } from './monitors.js'

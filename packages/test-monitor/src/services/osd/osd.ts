@@ -1,5 +1,14 @@
 import { CephFeature, decode, encode, Errno, haveFeature } from '@cephwire/codec'
-import { createOsdMapIncremental, crushMapCodec, formatOsdMap, OsdMapFlag, osdMapFlagNames, osdMapIncrementalCodec, osdMapToJson, OsdState } from '@cephwire/maps'
+import {
+  createOsdMapIncremental,
+  crushMapCodec,
+  formatOsdMap,
+  OsdMapFlag,
+  osdMapFlagNames,
+  osdMapIncrementalCodec,
+  osdMapToJson,
+  OsdState
+} from '@cephwire/maps'
 import { parseCephRelease } from '@cephwire/maps/internal'
 import { MMonGetOSDMap, MOSDMap } from '@cephwire/messages'
 import { commandsOf } from '../../command/command-table.js'
