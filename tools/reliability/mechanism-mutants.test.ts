@@ -189,7 +189,7 @@ const mechanisms: readonly (Mutant & { readonly fault: string })[] = [
     what: 'presenting the old ticket with a reloaded key',
     fault: 'A new global_id after a key rotation would lose every lock.',
     file: 'mon-client/src/session/mon-connection.ts',
-    code: 'tickets.authenticated(reclaim.globalId, [reclaim.ticket])',
+    code: 'mutable(tickets).authenticated(reclaim.globalId, [reclaim.ticket])',
     instead: '',
     tests: ['test/connect.test.ts', 'rereads its keyring']
   },
