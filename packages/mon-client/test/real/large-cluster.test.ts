@@ -7,13 +7,13 @@ import { createRandom } from '@cephwire/codec/internal/testing'
 import { decodeOsdMap, decodeOsdMapIncremental, osdMapCodec, osdMapPgToOsds } from '@cephwire/maps'
 import { connect } from '@cephwire/mon-client'
 import { describeWithCeph, startLargeCluster } from '@cephwire/tools/ceph'
-import { IS_FULL_SIZE, SEED } from '@cephwire/tools/sweep'
+import { IS_FULL_SIZE, SEED, sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import type { OsdMap } from '@cephwire/maps'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-const OSDS = 1000
-const EPOCHS = 1000
+const OSDS = IS_FULL_SIZE ? 1000 : 100
+const EPOCHS = sized(20, 1000)
 /** Number of epochs between two comparisons of all PGs. A CRUSH change empties the cache, so most intervals have none. */
 const CHECK_INTERVAL = 50
 const CRUSH_INTERVAL = 170
@@ -59,7 +59,7 @@ async function expectAsInCeph(cluster: Cluster, map: OsdMap, features: bigint): 
   writeFileSync(file, theirs)
   const { stdout } = await promisify(execFile)('osdmaptool', [file, '--test-map-pgs-dump-all'], { maxBuffer: 2 ** 26 })
   const lines = [...stdout.matchAll(/^(\S+) raw \(.*?\) (up .*)$/gm)]
-  expect(lines).to.have.lengthOf(16_384 + 4096 + 16)
+  expect(lines).to.have.lengthOf([...map.pools.values()].reduce((pgs, { pgNum }) => pgs + pgNum, 0))
   const wrong = lines.find(([, id, sets]) => {
     const { up, upPrimary, acting, actingPrimary } = osdMapPgToOsds(map, parsePgId(id!))
     return sets !== `up ([${up.join()}], p${upPrimary}) acting ([${acting.join()}], p${actingPrimary})`
@@ -67,42 +67,39 @@ async function expectAsInCeph(cluster: Cluster, map: OsdMap, features: bigint): 
   expect(wrong?.[0], `epoch ${map.epoch}`).to.equal(undefined)
 }
 
-// This takes minutes. In `npm test`, the tests of maps check the same with a few OSDs.
-if (IS_FULL_SIZE) {
-  describeWithCeph(`A cluster of ${OSDS} OSDs`, { programs: ['ceph-osd', 'crushtool', 'osdmaptool'] }, () => {
-    let cluster: Cluster
-    before(async () => {
-      cluster = await startLargeCluster(OSDS)
-    })
-    after(() => cluster.stop())
-
-    it(`through ${EPOCHS} incrementals, a watched osdmap keeps the monitor's CRC and osdmaptool's placements`, async () => {
-      const client = await connect({ conf: cluster.conf })
-      try {
-        const updates = client.watch.osdmap()
-        let update = (await updates.next()).value!
-        expect([update.map.pgTemp.size, update.map.pgUpmapItems.size]).to.deep.equal([2000, 100])
-        const commands = changes(update.map)
-        const last = update.epoch + EPOCHS
-        for (let turn = 1; update.epoch < last; turn++) {
-          await client.command(
-            turn % CRUSH_INTERVAL === 0 ? `osd crush reweight osd.${1 + (turn % OSDS)} 2` : commands.next().value
-          )
-          const { newest } = await client.getVersion('osdmap')
-          while (update.epoch < newest) {
-            update = (await updates.next()).value!
-            expect(update.maps.size, 'full maps').to.equal(0)
-          }
-          if (turn % CHECK_INTERVAL !== 0 && update.epoch < last) continue
-          await expectAsInCeph(
-            cluster,
-            update.map,
-            decodeOsdMapIncremental(update.incrementals.get(update.epoch)!).encodeFeatures
-          )
-        }
-      } finally {
-        await client.close()
-      }
-    })
+describeWithCeph(`A cluster of ${OSDS} OSDs`, { programs: ['ceph-osd', 'crushtool', 'osdmaptool'] }, () => {
+  let cluster: Cluster
+  before(async () => {
+    cluster = await startLargeCluster(OSDS)
   })
-}
+  after(() => cluster.stop())
+
+  it(`through ${EPOCHS} incrementals, a watched osdmap keeps the monitor's CRC and osdmaptool's placements`, async () => {
+    const client = await connect({ conf: cluster.conf })
+    try {
+      const updates = client.watch.osdmap()
+      let update = (await updates.next()).value!
+      expect([update.map.pgTemp.size, update.map.pgUpmapItems.size]).to.deep.equal([2 * OSDS, 100])
+      const commands = changes(update.map)
+      const last = update.epoch + EPOCHS
+      for (let turn = 1; update.epoch < last; turn++) {
+        await client.command(
+          turn % CRUSH_INTERVAL === 0 ? `osd crush reweight osd.${1 + (turn % OSDS)} 2` : commands.next().value
+        )
+        const { newest } = await client.getVersion('osdmap')
+        while (update.epoch < newest) {
+          update = (await updates.next()).value!
+          expect(update.maps.size, 'full maps').to.equal(0)
+        }
+        if (turn % CHECK_INTERVAL !== 0 && update.epoch < last) continue
+        await expectAsInCeph(
+          cluster,
+          update.map,
+          decodeOsdMapIncremental(update.incrementals.get(update.epoch)!).encodeFeatures
+        )
+      }
+    } finally {
+      await client.close()
+    }
+  })
+})
