@@ -141,7 +141,7 @@ export interface MonClientOptions {
    * `{ readable, writable }` pair of web streams, or a promise of either. Default: TCP.
    */
   readonly dial?: Dial
-  /** Source of time and timers. Default: the system clock. */
+  /** Source of time and timers of the monitor client. Ops on OSDs are timed by the system clock, which is the default. */
   readonly clock?: Clock
   /** Random number generator for the range [0, 1), like `Math.random`. Default: based on node:crypto. */
   readonly random?: () => number
