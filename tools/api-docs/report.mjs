@@ -1,13 +1,14 @@
 /*
   `npm run api-report`: writes the signatures of every entry point to api/, from the built types, so that a change of the public
   API shows in a diff. With `--check` it writes nothing, and fails if a report is out of date. It also fails if a public
-  signature names a type that a user cannot import, or `any`.
+  signature names a type that a user cannot import, or `any`, or if the built types do not compile.
 */
 import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { CompilerState, Extractor, ExtractorConfig } from '@microsoft/api-extractor'
+import ts from 'typescript'
 import { entryPoints, isPublic, root } from './entry-points.mjs'
 import { problemsOf } from './public-signatures.mjs'
 
@@ -18,6 +19,7 @@ const entries = entryPoints()
 /** `@cephwire/rados/striper` → `rados-striper.api.md` */
 const fileName = ({ name }) => `${name.replace('@cephwire/', '').replaceAll('/', '-')}.api.md`
 
+const compilerOptions = { module: 'nodenext', target: 'es2023', strict: true, types: ['node'] }
 const quiet = { default: { logLevel: 'none', addToApiReportFile: false } }
 const configOf = (entry, scratch) =>
   ExtractorConfig.prepare({
@@ -28,10 +30,7 @@ const configOf = (entry, scratch) =>
       mainEntryPointFilePath: entry.types,
       newlineKind: 'lf',
       compiler: {
-        overrideTsconfig: {
-          files: [entry.types],
-          compilerOptions: { module: 'nodenext', target: 'es2023', strict: true, skipLibCheck: true, types: ['node'] }
-        }
+        overrideTsconfig: { files: [entry.types], compilerOptions: { ...compilerOptions, skipLibCheck: true } }
       },
       apiReport: {
         enabled: true,
@@ -82,6 +81,23 @@ function extract() {
 /** Drops the lines about release tags and doc comments, which change no signature. */
 const signaturesOf = report => report.replaceAll(/^ *\/\/ (@public|\(undocumented\)|\(No @packageDoc).*\n/gm, '')
 
+/** Returns the errors that a user without `skipLibCheck` gets. `stripInternal` can remove a member that is still named. */
+function declarationErrors() {
+  const { options } = ts.convertCompilerOptionsFromJson(compilerOptions, root)
+  const host = ts.createCompilerHost(options)
+  const program = ts.createProgram(
+    entries.map(({ types }) => types),
+    options,
+    host
+  )
+  const ours = program.getSourceFiles().filter(file => !file.fileName.includes('/node_modules/'))
+  return ours.flatMap(file => program.getSemanticDiagnostics(file)).map(error => ts.formatDiagnostic(error, host))
+}
+
+for (const error of declarationErrors()) {
+  console.error(error)
+  process.exitCode = 1
+}
 const reports = extract()
 for (const entry of entries.filter(isPublic)) {
   const siblings = entries.filter(other => other.folder === entry.folder && other !== entry && isPublic(other))
