@@ -2,7 +2,7 @@
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, relative, resolve } from 'node:path'
-import { Application } from 'typedoc'
+import { Application, ReflectionKind } from 'typedoc'
 import { entryPoints, isPublic, root } from './entry-points.mjs'
 
 const REPOSITORY = 'https://github.com/cephwire/cephwire'
@@ -54,6 +54,10 @@ function copyPage(page, folder, group) {
   return copy
 }
 
+/** Names a destructured parameter after the last word of its type: `options` for `Keepalive2Options`. */
+const nameOfDestructured = ({ type }) =>
+  (type.typeArguments === undefined && /[A-Z][a-z]+$/.exec(type.name ?? '')?.[0].toLowerCase()) || 'fields'
+
 const scratch = mkdtempSync(join(tmpdir(), 'cephwire-site-'))
 process.once('exit', () => rmSync(scratch, { recursive: true, force: true }))
 const entries = entryPoints().filter(isPublic)
@@ -86,6 +90,9 @@ if (project === undefined) process.exit(1)
 const moduleOf = source => relative(join(root, 'packages'), source).replace(/(\/index)?\.ts$/, '')
 const names = new Map(entries.map(({ name, source }) => [moduleOf(source), name]))
 for (const module of project.children) module.name = names.get(module.name)
+for (const parameter of project.getReflectionsByKind(ReflectionKind.Parameter)) {
+  if (parameter.name === '__namedParameters') parameter.name = nameOfDestructured(parameter)
+}
 app.validate(project)
 await app.generateOutputs(project)
 if (app.logger.hasErrors() || app.logger.hasWarnings()) process.exitCode = 1

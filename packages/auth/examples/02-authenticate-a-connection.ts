@@ -9,8 +9,10 @@ const key = Keyring.parse(readFileSync(file), { file }).require(entity)
 const tickets = new TicketStore() // reuse it, so that the next connection reclaims the same global_id
 
 const authenticator = cephx({ entity, key, tickets })
-const con = await connect({ addr: parseEntityAddr(address), authenticator })
-// On a v1: address, a monitor authenticates its clients after the handshake.
+let isAuthenticated = false
+const con = await connect({ addr: parseEntityAddr(address), authenticator, authenticated: () => isAuthenticated })
+// On a v1: address, a monitor authenticates its clients after the handshake. Until then, its messages must be small.
 if (con.protocol === 'msgr1') await authenticateLegacy(con, authenticator)
+isAuthenticated = true
 console.log(`client.${tickets.globalId}`, tickets.services())
 await con.close()

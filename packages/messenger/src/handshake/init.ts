@@ -60,7 +60,7 @@ export interface ConnectInit extends SessionInit {
   readonly authenticator?: ClientAuthenticator
   /**
    * msgr1 only: returns whether MAuth authentication with a monitor is complete. Until then, each message section is
-   * limited to `maxPreAuthFrameBytes`.
+   * limited to `maxPreAuthFrameBytes`. Default: that limit ends with the handshake.
    */
   readonly authenticated?: () => boolean
   /** Expected entity type of the peer. Default: any type on msgr2, a monitor on msgr1. */
