@@ -154,8 +154,17 @@ function largeCluster(osds: number): Group {
     other: `node scale.mjs ceph ${work}`,
     otherName
   })
-  // With 10,000 OSDs, these would need 5 GB for the osdmaps of the real OSD, or 20,000 listeners.
-  const costly: Workload[] = [
+  const works: Workload[] = [
+    client('-w osdmap', { [row('connect and get the osdmap')]: 'time' }),
+    scale('replicated', 'osdmaptool', { [row('an uncached placement, 3 replicas')]: 'cpu' }),
+    scale('erasure', 'osdmaptool', { [row('an uncached placement, 8+3')]: 'cpu' }),
+    {
+      rows: { [row(`the diff of one upmap among ${(3 * osds).toLocaleString('en')}`)]: 'cpu' },
+      ours: 'node scale.mjs cephwire diff',
+      other: 'true',
+      goals: { cpu: 3000 }
+    },
+    scale('epoch', 'librados', { [row('an epoch and a write, 16 watches, CPU time')]: 'cpu' }),
     {
       ...scale('catch-up', 'librados', {
         [row('catching up 500 epochs, CPU time')]: 'cpu',
@@ -169,19 +178,6 @@ function largeCluster(osds: number): Group {
       [row('connected to all, CPU time of 15 s idle')]: 'cpu'
     }),
     scale('list', 'rados', { [row('`rados ls` of 16,384 empty PGs, CPU time')]: 'cpu' })
-  ]
-  const works: Workload[] = [
-    client('-w osdmap', { [row('connect and get the osdmap')]: 'time' }),
-    scale('replicated', 'osdmaptool', { [row('an uncached placement, 3 replicas')]: 'cpu' }),
-    scale('erasure', 'osdmaptool', { [row('an uncached placement, 8+3')]: 'cpu' }),
-    {
-      rows: { [row(`the diff of one upmap among ${(3 * osds).toLocaleString('en')}`)]: 'cpu' },
-      ours: 'node scale.mjs cephwire diff',
-      other: 'true',
-      goals: { cpu: 3000 }
-    },
-    scale('epoch', 'librados', { [row('an epoch and a write, 16 watches, CPU time')]: 'cpu' }),
-    ...(osds <= 1000 ? costly : [])
   ]
   return { init: { largeOsds: osds }, works }
 }
