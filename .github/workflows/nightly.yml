@@ -16,7 +16,14 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        script: ['test:full -- --strict', 'test:matrix', 'test:mutants', 'test:wine', 'reliability -- release']
+        script:
+          [
+            'test:full -- --strict',
+            'test:matrix',
+            'test:mutants',
+            'test:wine',
+            'reliability -- release supply-chain layers'
+          ]
     # Debian 12 has Ceph Pacific. Reef and Tentacle run in chroots, which mount /proc and /dev.
     container:
       image: node:20-bookworm

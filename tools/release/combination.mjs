@@ -24,7 +24,7 @@ export function problemOfCombination(packages) {
     writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify(config))
     writeFileSync(join(folder, 'load.mjs'), entries.map(entry => `import '${entry}'\n`).join(''))
     const loader = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript']
-    for (const args of [[...loader, 'load.mjs'], ['node_modules/typescript/bin/tsc']]) {
+    for (const args of [[...loader, 'load.mjs'], ['node_modules/@typescript/native/bin/tsc']]) {
       const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8' })
       if (status === 0) continue
       const lines = (stdout + stderr).split('\n').filter(line => /error/i.test(line))

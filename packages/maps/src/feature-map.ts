@@ -65,4 +65,4 @@ export const featureMapCodec = printed(
 )
 export type FeatureMap = Value<typeof featureMapCodec>
 /** Converts a FeatureMap to JSON as `ceph features -f json` prints it. */
-export const { json: featureMapToJson } = featureMapCodec
+export const featureMapToJson = featureMapCodec.json

@@ -72,4 +72,4 @@ export type HealthMute = Value<typeof healthMuteCodec>
 export const healthMutesCodec: Codec<ReadonlyMap<string, HealthMute>> = map(string, healthMuteCodec)
 
 /** Converts health checks to JSON, keyed by code, as in `ceph health detail -f json` but without `muted`. */
-export const { json: healthCheckMapToJson } = healthCheckMapCodec
+export const healthCheckMapToJson = healthCheckMapCodec.json

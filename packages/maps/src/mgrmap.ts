@@ -284,4 +284,4 @@ export type MgrMapJson = Json<typeof mgrMapCodec>
  * The output has the format of Reef or Tentacle if the map contains fields that those releases added. Otherwise it has
  * the format of Pacific.
  */
-export const { json: mgrMapToJson } = mgrMapCodec
+export const mgrMapToJson = mgrMapCodec.json

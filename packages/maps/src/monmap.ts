@@ -289,7 +289,7 @@ export const monMapCodec: WireType<MonMap, MonMapJson> = printed(like(monMap, { 
  * Converts a monmap to JSON as `ceph mon dump -f json` prints it, with the same keys and order. Omits `quorum`, which
  * is not part of the map. Implements `MonMap::dump()`.
  */
-export const { json: monMapToJson } = monMapCodec
+export const monMapToJson = monMapCodec.json
 
 /** Argument of {@link createMonMap}. Only `fsid` and `mons` are required. */
 export type MonMapInit = Pick<MonMap, 'fsid'> &

@@ -59,7 +59,7 @@ async function emitTypes(repository: string, packages: readonly Package[]): Prom
     include: ['packages/*/src/**/*.d.ts']
   }
   writeFileSync(config, JSON.stringify(emit))
-  await succeed(repository, process.execPath, 'node_modules/typescript/bin/tsc', '--project', config)
+  await succeed(repository, process.execPath, 'node_modules/@typescript/native/bin/tsc', '--project', config)
   for (const folder of readdirSync(types)) {
     cpSync(join(types, folder, 'src'), join(repository, 'packages', folder, 'dist'), { recursive: true })
   }

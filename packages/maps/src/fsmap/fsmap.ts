@@ -210,4 +210,4 @@ export type FsMapUser = Value<typeof fsMapUserCodec>
  * The output has the format of Reef or Squid if the map contains fields that those releases added. Otherwise it has the
  * format of Pacific.
  */
-export const { json: fsMapToJson } = fsMapCodec
+export const fsMapToJson = fsMapCodec.json

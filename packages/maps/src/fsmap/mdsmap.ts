@@ -345,4 +345,4 @@ export const mdsMapCodec: WireType<MdsMap, MdsMapJson> = printed({
 })
 
 /** Converts an MDSMap to JSON as `ceph fs dump -f json` prints it, with the same keys and order. */
-export const { json: mdsMapToJson } = mdsMapCodec
+export const mdsMapToJson = mdsMapCodec.json

@@ -142,4 +142,4 @@ export const pgMapDigestCodec: WireType<PgMapDigest, PgMapDigestJson> = printed(
  * Ceph prints the entries of its hash tables (`pool_stats`, `num_pg_by_state`, `num_pg_by_osd`) in an unspecified
  * order; this function uses the wire order.
  */
-export const { json: pgMapDigestToJson } = pgMapDigestCodec
+export const pgMapDigestToJson = pgMapDigestCodec.json

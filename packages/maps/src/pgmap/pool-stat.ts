@@ -163,4 +163,4 @@ export interface PoolStatJson extends ReturnType<typeof dumpPool> {}
 export const poolStatCodec: WireType<PoolStat, PoolStatJson> = printed(like(poolStat, { json: dumpPool }))
 
 /** Converts a pool's statistics to JSON as `ceph pg dump pools` and `ceph report` print them. */
-export const { json: poolStatToJson } = poolStatCodec
+export const poolStatToJson = poolStatCodec.json
