@@ -105,6 +105,7 @@ export class ObjectLock implements AsyncDisposable {
   readonly #host: LockHost
   readonly #request: LockRequest
   readonly #ended = new AbortController()
+  readonly #renewals = new AbortController()
   readonly #unregister: () => void
   /** The global_id under which the lock was granted. The client's global_id changes if its ticket expires. */
   #locker: bigint
@@ -224,12 +225,14 @@ export class ObjectLock implements AsyncDisposable {
   }
 
   async #renew(): Promise<void> {
+    // During the release, this could renew a later lock.
+    if (this.signal.aborted && this.#withSameCookie().length > 0) return
     const since = systemClock.now()
     this.#scheduleRenewal(since)
     try {
       // Other calls of the client may fill the throttle for longer than the lock lasts.
       await this.#host.run([lockStep(this.#request, MUST_RENEW)], {
-        signal: this.signal,
+        signal: this.#renewals.signal,
         timeout: 0,
         isKeepalive: true
       })
@@ -255,7 +258,8 @@ export class ObjectLock implements AsyncDisposable {
    */
   release(options?: OpOptions): Promise<void> {
     return joinRequest('lock.release', options, timeout => {
-      this.#released ??= this.#unlock(timeout)
+      // The unlock may wait behind other calls for longer than the lock lasts.
+      this.#released ??= this.#unlock(timeout).finally(() => this.#stopRenewals())
       const released = this.#released
       this.#end(new Error('The lock was released'))
       return released
@@ -328,11 +332,16 @@ export class ObjectLock implements AsyncDisposable {
 
   #lose(reason: unknown): void {
     this.#unregister()
+    this.#stopRenewals()
     this.#end(reason)
   }
 
-  #end(reason: unknown): void {
+  #stopRenewals(): void {
     this.#cancelRenewal?.()
+    this.#renewals.abort()
+  }
+
+  #end(reason: unknown): void {
     this.#cancelExpiry?.()
     withGivenCookie.get(this.#host.mon)?.delete(this)
     this.#ended.abort(reason)

@@ -1,14 +1,15 @@
 import { onAbort } from '@cephwire/internal'
-import { LINGER_RESET } from './op.js'
+import { isNotify, LINGER_RESET } from './op.js'
 import { retainTarget } from './target.js'
 import type { OsdMap } from '@cephwire/maps'
+import type { ErrorFactory } from '../errors.js'
 import type { Op, Request } from './op.js'
 import type { OsdSession } from './osd-session.js'
-import type { Target, TargetSpec } from './target.js'
+import type { Target } from './target.js'
 
 /** The OSD session and PG interval in which a linger op was registered. */
 interface Registration {
-  readonly spec: TargetSpec
+  readonly request: Request
   readonly session: OsdSession<Op>
   readonly target: Target
 }
@@ -25,7 +26,7 @@ export class LingerOps {
     const { linger } = request
     if (linger === undefined || this.#registrations.has(linger)) return
     // Targeted as a keepalive, since OSDs keep their watches while writes are paused or the pool is full.
-    this.#registrations.set(linger, { spec: { ...request, isKeepalive: true }, session, target })
+    this.#registrations.set(linger, { request: { ...request, isKeepalive: true }, session, target })
     onAbort(linger.signal, () => this.#registrations.delete(linger))
   }
 
@@ -39,11 +40,18 @@ export class LingerOps {
     this.#abortIf(registration => registration.session === session)
   }
 
+  /** Fails the notifies of an OSD session, so that they are not sent again. */
+  failNotifies(session: OsdSession<Op>, error: ErrorFactory): void {
+    for (const [linger, { request, session: own }] of [...this.#registrations]) {
+      if (own === session && isNotify(request)) linger.abort(error(request.ref, true))
+    }
+  }
+
   /** Aborts the linger ops whose PG interval or session has ended, or all linger ops if osdmap epochs were skipped. */
   scan(map: OsdMap, skipped: boolean): void {
     this.#abortIf(
-      ({ spec, session, target }) =>
-        skipped || session.isClosed || retainTarget(map, spec, target, 'interval') === undefined
+      ({ request, session, target }) =>
+        skipped || session.isClosed || retainTarget(map, request, target, 'interval') === undefined
     )
   }
 

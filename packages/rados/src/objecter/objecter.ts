@@ -20,6 +20,7 @@
   the exceptions. A resent op keeps its tid, so the OSD detects the duplicate and repeats its reply without executing it again.
 */
 import { Errno } from '@cephwire/codec'
+import { MWatchNotify } from '@cephwire/messages'
 import { OsdFlag } from '@cephwire/messages/internal/osd-ops'
 import { onAbort, PendingMap, releaseBuffer } from '@cephwire/internal'
 import { FrameTooLargeError } from '@cephwire/messenger'
@@ -33,7 +34,7 @@ import {
   RadosError
 } from '../errors.js'
 import { settingsOf } from '../settings.js'
-import { inputBytes, isUnsized, outputBytes } from '../steps/step.js'
+import { inputBytes, outputBytes } from '../steps/step.js'
 import { isBlocklisted } from './blocklist.js'
 import * as fullPool from './full-pool.js'
 import { HELD, HeldOps } from './held-ops.js'
@@ -58,11 +59,12 @@ import { OpDeadlines } from './op-deadlines.js'
 import { OsdSessions } from './osd-sessions.js'
 import { OsdMapTracker } from './osdmap-tracker.js'
 import { PendingWrites } from './pending-writes.js'
+import { ReadWindow } from './read-window.js'
 import { Stalls } from './stalls.js'
 import { calcTarget, failsAllIo, retainTarget } from './target.js'
 import { Throttle } from './throttle.js'
 import type { OsdMap } from '@cephwire/maps'
-import type { MOSDOpReply, MWatchNotify } from '@cephwire/messages'
+import type { MOSDOpReply } from '@cephwire/messages'
 import type { OutgoingMessage } from '@cephwire/messenger'
 import type { MonClient } from '@cephwire/mon-client'
 import type { ErrorFactory, ObjectRef, TimeoutCause } from '../errors.js'
@@ -86,10 +88,10 @@ const REDIRECT_FLAGS = OsdFlag.Redirected | OsdFlag.IgnoreCache | OsdFlag.Ignore
 /** Returns whether an op keeps its place among the ops on its object. Pings and renewals pass all others. */
 const isOrdered = ({ request }: Op): boolean => request.isKeepalive !== true
 
-const oversizedMapError =
-  (cause: Error): ErrorFactory =>
+const oversizedError =
+  (subject: string, cause: Error): ErrorFactory =>
   (ref, mayHaveExecuted) =>
-    new RadosError(Errno.EMSGSIZE, ref, `The osdmap is too large: ${cause.message}`, { cause, mayHaveExecuted })
+    new RadosError(Errno.EMSGSIZE, ref, `${subject} too large: ${cause.message}`, { cause, mayHaveExecuted })
 
 /** MonClients whose address has been blocklisted. A new objecter on such a MonClient is fenced from the start. */
 const fenced = new WeakSet<MonClient>()
@@ -139,9 +141,10 @@ export class Objecter {
           for (const op of [...this.#ops.values()].reverse()) this.#fail(op, mapError(op, error))
         })
       },
-      onClose: failure => this.#stop(failure === undefined ? closedError : oversizedMapError(failure))
+      onClose: failure => this.#stop(failure === undefined ? closedError : oversizedError('The osdmap is', failure))
     })
     this.#sessions = new OsdSessions<Op>(mon, this.osdmap, {
+      readWindow: new ReadWindow(limits.maxInflightBytes),
       encode: (op, features, globalId) => this.#encode(op, features, globalId),
       locate: locateOp,
       priority: () => settingsOf(mon).priority,
@@ -176,10 +179,7 @@ export class Objecter {
           `${bytes} bytes exceed the maximum op size: write them in parts`
         )
       }
-      const budget = {
-        bytes: bytes + outputBytes(request.steps),
-        isUnsized: !request.writes && request.steps.some(isUnsized)
-      }
+      const budget = bytes + outputBytes(request.steps)
       const op = new Op(request, budget, resolve, reject)
       const { cleanups } = op
       if (signal !== undefined) cleanups.push(onAbort(signal, () => this.#fail(op, abortReason(op, signal))))
@@ -270,7 +270,6 @@ export class Objecter {
     const op = this.#ops.get(tid)
     // Replies to earlier attempts are ignored, also while the next attempt is queued, so that ops complete in order.
     if (op === undefined || op.state === 'queued' || reply.retryAttempt !== op.attempts - 1) return
-    if (!op.bypassesThrottle) this.#throttle.recordReply(op.budget, data.length)
     if (reply.redirect !== undefined) return this.#redirect(op, reply.redirect)
     if (reply.result >= 0) return this.#complete(op, reply, data)
     // A replica that cannot serve a read returns EAGAIN: retry on the primary.
@@ -430,7 +429,7 @@ export class Objecter {
 
   /** Removes the ops that must not wait for the next connection of a session: `Objecter::ms_handle_reset()`. */
   #handleFault(session: OsdSession<Op>, error: Error, wasConnected: boolean): void {
-    if (error instanceof FrameTooLargeError) this.#failOversizedRead(error)
+    if (error instanceof FrameTooLargeError) this.#failOversized(session, error)
     if (error instanceof ConfigError) this.#failUnconnectable(session.ops, error)
     if (wasConnected) this.#lingerOps.handleReset(session)
     for (const op of session.ops) {
@@ -454,8 +453,10 @@ export class Objecter {
     for (const op of ops.toReversed()) if (op.target?.isReplica !== true) this.#fail(op, connectError(op, cause))
   }
 
-  /** Fails the read whose reply exceeded the frame size limit, since resending it would reset the connection again. */
-  #failOversizedRead(cause: FrameTooLargeError): void {
+  /** Fails the read or the notifies whose reply exceeded a size limit, since a resend would reset the connection again. */
+  #failOversized(session: OsdSession<Op>, cause: FrameTooLargeError): void {
+    if (cause.messageType === MWatchNotify.type)
+      return this.#lingerOps.failNotifies(session, oversizedError('The replies of the watchers are', cause))
     const op = cause.tid === undefined ? undefined : this.#ops.get(cause.tid)
     if (op === undefined || op.request.writes) return
     this.#fail(

@@ -4,7 +4,7 @@ import { systemClock } from '@cephwire/internal'
 import { NO_SNAP, OsdFlag, OsdOpCode, OsdOpFlag } from '@cephwire/messages/internal/osd-ops'
 import { ConnectionFaultError } from '@cephwire/messenger'
 import { errorForResult, RadosOutcomeUnknownError, RadosTimeoutError, withMayHaveExecuted } from '../errors.js'
-import { EMPTY } from '../steps/step.js'
+import { EMPTY, isUnsized } from '../steps/step.js'
 import { nextTid } from './ids.js'
 import type { MOSDOpReply } from '@cephwire/messages'
 import type { OutgoingMessage } from '@cephwire/messenger'
@@ -13,7 +13,6 @@ import type { Step } from '../steps.js'
 import type { Timed } from './op-deadlines.js'
 import type { OpLocation, OpState, OsdSession, SessionOp } from './osd-session.js'
 import type { Target, TargetSpec } from './target.js'
-import type { Budget } from './throttle.js'
 
 /** Snapshot context: the self-managed snapshots that a write must preserve. */
 export interface SnapContext {
@@ -108,19 +107,24 @@ export class Op implements SessionOp, Timed {
   dequeue: (() => void) | undefined
   deadline: number
   extension = 0
-  readonly budget: Budget
+  /** Bytes that the op takes from the throttle: its input and the lengths of its reads, as in `Objecter::calc_op_budget()`. */
+  readonly budget: number
   /** Functions to call when the op completes, such as the removal of abort listeners. */
   readonly cleanups: (() => void)[] = []
   readonly resolve: (outcome: Outcome) => void
   readonly reject: (error: unknown) => void
 
-  constructor(request: Request, budget: Budget, resolve: Op['resolve'], reject: Op['reject']) {
+  constructor(request: Request, budget: number, resolve: Op['resolve'], reject: Op['reject']) {
     const { timeout, since = systemClock.now() } = request
     this.request = request
     this.deadline = timeout > 0 ? since + timeout : Infinity
     this.budget = budget
     this.resolve = resolve
     this.reject = reject
+  }
+
+  get isUnchargedRead(): boolean {
+    return !this.request.writes && (this.bypassesThrottle || this.request.steps.some(isUnsized))
   }
 }
 
@@ -204,7 +208,7 @@ export function timeoutCauseOf({ state, timeoutCause, target, session }: Op): Ti
   if (state === 'backoff') {
     return { reason: 'backoff', ...location, hint: `${name} has sent a backoff, and may be recovering the object` }
   }
-  const hint = state === 'queued' ? `${name} is still receiving earlier ops` : `${name} has not replied`
+  const hint = state === 'queued' ? `${name} is still busy with earlier ops` : `${name} has not replied`
   return { reason: 'slow', ...location, hint }
 }
 
@@ -226,9 +230,11 @@ export const objectKey = ({
 /** Returns whether two ops are on the same object. The names are compared first, which is cheaper than building the keys. */
 export const isSameObject = (a: Op, b: Op): boolean => a.request.oid === b.request.oid && objectKey(a) === objectKey(b)
 
+export const isNotify = ({ steps }: Request): boolean => steps.some(({ op }) => op === OsdOpCode.Notify)
+
 /** Returns whether an op without a reply may have had an effect: it is a write or a notify, and has been sent. */
 export const mayHaveExecuted = ({ request, attempts }: Op): boolean =>
-  attempts > 0 && (request.writes || request.steps.some(({ op }) => op === OsdOpCode.Notify))
+  attempts > 0 && (request.writes || isNotify(request))
 
 export const timeoutError = (op: Op): RadosTimeoutError =>
   new RadosTimeoutError(op.request.ref, op.request.timeout, timeoutCauseOf(op), mayHaveExecuted(op))

@@ -13,6 +13,7 @@ import type { PgId } from '@cephwire/codec'
 import type { Clock } from '@cephwire/internal'
 import type { HObject } from '@cephwire/messages/internal/osd-ops'
 import type { Connection, Message, OutgoingMessage } from '@cephwire/messenger'
+import type { ReadWindow } from './read-window.js'
 
 /** Opcodes of MOSDBackoff: CEPH_OSD_BACKOFF_OP_* in src/include/rados.h. */
 const BackoffOp = { Block: 1, AckBlock: 2, Unblock: 3 } as const
@@ -39,6 +40,8 @@ export type OpState = 'throttled' | 'blocked' | 'queued' | 'sent' | 'backoff' | 
 export interface SessionOp {
   readonly tid: bigint
   readonly request: { readonly isKeepalive?: boolean }
+  /** Whether the op is a read whose reply the throttle does not account for. */
+  readonly isUnchargedRead: boolean
   state: OpState
 }
 
@@ -51,6 +54,7 @@ export interface OpLocation {
 
 /** Callbacks from an OSD session to the objecter. */
 export interface SessionHandler<Op extends SessionOp> {
+  readonly readWindow: ReadWindow
   /**
    * Encodes the MOSDOp for the next attempt of an op. Returns undefined if the op must not be sent.
    *
@@ -80,8 +84,10 @@ export class OsdSession<Op extends SessionOp> {
   readonly #closing = new AbortController()
   /** All ops of the session by tid, in the order in which they are sent. */
   readonly #ops = new PendingMap<bigint, Op>()
-  /** Ops that wait for the connection to drain, in order. */
+  /** Ops that wait for the connection to drain or for the read window, in order. */
   readonly #queue = new Set<Op>()
+  /** Sent reads that count in the read window. */
+  readonly #reads = new Set<Op>()
   /** Backoffs that the OSD has sent on the current connection, by ID. */
   readonly #backoffs = new Map<bigint, MOSDBackoff>()
   #connection: Connection | undefined
@@ -131,7 +137,12 @@ export class OsdSession<Op extends SessionOp> {
   /** Removes an op that has completed or is being resent elsewhere. */
   remove(op: Op): void {
     this.#ops.delete(op.tid)
-    this.#queue.delete(op)
+    this.#withdraw(op)
+  }
+
+  /** Sends the queued ops that no longer have to wait. Never synchronous, since the objecter may be about to remove them. */
+  resume(): void {
+    if (this.#queue.size > 0 && !this.#isDraining) void this.#drain()
   }
 
   /** Dials as soon as the interval since the last dial allows, unless the session is connected or already dialling. */
@@ -201,6 +212,7 @@ export class OsdSession<Op extends SessionOp> {
     this.#lastError = error
     this.#backoffs.clear()
     this.#queue.clear()
+    for (const op of this.#reads) this.#withdraw(op)
     for (const op of this.#ops.values()) op.state = 'queued'
     this.#host.onFault(this, error, wasConnected)
   }
@@ -211,27 +223,42 @@ export class OsdSession<Op extends SessionOp> {
   #enqueue(op: Op): void {
     op.state = this.#isBackedOff(op) ? 'backoff' : 'queued'
     if (op.state === 'backoff') return
-    if (op.request.isKeepalive === true || (this.#queue.size === 0 && !this.#needsDrain)) return this.#send(op)
+    if (op.request.isKeepalive === true || (this.#queue.size === 0 && this.#tryAcquire(op))) return this.#send(op)
     this.#queue.add(op)
-    if (!this.#isDraining) void this.#drain()
+    this.resume()
+  }
+
+  /** Takes room for an op in the connection and in the read window. Returns false if there is none. */
+  #tryAcquire(op: Op): boolean {
+    if (this.#needsDrain) return false
+    if (!op.isUnchargedRead) return true
+    if (!this.#host.readWindow.tryAcquire(this)) return false
+    this.#reads.add(op)
+    return true
+  }
+
+  /** Takes an op out of the queue and the read window. */
+  #withdraw(op: Op): void {
+    if (this.#queue.delete(op)) this.resume()
+    if (this.#reads.delete(op)) this.#host.readWindow.release(this)
   }
 
   get #needsDrain(): boolean {
-    return this.#connection!.bufferedBytes >= HIGH_WATER_MARK_BYTES
+    return this.#connection?.state === 'ready' && this.#connection.bufferedBytes >= HIGH_WATER_MARK_BYTES
   }
 
   /** Sends the queued ops as fast as the connection takes them. */
   async #drain(): Promise<void> {
     this.#isDraining = true
-    while (this.#queue.size > 0 && this.#connection?.state === 'ready') {
+    do {
       // #serve() reports the error of a connection.
-      await this.#connection.flushed().catch(() => undefined)
+      await (this.#needsDrain ? this.#connection!.flushed().catch(() => undefined) : Promise.resolve())
       for (const op of this.#queue) {
-        if (this.#needsDrain) break
+        if (!this.#tryAcquire(op)) break
         this.#queue.delete(op)
         this.#send(op)
       }
-    }
+    } while (this.#queue.size > 0 && this.#needsDrain)
     this.#isDraining = false
   }
 
@@ -253,12 +280,10 @@ export class OsdSession<Op extends SessionOp> {
   // Receiving
 
   #dispatch(message: Message): void {
-    const { type, tid, data } = message
+    const { type, data } = message
     switch (type) {
       case MOSDOpReply.type:
-        // Watches reconnect on every connection, so their replies do not show that it gets any work done.
-        if (this.#dials > 1 && this.#ops.get(tid)?.request.isKeepalive !== true) this.#dials = 1
-        return this.#host.onReply(tid, decodeFront(MOSDOpReply, message), data)
+        return this.#handleReply(message)
       case MWatchNotify.type:
         return this.#host.onWatchNotify(decodeFront(MWatchNotify, message), data)
       case MOSDMap.type:
@@ -268,13 +293,22 @@ export class OsdSession<Op extends SessionOp> {
     }
   }
 
+  #handleReply(message: Message): void {
+    const { tid, data } = message
+    const op = this.#ops.get(tid)
+    // Watches reconnect on every connection, so their replies do not show that it gets any work done.
+    if (this.#dials > 1 && op?.request.isKeepalive !== true) this.#dials = 1
+    if (op !== undefined && this.#reads.has(op)) this.#host.readWindow.recordReply(data.length)
+    this.#host.onReply(tid, decodeFront(MOSDOpReply, message), data)
+  }
+
   #handleBackoff(backoff: MOSDBackoff): void {
     if (backoff.op === BackoffOp.Block) {
       this.#backoffs.set(backoff.id, backoff)
       // The OSD has dropped the pending ops in the range, so they are resent on unblock.
       for (const op of this.ops.filter(op => this.#covers(backoff, op))) {
         op.state = 'backoff'
-        this.#queue.delete(op)
+        this.#withdraw(op)
       }
       // With a higher priority, the ack would pass the dropped ops in the OSD's queue, and the OSD would then execute them.
       const ack = encodeMessage(MOSDBackoff, { ...backoff, op: BackoffOp.AckBlock })

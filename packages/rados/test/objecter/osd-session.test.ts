@@ -60,6 +60,37 @@ describe('OsdSession', () => {
     expect(readBefore).to.equal(4)
   })
 
+  it('a lock is renewed while its release waits in the throttle', async () => {
+    const lock = await s.time.run(s.pool.lock('a', 'name', { duration: 3000 }))
+    const held = s.pool.with({ beforeSend: () => new Promise(() => undefined) })
+    const backlog = Array.from({ length: 1024 }, () => rejectionOf(held.stat('b', { timeout: 10_000 })))
+    const released = lock.release()
+    await s.time.advance(9000)
+    const { lockers } = await s.time.run(s.pool.with({ background: true }).listLockers('a', 'name'))
+    expect(lockers).to.have.lengthOf(1)
+    await s.time.run(Promise.all([released, ...backlog]))
+  })
+
+  it('a notify whose replies exceed a limit fails with the name of the limit, and is delivered once', async () => {
+    const { monHost, adminKey: key } = s.cluster
+    const rados = await s.time.run(connect({ monHost, key, dial: s.network.dial, limits: { maxDataBytes: 1000 } }))
+    const pool = await s.time.run(rados.openPool('data'))
+    const watch = s.pool.watch('a')
+    await s.time.run(watch.ready())
+    let deliveries = 0
+    const reply = async (): Promise<void> => {
+      for await (const event of watch) {
+        deliveries++
+        if (event.kind === 'notify') await event.reply(Buffer.alloc(2000))
+      }
+    }
+    const replying = reply()
+    const error = await s.time.run(rejectionOf(pool.notify('a', 'once')))
+    await s.time.run(Promise.all([rados.close(), watch.close(), replying]))
+    expect(String(error)).to.include('limits.maxDataBytes')
+    expect(deliveries).to.equal(1)
+  })
+
   it('a watch is pinged every 5 s while the replies are held up', async () => {
     const watch = s.pool.watch('a')
     await s.time.run(watch.ready())
