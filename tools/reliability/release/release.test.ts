@@ -18,11 +18,11 @@ import type { Monitors } from './walk.js'
 
 /** Program that checks the types of the watchers. `IsAny` is true only for `any`. */
 const program = `
-import type { MonClient, Watch } from '@cephwire/mon-client'
+import type { MonClient, MonWatch } from '@cephwire/mon-client'
 
 type IsAny<T> = 0 extends 1 & T ? true : false
-type Update<K extends keyof Watch> = Awaited<ReturnType<ReturnType<Watch[K]>['next']>>['value']
-type Untyped = { [K in keyof Watch]: IsAny<Update<K>> extends true ? K : never }[keyof Watch]
+type Update<K extends keyof MonWatch> = Awaited<ReturnType<ReturnType<MonWatch[K]>['next']>>['value']
+type Untyped = { [K in keyof MonWatch]: IsAny<Update<K>> extends true ? K : never }[keyof MonWatch]
 
 // @ts-expect-error: IsAny does find it
 export const found: IsAny<any> = false
