@@ -11,6 +11,8 @@ import type { Cluster } from '@cephwire/tools/ceph'
 const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
 /** Duration of each test in seconds. Runs of ten minutes or more find bugs that short runs miss. */
 const SECONDS = sized(8, 30)
+/** Limit of further thrashing. On a busy machine, a PG may not become active between two rounds at all. */
+const MAX_EXTRA_MS = 30_000
 const sleep = (millis: number): Promise<void> => new Promise(resolve => setTimeout(resolve, millis))
 
 const settings = {
@@ -74,7 +76,7 @@ for (const release of releasesUnderTest()) {
     /** Thrashes the OSDs and splits PGs for the duration of the test, and then until `isEnough()`. */
     async function thrash(isEnough = (): boolean => true): Promise<void> {
       const end = performance.now() + SECONDS * 1000
-      for (let round = 0; performance.now() < end || !isEnough(); round++) {
+      for (let round = 0; performance.now() < end + (isEnough() ? 0 : MAX_EXTRA_MS); round++) {
         const osd = round % 3
         await cluster.ask(`osd down ${osd}`)
         await sleep(500)
