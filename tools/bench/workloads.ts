@@ -154,6 +154,8 @@ function largeCluster(osds: number): Group {
     other: `node scale.mjs ceph ${work}`,
     otherName
   })
+  // With 10,000 OSDs, an epoch takes the monitor a second, and the real OSD 6 MB.
+  const epochs = osds > 1000 ? 100 : 500
   const works: Workload[] = [
     client('-w osdmap', { [row('connect and get the osdmap')]: 'time' }),
     scale('replicated', 'osdmaptool', { [row('an uncached placement, 3 replicas')]: 'cpu' }),
@@ -166,9 +168,9 @@ function largeCluster(osds: number): Group {
     },
     scale('epoch', 'librados', { [row('an epoch and a write, 16 watches, CPU time')]: 'cpu' }),
     {
-      ...scale('catch-up', 'librados', {
-        [row('catching up 500 epochs, CPU time')]: 'cpu',
-        [row('catching up 500 epochs, longest stall')]: 'stall'
+      ...scale(`catch-up ${epochs}`, 'librados', {
+        [row(`catching up ${epochs} epochs, CPU time`)]: 'cpu',
+        [row(`catching up ${epochs} epochs, longest stall`)]: 'stall'
       }),
       goals: { stall: 50_000 },
       runsOnce: true

@@ -1,4 +1,4 @@
-/** `scale.mjs cephwire|ceph WORK`: the work of a client in a large cluster (tools/ceph/large.ts). Times are in microseconds. */
+/** `scale.mjs cephwire|ceph WORK [EPOCHS]`: the work of a client in a large cluster (tools/ceph/large.ts). Times are in microseconds. */
 import { execFile, spawn } from 'node:child_process'
 import { randomInt } from 'node:crypto'
 import { once } from 'node:events'
@@ -19,7 +19,7 @@ import { connect } from '@cephwire/mon-client'
 import { createTestMonitor } from '@cephwire/test-monitor'
 import type { ChildProcess } from 'node:child_process'
 
-const [side, work] = process.argv.slice(2) as ['cephwire' | 'ceph', keyof typeof works]
+const [side, work, missedEpochs] = process.argv.slice(2) as ['cephwire' | 'ceph', keyof typeof works, string?]
 const mon = await connect({ commandTimeout: 0 })
 const bytes = (await mon.command('osd getmap')).output
 const map = decodeOsdMap(bytes)
@@ -90,7 +90,7 @@ async function catchUp(): Promise<Figures> {
   await step('watch')
   const before = await step('stalls')
   child.kill('SIGSTOP')
-  for (let i = 0; i < 500; i++) await commitEpoch(i)
+  for (let i = 0; i < Number(missedEpochs); i++) await commitEpoch(i)
   child.kill('SIGCONT')
   const after = await step('sync')
   return { ...after, cpu: after.cpu - before.cpu }
