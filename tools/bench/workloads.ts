@@ -176,8 +176,8 @@ function largeCluster(osds: number): Group {
       runsOnce: true
     },
     scale('connections', 'librados', {
-      [row('connected to all, memory')]: 'memory',
-      [row('connected to all, CPU time of 15 s idle')]: 'cpu'
+      [row('after 8,000 spread writes, memory')]: 'memory',
+      [row('after 8,000 spread writes, CPU time of 15 s idle')]: 'cpu'
     }),
     scale('list', 'rados', { [row('`rados ls` of 16,384 empty PGs, CPU time')]: 'cpu' })
   ]

@@ -3,6 +3,7 @@ import { execFile, spawn } from 'node:child_process'
 import { randomInt } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdtempSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:net'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
@@ -13,11 +14,16 @@ import {
   decodeOsdMap,
   diffOsdMaps,
   osdMapCodec,
-  osdMapPgToOsds
+  osdMapPgToOsds,
+  OsdState
 } from '@cephwire/maps'
+import { socketTransport } from '@cephwire/messenger'
+import { remoteAddr } from '@cephwire/messenger/accept'
 import { connect } from '@cephwire/mon-client'
 import { createTestMonitor } from '@cephwire/test-monitor'
 import type { ChildProcess } from 'node:child_process'
+import type { AddressInfo, Server } from 'node:net'
+import type { Listen } from '@cephwire/test-monitor'
 
 const [side, work, missedEpochs] = process.argv.slice(2) as ['cephwire' | 'ceph', keyof typeof works, string?]
 const mon = await connect({ commandTimeout: 0 })
@@ -136,15 +142,39 @@ function diff(): Figures {
   return { cpu: cpuTimeOf(followAll) / EPOCHS }
 }
 
-/** Points CEPH_CONF at an in-memory cluster with 16,384 PGs. One machine cannot run so many real OSDs or PGs. */
-async function useTestCluster(osds: number): Promise<void> {
-  const cluster = await createTestMonitor({ osds })
+/**
+ * Points CEPH_CONF at an in-memory cluster with the same CRUSH map and 16,384 PGs. One machine cannot run so many real OSDs
+ * or PGs.
+ */
+async function useTestCluster(): Promise<void> {
+  let lastServer: Server
+  const listen: Listen = async (at, onTransport) => {
+    const server = createServer({ noDelay: true }, socket =>
+      onTransport(socketTransport(socket, remoteAddr(socket, 'any')))
+    )
+    await once(server.listen(at), 'listening')
+    lastServer = server
+    return { port: (server.address() as AddressInfo).port, close: () => server[Symbol.asyncDispose]() }
+  }
+  const cluster = await createTestMonitor({ listen })
+  cluster.state.osdmap.change({
+    crush: map.crush,
+    newMaxOsd: map.maxOsd,
+    newWeight: new Map(map.osdWeight.entries()),
+    // Otherwise the health check would list thousands of down OSDs after each boot.
+    newState: new Map(map.osdState.map((_, osd) => [osd, OsdState.UP]))
+  })
+  for (let osd = 0; osd < map.maxOsd; osd++) {
+    await cluster.addOsd()
+    // That is the OSD's msgr1 port, for which the file descriptors would not suffice.
+    lastServer!.close()
+  }
   cluster.state.osdmap.addPool('bench', { pgNum: 16_384, size: 1, minSize: 1 })
   process.env['CEPH_CONF'] = await cluster.writeConf(mkdtempSync('cluster-'))
 }
 
 async function connections(): Promise<Figures> {
-  await useTestCluster(map.maxOsd - 1)
+  await useTestCluster()
   const { step } = startFollower()
   const before = await step('spread')
   await sleep(15_000)
@@ -153,7 +183,7 @@ async function connections(): Promise<Figures> {
 }
 
 async function list(): Promise<Figures> {
-  await useTestCluster(map.maxOsd - 1)
+  await useTestCluster()
   const rados = side === 'cephwire' ? 'node node_modules/cephwire/bin/cephwire.cjs rados' : 'rados'
   return { cpu: await cpuTimeOfProgram(`${rados} -p bench ls`) }
 }
