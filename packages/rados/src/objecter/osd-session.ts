@@ -228,7 +228,7 @@ export class OsdSession<Op extends SessionOp> {
     this.resume()
   }
 
-  /** Takes room for an op in the connection and in the read window. Returns false if there is none. */
+  /** Acquires the capacity to send an op. Returns false under backpressure, or if the read window is full. */
   #tryAcquire(op: Op): boolean {
     if (this.#needsDrain) return false
     if (!op.isUnchargedRead) return true

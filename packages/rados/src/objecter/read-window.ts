@@ -34,7 +34,7 @@ export class ReadWindow {
     this.#maxBytes = maxBytes
   }
 
-  /** Counts a read and returns true, or returns false and resumes the session when there may be room. */
+  /** Acquires capacity for one read. If the window is full, returns false and resumes the session after a release. */
   tryAcquire(sender: Sender): boolean {
     const count = this.#counts.get(sender) ?? 0
     if (this.#total >= this.#limit && count * this.#counts.size >= this.#limit) {
