@@ -147,6 +147,14 @@ describe('ObjectLock', () => {
     expect(methods()).to.deep.equal(['lock', 'lock', 'unlock'])
   })
 
+  it('a lock whose release() waits for a lock() with the same cookie is no longer renewed', async () => {
+    const first = await acquire(3000, { cookie: 'c' })
+    replies = [2000]
+    const second = acquire(0, { cookie: 'c' })
+    await Promise.all([rejectionOf(first.release()), second, clock.tickAsync(2000)])
+    expect(methods()).to.deep.equal(['lock', 'lock'])
+  })
+
   it('locks with the same cookie on different objects are independent', async () => {
     const lock = await acquire(0, { cookie: 'c' })
     await acquire(0, { cookie: 'c', key: 'other' })

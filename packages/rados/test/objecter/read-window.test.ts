@@ -68,12 +68,24 @@ describe('ReadWindow', () => {
       await s.time.run(write)
     })
 
-    it('a background read waits only for the replies within the window', async () => {
-      let read = 0
-      const reads = Array.from({ length: 200 }, () => s.pool.read('a').then(() => read++))
+    /** Starts 200 reads and then a background read. Returns the number of reads that complete before the latter. */
+    async function readsAheadOfBackground(read: () => Promise<unknown>): Promise<number> {
+      let completed = 0
+      const reads = Array.from({ length: 200 }, () => read().then(() => completed++))
       const stat = s.pool.with({ background: true }).stat('a')
-      expect(await s.time.run(stat.then(() => read))).to.be.within(60, 64)
+      const ahead = await s.time.run(stat.then(() => completed))
       await s.time.run(Promise.all(reads))
+      return ahead
+    }
+
+    it('a background read waits only for the replies within the window', async () => {
+      expect(await readsAheadOfBackground(() => s.pool.read('a'))).to.be.within(60, 64)
+    })
+
+    it('reads with a length keep to the window in a full pool, where they bypass the throttle', async () => {
+      s.cluster.state.osdmap.updatePool(Number(s.pool.id), { flags: new Set(['hashpspool', 'full'] as const) })
+      await s.time.run(s.rados.openPool('data'))
+      expect(await readsAheadOfBackground(() => s.pool.read('a', { length: 1 }))).to.be.within(60, 64)
     })
   })
 })
