@@ -38,9 +38,16 @@ const mutants: readonly Mutant[] = [
   {
     what: 'pings wait behind bulk data',
     file: SESSION,
-    code: 'op.request.isKeepalive === true || ',
+    code: 'isKeepalive ? this.isConnected : ',
     instead: '',
     tests: ['test/objecter/osd-session.test.ts', 'backlog']
+  },
+  {
+    what: 'the replies to cancelled reads pile up',
+    file: SESSION,
+    code: ' && !this.#lateReplies.hasBacklog',
+    instead: '',
+    tests: ['test/objecter/late-replies.test.ts', 'saturated link']
   }
 ]
 

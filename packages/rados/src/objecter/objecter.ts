@@ -59,7 +59,7 @@ import { OpDeadlines } from './op-deadlines.js'
 import { OsdSessions } from './osd-sessions.js'
 import { OsdMapTracker } from './osdmap-tracker.js'
 import { PendingWrites } from './pending-writes.js'
-import { ReadWindow } from './read-window.js'
+import { ReadBudget } from './read-window.js'
 import { Stalls } from './stalls.js'
 import { calcTarget, failsAllIo, retainTarget } from './target.js'
 import { Throttle } from './throttle.js'
@@ -112,7 +112,7 @@ export class Objecter {
   readonly #blockers = new Map<string, Op>()
   readonly #deadlines = new OpDeadlines<Op>(
     this.#ops,
-    op => this.#fail(op, timeoutError(op)),
+    op => this.#cancel(op, timeoutError(op)),
     now => this.stalls.check(this.#ops.values(), now)
   )
   readonly #held = new HeldOps(
@@ -144,7 +144,7 @@ export class Objecter {
       onClose: failure => this.#stop(failure === undefined ? closedError : oversizedError('The osdmap is', failure))
     })
     this.#sessions = new OsdSessions<Op>(mon, this.osdmap, {
-      readWindow: new ReadWindow(limits.maxInflightBytes),
+      readBudget: new ReadBudget(limits.maxInflightBytes),
       encode: (op, features, globalId) => this.#encode(op, features, globalId),
       locate: locateOp,
       priority: () => settingsOf(mon).priority,
@@ -182,7 +182,7 @@ export class Objecter {
       const budget = bytes + outputBytes(request.steps)
       const op = new Op(request, budget, resolve, reject)
       const { cleanups } = op
-      if (signal !== undefined) cleanups.push(onAbort(signal, () => this.#fail(op, abortReason(op, signal))))
+      if (signal !== undefined) cleanups.push(onAbort(signal, () => this.#cancel(op, abortReason(op, signal))))
       if (linger !== undefined) cleanups.push(onAbort(linger.signal, () => this.#fail(op, linger.signal.reason)))
       op.bypassesThrottle = fullPool.bypassesThrottle(this.osdmap.newest, request)
       if (op.bypassesThrottle && !isKeepalive) this.#admitEarlierOps(op)
@@ -298,6 +298,12 @@ export class Objecter {
 
   #fail(op: Op, error: unknown): void {
     if (this.#finish(op)) op.reject(error)
+  }
+
+  /** Fails an op after a timeout or an abort, of which its OSD knows nothing: `Objecter::op_cancel()`. */
+  #cancel(op: Op, error: unknown): void {
+    if (op.state === 'sent') op.session!.expectLateReply(op)
+    this.#fail(op, error)
   }
 
   /** Marks an op as done and releases its resources: `Objecter::_finish_op()`. Returns false if it was already done. */

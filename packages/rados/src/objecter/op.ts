@@ -93,6 +93,7 @@ export class Op implements SessionOp, Timed {
   timeoutCause: TimeoutCause | undefined
   /** Number of times that the op has been sent. */
   attempts = 0
+  sequence = 0
   /** Whether the last attempt went to a replica. `target` may already be that of the next attempt. */
   wasSentToReplica = false
   /** The global_id under which the op was first sent. OSDs detect duplicates by global_id and tid. */

@@ -3,17 +3,21 @@
 
   A session outlives its connections. It alone dials the OSD, for as long as it has ops, so the number of dials does not depend
   on the number of ops and watches that wait. Each new connection gets all ops of the session again, in their order.
+
+  An op passes the OSD's backoffs, then the read window, then the queue in front of the connection.
 */
 import { randomInt } from 'node:crypto'
 import { decodeFront, encodeMessage, MOSDBackoff, MOSDMap, MOSDOpReply, MWatchNotify } from '@cephwire/messages'
 import { compareHObjects } from '@cephwire/messages/internal/osd-ops'
 import { PendingMap } from '@cephwire/internal'
 import { ConfigError } from '@cephwire/mon-client'
+import { LateReplies } from './late-replies.js'
+import { ReadWindow } from './read-window.js'
 import type { PgId } from '@cephwire/codec'
 import type { Clock } from '@cephwire/internal'
 import type { HObject } from '@cephwire/messages/internal/osd-ops'
 import type { Connection, Message, OutgoingMessage } from '@cephwire/messenger'
-import type { ReadWindow } from './read-window.js'
+import type { ReadBudget, WindowOp } from './read-window.js'
 
 /** Opcodes of MOSDBackoff: CEPH_OSD_BACKOFF_OP_* in src/include/rados.h. */
 const BackoffOp = { Block: 1, AckBlock: 2, Unblock: 3 } as const
@@ -37,12 +41,16 @@ const OSDMAP_BYTES_PER_TURN = 4096
 export type OpState = 'throttled' | 'blocked' | 'queued' | 'sent' | 'backoff' | 'done'
 
 /** The fields of an op that an OSD session uses. The session switches `state` between `queued`, `sent` and `backoff`. */
-export interface SessionOp {
+export interface SessionOp extends WindowOp {
   readonly tid: bigint
-  readonly request: { readonly isKeepalive?: boolean }
-  /** Whether the op is a read whose reply the throttle does not account for. */
-  readonly isUnchargedRead: boolean
+  readonly request: {
+    readonly locator: { readonly pool: bigint }
+    readonly oid: string
+    readonly isKeepalive?: boolean
+  }
   state: OpState
+  /** Position of the op's last attempt among those that its session has sent. Tids are not sent in order. */
+  sequence: number
 }
 
 /** The PG shard and the `hobject_t` of an op, for matching against backoff ranges. */
@@ -54,7 +62,7 @@ export interface OpLocation {
 
 /** Callbacks from an OSD session to the objecter. */
 export interface SessionHandler<Op extends SessionOp> {
-  readonly readWindow: ReadWindow
+  readonly readBudget: ReadBudget
   /**
    * Encodes the MOSDOp for the next attempt of an op. Returns undefined if the op must not be sent.
    *
@@ -84,10 +92,11 @@ export class OsdSession<Op extends SessionOp> {
   readonly #closing = new AbortController()
   /** All ops of the session by tid, in the order in which they are sent. */
   readonly #ops = new PendingMap<bigint, Op>()
-  /** Ops that wait for the connection to drain or for the read window, in order. */
+  /** Read windows by pool ID, since pools differ in their object sizes and in their health. */
+  readonly #readWindows = new Map<bigint, ReadWindow<Op>>()
+  /** Ops that have passed the read window, and wait for the connection to open or to drain, in order. */
   readonly #queue = new Set<Op>()
-  /** Sent reads that count in the read window. */
-  readonly #reads = new Set<Op>()
+  readonly #lateReplies: LateReplies
   /** Backoffs that the OSD has sent on the current connection, by ID. */
   readonly #backoffs = new Map<bigint, MOSDBackoff>()
   #connection: Connection | undefined
@@ -97,10 +106,12 @@ export class OsdSession<Op extends SessionOp> {
   #dialedAt = -Infinity
   /** Number of dials since a connection has last proved to work. */
   #dials = 0
+  #nextSequence = 0
 
   constructor(osd: number, host: SessionHost<Op>) {
     this.osd = osd
     this.#host = host
+    this.#lateReplies = new LateReplies(host.clock, () => this.#resume())
   }
 
   /** Whether the handshake with the OSD has completed. */
@@ -128,10 +139,9 @@ export class OsdSession<Op extends SessionOp> {
 
   /** Sends an op, or queues it until the session is connected. */
   add(op: Op): void {
-    op.state = 'queued'
     this.#ops.set(op.tid, op)
-    if (this.isConnected) this.#enqueue(op)
-    else this.connect()
+    this.#enqueue(op)
+    this.connect()
   }
 
   /** Removes an op that has completed or is being resent elsewhere. */
@@ -140,9 +150,9 @@ export class OsdSession<Op extends SessionOp> {
     this.#withdraw(op)
   }
 
-  /** Sends the queued ops that no longer have to wait. Never synchronous, since the objecter may be about to remove them. */
-  resume(): void {
-    if (this.#queue.size > 0 && !this.#isDraining) void this.#drain()
+  /** Notes that a sent op is being cancelled, so its reply will only occupy the connection. */
+  expectLateReply(op: Op): void {
+    this.#lateReplies.expect(op.tid, op.sequence)
   }
 
   /** Dials as soon as the interval since the last dial allows, unless the session is connected or already dialling. */
@@ -187,7 +197,9 @@ export class OsdSession<Op extends SessionOp> {
       signal.throwIfAborted()
       this.#connection = connection
       this.#lastError = undefined
-      for (const op of this.ops) if (op.state === 'queued') this.#enqueue(op)
+      this.#flush()
+      for (const op of this.#queue) if (op.request.isKeepalive === true) this.#send(op)
+      this.#resume()
       let osdMapBytes = 0
       for await (const message of connection) {
         signal.throwIfAborted()
@@ -211,36 +223,52 @@ export class OsdSession<Op extends SessionOp> {
     this.#connection = undefined
     this.#lastError = error
     this.#backoffs.clear()
-    this.#queue.clear()
-    for (const op of this.#reads) this.#withdraw(op)
-    for (const op of this.#ops.values()) op.state = 'queued'
+    this.#lateReplies.clear()
+    for (const op of this.#ops.values()) this.#withdraw(op)
+    for (const op of this.#ops.values()) this.#enqueue(op)
     this.#host.onFault(this, error, wasConnected)
   }
 
   // Sending
 
-  /** Sends an op on the current connection, unless a backoff or backpressure delays it. */
+  /** Sends an op, unless a backoff, the read window or the connection delays it. */
   #enqueue(op: Op): void {
     op.state = this.#isBackedOff(op) ? 'backoff' : 'queued'
     if (op.state === 'backoff') return
-    if (op.request.isKeepalive === true || (this.#queue.size === 0 && this.#tryAcquire(op))) return this.#send(op)
-    this.#queue.add(op)
-    this.resume()
+    const { isKeepalive = false } = op.request
+    if (!isKeepalive && !this.#readWindowOf(op).tryAdmit(op)) return
+    const maySend = isKeepalive ? this.isConnected : this.#queue.size === 0 && this.#isWritable
+    if (maySend) this.#send(op)
+    else this.#sendLater(op)
   }
 
-  /** Acquires the capacity to send an op. Returns false under backpressure, or if the read window is full. */
-  #tryAcquire(op: Op): boolean {
-    if (this.#needsDrain) return false
-    if (!op.isUnchargedRead) return true
-    if (!this.#host.readWindow.tryAcquire(this)) return false
-    this.#reads.add(op)
-    return true
+  #readWindowOf({ request: { locator } }: Op): ReadWindow<Op> {
+    let window = this.#readWindows.get(locator.pool)
+    if (window === undefined) {
+      window = new ReadWindow(this.#host.readBudget, op => this.#sendLater(op))
+      this.#readWindows.set(locator.pool, window)
+    }
+    return window
+  }
+
+  #sendLater(op: Op): void {
+    this.#queue.add(op)
+    this.#resume()
+  }
+
+  /** Sends the queued ops that no longer have to wait. Never synchronous, since the objecter may be about to remove them. */
+  #resume(): void {
+    if (this.#queue.size > 0 && !this.#isDraining) void this.#drain()
   }
 
   /** Takes an op out of the queue and the read window. */
   #withdraw(op: Op): void {
-    if (this.#queue.delete(op)) this.resume()
-    if (this.#reads.delete(op)) this.#host.readWindow.release(this)
+    this.#queue.delete(op)
+    this.#readWindowOf(op).remove(op)
+  }
+
+  get #isWritable(): boolean {
+    return this.isConnected && !this.#needsDrain && !this.#lateReplies.hasBacklog
   }
 
   get #needsDrain(): boolean {
@@ -253,22 +281,27 @@ export class OsdSession<Op extends SessionOp> {
     do {
       // #serve() reports the error of a connection.
       await (this.#needsDrain ? this.#connection!.flushed().catch(() => undefined) : Promise.resolve())
-      for (const op of this.#queue) {
-        if (!this.#tryAcquire(op)) break
-        this.#queue.delete(op)
-        this.#send(op)
-      }
+      this.#flush()
     } while (this.#queue.size > 0 && this.#needsDrain)
     this.#isDraining = false
   }
 
+  #flush(): void {
+    for (const op of this.#queue) {
+      if (!this.#isWritable) return
+      this.#send(op)
+    }
+  }
+
   #send(op: Op): void {
+    this.#queue.delete(op)
     const connection = this.#connection!
     // If the connection has just closed, the next one sends the op.
     if (connection.state !== 'ready') return
     const message = this.#host.encode(op, connection.peer.features, connection.globalId)
     if (message === undefined) return
     op.state = 'sent'
+    op.sequence = this.#nextSequence++
     try {
       connection.send(message)
     } catch (error) {
@@ -298,7 +331,12 @@ export class OsdSession<Op extends SessionOp> {
     const op = this.#ops.get(tid)
     // Watches reconnect on every connection, so their replies do not show that it gets any work done.
     if (this.#dials > 1 && op?.request.isKeepalive !== true) this.#dials = 1
-    if (op !== undefined && this.#reads.has(op)) this.#host.readWindow.recordReply(data.length)
+    if (op?.state === 'sent') {
+      this.#readWindowOf(op).recordReply(op, data.length)
+      this.#lateReplies.recordReply(op.sequence)
+    } else {
+      this.#lateReplies.recordLateReply(tid, data.length)
+    }
     this.#host.onReply(tid, decodeFront(MOSDOpReply, message), data)
   }
 

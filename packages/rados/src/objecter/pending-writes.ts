@@ -5,6 +5,7 @@
   write at all. So a read that follows an in-flight write goes to the primary, with the RWORDERED flag.
 */
 import { OsdFlag } from '@cephwire/messages/internal/osd-ops'
+import { Multiset } from './multiset.js'
 import type { Request } from './op.js'
 
 /**
@@ -15,25 +16,21 @@ export const ORDERED: number = OsdFlag.RwOrdered | OsdFlag.FullTry
 
 /** Counts in-flight writes by object name. Ignores pool and namespace, since ordering an unrelated read is harmless. */
 export class PendingWrites {
-  readonly #counts = new Map<string, number>()
+  readonly #oids = new Multiset()
 
   /** Registers an in-flight write, and returns a function to call when the write completes. */
   add(oid: string): () => void {
-    this.#counts.set(oid, (this.#counts.get(oid) ?? 0) + 1)
-    return () => {
-      const left = this.#counts.get(oid)! - 1
-      if (left === 0) this.#counts.delete(oid)
-      else this.#counts.set(oid, left)
-    }
+    this.#oids.add(oid)
+    return () => this.#oids.delete(oid)
   }
 
   count(oid: string): number {
-    return this.#counts.get(oid) ?? 0
+    return this.#oids.count(oid)
   }
 
   /** Returns the request, changed to an ordered read from the primary if a write to its object is in flight. */
   orderAfterWrites(request: Request): Request {
-    if (request.writes || request.isKeepalive === true || !this.#counts.has(request.oid)) return request
+    if (request.writes || request.isKeepalive === true || this.count(request.oid) === 0) return request
     // Writes do not change snapshots.
     const order = request.snapid === undefined ? ORDERED : 0
     return { ...request, chooseReplica: undefined, flags: (request.flags ?? 0) | order }

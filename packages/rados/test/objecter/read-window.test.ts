@@ -1,48 +1,89 @@
 import { expect } from 'chai'
-import { ReadWindow } from '../../src/objecter/read-window.js'
+import { ReadBudget, ReadWindow } from '../../src/objecter/read-window.js'
 import { rejectionOf } from '../support/errors.js'
 import { useSimulation } from '../support/simulation.js'
+import type { WindowOp } from '../../src/objecter/read-window.js'
 
 const MiB = 2 ** 20
 
-/** Makes a burst of reads from one OSD, and returns the number of reads that are sent in each round trip. */
-function roundsOf(window: ReadWindow, count: number, replyBytes: number): number[] {
-  const session = { resume: () => undefined }
-  const rounds: number[] = []
-  let sent = 0
-  const send = (): void => {
-    for (; count > 0 && window.tryAcquire(session); count--) sent++
+/** A window whose admitted reads are in flight until the test replies to them. */
+class Session {
+  readonly inFlight: WindowOp[] = []
+  readonly #window: ReadWindow<WindowOp>
+
+  constructor(budget = new ReadBudget(100 * MiB)) {
+    this.#window = new ReadWindow(budget, op => this.inFlight.push(op))
   }
-  send()
-  while (sent > 0) {
-    const replies = sent
-    sent = 0
-    rounds.push(replies)
-    for (let i = 0; i < replies; i++) {
-      window.recordReply(replyBytes)
-      window.release(session)
-      send()
+
+  read(count: number): void {
+    for (let i = 0; i < count; i++) {
+      const op = { request: { oid: 'a' }, isUnchargedRead: true }
+      if (this.#window.tryAdmit(op)) this.inFlight.push(op)
     }
   }
-  return rounds
+
+  /** Makes a burst of reads, and returns the number of reads that are sent in each round trip. */
+  rounds(count: number, replyBytes: number): number[] {
+    this.read(count)
+    const rounds: number[] = []
+    while (this.inFlight.length > 0) {
+      rounds.push(this.inFlight.length)
+      for (const op of this.inFlight.splice(0)) {
+        this.#window.recordReply(op, replyBytes)
+        this.#window.remove(op)
+      }
+    }
+    return rounds
+  }
+}
+
+function sessionsOfOneClient(count: number): Session[] {
+  const budget = new ReadBudget(100 * MiB)
+  return Array.from({ length: count }, () => new Session(budget))
 }
 
 describe('ReadWindow', () => {
   it('a burst of 1,000 small reads takes three round trips', () => {
-    expect(roundsOf(new ReadWindow(100 * MiB), 1000, 4096)).to.have.lengthOf(3)
+    expect(new Session().rounds(1000, 4096)).to.have.lengthOf(3)
   })
 
   it('large reads keep to the byte limit from their first reply on, also after many small ones', () => {
-    const window = new ReadWindow(100 * MiB)
-    roundsOf(window, 5000, 4096)
-    expect(roundsOf(window, 139, 4 * MiB)).to.deep.equal([64, 25, 25, 25])
+    const session = new Session()
+    session.rounds(5000, 4096)
+    expect(session.rounds(139, 4 * MiB)).to.deep.equal([64, 25, 25, 25])
+  })
+
+  it('the first round trip of a burst shrinks with the limit, and has all reads without a limit', () => {
+    expect(new Session(new ReadBudget(3 * MiB)).rounds(4, 32 * MiB)).to.deep.equal([2, 1, 1])
+    expect(new Session(new ReadBudget(0)).rounds(1000, 32 * MiB)).to.deep.equal([1000])
+  })
+
+  it('a burst over many OSDs divides the limit among them', () => {
+    const sessions = sessionsOfOneClient(32)
+    for (let i = 0; i < 20; i++) for (const session of sessions) session.read(1)
+    expect(sessions.map(({ inFlight }) => inFlight.length)).to.deep.equal(sessions.map(() => 2))
   })
 
   it('an OSD keeps its share while another has filled the window and does not reply', () => {
-    const window = new ReadWindow(100 * MiB)
-    const stuck = { resume: () => undefined }
-    for (let i = 0; i < 100; i++) window.tryAcquire(stuck)
-    expect(roundsOf(window, 58, 4 * MiB)).to.deep.equal([32, 13, 13])
+    const [stuck, healthy] = sessionsOfOneClient(2)
+    stuck!.read(100)
+    expect(healthy!.rounds(58, 4 * MiB)).to.deep.equal([32, 13, 13])
+  })
+
+  it('small replies of one OSD do not widen the window of another', () => {
+    const [slow, fast] = sessionsOfOneClient(2)
+    slow!.read(600)
+    fast!.rounds(5000, 1)
+    expect(slow!.inFlight).to.have.lengthOf(64)
+  })
+
+  it('an OSD whose first reads are stuck gets the shares of the OSDs that have finished', () => {
+    const [stuck, ...others] = sessionsOfOneClient(100)
+    for (const other of others) other.read(1)
+    stuck!.read(10)
+    expect(stuck!.inFlight).to.have.lengthOf(1)
+    for (const other of others) other.rounds(0, 1)
+    expect(stuck!.inFlight).to.have.lengthOf(10)
   })
 
   describe('in a client', () => {
@@ -60,7 +101,7 @@ describe('ReadWindow', () => {
       await s.time.run(Promise.all(stuck))
     })
 
-    it('a write does not pass the reads that wait for the window, also after a reconnect', async () => {
+    it('a write does not pass the reads of its object that wait for the window, also after a reconnect', async () => {
       const reads = Array.from({ length: 200 }, () => s.pool.read('a', 'utf8'))
       const write = s.pool.writeFull('a', 'later')
       s.network.reset({ to: s.primary.addr })
@@ -68,24 +109,37 @@ describe('ReadWindow', () => {
       await s.time.run(write)
     })
 
-    /** Starts 200 reads and then a background read. Returns the number of reads that complete before the latter. */
-    async function readsAheadOfBackground(read: () => Promise<unknown>): Promise<number> {
+    /** Starts 200 reads and then another call. Returns the number of reads that complete before the latter. */
+    async function readsAheadOf(call: () => Promise<unknown>, length?: number): Promise<number> {
       let completed = 0
-      const reads = Array.from({ length: 200 }, () => read().then(() => completed++))
-      const stat = s.pool.with({ background: true }).stat('a')
-      const ahead = await s.time.run(stat.then(() => completed))
+      const reads = Array.from({ length: 200 }, () => s.pool.read('a', { length }).then(() => completed++))
+      const ahead = await s.time.run(call().then(() => completed))
       await s.time.run(Promise.all(reads))
       return ahead
     }
 
+    const statInBackground = (): Promise<unknown> => s.pool.with({ background: true }).stat('a')
+
+    it('a write to another object passes the reads that wait for the window', async () => {
+      expect(await readsAheadOf(() => s.pool.writeFull('b', ''))).to.be.within(60, 64)
+    })
+
+    it('a read from another pool on the same OSD passes the reads that wait for the window', async () => {
+      await s.time.run(s.cluster.osds.find(osd => osd !== s.primary)!.stop())
+      s.cluster.state.osdmap.addPool('other', { size: 2, minSize: 1, pgNum: 1 })
+      const other = await s.time.run(s.rados.openPool('other'))
+      await s.time.run(other.writeFull('a', ''))
+      expect(await readsAheadOf(() => other.read('a'))).to.be.within(60, 64)
+    })
+
     it('a background read waits only for the replies within the window', async () => {
-      expect(await readsAheadOfBackground(() => s.pool.read('a'))).to.be.within(60, 64)
+      expect(await readsAheadOf(statInBackground)).to.be.within(60, 64)
     })
 
     it('reads with a length keep to the window in a full pool, where they bypass the throttle', async () => {
       s.cluster.state.osdmap.updatePool(Number(s.pool.id), { flags: new Set(['hashpspool', 'full'] as const) })
       await s.time.run(s.rados.openPool('data'))
-      expect(await readsAheadOfBackground(() => s.pool.read('a', { length: 1 }))).to.be.within(60, 64)
+      expect(await readsAheadOf(statInBackground, 1)).to.be.within(60, 64)
     })
   })
 })
