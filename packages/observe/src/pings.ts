@@ -125,6 +125,8 @@ export class RoundTrips {
   close(): void {
     unsubscribe('ceph:msgr:frame:out', this.#out)
     unsubscribe('ceph:msgr:frame:in', this.#in)
+    // Before Node 24, a storage is never collected, and slows every promise of the process.
+    this.#trips.disable()
   }
 }
 
