@@ -205,22 +205,14 @@ export default defineConfig(
   },
   {
     files: ['**/*.{ts,mts}'],
-    extends: [tseslint.configs.strictTypeChecked],
-    languageOptions: { parserOptions: { project: 'tsconfig.eslint.json', tsconfigRootDir: import.meta.dirname } },
+    // The rules that need types are in .oxlintrc.json.
+    extends: [tseslint.configs.strict],
     rules: {
-      '@typescript-eslint/restrict-template-expressions': ['error', { allowNumber: true, allowBoolean: true }],
-      '@typescript-eslint/no-confusing-void-expression': 'off',
       '@typescript-eslint/no-non-null-assertion': 'off',
-      // `erasableSyntaxOnly` forbids enums, and these rules take a tenth of the time.
-      '@typescript-eslint/no-unsafe-enum-assignment': 'off',
-      '@typescript-eslint/no-unsafe-enum-comparison': 'off',
       '@typescript-eslint/explicit-module-boundary-types': 'error',
       '@typescript-eslint/consistent-type-imports': ['error', { fixStyle: 'separate-type-imports' }],
       // `interface PoolStat extends Value<typeof poolStat> {}` gives the decoded type a name in hover text and errors.
       '@typescript-eslint/no-empty-object-type': ['error', { allowInterfaces: 'with-single-extends' }],
-      '@typescript-eslint/switch-exhaustiveness-check': ['error', { considerDefaultExhaustiveForUnions: true }],
-      // The caller declares the shape of the JSON: `json<T>()`.
-      '@typescript-eslint/no-unnecessary-type-parameters': 'off',
       'no-restricted-imports': codecLibraries(),
       'no-restricted-syntax': noRandom,
       'no-eval': 'error',

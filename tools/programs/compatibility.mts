@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { run } from '@cephwire/cli'
 import { messageCodecs } from '@cephwire/messages'
 import { corpusFingerprint } from '@cephwire/tools/needs'
-import { format, resolveConfig } from 'prettier'
+import { format } from 'oxfmt'
 import type { Io } from '@cephwire/cli'
 
 interface CorpusObject {
@@ -173,5 +173,5 @@ Supported, but not in this corpus: ${names(absent)}.
 
 In this corpus, but not supported: ${names(unknown)}.
 `
-const style = await resolveConfig(import.meta.filename)
-process.stdout.write(await format(text, { ...style, parser: 'markdown' }))
+const { code } = await format('compatibility.md', text)
+process.stdout.write(code)

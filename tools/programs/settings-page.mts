@@ -3,9 +3,8 @@
 
     node --conditions=@cephwire/source --import @cephwire/tools/typescript tools/programs/settings-page.mts > docs/settings.md
 */
-import { join } from 'node:path'
 import { loadOptionTable } from '@cephwire/mon-client/internal'
-import { format, resolveConfig } from 'prettier'
+import { format } from 'oxfmt'
 import type { OptionRow } from '@cephwire/mon-client/internal'
 
 const table = await loadOptionTable()
@@ -58,5 +57,5 @@ ${section('none', 'Without effect', 'reason')}
 
 ${section('daemon', 'Not for clients', 'read by')}
 `
-const filepath = join(import.meta.dirname, '../../docs/settings.md')
-process.stdout.write(await format(page, { ...(await resolveConfig(filepath)), filepath }))
+const { code } = await format('settings.md', page)
+process.stdout.write(code)

@@ -20,7 +20,8 @@ export function right(flag: 'osd set' | 'osd unset'): void {
   command('osd pool create k8s 128')
   command({ prefix: 'status' }).json().pgmap.num_pgs satisfies number
   command({ prefix: 'status', format: 'json-pretty' }).json().health.checks['OSD_DOWN']?.summary.message satisfies
-    string | undefined
+    | string
+    | undefined
   command({ prefix: 'health', detail: 'detail' }).json().checks['X']!.detail?.[0]?.message satisfies string | undefined
   command({ prefix: 'df', detail: 'detail' }).json().pools[0]!.stats.bytes_used satisfies number
   command({ prefix: 'versions' }).json().overall satisfies Record<string, number>

@@ -33,7 +33,7 @@ export const systemClock: Clock = createSystemClock()
 export function createSystemClock({ ref = true }: SystemClockOptions = {}): Clock {
   const setTimer = (millis: number, callback: () => void): (() => void) => {
     const timer = setTimeout(callback, Math.min(Math.max(millis, 0), MAX_TIMEOUT_MS))
-    // eslint-disable-next-line @typescript-eslint/no-unnecessary-condition -- timers are numbers in workerd
+    // oxlint-disable-next-line typescript/no-unnecessary-condition -- timers are numbers in workerd
     if (!ref) timer.unref?.()
     return () => clearTimeout(timer)
   }

@@ -5,8 +5,7 @@ for (const osd of await mon.listTellTargets('osd.*')) {
   try {
     console.log(osd, (await mon.tell(osd, { prefix: 'config get', var: 'osd_max_backfills' })).json())
   } catch (error) {
-    if (error instanceof TargetError)
-      console.log(error.message) // ENXIO: osd.3 is down (No such device or address)
+    if (error instanceof TargetError) console.log(error.message) // ENXIO: osd.3 is down (No such device or address)
     else if (error instanceof MonCommandError) console.log(osd, error.code, error.status)
     else throw error
   }

@@ -38,7 +38,7 @@ export interface EncodingOptions<E extends Encoding = undefined> {
  * An encoding name passed in place of the options, as in `fs.readFile(path, 'utf8')`. A template literal type, so that an
  * options object is never inferred as `E`.
  */
-// eslint-disable-next-line @typescript-eslint/no-unnecessary-template-expression -- the template steers the inference of E
+// oxlint-disable-next-line typescript/no-unnecessary-template-expression -- the template steers the inference of E
 export type EncodingName<E extends Encoding> = `${E & string}`
 
 /** Options of a call that returns xattrs or parts of an omap. */

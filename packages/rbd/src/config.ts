@@ -27,7 +27,9 @@ import type { OpenImage } from './lock/maintenance.js'
  * `'client.ID'`), a pool, or an image.
  */
 export type ConfigScope =
-  { readonly entity: string } | { readonly pool: PoolRef } | { readonly image: NewImageSpec | Image }
+  | { readonly entity: string }
+  | { readonly pool: PoolRef }
+  | { readonly image: NewImageSpec | Image }
 
 /** An entry of `Config#list()`: `rbd_config_option_t`. */
 export interface ConfigOption {

@@ -2,7 +2,14 @@
 
 /** A value that can be serialized as JSON. A bigint is written as a number, without loss of precision. */
 export type JsonValue =
-  string | number | bigint | boolean | null | undefined | readonly JsonValue[] | { readonly [name: string]: JsonValue }
+  | string
+  | number
+  | bigint
+  | boolean
+  | null
+  | undefined
+  | readonly JsonValue[]
+  | { readonly [name: string]: JsonValue }
 
 const INDENT = '    '
 const MAX_DEPTH = 256

@@ -29,7 +29,13 @@ import type { CephxAuthenticate, CephxTicketBlob } from './structs.js'
 
 /** Validation status of a client's global_id: global_id_status_t in src/auth/AuthServiceHandler.h. */
 export type GlobalIdStatus =
-  'none' | 'new_pending' | 'new_ok' | 'new_not_exposed' | 'reclaim_pending' | 'reclaim_ok' | 'reclaim_insecure'
+  | 'none'
+  | 'new_pending'
+  | 'new_ok'
+  | 'new_not_exposed'
+  | 'reclaim_pending'
+  | 'reclaim_ok'
+  | 'reclaim_insecure'
 
 /** The identity that a client claims at the start of a session. */
 interface SessionStart {

@@ -61,7 +61,8 @@ interface OsdRow {
   readonly up: boolean
   readonly weight: number
   readonly df:
-    { readonly pgs: number; readonly size: number; readonly used: number; readonly utilization: number } | undefined
+    | { readonly pgs: number; readonly size: number; readonly used: number; readonly utilization: number }
+    | undefined
 }
 
 const ofDf =

@@ -148,7 +148,16 @@ function skippable(desc: ArgDesc, given: ReadonlySet<ArgDesc>, seen: number): bo
 
 /** Kind of name that can be fetched from the cluster to complete an argument. */
 export type ValueKind =
-  'pool' | 'osd' | 'mon' | 'fs' | 'rule' | 'profile' | 'module' | 'option' | 'entity' | 'config-key'
+  | 'pool'
+  | 'osd'
+  | 'mon'
+  | 'fs'
+  | 'rule'
+  | 'profile'
+  | 'module'
+  | 'option'
+  | 'entity'
+  | 'config-key'
 
 /** Completion kind by argument name, for names that mean the same in every command. */
 const byName: Readonly<Record<string, ValueKind>> = {

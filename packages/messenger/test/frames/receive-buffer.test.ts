@@ -6,9 +6,9 @@ import { concat, pattern } from '../support/bytes.js'
 
 /** Returns the number of bytes that `run` copies with set() and Buffer.concat(). */
 function countCopied(run: () => void): number {
-  // eslint-disable-next-line @typescript-eslint/unbound-method -- called with the `this` of its caller
+  // oxlint-disable-next-line typescript/unbound-method -- called with the `this` of its caller
   const { set } = Uint8Array.prototype
-  // eslint-disable-next-line @typescript-eslint/unbound-method -- Buffer.concat() does not use `this`
+  // oxlint-disable-next-line typescript/unbound-method -- Buffer.concat() does not use `this`
   const { concat } = Buffer
   let copied = 0
   Uint8Array.prototype.set = function (this: Uint8Array, source, at) {

@@ -75,7 +75,14 @@ const VERSIONED_MAPS: readonly VersionedMap[] = ['monmap', 'osdmap', 'mdsmap', '
 
 /** Subscription names of the maps that have an epoch. */
 export type MapName =
-  'monmap' | 'osdmap' | 'mgrmap' | 'fsmap' | 'fsmap.user' | 'servicemap' | 'mdsmap' | `mdsmap.${number}`
+  | 'monmap'
+  | 'osdmap'
+  | 'mgrmap'
+  | 'fsmap'
+  | 'fsmap.user'
+  | 'servicemap'
+  | 'mdsmap'
+  | `mdsmap.${number}`
 
 /** Waits for a map epoch with a onetime subscription, to which the monitor replies only when that epoch exists. */
 export async function waitForMap(

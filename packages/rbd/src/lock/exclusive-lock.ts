@@ -56,7 +56,8 @@ export interface LockSettings {
   readonly isLongLived: boolean
   /** Runs a request of another client, as `RequestHost#execute` does. Without it, requesters take the lock instead. */
   readonly execute?:
-    ((lock: ExclusiveLock, rados: Rados, request: OwnerRequest, options: BulkOptions) => Promise<boolean>) | undefined
+    | ((lock: ExclusiveLock, rados: Rados, request: OwnerRequest, options: BulkOptions) => Promise<boolean>)
+    | undefined
 }
 
 /** The caller of `ExclusiveLock#write()`. */

@@ -37,7 +37,8 @@ export interface OpenImage extends ImageCtx {
   readonly operation?: Operation | undefined
   /** Runs the requests of other clients while this call owns the lock. */
   readonly executeRequest?:
-    ((image: OpenImage, request: OwnerRequest, options: BulkOptions) => Promise<unknown>) | undefined
+    | ((image: OpenImage, request: OwnerRequest, options: BulkOptions) => Promise<unknown>)
+    | undefined
   /** Whether the call is a request of another client, which is never passed on. */
   readonly isRemoteRequest?: boolean | undefined
 }
