@@ -242,6 +242,15 @@ const mechanisms: readonly (Mutant & { readonly fault: string })[] = [
     tests: ['test/core.test.ts', 'continues from a lower epoch']
   },
   {
+    what: 'the commit time of the last osdmap epoch',
+    fault:
+      'A redeployed cluster that has passed that epoch sends incrementals of another history, with other pool IDs.',
+    file: 'mon-client/src/subscriptions/shared.ts',
+    code: 'if (this.#isOtherHistory(update)) return true',
+    instead: '',
+    tests: ['test/core.test.ts', 'detected by the commit time']
+  },
+  {
     what: 'reading back a log entry',
     fault: 'MLogAck arrives for an entry that an election has discarded, and never from a Tentacle peon.',
     file: 'mon-client/src/operations/log.ts',

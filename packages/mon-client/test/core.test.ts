@@ -8,6 +8,7 @@ import {
   MMonGetVersion,
   MMonGetVersionReply,
   MMonMap,
+  MOSDMap,
   MPing,
   MServiceMap,
   MStatfs,
@@ -18,6 +19,7 @@ import { MonClientClosedError, MonSessionError, MonTimeoutError } from '../src/e
 import { rejection } from './support/canary.js'
 import { ack, FakeClient, MONITORS, settle } from './support/fake-client.js'
 import { FSID, monMapMessage, monmapOf, received } from './support/monmaps.js'
+import { fullOsdMap, incrementalOsdMap } from './support/osdmaps.js'
 import type { OutgoingMessage } from '@cephwire/messenger'
 import type { MessageErrorDiagnostics } from '../src/diagnostics.js'
 import type { MonClientOptions } from '../src/options.js'
@@ -28,6 +30,20 @@ const unknown = (type: number): OutgoingMessage => ({ type, front: new Uint8Arra
 /** Returns an MServiceMap whose map is truncated after the epoch field. */
 const serviceMapOf = (epoch: number): OutgoingMessage =>
   encodeMessage(MServiceMap, { serviceMap: Uint8Array.of(1, 1, 4, 0, 0, 0, epoch, 0, 0, 0) })
+
+const NO_OSDMAPS = { fsid: FSID, maps: new Map(), incrementalMaps: new Map(), clusterOsdmapTrimLowerBound: 1 }
+
+/** Returns an MOSDMap with one full map, whose commit time is `modifiedMs`. */
+function fullMapOf(epoch: number, modifiedMs: number): OutgoingMessage {
+  const maps = new Map([[epoch, fullOsdMap(epoch, modifiedMs)]])
+  return encodeMessage(MOSDMap, { ...NO_OSDMAPS, maps, newestMap: epoch })
+}
+
+/** Returns an MOSDMap with the incrementals of two epochs, whose commit time is `modifiedMs`. */
+function incrementalsFrom(first: number, modifiedMs: number): OutgoingMessage {
+  const incrementalMaps = new Map([first, first + 1].map(epoch => [epoch, incrementalOsdMap(epoch, modifiedMs)]))
+  return encodeMessage(MOSDMap, { ...NO_OSDMAPS, incrementalMaps, newestMap: first + 1 })
+}
 
 /** Returns an iterator's next value, or undefined if it has ended. */
 async function taken<T>(iterator: AsyncIterator<T>): Promise<T | undefined> {
@@ -185,6 +201,32 @@ describe('MonClient with fake monitors', () => {
       expect(fake.subscribed.slice(3)).to.deep.equal(['servicemap 0'])
       await fake.receive(serviceMapOf(3), serviceMapOf(4))
       expect(await taken(watching)).to.include({ epoch: 4, reset: true })
+      await watching.return()
+    })
+
+    it('a cluster that has passed the last osdmap epoch since its reset is detected by the commit time of that epoch', async () => {
+      await open()
+      const watching = fake.client.watch.osdmap()
+      await fake.receive(fullMapOf(40, 1000))
+      await watching.next()
+      await fake.lose()
+      await fake.receive(incrementalsFrom(40, 2000))
+      expect(fake.subscribed.sort()).to.deep.equal(['monmap 2', 'osdmap 0', 'osdmap 40'])
+      await fake.receive(fullMapOf(41, 2000))
+      expect(await taken(watching)).to.include({ epoch: 41, reset: true, diff: undefined })
+      await watching.return()
+    })
+
+    it('a new session repeats the last osdmap epoch, which is no cluster reset and is not yielded again', async () => {
+      await open()
+      const watching = fake.client.watch.osdmap()
+      await fake.receive(fullMapOf(40, 1000))
+      await watching.next()
+      await fake.lose()
+      await fake.receive(incrementalsFrom(40, 1000))
+      const { reset, incrementals } = (await taken(watching))!
+      expect([reset, ...incrementals.keys()]).to.deep.equal([undefined, 41])
+      expect(fake.subscribed.sort()).to.deep.equal(['monmap 2', 'osdmap 40'])
       await watching.return()
     })
 

@@ -1,4 +1,4 @@
-import { Reader } from '@cephwire/codec'
+import { CodecError, Reader, utimeCodec, utimeToMillis, uuidCodec } from '@cephwire/codec'
 import { printable } from '@cephwire/codec/internal'
 import { toBuffer } from '@cephwire/internal'
 import {
@@ -68,15 +68,16 @@ function mapFeed<M>(
   }
 }
 
+/** Size of struct_v, struct_compat and struct_len. */
+const STRUCT_HEADER_BYTES = 6
+
 /**
  * Returns a reader positioned after the ENCODE_START header of an encoded map. This avoids the full map decoders, which
  * are large and are loaded only when a map is read.
  */
 function afterStructHeader(bytes: Uint8Array): Reader {
   const r = new Reader(bytes)
-  r.u8()
-  r.u8()
-  r.u32()
+  r.skip(STRUCT_HEADER_BYTES)
   return r
 }
 
@@ -133,7 +134,27 @@ export const osdMapFeed: Feed<EncodedOsdMaps> = {
     for (const map of [maps, incrementals]) for (const each of map.keys()) epoch = Math.max(epoch, each)
     if (epoch === 0) return undefined
     const value = { epoch, maps: buffersOf(maps), incrementals: buffersOf(incrementals) }
-    return { version: BigInt(epoch), newest: BigInt(newestMap), value }
+    const modified = (version: bigint): number | undefined => modifiedOf(value, Number(version))
+    return { version: BigInt(epoch), newest: BigInt(newestMap), value, modified }
+  }
+}
+
+/** Returns the field `modified` of an epoch, or undefined if the epoch is missing or malformed. The decoders report the latter. */
+function modifiedOf({ maps, incrementals }: EncodedOsdMaps, epoch: number): number | undefined {
+  const full = maps.get(epoch)
+  const bytes = full ?? incrementals.get(epoch)
+  // The first incremental embeds a full map, which has a time of its own.
+  if (bytes === undefined || epoch === 1) return undefined
+  try {
+    const r = afterStructHeader(bytes)
+    r.skip(STRUCT_HEADER_BYTES) // of the client section
+    uuidCodec.decode(r)
+    r.u32() // epoch
+    if (full !== undefined) utimeCodec.decode(r) // created
+    return utimeToMillis(utimeCodec.decode(r))
+  } catch (error) {
+    if (error instanceof CodecError) return undefined
+    throw error
   }
 }
 

@@ -35,6 +35,8 @@ export class SharedSubscription {
   readonly watchers = new Set<AnyWatcher>()
   /** The highest version that this subscription has received. */
   #have: bigint | undefined
+  /** Commit time of `#have`, if the updates tell it. */
+  #modified: number | undefined
   /**
    * The latest complete snapshot, cached for new watchers. It is valid only while the subscription guarantees that the
    * monitor sends every newer version.
@@ -99,9 +101,17 @@ export class SharedSubscription {
   #needed(): MonSubscribeItem {
     const watchers = [...this.watchers]
     const lowest = watchers.map(({ wanted }) => wanted).reduce((a, b) => (a < b ? a : b))
-    const start = this.#resetCheckStart ?? this.feed.restart?.(lowest, this.#have ?? 0n) ?? lowest
+    const start = this.#resetCheckStart ?? this.#startFor(lowest)
     const onetime = watchers.every(({ onetime }) => onetime) && mayBeOnetime(this.name, start)
     return { start, flags: onetime ? SubscribeFlag.Onetime : 0 }
+  }
+
+  /** Returns the version to subscribe from in order to receive `wanted`. */
+  #startFor(wanted: bigint): bigint {
+    const have = this.#have ?? 0n
+    // A new session repeats the last version, whose commit time shows whether the next one continues the same history.
+    if (this.#unconfirmed && this.#modified !== undefined && wanted === have + 1n) return have
+    return this.feed.restart?.(wanted, have) ?? wanted
   }
 
   /** Passes an update to all watchers of the subscription. */
@@ -123,6 +133,7 @@ export class SharedSubscription {
     const { version = 0n } = update
     if (version >= (this.#have ?? 0n)) {
       this.#have = update.version
+      this.#modified = update.modified?.(version)
       this.#unconfirmed = false
       if (this.feed.isSnapshot) this.#cached = update
     }
@@ -166,14 +177,24 @@ export class SharedSubscription {
   }
 
   /** Returns whether an update shows that the cluster was reset. */
-  showsReset({ version, newest = version, reset }: Update<unknown>): boolean {
+  showsReset(update: Update<unknown>): boolean {
+    if (this.#isOtherHistory(update)) return true
+    const { version, newest = version, reset } = update
     const answersResetCheck = this.#unconfirmed && this.#resetCheckStart === 0n && newest !== undefined
     return answersResetCheck ? newest < (this.#have ?? 0n) : reset === true
+  }
+
+  /** Returns whether an update repeats the last received version with another commit time. */
+  #isOtherHistory(update: Update<unknown>): boolean {
+    if (!this.#unconfirmed || this.#modified === undefined) return false
+    const modified = update.modified?.(this.#have!)
+    return modified !== undefined && modified !== this.#modified
   }
 
   /** Discards all versions from before a cluster reset. */
   reset(): void {
     this.#have = undefined
+    this.#modified = undefined
     this.#cached = undefined
     this.#unconfirmed = false
     this.#resetCheckStart = undefined

@@ -14,6 +14,11 @@ export interface Update<U> {
   /** The monitor's latest version, for message types that may carry older versions. */
   readonly newest?: bigint
   readonly value: U
+  /**
+   * Returns the commit time of a version in milliseconds, if the update contains that version. After a cluster
+   * reset, the same version has another time.
+   */
+  readonly modified?: (version: bigint) => number | undefined
   /** Set if the cluster was reset, which invalidates all earlier updates. */
   readonly reset?: true
   /** The message that the update was decoded from. */

@@ -140,7 +140,8 @@ describe('Kernel parity: subscriptions', () => {
     await peers.clock.run(client.waitForMap('osdmap', 7))
     expect(peers.inbox).to.deep.equal([])
     await nextSession()
-    expect(requested()).to.deep.equal([['monmap 2', 'osdmap 8']])
+    // The kernel continues with epoch 8. Epoch 7 is repeated to detect a cluster reset.
+    expect(requested()).to.deep.equal([['monmap 2', 'osdmap 7']])
     await watch.return()
   })
 

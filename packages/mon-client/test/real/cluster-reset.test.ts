@@ -107,5 +107,26 @@ for (const release of releasesUnderTest()) {
     it('the client resumes all watches after the cluster is recreated with the same fsid', async () => {
       await expectWatchesResume(() => cluster.recreateStores())
     })
+
+    it('an osdmap watcher reports the reset of a cluster that soon passes its former epoch, and no mere restart', async () => {
+      const [monitor] = cluster.monitors
+      client = await connect({ conf: cluster.conf })
+      const osdmaps = collect(client.watch.osdmap())
+      const resetsAfterRestart = async (whileDown?: () => Promise<void>): Promise<number> => {
+        await monitor!.kill('SIGTERM')
+        await whileDown?.()
+        await monitor!.start()
+        await cluster.waitForQuorum()
+        const former = osdmaps.at(-1)!.epoch
+        while ((await client.getVersion('osdmap')).newest <= former) await flags('osd set', 'osd unset')
+        const { newest } = await client.getVersion('osdmap')
+        await until('the latest epoch', () => osdmaps.at(-1)!.epoch === newest)
+        return osdmaps.filter(({ reset }) => reset === true).length
+      }
+      await flags('osd set')
+      await until('an osdmap', () => (osdmaps.at(-1)?.epoch ?? 0) > 1)
+      expect(await resetsAfterRestart()).to.equal(0)
+      expect(await resetsAfterRestart(() => cluster.recreateStores())).to.equal(1)
+    })
   })
 }

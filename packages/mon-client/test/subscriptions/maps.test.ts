@@ -79,7 +79,7 @@ describe('Map feeds', () => {
     }
 
     it('osdMapFeed uses the highest epoch of a message, full or incremental, as the version', () => {
-      expect(read([3], [5, 4])).to.deep.equal({
+      expect(read([3], [5, 4])).to.deep.include({
         version: 5n,
         newest: 99n,
         value: {
