@@ -1,3 +1,5 @@
+import { realpathSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { performance } from 'node:perf_hooks'
 import { setTimeout } from 'node:timers/promises'
 import { config } from 'chai'
@@ -15,6 +17,8 @@ delete process.env.FORCE_COLOR
 // The program would send its connections to the test clusters through a developer's proxy.
 delete process.env.ALL_PROXY
 delete process.env.all_proxy
+// Tests compare paths, and the temporary directory has an alias: /var is a link on macOS, RUNNER~1 a short name on Windows.
+process.env[process.platform === 'win32' ? 'TEMP' : 'TMPDIR'] = realpathSync.native(tmpdir())
 
 // Mocha removes the stack trace limit, which slows tests that create millions of errors. Restore Node's default.
 Error.stackTraceLimit = 10

@@ -1,7 +1,8 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { expect } from 'chai'
+import { itWith } from '../needs/index.js'
 import { runJob } from '../runner/run.mjs'
 import { root } from '../workspace.mjs'
 import type { Result } from '../runner/summary.mjs'
@@ -15,12 +16,15 @@ describe('a job of the test runner', function () {
   })
   afterEach(() => rmSync(directory, { recursive: true, force: true }))
 
-  async function run(texts: Readonly<Record<string, string>>): Promise<Result> {
+  async function run(texts: Readonly<Record<string, string>>, env = {}): Promise<Result> {
     const files = Object.entries(texts).map(([name, text]) => {
       writeFileSync(join(directory, name), text)
       return join(directory, name)
     })
-    return await runJob({ row: 'tools', name: 'a job', directory: 'tools', files }, join(directory, 'results.json'))
+    return await runJob(
+      { row: 'tools', name: 'a job', directory: 'tools', files, env },
+      join(directory, 'results.json')
+    )
   }
 
   for (const [what, text, message] of [
@@ -50,6 +54,15 @@ describe('a job of the test runner', function () {
       "describe('a', () => { it('b', () => { process.once('beforeExit', () => Promise.reject(new Error('late'))) }) })"
     const { passed, failures } = await run({ 'a.test.ts': text })
     expect([passed, failures.map(({ title }) => title)]).to.deep.equal([1, ['a job ended with exit code 1']])
+  })
+
+  itWith('the tests of a job see the real path of a temporary directory that is a link', ['POSIX'], async () => {
+    const link = join(directory, 'link')
+    symlinkSync(directory, link)
+    const text =
+      "import { tmpdir } from 'node:os'\ndescribe('a', () => { it('b', () => { throw new Error(tmpdir()) }) })"
+    const { failures } = await run({ 'a.test.ts': text }, { TMPDIR: link })
+    expect(failures[0]!.error.split('\n')[0]).to.equal(`Error: ${directory}`)
   })
 
   it('a job counts tests without a body, empty suites and empty files as skipped', async () => {
