@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { expect } from 'chai'
 import { compare, formatFigure, formatTable } from '../bench/report.js'
 import { groups } from '../bench/workloads.js'
+import { itWith } from '../needs/index.js'
 
 describe('the benchmark report', () => {
   const fsid = { name: 'fsid', figure: 'time', other: 'librados', ...compare('time', [[100, 300]]) } as const
@@ -66,16 +67,20 @@ describe('the benchmark command', () => {
     })
   })
 
-  it('the benchmark names the rows whose program the other checkout lacks, before it starts a cluster', () => {
-    const older = mkdtempSync(join(tmpdir(), 'cephwire-older-'))
-    try {
-      mkdirSync(join(older, 'tools/programs/bench'), { recursive: true })
-      expect(bench('--beside', older, '--only', 'nbdcopy')).to.deep.equal({
-        status: 2,
-        lines: [`NBD: nbdcopy of 512 MiB: skipped, ${older} lacks the program nbd.mjs`, 'No row is left to measure']
-      })
-    } finally {
-      rmSync(older, { recursive: true })
+  itWith(
+    'the benchmark names the rows whose program the other checkout lacks, before it starts a cluster',
+    ['symbolic links'],
+    () => {
+      const older = mkdtempSync(join(tmpdir(), 'cephwire-older-'))
+      try {
+        mkdirSync(join(older, 'tools/programs/bench'), { recursive: true })
+        expect(bench('--beside', older, '--only', 'nbdcopy')).to.deep.equal({
+          status: 2,
+          lines: [`NBD: nbdcopy of 512 MiB: skipped, ${older} lacks the program nbd.mjs`, 'No row is left to measure']
+        })
+      } finally {
+        rmSync(older, { recursive: true })
+      }
     }
-  })
+  )
 })

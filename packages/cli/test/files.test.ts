@@ -1,11 +1,12 @@
 import { open } from 'node:fs/promises'
 import { userInfo } from 'node:os'
-import { describeWith, asPlatform } from '@cephwire/tools/needs'
+import { describeWith, asPlatform, itWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { parseFlags } from '../src/argparse/flags.js'
 import { readInput, openSink, changeOwner } from '../src/files.js'
 import { temporaryDirectory } from './support/files.js'
 import { fakeIo } from './support/io.js'
+import type { CustomNeed } from '@cephwire/tools/needs'
 import type { Input } from '../src/io.js'
 
 async function* endless(): AsyncGenerator<Uint8Array> {
@@ -57,10 +58,23 @@ describe('output', () => {
   })
 })
 
+/** `docker run --user` starts a process whose uid has no name. */
+const userName: CustomNeed = {
+  name: 'a user name',
+  missing() {
+    try {
+      userInfo()
+      return undefined
+    } catch {
+      return { what: 'a user name', remedy: 'sudo useradd --uid "$(id -u)" tester' }
+    }
+  }
+}
+
 describeWith('changeOwner()', ['POSIX'], () => {
   const file = temporaryDirectory()
 
-  it('changeOwner() sets the owner of a file to a local user', async () => {
+  itWith('changeOwner() sets the owner of a file to a local user', [userName], async () => {
     const handle = await open(file('out', ''), 'w')
     await changeOwner(handle, 'out', userInfo().username, undefined)
     expect((await handle.stat()).uid).to.equal(userInfo().uid)

@@ -2,11 +2,12 @@ import { cp, mkdtemp, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { describeWith } from '@cephwire/tools/needs'
 import { expect } from 'chai'
 import { useFixture } from '../support/fixture.js'
 import type * as RadosModule from '@cephwire/rados'
 
-describe('Two installed copies of the package', () => {
+describeWith('Two installed copies of the package', ['symbolic links'], () => {
   const { open, stored } = useFixture()
   let directory: string
 
