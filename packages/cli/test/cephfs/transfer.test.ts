@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { setMaxListeners } from 'node:events'
 import * as fs from 'node:fs'
+import { constants } from 'node:os'
 import { posix, sep } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { Errno } from '@cephwire/codec'
@@ -609,6 +610,28 @@ describe('copying between two file systems', () => {
         expect(modes).to.deep.equal([0o777])
       })
     }
+
+    for (const [code, errno] of [
+      ['UNKNOWN', -4094],
+      [`Unknown system error -${constants.errno.EDEADLK}`, -constants.errno.EDEADLK]
+    ] as const) {
+      it(`a cloud file that fails with "${code}" is reported, and the other files are copied`, async () => {
+        writeTree(from, { cloud: '1', d: { a: '2' } })
+        const open: FileSystem['open'] = path =>
+          path.endsWith('cloud') ? Promise.reject(Object.assign(new Error(code), { code, errno })) : disk.open(path)
+        const { stdout, stderr } = await syncTree({ source: { open } })
+        expect([stdout, stderr]).to.deep.equal([
+          '1 copied (1 B), 0 unchanged, 0 deleted, 1 failed\n',
+          `cephfs: cannot copy ${from}/cloud: ${code}\n`
+        ])
+      })
+    }
+
+    itWith('a local quota, whose error libuv has no name for, stops the whole copy', ['POSIX'], async () => {
+      writeTree(from, { a: '1' })
+      const full = Object.assign(new Error('full'), { code: 'UNKNOWN', errno: -constants.errno.EDQUOT })
+      expect(await rejection(syncTree({ destination: { create: () => Promise.reject(full) } }))).to.equal(full)
+    })
 
     it('on Windows, a read-only file is replaced and stays read-only', async () => {
       writeTree(base, { from: { a: 'newer' }, to: { a: 'old' } })

@@ -1,7 +1,8 @@
 /*
   Concurrency and error handling of the operations on a tree
 */
-import { ToolError } from '../../tool/error.js'
+import { Errno, errnoName } from '@cephwire/codec'
+import { errnoOf, ToolError } from '../../tool/error.js'
 import { isAllowed, MODE_BITS, S_IRWXU } from './attributes.js'
 import { childPath, joinPath, typeOf } from './file-system.js'
 import type { FileStats, FileSystem } from './file-system.js'
@@ -44,7 +45,9 @@ export class Semaphore {
 /** Returns whether an error concerns only one file, unlike a timeout, an eviction or a full disk. */
 export function concernsOneFile(error: unknown): boolean {
   const { code = '' } = error as NodeJS.ErrnoException
-  return error instanceof ToolError || (/^E[A-Z\d]+$/.test(code) && !FATAL_CODES.includes(code))
+  // libuv has no name for EDQUOT, or for the error of a file that OneDrive or iCloud cannot download.
+  const name = /^unknown\b/i.test(code) ? errnoName(errnoOf(error) ?? Errno.EIO) : code
+  return error instanceof ToolError || (/^E[A-Z\d]+$/.test(name) && !FATAL_CODES.includes(name))
 }
 
 /** Receives the error of one file. `what` is a phrase such as `cannot copy /a`. */
