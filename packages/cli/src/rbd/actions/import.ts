@@ -1,4 +1,5 @@
 import { stat } from 'node:fs/promises'
+import { resolve } from 'node:path'
 import { Errno, errnoText } from '@cephwire/codec'
 import { mergeDiff } from '@cephwire/rbd'
 import { RadosError } from '@cephwire/rados'
@@ -57,11 +58,10 @@ export async function mergeDiffs(context: Parameters<LocalCommand['runLocally']>
   } catch (error) {
     if (!(error instanceof ToolError)) throw error
     const { code, message, path: file } = error.cause as NodeJS.ErrnoException
-    const isInput = file === first || file === second
-    const reason =
-      file === undefined
-        ? `cephwire: ${message}`
-        : `rbd: error ${isInput ? 'opening' : 'create'} ${isInput ? file : path}`
+    // On Windows, the path of an error is absolute.
+    const input = [first, second].find(each => file !== undefined && resolve(each) === resolve(file))
+    const failure = input === undefined ? `create ${path}` : `opening ${input}`
+    const reason = file === undefined ? `cephwire: ${message}` : `rbd: error ${failure}`
     const exitCode = code === 'EBADMSG' ? Errno.EDOM : error.exitCode
     throw new ToolError(`${reason}\nrbd: merge-diff error`, { cause: error.cause, exitCode })
   }
