@@ -78,7 +78,8 @@ export class Throttle {
   #hasCapacity(bytes: number): boolean {
     const { maxInflightOps, maxInflightBytes } = this.#limits
     if (maxInflightOps > 0 && this.#ops >= maxInflightOps) return false
-    // An op that exceeds the byte limit by itself is admitted once no other payload is in flight.
-    return maxInflightBytes === 0 || this.#bytes === 0 || this.#bytes + bytes <= maxInflightBytes
+    // As in `Throttle::_should_wait()`, an op above the limit waits only for another such op. The total may never fall to 0.
+    const needed = bytes > maxInflightBytes ? 0 : bytes
+    return maxInflightBytes === 0 || this.#bytes + needed <= maxInflightBytes
   }
 }

@@ -39,6 +39,16 @@ describe('Throttle', () => {
     expect(admitted).to.deep.equal(['a', 'c'])
   })
 
+  it('an op above the byte limit does not wait for a stuck small op, but for another large one', () => {
+    const throttle = new Throttle({ maxInflightOps: 9, maxInflightBytes: 100 })
+    const admitted: string[] = []
+    throttle.acquire(1, () => admitted.push('stuck'))
+    for (const name of ['large', 'second']) throttle.acquire(128, () => admitted.push(name))
+    expect(admitted).to.deep.equal(['stuck', 'large'])
+    throttle.release(128)
+    expect(admitted).to.deep.equal(['stuck', 'large', 'second'])
+  })
+
   it('the throttle admits nothing while paused, and then admits queued ops in order', () => {
     const throttle = new Throttle({ maxInflightOps: 2, maxInflightBytes: 100 })
     const admitted: string[] = []
