@@ -6,11 +6,19 @@ export interface ThrottleLimits {
   readonly maxInflightBytes: number
 }
 
+interface Waiter {
+  readonly bytes: number
+  readonly admit: () => void
+}
+
 /** Limits the number and total size of in-flight ops. Ops beyond the limits wait in FIFO order. */
 export class Throttle {
   readonly #limits: ThrottleLimits
   /** Ops that wait for capacity, in FIFO order. */
-  readonly #queue = new Set<{ readonly bytes: number; readonly admit: () => void }>()
+  readonly #queue = new Set<Waiter>()
+  /** Iterator just after `#head`. A new iterator for each op would pass all deleted entries again, in quadratic time. */
+  readonly #cursor = this.#queue.values()
+  #head: Waiter | undefined
   #ops = 0
   #bytes = 0
   #isPaused = false
@@ -34,7 +42,7 @@ export class Throttle {
     this.#drain()
     return () => {
       // The next op in the queue may be small enough to fit.
-      if (this.#queue.delete(entry)) this.#drain()
+      if (this.#remove(entry)) this.#drain()
     }
   }
 
@@ -61,12 +69,20 @@ export class Throttle {
     // Prevents recursion: an admitted op may fail synchronously and release its capacity.
     if (this.#isPaused) return
     this.#isPaused = true
-    for (const first of this.#queue) {
-      if (!this.#hasCapacity(first.bytes)) break
-      this.#queue.delete(first)
-      this.#grant(first.bytes, first.admit)
+    while (this.#queue.size > 0) {
+      this.#head ??= this.#cursor.next().value!
+      const head = this.#head
+      if (!this.#hasCapacity(head.bytes)) break
+      this.#remove(head)
+      this.#grant(head.bytes, head.admit)
     }
     this.#isPaused = false
+  }
+
+  /** Removes an op from the queue, and returns whether it was queued. */
+  #remove(waiter: Waiter): boolean {
+    if (waiter === this.#head) this.#head = undefined
+    return this.#queue.delete(waiter)
   }
 
   #grant(bytes: number, admit: () => void): void {

@@ -49,6 +49,16 @@ describe('Throttle', () => {
     expect(admitted).to.deep.equal(['stuck', 'large', 'second'])
   })
 
+  it('the throttle admits 200,000 queued ops in order, in less than 2 s of CPU time', () => {
+    const throttle = new Throttle({ maxInflightOps: 1, maxInflightBytes: 0 })
+    const admitted: number[] = []
+    const start = process.cpuUsage()
+    for (let i = 0; i < 200_000; i++) throttle.acquire(1, () => admitted.push(i))
+    for (let i = 0; i < 200_000; i++) throttle.release(1)
+    expect(process.cpuUsage(start).user).to.be.below(2e6)
+    expect([admitted.length, admitted.every((op, i) => op === i)]).to.deep.equal([200_000, true])
+  })
+
   it('the throttle admits nothing while paused, and then admits queued ops in order', () => {
     const throttle = new Throttle({ maxInflightOps: 2, maxInflightBytes: 100 })
     const admitted: string[] = []
