@@ -1,5 +1,5 @@
 /*
-  Backpressure from the replies to cancelled ops
+  Backpressure from the replies to cancelled reads
 
   A timeout or an abort frees an op's capacity, but the OSD still sends the reply. Callers that retry on a saturated link would
   add to that backlog without bound, until renewals come too late. Only a late reply shows a backlog: cancelled ops that are stuck

@@ -302,7 +302,7 @@ export class Objecter {
 
   /** Fails an op after a timeout or an abort, of which its OSD knows nothing: `Objecter::op_cancel()`. */
   #cancel(op: Op, error: unknown): void {
-    if (op.state === 'sent') op.session!.expectLateReply(op)
+    if (op.state === 'sent' && !op.request.writes) op.session!.expectLateReply(op)
     this.#fail(op, error)
   }
 

@@ -150,7 +150,7 @@ export class OsdSession<Op extends SessionOp> {
     this.#withdraw(op)
   }
 
-  /** Notes that a sent op is being cancelled, so its reply will only occupy the connection. */
+  /** Notes that a sent read is being cancelled, so its reply will only occupy the connection. */
   expectLateReply(op: Op): void {
     this.#lateReplies.expect(op.tid, op.sequence)
   }

@@ -37,6 +37,22 @@ describe('LateReplies', () => {
     expect([late.hasBacklog, drains]).to.deep.equal([false, 1])
   })
 
+  it('cancelled writes that are stuck at the OSD do not count like the large read that was cancelled with them', async () => {
+    await s.time.run(s.pool.writeFull('a', Buffer.alloc(MiB)))
+    const controller = new AbortController()
+    const { signal } = controller
+    const read = s.pool.read('a', { signal })
+    await s.time.advance(20)
+    s.primary.faults = { silent: true }
+    const writes = Array.from({ length: 10 }, () => s.pool.writeFull('b', 'x', { signal }))
+    await s.time.advance(20)
+    controller.abort()
+    await Promise.allSettled([read, ...writes])
+    s.primary.faults = {}
+    await s.time.advance(2000)
+    expect(await s.time.measure(s.pool.stat('a'))).to.be.below(100)
+  })
+
   it('reads that time out and are retried on a saturated link do not pile up in front of pings', async () => {
     const { monHost, adminKey: key } = s.cluster
     const rados = await s.time.run(connect({ monHost, key, dial: s.network.dial, maxInflightBytes: 2 * MiB }))
