@@ -1,6 +1,7 @@
 /// <reference types="node" preserve="true" />
 // For the other packages of Cephwire. Not part of the public API.
 import type { LosslessSession } from '@cephwire/messenger'
+import type { WaitOptions } from './call-options.js'
 import type { MonClient } from './client.js'
 import type { CephOptions } from './config/ceph-options.js'
 import type { ConnectToMdsOptions, MdsTarget } from './daemons/mds.js'
@@ -9,6 +10,9 @@ import type { ConnectToMdsOptions, MdsTarget } from './daemons/mds.js'
 
 export const connectToMds = (mon: MonClient, mds: MdsTarget, options?: ConnectToMdsOptions): Promise<LosslessSession> =>
   mon.connectToMds(mds, options)
+
+export const getOsdMapEpochInBackground = async (mon: MonClient, options: WaitOptions): Promise<number> =>
+  (await mon.getVersionInBackground('osdmap', options)).newest
 
 export const unsupportedOptionError = (options: CephOptions, name: string, advice: string): Error =>
   options.refusal(name, advice)

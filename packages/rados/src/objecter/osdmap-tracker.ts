@@ -11,6 +11,7 @@ import { abortable, systemClock } from '@cephwire/internal'
 import { applyIncremental, decodeOsdMap, decodeOsdMapIncremental } from '@cephwire/maps'
 import { FrameTooLargeError } from '@cephwire/messenger'
 import { MonClientClosedError } from '@cephwire/mon-client'
+import { getOsdMapEpochInBackground } from '@cephwire/mon-client/internal'
 import { RadosClosedError } from '../errors.js'
 import type { OsdMap } from '@cephwire/maps'
 import type { MOSDMap } from '@cephwire/messages'
@@ -93,10 +94,8 @@ export class OsdMapTracker {
   }
 
   /** Requests the latest osdmap epoch from the monitors. */
-  async getLatestEpoch(): Promise<number> {
-    const options = { timeout: GET_VERSION_TIMEOUT_MS, signal: this.#closing.signal }
-    const { newest } = await this.#mon.getVersion('osdmap', options)
-    return newest
+  getLatestEpoch(): Promise<number> {
+    return getOsdMapEpochInBackground(this.#mon, { timeout: GET_VERSION_TIMEOUT_MS, signal: this.#closing.signal })
   }
 
   /** Sends a request to the monitor. The MonClient leaves a dead monitor within seconds only if a reply is overdue. */

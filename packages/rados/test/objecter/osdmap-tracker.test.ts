@@ -23,6 +23,14 @@ describe('the sequence of osdmaps', () => {
     expect(await s.time.measure(s.pool.writeFull('a', 'moved'))).to.be.below(500)
   })
 
+  it('the check of a silent monitor that a dial has started does not delay the end of the client', async () => {
+    await s.time.advance(2000)
+    s.network.fault('partition', { to: s.cluster.monitors[0]!.addrs[0]! })
+    s.network.reset({ to: s.primary.addr })
+    await s.time.run(s.pool.writeFull('a', 'x'))
+    expect(await s.time.measure(s.rados.mon.close())).to.be.below(2000)
+  })
+
   it('a backlog of osdmaps from an OSD is applied over several turns of the event loop', async () => {
     s.network.fault('partition', { to: s.cluster.monitors[0]!.addrs[0]! })
     const heal = s.network.fault('stall')
