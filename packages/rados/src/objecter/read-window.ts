@@ -7,10 +7,10 @@
 */
 import { Multiset } from './multiset.js'
 
-/** Minimum estimate of a reply while a window has no credit. The default `maxInflightBytes` holds 64 of these. */
-const ASSUMED_REPLY_BYTES = 1600 * 1024
+/** Minimum estimate of a reply while a window has no credit: the default object size of RBD, CephFS and RGW. */
+const ASSUMED_REPLY_BYTES = 4 * 1024 * 1024
 /** Number of waiting reads that each reply lets rely on the expected size. */
-const CREDITS_PER_REPLY = 5
+const CREDITS_PER_REPLY = 8
 /** Factor by which each smaller reply lowers the expected size. */
 const SIZE_DECAY = 0.9
 

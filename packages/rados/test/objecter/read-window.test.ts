@@ -50,16 +50,16 @@ describe('ReadWindow', () => {
   it('large reads keep to the byte limit from their first reply on, also after many small ones', () => {
     const session = new Session()
     session.rounds(5000, 4096)
-    expect(session.rounds(139, 4 * MiB)).to.deep.equal([64, 25, 25, 25])
+    expect(session.rounds(100, 4 * MiB)).to.deep.equal([25, 25, 25, 25])
   })
 
   it('the first round trip of a burst shrinks with the limit, and has all reads without a limit', () => {
-    expect(new Session(new ReadBudget(3 * MiB)).rounds(4, 32 * MiB)).to.deep.equal([2, 1, 1])
+    expect(new Session(new ReadBudget(8 * MiB)).rounds(4, 32 * MiB)).to.deep.equal([2, 1, 1])
     expect(new Session(new ReadBudget(0)).rounds(1000, 32 * MiB)).to.deep.equal([1000])
   })
 
   it('a burst over many OSDs divides the limit among them', () => {
-    const sessions = sessionsOfOneClient(32)
+    const sessions = sessionsOfOneClient(13)
     for (let i = 0; i < 20; i++) for (const session of sessions) session.read(1)
     expect(sessions.map(({ inFlight }) => inFlight.length)).to.deep.equal(sessions.map(() => 2))
   })
@@ -67,14 +67,14 @@ describe('ReadWindow', () => {
   it('an OSD keeps its share while another has filled the window and does not reply', () => {
     const [stuck, healthy] = sessionsOfOneClient(2)
     stuck!.read(100)
-    expect(healthy!.rounds(58, 4 * MiB)).to.deep.equal([32, 13, 13])
+    expect(healthy!.rounds(39, 4 * MiB)).to.deep.equal([13, 13, 13])
   })
 
   it('small replies of one OSD do not widen the window of another', () => {
     const [slow, fast] = sessionsOfOneClient(2)
     slow!.read(600)
     fast!.rounds(5000, 1)
-    expect(slow!.inFlight).to.have.lengthOf(64)
+    expect(slow!.inFlight).to.have.lengthOf(25)
   })
 
   it('an OSD whose first reads are stuck gets the shares of the OSDs that have finished', () => {
@@ -121,7 +121,7 @@ describe('ReadWindow', () => {
     const statInBackground = (): Promise<unknown> => s.pool.with({ background: true }).stat('a')
 
     it('a write to another object passes the reads that wait for the window', async () => {
-      expect(await readsAheadOf(() => s.pool.writeFull('b', ''))).to.be.within(60, 64)
+      expect(await readsAheadOf(() => s.pool.writeFull('b', ''))).to.be.within(21, 25)
     })
 
     it('a read from another pool on the same OSD passes the reads that wait for the window', async () => {
@@ -129,17 +129,17 @@ describe('ReadWindow', () => {
       s.cluster.state.osdmap.addPool('other', { size: 2, minSize: 1, pgNum: 1 })
       const other = await s.time.run(s.rados.openPool('other'))
       await s.time.run(other.writeFull('a', ''))
-      expect(await readsAheadOf(() => other.read('a'))).to.be.within(60, 64)
+      expect(await readsAheadOf(() => other.read('a'))).to.be.within(21, 25)
     })
 
     it('a background read waits only for the replies within the window', async () => {
-      expect(await readsAheadOf(statInBackground)).to.be.within(60, 64)
+      expect(await readsAheadOf(statInBackground)).to.be.within(21, 25)
     })
 
     it('reads with a length keep to the window in a full pool, where they bypass the throttle', async () => {
       s.cluster.state.osdmap.updatePool(Number(s.pool.id), { flags: new Set(['hashpspool', 'full'] as const) })
       await s.time.run(s.rados.openPool('data'))
-      expect(await readsAheadOf(statInBackground, 1)).to.be.within(60, 64)
+      expect(await readsAheadOf(statInBackground, 1)).to.be.within(21, 25)
     })
   })
 })
