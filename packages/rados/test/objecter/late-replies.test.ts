@@ -42,14 +42,14 @@ describe('LateReplies', () => {
     const controller = new AbortController()
     const { signal } = controller
     const read = s.pool.read('a', { signal })
-    await s.time.advance(20)
+    await s.time.advance(11)
     s.primary.faults = { silent: true }
     const writes = Array.from({ length: 10 }, () => s.pool.writeFull('b', 'x', { signal }))
-    await s.time.advance(20)
     controller.abort()
-    await Promise.allSettled([read, ...writes])
-    s.primary.faults = {}
+    const results = await Promise.allSettled([read, ...writes])
+    expect(results.filter(({ status }) => status === 'fulfilled')).to.deep.equal([])
     await s.time.advance(2000)
+    s.primary.faults = {}
     expect(await s.time.measure(s.pool.stat('a'))).to.be.below(100)
   })
 
