@@ -145,6 +145,7 @@ describe('the API conventions in @cephwire/mon-client', () => {
       parseCephConf: plain(({ parseCephConf }) => parseCephConf('[global]\n', 'ceph.conf')),
       splitCephArgs: plain(({ splitCephArgs }) => splitCephArgs('--id a')),
       connectToMds: { exempt: 'it is tested as a member of MonClient' },
+      getOsdMapEpochInBackground: { exempt: 'only the objecter calls it, with fixed options' },
       unsupportedOptionError: { exempt: 'it returns an error' }
     }
   })
@@ -245,6 +246,7 @@ describe('the API conventions in @cephwire/mon-client', () => {
       onMessage: { call: mon => mon.onMessage(() => false)(), options: 'none' },
       close: { call: (mon, options) => mon.close(options) },
       destroy: { call: mon => mon.destroy(), options: 'none' },
+      getVersionInBackground: INTERNAL,
       open: INTERNAL,
       closed: INTERNAL,
       hasLeftMsgr1: INTERNAL,

@@ -35,6 +35,8 @@ const calls: Readonly<Record<string, readonly [call: Call, changes: boolean]>> =
 const others = ['constructor', 'watchState', 'onMessage', 'registerService', 'close', 'destroy', 'open']
 /** Methods that need a daemon which the test cluster lacks. Their own tests cover close() and destroy(). */
 const testedElsewhere = ['connectToMds']
+/** Internal methods for which `close()` does not wait. */
+const inBackground = ['getVersionInBackground']
 
 describe('Closing a client', () => {
   let world: SmallWorld
@@ -63,7 +65,7 @@ describe('Closing a client', () => {
       .filter(([name, { value }]) => typeof value === 'function' && !others.includes(name))
       .map(([name]) => name)
     const ofPools = Object.keys(client.pools).map(name => `pools.${name}`)
-    expect([...Object.keys(calls), ...testedElsewhere]).to.have.members([...methods, ...ofPools])
+    expect([...Object.keys(calls), ...testedElsewhere, ...inBackground]).to.have.members([...methods, ...ofPools])
   })
 
   for (const [name, [call, changes]] of Object.entries(calls)) {
