@@ -79,7 +79,10 @@ describe('Map feeds', () => {
     }
 
     it('osdMapFeed uses the highest epoch of a message, full or incremental, as the version', () => {
-      expect(read([3], [5, 4])).to.deep.include({
+      const { modified, ...update } = read([3], [5, 4]) as { readonly modified: (version: bigint) => unknown }
+      // Epoch 3 is malformed, and epoch 6 is missing.
+      expect([modified(3n), modified(6n)]).to.deep.equal([undefined, undefined])
+      expect(update).to.deep.equal({
         version: 5n,
         newest: 99n,
         value: {
