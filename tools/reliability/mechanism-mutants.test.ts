@@ -106,11 +106,11 @@ const mechanisms: readonly (Mutant & { readonly fault: string })[] = [
     tests: ['test/requests/send-queue.test.ts', 'request 1 of ten is a request that monitors drop']
   },
   {
-    what: 'backpressure on a resend',
-    fault: "Resending 256 MiB of input at once exceeds the messenger's send buffer.",
+    what: 'backpressure on requests',
+    fault: 'The input of calls that have timed out would pile up in the send buffer of a stopped daemon.',
     file: 'mon-client/src/requests/send-queue.ts',
-    code: 'if (drained === undefined) this.push',
-    instead: 'if (true) this.push',
+    code: 'if (drained !== undefined) return',
+    instead: 'if (false) return',
     tests: ['test/requests/requests.test.ts', 'pauses under backpressure']
   },
   {

@@ -6,12 +6,15 @@ import { createInterface } from 'node:readline'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { createFakeClock } from '@cephwire/messenger/testing'
-import { createTestCluster } from '@cephwire/test-monitor'
+import { CommandFlag, createTestCluster } from '@cephwire/test-monitor'
 import { IS_FULL_SIZE, sized } from '@cephwire/tools/sweep'
 import { expect } from 'chai'
 import { connect } from '../src/connect.js'
+import { SharedFetch } from '../src/daemons/maps.js'
 import { MonClientFullError } from '../src/errors.js'
+import { rejection } from './support/canary.js'
 import { FakeClient } from './support/fake-client.js'
+import { SmallWorld } from './support/small-world.js'
 import type { TestCluster } from '@cephwire/test-monitor'
 import type { MonClient } from '../src/client.js'
 import type { RequestEndDiagnostics } from '../src/diagnostics.js'
@@ -239,5 +242,52 @@ describe('A process whose clients were closed', function () {
     expect(ended).to.be.lessThan(1000)
     expect({ states, settled }).to.deep.equal({ states: ['have_session', 'have_session', 'hunting'], settled: 3 * 107 })
     expect(closed).to.be.lessThan(500)
+  })
+})
+
+describe('A call that has ended', () => {
+  let world: SmallWorld
+  let client: MonClient
+
+  beforeEach(async () => {
+    world = await SmallWorld.start(1, { managers: 1 })
+    client = await world.clock.run(world.connect())
+  })
+  afterEach(async () => {
+    await world.clock.run(client.destroy())
+    await world.end()
+  })
+
+  async function expectFreed(result: () => Promise<object>): Promise<void> {
+    const reference = await world.clock.run(result().then(value => new WeakRef(value)))
+    await memory()
+    expect(reference.deref() === undefined).to.equal(true)
+  }
+
+  it('an idle manager connection does not retain its last reply', async () => {
+    const handler = (): { output: string } => ({ output: 'x'.repeat(2_000_000) })
+    world.cluster.commands.register({ signature: 'large', flags: CommandFlag.Mgr, handler })
+    await expectFreed(async () => (await client.mgrCommand('large')).output)
+  })
+
+  it('a watcher that ends before a silent monitor has replied is freed', async () => {
+    world.network.fault('partition')
+    await expectFreed(async () => {
+      const watcher = client.watch.config()
+      await watcher.return()
+      return watcher
+    })
+  })
+
+  it('a caller that gives up on a shared fetch is freed while another still waits', async () => {
+    const fetch = new SharedFetch(() => new Promise(() => undefined))
+    void fetch.get(new AbortController().signal)
+    await expectFreed(() => {
+      const stop = new AbortController()
+      const error = rejection(fetch.get(stop.signal))
+      stop.abort(new Error('enough'))
+      return error
+    })
+    expect(fetch.inFlight).to.equal(true)
   })
 })

@@ -1,6 +1,6 @@
-import { raceSignal } from '@cephwire/internal'
 import { decode } from '@cephwire/codec'
 import { fsMapCodec, mgrMapCodec } from '@cephwire/maps'
+import { Waiters } from '../abort.js'
 import { LatestBuffer } from '../subscriptions/buffers.js'
 import { OsdMapTracker } from '../subscriptions/decoded-maps.js'
 import { fsMapFeed, mgrMapFeed, osdMapFeed } from '../subscriptions/maps.js'
@@ -71,7 +71,8 @@ export class DaemonMaps {
 interface InFlightFetch<T> {
   readonly result: Promise<T>
   readonly controller: AbortController
-  waiting: number
+  /** The callers. They do not wait on `result`, which would retain each caller that gives up until the fetch ends. */
+  readonly waiters: Waiters
 }
 
 /** Coalesces concurrent requests for a value into a single fetch. */
@@ -99,11 +100,11 @@ export class SharedFetch<T> {
   async get(signal: AbortSignal): Promise<T> {
     signal.throwIfAborted()
     const inFlight = this.#inFlight ?? this.#begin()
-    inFlight.waiting++
     try {
-      return await raceSignal(inFlight.result, signal)
+      await inFlight.waiters.next(signal)
+      return await inFlight.result
     } finally {
-      if (--inFlight.waiting === 0) {
+      if (inFlight.waiters.size === 0) {
         this.#ended(inFlight)
         inFlight.controller.abort(signal.reason)
       }
@@ -112,7 +113,7 @@ export class SharedFetch<T> {
 
   #begin(): InFlightFetch<T> {
     const controller = new AbortController()
-    const inFlight = { result: this.#fetch(controller.signal), controller, waiting: 0 }
+    const inFlight = { result: this.#fetch(controller.signal), controller, waiters: new Waiters() }
     this.#inFlight = inFlight
     const ended = (): void => this.#ended(inFlight)
     inFlight.result.then(ended, ended)
@@ -121,5 +122,6 @@ export class SharedFetch<T> {
 
   #ended(inFlight: InFlightFetch<T>): void {
     if (this.#inFlight === inFlight) this.#inFlight = undefined
+    inFlight.waiters.wake()
   }
 }

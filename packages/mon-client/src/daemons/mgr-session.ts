@@ -1,54 +1,48 @@
 import { MCommandReply, MMgrCommandReply } from '@cephwire/messages'
-import { onAbort, setTimer } from '@cephwire/internal'
+import { onAbort } from '@cephwire/internal'
 import { destroyOnAbort } from '../abort.js'
 import { MonClientClosedError, MonSessionError } from '../errors.js'
+import { drain } from '../session/backpressure.js'
 import { withFreshNonce } from '../session/mon-connection.js'
 import { daemonsOf, forCommands } from './connection.js'
-import { withActiveMgr } from './locate.js'
+import { ActiveMgr } from './locate.js'
 import { isRetryable, NO_MGR, TellProgress } from './progress.js'
 import type { Features } from '@cephwire/codec'
-import type { Connection, OutgoingMessage } from '@cephwire/messenger'
+import type { Connection, Message, OutgoingMessage } from '@cephwire/messenger'
 import type { ClientContext } from '../context.js'
 import type { Request } from '../requests/request.js'
 import type { Requests } from '../requests/requests.js'
 import type { RequestFacts, TimeoutCause } from '../requests/timeout-cause.js'
 import type { DaemonContext } from './connection.js'
-import type { ActiveMgr } from './locate.js'
 
 export type MgrContext = DaemonContext & Pick<ClientContext, 'requests' | 'explainer' | 'capsCheck'>
 
 /** Interval between connection attempts to the manager (mgr_connect_retry_interval). */
 const RETRY_INTERVAL_MS = 1000
-/** Idle time after the last command before the manager connection is closed. */
-const IDLE_TIMEOUT_MS = 10_000
 /** Time to wait for the mgrmap before checking whether the client's caps allow reading it. */
 const CAPS_CHECK_DELAY_MS = 1000
 
-/** Sends commands to the active manager over one shared connection. Counterpart of Ceph's MgrClient. */
+/**
+ * Sends commands to the active manager over one shared connection. Like Ceph's MgrClient, it keeps the connection and the
+ * mgrmap, so that only the first command needs a monitor.
+ */
 class MgrSession {
   readonly #context: MgrContext
   readonly #requests: Requests
   readonly #progress = new TellProgress()
   #mgr: ActiveMgr | undefined
   #connection: Connection | undefined
-  /** Aborts the manager lookup and the connection. Undefined while the session is idle. */
-  #running: AbortController | undefined
-  #cancelIdle = (): void => undefined
-  /** Whether a command on this connection has timed out or was aborted, and may still be in transit. */
-  #hasAbandoned = false
+  #isServing = false
   /** The monitor session in which access to the mgrmap was denied, and the resulting error. */
   #mgrMapDenied: { readonly session: unknown; readonly error: unknown } | undefined
 
   constructor(context: MgrContext) {
     this.#context = context
     this.#requests = context.requests.fork(
-      { send: message => this.#send(message), abandoned: () => (this.#hasAbandoned = true) },
+      { send: message => this.#send(message), drain: () => drain(this.#connection) },
       { ping: () => context.explainer.ping(), explain: facts => this.#explain(facts) }
     )
-    onAbort(context.calls.closing, () => {
-      this.#requests.rejectAll(new MonClientClosedError())
-      this.#end()
-    })
+    onAbort(context.calls.closing, () => this.#requests.rejectAll(new MonClientClosedError()))
   }
 
   /** Features of the active manager; 0 before the mgrmap has arrived. */
@@ -67,34 +61,11 @@ class MgrSession {
     if (this.#mgrMapDenied !== undefined && this.#mgrMapDenied.session === keeper.session) return throughMonitors()
     try {
       const reply = this.#requests.run(request)
-      this.#cancelIdle()
-      if (this.#requests.size > 0 && this.#running === undefined) {
-        this.#running = new AbortController()
-        void this.#serve(this.#running.signal)
-      }
+      if (!this.#isServing) void this.#serve()
       return await reply
     } catch (error) {
       if (error === this.#mgrMapDenied?.error) return await throughMonitors()
       throw error
-    } finally {
-      this.#endIfIdle()
-    }
-  }
-
-  /** Starts the idle timeout. The connection stays until the manager has read an abandoned command, so that no later one overtakes it. */
-  #endIfIdle(): void {
-    this.#cancelIdle()
-    if (this.#running === undefined || this.#requests.size > 0) return
-    let isIdle = true
-    const cancelTimer = setTimer(this.#context.clock, IDLE_TIMEOUT_MS, () => {
-      const read = this.#hasAbandoned ? this.#connection?.keepalive2() : undefined
-      const end = (): void => (isIdle ? this.#end() : undefined)
-      if (read === undefined) end()
-      else read.then(end, end)
-    })
-    this.#cancelIdle = () => {
-      isIdle = false
-      cancelTimer()
     }
   }
 
@@ -109,35 +80,35 @@ class MgrSession {
     return this.#progress.timeoutCause(() => this.#context.explainer.explain({ ...facts, hints: { caps: 'mon r' } }))
   }
 
-  #end(): void {
-    this.#cancelIdle()
-    const running = this.#running
-    this.#running = undefined
-    running?.abort(new MonClientClosedError())
+  /** Connects to the active manager, and reconnects while requests are pending. */
+  async #serve(): Promise<void> {
+    const { clock, calls, keeper } = this.#context
+    const signal = calls.closing
+    this.#isServing = true
+    while (this.#requests.size > 0) {
+      const retryAt = clock.now() + RETRY_INTERVAL_MS
+      const mgr = (this.#mgr ??= this.#followMgrMap(signal))
+      try {
+        await this.#connect(mgr, signal)
+      } catch (error) {
+        if (signal.aborted) return
+        this.#progress.failed(error)
+        if (mgr.map === undefined) this.#mgrMapDenied = { session: keeper.session, error }
+        if (!isRetryable(error)) this.#requests.rejectAll(error as Error)
+      }
+      if (this.#requests.size > 0) await clock.sleep(retryAt - clock.now(), { signal }).catch(() => undefined)
+    }
+    this.#isServing = false
   }
 
-  /** Connects and reconnects to the active manager while requests are pending. */
-  async #serve(signal: AbortSignal): Promise<void> {
-    const { clock, capsCheck, keeper } = this.#context
-    const serve = async (mgr: ActiveMgr): Promise<void> => {
-      this.#mgr = mgr
-      const checkCaps = (): void => (mgr.map === undefined ? capsCheck.checkNow() : undefined)
-      clock.sleep(CAPS_CHECK_DELAY_MS, { signal }).then(checkCaps, () => undefined)
-      while (this.#requests.size > 0) {
-        const started = clock.now()
-        try {
-          await this.#connect(mgr, signal)
-        } catch (error) {
-          if (signal.aborted) return
-          this.#progress.failed(error)
-          if (mgr.map === undefined) this.#mgrMapDenied = { session: keeper.session, error }
-          if (!isRetryable(error)) this.#requests.rejectAll(error as Error)
-        }
-        if (this.#requests.size > 0) await clock.sleep(started + RETRY_INTERVAL_MS - clock.now(), { signal })
-      }
-      if (!signal.aborted) this.#end()
-    }
-    await withActiveMgr(daemonsOf(this.#context).maps.mgrMaps(), '', signal, serve).catch(() => undefined)
+  /** Subscribes to the mgrmap. If the subscription fails, the next connection attempt subscribes again. */
+  #followMgrMap(signal: AbortSignal): ActiveMgr {
+    const { clock, capsCheck } = this.#context
+    const mgr = new ActiveMgr('')
+    void mgr.follow(daemonsOf(this.#context).maps.mgrMaps()).then(() => (this.#mgr = undefined))
+    const checkCaps = (): void => (mgr.map === undefined ? capsCheck.checkNow() : undefined)
+    clock.sleep(CAPS_CHECK_DELAY_MS, { signal }).then(checkCaps, () => undefined)
+    return mgr
   }
 
   /** Connects to the active manager and serves requests until the connection closes. Rejects if connecting fails. */
@@ -157,15 +128,18 @@ class MgrSession {
 
   async #runSession(connection: Connection): Promise<never> {
     this.#connection = connection
-    this.#hasAbandoned = false
     this.#requests.sessionOpened()
-    for await (const message of connection) {
-      const { type, tid } = message
-      // MCommandReply and MMgrCommandReply have the same fields.
-      const reply = type === MCommandReply.type ? { ...message, type: MMgrCommandReply.type } : message
-      this.#requests.handleReply(tid, reply)
-    }
-    throw new MonSessionError('The manager closed the connection')
+    const messages = connection[Symbol.asyncIterator]()
+    // A `for await` loop would retain the last reply, which can be a gigabyte, for as long as the connection is idle.
+    for (;;) await this.#receive(messages)
+  }
+
+  async #receive(messages: AsyncIterator<Message, undefined>): Promise<void> {
+    const { value: message, done } = await messages.next()
+    if (done === true) throw new MonSessionError('The manager closed the connection')
+    // MCommandReply and MMgrCommandReply have the same fields.
+    const reply = message.type === MCommandReply.type ? { ...message, type: MMgrCommandReply.type } : message
+    this.#requests.handleReply(message.tid, reply)
   }
 }
 

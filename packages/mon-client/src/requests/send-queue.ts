@@ -3,13 +3,14 @@
   their order:
 
   - A change waits while the monitor is in doubt (session/liveness.ts).
-  - Backpressure, while a new session takes the requests that are resent.
+  - Backpressure, while the daemon reads more slowly than requests are made.
   - Poison request isolation. A monitor drops the session of a client that sends a request it cannot decode, and the replies in
     flight are lost with the session. Resending everything would drop each new session too, so each suspect is sent alone, until
     a lost session can be attributed to it.
 */
 import { setTimer } from '@cephwire/internal'
 import { FrameTooLargeError } from '@cephwire/messenger'
+import type { PendingMap } from '@cephwire/internal'
 import type { Clock } from '@cephwire/messenger'
 import type { PendingRequest } from './request.js'
 
@@ -22,6 +23,8 @@ const MAX_SILENT_SESSIONS = 2
 /** Number of lost sessions that may be blamed on one request before that request is rejected instead of resent. */
 export const MAX_SESSIONS_ENDED = 4
 
+type RequestTable = Pick<PendingMap<bigint, PendingRequest>, 'has' | 'values'>
+
 interface Sender {
   /** Writes a request to the session, if there is one, and sets its `sentAt`. */
   send(pending: PendingRequest): void
@@ -32,7 +35,7 @@ interface Sender {
 }
 
 export class SendQueue {
-  readonly #table: { values(): Iterable<PendingRequest> }
+  readonly #table: RequestTable
   readonly #clock: Clock
   readonly #sender: Sender
   /** Number of requests that were sent on the current session and have no reply yet. */
@@ -48,7 +51,7 @@ export class SendQueue {
   #lastWasSuspect = false
   #lastSentAt = 0
 
-  constructor(table: { values(): Iterable<PendingRequest> }, clock: Clock, sender: Sender) {
+  constructor(table: RequestTable, clock: Clock, sender: Sender) {
     this.#table = table
     this.#clock = clock
     this.#sender = sender
@@ -60,6 +63,8 @@ export class SendQueue {
    */
   push(pending: PendingRequest): void {
     if (this.#pause !== undefined) return
+    const drained = this.#sender.drain()
+    if (drained !== undefined) return this.#pauseUntil(drained)
     const isSuspect = this.#suspectsOldest || pending.sessionsEnded > 0
     if ((isSuspect || this.#lastWasSuspect) && this.#inFlight > 0) {
       const wait = this.#lastSentAt + DROP_WINDOW_MS - this.#clock.now()
@@ -78,13 +83,22 @@ export class SendQueue {
     this.#lastSentAt = pending.sentAt
   }
 
-  /** Records that a request has left the table. */
-  finished(pending: PendingRequest): void {
+  /** Records that a request has left the table with its reply. */
+  answered(pending: PendingRequest): void {
+    if (this.#remove(pending)) this.#flush()
+  }
+
+  /** Records that a request has left the table without a reply. */
+  cancelled(pending: PendingRequest): void {
     // The flush is deferred, because the same signal or deadline may be about to end the requests behind this one.
-    if (pending === this.#held) return this.#pauseFor(0)
-    if (pending.sentAt === undefined) return
+    if (this.#remove(pending)) this.#pauseFor(0)
+  }
+
+  /** Returns whether other requests were waiting for the removed one. */
+  #remove(pending: PendingRequest): boolean {
+    if (pending.sentAt === undefined) return pending === this.#held
     this.#inFlight--
-    if (this.#inFlight === 0 && this.#pause !== undefined && this.#held === undefined) this.#flush()
+    return this.#inFlight === 0 && this.#pause !== undefined && this.#held === undefined
   }
 
   /** Sends all requests on a new session. If connections dropped during the hunt, the network is to blame for the lost sessions. */
@@ -134,10 +148,8 @@ export class SendQueue {
     this.stop()
     for (const pending of [...this.#table.values()]) {
       if (this.#pause !== undefined) return
-      if (pending.sentAt !== undefined) continue
-      const drained = this.#sender.drain()
-      if (drained === undefined) this.push(pending)
-      else this.#pauseUntil(drained)
+      // A subscriber to the diagnostics of one request may have aborted another.
+      if (pending.sentAt === undefined && this.#table.has(pending.tid)) this.push(pending)
     }
   }
 

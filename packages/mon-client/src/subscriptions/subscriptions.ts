@@ -35,8 +35,9 @@ export interface SubscriptionsInit {
  * which acts as an ordering barrier.
  */
 interface Joiner {
-  readonly watcher: AnyWatcher
   readonly feed: Feed<unknown>
+  /** Number of that MMonGetMap; Infinity if it has to be sent on the next session. */
+  barrier: number
 }
 
 /** Creates watchers, and keeps the subscriptions at the monitor in sync with them. */
@@ -46,16 +47,10 @@ export class Subscriptions {
   readonly #renewal: SubscriptionRenewal
   readonly #shared = new Map<string, SharedSubscription>()
   readonly #dedicated = new Map<AnyWatcher, DedicatedSubscription>()
-  /**
-   * Watchers that are waiting to join a subscription, grouped by the MMonGetMap (ordering barrier) whose reply they
-   * wait for. The oldest group comes first.
-   */
-  #barriers: Joiner[][] = []
-  /**
-   * Watchers that are waiting to join a subscription, and whose ordering barrier (an MMonGetMap) will be sent on the
-   * next session.
-   */
-  #deferred: Joiner[] = []
+  /** Watchers that are waiting to join a subscription, oldest first. */
+  readonly #joiners = new Map<AnyWatcher, Joiner>()
+  #barriersSent = 0
+  #barriersPassed = 0
   readonly #awaitingReply = new Set<AnyWatcher>()
   #resets = 0
   /**
@@ -108,18 +103,18 @@ export class Subscriptions {
       name,
       buffer,
       ended: () => this.#remove(watcher),
-      incomplete: () => this.#attach({ watcher, feed })
+      incomplete: () => this.#attach(watcher, feed)
     })
     // The client tracks the monmap itself, so a monmap watcher starts with `client.monmap`.
     const needsBarrier = !feed.dedicated && watcher.wanted === 0n && this.#shared.has(name) && name !== 'monmap'
     if (signal?.aborted === true) watcher.abort(signal.reason)
     else if (this.#ended) watcher.end(this.#failure)
-    else if (needsBarrier) this.#attachAfterBarrier([{ watcher, feed }])
-    else this.#attach({ watcher, feed })
+    else if (needsBarrier) this.#joiners.set(watcher, { feed, barrier: this.#sendBarrier() })
+    else this.#attach(watcher, feed)
     return watcher
   }
 
-  #attach({ watcher, feed }: Joiner): void {
+  #attach(watcher: AnyWatcher, feed: Feed<unknown>): void {
     if (this.#ended || watcher.done) watcher.end(this.#failure)
     else if (feed.dedicated) this.#dedicate(watcher, feed)
     else this.#share(watcher, feed)
@@ -149,15 +144,22 @@ export class Subscriptions {
   }
 
   /**
-   * Attaches watchers to a subscription that is already in use, after a round trip to the monitor. The watchers want
-   * the latest version, but the cached update and any updates in flight may be stale.
+   * Starts the round trip after which a watcher may join a subscription that is in use, and returns its number. The watcher
+   * wants the latest version, but the cached update and any updates in flight may be stale.
    *
    * The round trip is an MMonGetMap. It acts as an ordering barrier, because monitors reply to it in order, and it
    * requires no caps.
    */
-  #attachAfterBarrier(joiners: Joiner[]): void {
-    if (this.#session.send(encodeMessage(MMonGetMap, {}))) this.#barriers.push(joiners)
-    else this.#deferred = [...this.#deferred.filter(({ watcher }) => !watcher.done), ...joiners]
+  #sendBarrier(): number {
+    return this.#session.send(encodeMessage(MMonGetMap, {})) ? ++this.#barriersSent : Infinity
+  }
+
+  /** Replaces the barriers that have had no reply by a single new one. */
+  #resendBarrier(): void {
+    this.#barriersPassed = this.#barriersSent
+    if (this.#joiners.size === 0) return
+    const barrier = this.#sendBarrier()
+    for (const joiner of this.#joiners.values()) joiner.barrier = barrier
   }
 
   /**
@@ -165,7 +167,12 @@ export class Subscriptions {
    * watchers that were waiting for that reply.
    */
   monMapReceived(): void {
-    for (const joiner of this.#barriers.shift() ?? []) this.#attach(joiner)
+    if (this.#barriersPassed < this.#barriersSent) this.#barriersPassed++
+    for (const [watcher, { feed, barrier }] of this.#joiners) {
+      if (barrier > this.#barriersPassed) return
+      this.#joiners.delete(watcher)
+      this.#attach(watcher, feed)
+    }
   }
 
   #awaitReply(watcher: AnyWatcher): void {
@@ -174,6 +181,7 @@ export class Subscriptions {
   }
 
   #remove(watcher: AnyWatcher): void {
+    this.#joiners.delete(watcher)
     this.#awaitingReply.delete(watcher)
     this.#dedicated.get(watcher)?.close()
     this.#dedicated.delete(watcher)
@@ -233,13 +241,12 @@ export class Subscriptions {
 
   sessionOpened(): void {
     this.#sync()
-    if (this.#deferred.length > 0) this.#attachAfterBarrier(this.#deferred.splice(0))
+    this.#resendBarrier()
   }
 
   sessionEnded(): void {
     this.#resetSinceLastSession = false
     this.#renewal.sessionEnded()
-    this.#deferred.push(...this.#barriers.splice(0).flat())
     for (const subscription of this.#dedicated.values()) subscription.reconnect()
     for (const [name, subscription] of this.#shared) {
       this.#deferNewcomers(subscription)
@@ -257,7 +264,7 @@ export class Subscriptions {
     if (newcomers.length === watchers.size) return
     for (const watcher of newcomers) {
       watchers.delete(watcher)
-      this.#deferred.push({ watcher, feed })
+      this.#joiners.set(watcher, { feed, barrier: Infinity })
     }
   }
 
@@ -267,7 +274,7 @@ export class Subscriptions {
    */
   resendUnacknowledged(): void {
     this.#resend({ onlyWithoutReply: true })
-    if (this.#barriers.length > 0) this.#attachAfterBarrier(this.#barriers.splice(0).flat())
+    this.#resendBarrier()
   }
 
   #resend(options?: { readonly onlyWithoutReply: boolean }): void {
@@ -286,9 +293,8 @@ export class Subscriptions {
   end(failure?: Error): void {
     this.#failure = failure
     this.#ended = true
-    const joiners = [...this.#barriers.splice(0).flat(), ...this.#deferred.splice(0)].map(({ watcher }) => watcher)
     const shared = [...this.#shared.values()].flatMap(({ watchers }) => [...watchers])
-    for (const watcher of [...joiners, ...shared, ...this.#dedicated.keys()]) watcher.end(this.#failure)
+    for (const watcher of [...this.#joiners.keys(), ...shared, ...this.#dedicated.keys()]) watcher.end(this.#failure)
   }
 
   // Cluster reset detection: see Core.#detectReset.

@@ -83,26 +83,6 @@ describe('Manager commands', () => {
     while (manager!.connections.length > 0) await new Promise(resolve => setImmediate(resolve))
   })
 
-  it('the client keeps the manager connection open while a command is pending, and closes it after 10 s of inactivity', async () => {
-    let begin!: (answer: (text: string) => void) => void
-    const begun = new Promise<(text: string) => void>(resolve => (begin = resolve))
-    register('osd df', (_, times) => (times === 1 ? 'at once' : new Promise(begin)))
-    const clock = createFakeClock()
-    const client = await open(all, { clock, commandTimeout: 0 })
-    const [manager] = cluster.managers
-    const turn = (): Promise<void> => new Promise(resolve => setImmediate(resolve))
-    await client.command('osd df')
-    await clock.advance(9000)
-    const late = client.command('osd df')
-    const answer = await begun
-    await clock.advance(9000)
-    answer('late')
-    expect((await late).text()).to.equal('late')
-    expect(manager!.connections).to.have.length(1)
-    await clock.advance(10_000)
-    while (manager!.connections.length > 0) await turn()
-  })
-
   it('a manager command rejects with MonClientFullError when 16,384 manager commands are already pending', async () => {
     const client = await open(all)
     await cluster.managers[0]!.stop()

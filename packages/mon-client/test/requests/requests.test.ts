@@ -370,6 +370,40 @@ describe('Requests', () => {
     await Promise.all([large, none, most, last])
   })
 
+  it('a request that times out under backpressure is never sent', async () => {
+    drain = () => clock.sleep(1000)
+    const expired = settled(run({ timeout: 500 }))
+    drain = () => undefined
+    await clock.advance(1000)
+    expect(await expired).to.include({ mayHaveExecuted: false })
+    expect(sent).to.deep.equal([])
+  })
+
+  for (const shared of ['signal', 'deadline']) {
+    it(`a request behind a suspect is not sent when their common ${shared} ends both`, async () => {
+      const stop = new AbortController()
+      const options = { signal: stop.signal, timeout: 100 }
+      const suspect = settled(run(options))
+      requests.sessionLost(new Error('lost'))
+      requests.sessionOpened()
+      const behind = settled(run(options))
+      if (shared === 'signal') stop.abort()
+      await clock.advance(1000)
+      await Promise.all([suspect, behind])
+      expect(sent).to.deep.equal([1n, 1n])
+    })
+  }
+
+  it('a request that is aborted while earlier ones are resent is not sent', () => {
+    const stop = new AbortController()
+    session = false
+    void settled(run({ onSent: () => stop.abort() }))
+    void settled(run({ signal: stop.signal }))
+    session = true
+    requests.sessionOpened()
+    expect(sent).to.deep.equal([1n])
+  })
+
   it('resending on a new session pauses under backpressure and keeps the order', async () => {
     session = false
     const waiting = [run(), run(), run()]

@@ -194,6 +194,13 @@ describe('Changes on a path that stalls', () => {
       await run(setInMgr('zero'))
     })
 
+    it('a manager command after an idle minute needs no monitor', async () => {
+      await world.clock.advance(60_000)
+      for (const to of world.cluster.monitors.flatMap(({ bindAddrs }) => bindAddrs))
+        world.network.fault('partition', { to })
+      await run(setInMgr('first', { timeout: 10 }))
+    })
+
     it('a manager command waits out a stall that is longer than the keepalive timeout', async () => {
       stall(50_000)
       await run(setInMgr('first').then(() => setInMgr('second')))
@@ -209,13 +216,13 @@ describe('Changes on a path that stalls', () => {
       await world.clock.advance(200_000)
     })
 
-    it('a manager command that has timed out keeps the idle connection until the manager has read it', async () => {
+    it('a manager command that has timed out is not overtaken after an idle time', async () => {
       stall(25_000)
       await run(rejection(setInMgr('first', { timeout: 1000 }), MonTimeoutError))
       await world.clock.advance(15_000)
       await run(setInMgr('second'))
       await world.clock.advance(30_000)
-      expect([values, world.network.connections.length]).to.deep.equal([['zero', 'first', 'second'], 1])
+      expect([values, world.network.connections.length]).to.deep.equal([['zero', 'first', 'second'], 2])
     })
   })
 })
