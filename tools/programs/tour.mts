@@ -142,3 +142,10 @@ try {
   await stage.end()
 }
 console.log(`\nDone in ${((performance.now() - start) / 1000).toFixed(1)} s`)
+
+heading('Try next')
+const conf = values.conf ?? 'demo/ceph.conf'
+if (values.conf === undefined) line('start a cluster', 'npx cephwire test-monitor --dir demo   (in another terminal)')
+line('send a command', `npx cephwire -c ${conf} status`)
+line('watch the cluster', `npx cephwire -c ${conf} top`)
+line('write a program', 'README.md, "The four layers"')

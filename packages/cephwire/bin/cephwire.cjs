@@ -16,7 +16,7 @@ const bundle = join(__dirname, '../bundle')
 /**
  * Directory of the bundle. It is named after a content hash, because V8 matches cached code to source by length only.
  */
-const directory = join(bundle, readFileSync(join(bundle, 'version'), 'latin1'))
+const directory = join(bundle, readBundleVersion())
 /** Value of `import.meta.url` in the bundle, chosen so that `../package.json` resolves as it does from the source. */
 const importMetaUrl = pathToFileURL(__filename).href
 const CHECKSUM_BYTES = 4
@@ -24,6 +24,16 @@ const CHECKSUM_BYTES = 4
 /** Module cache of the chunks that have been evaluated, keyed by id. */
 const modules = new Map()
 const loadFile = createFileLoader()
+
+function readBundleVersion() {
+  try {
+    return readFileSync(join(bundle, 'version'), 'latin1')
+  } catch (error) {
+    if (error.code !== 'ENOENT') throw error
+    console.error('cephwire is not built yet: run `npm run build` in the root of the clone.')
+    return process.exit(1)
+  }
+}
 
 /**
  * Returns the exports of a module. `id` is the name of a Node built-in, or `./FILE#CHUNK` for a chunk of the bundle.
