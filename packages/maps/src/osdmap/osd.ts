@@ -9,7 +9,7 @@ import type { Value, WireType } from '@cephwire/codec/struct'
 /** A read-only vector indexed by OSD id. A plain array also satisfies this interface. */
 export interface OsdVector<T> extends Iterable<T> {
   readonly length: number
-  /** Returns the element for an OSD id, or undefined if the id is out of range. */
+  /** Returns the element for an OSD id, or undefined beyond the length. As in an array, -1 is the last element. */
   at(osd: number): T | undefined
 }
 

@@ -13,6 +13,23 @@ const PAGE_SIZE = 32
 
 const INSPECT = Symbol.for('nodejs.util.inspect.custom')
 
+/**
+ * Own properties of every table, for the functions that cannot see its private fields. Deep comparisons read `contents`.
+ * `structuredClone()` would return a plain object without methods; it refuses a symbol, and quotes it in its error.
+ */
+const OWN_PROPERTIES: PropertyDescriptorMap = {
+  contents: {
+    enumerable: true,
+    get(this: Iterable<unknown>) {
+      return [...this]
+    }
+  },
+  uncloneable: {
+    enumerable: true,
+    value: Symbol('osdmap table: pass the encoded osdmap, or a copy in a Map or an array')
+  }
+}
+
 /** Returns a view of a Reader's remaining bytes without advancing the Reader. */
 export function peek(r: Reader): Uint8Array {
   const { buffer, byteOffset } = r.bytes(0)
@@ -101,9 +118,21 @@ export class PagedVector<T> implements OsdVector<T> {
   readonly #pages: readonly Page<T>[]
   readonly #length: number
 
+  static {
+    // Without this, `vector[3]` would be undefined. Only the names that the class lacks reach the proxy.
+    const indexAccess: ProxyHandler<object> = {
+      get: (target, name, vector: PagedVector<unknown>): unknown =>
+        typeof name === 'string' && /^(0|[1-9]\d*)$/.test(name)
+          ? vector.at(Number(name))
+          : Reflect.get(target, name, vector)
+    }
+    Object.setPrototypeOf(this.prototype, new Proxy({}, indexAccess))
+  }
+
   constructor(pages: readonly Page<T>[], length: number) {
     this.#pages = pages
     this.#length = length
+    Object.defineProperties(this, OWN_PROPERTIES)
   }
 
   /** Returns the vector itself if it is paged, otherwise a paged copy. */
@@ -118,7 +147,10 @@ export class PagedVector<T> implements OsdVector<T> {
   }
 
   at(osd: number): T | undefined {
-    return this.#pages[Math.floor(osd / PAGE_SIZE)]?.items[osd % PAGE_SIZE]
+    // The argument is converted as by Array#at().
+    const relative = Math.trunc(osd) || 0
+    const index = relative < 0 ? relative + this.#length : relative
+    return this.#pages[Math.floor(index / PAGE_SIZE)]?.items[index % PAGE_SIZE]
   }
 
   [Symbol.iterator](): Iterator<T> {
@@ -173,6 +205,12 @@ function partitionPoint<T>(sorted: readonly T[], isBefore: (element: T) => boole
   return low
 }
 
+/** Returns whether a value has the type of a key. The only keys that are objects are addresses. */
+function hasSameType(value: unknown, key: unknown): boolean {
+  if (value === null || typeof value !== typeof key) return false
+  return typeof key !== 'object' || 'nonce' in (value as object)
+}
+
 type MapPages<K, V> = readonly Page<Entry<K, V>>[]
 
 /** A read-only Map that is sorted like a std::map. Keys are compared by value. */
@@ -186,6 +224,7 @@ export class PagedMap<K, V> implements ReadonlyMap<K, V> {
     this.#source = pages
     this.#size = size
     this.#compare = compare
+    Object.defineProperties(this, OWN_PROPERTIES)
   }
 
   /** Returns the Map itself if it is paged, otherwise a paged copy. */
@@ -214,7 +253,10 @@ export class PagedMap<K, V> implements ReadonlyMap<K, V> {
   }
 
   get(key: K): V | undefined {
-    return this.#size === 0 ? undefined : this.#locate(this.#pages, key).value
+    const pages = this.#pages
+    // A key of another type has no place in the order, so the search could take it for any key.
+    if (pages.length === 0 || !hasSameType(key, pages[0]!.first[0])) return undefined
+    return this.#locate(pages, key).value
   }
 
   has(key: K): boolean {
@@ -268,8 +310,8 @@ export class PagedMap<K, V> implements ReadonlyMap<K, V> {
     return this.entries()
   }
 
-  forEach(callback: (value: V, key: K, map: ReadonlyMap<K, V>) => void): void {
-    for (const [key, value] of this) callback(value, key, this)
+  forEach(callback: (value: V, key: K, map: ReadonlyMap<K, V>) => void, thisArg?: unknown): void {
+    for (const [key, value] of this) callback.call(thisArg, value, key, this)
   }
 
   /** Converts the Map's entries to JSON. Without this method, `JSON.stringify()` would print an empty object. */
