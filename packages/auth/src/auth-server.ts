@@ -84,7 +84,7 @@ export interface AuthMessage {
   readonly protocol: number
   readonly payload: Uint8Array
   /** Feature bits of the connection. Default: all features. */
-  readonly features?: Features
+  readonly features?: Features | undefined
 }
 
 /** The auth fields of an MAuthReply message. */

@@ -43,7 +43,7 @@ export class CryptoKey {
   /** Generates a random key of the given type, like `ceph-authtool --gen-key`. */
   static generate(
     type: CryptoKeyType,
-    options: { readonly random?: RandomBytes; readonly created?: Utime } = {}
+    options: { readonly random?: RandomBytes | undefined; readonly created?: Utime | undefined } = {}
   ): CryptoKey {
     const { random = systemRandom, created } = options
     return new CryptoKey(type, random(ciphers.get(type)?.secretBytes ?? 0), created)

@@ -1,6 +1,6 @@
 import { CephError, Errno, errnoName, errnoText } from '@cephwire/codec'
 import { redactKeys } from '@cephwire/codec/internal'
-import type { CephErrorOptions, ErrnoName } from '@cephwire/codec'
+import type { CephErrorOptions, ErrnoName, Optional } from '@cephwire/codec'
 import type { AuthBadMethod } from '@cephwire/messenger'
 
 /** Base class of authentication errors, including invalid keys and keyrings. These errors never contain secrets. */
@@ -11,19 +11,19 @@ export class AuthError extends CephError {
 /**
  * Details of a rejection: an AUTH_BAD_METHOD frame, or a failed MAuthReply, which lists no allowed methods or modes.
  */
-export interface AuthRefusal extends Partial<AuthBadMethod> {
+export interface AuthRefusal extends Optional<AuthBadMethod> {
   readonly method: number
   readonly result: number
   /** The entity that tried to authenticate, such as `client.admin`. */
-  readonly entity?: string
+  readonly entity?: string | undefined
   /** Whether the client tried to reclaim an old global_id. */
-  readonly reclaim?: boolean
+  readonly reclaim?: boolean | undefined
   /** Type of the daemon that rejected the client, such as `osd`. Default: a monitor. */
-  readonly service?: string
+  readonly service?: string | undefined
   /** Type of the client's key, such as `aes`. */
   readonly keyType?: string | undefined
   /** Whether the monitor verified the key before it rejected the client. Detectable only on msgr1. */
-  readonly keyProven?: boolean
+  readonly keyProven?: boolean | undefined
 }
 
 /** Returns the possible causes of an EACCES. Monitors deliberately send the same reply for all of them. */

@@ -32,7 +32,7 @@ const common = {
 export interface AuthNoneInit {
   readonly entity: AuthEntity
   /** The global_id to reclaim. Default: request a new one. */
-  readonly globalId?: bigint
+  readonly globalId?: bigint | undefined
 }
 
 /** Creates a CEPH_AUTH_NONE authenticator for a monitor connection. */

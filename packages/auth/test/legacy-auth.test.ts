@@ -1,4 +1,5 @@
 import { AuthError, AuthMethod, AuthMethodRejectedError, authenticateLegacy, authNone } from '@cephwire/auth'
+import { defined } from '@cephwire/codec/internal'
 import { Queue } from '@cephwire/internal'
 import { decodeFront, encodeMessage, MAuth, MAuthReply } from '@cephwire/messages'
 import { expect } from 'chai'
@@ -7,7 +8,7 @@ import type { Message, OutgoingMessage } from '@cephwire/messenger'
 
 const EMPTY = new Uint8Array(0)
 const DEFAULTS = { seq: 0n, tid: 0n, priority: 0, version: 1, compatVersion: 1, middle: EMPTY, data: EMPTY }
-const received = (message: OutgoingMessage): Message => ({ ...DEFAULTS, ...message })
+const received = (message: OutgoingMessage): Message => ({ ...DEFAULTS, ...defined(message) })
 const rejection = (call: Promise<unknown>): Promise<Error> =>
   call.then(
     () => expect.fail('Expected a rejection'),

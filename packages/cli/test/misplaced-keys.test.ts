@@ -177,7 +177,7 @@ for (const keyType of ['aes', 'aes256k'] as const) {
         client.mgrCommand(`config-key set name ${key}`, { timeout: 1 }),
         client.tell('osd.0', `config set key ${key}`, { timeout: 1 }),
         client.getVersion(key as 'osdmap', { timeout: 1 }),
-        client.pools.delete(key)
+        client.pools.remove(key)
       ])
       await client.close()
       expectNoKey('calls', printed(results))

@@ -64,12 +64,12 @@ export function isError(value: unknown): value is Error {
 /** Location and cause of an encoding or decoding error. */
 export interface CodecErrorContext {
   /** Byte offset of the error from the start of the buffer being decoded. */
-  readonly offset?: number
+  readonly offset?: number | undefined
   /**
    * Location of the failing field: the names of the enclosing fields and the indexes of the enclosing elements,
    * outermost first.
    */
-  readonly path?: readonly string[]
+  readonly path?: readonly string[] | undefined
   /** The underlying error. */
   readonly cause?: unknown
 }
@@ -79,7 +79,7 @@ function formatContext({
   path
 }: {
   readonly offset?: number | undefined
-  readonly path?: readonly string[]
+  readonly path?: readonly string[] | undefined
 }): string {
   const at = offset === undefined ? '' : ` at offset ${offset}`
   return path === undefined || path.length === 0 ? at : `${at} (${formatPath(path)})`

@@ -1,3 +1,5 @@
+import type { Optional } from './optional.js'
+
 /** Upper bounds that a {@link Reader} enforces, regardless of the sizes that the input declares. See docs/limits.md. */
 export interface ReaderLimits {
   /** Maximum number of elements in a list, map or set. Default: 16,777,216. */
@@ -29,7 +31,7 @@ export const defaultReaderLimits: ReaderLimits = Object.freeze({
 })
 
 /** Returns the given limits, with defaults for those that are omitted. */
-export function fillReaderLimits(limits: Partial<ReaderLimits>): ReaderLimits {
+export function fillReaderLimits(limits: Optional<ReaderLimits>): ReaderLimits {
   if (limits === defaultReaderLimits) return defaultReaderLimits
   return {
     maxCount: limits.maxCount ?? defaultReaderLimits.maxCount,

@@ -30,7 +30,7 @@ export interface LegacyHeader {
   /** First struct_v whose header includes the length. */
   readonly lenV: number
   /** Whether struct_v is a u16, rather than a u8, in the old versions whose header has no struct_compat. */
-  readonly wide?: boolean
+  readonly wide?: boolean | undefined
 }
 
 /** The Reader methods needed to decode a struct header. */

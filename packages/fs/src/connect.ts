@@ -56,7 +56,7 @@ export interface CephFsOptions extends RadosOptions {
    */
   readonly onStall?: StallListener | undefined
   /** Whether the client keeps the process alive while no call is in flight. Default: false, as with `node:fs`. */
-  readonly ref?: boolean
+  readonly ref?: boolean | undefined
 }
 
 const optionKinds = {
@@ -142,7 +142,7 @@ export async function findSubvolume(
   subvolume: string
 ): Promise<string> {
   const [name, group] = subvolume.split('/').reverse()
-  const command = { prefix: 'fs subvolume getpath', vol_name: fsName, sub_name: name!, group_name: group }
+  const command = { prefix: 'fs subvolume getpath', vol_name: fsName, sub_name: name!, group_name: group } as const
   try {
     const reply = await mon.mgrCommand(command, { timeout: call.timeout, ...(call.signal && { signal: call.signal }) })
     return reply.text().trim()

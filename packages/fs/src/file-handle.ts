@@ -105,7 +105,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
     options?: CallOptions
   ): Promise<{ bytesRead: number; buffer: T }>
   read<T extends ArrayBufferView = Buffer>(
-    options?: TransferOptions & { readonly buffer?: T }
+    options?: TransferOptions & { readonly buffer?: T | undefined }
   ): Promise<{ bytesRead: number; buffer: T }>
   async read(first?: object, ...rest: unknown[]): Promise<{ bytesRead: number; buffer: unknown }> {
     const options: TransferOptions & { buffer?: unknown } = ArrayBuffer.isView(first)

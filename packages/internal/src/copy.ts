@@ -1,6 +1,7 @@
 /*
   Copies of arguments. A public method copies its arguments before it returns to the caller, who may then change them.
 */
+import type { Optional } from '@cephwire/codec'
 
 /** Nesting depth below which a copy shares the caller's objects. It ends the copy of a circular structure. */
 const MAX_DEPTH = 8
@@ -45,10 +46,7 @@ export function copyOptions<T>(options: T): T {
 }
 
 /** Returns `defaults` with the given members replaced. An undefined member counts as omitted. */
-export function withDefaults<T extends object>(
-  defaults: T,
-  given: { readonly [Name in keyof T]?: T[Name] | undefined } = {}
-): T {
+export function withDefaults<T extends object>(defaults: T, given: Optional<T> = {}): T {
   const merged = { ...defaults }
   for (const name in given) if (given[name] !== undefined) merged[name] = given[name]
   return merged

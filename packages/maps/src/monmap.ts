@@ -14,12 +14,12 @@ import {
 import {
   BLANK_ADDR,
   compareUtf8,
-  printable,
-  sortedByKey,
-  toBytes,
   defined,
   immutable,
-  printed
+  printable,
+  printed,
+  sortedByKey,
+  toBytes
 } from '@cephwire/codec/internal'
 import {
   bool,
@@ -38,7 +38,7 @@ import {
 import { asLegacyAddr, compareEntityAddr, formatLegacyAddr, legacyOrFrontAddr } from './legacy-addr.js'
 import { inferRelease, monFeatureCodec, monInfoCodec } from './mon-info.js'
 import { cephReleaseName } from './releases.js'
-import type { EntityAddr, Reader, Utime } from '@cephwire/codec'
+import type { EntityAddr, Optional, Reader, Utime } from '@cephwire/codec'
 import type { Irregular, Step, Value, WireType } from '@cephwire/codec/struct'
 import type { MonInfo } from './mon-info.js'
 
@@ -293,7 +293,7 @@ export const monMapToJson = monMapCodec.json
 
 /** Argument of {@link createMonMap}. Only `fsid` and `mons` are required. */
 export type MonMapInit = Pick<MonMap, 'fsid'> &
-  Partial<Omit<MonMap, 'mons' | 'ranks' | 'encoding'>> & {
+  Optional<Omit<MonMap, 'mons' | 'ranks' | 'encoding'>> & {
     /** Monitors in rank order. */
     readonly mons: readonly MonInfo[]
   }
@@ -306,7 +306,7 @@ export function createMonMap(init: MonMapInit): MonMap {
   return printableMonMap({
     ...monMap.zero,
     strategy: ElectionStrategy.Classic,
-    ...given,
+    ...defined(given),
     mons: new Map(mons.map(info => [info.name, info])),
     ranks: mons.map(({ name }) => name)
   })

@@ -8,7 +8,7 @@ import { clientRequest, clientRequestForward } from './mds/request.js'
 import { clientReconnect, clientSession } from './mds/session.js'
 import { clientSnap } from './mds/snap.js'
 import { createDecoder } from './message.js'
-import type { ReaderLimits } from '@cephwire/codec'
+import type { Optional, ReaderLimits } from '@cephwire/codec'
 import type { DecodedOf, EncodedMessage } from './message.js'
 
 export * from './mds/caps.js'
@@ -45,7 +45,7 @@ const decodeByType = createDecoder(mdsMessageCodecs)
  */
 export function decodeMdsMessage(
   message: EncodedMessage,
-  limits?: Partial<ReaderLimits>
+  limits?: Optional<ReaderLimits>
 ): DecodedMdsMessage | undefined {
   return decodeByType(message, limits)
 }

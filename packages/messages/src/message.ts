@@ -1,7 +1,7 @@
 import { encode, IncompatibleVersionError, Reader } from '@cephwire/codec'
 import { Table } from '@cephwire/codec/struct'
 import { MessageType } from './message-types.js'
-import type { Encode, Features, ReaderLimits } from '@cephwire/codec'
+import type { Encode, Features, Optional, ReaderLimits } from '@cephwire/codec'
 import type { Fields, FieldsValue, Irregular } from '@cephwire/codec/struct'
 
 /**
@@ -92,7 +92,7 @@ export function encodeMessage<T>(codec: MessageCodec<T>, value: T, features?: Fe
 export function decodeFront<T>(
   codec: MessageCodec<T>,
   { version, compatVersion, front }: Omit<EncodedMessage, 'type'>,
-  limits?: Partial<ReaderLimits>
+  limits?: Optional<ReaderLimits>
 ): T {
   const r = new Reader(front, limits)
   return r.field(codec.name, r => {
@@ -112,7 +112,7 @@ export type DecodedOf<C> =
 /** Creates a function that decodes a message with the codec for its type, or returns undefined if there is none. */
 export function createDecoder<C extends Pick<MessageCodec<unknown>, 'type' | 'name'>>(
   codecs: readonly C[]
-): (message: EncodedMessage, limits?: Partial<ReaderLimits>) => DecodedOf<C> | undefined {
+): (message: EncodedMessage, limits?: Optional<ReaderLimits>) => DecodedOf<C> | undefined {
   const byType = new Map(codecs.map(codec => [codec.type, codec as unknown as MessageCodec<unknown>]))
   return (message, limits) => {
     const codec = byType.get(message.type)

@@ -5,7 +5,7 @@ import { createDecoder } from './message.js'
 import * as mgr from './mgr.js'
 import * as osd from './osd.js'
 import * as session from './session.js'
-import type { ReaderLimits } from '@cephwire/codec'
+import type { Optional, ReaderLimits } from '@cephwire/codec'
 import type { DecodedOf, EncodedMessage } from './message.js'
 
 /** The codec of any supported message type. */
@@ -41,6 +41,6 @@ const decodeByType = createDecoder(messageCodecs)
  * @throws IncompatibleVersionError if `header.compat_version` is newer than the codec
  * @throws CodecError if the front is malformed
  */
-export function decodeMessage(message: EncodedMessage, limits?: Partial<ReaderLimits>): DecodedMessage | undefined {
+export function decodeMessage(message: EncodedMessage, limits?: Optional<ReaderLimits>): DecodedMessage | undefined {
   return decodeByType(message, limits)
 }

@@ -7,19 +7,19 @@ import type { ConMode } from './constants.js'
 /** Secrets that a completed authentication passes to the messenger. */
 export interface AuthSecrets {
   /** HMAC-SHA256 key for the AUTH_SIGNATURE frames. Absent if the auth method has no session key. */
-  readonly sessionKey?: Uint8Array
+  readonly sessionKey?: Uint8Array | undefined
   /** AES-GCM key and nonces for secure mode, at least 40 bytes. Absent in crc mode. */
-  readonly connectionSecret?: Uint8Array
+  readonly connectionSecret?: Uint8Array | undefined
   /**
    * Signs the 32-byte signature block of a msgr1 message and returns 32 bytes. Absent if the auth method does not sign
    * messages.
    */
-  readonly signMessage?: (block: Uint8Array) => Uint8Array
+  readonly signMessage?: ((block: Uint8Array) => Uint8Array) | undefined
   /**
    * The client's global_id, on connections where the peer does not assign it: to a manager, OSD or MDS. On msgr1 every
    * message header carries it, and OSDs use it to distinguish the writes of different clients.
    */
-  readonly globalId?: bigint
+  readonly globalId?: bigint | undefined
 }
 
 /** Fields of an AUTH_DONE frame, other than its payload. */

@@ -9,7 +9,7 @@ export interface Clock {
    * Resolves after `millis` milliseconds.
    * @throws the signal's reason if the signal is aborted first
    */
-  sleep(millis: number, options?: { readonly signal?: AbortSignal }): Promise<void>
+  sleep(millis: number, options?: { readonly signal?: AbortSignal | undefined }): Promise<void>
   /**
    * Calls `callback` after `millis` milliseconds. Optional; cheaper than `sleep()`.
    * @returns a function that cancels the timer

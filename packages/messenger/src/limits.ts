@@ -1,4 +1,5 @@
 import { withDefaults } from '@cephwire/internal'
+import type { Optional } from '@cephwire/codec'
 
 /** Size limits in bytes and timeouts in milliseconds for a connection (docs/limits.md). */
 export interface MessengerLimits {
@@ -47,7 +48,7 @@ export const defaultMessengerLimits: MessengerLimits = Object.freeze({
 })
 
 /** Returns the default limits with overrides applied. Undefined overrides are ignored. */
-export function resolveLimits(overrides: Partial<MessengerLimits> = {}): MessengerLimits {
+export function resolveLimits(overrides: Optional<MessengerLimits> = {}): MessengerLimits {
   return withDefaults(defaultMessengerLimits, overrides)
 }
 

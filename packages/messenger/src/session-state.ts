@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto'
 import { bytesOf, ReceiveQueue } from './receive-queue.js'
-import type { EntityAddr } from '@cephwire/codec'
+import type { EntityAddr, Optional } from '@cephwire/codec'
 import type { ServerIdent } from './frames/control.js'
 import type { Message } from './frames/message.js'
 
 /** An outgoing message with all three sections. */
-export type RetainedMessage = Pick<Message, 'type' | 'front' | 'middle' | 'data'> & Partial<Omit<Message, 'seq'>>
+export type RetainedMessage = Pick<Message, 'type' | 'front' | 'middle' | 'data'> & Optional<Omit<Message, 'seq'>>
 
 /** Returns a random cookie. It is never 0, which means no cookie. */
 export const randomCookie = (): bigint => randomBytes(8).readBigUInt64LE() | 1n

@@ -51,7 +51,7 @@ export interface WebStreamPair {
     }
   }
   /** Optional promise that is awaited before the handshake. A rejection fails the dial. */
-  readonly opened?: PromiseLike<unknown>
+  readonly opened?: PromiseLike<unknown> | undefined
   /** Optional cleanup function, called when the connection closes. */
   close?(): unknown
 }

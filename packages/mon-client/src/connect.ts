@@ -11,6 +11,7 @@ import { ConfigError, invalidArgument, MonHuntError, MonTimeoutError } from './e
 import { pingWithoutSession } from './operations/ping.js'
 import { monClientOptionKinds } from './options.js'
 import { isAuthRejection } from './session/hunt.js'
+import type { PingReply } from '@cephwire/commands/results'
 import type { Clock } from '@cephwire/messenger'
 import type { MonHuntAttempt } from './errors.js'
 import type { MonClientOptions } from './options.js'
@@ -58,7 +59,7 @@ export async function connect(options: MonClientOptions = {}): Promise<MonClient
  * @returns the monitor's report, `{ health, mon_status }`
  * @throws TargetError for a monitor that is not in the monmap; otherwise as `connect()`
  */
-export async function pingMonitor(monitor: string, options: MonClientOptions = {}): Promise<unknown> {
+export async function pingMonitor(monitor: string, options: MonClientOptions = {}): Promise<PingReply> {
   checkString(monitor, 'monitor')
   options = copyOptions(options)
   const config = await resolveConfig(options)

@@ -4,7 +4,7 @@ import { redactKeys } from '@cephwire/codec/internal'
 import { defaultMessengerLimits } from '@cephwire/messenger'
 import { settingError } from './errors.js'
 import type { OptionKinds, WrongOption } from '@cephwire/internal'
-import type { Features } from '@cephwire/codec'
+import type { Complete, Features, Optional } from '@cephwire/codec'
 import type { Clock, Dial, MessengerLimits } from '@cephwire/messenger'
 
 /** Connection modes. The names are those of the kernel client's `ms_mode` mount option. `legacy` is msgr1. */
@@ -22,28 +22,28 @@ export type MsMode = (typeof MsMode)[keyof typeof MsMode]
  */
 export interface HuntingOptions {
   /** Duration of one hunting round in milliseconds (mon_client_hunt_interval). Default: 3000. */
-  readonly interval?: number
+  readonly interval?: number | undefined
   /**
    * Number of monitors that are tried in parallel; 0 for all (mon_client_hunt_parallel). During `connect()`, one
    * monitor is tried shortly before the others. Default: 3.
    */
-  readonly parallel?: number
+  readonly parallel?: number | undefined
   /** Factor by which the interval grows after each round (mon_client_hunt_interval_backoff). Default: 1.5. */
-  readonly backoff?: number
+  readonly backoff?: number | undefined
   /** Minimum backoff multiplier of the interval (mon_client_hunt_interval_min_multiple). Default: 1. */
-  readonly minMultiple?: number
+  readonly minMultiple?: number | undefined
   /** Maximum backoff multiplier of the interval (mon_client_hunt_interval_max_multiple). Default: 10. */
-  readonly maxMultiple?: number
+  readonly maxMultiple?: number | undefined
   /**
    * Random variation of each interval as a fraction from 0 to 1, so that clients do not all reconnect at once. Default:
    * 0.
    */
-  readonly jitter?: number
+  readonly jitter?: number | undefined
   /**
    * Whether a hunting round waits out its whole interval even if all its connection attempts have failed. Default:
    * false.
    */
-  readonly wholeInterval?: boolean
+  readonly wholeInterval?: boolean | undefined
 }
 
 /**
@@ -57,17 +57,17 @@ export const kernelHuntingOptions = Object.freeze({
   maxMultiple: 10,
   jitter: 0,
   wholeInterval: true
-} as const satisfies Required<HuntingOptions>)
+} as const satisfies Complete<HuntingOptions>)
 
 /** Options for the keepalives that detect a dead session. They mirror Ceph's mon_client_ping_* options. */
 export interface KeepaliveOptions {
   /** Interval between keepalives in milliseconds (mon_client_ping_interval). Default: 10,000. */
-  readonly interval?: number
+  readonly interval?: number | undefined
   /**
    * Milliseconds without a keepalive ack after which the session is dropped; 0 for no limit (mon_client_ping_timeout).
    * Default: 30,000.
    */
-  readonly timeout?: number
+  readonly timeout?: number | undefined
 }
 
 /**
@@ -79,72 +79,72 @@ export type Environment = Readonly<Record<string, string | undefined>>
 /** Options of `connect()`. All durations are in milliseconds. */
 export interface MonClientOptions {
   /** Path of ceph.conf, or a comma-separated list of which the first existing file is read. Same as `ceph -c`. */
-  readonly conf?: string
+  readonly conf?: string | undefined
   /** Cluster name, the value of `$cluster`. Default: derived from the file name in `conf`, otherwise `ceph`. */
-  readonly cluster?: string
+  readonly cluster?: string | undefined
   /** Name of the entity to authenticate as. Default: `client.admin`. */
-  readonly name?: string
+  readonly name?: string | undefined
   /** Path of the keyring, or a list of paths of which the first existing file is read. */
-  readonly keyring?: string
+  readonly keyring?: string | undefined
   /** The secret key in base64. Mutually exclusive with `keyring` and `keyfile`. */
-  readonly key?: string
+  readonly key?: string | undefined
   /** Path of a file that contains only the base64 key. */
-  readonly keyfile?: string
+  readonly keyfile?: string | undefined
   /** Monitor addresses or host names, in the format of Ceph's mon_host option. */
-  readonly monHost?: string
+  readonly monHost?: string | undefined
   /**
    * Connection mode for all daemons. `secure` overrides any other configuration, and the other modes never weaken
    * `ms_client_mode = secure`. Default: ms_mon_client_mode (`prefer-secure`) for monitors and managers, ms_client_mode
    * (`prefer-crc`) for OSDs and MDS daemons.
    */
-  readonly msMode?: MsMode
+  readonly msMode?: MsMode | undefined
   /**
    * Timeout for the first session in milliseconds; 0 for no limit. Default: client_mount_timeout in ceph.conf, or
    * 10,000.
    */
-  readonly connectTimeout?: number
+  readonly connectTimeout?: number | undefined
   /** Timeout of each command in milliseconds; 0 for no limit. Default: rados_mon_op_timeout in ceph.conf, or 60,000. */
-  readonly commandTimeout?: number
-  readonly hunting?: HuntingOptions
-  readonly keepalive?: KeepaliveOptions
+  readonly commandTimeout?: number | undefined
+  readonly hunting?: HuntingOptions | undefined
+  readonly keepalive?: KeepaliveOptions | undefined
   /**
    * Rank of the only monitor to connect to. Ignored while the monmap has no such rank. Intended for tests and repairs.
    * Default: mon_client_target_rank in ceph.conf, otherwise any monitor.
    */
-  readonly targetRank?: number
+  readonly targetRank?: number | undefined
   /** Expected fsid of the cluster. Monitors with another fsid are rejected. */
-  readonly fsid?: string
+  readonly fsid?: string | undefined
   /**
    * Feature bits to advertise. Monitors choose their encodings by these bits, so a subset emulates an older client.
    * Default: the features that are tested against real daemons.
    */
-  readonly features?: Features
+  readonly features?: Features | undefined
   /**
    * Further options by their Ceph names, as on a command line: `{ rados_mon_op_timeout: '30' }`. Unknown names are
    * rejected.
    */
-  readonly config?: Readonly<Record<string, string>>
+  readonly config?: Readonly<Record<string, string | undefined>> | undefined
   /** Environment variables to read the configuration from. Default: `process.env`. */
-  readonly env?: Environment
+  readonly env?: Environment | undefined
   /** Signal that aborts `connect()`, or destroys the client once it is connected. */
-  readonly signal?: AbortSignal
+  readonly signal?: AbortSignal | undefined
   /**
    * Whether the session and its watchers keep the process alive, like `socket.ref()`. If false, the process stays alive
    * only while the caller waits for something: a call, the next update of a watcher, or a connection that it has opened. Has no
    * effect on a custom `dial` or `clock`. Default: true.
    */
-  readonly ref?: boolean
+  readonly ref?: boolean | undefined
   /** Size limits for incoming messages. Default: the messenger's limits, except that each section may have 2,000 MiB. */
-  readonly limits?: Partial<MessengerLimits>
+  readonly limits?: Optional<MessengerLimits> | undefined
   /**
    * Opens the byte stream of each connection, for example through SOCKS5, SSH or a WebSocket. Returns any Duplex, a
    * `{ readable, writable }` pair of web streams, or a promise of either. Default: TCP.
    */
-  readonly dial?: Dial
+  readonly dial?: Dial | undefined
   /** Source of time and timers of the monitor client. Ops on OSDs are timed by the system clock, which is the default. */
-  readonly clock?: Clock
+  readonly clock?: Clock | undefined
   /** Random number generator for the range [0, 1), like `Math.random`. Default: based on node:crypto. */
-  readonly random?: () => number
+  readonly random?: (() => number) | undefined
 }
 
 /** Default client options. They match Ceph's src/common/options/global.yaml.in, except for the two timeouts. */
@@ -221,7 +221,7 @@ export function verifyOptions(options: MonClientOptions): void {
   verifyNumber('hunting.parallel', hunting.parallel, 0, Number.isInteger)
   verifyNumber('hunting.backoff', hunting.backoff, 1)
   verifyNumber('hunting.maxMultiple', hunting.maxMultiple, 1)
-  const { minMultiple, maxMultiple } = withDefaults<Required<HuntingOptions>>(defaultMonClientOptions.hunting, hunting)
+  const { minMultiple, maxMultiple } = withDefaults<Complete<HuntingOptions>>(defaultMonClientOptions.hunting, hunting)
   if (minMultiple > maxMultiple)
     failOption('hunting.minMultiple', 'it is greater than hunting.maxMultiple', 'ERR_OUT_OF_RANGE')
   if ((hunting.jitter ?? 0) > 1) failOption('hunting.jitter', 'expected a number of at most 1', 'ERR_OUT_OF_RANGE')
@@ -232,6 +232,7 @@ export function verifyOptions(options: MonClientOptions): void {
     failOption('env', 'expected strings as values')
   }
   for (const [name, value] of Object.entries(options.config ?? {})) {
+    if (value === undefined) continue
     if (typeof (value as unknown) !== 'string') failOption(`config.${name}`, 'expected a string')
   }
 }

@@ -1,5 +1,6 @@
 import { systemClock } from '@cephwire/messenger'
 import * as api from '@cephwire/mon-client'
+import { custom } from '@cephwire/mon-client'
 import * as internal from '@cephwire/mon-client/internal'
 import { CommandFlag, createTestCluster } from '@cephwire/test-monitor'
 import { itFollowsTheApiRules } from '@cephwire/tools/api-rules'
@@ -196,7 +197,7 @@ describe('the API conventions in @cephwire/mon-client', () => {
         refused: ['ENOENT', mon => mon.command({ prefix: 'config-key get', key: 'missing' })]
       },
       mgrCommand: {
-        call: (mon, options) => mon.mgrCommand({ prefix: 'coffee brew' }, options),
+        call: (mon, options) => mon.mgrCommand(custom({ prefix: 'coffee brew' }), options),
         bytes: true,
         refused: ['EINVAL', mon => mon.mgrCommand('no such command')]
       },
@@ -263,13 +264,13 @@ describe('the API conventions in @cephwire/mon-client', () => {
         call: (pools, options) => pools.create(unique(), options),
         refused: ['EEXIST', pools => pools.create('data')]
       },
-      delete: {
+      remove: {
         async call(pools, options) {
           const name = unique()
           await pools.create(name)
-          return pools.delete(name, options)
+          return pools.remove(name, options)
         },
-        refused: ['ENOENT', pools => pools.delete('missing')]
+        refused: ['ENOENT', pools => pools.remove('missing')]
       },
       createSnapshot: {
         call: (pools, options) => pools.createSnapshot('data', unique(), options),

@@ -26,6 +26,22 @@ export async function check(client: MonClient): Promise<void> {
   await client.command('x', { input: 5 })
   // @ts-expect-error no such mode
   await connect({ msMode: 'plain' })
+  await connect({
+    conf: process.env['CONF'],
+    config: { key: process.env['KEY'] },
+    limits: { maxFrontBytes: undefined }
+  })
+  const { health, mon_status: monStatus } = await client.ping('a')
+  monStatus.quorum satisfies number[]
+  // @ts-expect-error no such status
+  'HEALTH_OKAY' satisfies typeof health.status
+  for await (const update of client.watch.health()) {
+    update.health satisfies typeof health
+    update.monStatus satisfies typeof monStatus
+  }
+  ;(await client.mgrCommand({ prefix: 'osd df', format: 'json' })).json().nodes.length satisfies number
+  // @ts-expect-error no such command
+  await client.mgrCommand({ prefix: 'osd fd' })
   // @ts-expect-error fsid is read-only
   client.fsid = ''
 }

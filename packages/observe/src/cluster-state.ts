@@ -3,6 +3,7 @@ import { formatEntityAddr } from '@cephwire/codec'
 import { fields, list, text } from './json.js'
 import { checksOf } from './json.js'
 import { isRecent } from './model.js'
+import type { HealthStatus } from '@cephwire/commands/results'
 import type { MgrMap, MonMap } from '@cephwire/maps'
 import type { Health, MonClientStatus } from '@cephwire/mon-client'
 import type {
@@ -91,7 +92,7 @@ export class ClusterState {
   /** Records a health report and `mon_status`. Returns whether the quorum has changed. */
   digest(health: Health, monStatus: unknown): boolean {
     const at = this.#now()
-    this.#health = { at, status: text(health.status), checks: checksOf(health) }
+    this.#health = { at, status: text(health.status) as HealthStatus, checks: checksOf(health) }
     const { name, state, quorum } = fields(monStatus)
     const ranks = list(quorum).filter(rank => typeof rank === 'number')
     const changed = this.#quorum?.ranks.join() !== ranks.join()

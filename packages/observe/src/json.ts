@@ -1,5 +1,6 @@
 /// <reference types="node" preserve="true" />
 /* Lenient accessors for JSON from the cluster. A value of an unexpected type reads as empty. */
+import type { HealthStatus } from '@cephwire/commands/results'
 
 /** Returns the value if it is an object, otherwise `{}`. */
 export function fields(value: unknown): Readonly<Record<string, unknown>> {
@@ -26,7 +27,7 @@ export interface HealthCheck {
   /** Health check code, such as `MON_DOWN`. */
   readonly code: string
   /** Severity of the check: `HEALTH_WARN` or `HEALTH_ERR`. */
-  readonly severity: string
+  readonly severity: HealthStatus
   readonly message: string
   readonly detail: readonly string[]
   readonly muted: boolean
@@ -38,7 +39,7 @@ export function checksOf(health: { readonly checks: unknown }): readonly HealthC
     const { severity, summary, detail, muted } = fields(check)
     return {
       code,
-      severity: text(severity),
+      severity: text(severity) as HealthStatus,
       message: text(fields(summary)['message']),
       detail: list(detail).map(each => text(fields(each)['message'])),
       muted: muted === true

@@ -1,3 +1,4 @@
+import type { HealthStatus } from '@cephwire/commands/results'
 import type { HealthCheck } from './json.js'
 
 /**
@@ -50,8 +51,7 @@ export type SessionView =
 export interface HealthView {
   /** Time at which the report arrived. */
   readonly at: number
-  /** Overall health: `HEALTH_OK`, `HEALTH_WARN` or `HEALTH_ERR`. */
-  readonly status: string
+  readonly status: HealthStatus
   readonly checks: readonly HealthCheck[]
 }
 

@@ -4,6 +4,7 @@ import { createMonMap } from '@cephwire/maps'
 import { expect } from 'chai'
 import { ClusterState } from '../src/cluster-state.js'
 import { MonitorPinger, RoundTrips } from '../src/pings.js'
+import type { PingReply } from '@cephwire/mon-client'
 import type { PingClient } from '../src/pings.js'
 
 const [frameOut, frameIn] = ['ceph:msgr:frame:out', 'ceph:msgr:frame:in'].map(name => channel(name))
@@ -67,7 +68,7 @@ describe('MonitorPinger', () => {
           sent.push(name)
           return name === 'c'
             ? Promise.reject(new Error('refused'))
-            : Promise.resolve({ mon_status: { state: 'peon' } })
+            : Promise.resolve({ mon_status: { state: 'peon' } } as PingReply)
         }
       }
       const cluster = new ClusterState(monmap, Date.now)

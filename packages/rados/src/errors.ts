@@ -16,7 +16,7 @@ const objectText = ({ pool, oid }: ObjectRef): string =>
 /** Options of a RadosError. */
 export interface RadosErrorOptions extends CephErrorOptions {
   /** Whether the failed call may have had an effect. Default: false. */
-  readonly mayHaveExecuted?: boolean
+  readonly mayHaveExecuted?: boolean | undefined
 }
 
 /** Creates the error for each op, lock and watch when the client is closed or blocklisted. */

@@ -31,7 +31,7 @@ export interface WriteOpOptions extends OpOptions {
 /** The `encoding` option of calls that return bytes. */
 export interface EncodingOptions<E extends Encoding = undefined> {
   /** Character encoding, such as `'utf8'`, in which to return strings instead of Buffers. Default: Buffers. */
-  readonly encoding?: E
+  readonly encoding?: E | undefined
 }
 
 /**

@@ -10,6 +10,7 @@ import { opKinds, readPolicies } from './pool-options.js'
 import { RadosClient, readPolicy } from './rados-client.js'
 import { settingsOf } from './settings.js'
 import { toUint64 } from './steps/step.js'
+import type { Optional } from '@cephwire/codec'
 import type { OptionKinds } from '@cephwire/internal'
 import type { MonClientOptions } from '@cephwire/mon-client'
 import type { ObjectRef, TimeoutCause } from './errors.js'
@@ -20,7 +21,7 @@ import type { PoolRef } from './pool.js'
 import type { OpOptions } from './pool-options.js'
 
 /** Options of `connect()`, which extend the options of mon-client. */
-export interface RadosOptions extends MonClientOptions, Partial<ThrottleLimits> {
+export interface RadosOptions extends MonClientOptions, Optional<ThrottleLimits> {
   /**
    * Existing MonClient to use; it stays open when this client is closed. Cannot be combined with the options of
    * mon-client. All clients on one MonClient share the throttle limits of the first. Default: a new MonClient.
@@ -281,7 +282,7 @@ export class Rados implements AsyncDisposable {
     const ref = pool instanceof Pool ? this.bind(pool).id : pool
     checkPoolRef(ref)
     const name = pool instanceof Pool ? pool.name : String(ref)
-    await this.#client.changePools(name, options, (pools, limits) => pools.delete(ref, limits))
+    await this.#client.changePools(name, options, (pools, limits) => pools.remove(ref, limits))
   }
 
   /**

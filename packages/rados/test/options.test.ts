@@ -249,7 +249,7 @@ describe('Names and ids', () => {
     const foreign = await other.openPool(pool.id).finally(() => other.close().then(() => cluster.close()))
     for (const call of [
       () => pool.copy({ oid: 'a', pool: foreign }, 'b'),
-      () => rados.mon.pools.delete(foreign),
+      () => rados.mon.pools.remove(foreign),
       () => rados.mon.pools.createSnapshot(foreign, 'monday'),
       () => rados.mon.pools.listSnapshots(foreign),
       () => rados.mon.pools.createSelfManagedSnapshot(foreign),

@@ -266,8 +266,8 @@ describe('Pool with test OSDs', () => {
     expect(await twice(() => pools.createSnapshot(id, 'both'))).to.deep.equal(['EEXIST', 'done'])
     expect(await twice(() => pools.removeSnapshot(id, 'both'))).to.deep.equal(['ENOENT', 'done'])
     const both = (await rados.openPool('both')).id
-    await pools.delete(both)
-    expect(await twice(() => pools.delete(both))).to.deep.equal(['ENOENT', 'ENOENT'])
+    await pools.remove(both)
+    expect(await twice(() => pools.remove(both))).to.deep.equal(['ENOENT', 'ENOENT'])
   })
 
   it('a pool snapshot returns the old data, and rejects writes with EROFS', async () => {

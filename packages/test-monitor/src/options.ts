@@ -6,7 +6,7 @@ import { listenTcp } from './listener.js'
 import type { Clock } from '@cephwire/messenger'
 import type { RandomBytes } from '@cephwire/auth'
 import type { OptionKinds, WrongOption } from '@cephwire/internal'
-import type { Uuid } from '@cephwire/codec'
+import type { Optional, Uuid } from '@cephwire/codec'
 import type { MsMode } from './conf.js'
 import type { Listen } from './listener.js'
 
@@ -72,50 +72,50 @@ export const defaultTestMonitorLimits: TestMonitorLimits = Object.freeze({
 /** Options of `createTestCluster()` and `createTestMonitor()`. */
 export interface TestClusterOptions {
   /** Number of monitors, from 1 to 26, named a, b, c and so on. Default: 3, or 1 for `createTestMonitor()`. */
-  readonly monitors?: number
+  readonly monitors?: number | undefined
   /** Authentication method. Default: `cephx`. */
-  readonly auth?: 'cephx' | 'none'
+  readonly auth?: 'cephx' | 'none' | undefined
   /** Type of generated keys. `aes256k` requires Tentacle clients. Default: `aes`. */
-  readonly keyType?: 'aes' | 'aes256k'
+  readonly keyType?: 'aes' | 'aes256k' | undefined
   /** Number of in-memory OSDs, numbered from 0. Default: 0. */
-  readonly osds?: number
+  readonly osds?: number | undefined
   /** Number of managers, named x, y and so on. The first is active and serves the cluster's commands. Default: 0. */
-  readonly managers?: number
+  readonly managers?: number | undefined
   /**
    * Whether to create the pools `rbd` and `vms` with RBD images, snapshots and a clone, and the pool `data` with
    * objects. Requires `osds`. Default: false.
    */
-  readonly sampleData?: boolean
+  readonly sampleData?: boolean | undefined
   /** msgr2 connection modes that the daemons allow. Default: both. */
-  readonly msModes?: readonly ('secure' | 'crc')[]
+  readonly msModes?: readonly ('secure' | 'crc')[] | undefined
   /** IP address to listen on. Default: 127.0.0.1. */
-  readonly host?: string
+  readonly host?: string | undefined
   /**
    * First of the consecutive monitor ports. Each monitor uses two: msgr2, then msgr1. Default: 0, which selects free
    * ports.
    */
-  readonly port?: number
+  readonly port?: number | undefined
   /**
    * Function that opens listening ports. Default: TCP. See also `createMemoryNetwork()` in
    * `@cephwire/messenger/testing`.
    */
-  readonly listen?: Listen
+  readonly listen?: Listen | undefined
   /** Cluster fsid. Default: a random UUID. */
-  readonly fsid?: Uuid
-  readonly clock?: Clock
+  readonly fsid?: Uuid | undefined
+  readonly clock?: Clock | undefined
   /** Wall-clock time at cluster start, in milliseconds since the Unix epoch. Default: the current time. */
-  readonly startTime?: number
+  readonly startTime?: number | undefined
   /** Source of random bytes for keys, challenges and the fsid. Default: the operating system's CSPRNG. */
-  readonly random?: RandomBytes
-  readonly limits?: Partial<TestMonitorLimits>
+  readonly random?: RandomBytes | undefined
+  readonly limits?: Optional<TestMonitorLimits> | undefined
   /** `mon_lease` in milliseconds: how long a monitor that is out of quorum keeps its clients waiting. Default: 5000. */
-  readonly monLease?: number
+  readonly monLease?: number | undefined
   /** `mon_mgr_digest_period` in milliseconds. Default: 5000. */
-  readonly digestPeriod?: number
+  readonly digestPeriod?: number | undefined
   /** `auth_mon_ticket_ttl` in milliseconds. Default: 72 hours. */
-  readonly authTicketTtl?: number
+  readonly authTicketTtl?: number | undefined
   /** `auth_service_ticket_ttl` in milliseconds. Default: one hour. */
-  readonly serviceTicketTtl?: number
+  readonly serviceTicketTtl?: number | undefined
 }
 
 export const clusterOptionKinds = {
@@ -146,11 +146,11 @@ export interface ConfOptions {
    * Messenger mode. `legacy` lists only msgr1 addresses; `crc` and `secure` force that msgr2 mode. Default: the
    * client's choice.
    */
-  readonly msMode?: MsMode
+  readonly msMode?: MsMode | undefined
   /** Path of the directory as the client sees it, for example inside a container or chroot. Default: `dir`. */
-  readonly clientDir?: string
+  readonly clientDir?: string | undefined
   /** Additional settings for the `[global]` section. */
-  readonly settings?: Readonly<Record<string, string>>
+  readonly settings?: Readonly<Record<string, string>> | undefined
 }
 
 /** Options of `TestCluster.close()`. */

@@ -230,9 +230,12 @@ export class TestCluster implements AsyncDisposable {
    * @param ports msgr2 and msgr1 ports. Default: free ports
    * @throws TestMonitorError if the name or a port is in use
    */
-  async addMonitor(name: string, ports: { readonly v2?: number; readonly v1?: number } = {}): Promise<TestMonitor> {
+  async addMonitor(
+    name: string,
+    ports: { readonly v2?: number | undefined; readonly v1?: number | undefined } = {}
+  ): Promise<TestMonitor> {
     checkOptions(ports, { v2: 'size', v1: 'size' }, 'cluster.addMonitor')
-    for (const [option, port] of Object.entries(ports)) {
+    for (const [option, port = 0] of Object.entries(ports)) {
       const message = `expected at most ${MAX_PORT}, not ${port}`
       if (port > MAX_PORT) throw optionError('cluster.addMonitor', { option, message, code: 'ERR_OUT_OF_RANGE' })
     }

@@ -22,7 +22,7 @@ import type { RadosContext } from './context.js'
 export async function listInconsistentPgs({ rados, args: [name = ''], flags, io, op }: RadosContext): Promise<void> {
   const ids = Array.from(await poolNames(rados, io)).flatMap(([id, known]) => (known === name ? [id] : []))
   if (ids.length === 0) throw new ToolError(`pool "${name}" not found`)
-  const command = { prefix: 'pg ls', pool: Number(ids[0]), states: ['inconsistent'], format: 'json' }
+  const command = { prefix: 'pg ls', pool: Number(ids[0]), states: ['inconsistent'], format: 'json' } as const
   const reply = await withErrorPrefix('error listing placement groups', rados.mon.mgrCommand(command, op))
   const { pg_stats: stats = [] } = reply.json<{ readonly pg_stats?: readonly { readonly pgid: string }[] }>()
   const pgs = stats.map(({ pgid }) => pgid)

@@ -98,14 +98,14 @@ describe('top: overview', () => {
     const { usage, ...healthy } = recorded('healthy')
     const pools = usage!.pools.map(pool => ({ ...pool, name: evil }))
     const log = [{ at: 0, who: evil, priority: evil, message: evil }]
-    const checks = [{ code: evil, severity: evil, message: evil, detail: [evil], muted: true }]
+    const checks = [{ code: evil, severity: evil as never, message: evil, detail: [evil], muted: true }]
     const monitors = [{ ...healthy.monitors[0]!, name: evil, state: evil, unreachable: { since: 0, reason: evil } }]
     const mgr = { active: evil, available: true, standbys: [evil], since: 0 }
     const osds = { ...healthy.osds!, states: [[evil, 1] as const], flags: [evil] }
     const progress = [{ message: evil, ratio: 0.5 }]
     const states = [[evil, 3] as const]
     const session = { state: 'hunting' as const, since: 0, cause: evil, previousMonitor: evil }
-    const health = { at: healthy.now, status: evil, checks }
+    const health = { at: healthy.now, status: evil as never, checks }
     const all = { usage: { ...usage!, pools, progress, states }, log, monitors, mgr, osds, session, health }
     const model = { ...healthy, ...all, release: evil, fsid: evil }
     for (const [columns, rows] of sizes) {

@@ -104,7 +104,13 @@ describe('top: list and detail views', () => {
   it('`cephwire top` scrolls back up when the list of health warnings shrinks', async () => {
     const raised = (modules: number): ClusterModel => {
       const detail = Array.from({ length: modules }, (_, i) => `Module ${i} has failed`)
-      const check = { code: 'MGR_MODULE_ERROR', severity: 'HEALTH_ERR', message: 'modules', detail, muted: false }
+      const check = {
+        code: 'MGR_MODULE_ERROR',
+        severity: 'HEALTH_ERR' as const,
+        message: 'modules',
+        detail,
+        muted: false
+      }
       return { ...recorded('healthy'), health: { at: 0, status: 'HEALTH_ERR', checks: [check] } }
     }
     let model = raised(50)
@@ -116,8 +122,14 @@ describe('top: list and detail views', () => {
 
   it('`cephwire top` shows all health details in a scrollable view when "w" is pressed', async () => {
     const detail = Array.from({ length: 50 }, (_, i) => `Module ${i} has failed`)
-    const check = { code: 'MGR_MODULE_ERROR', severity: 'HEALTH_ERR', message: '50 modules', detail, muted: false }
-    const model = { ...recorded('healthy'), health: { at: 0, status: 'HEALTH_ERR', checks: [check] } }
+    const check = {
+      code: 'MGR_MODULE_ERROR',
+      severity: 'HEALTH_ERR' as const,
+      message: '50 modules',
+      detail,
+      muted: false
+    }
+    const model: ClusterModel = { ...recorded('healthy'), health: { at: 0, status: 'HEALTH_ERR', checks: [check] } }
     views = new Views({ sources: () => ({ model, tree }), send: () => Promise.reject(new Error()) }, () => undefined)
     await press('w')
     expect(screen()[1]).to.equal('[ERR] MGR_MODULE_ERROR: 50 modules')

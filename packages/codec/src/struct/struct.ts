@@ -10,6 +10,7 @@ import { Table } from './table.js'
 import { writeVersionedLegacy } from '../versioned.js'
 import type { Decode } from '../codec.js'
 import type { Features } from '../features.js'
+import type { Optional } from '../optional.js'
 import type { Reader } from '../reader.js'
 import type { Fields, FieldsJson, FieldsValue, Irregular } from './table.js'
 import type { LegacyHeader } from '../versioned.js'
@@ -37,26 +38,26 @@ export interface VersionFor {
    * Lowest struct_v that this peer accepts. A decoded value keeps its original struct_v only if that version is not
    * lower.
    */
-  readonly oldest?: number
-  readonly newest?: number
+  readonly oldest?: number | undefined
+  readonly newest?: number | undefined
 }
 
 /** Version parameters of a versioned struct, as in ENCODE_START(v, compat, bl). */
-export interface StructHead<T> extends Partial<LegacyHeader> {
+export interface StructHead<T> extends Optional<LegacyHeader> {
   /** Newest struct_v that this codec can decode and encode. */
   readonly v: number
   /** struct_compat: the oldest decoder version that can read the struct. */
   readonly compat: number | ((structV: number) => number)
   /** Oldest struct_v that can be decoded. Default: 1. */
-  readonly oldest?: number
+  readonly oldest?: number | undefined
   /**
    * Name of the Ceph release that introduced the oldest supported struct_v, such as `Jewel`. Used in the error for an
    * older struct.
    */
-  readonly oldestRelease?: string
+  readonly oldestRelease?: string | undefined
   /** Returns the struct_v to encode, given the peer's feature bits and the value. */
-  readonly vFor?: (features: Features, value: T) => VersionFor
-  readonly irregular?: Irregular
+  readonly vFor?: ((features: Features, value: T) => VersionFor) | undefined
+  readonly irregular?: Irregular | undefined
 }
 
 /**

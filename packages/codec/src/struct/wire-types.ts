@@ -353,16 +353,16 @@ export function padded<T, J>(
 
 /** Options of {@link like}, which override the JSON form, the default value or the validation of an existing codec. */
 export interface TypeOverrides<T, J> {
-  readonly json?: (value: T) => J
-  readonly zero?: T
+  readonly json?: ((value: T) => J) | undefined
+  readonly zero?: T | undefined
   /** Validates a decoded value. Call `r.fail()` to reject the value. */
-  readonly check?: (value: T, r: Reader) => void
+  readonly check?: ((value: T, r: Reader) => void) | undefined
 }
 
 /** Returns a copy of a codec with a different JSON form, default value or validation. The encoding is unchanged. */
 export function like<T, J>(
   type: WireType<T, J>,
-  overrides: TypeOverrides<T, never> & { readonly json?: never }
+  overrides: TypeOverrides<T, never> & { readonly json?: undefined }
 ): WireType<T, J>
 export function like<T, J, K>(type: WireType<T, J>, overrides: TypeOverrides<T, K>): WireType<T, K>
 export function like<T, J, K>(type: WireType<T, J>, { json, zero, check }: TypeOverrides<T, K>): WireType<T, K> {
@@ -417,7 +417,7 @@ export type Defined<T> = {
   readonly [K in keyof T as undefined extends T[K] ? never : K]: T[K]
 } & { readonly [K in keyof T as undefined extends T[K] ? K : never]?: Exclude<T[K], undefined> }
 
-/** Returns a copy of a JSON object without its undefined properties. */
+/** Returns a copy of an object without its undefined properties, for JSON or to spread it over defaults. */
 export function defined<T extends object>(json: T): Defined<T> {
   return Object.fromEntries(Object.entries(json).filter(([, value]) => value !== undefined)) as Defined<T>
 }

@@ -22,9 +22,9 @@ export interface Sockaddr {
   readonly host: string
   readonly port: number
   /** IPv6 flow information (sin6_flowinfo). Omitted if 0. */
-  readonly flowinfo?: number
+  readonly flowinfo?: number | undefined
   /** IPv6 scope id (sin6_scope_id). Omitted if 0. */
-  readonly scopeId?: number
+  readonly scopeId?: number | undefined
 }
 
 /**

@@ -76,7 +76,7 @@ export interface ArgType {
   /** Display form of the type in error messages, such as `<int[0-7]>`. */
   readonly text: string
   /** All valid values, if the type is an enumeration. */
-  readonly choices?: readonly string[]
+  readonly choices?: readonly string[] | undefined
 }
 
 /** Type-specific fields of an argument description, such as `range`, `strings` and `goodchars`. */

@@ -14,6 +14,8 @@ export type {
   MonMap,
   MonMetadata,
   MonStat,
+  MonStatus,
+  PingReply,
   QuorumStatus,
   TimeSyncStatus
 } from './monitors.js'

@@ -1,4 +1,5 @@
 import type { Address, AddressVector, HostMetadata } from './common.js'
+import type { Health, HealthStatus } from './health.js'
 
 /** Monmap as JSON, as in `ceph mon dump` and `ceph quorum_status`. */
 export interface MonMap {
@@ -64,6 +65,36 @@ export interface QuorumStatus {
   monmap: MonMap
 }
 
+/** JSON output of `ceph tell mon.x mon_status`: the view of one monitor, which may be outside the quorum. */
+export interface MonStatus {
+  name: string
+  rank: number
+  state: 'probing' | 'synchronizing' | 'electing' | 'leader' | 'peon' | 'shutdown'
+  election_epoch: number
+  /** Milliseconds since the monitor has started. Older releases lack it. */
+  uptime?: number
+  /** Ranks of the monitors in quorum. */
+  quorum: number[]
+  /** Age of the current quorum in seconds. Absent outside a quorum. */
+  quorum_age?: number
+  features: { required_con: string; required_mon: string[]; quorum_con: string; quorum_mon: string[] }
+  /** Names of the monitors that have answered a probe, but are in no quorum. */
+  outside_quorum: string[]
+  extra_probe_peers: AddressVector[]
+  /** Fields of the peers that are synchronizing from this monitor. */
+  sync_provider: unknown[]
+  monmap: MonMap
+  /** Numbers of connected peers by entity type and features. */
+  feature_map: Record<string, { features: string; release: string; num: number }[]>
+  stretch_mode: boolean
+}
+
+/** JSON output of `ceph ping mon.x`. */
+export interface PingReply {
+  health: Health
+  mon_status: MonStatus
+}
+
 /** JSON output of `ceph mon stat`. */
 export interface MonStat {
   epoch: number
@@ -90,7 +121,7 @@ export interface MonMetadata extends HostMetadata {
 /** JSON output of `ceph time-sync-status`. */
 export interface TimeSyncStatus {
   /** Clock skew and latency in seconds, by monitor name. Absent in a single-monitor cluster. */
-  time_skew_status?: Record<string, { skew: number; latency: number; health: string }>
+  time_skew_status?: Record<string, { skew: number; latency: number; health: HealthStatus }>
   timechecks: { epoch: number; round: number; round_status: string }
 }
 

@@ -122,7 +122,7 @@ export interface OsdTree {
 export interface OsdTreeNode extends TreeNode {
   exists?: 0 | 1
   /** OSD status: `up`, `down` or `destroyed`. */
-  status?: string
+  status?: 'up' | 'down' | 'destroyed'
   reweight?: number
   primary_affinity?: number
 }
@@ -158,7 +158,7 @@ export interface OsdDfNode extends TreeNode {
   utilization: number
   var: number
   pgs: number
-  status?: string
+  status?: 'up' | 'down' | 'destroyed'
 }
 
 /** JSON output of `ceph osd metadata` for one OSD. */

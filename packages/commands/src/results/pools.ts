@@ -20,7 +20,7 @@ export interface PoolDetail {
   /** Whether this is a stretch pool. Present since Tentacle. */
   is_stretch_pool?: boolean
   object_hash: number
-  pg_autoscale_mode: string
+  pg_autoscale_mode: 'on' | 'off' | 'warn'
   pg_num: number
   pg_placement_num: number
   pg_placement_num_target: number
@@ -39,7 +39,7 @@ export interface PoolDetail {
   last_force_op_resend_prenautilus: string
   last_force_op_resend_preluminous: string
   auid: number
-  snap_mode: string
+  snap_mode: 'pool' | 'selfmanaged'
   snap_seq: number
   snap_epoch: number
   pool_snaps: { snapid: number; stamp: string; name: string }[]

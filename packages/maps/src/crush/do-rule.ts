@@ -13,12 +13,12 @@ export interface CrushRuleOptions {
    * Id of the pool whose choose_args apply. If omitted, or if the pool has no choose_args, the default choose_args
    * apply.
    */
-  readonly pool?: bigint
+  readonly pool?: bigint | undefined
   /**
    * Work limit for the CRUSH calculation, which is decremented for each pseudorandom item selection. Default: 10
    * million selections.
    */
-  readonly budget?: CrushBudget
+  readonly budget?: CrushBudget | undefined
 }
 
 const DEFAULT_BUDGET_DRAWS = 10_000_000

@@ -64,8 +64,8 @@ export interface ObjectLocation {
   readonly pool: bigint
   readonly name: string
   /** The locator key, which is hashed in place of the name. */
-  readonly key?: string
-  readonly namespace?: string
+  readonly key?: string | undefined
+  readonly namespace?: string | undefined
 }
 
 /** The PG of an object, and the object's hash. */

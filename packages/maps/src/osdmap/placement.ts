@@ -185,7 +185,7 @@ export interface PgToOsdsOptions {
    * Work limit for the CRUSH calculation, which is decremented for each pseudorandom item selection. Default: 10
    * million selections.
    */
-  readonly budget?: CrushBudget
+  readonly budget?: CrushBudget | undefined
 }
 
 const UNMAPPED: PgOsds = immutable({ raw: [], up: [], upPrimary: -1, acting: [], actingPrimary: -1 })

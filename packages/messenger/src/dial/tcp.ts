@@ -8,7 +8,7 @@ import type { Transport, TransportDial } from '../transport.js'
 /** Options of {@link createTcpDial}. */
 export interface TcpDialOptions {
   /** Whether a connection keeps the process alive. Default: true. */
-  readonly ref?: boolean
+  readonly ref?: boolean | undefined
 }
 
 /** The default dial: a TCP socket of `node:net` with Nagle's algorithm disabled. */

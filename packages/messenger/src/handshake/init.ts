@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { CEPH_FEATURES_ALL, CephFeature, EntityType } from '@cephwire/codec'
 import { ConMode } from '../constants.js'
 import { nextGlobalSeq } from '../session-state.js'
-import type { EntityAddr, Features } from '@cephwire/codec'
+import type { Complete, EntityAddr, Features, Optional } from '@cephwire/codec'
 import type { Clock } from '../clock.js'
 import type { ClientAuthenticator } from '../authenticator.js'
 import type { Keepalive2Timing } from '../keepalive.js'
@@ -13,34 +13,34 @@ import type { Dial } from '../transport.js'
 /** Options that `connect` and `accept` share. */
 export interface SessionInit {
   /** Feature bits to advertise. Default: `CEPH_FEATURES_ALL`, without SERVER_UMBRELLA for a client. */
-  readonly features?: Features
+  readonly features?: Features | undefined
   /** Whether to verify payload CRCs. Set to false for a peer with `ms_crc_data = false`. Default: true. */
-  readonly verifyCrc?: boolean
+  readonly verifyCrc?: boolean | undefined
   /**
    * The global_seq of the handshake, a counter that should increase with each connection. Default: 1, or the next value
    * of a process-wide counter if a lossless session is accepted.
    */
-  readonly globalSeq?: bigint
-  readonly clock?: Clock
+  readonly globalSeq?: bigint | undefined
+  readonly clock?: Clock | undefined
   /** Enables periodic KEEPALIVE2 frames, and faults the connection if the peer stops responding. Default: off. */
-  readonly keepalive2?: Keepalive2Timing
-  readonly limits?: Partial<MessengerLimits>
+  readonly keepalive2?: Keepalive2Timing | undefined
+  readonly limits?: Optional<MessengerLimits> | undefined
   /** Signal that aborts the handshake. It has no effect on an established connection. */
-  readonly signal?: AbortSignal
+  readonly signal?: AbortSignal | undefined
 }
 
 /** The local identity that a client presents in the handshake. */
 export interface Self {
   /** The local entity type. Default: `EntityType.Client`. */
-  readonly type?: EntityType
+  readonly type?: EntityType | undefined
   /**
    * The local address. Default: the IP address that the peer reports, with type `any` and a nonce. A client with
    * several connections must pass the `selfAddr` of its first connection to all later ones: blocklisting works by
    * address, and a different route would yield a different default.
    */
-  readonly addr?: EntityAddr
+  readonly addr?: EntityAddr | undefined
   /** The address nonce, a u32 that distinguishes clients on the same host. Default: random. */
-  readonly nonce?: number
+  readonly nonce?: number | undefined
 }
 
 /** Options of `connect`. */
@@ -51,53 +51,53 @@ export interface ConnectInit extends SessionInit {
    */
   readonly addr: EntityAddr
   /** Address to dial instead of `addr`, such as a forwarded port. The handshake still uses `addr`. */
-  readonly dialAddr?: EntityAddr
-  readonly self?: Self
+  readonly dialAddr?: EntityAddr | undefined
+  readonly self?: Self | undefined
   /**
    * The authenticator, required for msgr2. Unused for a monitor on msgr1, whose clients authenticate with MAuth
    * messages after `connect`.
    */
-  readonly authenticator?: ClientAuthenticator
+  readonly authenticator?: ClientAuthenticator | undefined
   /**
    * msgr1 only: returns whether MAuth authentication with a monitor is complete. Until then, each message section is
    * limited to `maxPreAuthFrameBytes`. Default: that limit ends with the handshake.
    */
-  readonly authenticated?: () => boolean
+  readonly authenticated?: (() => boolean) | undefined
   /** Expected entity type of the peer. Default: any type on msgr2, a monitor on msgr1. */
-  readonly peerType?: EntityType
+  readonly peerType?: EntityType | undefined
   /**
    * Whether to verify the CRCs of the header, front and middle of msgr1 messages. Set to false for a peer with
    * `ms_crc_header = false`. Default: true.
    */
-  readonly verifyHeaderCrc?: boolean
+  readonly verifyHeaderCrc?: boolean | undefined
   /** Whether to verify the signatures of msgr1 messages. Set to false for a peer with `cephx_sign_messages = false`. Default: true. */
-  readonly verifySignatures?: boolean
+  readonly verifySignatures?: boolean | undefined
   /**
    * Allowed connection modes in order of preference, like `ms_client_mode`. msgr1 requires crc mode. Default: secure, then
    * crc.
    */
-  readonly preferredModes?: readonly ConMode[]
+  readonly preferredModes?: readonly ConMode[] | undefined
   /** Feature bits that the peer must support. Default: MSG_ADDR2. */
-  readonly requiredFeatures?: Features
+  readonly requiredFeatures?: Features | undefined
   /**
    * Whether to accept a lossless session, as an MDS requires. This alone does not resume it after a connection fault:
    * see `openLosslessSession()`. Default: false, or true with `session`.
    */
-  readonly acceptLossless?: boolean
+  readonly acceptLossless?: boolean | undefined
   /** The lossless session to start or resume, as `openLosslessSession()` passes it to its `connect` callback. */
-  readonly session?: SessionState
+  readonly session?: SessionState | undefined
   /** Opens the byte stream: any Duplex, a pair of web streams or a Transport. Default: TCP. */
-  readonly dial?: Dial
+  readonly dial?: Dial | undefined
   /**
    * Called on each protocol state change with the state's name in ProtocolV2.cc or ProtocolV1.cc, from `CONNECTING`
    * (the dial) to `READY`. If the callback throws, the attempt fails.
    */
-  readonly onPhase?: (phase: string) => void
+  readonly onPhase?: ((phase: string) => void) | undefined
 }
 
 /** Options of the client-side handshakes, with defaults applied. */
 export type HandshakeInit = ConnectInit &
-  Required<Pick<ConnectInit, 'features' | 'verifyCrc' | 'globalSeq' | 'preferredModes' | 'requiredFeatures'>> & {
+  Complete<Pick<ConnectInit, 'features' | 'verifyCrc' | 'globalSeq' | 'preferredModes' | 'requiredFeatures'>> & {
     readonly self: Self & { readonly type: EntityType }
   }
 

@@ -17,7 +17,7 @@ import type { WaitCondition, Parser, ParserOwner, RecordedBytes, RecordedEvent, 
 export interface RecordedSessionInit {
   /** Whether the recording starts with the first byte of the connection. */
   readonly fromStart: boolean
-  readonly limits?: MessengerLimits
+  readonly limits?: MessengerLimits | undefined
 }
 
 const bannerPrefixes: ReadonlyMap<string, FrameMatch['protocol']> = new Map([

@@ -19,9 +19,9 @@ export type NetworkFault = 'partition' | 'to-server' | 'to-client' | 'stall' | '
 /** Filter that selects the connections matching all given fields. */
 export interface LinkMatch {
   /** The client's host. */
-  readonly from?: string
+  readonly from?: string | undefined
   /** The server's address. If the port is omitted, all ports of the host match. */
-  readonly to?: { readonly host: string; readonly port?: number }
+  readonly to?: { readonly host: string; readonly port?: number | undefined } | undefined
 }
 
 /** Options of {@link createMemoryNetwork}. */
@@ -34,13 +34,13 @@ export interface MemoryNetworkInit {
    * Minimum and maximum one-way latency in milliseconds. Each connection draws its own range within it. Default: [0,
    * 0].
    */
-  readonly latency?: readonly [min: number, max: number]
+  readonly latency?: readonly [min: number, max: number] | undefined
   /** Probability that a write is split into several fragments. Default: 0. */
-  readonly cutting?: number
+  readonly cutting?: number | undefined
   /** Flow control window: bytes in flight or unread in one direction above which writes block. Default: 64 KiB. */
-  readonly window?: number
+  readonly window?: number | undefined
   /** Called for every network event. */
-  readonly observe?: (event: NetworkEvent) => void
+  readonly observe?: ((event: NetworkEvent) => void) | undefined
 }
 
 /** An event on a simulated connection. */

@@ -1,8 +1,9 @@
+import type { Complete } from '@cephwire/codec'
 import type { AuthSecrets, ClientAuthenticator } from '@cephwire/messenger'
 import { ascii, pattern } from './bytes.js'
 
 /** Fixed secrets that the scripted authenticator and the scripted server share. */
-export const secrets: Required<Omit<AuthSecrets, 'signMessage' | 'globalId'>> = {
+export const secrets: Complete<Omit<AuthSecrets, 'signMessage' | 'globalId'>> = {
   sessionKey: pattern(16, 3),
   connectionSecret: pattern(64, 90)
 }

@@ -136,6 +136,7 @@ async function collectOverrides(options: MonClientOptions, env: Environment): Pr
   add('keyring', env['CEPH_KEYRING'], 'CEPH_KEYRING')
   overrides.push(...(await readCephArgsVariable(env['CEPH_ARGS'] ?? '')))
   for (const [name, value] of Object.entries(options.config ?? {})) {
+    if (value === undefined) continue
     const option = normalizeOptionName(name)
     if (!EARLY_OPTIONS.includes(option) && (await optionType(option)) === undefined) {
       failOption(`config.${name}`, await unknownOptionText(option))

@@ -2,6 +2,7 @@ import { hostname } from 'node:os'
 import { defaultMonClientOptions } from '../options.js'
 import { selectModes } from './ms-mode.js'
 import { parseBoolean, parseDecimal, parseDuration, parseInteger } from './value-types.js'
+import type { Complete } from '@cephwire/codec'
 import type { HuntingOptions, KeepaliveOptions, MonClientOptions, MsMode } from '../options.js'
 import type { ModeOption } from './ms-mode.js'
 import type { ConfigValues } from './values.js'
@@ -30,8 +31,8 @@ export interface MonClientSettings {
   readonly connectTimeout: number
   /** Command timeout in milliseconds (`rados_mon_op_timeout`). 0 disables it. */
   readonly commandTimeout: number
-  readonly hunting: Readonly<Required<HuntingOptions>>
-  readonly keepalive: Readonly<Required<KeepaliveOptions>>
+  readonly hunting: Complete<HuntingOptions>
+  readonly keepalive: Complete<KeepaliveOptions>
   /** Checks of incoming messages. A cluster that does not send a checksum or a signature needs its check turned off. */
   readonly integrity: {
     /** Whether the CRCs of msgr2 frames and of msgr1 data are verified (`ms_crc_data`). */

@@ -6,6 +6,7 @@ import { commonInit, conModesFor, withFreshNonce, withOverrides } from '../sessi
 import { addrFor } from '../session/targets.js'
 import { DaemonMaps } from './maps.js'
 import type { Ticket, TicketStore } from '@cephwire/auth'
+import type { Optional } from '@cephwire/codec'
 import type { OsdMap } from '@cephwire/maps'
 import type { Clock, Connection, Keepalive2Options, MessengerLimits, SessionState } from '@cephwire/messenger'
 import type { ResolvedConfig } from '../config/resolve-config.js'
@@ -142,9 +143,9 @@ export type DaemonSessionInit = CommonSessionInit & Pick<MonSessionInit, 'creden
 /** Options of `MonClient.connectTo()`. */
 export interface ConnectToOptions extends WaitOptions {
   /** Messenger limits for this connection. Default of each limit: the client's. */
-  readonly limits?: Partial<MessengerLimits>
+  readonly limits?: Optional<MessengerLimits> | undefined
   /** Keepalive interval and timeout for this connection. Default of each: the same as for monitor sessions. */
-  readonly keepalive?: Keepalive2Options
+  readonly keepalive?: Keepalive2Options | undefined
   /**
    * The osdmap in which to look up the OSD, for callers that already track it. Default: fetched from the monitors,
    * which requires a quorum.

@@ -27,9 +27,9 @@ export interface ServiceInit {
    * Static metadata, shown by `ceph service dump`. The client adds `hostname`, `arch`, `cpu`, `kernel_version`,
    * `kernel_description` and `mem_total_kb`; keys given here override them.
    */
-  readonly metadata?: Readonly<Record<string, string>>
+  readonly metadata?: Readonly<Record<string, string>> | undefined
   /** Initial status, shown by `ceph service status`. Default: empty. */
-  readonly status?: Readonly<Record<string, string>>
+  readonly status?: Readonly<Record<string, string>> | undefined
 }
 
 /** A registration in the manager's service map. It lasts until it is closed or the client is closed. */

@@ -17,12 +17,12 @@ type BlocklistContext = Pick<
 /** Options of `blocklistAdd()`. */
 export interface BlocklistAddOptions extends WaitOptions {
   /** Lifetime of the blocklist entry in seconds. Default: the cluster's mon_osd_blocklist_default_expire, one hour. */
-  readonly expireSeconds?: number
+  readonly expireSeconds?: number | undefined
   /**
    * Whether the address is a CIDR range such as `10.1.0.0/24`. Requires Quincy or a late Pacific release. Default:
    * false.
    */
-  readonly range?: boolean
+  readonly range?: boolean | undefined
 }
 
 /** Adds an address to the blocklist, then waits for the latest osdmap, which contains the change. */

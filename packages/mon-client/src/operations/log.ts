@@ -9,6 +9,7 @@ import type { Message } from '@cephwire/messenger'
 import type { ClientContext } from '../context.js'
 import type { BareRequest } from '../requests/request.js'
 import type { WaitOptions } from '../call-options.js'
+import type { LogLevel } from '../subscriptions/log.js'
 
 type LogContext = Pick<
   ClientContext,
@@ -125,9 +126,9 @@ export interface LogSender {
 /** Level and channel of a cluster log entry. */
 export interface LogOptions {
   /** Severity of the entry. Default: `info`. */
-  readonly level?: keyof typeof levels
+  readonly level?: LogLevel | undefined
   /** Log channel, such as `audit`. Default: `cluster`. */
-  readonly channel?: string
+  readonly channel?: string | undefined
 }
 
 const levels = {

@@ -32,7 +32,7 @@ export interface PoolOpResult {
  * Reference to a pool. A string is always a name, even `'8'`. A number or bigint is an id. An object is a `Pool` from
  * @cephwire/rados.
  */
-export type PoolRef = string | number | bigint | { readonly id: number | bigint; readonly fsid?: string }
+export type PoolRef = string | number | bigint | { readonly id: number | bigint; readonly fsid?: string | undefined }
 
 /** A pool snapshot, as opposed to a self-managed snapshot. */
 export interface PoolSnapshot {

@@ -11,7 +11,7 @@ type OsdMapsContext = Pick<ClientContext, 'calls' | 'requests' | 'monmaps' | 'ex
 
 export interface GetOsdMapsOptions extends WaitOptions {
   /** Whether to fetch full maps, incrementals, or both. Default: `both`. */
-  readonly kind?: 'maps' | 'incrementals' | 'both'
+  readonly kind?: 'maps' | 'incrementals' | 'both' | undefined
 }
 
 /** Fetches a range of osdmaps, sending one MMonGetOSDMap after another until the range is complete. */

@@ -6,6 +6,7 @@ import { FsidMismatchError, MonSessionError, TargetError } from '../errors.js'
 import { connectToMonitor, exchange } from '../session/mon-connection.js'
 import { addrFor } from '../session/targets.js'
 import type { EntityAddr } from '@cephwire/codec'
+import type { MonStatus, PingReply } from '@cephwire/commands/results'
 import type { Message } from '@cephwire/messenger'
 import type { ClientContext } from '../context.js'
 import type { MonSessionInit } from '../session/mon-connection.js'
@@ -19,7 +20,7 @@ export async function ping(
   { calls, monmaps, keeper, sessionInit }: PingContext,
   monitor: string,
   options: WaitOptions
-): Promise<unknown> {
+): Promise<PingReply> {
   const target = monmaps.find(monitor)
   return calls.withTimeout(`ping of mon.${target.name}`, options, signal =>
     pingAddress(target, sessionInit, signal, keeper.tickets)
@@ -31,7 +32,7 @@ export function pingAll(
   { monmaps, keeper, sessionInit, clock }: PingContext,
   timeout: number,
   signal: AbortSignal
-): readonly Promise<unknown>[] {
+): readonly Promise<PingReply>[] {
   return monmaps.addresses.map(target =>
     withTimeout(`ping of mon.${target.name}`, { timeout, signal }, clock, signal =>
       pingAddress(target, sessionInit, signal, keeper.tickets)
@@ -39,19 +40,8 @@ export function pingAll(
   )
 }
 
-/** The part of a ping reply that identifies the monitors. */
-interface PingReply {
-  readonly mon_status?: {
-    readonly name?: string
-    readonly monmap?: { readonly fsid: string; readonly mons: readonly ListedMonitor[] }
-  }
-}
-
-interface ListedMonitor {
-  readonly name: string
-  readonly rank: number
-  readonly public_addrs: { readonly addrvec: readonly { readonly type: string; readonly addr: string }[] }
-}
+/** Returns the status in a reply, which is empty if a peer has sent other JSON. */
+const statusOf = (reply: Partial<PingReply> | null): Partial<MonStatus> => reply?.mon_status ?? {}
 
 /** Pings a monitor by name or rank, without a session. The monmap in the first reply from `addrs` has its addresses. */
 export async function pingWithoutSession(
@@ -59,9 +49,9 @@ export async function pingWithoutSession(
   addrs: readonly EntityAddr[],
   init: MonSessionInit,
   signal: AbortSignal
-): Promise<unknown> {
+): Promise<PingReply> {
   const first = await pingAny(id, addrs, init, signal)
-  const { name, monmap: { mons = [] } = {} } = first.mon_status ?? {}
+  const { name, monmap: { mons = [] } = {} } = statusOf(first)
   const wanted = mons.find(each => each.name === id) ?? mons.find(({ rank }) => String(rank) === id)
   if (name === (wanted?.name ?? id)) return first
   const own = wanted?.public_addrs.addrvec.map(({ type, addr }) => parseEntityAddr(`${type}:${addr}`))
@@ -84,8 +74,8 @@ async function pingAny(
   const losers = new AbortController()
   const both = AbortSignal.any([signal, losers.signal])
   const replies = allowed.map(async addr => {
-    const reply = Object(await pingAddress({ name, addr, priority: 0, weight: 0 }, init, both)) as PingReply
-    const { fsid = init.fsid } = reply.mon_status?.monmap ?? {}
+    const reply = await pingAddress({ name, addr, priority: 0, weight: 0 }, init, both)
+    const { fsid = init.fsid } = statusOf(reply).monmap ?? {}
     if (init.fsid !== undefined && fsid !== init.fsid) throw new FsidMismatchError(init.fsid, fsid!)
     return reply
   })
@@ -104,7 +94,6 @@ async function pingAny(
  * client has to authenticate first, which needs a quorum or valid tickets.
  * @param tickets tickets to authenticate with, which are updated in place. Default: none, so the connection gets its
  *   own global_id.
- * @returns `{ health, mon_status }`
  * @throws connection and authentication errors; MonSessionError; the signal's reason
  */
 async function pingAddress(
@@ -112,7 +101,7 @@ async function pingAddress(
   init: MonSessionInit,
   signal: AbortSignal,
   tickets = new TicketStore()
-): Promise<unknown> {
+): Promise<PingReply> {
   const method = init.credentials.methods[0]!
   const { connection } = await connectToMonitor(method, target, init, tickets, signal)
   const own = { connection, messages: connection[Symbol.asyncIterator]() }
@@ -120,10 +109,10 @@ async function pingAddress(
   return parseReply(await exchange(own, request, ({ type }) => type === MPing.type, signal, `mon.${target.name}`))
 }
 
-function parseReply(message: Message): unknown {
+function parseReply(message: Message): PingReply {
   const { text } = decodeFront(MPing, message)
   try {
-    return JSON.parse(text)
+    return JSON.parse(text) as PingReply
   } catch (cause) {
     throw new MonSessionError('The reply to a ping is not JSON', { cause })
   }

@@ -28,7 +28,7 @@ export interface PoolOps {
    * `rados_pool_delete()`.
    * @throws MonCommandError with EPERM unless mon_allow_pool_delete is set, EBUSY for a CephFS pool
    */
-  delete(pool: PoolRef, options?: RequestOptions): Promise<PoolOpResult>
+  remove(pool: PoolRef, options?: RequestOptions): Promise<PoolOpResult>
   /**
    * Creates a pool snapshot. Implements `rados_ioctx_snap_create()`.
    *
@@ -101,8 +101,8 @@ export function createPoolOps(context: PoolContext): PoolOps {
     )
   return {
     create: (name, options = {}) => call('create', options, options => createPool(context, name, options)),
-    delete: (pool, options = {}) =>
-      call('delete', options, options => withListedId('pool delete', pool, options, ops.delete)),
+    remove: (pool, options = {}) =>
+      call('remove', options, options => withListedId('pool delete', pool, options, ops.delete)),
     createSnapshot: (pool, name, options = {}) =>
       call('createSnapshot', options, options => changeSnap(context, 'mksnap', pool, name, options)),
     removeSnapshot: (pool, snapshot, options = {}) =>

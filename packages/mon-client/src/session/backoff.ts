@@ -1,3 +1,4 @@
+import type { Complete } from '@cephwire/codec'
 import type { Clock } from '@cephwire/messenger'
 import type { HuntingOptions } from '../options.js'
 import type { RandomNumber } from './targets.js'
@@ -45,7 +46,7 @@ const MAX_UNREACHABLE_DELAY_MS = 4500
  * Monitors that drop the connection or are unreachable are retried sooner.
  */
 export class Backoff {
-  readonly #options: Readonly<Required<HuntingOptions>>
+  readonly #options: Complete<HuntingOptions>
   readonly #clock: Pick<Clock, 'now'>
   readonly #decayInterval: number
   readonly #minMultiplier: number
@@ -70,7 +71,7 @@ export class Backoff {
    * @param decayInterval session time in milliseconds that undoes one round of backoff (mon_client_ping_interval)
    */
   constructor(
-    options: Readonly<Required<HuntingOptions>>,
+    options: Complete<HuntingOptions>,
     clock: Pick<Clock, 'now'>,
     decayInterval: number,
     random: RandomNumber = () => 0.5

@@ -8,6 +8,7 @@
   - A change is not sent to a monitor that is in doubt. So every change in flight precedes the probe that has no answer.
   - A change in flight postpones every verdict, until the monitor's messenger has read it.
 */
+import type { Complete } from '@cephwire/codec'
 import type { KeepaliveOptions } from '../options.js'
 
 /** Time without activity after which the monitor is in doubt, and a waiting request has it probed with a keepalive. */
@@ -50,7 +51,7 @@ export interface SessionFacts {
 /** The liveness of one monitor session. Times are clock times in milliseconds. */
 export class Liveness {
   /** Read at each check, because the configuration database can change it. */
-  readonly #keepalive: Readonly<Required<KeepaliveOptions>>
+  readonly #keepalive: Complete<KeepaliveOptions>
   #due: number
   #lastActivity: number
   #lastMessage: number
@@ -70,7 +71,7 @@ export class Liveness {
   #barrierAckedAt = -Infinity
   #isStalled = false
 
-  constructor(keepalive: Readonly<Required<KeepaliveOptions>>, now: number) {
+  constructor(keepalive: Complete<KeepaliveOptions>, now: number) {
     this.#keepalive = keepalive
     this.#due = now
     this.#lastActivity = now

@@ -6,7 +6,7 @@ import { mutable } from '@cephwire/auth/internal'
 import { destroyOnAbort } from '../abort.js'
 import { ConfigError, MonSessionError } from '../errors.js'
 import type { CryptoKey, MonAuthenticator } from '@cephwire/auth'
-import type { Features } from '@cephwire/codec'
+import type { Complete, Features, Optional } from '@cephwire/codec'
 import type {
   Clock,
   ConnectInit,
@@ -27,7 +27,7 @@ import type { MonTarget } from './targets.js'
 export interface MonSessionInit {
   readonly credentials: Credentials
   readonly msMode: MsMode
-  readonly keepalive: Readonly<Required<KeepaliveOptions>>
+  readonly keepalive: Complete<KeepaliveOptions>
   /** Whether the caller sends and checks the keepalives, instead of the messenger. Default: false. */
   readonly ownsKeepalive?: boolean
   /** Checks of incoming messages. Default: all. */
@@ -53,7 +53,7 @@ export interface MonSessionInit {
   /** Feature bits to advertise. Undefined means all supported features. */
   readonly features?: Features | undefined
   /** Overrides of the default messenger limits on incoming data. */
-  readonly limits?: Partial<MessengerLimits> | undefined
+  readonly limits?: Optional<MessengerLimits> | undefined
   /** Expected cluster fsid. Undefined accepts any cluster. */
   readonly fsid: string | undefined
   /** Epoch of the client's monmap. On msgr1, monitors send a newer monmap unsolicited. Default: 0. */
@@ -207,7 +207,7 @@ export async function connectToMonitor(
 /** Returns the client's settings with the limits and the keepalive timing that a caller has chosen for one connection. */
 export function withOverrides<T extends Pick<MonSessionInit, 'limits' | 'keepalive'>>(
   init: T,
-  { limits, keepalive }: Pick<ConnectInit, 'limits'> & { readonly keepalive?: Keepalive2Options }
+  { limits, keepalive }: Pick<ConnectInit, 'limits'> & { readonly keepalive?: Keepalive2Options | undefined }
 ): T {
   return {
     ...init,
@@ -222,7 +222,7 @@ export function withOverrides<T extends Pick<MonSessionInit, 'limits' | 'keepali
  */
 const MAX_SECTION_BYTES = 2000 * 1024 * 1024
 
-const daemonLimits: Partial<MessengerLimits> = {
+const daemonLimits: Optional<MessengerLimits> = {
   maxFrontBytes: MAX_SECTION_BYTES,
   maxMiddleBytes: MAX_SECTION_BYTES,
   maxDataBytes: MAX_SECTION_BYTES

@@ -14,6 +14,7 @@ import {
   MServiceMap
 } from '@cephwire/messages'
 import { decodeMonMap } from '../session/mon-session.js'
+import type { Health, MonStatus } from '@cephwire/commands/results'
 import type { MonMap } from '@cephwire/maps'
 import type { MessageCodec } from '@cephwire/messages'
 import type { Message } from '@cephwire/messenger'
@@ -167,26 +168,11 @@ export const configFeed: Feed<ReadonlyMap<string, string>> = {
   read: message => ({ version: undefined, value: decodeFront(MConfig, message).config })
 }
 
-/** The cluster's health, in the format of `ceph health -f json`. */
-export interface Health {
-  /** `HEALTH_OK`, `HEALTH_WARN` or `HEALTH_ERR`. */
-  readonly status: string
-  /** Active health checks, keyed by code such as `OSDMAP_FLAGS`. */
-  readonly checks: Readonly<Record<string, HealthCheck>>
-  readonly mutes: readonly unknown[]
-}
-
-export interface HealthCheck {
-  readonly severity: string
-  readonly summary: { readonly message: string; readonly count?: number }
-  readonly muted?: boolean
-}
-
 /** An update of `watch.health()`. Monitors send an update every mon_mgr_digest_period, 5 seconds by default. */
 export interface HealthUpdate {
   readonly health: Health
   /** Status of the session's monitor, in the format of `ceph tell mon.x mon_status`. */
-  readonly monStatus: unknown
+  readonly monStatus: MonStatus
   /** Whether `health` differs from that of the previous update. */
   readonly changed: boolean
 }
@@ -194,7 +180,7 @@ export interface HealthUpdate {
 /** The parsed contents of an MMgrDigest. */
 export interface Digest {
   readonly health: Health
-  readonly monStatus: unknown
+  readonly monStatus: MonStatus
   readonly healthJson: string
 }
 
@@ -204,7 +190,7 @@ export const mgrDigestFeed: Feed<Digest> = {
   read(message) {
     const digest = decodeFront(MMgrDigest, message)
     const healthJson = new TextDecoder().decode(digest.healthJson)
-    const monStatus: unknown = JSON.parse(new TextDecoder().decode(digest.monStatusJson))
+    const monStatus = JSON.parse(new TextDecoder().decode(digest.monStatusJson)) as MonStatus
     return { version: undefined, value: { health: JSON.parse(healthJson) as Health, monStatus, healthJson } }
   }
 }

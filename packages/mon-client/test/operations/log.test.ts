@@ -23,7 +23,7 @@ describe('MonClient#log()', () => {
     expect(fake.clock.sleepers).to.equal(0)
   })
 
-  const sent = (type: number): readonly { readonly tid?: bigint; readonly front: Uint8Array }[] =>
+  const sent = (type: number): readonly { readonly tid?: bigint | undefined; readonly front: Uint8Array }[] =>
     fake.connections.at(-1)!.sent.filter(message => message.type === type)
   const written = (): readonly (readonly LogEntry[])[] =>
     sent(MLog.type).map(message => decodeFront(MLog, received({ ...message, type: MLog.type })).entries)

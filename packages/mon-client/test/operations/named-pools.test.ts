@@ -42,7 +42,7 @@ describe('Pools and their snapshots', () => {
     ['createSnapshot() with a name in use', 'EEXIST', () => pools().createSnapshot(4, 'monday')],
     ['removeSnapshot() of a missing snapshot', 'ENOENT', () => pools().removeSnapshot(4, 'friday')],
     ['create() with a name in use', 'EEXIST', () => pools().create('data')],
-    ['delete() of a missing pool', 'ENOENT', () => pools().delete(5)],
+    ['remove() of a missing pool', 'ENOENT', () => pools().remove(5)],
     ['createSnapshot() in a missing pool', 'ENOENT', () => pools().createSnapshot(5, 'friday')]
   ] as const
   for (const [what, code, change] of noOps) {
@@ -56,7 +56,7 @@ describe('Pools and their snapshots', () => {
 
   const numbered = [data, { ...data, pool_id: 7, pool_name: '4' }]
   const byId: Readonly<Record<string, (pool: PoolRef) => Promise<unknown>>> = {
-    delete: pool => pools().delete(pool),
+    remove: pool => pools().remove(pool),
     createSelfManagedSnapshot: pool => pools().createSelfManagedSnapshot(pool),
     removeSelfManagedSnapshot: pool => pools().removeSelfManagedSnapshot(pool, 2n)
   }

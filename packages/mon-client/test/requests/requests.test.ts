@@ -27,7 +27,7 @@ describe('Requests', () => {
     session = true
     sent = []
     pings = 0
-    const send = ({ tid }: { readonly tid?: bigint }): boolean => {
+    const send = ({ tid }: { readonly tid?: bigint | undefined }): boolean => {
       if (session) sent.push(tid!)
       return session
     }
@@ -86,7 +86,7 @@ describe('Requests', () => {
   it('a read-only request is retransmitted five seconds into a session even after several reconnects, and its reply triggers onMessageLoss', async () => {
     let losses = 0
     const owner = { explain: () => undefined, ping: () => undefined }
-    const send = ({ tid }: { readonly tid?: bigint }): boolean => sent.push(tid!) > 0
+    const send = ({ tid }: { readonly tid?: bigint | undefined }): boolean => sent.push(tid!) > 0
     requests = new Requests({ send }, owner, { clock, limit: 4, onMessageLoss: () => losses++ })
     const [read, change] = [run({ readOnly: true }), run()]
     for (let i = 0; i < 4; i++) {

@@ -28,7 +28,7 @@ class Harness {
   #cause: Error | undefined
 
   constructor() {
-    const send = ({ tid }: { readonly tid?: bigint }): boolean => this.#received.push(tid!) > 0
+    const send = ({ tid }: { readonly tid?: bigint | undefined }): boolean => this.#received.push(tid!) > 0
     const { clock } = this
     this.requests = new Requests(
       { send },

@@ -1,4 +1,5 @@
 import { MMonCommand, MMonGetMap } from '@cephwire/messages'
+import { custom } from '@cephwire/mon-client'
 import { CommandFlag } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { MonTimeoutError } from '../../src/errors.js'
@@ -171,7 +172,7 @@ describe('Changes on a path that stalls', () => {
   describe('to a manager', () => {
     let values: string[]
     const setInMgr = (val: string, options?: CommandOptions): Promise<unknown> =>
-      client.mgrCommand({ prefix: 'remember', val }, options)
+      client.mgrCommand(custom({ prefix: 'remember', val }), options)
     /** Stalls the existing connections to the manager, but no later ones. */
     const stall = (millis: number): void => {
       const { host, port } = world.network.connections.at(-1)!.server

@@ -1,6 +1,8 @@
 import { encode, parseEntityAddr } from '@cephwire/codec'
+import { defined } from '@cephwire/codec/internal'
 import { createMonMap, monMapCodec } from '@cephwire/maps'
 import { encodeMessage, MMonMap } from '@cephwire/messages'
+import type { Optional } from '@cephwire/codec'
 import type { MonMap } from '@cephwire/maps'
 import type { Message } from '@cephwire/messenger'
 
@@ -21,9 +23,18 @@ export function monmapOf(ports: Readonly<Record<string, number>>, epoch = 1, fsi
 let seq = 0n
 
 /** Completes a message with the header fields that it would have when received from a monitor. */
-export function received(init: Partial<Message> & Pick<Message, 'type' | 'front'>): Message {
+export function received(init: Optional<Message> & Pick<Message, 'type' | 'front'>): Message {
   const empty = new Uint8Array(0)
-  return { seq: ++seq, tid: 0n, priority: 196, version: 1, compatVersion: 1, middle: empty, data: empty, ...init }
+  return {
+    seq: ++seq,
+    tid: 0n,
+    priority: 196,
+    version: 1,
+    compatVersion: 1,
+    middle: empty,
+    data: empty,
+    ...defined(init)
+  }
 }
 
 export function monMapMessage(monmap: MonMap): Message {

@@ -145,7 +145,7 @@ export interface OmapPageOptions<E extends Encoding = undefined> extends OmapKey
   /** Lists only the keys with this prefix. Default: all. */
   readonly prefix?: string | undefined
   /** Character encoding in which to return the values as strings. Default: Buffers. */
-  readonly encoding?: E
+  readonly encoding?: E | undefined
 }
 
 export function listOmap<E extends Encoding>(options: OmapPageOptions<E>): Step<OmapPage<E>> {

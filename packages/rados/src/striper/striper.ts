@@ -19,7 +19,7 @@ import { decoderOf, toUint64 } from '../steps/step.js'
 import { bufferLimit, rangeOf, rangeStreamKinds } from '../streams.js'
 import { findLayoutError, isInternal, layoutAttributes, nameOf, oidOf, parseHeader, SIZE } from './format.js'
 import { LockedObject } from './locked-object.js'
-import type { BytesLike } from '@cephwire/codec'
+import type { BytesLike, Optional } from '@cephwire/codec'
 import type { OptionKinds } from '@cephwire/internal'
 import type { Layout } from '../layout.js'
 import type { ListOptions } from '../list.js'
@@ -70,7 +70,7 @@ export class Striper {
    * @param layout layout of new objects; existing objects keep theirs. Default: 4 MiB objects, stripe count 1
    * @throws RangeError unless `stripeUnit` is a multiple of 64 KiB, and `objectSize` a multiple of `stripeUnit`
    */
-  constructor(pool: Pool, layout: Partial<Layout> = {}) {
+  constructor(pool: Pool, layout: Optional<Layout> = {}) {
     if (!(pool instanceof Pool)) throw invalidType('A Striper needs a Pool: await rados.openPool(name)')
     checkOptions(layout, layoutKinds, 'new Striper')
     const { objectSize = DEFAULT_OBJECT_SIZE_BYTES, stripeUnit = objectSize, stripeCount = 1 } = layout

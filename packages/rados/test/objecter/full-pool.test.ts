@@ -140,7 +140,7 @@ describe('A deleted pool', () => {
     fixture.cluster.osd(0).faults = { silent: true }
     const sent = rejectionOf(pool.append('a', 'x'))
     await rados.mon.command('config set mon mon_allow_pool_delete true')
-    await rados.mon.pools.delete(pool.id)
+    await rados.mon.pools.remove(pool.id)
     expect(await sent)
       .to.be.instanceOf(PoolNotFoundError)
       .and.to.include({ mayHaveExecuted: true })

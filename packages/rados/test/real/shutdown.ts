@@ -148,7 +148,7 @@ export function describeShutdown(context: () => { readonly cluster: Cluster; rea
         .to.be.instanceOf(PoolFullError)
         .and.to.include({ code: 'EDQUOT', mayHaveExecuted: false })
 
-      await admin.pools.delete(pool.id)
+      await admin.pools.remove(pool.id)
       expect(await rejectionOf(ignoreErrno('ENOENT', pool.read('a')))).to.be.instanceOf(PoolNotFoundError)
     })
   })

@@ -1,4 +1,5 @@
 import { Errno } from '@cephwire/codec'
+import { defined } from '@cephwire/codec/internal'
 import { CommandError } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { getEntry, restoreEntry } from '../../src/core/trash-entries.js'
@@ -79,7 +80,7 @@ describe('image removal that races with other operations', () => {
     // The op that adds the snapshot is held back until just before the op that detaches the parent.
     objectClasses.set('rbd.snapshot_add', snapshot => {
       objectClasses.set('rbd.parent_detach', (input, object, context) =>
-        detach(input, { ...object!, ...add(snapshot, object, context).object }, context)
+        detach(input, { ...object!, ...defined(add(snapshot, object, context).object!) }, context)
       )
       throw new Error('The op is held back')
     })

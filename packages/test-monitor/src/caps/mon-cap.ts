@@ -12,12 +12,12 @@ export interface CapRequest {
   /** Monitor service that is accessed, such as `mon`, `osd` or `config-key`. */
   readonly service: string
   /** Command prefix, if the request is a command. */
-  readonly command?: string
-  readonly args?: ReadonlyMap<string, string>
+  readonly command?: string | undefined
+  readonly args?: ReadonlyMap<string, string> | undefined
   /** Required permissions: a subset of `rwx`. */
   readonly perm: string
   /** IP address of the peer, matched against `network` restrictions. */
-  readonly host?: string
+  readonly host?: string | undefined
 }
 
 const requestKinds = {

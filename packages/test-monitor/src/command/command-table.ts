@@ -4,7 +4,7 @@ import { fail } from '../errors.js'
 import { formatJson } from '../format.js'
 import { describeSignature, parseSignature } from './signature.js'
 import type { AuthEntity } from '@cephwire/auth'
-import type { EntityAddrvec, EntityName, Features } from '@cephwire/codec'
+import type { Complete, EntityAddrvec, EntityName, Features } from '@cephwire/codec'
 import type { MonCap } from '../caps/mon-cap.js'
 import type { JsonValue } from '../format.js'
 import type { ClusterState } from '../state/cluster-state.js'
@@ -96,13 +96,13 @@ export type CommandHandler = (context: CommandContext) => CommandResult | undefi
 export interface CommandInit {
   /** Signature in the syntax of Ceph's MonCommands.h, such as `config-key get name=key,type=CephString`. */
   readonly signature: string
-  readonly help?: string
+  readonly help?: string | undefined
   /** Monitor service on which the caller needs caps. Default: `mon`. */
-  readonly module?: string
+  readonly module?: string | undefined
   /** Permissions that the caller needs: a subset of `rwx`. Default: `r`. */
-  readonly perm?: string
+  readonly perm?: string | undefined
   /** Bit mask of {@link CommandFlag} values. Default: none. */
-  readonly flags?: number
+  readonly flags?: number | undefined
   readonly handler: CommandHandler
 }
 
@@ -119,7 +119,7 @@ export const commandsOf =
   })
 
 /** A registered command, with its signature parsed and defaults applied. */
-export interface Command extends Required<Omit<CommandInit, 'signature'>> {
+export interface Command extends Complete<Omit<CommandInit, 'signature'>> {
   readonly signature: Signature
 }
 

@@ -2,7 +2,7 @@
   Execution of the steps of an OSD op           src/osd/PrimaryLogPG.cc, do_osd_ops()
 */
 import { CodecError, crc32c, decode, encode, Errno } from '@cephwire/codec'
-import { compareUtf8, decodeByteString } from '@cephwire/codec/internal'
+import { compareUtf8, decodeByteString, defined } from '@cephwire/codec/internal'
 import { list, u32 } from '@cephwire/codec/struct'
 import {
   assertVerUnion,
@@ -385,7 +385,7 @@ const steps: Readonly<Record<number, Step>> = {
     const input = toBuffer(request.input.subarray(classLen + methodLen))
     const { output = NO_BYTES, object } = method(input, draft.content, draft.classContext)
     if (object === null) remove(draft)
-    else if (object !== undefined) change(draft, { ...object, mtime: draft.now })
+    else if (object !== undefined) change(draft, { ...defined(object), mtime: draft.now })
     return { output }
   }
 }

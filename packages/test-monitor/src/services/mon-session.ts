@@ -69,7 +69,7 @@ export interface SubscriptionKind {
    */
   readonly service: string | undefined
   /** Whether a new subscription of this kind replaces the session's previous one. */
-  readonly exclusive?: boolean
+  readonly exclusive?: boolean | undefined
   readonly check: CheckSub
 }
 

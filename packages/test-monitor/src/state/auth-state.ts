@@ -14,8 +14,8 @@ export interface AuthEntry {
 
 /** Fields that `AuthState.set()` replaces. By default, a new entity gets a generated key and no caps. */
 export interface AuthChange {
-  readonly key?: CryptoKey
-  readonly caps?: ReadonlyMap<string, string> | Readonly<Record<string, string>>
+  readonly key?: CryptoKey | undefined
+  readonly caps?: ReadonlyMap<string, string> | Readonly<Record<string, string>> | undefined
 }
 
 const changeKinds = {

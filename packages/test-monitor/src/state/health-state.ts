@@ -2,6 +2,7 @@ import { formatEntityAddrvec } from '@cephwire/codec'
 import { OsdState, PoolFlag, poolFlagNames, PoolType } from '@cephwire/maps'
 import { checkOptions, copyOptions, withDefaults } from '@cephwire/internal'
 import { words } from '../format.js'
+import type { Optional } from '@cephwire/codec'
 import type { OsdMap } from '@cephwire/maps'
 import type { Notify } from './change-feed.js'
 import type { MonMapState } from './monmap-state.js'
@@ -57,7 +58,7 @@ export class HealthState {
     return severities.includes('HEALTH_WARN') ? 'HEALTH_WARN' : 'HEALTH_OK'
   }
 
-  set(code: string, check: Partial<HealthCheck> & Pick<HealthCheck, 'summary'>): void {
+  set(code: string, check: Optional<HealthCheck> & Pick<HealthCheck, 'summary'>): void {
     checkOptions(check, checkKinds, 'health.set')
     const defaults: HealthCheck = { severity: 'HEALTH_WARN', summary: '', detail: [], muted: false }
     this.#checks.set(code, withDefaults(defaults, copyOptions(check)))

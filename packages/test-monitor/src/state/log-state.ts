@@ -1,6 +1,7 @@
 import { ClogType } from '@cephwire/messages'
 import { EntityType } from '@cephwire/codec'
 import { checkOptions, copyOptions, withDefaults } from '@cephwire/internal'
+import type { Optional } from '@cephwire/codec'
 import type { LogEntry } from '@cephwire/messages'
 import type { Notify, Timekeeper } from './change-feed.js'
 import type { OptionKinds } from '@cephwire/internal'
@@ -12,7 +13,7 @@ export interface LoggedEntry {
 }
 
 /** A cluster log entry to append. Defaults: sender mon.a, channel `cluster`, level info. */
-export type NewLogEntry = Pick<LogEntry, 'msg'> & Partial<LogEntry>
+export type NewLogEntry = Pick<LogEntry, 'msg'> & Optional<LogEntry>
 
 /** Number of log entries that are retained (`mon_log_max`). */
 const MAX_ENTRIES = 10_000

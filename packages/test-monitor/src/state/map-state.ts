@@ -1,7 +1,7 @@
 import { CEPH_FEATURES_ALL, CodecError, decode, encode } from '@cephwire/codec'
-import { toBytes } from '@cephwire/codec/internal'
+import { defined, toBytes } from '@cephwire/codec/internal'
 import { checkOptions, copyOptions, toBuffer } from '@cephwire/internal'
-import type { BytesLike, Codec, Features } from '@cephwire/codec'
+import type { BytesLike, Codec, Features, Optional } from '@cephwire/codec'
 import type { Notify, Topic } from './change-feed.js'
 
 /**
@@ -71,9 +71,9 @@ export class MapState<T extends { readonly epoch: number } = { readonly epoch: n
   }
 
   /** Commits a new epoch with the given fields replaced, and returns the epoch. */
-  update(changed: Partial<T>): number {
+  update(changed: Optional<T>): number {
     checkFields(changed, this.#fields, `${this.#topic}.update`)
-    return this.#next({ ...this.#map, ...copyOptions(changed), epoch: this.epoch + 1 }, undefined)
+    return this.#next({ ...this.#map, ...defined(copyOptions(changed)), epoch: this.epoch + 1 }, undefined)
   }
 
   /** Commits a new epoch without changes, and returns the epoch. */

@@ -1,7 +1,8 @@
+import { defined } from '@cephwire/codec/internal'
 import { createMonMap, monsByRank } from '@cephwire/maps'
 import { checkOptions, copyData, copyOptions } from '@cephwire/internal'
 import { checkFields } from './map-state.js'
-import type { EntityAddrvec } from '@cephwire/codec'
+import type { EntityAddrvec, Optional } from '@cephwire/codec'
 import type { MonInfo, MonMap } from '@cephwire/maps'
 import type { Notify, Timekeeper } from './change-feed.js'
 import type { Fields } from './map-state.js'
@@ -64,7 +65,9 @@ export class MonMapState {
 
   /** Commits a new monmap epoch with the given fields replaced. */
   update(
-    changed: Partial<Omit<MonMap, 'epoch' | 'lastChanged' | 'mons' | 'ranks'>> & { mons?: readonly MonInfo[] }
+    changed: Optional<Omit<MonMap, 'epoch' | 'lastChanged' | 'mons' | 'ranks'>> & {
+      mons?: readonly MonInfo[] | undefined
+    }
   ): void {
     checkFields(changed, { ...this.#map, ...cipherFields } satisfies Fields<MonMap>, 'monmap.update')
     const { mons, ...rest } = changed
@@ -73,7 +76,7 @@ export class MonMapState {
     this.#map = createMonMap({
       ...map,
       removedRanks: new Set<number>(),
-      ...copyOptions(rest),
+      ...defined(copyOptions(rest)),
       mons: copyData(mons) ?? monsByRank(map),
       epoch: map.epoch + 1,
       lastChanged: this.#time.now()

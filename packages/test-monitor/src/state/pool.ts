@@ -1,8 +1,9 @@
+import { defined } from '@cephwire/codec/internal'
 import { createPgPool, PoolFlag, poolFlagNames, PoolType } from '@cephwire/maps'
 import { poolOptNames } from '@cephwire/maps/internal'
 import { checkOptions, optionError } from '@cephwire/internal'
 import { words } from '../format.js'
-import type { Utime } from '@cephwire/codec'
+import type { Optional, Utime } from '@cephwire/codec'
 import type { PgPool, PoolOptValue } from '@cephwire/maps'
 import type { OptionKinds } from '@cephwire/internal'
 
@@ -32,7 +33,7 @@ export interface Pool {
 }
 
 /** Pool fields that can be set when creating or updating a pool. */
-export type PoolFields = Partial<Omit<Pool, 'id' | 'name' | 'lastChange'>>
+export type PoolFields = Optional<Omit<Pool, 'id' | 'name' | 'lastChange'>>
 
 /** Pool options with floating-point values (`opt_mapping` in src/osd/osd_types.cc). */
 export const fractionOptions: ReadonlySet<string> = new Set(
@@ -165,5 +166,5 @@ export function newPool({ pgNum = 32, type = 'replicated', ...given }: PoolField
     cacheTargetFullRatioMicro: 800_000,
     ...(type === 'erasure' ? { erasureCodeProfile: 'default', stripeWidth: 8192 } : {})
   })
-  return changedPool(base, { pgpNum: pgNum, ...given, pgNum, type }, now)
+  return changedPool(base, { pgpNum: pgNum, ...defined(given), pgNum, type }, now)
 }

@@ -2,10 +2,10 @@
   Codec and JSON of pg_pool_t                src/osd/osd_types.cc
 */
 import { CephFeature, haveFeature } from '@cephwire/codec'
-import { dumped, printable, immutable, readTail } from '@cephwire/codec/internal'
+import { defined, dumped, immutable, printable, readTail } from '@cephwire/codec/internal'
 import { PoolFlag, poolFlagNames } from '../flags.js'
 import { pgPoolTable } from './pool.js'
-import type { Features, JsonInteger, Reader } from '@cephwire/codec'
+import type { Features, JsonInteger, Optional, Reader } from '@cephwire/codec'
 import type { Json, WireType } from '@cephwire/codec/struct'
 import type { poolSnapInfo } from './pool-parts.js'
 import type { PgPool, PoolFieldsJson } from './pool.js'
@@ -112,11 +112,11 @@ export function canonicalPgPool(pool: PgPool): PgPool {
  * Creates a pool. Omitted `pgNumTarget`, `pgNumPending` and `pgpNum` default to `pgNum`, and `pgpNumTarget` to
  * `pgpNum`.
  */
-export function createPgPool(given: Partial<Omit<PgPool, 'encoding'>> = {}): PgPool {
+export function createPgPool(given: Optional<Omit<PgPool, 'encoding'>> = {}): PgPool {
   const pgNum = given.pgNum ?? 0
   const pgpNum = given.pgpNum ?? pgNum
   const targets = { pgpNum, pgNumPending: pgNum, pgNumTarget: pgNum, pgpNumTarget: pgpNum }
-  return printablePool({ ...pgPoolCodec.zero, ...targets, ...immutable({ ...given }) })
+  return printablePool({ ...pgPoolCodec.zero, ...targets, ...immutable(defined(given)) })
 }
 
 /** Properties of a pool's JSON that are computed, or named differently from the wire field. */

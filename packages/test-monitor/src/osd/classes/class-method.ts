@@ -7,7 +7,7 @@ import { record } from '@cephwire/codec/struct'
 import { toBuffer } from '@cephwire/internal'
 import { fail } from '../../errors.js'
 import { emptyContent } from '../../state/object-store.js'
-import type { Codec, EntityAddr, EntityName, Utime } from '@cephwire/codec'
+import type { Codec, EntityAddr, EntityName, Optional, Utime } from '@cephwire/codec'
 import type { ObjectContent } from '../../state/object-store.js'
 
 /** Context of a call to an object class method: the caller, the time and the snapshot sequence. */
@@ -24,7 +24,7 @@ export interface ClassMethodContext {
 export interface ClassMethodResult {
   readonly output?: Uint8Array
   /** Fields to replace. The object is created if it does not exist. `null` removes it. */
-  readonly object?: Partial<ObjectContent> | null
+  readonly object?: Optional<ObjectContent> | null
 }
 
 /**
