@@ -1,36 +1,136 @@
+/*
+  Compares the API reports of a package with those of its last release. A report is a declaration file, so the type checker
+  knows the members of each export, also those that are inherited or nested.
+*/
 import { existsSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, posix } from 'node:path'
+import ts from 'typescript'
 import { root } from '../workspace.mjs'
 
-/** Returns the exported names of an API report, and the members of those names as `Name.member`. */
-export function namesOf(report) {
-  const names = new Set()
-  let owner
-  for (const line of report.split('\n')) {
-    const exported = /^export (?:abstract )?(?:\w+|\{) (?:\w+ as )?([\w$]+)/.exec(line)?.[1]
-    const member = /^ {4}(?:(?:static|readonly|abstract|protected|get|set) )*([\w$]+)\??[(:<]/.exec(line)?.[1]
-    if (exported !== undefined) names.add((owner = exported))
-    else if (/^(class|interface|type|const|function|abstract) /.test(line)) owner = undefined
-    else if (member !== undefined && owner !== undefined) names.add(`${owner}.${member}`)
-  }
-  return names
+/**
+ * Returns the name of an entry point's file in api/: `rbd-nbd.api.md` for `@cephwire/rbd/nbd`.
+ * @param {string} entry
+ */
+export const reportName = entry => `${entry.replace('@cephwire/', '').replaceAll('/', '-')}.api.md`
+
+/** @param {string} entry */
+function currentReport(entry) {
+  const path = join(root, 'api', reportName(entry))
+  return existsSync(path) ? readFileSync(path, 'utf8') : ''
 }
 
 /**
  * Returns the smallest bump that covers the change of a package's API reports since a tag: major for a removed name or member,
  * minor for any other change. Whether a changed signature breaks its callers is for the reviewer to say.
+ *
+ * @param {(...args: string[]) => string} git runs git, and returns its output
+ * @param {string} tag
+ * @param {{ name: string, directory: string, exports: object }} manifest
+ * @returns {{ needed: 'patch' | 'minor' | 'major', reason?: string }}
  */
 export function apiChange(git, tag, { name, directory, exports }) {
   const before = JSON.parse(git('show', `${tag}:${directory}/package.json`)).exports
-  let change = { needed: 'patch' }
+  /** @type {Map<string, string>} */
+  const released = new Map()
   for (const path of Object.keys({ ...before, ...exports }).filter(path => path !== './package.json')) {
-    const file = `api/${join(name.replace('@cephwire/', ''), path).replaceAll('/', '-')}.api.md`
-    const old = path in before ? git('show', `${tag}:${file}`) : ''
-    const current = existsSync(join(root, file)) ? readFileSync(join(root, file), 'utf8') : ''
-    const kept = namesOf(current)
-    const removed = [...namesOf(old)].filter(each => !kept.has(each))
-    if (removed.length > 0) return { needed: 'major', reason: `no longer has ${removed.slice(0, 5).join(', ')}` }
-    if (current !== old) change = { needed: 'minor', reason: `has changed ${file}` }
+    const entry = posix.join(name, path)
+    released.set(entry, path in before ? git('show', `${tag}:api/${reportName(entry)}`) : '')
   }
-  return change
+  const changed = [...released.keys()].find(entry => released.get(entry) !== currentReport(entry))
+  if (changed === undefined) return { needed: 'patch' }
+  const removed = removedMembers(released)
+  if (removed.length > 0) return { needed: 'major', reason: `no longer has ${removed.slice(0, 5).join(', ')}` }
+  return { needed: 'minor', reason: `has changed api/${reportName(changed)}` }
+}
+
+/**
+ * Returns a program in which `/old/ENTRY.d.ts` is a released report, and `/new/ENTRY.d.ts` a current one.
+ * @param {Map<string, string>} released reports by entry point
+ */
+function loadReports(released) {
+  const options = { strict: true, lib: ['lib.es2023.d.ts', 'lib.esnext.disposable.d.ts'], types: [] }
+  const host = ts.createCompilerHost(options)
+  host.readFile = path => {
+    const [, version, entry] = /^\/(old|new)\/(@cephwire.*)\.d\.ts$/.exec(path) ?? []
+    if (entry === undefined) return ts.sys.readFile(path)
+    const report = (version === 'old' ? released.get(entry) : undefined) ?? currentReport(entry)
+    return `${report.replaceAll(/^[#>`].*/gm, '')}\nexport {}`
+  }
+  host.resolveModuleNameLiterals = (specifiers, importer) =>
+    specifiers.map(({ text }) => {
+      const version = importer.startsWith('/old/') && released.has(text) ? 'old' : 'new'
+      return { resolvedModule: { resolvedFileName: `/${version}/${text}.d.ts`, extension: ts.Extension.Dts } }
+    })
+  const rootNames = [...released.keys()].flatMap(entry => [`/old/${entry}.d.ts`, `/new/${entry}.d.ts`])
+  return ts.createProgram({ rootNames, options, host })
+}
+
+/**
+ * Returns the paths of the exports and members that the current reports lack, such as `OsdMap.poolMax`.
+ * @param {Map<string, string>} released reports by entry point
+ */
+function removedMembers(released) {
+  const program = loadReports(released)
+  const checker = program.getTypeChecker()
+
+  /** @param {string} path */
+  function exportsOf(path) {
+    const file = program.getSourceFile(path)
+    const module = file && checker.getSymbolAtLocation(file)
+    return module === undefined ? [] : checker.getExportsOfModule(module)
+  }
+
+  /**
+   * Returns the types of a symbol, which can be both a value and a type.
+   * @param {ts.Symbol} symbol
+   * @returns {ts.Type[]}
+   */
+  function typesOf(symbol) {
+    if (symbol.flags & ts.SymbolFlags.Alias) return typesOf(checker.getAliasedSymbol(symbol))
+    return [checker.getTypeOfSymbol(symbol), checker.getDeclaredTypeOfSymbol(symbol)]
+  }
+
+  /**
+   * Returns the properties of a type, and those of its variants, elements, parameters and results.
+   * @param {ts.Type} type
+   * @param {Set<ts.Type>} visited
+   * @returns {ts.Symbol[]}
+   */
+  function membersOf(type, visited = new Set()) {
+    if (visited.has(type)) return []
+    visited.add(type)
+    const signatures = [...type.getCallSignatures(), ...type.getConstructSignatures()]
+    const inner = [
+      ...(type.isUnion() ? type.types : []),
+      ...(/** @type {ts.TypeReference} */ (type).typeArguments ?? []),
+      ...checker.getIndexInfosOfType(type).map(index => index.type),
+      ...signatures.flatMap(signature => [...signature.parameters.flatMap(typesOf), signature.getReturnType()])
+    ]
+    return [...type.getProperties(), ...inner.flatMap(each => membersOf(each, visited))]
+  }
+
+  const removed = []
+  const compared = new Set()
+  // Breadth first, so that a member is reported by its shortest path.
+  const queue = [...released.keys()].map(entry => ({
+    path: '',
+    old: exportsOf(`/old/${entry}.d.ts`),
+    current: exportsOf(`/new/${entry}.d.ts`)
+  }))
+  for (const { path, old, current } of queue) {
+    for (const symbol of old) {
+      const declaration = symbol.declarations?.[0]
+      if (declaration !== undefined && program.isSourceFileDefaultLibrary(declaration.getSourceFile())) continue
+      const kept = current.filter(({ name }) => name === symbol.name)
+      if (kept.length === 0) removed.push(path + symbol.name)
+      if (kept.length === 0 || compared.has(declaration)) continue
+      compared.add(declaration)
+      queue.push({
+        path: `${path}${symbol.name}.`,
+        old: typesOf(symbol).flatMap(type => membersOf(type)),
+        current: kept.flatMap(typesOf).flatMap(type => membersOf(type))
+      })
+    }
+  }
+  return [...new Set(removed)]
 }
