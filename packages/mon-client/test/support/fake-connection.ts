@@ -9,6 +9,7 @@ export class FakeConnection {
   readonly conMode = ConMode.Secure
   readonly roundTrip = undefined
   readonly globalId = 4242n
+  readonly bufferedBytes = 0
   lastActivity = 0
   /** Whether the peer acknowledges KEEPALIVE2. */
   alive = true
