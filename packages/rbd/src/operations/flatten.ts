@@ -19,10 +19,12 @@ import { imageError } from '../core/errors.js'
 import { headerOid, objectName } from '../core/header.js'
 import { bindImageCtx } from '../core/image-ctx.js'
 import { loadMaps, ObjectState, stateOf } from '../core/object-map.js'
+import { assertNotEncryptedClone } from '../io/encrypted-clone.js'
 import { assertHead, runMaintenance, withExclusiveLock } from '../lock/maintenance.js'
 import { detachChild, readParentLink, releaseParent, removeChildRecord, updateChildRecord } from './remove.js'
 import type { OpOptions } from '@cephwire/rados'
 import type { BulkOptions } from '../core/bulk.js'
+import type { ImageCtx } from '../core/image-ctx.js'
 import type { OpenImage, Operation, WritableImage } from '../lock/maintenance.js'
 import type { ParentLink } from './remove.js'
 
@@ -48,7 +50,7 @@ interface State {
  * Flattens a clone: copies up all data inherited from the parent, then detaches the clone from the parent.
  *
  * @param settings.detachesFirst whether the parent's link goes last, for a caller that finds the clone by that link
- * @throws RadosError with EINVAL if the image had no parent at the start
+ * @throws RadosError with EINVAL if the image had no parent at the start; the error of `assertFlattenable()`
  */
 export async function flatten(image: OpenImage, options: BulkOptions, { detachesFirst = false } = {}): Promise<void> {
   assertHead(image)
@@ -59,6 +61,7 @@ export async function flatten(image: OpenImage, options: BulkOptions, { detaches
     const { hasParent, link, note } = await readState(operation.image, operation.options)
     if (!hasParent) throw imageError('EINVAL', pool, headerOid(header.id), 'The image has no parent')
     const end = note === undefined ? countObjects(header.layout, header.head.overlap) : 0
+    if (end > 0) await assertFlattenable(operation.image, operation.options)
     await operation.forEachObject({ end }, options, (writer, object) => writer.copyUp(object))
     state = await detach(operation, link!, detachesFirst)
   }
@@ -80,6 +83,10 @@ export async function flatten(image: OpenImage, options: BulkOptions, { detaches
   }
   await finish(image, state, options)
 }
+
+/** Throws a RadosError with ENOTSUP if only a client with the encryption keys of a clone can copy up its objects. */
+export const assertFlattenable = (image: ImageCtx, options: OpOptions): Promise<void> =>
+  assertNotEncryptedClone(image, 'rbd flatten --encryption-passphrase-file', options)
 
 /**
  * Asks the OSD whether HEAD has a parent, and for the note. The cached header cannot tell: it names the parent while any
@@ -151,6 +158,7 @@ async function finishCopyUps(locked: WritableImage, { signal, timeout, concurren
   if (suspects.size > 0) await systemClock.sleep(COPY_UP_MS, signal && { signal })
   const missing = await findMissing(object => suspects.has(object))
   if (missing.size === 0) return
+  await assertFlattenable(image, options)
   await withExclusiveLock(locked, options, operation =>
     operation.forEachObject(
       { ...range, filter: (_, object) => missing.has(object) },

@@ -12,7 +12,7 @@ import { headerOid } from '../core/header.js'
 import { findUserSnapshot, lookUpSnapshot, openImageCtx, refreshImageCtx } from '../core/image-ctx.js'
 import { CHILDREN_OID, childrenOf, format1Children, isStaleChild, poolOf } from '../core/linked-images.js'
 import { withLock, withoutLock } from '../lock/maintenance.js'
-import { flatten } from './flatten.js'
+import { assertFlattenable, flatten } from './flatten.js'
 import { freeing, removeFoundSnapshot, removeSnapshot } from './remove.js'
 import type { OpOptions, SnapshotRef } from '@cephwire/rados'
 import type { BulkOptions } from '../core/bulk.js'
@@ -118,6 +118,9 @@ export async function forceRemoveSnapshot(given: OpenImage, snapshot: SnapshotRe
     if (!clone.header.features.has('deep-flatten') && clone.header.snapshots.length > 0) {
       throw imageError('EBUSY', pool, headerOid(header.id), `The snapshots of ${clone.spec} use snapshot ${found.name}`)
     }
+    await assertFlattenable(clone, options).catch((error: unknown) => {
+      throw withSubject(error, clone.spec)
+    })
     clones.push(clone)
   }
   for (const [i, clone] of clones.entries()) {

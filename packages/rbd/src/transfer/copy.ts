@@ -1,6 +1,7 @@
 /*
   Copies of an image, with or without its snapshots     src/librbd/internal.cc copy(), src/librbd/api/Image.cc deep_copy()
 */
+import { forEachConcurrent } from '@cephwire/internal'
 import { SnapshotKind } from '../cls/rbd.js'
 import { DEFAULT_CONCURRENCY } from '../core/bulk.js'
 import { imageError, withSubject } from '../core/errors.js'
@@ -10,6 +11,7 @@ import { checkReadable, findSnapshot, openParent } from '../core/image-ctx.js'
 import { formatSpec } from '../core/spec.js'
 import { verifyNotShrunk } from '../core/verify-exists.js'
 import { diffSince, ownExtents } from '../diff/diff-iterate.js'
+import { assertNotEncryptedClone } from '../io/encrypted-clone.js'
 import { copyPieces, ImageReader } from '../io/image-reader.js'
 import { cloneImage, INTERNAL_METADATA_PREFIX } from '../operations/clone.js'
 import { createImage } from '../operations/create.js'
@@ -50,9 +52,17 @@ export const deepCopyKinds = {
 export const copyImage = (source: ImageCtx, spec: ParsedImage, options: CopyOptions): Promise<ImageCtx> =>
   copyViews(source, spec, [], { ...options, flatten: true })
 
-/** Deep-copies an image, including its user snapshots up to the selected snapshot or HEAD. */
-export function deepCopyImage(source: ImageCtx, spec: ParsedImage, options: DeepCopyOptions): Promise<ImageCtx> {
+/**
+ * Deep-copies an image, including its user snapshots up to the selected snapshot or HEAD.
+ * @throws RadosError with ENOTSUP for a clone with its own encryption key
+ */
+export async function deepCopyImage(source: ImageCtx, spec: ParsedImage, options: DeepCopyOptions): Promise<ImageCtx> {
   const snapshots = source.header.snapshots.filter(({ id, kind }) => kind === SnapshotKind.User && id <= source.view.id)
+  const { signal, timeout, concurrency = DEFAULT_CONCURRENCY } = options
+  // librbd copies each object as it is. Here the copy is written like any clone, which copies up from the parent.
+  const check = (view: SnapshotView): Promise<void> =>
+    assertNotEncryptedClone({ ...source, view }, 'rbd deep cp', { signal, timeout })
+  await forEachConcurrent([...snapshots, source.view], check, concurrency)
   return copyViews(source, spec, snapshots, options)
 }
 

@@ -1,0 +1,55 @@
+import { expect } from 'chai'
+import { updateMap } from '../../src/cls/io.js'
+import { addUpdates } from '../../src/cls/rbd.js'
+import { objectMapOid, ObjectState } from '../../src/core/object-map.js'
+import { rejectionOf } from '../support/failures.js'
+import { KiB, useFixture } from '../support/fixture.js'
+import { fill } from '../support/transfer.js'
+import type { Image } from '@cephwire/rbd'
+
+describe('a clone with its own encryption key', () => {
+  const f = useFixture()
+  let parent: Image
+  let clone: Image
+
+  beforeEach(async () => {
+    parent = await f.rbd.create('rbd/parent', 8 * KiB, { objectSize: 4 * KiB })
+    await fill(f.rbd, parent.spec, [0, 8 * KiB, 7])
+    await parent.createSnapshot('s')
+    await parent.at('s').clone('rbd/plain', { format: 2 })
+    clone = await parent.at('s').clone('rbd/secret', { format: 2 })
+    const writer = await f.rbd.open(clone.spec, { writable: true })
+    await writer.write(Buffer.from('RBDL\xba\xbe', 'latin1'))
+    await writer.close()
+    await clone.createSnapshot('s')
+  })
+
+  async function expectRefusal(call: () => Promise<unknown>): Promise<void> {
+    const before = await f.listObjects()
+    expect(await rejectionOf(call())).to.include({ code: 'ENOTSUP' })
+    expect(await f.listObjects()).to.deep.equal(before)
+  }
+
+  it('deepCopy() and flatten() refuse an encrypted clone and its clones, and create no object', async () => {
+    for (const image of [clone, await clone.at('s').clone('rbd/child', { format: 2 })]) {
+      await expectRefusal(() => image.deepCopy('rbd/copy'))
+      await expectRefusal(() => image.flatten())
+    }
+  })
+
+  it('deepCopy() refuses a clone of a removed snapshot if only a snapshot of the clone is encrypted', async () => {
+    await fill(f.rbd, clone.spec, [0, 8, 1])
+    await parent.removeSnapshot('s')
+    await expectRefusal(() => clone.deepCopy('rbd/copy'))
+  })
+
+  it('a forced removal of the parent snapshot flattens no clone if one is encrypted', () =>
+    expectRefusal(() => parent.removeSnapshot('s', { force: true })))
+
+  it('flatten() does not finish the interrupted copy-up of an encrypted clone for the lock owner', async () => {
+    const owner = await (await f.connect()).rbd.open(clone.spec, { writable: true })
+    await owner.write('x', { offset: 100 })
+    await addUpdates(f.pool.writeOp(objectMapOid(clone.id)), updateMap(1, 2, ObjectState.Exists)).run()
+    await expectRefusal(() => clone.flatten())
+  })
+})
