@@ -211,6 +211,9 @@ function checkLockPolicy({ rados, pool, header }: ImageCtx): void {
   throw imageError('ENOTSUP', pool, headerOid(header.id), why)
 }
 
+/** Returns whether the selected snapshot is in the trash. Its data is then deleted once its last clone is gone. */
+const isTrashed = ({ view }: ImageCtx): boolean => 'kind' in view && view.kind === cls.SnapshotKind.Trash
+
 /** Runs a call of another class of this package on an open image. */
 export let callOn: <T>(
   image: Image,
@@ -1215,15 +1218,15 @@ export class Image implements AsyncDisposable {
       // After a flatten, a missing object is a hole. An outdated header would return the parent's data instead.
       const mayBeStale = given.view.overlap > 0 || !isReadable(given.header)
       const image = mayBeStale ? await this.#current(given, { signal, timeout }) : given
+      // The refresh has just found the snapshot. The header of HEAD would not show a removal that is running.
+      const isCurrent = (): boolean => mayBeStale && image.view.id !== cls.HEAD && !isTrashed(image)
       return readThroughParents(image, { signal, timeout }, current =>
-        new ImageReader(current, { signal, timeout }).read(offset, into)
+        new ImageReader(current, { signal, timeout }, isCurrent).read(offset, into)
       )
     }
     await lease.ensure({ signal, timeout })
     const image = bindImageCtx(this.#ctx, given.rados)
-    // A trashed snapshot's data is deleted once its last clone is gone.
-    const isTrashed = 'kind' in image.view && image.view.kind === cls.SnapshotKind.Trash
-    const isCurrent = (): boolean => !isTrashed && lease.isValid && lease.image.header === image.header
+    const isCurrent = (): boolean => !isTrashed(image) && lease.isValid && lease.image.header === image.header
     const options = { signal: signal ?? this.#destroyed.signal, timeout }
     return readThroughParents(image, options, current =>
       new ImageReader(current, options, isCurrent).read(offset, into)

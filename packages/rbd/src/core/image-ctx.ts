@@ -45,11 +45,21 @@ export interface ImageCtx {
   readonly spec: string
   readonly header: Header
   readonly view: SnapshotView
+  readonly cache: ImageCache
+}
+
+/** Predicate that reports whether a data object may exist. */
+export type MayExist = (object: number) => boolean
+
+/** State that is loaded on first use. The contexts for all snapshots of an image share it. */
+interface ImageCache {
+  /** The parent of a clone. */
+  parent?: ImageCtx | undefined
   /**
-   * Cache for the parent image of a clone, which is opened on first use. The contexts for all snapshots of the clone
-   * share this cache.
+   * Object maps of snapshots, or their loads in flight. Each new header has new views, so a map is never older than the
+   * overlap that it is used with: a map from before a flatten would turn the copied objects into holes.
    */
-  readonly cache: { parent?: ImageCtx | undefined }
+  maps?: WeakMap<SnapshotView, MayExist | Promise<unknown>> | undefined
 }
 
 /** Read policy for each value of rbd_read_from_replica_policy. Any other value keeps that of the client. */
@@ -118,6 +128,8 @@ export async function refreshImageCtx<T extends ImageCtx>(
   settings: RefreshSettings = {}
 ): Promise<T> {
   const { pool, header: known } = image
+  // The header does not show that a map has been flagged as invalid, or rebuilt.
+  if (settings.isQuick !== true) image.cache.maps = undefined
   const [header] = await Promise.all([
     readHeader(pool, known.id, options, known, settings),
     refreshParents(image, options, settings)
@@ -239,6 +251,7 @@ export async function readThroughParents<T>(
       const isGone = isErrno(error, 'ENOENT', 'ENOTSUP', 'ENODEV') || error instanceof PoolDeletedError
       if (!isGone || image.view.overlap === 0) throw error
       image.cache.parent = undefined
+      image.cache.maps = undefined
       const isFirst = deadline === undefined
       deadline ??= systemClock.now() + (options.timeout || DETACH_TIMEOUT_MS)
       if (isFirst) continue

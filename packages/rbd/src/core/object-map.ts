@@ -10,10 +10,11 @@ import { countObjects } from '@cephwire/rados/internal'
 import * as cls from '../cls/rbd.js'
 import { imageError } from './errors.js'
 import { headerOid } from './header.js'
+import { waitFor } from './wait.js'
 import type { Codec } from '@cephwire/codec'
 import type { OpOptions } from '@cephwire/rados'
 import type { SnapshotView } from './header.js'
-import type { ImageCtx } from './image-ctx.js'
+import type { ImageCtx, MayExist } from './image-ctx.js'
 
 export const ObjectState = { None: 0, Exists: 1, Pending: 2, ExistsClean: 3 } as const
 
@@ -149,8 +150,29 @@ export async function verifyObjectMap(image: Pick<ImageCtx, 'pool' | 'header'>, 
  * Returns a predicate that reports whether an object may exist. As in librbd's read path, the object map is trusted
  * only for snapshots, not for HEAD.
  */
-export async function existingObjects(image: ImageCtx, options: OpOptions): Promise<(object: number) => boolean> {
+export async function existingObjects(image: ImageCtx, options: OpOptions): Promise<MayExist> {
   const hasMap = image.header.features.has('object-map') && image.view.id !== cls.HEAD
   const map = hasMap ? (await loadMaps(image, [image.view], options))?.[0] : undefined
   return object => map === undefined || stateOf(map, object) !== ObjectState.None
+}
+
+/** Returns the result of `existingObjects()` from the cache of the image. Concurrent callers share one load. */
+export async function cachedExistingObjects(image: ImageCtx, options: OpOptions): Promise<MayExist> {
+  const { cache, view } = image
+  cache.maps ??= new WeakMap()
+  const { maps } = cache
+  const cached = maps.get(view)
+  if (typeof cached === 'function') return cached
+  if (cached !== undefined) {
+    await waitFor(cached, image, options)
+    // The load may have ended by the timeout or the signal of the caller that has started it.
+    return cachedExistingObjects(image, options)
+  }
+  const loading = existingObjects(image, options)
+  const settled = loading.then(
+    mayExist => maps.set(view, mayExist),
+    () => maps.delete(view)
+  )
+  maps.set(view, settled)
+  return loading
 }

@@ -15,11 +15,11 @@ import * as cls from '../cls/rbd.js'
 import { DEFAULT_CONCURRENCY } from '../core/bulk.js'
 import { objectName } from '../core/header.js'
 import { checkReadable, openParent } from '../core/image-ctx.js'
-import { existingObjects } from '../core/object-map.js'
+import { cachedExistingObjects, existingObjects } from '../core/object-map.js'
 import { verifyExists } from '../core/verify-exists.js'
 import type { ReadAheadInit } from '@cephwire/internal/streams'
 import type { DataExtent, Encoding, OpOptions, Extent } from '@cephwire/rados'
-import type { ImageCtx } from '../core/image-ctx.js'
+import type { ImageCtx, MayExist } from '../core/image-ctx.js'
 import type { ReadOptions } from '../core/image-types.js'
 
 /** A run of image content: a buffer of data, or the length of a hole. */
@@ -91,7 +91,12 @@ export class ImageReader {
   readonly #image: ImageCtx
   readonly #options: OpOptions
   #parent: Promise<ImageReader> | undefined
-  #mayExist: ((object: number) => boolean) | undefined
+  #mayExist: MayExist | undefined
+  /** Source of the object maps of this image and its ancestors; undefined if the read uses none. */
+  #loadMap: typeof existingObjects | undefined
+  /** Whether an object map has replaced the read of an object. */
+  #hasSkippedObject = false
+  /** Whether an OSD has reported an object as missing. */
   #sawMissingObject = false
   readonly #isCurrent: (() => boolean) | undefined
 
@@ -108,6 +113,8 @@ export class ImageReader {
 
   /** Reads a range of the image into a buffer, and zeroes the parts of the buffer that are holes. */
   async read(offset: number, into: Uint8Array): Promise<void> {
+    // Without the maps, inherited data would cost one round trip for each level of the clone chain.
+    if (this.#image.view.overlap > 0) await this.#useMaps(cachedExistingObjects)
     let at = 0
     for (const piece of await this.#readPieces(offset, into.length, into)) {
       if (typeof piece === 'number') into.fill(0, at, at + piece)
@@ -118,7 +125,7 @@ export class ImageReader {
 
   /** Yields a range of the image in buffers that the consumer may keep, and reads ahead while the consumer keeps up. */
   async *stream(range: Omit<ReadAheadInit, 'read'>): AsyncGenerator<Buffer, void, undefined> {
-    this.#mayExist = await existingObjects(this.#image, this.#options)
+    await this.#useMaps(existingObjects)
     const read = async (offset: number, length: number): Promise<Buffer> => {
       // A hole needs no I/O, and would otherwise block the event loop.
       const [pieces] = await Promise.all([this.#readPieces(offset, length), nextTurn()])
@@ -130,6 +137,11 @@ export class ImageReader {
     }
     yield* new ReadAhead({ ...range, read, concurrency: range.concurrency ?? DEFAULT_CONCURRENCY })
     await this.#verifyExists()
+  }
+
+  async #useMaps(loadMap: typeof existingObjects): Promise<void> {
+    this.#loadMap = loadMap
+    this.#mayExist = await loadMap(this.#image, this.#options)
   }
 
   async #readPieces(imageOffset: number, length: number, into?: Uint8Array): Promise<readonly Piece[]> {
@@ -152,7 +164,7 @@ export class ImageReader {
       concurrency = DEFAULT_CONCURRENCY
     }: { readonly useObjectMap?: boolean; readonly concurrency?: number | undefined } = {}
   ): AsyncGenerator<readonly ReadPart<Whole>[], void, undefined> {
-    if (useObjectMap) this.#mayExist = await existingObjects(this.#image, this.#options)
+    if (useObjectMap) await this.#useMaps(existingObjects)
     const read = async (batch: readonly Part<Whole>[]): Promise<ReadPart<Whole>[]> => {
       const ranges = batch.map(({ offset, length }) => ({ imageOffset: offset, length, into: undefined, stored: [] }))
       await this.#fill(ranges)
@@ -196,7 +208,10 @@ export class ImageReader {
 
   /** Reads ranges of one object with sparse reads, or from the parent if the object does not exist. */
   async #fillFromObject(object: number, parts: readonly ObjectReadRange[]): Promise<void> {
-    if (this.#mayExist?.(object) === false) return this.#fillFromParent(parts)
+    if (this.#mayExist?.(object) === false) {
+      this.#hasSkippedObject = true
+      return this.#fillFromParent(parts)
+    }
     const { data: dataPool, header, view } = this.#image
     const pool = view.id === cls.HEAD ? dataPool : dataPool.with({ snapshot: view.id })
     let op: SparseReads = pool.readOp(objectName(header, object))
@@ -229,7 +244,7 @@ export class ImageReader {
 
   async #openParent(): Promise<ImageReader> {
     const parent = new ImageReader(await openParent(this.#image, this.#options), this.#options)
-    if (this.#mayExist !== undefined) parent.#mayExist = await existingObjects(parent.#image, this.#options)
+    if (this.#loadMap !== undefined) await parent.#useMaps(this.#loadMap)
     return parent
   }
 
@@ -241,10 +256,24 @@ export class ImageReader {
     const { id } = this.#image.view
     // A watched header already shows a removal (exports never set `isCurrent`). The exception is a snapshot with a missing
     // object: OSDs report its objects as missing before watchers are notified.
-    if (this.#isCurrent?.() === true && (id === cls.HEAD || !this.#sawMissingObject)) return
+    const exists = this.#isCurrent?.() === true && (id === cls.HEAD || !this.#sawMissingObject)
+    if (exists && !(await this.#hasMissedBelowSkip())) return
     // HEAD needs the check only if an object was missing. A snapshot always does: OSDs serve some reads after its removal.
     if (this.#sawMissingObject || id !== cls.HEAD) await verifyExists(this.#image, id, this.#options)
     if (this.#parent !== undefined) await (await this.#parent).#verifyExists()
+  }
+
+  /**
+   * Returns whether an object map has sent the read to an ancestor that lacks the object. The map may be older than a flatten,
+   * after which that ancestor can be removed.
+   */
+  async #hasMissedBelowSkip(): Promise<boolean> {
+    let hasSkipped = this.#hasSkippedObject
+    for (let level = await this.#parent; level !== undefined; level = await level.#parent) {
+      if (hasSkipped && level.#sawMissingObject) return true
+      hasSkipped ||= level.#hasSkippedObject
+    }
+    return false
   }
 }
 

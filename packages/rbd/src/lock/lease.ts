@@ -218,6 +218,7 @@ export class Lease {
       return systemClock.sleep(WATCH_POLL_MS, { signal: this.ended })
     }
     this.image = withHeader(this.image, header)
+    if (!isQuick) this.image.cache.maps = undefined
     this.#covered = invalidations
     this.#renewedAt = startedAt
     const took = elapsedSince(startedAt)

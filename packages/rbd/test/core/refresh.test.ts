@@ -38,6 +38,28 @@ describe('the refresh of a header and its parents', () => {
     expect(many[2]).to.be.closeTo(few[2]!, 5)
   })
 
+  /** Returns the top of a chain of clones, which has the snapshot `s`. Only the base has data. */
+  async function chainOf(levels: number): Promise<Image> {
+    let image = await f.rbd.create('rbd/base', 8 * KiB, { objectSize: 4 * KiB })
+    await fill(f.rbd, image.spec, [0, 8 * KiB, 7])
+    for (let level = 1; level <= levels; level++) image = await cloneOf(image, `level${level}`)
+    await image.createSnapshot('s')
+    return image
+  }
+
+  it('a watched clone reads inherited data with one op in a snapshot and two in HEAD, at any depth', async () => {
+    const clone = await f.rbd.open((await chainOf(3)).spec, { watch: true })
+    for (const [image, ops] of [
+      [clone.at('s'), 1],
+      [clone, 2]
+    ] as const) {
+      await image.read({ length: 1 })
+      const reads = (): Promise<unknown> => Promise.all(Array.from({ length: 20 }, () => image.read({ length: 1 })))
+      // The lease may be renewed meanwhile.
+      expect(await countOps(reads)).to.be.within(20 * ops, 20 * ops + 5)
+    }
+  })
+
   for (const watch of [false, true]) {
     const kind = watch ? 'a watched' : 'an unwatched'
 
@@ -52,6 +74,14 @@ describe('the refresh of a header and its parents', () => {
       expect(await rejectionOf(clone.read())).to.include({ code: 'ENOTSUP' })
       await setFeatures(features)
       expect((await clone.read())[0]).to.equal(7)
+    })
+
+    it(`the snapshot of ${kind} clone is not read by its old object map after a flatten`, async () => {
+      const clone = await chainOf(1)
+      const snapshot = await f.rbd.open(`${clone.spec}@s`, { watch })
+      const before = await snapshot.read()
+      await clone.flatten()
+      expect(await snapshot.read()).to.deep.equal(before)
     })
 
     it(`${kind} clone is still read after its parent has been flattened and its grandparent removed`, async () => {
