@@ -830,7 +830,8 @@ export class Image implements AsyncDisposable {
    * Acquires the exclusive lock, and keeps it until `releaseExclusiveLock()` or `close()`. Writes of other clients then fail
    * with EROFS, while this handle runs their maintenance operations for them. Implements `rbd_lock_acquire()`.
    *
-   * @throws RadosError with EINVAL if the image does not have the feature `exclusive-lock`; with EROFS or EBUSY as for `write()`
+   * @throws RadosError with EINVAL if the image does not have the feature `exclusive-lock`; with EROFS or EBUSY as for `write()`;
+   *   with ENOTSUP if the image is mirrored by snapshots
    */
   async acquireExclusiveLock(options: OpOptions = {}): Promise<void> {
     options = readOptions(options, opKinds, 'image.acquireExclusiveLock')
@@ -1216,7 +1217,7 @@ export class Image implements AsyncDisposable {
     const lease = this.#lock?.lease
     if (lease === undefined) {
       // After a flatten, a missing object is a hole. An outdated header would return the parent's data instead.
-      const mayBeStale = given.view.overlap > 0 || !isReadable(given.header)
+      const mayBeStale = given.view.overlap > 0 || !isReadable(given)
       const image = mayBeStale ? await this.#current(given, { signal, timeout }) : given
       // The refresh has just found the snapshot. The header of HEAD would not show a removal that is running.
       const isCurrent = (): boolean => mayBeStale && image.view.id !== cls.HEAD && !isTrashed(image)

@@ -136,10 +136,7 @@ export const getMirrored = (id: string): Query<Value<typeof mirroredImage>> => (
 export const getCreateTimestamp = query('get_create_timestamp', utimeCodec)
 export const getAccessTimestamp = query('get_access_timestamp', utimeCodec)
 export const getModifyTimestamp = query('get_modify_timestamp', utimeCodec)
-/**
- * Queries an image's operation features, such as `clone-parent`. The query fails if the image lacks the `operations`
- * feature.
- */
+/** Queries an image's operation features, such as `clone-parent`. */
 export const getOpFeatures = query('op_features_get', u64)
 export const getSnapshotLimit = query('snapshot_get_limit', u64)
 /** Queries the group that an image belongs to: `cls::rbd::GroupSpec`. The pool ID is -1 if there is none. */

@@ -25,6 +25,9 @@ export const FEATURES = [
 /** Name of an image feature, as `rbd` spells it. */
 export type Feature = (typeof FEATURES)[number]
 
+/** Names of the operation features, indexed by bit number: RBD_OPERATION_FEATURE_* in src/include/rbd/features.h. */
+export const OP_FEATURES = ['clone-parent', 'clone-child', 'group', 'snap-trash'] as const
+
 /** Converts feature names to a bit mask of RBD_FEATURE_*. */
 export const bitsOf = (names: Iterable<Feature>): bigint =>
   [...names].reduce((bits, name) => bits | (1n << BigInt(FEATURES.indexOf(name))), 0n)
@@ -67,6 +70,8 @@ export interface Header {
   readonly prefix: string
   readonly features: ReadonlySet<Feature>
   readonly featureBits: bigint
+  /** Bits of the operation features that a later release has set. */
+  readonly unknownOpFeatures: bigint
   readonly layout: Layout
   readonly order: number
   /** ID of the data pool; -1 if the data is in the image's own pool. */
@@ -124,11 +129,12 @@ export async function readHeader(
     cls.getSnapContext(),
     cls.getDataPool(),
     cls.getParent(),
-    cls.getParentOverlap(cls.HEAD)
+    cls.getParentOverlap(cls.HEAD),
+    cls.getOpFeatures()
   ] as const
   for (let attempt = 1; ; attempt++) {
     const knownIds = isQuick ? [] : (known?.snapshots.map(({ id }) => id) ?? [])
-    const [[{ order, size }, bits, prefix, { seq, snaps }, dataPool, parent, overlap], knownSnapshots] =
+    const [[{ order, size }, bits, prefix, { seq, snaps }, dataPool, parent, overlap, opFeatures], knownSnapshots] =
       await Promise.all([
         cls.read(pool, oid, queries, options),
         ignoreErrno('ENOENT', readSnapshots(pool, oid, knownIds, options))
@@ -136,6 +142,7 @@ export async function readHeader(
     checkKnown(pool, id, bits.needed)
     const mutable = {
       featureBits: bits.all,
+      unknownOpFeatures: opFeatures - BigInt.asUintN(OP_FEATURES.length, opFeatures),
       snapSeq: seq,
       parent: parent.pool < 0n ? undefined : parent,
       head: { id: cls.HEAD, size: Number(size), overlap: Number(overlap ?? 0) }
@@ -214,15 +221,21 @@ function checkKnown(pool: Pool, id: string, needed: bigint): void {
 }
 
 /** Throws a RadosError with ENOTSUP if the image uses features that only librbd can safely write to. */
-export function checkWritable(pool: Pool, { id, features, featureBits }: Header): void {
-  const unknown = featureBits & ~bitsOf(WRITABLE_FEATURES)
+export function checkWritable(pool: Pool, { id, featureBits }: Header, ignored: readonly Feature[] = []): void {
+  const unknown = featureBits & ~bitsOf([...WRITABLE_FEATURES, ...ignored])
   if (unknown === 0n) return
-  const names =
-    [...features].filter(name => !WRITABLE_FEATURES.includes(name)).join(', ') || `0x${unknown.toString(16)}`
+  const names = [...namesOf(unknown)].join(', ') || `0x${unknown.toString(16)}`
   throw imageError(
     'ENOTSUP',
     pool,
     headerOid(id),
     `The image cannot be changed, since it has features that need librbd: ${names}`
   )
+}
+
+/** Throws a RadosError with EROFS if an unknown operation feature forbids maintenance operations. Reads and writes go on. */
+export function checkOpFeatures({ pool, header }: { readonly pool: Pool; readonly header: Header }): void {
+  if (header.unknownOpFeatures === 0n) return
+  const why = `The image has the unknown op features 0x${header.unknownOpFeatures.toString(16)}: use the release of rbd that has set them`
+  throw imageError('EROFS', pool, headerOid(header.id), why)
 }

@@ -11,7 +11,7 @@ import { headerOid, readHeader } from './header.js'
 import { Settings } from './settings.js'
 import { formatSpec } from './spec.js'
 import type { OpOptions, Pool, Rados, ReadPolicy, SnapshotRef } from '@cephwire/rados'
-import type { Header, RefreshSettings, SnapshotState, SnapshotView } from './header.js'
+import type { Feature, Header, RefreshSettings, SnapshotState, SnapshotView } from './header.js'
 
 /** Location of an image's header. */
 export interface ImageLocation {
@@ -46,6 +46,8 @@ export interface ImageCtx {
   readonly header: Header
   readonly view: SnapshotView
   readonly cache: ImageCache
+  /** Features that need librbd, but not for the change that the image was opened for. Default: none. */
+  readonly ignoredFeatures?: readonly Feature[] | undefined
 }
 
 /** Predicate that reports whether a data object may exist. */
@@ -96,22 +98,27 @@ const deletedDataPool = (pool: Pool, header: Header): Pool =>
     }
   })
 
-const UNREADABLE_REASONS = [
-  ['migrating', 'it is being migrated (feature migrating), and part of its data is still in the source'],
-  ['dirty-cache', 'its newest data is in the dirty cache of another host']
-] as const
+/** Returns why some data of the selected view is not in its data objects, or undefined. */
+function whyUnreadable({ header: { features }, view }: ImageCtx): string | undefined {
+  if (features.has('migrating'))
+    return 'it is being migrated (feature migrating), and part of its data is still in the source'
+  // librbd flushes its write-back cache before each snapshot.
+  if (features.has('dirty-cache') && view.id === cls.HEAD)
+    return 'its newest data is in the dirty cache of another host: read a snapshot'
+  return undefined
+}
 
-/** Returns whether all data of an image is in its data objects. */
-export const isReadable = ({ features }: Header): boolean =>
-  !UNREADABLE_REASONS.some(([feature]) => features.has(feature))
+/** Returns whether all data of the selected view is in its data objects. */
+export const isReadable = (image: ImageCtx): boolean => whyUnreadable(image) === undefined
 
 /**
  * Checks that the image's data can be read directly from its data objects.
  * @throws RadosError with ENODEV if the data pool has been deleted; with ENOTSUP if only librbd can read the image
  */
-export function checkReadable({ pool, header, hasDataPool }: ImageCtx): void {
+export function checkReadable(image: ImageCtx): void {
+  const { pool, header, hasDataPool } = image
   if (!hasDataPool) throw noDataPoolError(pool, header)
-  const [, reason] = UNREADABLE_REASONS.find(([feature]) => header.features.has(feature)) ?? []
+  const reason = whyUnreadable(image)
   if (reason === undefined) return
   throw imageError('ENOTSUP', pool, headerOid(header.id), `The image cannot be read: ${reason}`)
 }

@@ -33,21 +33,26 @@ interface Mark {
   readonly reject: (error: unknown) => void
 }
 
+/** The lock owner's access to the header and the object map. Each op asserts the lock of its object. */
+interface MapOwner {
+  readonly headerOp: () => WriteOp
+  readonly mapOp: () => WriteOp
+  readonly relockMap: (options: OpOptions) => Promise<void>
+}
+
 /** Write-through cache of HEAD's object map. Updates are sent in batches. */
 export class HeadMap {
-  /** Cached object map; undefined if the image has none or it cannot be loaded. */
-  readonly #map: ObjectMap | undefined
+  /** Cached object map; undefined if the image has none or it cannot be loaded or updated. */
+  #map: ObjectMap | undefined
   readonly #isTrusted: boolean
-  readonly #mapOp: () => WriteOp
+  readonly #header: Header
+  readonly #owner: MapOwner
   readonly #queued: Mark[] = []
+  #invalidation: Promise<void> | undefined
 
   /** Loads HEAD's object map. Like librbd, flags a corrupt map as invalid so that the image remains writable. */
-  static async load(
-    { pool, header }: ImageCtx,
-    options: OpOptions,
-    { headerOp, mapOp }: { readonly headerOp: () => WriteOp; readonly mapOp: () => WriteOp }
-  ): Promise<HeadMap> {
-    if (!header.features.has('object-map')) return new HeadMap(undefined, false, mapOp)
+  static async load({ pool, header }: ImageCtx, options: OpOptions, owner: MapOwner): Promise<HeadMap> {
+    if (!header.features.has('object-map')) return new HeadMap(header, owner)
     const [[flags], [map] = []] = await Promise.all([
       cls.read(pool, headerOid(header.id), [cls.getFlags(cls.HEAD)], options),
       cls.read(pool, objectMapOid(header.id), [loadMapQuery], options).catch((error: unknown) => {
@@ -58,17 +63,19 @@ export class HeadMap {
     ])
     const isFlagged = (flags & MAP_INVALID) !== 0n
     if (map !== undefined && map.count >= countObjects(header.layout, header.head.size)) {
-      return new HeadMap(map, !isFlagged, mapOp)
+      return new HeadMap(header, owner, map, !isFlagged)
     }
+    if (map === undefined) await owner.relockMap(options)
     if (!isFlagged)
-      await ignoreErrno('ENOENT', cls.addUpdates(headerOp(), invalidateMap(header, cls.HEAD)).run(options))
-    return new HeadMap(undefined, false, mapOp)
+      await ignoreErrno('ENOENT', cls.addUpdates(owner.headerOp(), invalidateMap(header, cls.HEAD)).run(options))
+    return new HeadMap(header, owner)
   }
 
-  private constructor(map: ObjectMap | undefined, isTrusted: boolean, mapOp: () => WriteOp) {
+  private constructor(header: Header, owner: MapOwner, map?: ObjectMap, isTrusted = false) {
     this.#map = map
     this.#isTrusted = isTrusted
-    this.#mapOp = mapOp
+    this.#header = header
+    this.#owner = owner
   }
 
   /** Whether an object map was loaded and is being kept up to date. */
@@ -78,7 +85,7 @@ export class HeadMap {
 
   /** Returns an object's state in the object map, or undefined if there is no valid map. */
   stateOf(object: number): number | undefined {
-    return this.#isTrusted ? stateOf(this.#map!, object) : undefined
+    return this.#isTrusted && this.#map !== undefined ? stateOf(this.#map, object) : undefined
   }
 
   mayExist(object: number): boolean {
@@ -107,14 +114,33 @@ export class HeadMap {
   async #store(run: readonly Mark[]): Promise<void> {
     const { object: start, state } = run[0]!
     try {
-      await cls.addUpdates(this.#mapOp(), updateMap(start, start + run.length, state)).run({ timeout: 0 })
+      await this.#update(updateMap(start, start + run.length, state))
     } catch (error) {
       return run.forEach(({ reject }) => reject(error))
     }
     for (const { object, resolve } of run) {
-      setState(this.#map!, object, state)
+      if (this.#map !== undefined) setState(this.#map, object, state)
       resolve()
     }
+  }
+
+  /** Updates the stored map. Like librbd, gives up a map that is lost or corrupt, so that the write can go on. */
+  async #update(update: cls.Update): Promise<void> {
+    try {
+      await cls.addUpdates(this.#owner.mapOp(), update).run({ timeout: 0 })
+    } catch (error) {
+      // EBUSY: the map has lost its lock. If another client has taken the exclusive lock too, the invalidation fails.
+      if (!isErrno(error, 'ENOENT', 'EINVAL', 'ERANGE', 'EIO', 'EBUSY')) throw error
+      this.#invalidation ??= this.#invalidate().finally(() => (this.#invalidation = undefined))
+      await this.#invalidation
+    }
+  }
+
+  async #invalidate(): Promise<void> {
+    await cls.addUpdates(this.#owner.headerOp(), invalidateMap(this.#header, cls.HEAD)).run({ timeout: 0 })
+    // Snapshots, resizes and the rebuild assert the lock of the map.
+    await this.#owner.relockMap({ timeout: 0 })
+    this.#map = undefined
   }
 }
 

@@ -15,6 +15,7 @@ import { setModifyTimestamp } from '../cls/io.js'
 import * as cls from '../cls/rbd.js'
 import { checkWritable, headerOid } from '../core/header.js'
 import { bindImageCtx } from '../core/image-ctx.js'
+import { mirroringOf } from '../core/mirroring.js'
 import { Settings } from '../core/settings.js'
 import { probeForStall, timeoutOf, track, waitFor, wasStalled } from '../core/wait.js'
 import { HeadMap } from '../io/head-map.js'
@@ -177,7 +178,7 @@ export class ExclusiveLock implements LocalOwner {
               if (this.lease.ended.aborted || error instanceof RadosClosedError) return false
               throw error
             }),
-        notify: message => this.#notify(this.#control, message, {}).catch(() => undefined)
+        notify: message => this.#notify(message, {})
       })
     void registerOwner(this, this.watch.ended)
   }
@@ -310,8 +311,9 @@ export class ExclusiveLock implements LocalOwner {
     // A mark needs no space. If it waited for some, so would the removal of a snapshot, which updates the same map.
     const guarded = evenIfFull(image.pool).with({ background: true, beforeSend })
     const map = await HeadMap.load(image, options, {
-      headerOp: () => this.locks.headerOp(evenIfFull(image.pool)),
-      mapOp: () => this.locks.objectMapOp(guarded)
+      headerOp: () => this.locks.headerOp(guarded),
+      mapOp: () => this.locks.objectMapOp(guarded),
+      relockMap: options => this.locks.relockMap(guarded, options)
     })
     this.#context = { image, data, map, queue: new ObjectQueue(), copiedUp: new Set() }
     return this.#context
@@ -440,9 +442,9 @@ export class ExclusiveLock implements LocalOwner {
       // Each pass advances by at most one state: not held → held → ready.
       for (let since = performance.now(); ;) {
         await this.lease.ensure(options)
-        const { header } = this.lease.image
+        const { header, ignoredFeatures } = this.lease.image
         // Checked before the lock is requested, so that the owner of an unsupported image keeps its lock.
-        checkWritable(image.pool, header)
+        checkWritable(image.pool, header, ignoredFeatures)
         // Ready: held and initialized, or the image needs no lock.
         const isReady = this.locks.isHeld ? this.#isLockReady : !header.features.has('exclusive-lock')
         if (isReady) return undefined
@@ -473,12 +475,10 @@ export class ExclusiveLock implements LocalOwner {
   }
 
   async #finishAcquire(rados: Rados, options: OpOptions): Promise<void> {
+    // Not awaited, as in librbd: a watcher that has just died would delay the first write until the notification times out.
+    void this.#announce(NotifyOp.AcquiredLock, options)
     // A third client may have blocklisted the previous owner, and the previous owner may have changed the header.
-    await settleAll([
-      locking.fetchLatestOsdmap(rados, options),
-      this.#announce(bindPool(rados, this.lease.image.pool), NotifyOp.AcquiredLock, options),
-      this.refresh(rados, options)
-    ])
+    await settleAll([locking.fetchLatestOsdmap(rados, options), this.refresh(rados, options)])
     this.#isLockReady = true
   }
 
@@ -498,10 +498,17 @@ export class ExclusiveLock implements LocalOwner {
 
   /**
    * Acquires the lock, and refuses all requests for it until `releaseManually()`.
-   * @throws the errors of `acquire()`; RadosError with EINVAL if the image does not have the feature `exclusive-lock`
+   * @throws the errors of `acquire()`; RadosError with EINVAL if the image does not have the feature `exclusive-lock`;
+   *   with ENOTSUP if the image is mirrored by snapshots
    */
   acquireManually(rados: Rados, options: OpOptions): Promise<void> {
     return this.#whileBlocked(options, async () => {
+      const mirroring = await mirroringOf(bindPool(rados, this.lease.image.pool), this.#id, options)
+      if (mirroring?.mode === 'snapshot' && mirroring.state !== 'disabled') {
+        const why =
+          'Keeping the exclusive lock would stop the mirroring of the image, since only librbd takes mirror snapshots: write without keeping the lock'
+        throw new RadosError(Errno.ENOTSUP, this.lease.ref, why)
+      }
       await this.acquire(rados, options)
       if (!this.locks.isHeld)
         throw new RadosError(Errno.EINVAL, this.lease.ref, 'The image does not have the feature exclusive-lock')
@@ -535,7 +542,7 @@ export class ExclusiveLock implements LocalOwner {
 
   /** Releases the lock if it is held. Writes must be blocked. */
   async release(options: OpOptions): Promise<void> {
-    if (await this.#unlock(options)) await this.#announceRelease(options)
+    if (await this.#unlock(options)) await this.#announce(NotifyOp.ReleasedLock, options)
   }
 
   /** Releases the lock without announcing it. Returns whether it was released. */
@@ -551,17 +558,16 @@ export class ExclusiveLock implements LocalOwner {
 
   // Notifications
 
-  #announceRelease({ timeout }: OpOptions): Promise<void> {
-    return this.#announce(this.#control, NotifyOp.ReleasedLock, { timeout }).catch(() => undefined)
-  }
-
-  #announce(pool: Pool, op: number, options: OpOptions): Promise<void> {
+  #announce(op: number, { timeout }: OpOptions): Promise<void> {
     const owner = { client: this.lease.image.rados.mon.globalId, watch: this.watch.cookie }
-    return this.#notify(pool, encode(ownerMessage, { op, ...owner }), options)
+    return this.#notify(encode(ownerMessage, { op, ...owner }), { timeout })
   }
 
-  async #notify(pool: Pool, message: Uint8Array, options: OpOptions): Promise<void> {
-    await pool.notify(this.watch.oid, message, { ...options, replyTimeout: NOTIFY_TIMEOUT_MS })
+  /** Sends a notification that may be lost, because a client that waits for it repeats its request. */
+  async #notify(message: Uint8Array, options: OpOptions): Promise<void> {
+    await this.#control
+      .notify(this.watch.oid, message, { ...options, replyTimeout: NOTIFY_TIMEOUT_MS })
+      .catch(() => undefined)
   }
 
   async #handleEvent(event: HeaderEvent): Promise<number | undefined> {
@@ -664,7 +670,7 @@ export class ExclusiveLock implements LocalOwner {
       } finally {
         this.lease.end(closed)
         // In this order, the announcement does not wait for the reply of this client's own watch.
-        await Promise.all([this.watch.close(), isReleased && this.#announceRelease(options)])
+        await Promise.all([this.watch.close(), isReleased && this.#announce(NotifyOp.ReleasedLock, options)])
         await this.watch.ended
       }
     }

@@ -14,7 +14,7 @@ import { ignoreErrno, withView } from '@cephwire/rados/internal'
 import * as cls from '../cls/rbd.js'
 import { DEFAULT_CONCURRENCY, forEachObject } from '../core/bulk.js'
 import { imageError } from '../core/errors.js'
-import { checkWritable, headerOid } from '../core/header.js'
+import { checkOpFeatures, checkWritable, headerOid } from '../core/header.js'
 import { atHead, bindImageCtx, refreshImageCtx } from '../core/image-ctx.js'
 import { objectMapOid } from '../core/object-map.js'
 import { ExclusiveLock } from './exclusive-lock.js'
@@ -429,7 +429,12 @@ export async function runMaintenance<T>(
   },
   body: (operation: Operation) => Promise<T>
 ): Promise<T | undefined> {
-  if (given.operation !== undefined) return withExclusiveLock(given, options, body)
+  // Checked only under the lock, since another owner may know the op features.
+  const checkedBody = (operation: Operation): Promise<T> => {
+    checkOpFeatures(operation.image)
+    return body(operation)
+  }
+  if (given.operation !== undefined) return withExclusiveLock(given, options, checkedBody)
   const { signal, beforeForward, confirmDone = () => Promise.resolve(true) } = options
   const settings = { signal, isBorrowed: given.lock !== undefined, blocksWrites: !BESIDE_WRITES.includes(request.type) }
 
@@ -437,7 +442,7 @@ export async function runMaintenance<T>(
     const cursor: Cursor = { resumeAt: 0, requestsLock: false, wasHandedOver: false }
     for (;;) {
       const outcome = await new Operation(image, options, image.lock, cursor)
-        .run({ ...settings, requestsLock: cursor.requestsLock }, body)
+        .run({ ...settings, requestsLock: cursor.requestsLock }, checkedBody)
         .catch(ignoreHandover)
       if (outcome === undefined) {
         forwarded.restartTimeout()
@@ -501,16 +506,18 @@ export async function withExclusiveLock<T>(
 /**
  * Runs an operation that librbd performs without the exclusive lock, such as protecting a snapshot.
  *
+ * @param options.ignoresOpFeatures whether librbd allows the operation despite an unknown op feature. Default: false
  * @throws RadosError with ENOTSUP for an image that only librbd can modify; any error thrown by `body`
  */
 export async function withoutLock<T>(
   image: OpenImage,
-  { signal, timeout }: OpOptions,
+  { signal, timeout, ignoresOpFeatures = false }: OpOptions & { readonly ignoresOpFeatures?: boolean | undefined },
   body: (operation: Operation) => Promise<T>
 ): Promise<T> {
   if (image.operation !== undefined) return withExclusiveLock(image, { signal, timeout }, body)
   const operation = new Operation(await refreshImageCtx(atHead(image), { signal, timeout }), { timeout })
-  checkWritable(image.pool, operation.header)
+  checkWritable(image.pool, operation.header, image.ignoredFeatures)
+  if (!ignoresOpFeatures) checkOpFeatures(operation.image)
   const result = await body(operation).catch(async (error: unknown) => {
     await notifyHeaderUpdate(image, { timeout }).catch(() => undefined)
     throw error

@@ -71,6 +71,13 @@ export class OwnedLocks {
     this.#map ??= await locking.lockObjectMap(pool, this.#image.id, this.#watch, options)
   }
 
+  /** Locks the object map again. A map that was lost has taken its lock with it. */
+  async relockMap(pool: Pool, options: OpOptions): Promise<void> {
+    if (this.#map === undefined) return
+    await this.unlockMap(options)
+    await this.lockMap(pool, options)
+  }
+
   async unlockMap({ timeout }: OpOptions): Promise<void> {
     const lock = this.#map
     this.#map = undefined

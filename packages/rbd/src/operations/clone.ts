@@ -5,7 +5,7 @@ import { outOfRange, withDefaults } from '@cephwire/internal'
 import * as lifecycle from '../cls/lifecycle.js'
 import * as cls from '../cls/rbd.js'
 import { imageError, withSubject } from '../core/errors.js'
-import { checkWritable, headerOid, readHeader } from '../core/header.js'
+import { checkOpFeatures, checkWritable, headerOid, readHeader } from '../core/header.js'
 import { checkReadable } from '../core/image-ctx.js'
 import { latestOsdmap } from '../core/linked-images.js'
 import { formatSpec } from '../core/spec.js'
@@ -63,6 +63,7 @@ export async function cloneImage(image: ImageCtx, child: ParsedImage, given: Clo
   const header = await readHeader(pool, id, options, image.header)
   checkReadable({ ...image, header })
   checkWritable(pool, header)
+  checkOpFeatures({ pool, header })
   const found = header.snapshots.find(({ id }) => id === snapshot)
   if (found === undefined) throw imageError('ENOENT', pool, oid, 'No such snapshot')
   const { stripeUnit: unit, stripeCount: count } = header.layout

@@ -13,7 +13,7 @@ import * as admin from '../cls/admin.js'
 import * as cls from '../cls/rbd.js'
 import { generateId } from '../core/directory.js'
 import { ignoreMissingPool, imageError, throwAfterCleanup } from '../core/errors.js'
-import { checkWritable } from '../core/header.js'
+import { checkOpFeatures, checkWritable } from '../core/header.js'
 import { checkReadable, findSnapshot, openImageCtx } from '../core/image-ctx.js'
 import { linkedImage } from '../core/linked-images.js'
 import { Settings } from '../core/settings.js'
@@ -85,6 +85,7 @@ async function openMembers(group: Group, members: readonly MemberSpec[], options
   const images = await Promise.all(members.map(member => openMember(group, member, options)))
   for (const image of images) {
     checkWritable(image.pool, image.header)
+    checkOpFeatures(image)
     checkReadable(image)
   }
   return images

@@ -1,7 +1,7 @@
 import { utimeToMillis } from '@cephwire/codec'
 import { NO_LIMIT } from '../cls/lifecycle.js'
 import * as cls from '../cls/rbd.js'
-import { headerOid } from '../core/header.js'
+import { headerOid, OP_FEATURES } from '../core/header.js'
 import { mirroringOf } from '../core/mirroring.js'
 import { GROUP_DIRECTORY } from './group-members.js'
 import type { OpOptions, Rados } from '@cephwire/rados'
@@ -27,8 +27,6 @@ export interface ImageInfo {
   readonly mirroring: Mirroring | undefined
 }
 
-/** Names of the operation features, indexed by bit number: RBD_OPERATION_FEATURE_* in src/include/rbd/features.h. */
-const OP_FEATURES = ['clone-parent', 'clone-child', 'group', 'snap-trash'] as const
 /** Names of the image flags, indexed by bit number: RBD_FLAG_* in src/include/rbd/features.h. */
 const FLAGS = ['object map invalid', 'fast diff invalid'] as const
 

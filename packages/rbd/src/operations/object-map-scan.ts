@@ -160,7 +160,7 @@ export function checkObjectMap(image: OpenImage, options: BulkOptions): Promise<
     await cls.addUpdates(operation.headerOp(), invalidateMap(operation.header, snapshot)).run(operation.options)
     return true
   }
-  return withoutLock(image, options, async operation => {
+  return withoutLock(image, { ...options, ignoresOpFeatures: true }, async operation => {
     const view = viewOf(operation, snapshot)
     const [flags] = await cls.read(image.pool, headerOid(image.header.id), [cls.getFlags(snapshot)], operation.options)
     if (flags !== 0n) return false

@@ -17,7 +17,7 @@ import * as cls from '../cls/rbd.js'
 import { DEFAULT_CONCURRENCY, forEachObject } from '../core/bulk.js'
 import { findId, listedId, listedName, lookUp, notFoundError, removeIdObject } from '../core/directory.js'
 import { ignoreMissingPool, imageError, isMissing, throwAfterCleanup } from '../core/errors.js'
-import { headerOid, objectName, readHeader } from '../core/header.js'
+import { checkOpFeatures, headerOid, objectName, readHeader } from '../core/header.js'
 import { findSnapshot, openImageCtx } from '../core/image-ctx.js'
 import { CHILDREN_OID, format2Children, isStaleChild } from '../core/linked-images.js'
 import { objectMapOid } from '../core/object-map.js'
@@ -30,7 +30,7 @@ import type { OpOptions, Pool, Rados, SnapshotRef } from '@cephwire/rados'
 import type { TrashEntry } from '../cls/lifecycle.js'
 import type { BulkOptions } from '../core/bulk.js'
 import type { NamedImage } from '../core/directory.js'
-import type { Header, SnapshotState } from '../core/header.js'
+import type { Feature, Header, SnapshotState } from '../core/header.js'
 import type { ImageCtx } from '../core/image-ctx.js'
 import type { OpenImage, Operation } from '../lock/maintenance.js'
 
@@ -260,12 +260,15 @@ export async function releaseParent(
   })
 }
 
+/** A snapshot in the trash is local to its cluster, and has no cached data. librbd removes it without a journal event. */
+const UNRELATED_TO_TRASHED_SNAPSHOTS: readonly Feature[] = ['journaling', 'non-primary', 'dirty-cache']
+
 async function removeIfUnused(parent: NamedImage, snapshotId: bigint, options: OpOptions): Promise<void> {
   const { pool, id } = parent
   const info = await lookUp(pool, headerOid(id), cls.getSnapshot(snapshotId), options)
   if (info !== undefined) {
     if (info.kind.kind !== cls.SnapshotKind.Trash || info.clones > 0) return
-    const image = await open(parent, options)
+    const image = { ...(await open(parent, options)), ignoredFeatures: UNRELATED_TO_TRASHED_SNAPSHOTS }
     await removeFoundSnapshot(image, findSnapshot(image, snapshotId), options)
   }
   const entry = await trash.findEntry(pool, id, options)
@@ -300,8 +303,12 @@ export async function withRemovalLock<T>(
   if ((await lookUp(pool, 'rbd_mirroring', cls.getMirrored(id), options)) !== undefined) {
     throw imageError('ENOTSUP', pool, headerOid(id), 'The image is mirrored: run rbd mirror image disable first')
   }
-  return withExclusiveLock(image, options, steps).catch((error: unknown) => {
-    if (!isErrno(error, 'EROFS')) throw error
+  let isLocked = false
+  return withExclusiveLock(image, options, operation => {
+    isLocked = true
+    return steps(operation)
+  }).catch((error: unknown) => {
+    if (isLocked || !isErrno(error, 'EROFS')) throw error
     throw imageError('EBUSY', pool, headerOid(id), 'Another client keeps the exclusive lock of the image')
   })
 }
@@ -328,6 +335,7 @@ async function assertNotOpen({ image: { rados, pool }, header, options, watchCoo
  */
 async function prepareRemoval(operation: Operation): Promise<boolean> {
   const { image, header } = operation
+  checkOpFeatures(image)
   if (header.snapshots.some(({ kind }) => kind !== cls.SnapshotKind.Trash)) {
     throw imageError('ENOTEMPTY', image.pool, headerOid(header.id), 'The image has snapshots')
   }

@@ -6,6 +6,7 @@
 */
 import { countObjects } from '@cephwire/rados/internal'
 import { forEachObject } from '../core/bulk.js'
+import { checkOpFeatures } from '../core/header.js'
 import { findSnapshot } from '../core/image-ctx.js'
 import { existingObjects } from '../core/object-map.js'
 import { verifyExists } from '../core/verify-exists.js'
@@ -27,6 +28,7 @@ export async function rollback(image: OpenImage, snapshot: SnapshotRef, options:
   const { signal, timeout, concurrency } = options
   // Do not request the lock: its owner may be a running VM, whose disk would change underneath it.
   await withExclusiveLock(image, { signal, timeout, tryOnly: true }, async operation => {
+    checkOpFeatures(operation.image)
     const view = findSnapshot(operation.image, snapshot)
     // An OSD rolls an object back to a removed snapshot by deleting the object.
     const verify = (): Promise<void> => verifyExists(operation.image, view.id, operation.options)

@@ -8,7 +8,7 @@ import * as lifecycle from '../cls/lifecycle.js'
 import { Protection } from '../cls/lifecycle.js'
 import * as cls from '../cls/rbd.js'
 import { imageError, throwAfterCleanup, withSubject } from '../core/errors.js'
-import { headerOid } from '../core/header.js'
+import { checkOpFeatures, headerOid } from '../core/header.js'
 import { findUserSnapshot, lookUpSnapshot, openImageCtx, refreshImageCtx } from '../core/image-ctx.js'
 import { CHILDREN_OID, childrenOf, format1Children, isStaleChild, poolOf } from '../core/linked-images.js'
 import { withLock, withoutLock } from '../lock/maintenance.js'
@@ -88,7 +88,7 @@ export function renameSnapshot(
  * @throws RadosError with ERANGE if the image already exceeds the limit
  */
 export function setSnapshotLimit(image: OpenImage, limit: number, options: OpOptions): Promise<void> {
-  return withoutLock(image, options, async operation => {
+  return withoutLock(image, { ...options, ignoresOpFeatures: true }, async operation => {
     const update = lifecycle.setSnapshotLimit(limit === Infinity ? lifecycle.NO_LIMIT : BigInt(limit))
     try {
       await cls.addUpdates(operation.headerOp(), update).run(operation.options)
@@ -110,6 +110,7 @@ export async function forceRemoveSnapshot(given: OpenImage, snapshot: SnapshotRe
   const { rados, pool, header } = image
   const found = lookUpSnapshot(header, snapshot)
   if (found === undefined) return removeSnapshot(image, snapshot, options)
+  checkOpFeatures(image)
   const parent = { rados, pool, id: header.id, snapshot: found.id }
   const clones: ImageCtx[] = []
   for (const child of await childrenOf(parent, [found], options)) {

@@ -250,4 +250,29 @@ describe('writing to images', () => {
     expect(await (await f.rbd.open('rbd/base')).listChildren()).to.have.lengthOf(1)
     await expectContent(clone, content)
   })
+
+  for (const damage of ['lost', 'corrupt'] as const) {
+    it(`writes flag an object map that becomes ${damage} under the lock as invalid, and the handle can rebuild it`, async () => {
+      const { spec, id } = await f.rbd.create('rbd/damaged', 16 * KiB, { objectSize: 4 * KiB })
+      const image = await f.rbd.open(spec, { writable: true })
+      const oid = `rbd_object_map.${id}`
+      await image.write('a')
+      await (damage === 'lost' ? f.pool.remove(oid) : f.pool.writeFull(oid, 'noise'))
+      await Promise.all([4, 12].map(at => image.write('b', { offset: at * KiB })))
+      expect((await image.getInfo()).flags).to.include('object map invalid')
+      await image.createSnapshot('s')
+      expect(await image.at('s').read({ offset: 12 * KiB, length: 1, encoding: 'utf8' })).to.equal('b')
+      await image.rebuildObjectMap()
+      expect(await image.checkObjectMap()).to.equal(true)
+      await image.close()
+    })
+  }
+
+  it('the first write does not wait for a watcher that ignores the announcement of the lock', async () => {
+    const { spec, id } = await f.rbd.create('rbd/watched', KiB)
+    const image = await f.rbd.open(spec, { writable: true })
+    await (await f.connect()).pool.watch(`rbd_header.${id}`).ready()
+    // The notification times out after 5 s.
+    await image.write('a', { timeout: 4000 })
+  })
 })
