@@ -70,7 +70,9 @@ export class CapReporter {
     const isWriting = file.refs.writes > 0
     const hasWriters = handles.writes > 0
     const mustStopWriting = (cap.issued & Cap.FileWr) === 0 || !file.isSnapContextCurrent || !hasWriters
-    const flushes = (dirty.isDue || (dirty.hasUnsent && mustStopWriting && !isWriting)) && (cap.held & Cap.FileWr) !== 0
+    // A flush whose acknowledgement was lost in a failover must not undo a truncation that has followed it.
+    const mayFlush = (cap.held & Cap.FileWr) !== 0 && !file.awaitsSize
+    const flushes = mayFlush && (dirty.isDue || (dirty.hasUnsent && mustStopWriting && !isWriting))
     // The last flush gives Fw back in the same message, which saves the MDS a journal entry. No truncation can come between.
     const isLast = flushes && !hasWriters && !isWriting
     if (isLast) {

@@ -22,7 +22,7 @@ export class Caps {
   readonly #refs = new Map<Session, Map<OpenFile, number>>()
   #onRefsReleased: (() => void)[] = []
 
-  constructor(host: Pick<OpenFileHost, 'clock' | 'caller' | 'reopen' | 'getRealms' | 'diagnose'>) {
+  constructor(host: Pick<OpenFileHost, 'clock' | 'caller' | 'reopen' | 'getRealms' | 'diagnose' | 'hasRank'>) {
     this.#fileHost = {
       ...host,
       epochBarrier: () => this.epochBarrier,
@@ -86,7 +86,7 @@ export class Caps {
     for (const file of this.files) file.invalidateSnapContext()
   }
 
-  /** Returns the caps for the reconnect of a session: those of striped files, and of files with I/O in flight. */
+  /** Returns the caps for the reconnect of a session: all that the open files had from its rank. */
   reclaim(session: Session): Map<bigint, ReclaimedCap> {
     const caps = new Map<bigint, ReclaimedCap>()
     for (const file of this.files) {

@@ -4,11 +4,13 @@
   Each read and write holds a cap reference. While a reference is held, nothing may wait for an MDS, which may need that cap
   back in order to reply. Revokes and snapshots wait for the references.
 
-  A write is durable without a flush: the max size is in the journal, and after an eviction or a failover the MDS finds the
+  A write is durable without a flush: the max size is in the journal, and after an eviction the MDS finds the
   size from the objects. The cap is therefore never released, nor Fw given back, before the size has been sent.
 
   The MDS gets that size wrong if the file is striped over several objects: too small, or padded with zeros. So for a striped
-  file a write that extends it waits for the flush, the cap is reclaimed after a failover, and the last handle ends with a flush.
+  file a write that extends it waits for the flush, and the last handle ends with a flush.
+
+  After a failover the cap is reclaimed, or the MDS would take this client for a dead writer, and probe every object of the file.
 
   Every change of state ends in #check(), which decides what to tell the MDS.
 */
@@ -33,6 +35,8 @@ export interface OpenFileHost extends CapReporterHost {
   /** Requests an inode and its snap realms from a rank. The reply reaches the file through `takeReply()`. */
   getRealms(ino: bigint, rank: number): Promise<unknown>
   diagnose(rank: number): TimeoutCause | undefined
+  /** Returns whether the file system still has a rank. */
+  hasRank(rank: number): boolean
   /** Counts a cap reference that is taken (1) or released (-1). */
   countRef(session: Session, file: OpenFile, delta: 1 | -1): void
   /** Called when the file has no handles, no I/O and nothing to flush. */
@@ -58,9 +62,9 @@ export class OpenFile {
   readonly #host: OpenFileHost
   readonly #reporter: CapReporter
   #cap: HeldCap | undefined
-  /** Cap whose session has ended, if the file is striped or has I/O in flight. */
+  /** Cap whose session has ended, until the next session with its rank has reclaimed or dropped it. */
   #lostCap: HeldCap | undefined
-  /** Whether a session has ended since the file last had a cap. The MDS does not keep a removed file for it then. */
+  /** Whether the MDS may have dropped the last cap. It does not keep a removed file for this client then. */
   #mayBePurged = false
   /** Rank of the last cap. */
   #rank = 0
@@ -210,7 +214,8 @@ export class OpenFile {
   #check(): void {
     for (const retry of this.#waiters.keys()) if (retry()) this.#waiters.delete(retry)
     if (this.#isClosed) return
-    if (this.state.isUnused) return this.#close()
+    // The lost cap of a closed file is reclaimed too, and then released.
+    if (this.state.isUnused && this.#lostCap === undefined) return this.#close()
     if (this.#cap !== undefined) this.#reporter.report(this.#cap)
     if (this.#needsRefresh() && !this.#isRefreshing) void this.#refresh()
   }
@@ -273,8 +278,11 @@ export class OpenFile {
       Object.assign(this.#adopt(session, capId, true), { realm, issueSeq: seq, migrateSeq })
     }
     const cap = this.#cap
+    // An export without a cap ID says that the rank has not found the inode of a reclaimed cap.
+    const isMissing = op === CapOp.Export && capId === 0n
     // The release of a lost cap would drop the size of unflushed writes.
-    if (cap?.session !== session || cap.capId !== capId) return !this.state.isSettled
+    if (cap?.session !== session || (cap.capId !== capId && !isMissing)) return !this.state.isSettled
+    this.#mayBePurged ||= isMissing
     if (op === CapOp.Export) this.#forgetCap()
     else if (op === CapOp.FlushAck) this.state.dirty.acknowledge(tid)
     else if (op === CapOp.Trunc) this.state.takeSize(message)
@@ -334,7 +342,7 @@ export class OpenFile {
 
   handleSessionEnd(session: Session, { isLeftOpen }: SessionEnd): void {
     if (this.#cap?.session === session) {
-      this.#lostCap = (this.state.isStriped || this.state.usedBits !== 0) && this.#cap.isAuth ? this.#cap : undefined
+      this.#lostCap = this.#gone === undefined ? this.#cap : undefined
       this.#forgetCap()
     }
     // A rank that has closed the session has dropped the cap.
@@ -348,15 +356,19 @@ export class OpenFile {
     return mode === 'reconnect' && this.#cap === undefined && this.#lostCap?.session.rank === rank
   }
 
-  /** Returns the cap to name in the reconnect of a session. It has only the bits in use: the MDS grants the others again. */
+  /** Returns the cap to name in the reconnect of a session. */
   reclaim(session: Session): ReclaimedCap | undefined {
     if (!this.isReclaimedBy(session)) return undefined
     const lost = this.#lostCap!
-    return this.#adopt(session, lost.capId, true).reclaim(lost, this.state.usedBits)
+    const { usedBits, dirty } = this.state
+    // Fw keeps other clients from seeing the file without its unflushed size.
+    const unflushed = lost.isAuth && !dirty.isClean ? Cap.FileWr : 0
+    return this.#adopt(session, lost.capId, lost.isAuth).reclaim(lost, usedBits | unflushed)
   }
 
   /** Continues the calls that have waited for a session. */
   resume(): void {
+    if (!this.#host.hasRank(this.#rank)) this.#lostCap = undefined
     this.#check()
   }
 
@@ -374,13 +386,14 @@ export class OpenFile {
   }
 
   #needsRefresh(): boolean {
-    if (this.#isClosed || this.#gone !== undefined) return false
-    const { dirty, isSnapContextCurrent, isSettled, handles } = this.state
-    if (this.#needsCap()) return this.#waiters.size > 0 || !dirty.isClean
+    if (this.#isClosed || this.#gone !== undefined || this.#lostCap !== undefined) return false
+    const { dirty, awaitsSize, isSnapContextCurrent, isSettled, handles } = this.state
+    // The MDS sends nothing about a reclaimed cap if it has no further bit to grant.
+    if (this.#needsCap() || awaitsSize) return this.#waiters.size > 0 || !dirty.isClean
     return !isSnapContextCurrent && isSettled && handles.writes > 0 && this.#waiters.size > 0
   }
 
-  /** Gets a new cap or a new snap context. A reply has no cap while the inode moves to another rank. */
+  /** Gets a new cap, the state of a reclaimed cap, or a new snap context. A reply has no cap while the inode moves to another rank. */
   async #refresh(): Promise<void> {
     this.#isRefreshing = true
     for (let delay = 0; this.#needsRefresh(); delay = Math.min(2 * delay + 1, MAX_REFRESH_DELAY_MS)) {
@@ -410,6 +423,7 @@ export class OpenFile {
   /** Fails all current and future I/O, and gives up the unflushed size. */
   stop(error: ErrorFactory): void {
     this.#gone ??= error
+    this.#lostCap = undefined
     this.#failWaiters(error)
     this.#reporter.cancelScheduledFlush()
     this.state.dirty.discard()

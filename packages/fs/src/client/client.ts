@@ -154,7 +154,8 @@ export class Client {
       reopen: (ino, access) =>
         request(MdsOp.Open, ino, encode(openArgs, { ...openArgs.zero, flags: accessFlags(access) })),
       getRealms: (ino, rank) => request(MdsOp.Getattr, ino, encode(getattrArgs, { mask: 0 }), rank),
-      diagnose: rank => this.ranks.diagnose(this.ranks.existing(rank))
+      diagnose: rank => this.ranks.diagnose(this.ranks.existing(rank)),
+      hasRank: rank => this.ranks.map.in.has(rank)
     })
     const metadata = { hostname: hostname(), entity_id: entityId, pid: `${process.pid}`, ceph_version: 'cephwire' }
     this.ranks = new Ranks(

@@ -38,6 +38,8 @@ export interface CapDemand {
 }
 
 const IO_BITS = Cap.FileRd | Cap.FileWr
+/** Bits whose revoke tells the client that the mode, the owner, the path or the xattrs change. */
+const ATTRIBUTE_BITS = Cap.AuthShared | Cap.LinkShared | Cap.XattrShared
 /** Bits that the MDS would revoke from a client that no longer writes. */
 const WRITE_BITS = Cap.FileWr | Cap.FileBuffer | Cap.FileExcl | Cap.AuthExcl | Cap.XattrExcl
 
@@ -134,9 +136,9 @@ export class HeldCap {
   /** Takes over from the cap of a failed daemon, and returns the entry for the reconnect. The MDS grants unused bits again. */
   reclaim(lost: HeldCap, used: number): ReclaimedCap {
     this.realm = lost.realm
-    this.#wanted = lost.#wanted
-    this.issued = Cap.Pin
-    this.held = Cap.Pin | used
+    this.#wanted = lost.#wanted | used
+    this.issued = Cap.Pin | (lost.issued & ATTRIBUTE_BITS)
+    this.held = this.issued | used
     const { capId, realm: snaprealm, held: issued } = this
     const flock = new Uint8Array(0)
     return { path: '', capId, wanted: this.#wanted, issued, snaprealm, pathbase: 0n, flock, snapFollows: 0n }

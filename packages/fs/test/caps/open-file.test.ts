@@ -18,6 +18,13 @@ describe('caps', () => {
     return { scene, handle: await scene.fs.open('/file', 'r+') }
   }
 
+  /** Resets the connection, after which the client closes its session and opens a new one. */
+  async function loseSession(scene: Scene): Promise<void> {
+    scene.mds.destroy(Object.create(SessionResetError.prototype) as Error)
+    await scene.settle()
+    await scene.settle()
+  }
+
   it('the caps of a stat and of a listing are released, with the seq of their reply', async () => {
     const scene = await start()
     scene.mds.override = ({ path }) => (path.path === 'file' ? { inode: file({ cap: capOf({ seq: 9 }) }) } : undefined)
@@ -320,6 +327,56 @@ describe('caps', () => {
     expect(scene.mds.updates.at(-1)!.caps & Cap.FileWr).to.equal(0)
   })
 
+  it('a failover reclaims the cap of a quiet file, which stays usable without another open although it was removed', async () => {
+    const { scene, handle } = await open()
+    scene.onConnect = mds => (mds.override = () => ({ inode: file({ nlink: 0 }) }))
+    await scene.setMap([2, MdsState.REPLAY])
+    const read = handle.readFile('utf8')
+    const write = handle.write('x', 0)
+    await scene.failOver()
+    expect(scene.mds.reclaimed.get(FILE_INO)).to.include({ issued: Cap.Pin, wanted: READ_WRITE })
+    expect(await read).to.equal('data')
+    await write
+    expect(scene.mds.requests.map(({ op }) => op)).not.to.include(MdsOp.Open)
+  })
+
+  it('a failover reclaims Fw for a closed file whose last flush is not acknowledged, and repeats that flush', async () => {
+    const { scene, handle } = await open()
+    scene.mds.autoReply.flushes = false
+    await handle.write('more', 4)
+    const closing = handle.close()
+    await scene.settle()
+    await scene.failOver()
+    await closing
+    expect(scene.mds.reclaimed.get(FILE_INO)).to.include({ issued: Cap.Pin | Cap.FileWr })
+    expect(scene.mds.flushes.map(({ size }) => size)).to.deep.equal([8n])
+  })
+
+  it('the cap of a file that is closed during a failover is reclaimed, and then released', async () => {
+    const { scene, handle } = await open()
+    await scene.setMap([2, MdsState.REPLAY])
+    await handle.close()
+    await scene.failOver()
+    expect([scene.mds.reclaimed.size, scene.mds.releases.length]).to.deep.equal([1, 1])
+  })
+
+  it('a file whose reclaimed cap the MDS reports as missing is opened again', async () => {
+    const { scene, handle } = await open()
+    await scene.failOver()
+    scene.mds.caps(CapOp.Export, { capId: 0n })
+    await scene.settle()
+    await handle.write('x', 0)
+    expect(scene.mds.requests[0]).to.include({ op: MdsOp.Open })
+  })
+
+  it('a file whose rank is gone is opened again at another rank', async () => {
+    const { scene, handle } = await open(mapOf(1, 2))
+    scene.mds.caps(CapOp.Import, { capId: 8n, migrateSeq: 1 })
+    await scene.settle()
+    await scene.setMap(1)
+    expect(await handle.write('x', 0)).to.include({ bytesWritten: 1 })
+  })
+
   it('a timeout names the OSD if a write in flight holds the next session back', async () => {
     const { scene, handle } = await open()
     scene.osds.holdsWrites = true
@@ -366,11 +423,11 @@ describe('caps', () => {
     truncate: handle => handle.truncate(8)
   }
   for (const [name, call] of Object.entries(calls)) {
-    it(`${name}() of a file that was purged after a failover fails with ESTALE, although a snapshot keeps its inode`, async () => {
+    it(`${name}() of a file that was purged after a lost session fails with ESTALE, although a snapshot keeps its inode`, async () => {
       const { scene, handle } = await open()
       const sizeAfter = (op: number): bigint => (op === MdsOp.Setattr ? 8n : 0n)
       scene.onConnect = mds => (mds.override = ({ op }) => ({ inode: file({ nlink: 0, size: sizeAfter(op) }) }))
-      await scene.failOver()
+      await loseSession(scene)
       expect(await errorOf(call(handle))).to.include({ code: 'ESTALE', path: '/file' })
       expect(await errorOf(handle.write('x'))).to.include({ code: 'ESTALE' })
     })
@@ -378,19 +435,15 @@ describe('caps', () => {
 
   it('a file that is removed after it has got its cap again stays usable', async () => {
     const { scene, handle } = await open()
-    await scene.failOver()
+    await loseSession(scene)
     expect(await handle.readFile('utf8')).to.equal('data')
     scene.mds.override = () => ({ inode: file({ nlink: 0 }) })
     expect(await handle.stat()).to.include({ nlink: 0, size: 4 })
   })
 
-  it('the cap of a striped file is not reclaimed in a failover if its session had been closed before', async () => {
-    const scene = await start()
-    scene.mds.override = () => ({ inode: file({ layout: { ...file().layout, stripeCount: 2 } }) })
-    const handle = await scene.fs.open('/file')
-    scene.mds.destroy(Object.create(SessionResetError.prototype) as Error)
-    await scene.settle()
-    await scene.settle()
+  it('a cap is not reclaimed in a failover if its session had been closed before', async () => {
+    const { scene, handle } = await open()
+    await loseSession(scene)
     scene.onConnect = mds => (mds.override = () => ({ inode: file({ nlink: 0, size: 0n }) }))
     await scene.failOver()
     expect([scene.connections.length, scene.mds.reclaimed.size]).to.deep.equal([4, 0])

@@ -11,6 +11,7 @@ import { describeNeighbour } from './neighbour.js'
 import { describeNodeFs } from './node-fs.js'
 import { describeReadme } from './readme.js'
 import { describeRefusals } from './refusals.js'
+import { describeRestarts } from './restarts.js'
 import { describeSettings } from './settings.js'
 import { describeSftp } from './sftp.js'
 import { describeSftpBesideOpenSsh } from './sftp-openssh.js'
@@ -43,6 +44,7 @@ for (const release of releasesUnderTest()) {
       describeReadme(testbed)
       describeRefusals(testbed)
       describeNeighbour(testbed)
+      describeRestarts(testbed)
       describeOrdinaryLife(testbed)
       describeModel(testbed)
     }
