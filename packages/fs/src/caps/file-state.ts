@@ -2,12 +2,18 @@
   The client's view of an open file: its size, layout and snap context, its handles, and its unflushed writes. It is updated from
   the messages of the MDS and from completed writes, and sends nothing itself.
 */
+import { Cap } from '@cephwire/messages/internal/mds'
 import { bitsOf } from '../mds/held-cap.js'
 import { snapContextOf } from '../mds/reply.js'
 import { DirtyState } from './dirty-state.js'
 import type { InodeStat, SnapRealmInfo } from '@cephwire/messages/internal/mds'
 import type { SnapContext } from '@cephwire/rados'
 import type { DataLayout } from '../mds/held-cap.js'
+
+/** The xattr with the file capabilities of a program, see capabilities(7). */
+export const CAPABILITY_XATTR = 'security.capability'
+/** Bits that the MDS revokes before it changes the mode or the xattrs. */
+export const PRIVILEGE_BITS = Cap.AuthShared | Cap.XattrShared
 
 /** The state of an open file, shared by all its handles: `Inode` of libcephfs. */
 export class FileState {
@@ -19,6 +25,9 @@ export class FileState {
   changeAttr: bigint
   /** Whether another client may have changed the mode, the owner or the path: the MDS has revoked As or Ls. */
   mayHaveNewPermissions = false
+  hasCapabilityXattr = false
+  /** Whether the file may have got setuid, setgid or capabilities that this client has not seen. */
+  mayHaveNewPrivileges = false
   /** Whether an MDS that has issued a cap for the file checks flushes against the key. */
   hasCheckedFlushes = false
   /** Snap realms of the file, up to the root. */
@@ -113,6 +122,24 @@ export class FileState {
     }
     this.account(Number(from.size))
     this.data = { layout: this.data.layout, poolNs: this.data.poolNs, truncateSeq, truncateSize }
+  }
+
+  takeMode({ mode, uid }: Pick<InodeStat, 'mode' | 'uid'>): void {
+    this.mode = mode
+    this.uid = uid
+  }
+
+  /** Takes the mode and the xattrs of a reply, which has issued the given bits. */
+  takePrivileges(inode: InodeStat, issued: number): void {
+    this.takeMode(inode)
+    if (inode.xattrs === undefined) return
+    this.hasCapabilityXattr = inode.xattrs.has(CAPABILITY_XATTR)
+    if ((issued & PRIVILEGE_BITS) === PRIVILEGE_BITS) this.mayHaveNewPrivileges = false
+  }
+
+  /** Records the bits that the client has lost or gained. The MDS does not report a change that it makes in between. */
+  noteChangedBits(bits: number): void {
+    this.mayHaveNewPrivileges ||= (bits & PRIVILEGE_BITS) !== 0
   }
 
   takeLayout({ layout, poolNs }: Pick<InodeStat, 'layout' | 'poolNs'>): void {

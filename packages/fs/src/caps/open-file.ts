@@ -52,12 +52,15 @@ function purgedError(cause?: CephFsError): ErrorFactory {
   return call => new CephFsError(Errno.ESTALE, call, { reason, cause })
 }
 
+const readOnlyError: ErrorFactory = call =>
+  new CephFsError(Errno.EROFS, call, { reason: 'the MDS has become read-only (see ceph health detail)' })
+
 /** An open regular file outside of snapshots. */
 export class OpenFile {
   readonly state: FileState
   /** Settles when the last append of this client has ended. */
   lastAppend: Promise<unknown> = Promise.resolve()
-  /** The removal of setuid or file capabilities that is in flight. It never rejects. */
+  /** The check and removal of setuid or file capabilities that is in flight. It never rejects. */
   privilegeRemoval: Promise<void> | undefined
   readonly #host: OpenFileHost
   readonly #reporter: CapReporter
@@ -92,8 +95,9 @@ export class OpenFile {
     handles.all += delta
     if (reads) handles.reads += delta
     if (writes) handles.writes += delta
+    const mayWrite = this.#gone === undefined && !this.#isReadOnlyFor('write')
     // The acknowledgement of this flush says that the journal has no max size for this client any more.
-    if (writes && handles.writes === 0 && isStriped && this.#gone === undefined) dirty.markDirty()
+    if (writes && handles.writes === 0 && isStriped && mayWrite) dirty.markDirty()
     // An opened handle is followed by the cap of its reply.
     if (delta < 0) this.#check()
   }
@@ -108,7 +112,7 @@ export class OpenFile {
     return this.#until(call, 'write', () => {
       this.state.wantedMaxSize = Math.max(this.state.wantedMaxSize, end)
       const isAllowed = this.#may(Cap.FileWr) && this.state.isSnapContextCurrent && end <= this.#cap!.maxSize
-      if (!isAllowed) return undefined
+      if (!isAllowed || this.#isReadOnlyFor('write')) return undefined
       this.state.announceSnapContext()
       return this.#takeRef('writes')
     })
@@ -148,6 +152,13 @@ export class OpenFile {
     return this.#cap?.allows(bit) === true
   }
 
+  /** Returns whether a wait is in vain because a read-only MDS grants no Fw. It still takes the flush of earlier writes. */
+  #isReadOnlyFor(purpose: Purpose): boolean {
+    if (this.#cap?.session.isReadOnly !== true) return false
+    const mayFlush = (this.#cap.held & Cap.FileWr) !== 0 || this.state.dirty.isFlushing
+    return purpose === 'write' || (purpose === 'flush' && !mayFlush)
+  }
+
   /** Resolves to the first result of `attempt` that is not undefined. */
   #until<T>(call: Call, purpose: Purpose, attempt: () => T | undefined): Promise<T> {
     return call.wait<T>(
@@ -164,7 +175,9 @@ export class OpenFile {
           }
           const result = attempt()
           if (result !== undefined) waiter.resolve(result)
-          return result !== undefined
+          else if (this.#isReadOnlyFor(purpose)) waiter.fail(readOnlyError)
+          else return false
+          return true
         }
         this.#waiters.set(retry, waiter)
         this.#check()
@@ -256,12 +269,11 @@ export class OpenFile {
     const keeps = capId !== 0n && isBetter
     const cap = keeps ? this.#adopt(session, capId, isAuth) : undefined
     this.state.takeSize(inode)
-    this.state.mode = inode.mode
-    this.state.uid = inode.uid
     if (cap !== undefined) {
       Object.assign(cap, { realm, issueSeq: seq, migrateSeq: mseq })
       this.#takeGrant(cap, { seq, caps, wanted, maxSize: inode.maxSize, layout: inode.layout, poolNs: inode.poolNs })
     }
+    this.state.takePrivileges(inode, cap?.issued ?? 0)
     if (this.#cap?.session === session) this.state.takeRealms(realms)
     this.#check()
     return keeps
@@ -289,6 +301,7 @@ export class OpenFile {
     else if (op === CapOp.Grant || op === CapOp.Revoke || op === CapOp.Import) {
       this.state.takeSize(message)
       this.#takeGrant(cap, message)
+      if ((message.caps & Cap.AuthShared) !== 0) this.state.takeMode(message)
       if (op === CapOp.Revoke) this.#reporter.takeRevoke(cap)
     }
     this.#check()
@@ -314,6 +327,7 @@ export class OpenFile {
     grant: Pick<MClientCaps, 'seq' | 'caps' | 'wanted' | 'maxSize' | 'layout' | 'poolNs'>
   ): void {
     if ((cap.issued & ~grant.caps & (Cap.AuthShared | Cap.LinkShared)) !== 0) this.state.mayHaveNewPermissions = true
+    this.state.noteChangedBits(cap.issued ^ grant.caps)
     this.state.hasCheckedFlushes ||= cap.session.checksFlushes
     cap.takeGrant(grant)
     this.state.takeLayout(grant)
@@ -336,6 +350,7 @@ export class OpenFile {
   /** Stops using the cap of a stale session. The MDS grants it again once the session is renewed. */
   handleStale(session: Session): void {
     if (this.#cap?.session !== session) return
+    this.state.noteChangedBits(this.#cap.issued)
     this.#cap.issued = 0
     this.invalidateSnapContext()
   }
@@ -376,6 +391,7 @@ export class OpenFile {
 
   /** Drops the cap. Unacknowledged flushes are sent again with the next cap. */
   #forgetCap(): void {
+    this.state.noteChangedBits(this.#cap?.issued ?? 0)
     this.#cap = undefined
     this.state.isSnapContextCurrent = false
     this.state.dirty.requeue()

@@ -253,7 +253,7 @@ export class Client {
     }
     if (cause instanceof RadosClosedError) return closedError
     if (cause instanceof RadosTimeoutError) {
-      return call => new CephFsTimeoutError(call, timeout, { reason: 'osd', hint: cause.hint }, cause)
+      return call => new CephFsTimeoutError(call, timeout, { reason: 'osd', hint: cause.hint, cause })
     }
     if (!(cause instanceof RadosError)) return () => cause as Error
     // A missing pool must not look like a missing file.

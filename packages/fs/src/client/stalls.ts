@@ -49,7 +49,7 @@ export class Stalls implements StallPolicy {
     const isPaused = this.#clock.now() - this.#pausedAt <= MAP_LAG_MS
     if (isPaused) return this.#listener({ reason: 'paused', hint: 'the OSDs are paused: run ceph osd unpause' })
     // The cap of another client delays requests and grants alike, which is one stall.
-    return this.#listener({ ...cause, reason: cause.reason === 'cap' ? 'slow' : cause.reason })
+    return this.#listener({ hint: cause.hint, reason: cause.reason === 'cap' ? 'slow' : cause.reason })
   }
 
   async waitForSpace(call: Call, dataPool?: number): Promise<boolean> {

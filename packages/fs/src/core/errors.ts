@@ -81,6 +81,8 @@ export interface TimeoutCause {
   readonly reason: TimeoutReason
   /** Human-readable description of the probable cause. */
   readonly hint: string
+  /** Error of the last attempt to reach the daemon, if there is one. */
+  readonly cause?: unknown
 }
 
 /** `ERR_CEPH_FS_TIMEOUT`: the cluster has not replied within the timeout. The errno is ETIMEDOUT. */
@@ -89,7 +91,7 @@ export class CephFsTimeoutError extends CephFsError implements TimeoutCause {
   readonly reason: TimeoutReason
   readonly hint: string
 
-  constructor(call: CallRef, timeout: number, { reason, hint }: TimeoutCause, cause?: unknown) {
+  constructor(call: CallRef, timeout: number, { reason, hint, cause }: TimeoutCause) {
     super(Errno.ETIMEDOUT, call, { reason: `timed out after ${timeout} ms: ${hint}`, cause })
     this.reason = reason
     this.hint = hint

@@ -5,6 +5,7 @@
 import { forEachConcurrent, mapConcurrent, withoutZeroBlocks } from '@cephwire/internal'
 import { ReadAhead } from '@cephwire/internal/streams'
 import { Cap, STAT_RSTAT } from '@cephwire/messages/internal/mds'
+import { CAPABILITY_XATTR, PRIVILEGE_BITS } from '../caps/file-state.js'
 import { changeXattr, sendSetattr, setAttributes } from '../client/attributes.js'
 import { constants, isDirectory, PERMISSION_BITS, S_ISGID, S_ISUID } from '../core/constants.js'
 import { hasCode, ignoreCodes } from '../core/errors.js'
@@ -27,11 +28,9 @@ export const CHUNK_BYTES = 4 * 1024 * 1024
 export const CHUNKS_IN_FLIGHT = 4
 /** Largest file that `readFile()` reads, as in Node. */
 const MAX_READ_FILE_BYTES = 2 ** 31 - 1
-/** The xattr with the file capabilities of a program, see capabilities(7). */
-const CAPABILITY_XATTR = 'security.capability'
 const REMOVING_PRIVILEGES = {
   reason: 'slow',
-  hint: 'the MDS has not removed the setuid or the capabilities of the file'
+  hint: 'the MDS has not checked or removed the setuid or the capabilities of the file'
 } as const
 
 /** A range of a file that has been read. The parts outside of `extents` are holes. */
@@ -98,7 +97,6 @@ export class FileIo implements Target {
   #extension: Extension | undefined
   /** The quota checks in flight, which run in order. Resolves to the smallest size that they have refused. */
   #quotaChecks: Promise<number> | undefined
-  #hasCapabilityXattr: boolean
   #isClosed = false
 
   constructor(client: Client, { inode, at, file, access, flags, isCreated }: FileIoInit) {
@@ -110,7 +108,6 @@ export class FileIo implements Target {
     this.isCreated = isCreated
     this.appends = (flags & constants.O_APPEND) !== 0
     this.#syncs = (flags & (constants.O_SYNC | constants.O_DSYNC)) !== 0
-    this.#hasCapabilityXattr = inode.xattrs?.has(CAPABILITY_XATTR) === true
   }
 
   /** Returns the size, which includes the completed writes of all clients. */
@@ -342,21 +339,29 @@ export class FileIo implements Target {
    */
   async #dropPrivileges(call: Call, file: OpenFile): Promise<void> {
     while (file.privilegeRemoval !== undefined) await call.waitFor(file.privilegeRemoval, () => REMOVING_PRIVILEGES)
-    const { mode } = file.state
-    const setIdBits = S_ISUID | ((mode & constants.S_IXGRP) === 0 ? 0 : S_ISGID)
-    const privileges = this.#client.identity.uid === 0 ? 0 : mode & setIdBits
-    if (privileges === 0 && !this.#hasCapabilityXattr) return
+    const { state } = file
+    if (!state.mayHaveNewPrivileges && !state.hasCapabilityXattr && this.#setIdBitsOf(state) === 0) return
     const remove = async (): Promise<void> => {
-      if (this.#hasCapabilityXattr)
+      // A key with `uid=` may not read every file that it has open. The mode of the last grant then has to do.
+      if (state.mayHaveNewPrivileges) await ignoreCodes(this.#refresh(call, PRIVILEGE_BITS), 'EACCES')
+      if (state.hasCapabilityXattr)
         await ignoreCodes(changeXattr(this.#client, call, this, CAPABILITY_XATTR, undefined), 'ENODATA')
-      this.#hasCapabilityXattr = false
-      if (privileges !== 0) await sendSetattr(this.#client, call, this, { mode: mode & PERMISSION_BITS & ~privileges })
+      state.hasCapabilityXattr = false
+      const setIdBits = this.#setIdBitsOf(state)
+      if (setIdBits !== 0)
+        await sendSetattr(this.#client, call, this, { mode: state.mode & PERMISSION_BITS & ~setIdBits })
     }
     const removal = remove()
     file.privilegeRemoval = Promise.allSettled([removal]).then(() => {
       file.privilegeRemoval = undefined
     })
     await removal
+  }
+
+  /** Returns the bits of the mode that a write removes. */
+  #setIdBitsOf({ mode }: FileState): number {
+    if (this.#client.identity.uid === 0) return 0
+    return mode & (S_ISUID | ((mode & constants.S_IXGRP) === 0 ? 0 : S_ISGID))
   }
 
   /** @param nextSize size that is written next. If that is too large, the file is not truncated; otherwise no quota refuses it */

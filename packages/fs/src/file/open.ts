@@ -2,8 +2,9 @@
   Opening and creating files. O_TRUNC is a request of its own, so that a file that has to be refused stays as it is.
 */
 import { encode } from '@cephwire/codec'
-import { Cap, INLINE_NONE, MdsOp, openArgs, OpenFlag } from '@cephwire/messages/internal/mds'
+import { INLINE_NONE, MdsOp, openArgs, OpenFlag } from '@cephwire/messages/internal/mds'
 import { NO_SNAP } from '@cephwire/messages/internal/osd-ops'
+import { PRIVILEGE_BITS } from '../caps/file-state.js'
 import { inherit } from '../client/acl.js'
 import { accessFlags } from '../client/client.js'
 import { refusalToCreate } from '../client/entries.js'
@@ -114,7 +115,7 @@ class Opening {
     const creation = OpenFlag.Creat | ((this.#flags & O_EXCL) === 0 ? 0 : OpenFlag.Excl)
     const flags = accessFlags(access) | (op === MdsOp.Create ? creation : 0)
     // A writer needs the current mode and xattrs, to drop setuid and file capabilities.
-    const mask = access.writes ? Cap.AuthShared | Cap.XattrShared : 0
+    const mask = access.writes ? PRIVILEGE_BITS : 0
     const args = encode(openArgs, { ...openArgs.zero, flags, mode, mask })
     // An MDS of Ceph 20 crashes at the retry of a Create that has found an existing file.
     const isIdempotent = op === MdsOp.Create && (flags & OpenFlag.Excl) === 0

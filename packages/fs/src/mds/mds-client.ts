@@ -160,6 +160,7 @@ export class MdsClient {
   #send(request: Request): void {
     const { ranks, identity } = this.#host
     request.rank = ranks.existing(request.rank)
+    ranks.retry(request.rank)
     const session = ranks.sessionOf(request.rank)
     if (session?.isLive !== true && ranks.isStopping(request.rank)) this.#scheduleRedirect()
     if (session === undefined || (session.mode === 'recover' && !isPendingChange(request))) return

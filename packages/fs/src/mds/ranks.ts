@@ -21,7 +21,7 @@ const RETRY_DELAY_MS = 500
 const RECOVERY_TIMEOUT_MS = 5000
 
 /** The owner of the ranks. */
-export interface RanksHost extends Omit<SessionHost, 'sessionTimeout' | 'onLive'> {
+export interface RanksHost extends Omit<SessionHost, 'sessionTimeout' | 'requiredFeatures' | 'onLive'> {
   /** Returns whether a call is in flight or a file is open. */
   isBusy(): boolean
   /** Called when a session has become usable, or the mdsmap has changed. */
@@ -44,6 +44,8 @@ export class Ranks {
   readonly #leftOpen = new Map<number, bigint>()
   /** Timers of the ranks that wait for a retry or for the end of a recovery. */
   readonly #timers = new Map<number, () => void>()
+  /** Ranks that have rejected a session. Each attempt leaves a warning in the cluster log, so only a request or a new map makes another. */
+  readonly #rejected = new Set<number>()
   readonly #onClosed: (() => void)[] = []
   #isWanted = false
   #isStopped = false
@@ -56,6 +58,7 @@ export class Ranks {
     this.#sessionHost = {
       ...host,
       sessionTimeout: () => Math.max(1, this.map.sessionTimeout) * 1000,
+      requiredFeatures: () => this.map.requiredClientFeatures,
       onLive: () => this.update(),
       onEnded: (session, end) => this.#handleEnd(session, end)
     }
@@ -66,9 +69,15 @@ export class Ranks {
     this.#lastUse = this.#host.clock.now()
     if (this.#isWanted || this.#isStopped) return
     this.#isWanted = true
+    this.#rejected.clear()
     this.#host.onUse(true)
     this.#closeWhenIdle(IDLE_TIMEOUT_MS)
     this.update()
+  }
+
+  /** Opens a session with a rank that has rejected the last one. */
+  retry(rank: number): void {
+    if (this.#rejected.delete(rank)) this.#start(rank)
   }
 
   /** Returns the session with a rank if it can take requests. A `recover` session takes only resent changes. */
@@ -115,8 +124,13 @@ export class Ranks {
     const session = this.#sessions.get(rank)
     const fault = session?.fault ?? (session?.isLive === true ? undefined : 'it has not opened or renewed the session')
     if (fault === undefined) return undefined
+    const cause = session?.lastError
     if (daemon.laggySince.sec > 0) {
-      return { reason: 'no-mds', hint: `no MDS is active for ${subject}: mds.${daemon.name} is laggy or has crashed` }
+      return {
+        reason: 'no-mds',
+        hint: `no MDS is active for ${subject}: mds.${daemon.name} is laggy or has crashed`,
+        cause
+      }
     }
     // An MDS opens and closes a session only after it has written its journal.
     if (session?.fault === undefined && (session?.state === 'opening' || session?.state === 'closing')) {
@@ -125,11 +139,12 @@ export class Ranks {
         hint: `mds.${daemon.name} has not opened the session: check the OSDs of the metadata pool`
       }
     }
-    return { reason: 'unreachable', hint: `mds.${daemon.name}, ${subject}, cannot be reached: ${fault}` }
+    return { reason: 'unreachable', hint: `mds.${daemon.name}, ${subject}, cannot be reached: ${fault}`, cause }
   }
 
   /** Ends, starts and closes sessions as the mdsmap and the state of the client require. */
   update(map = this.map): void {
+    if (map.epoch !== this.map.epoch) this.#rejected.clear()
     this.map = map
     if (this.#isStopped) return
     for (const [rank, session] of [...this.#sessions]) {
@@ -178,7 +193,7 @@ export class Ranks {
 
   #start(rank: number): void {
     const daemon = this.#daemonOf(rank)
-    if (daemon === undefined || this.#sessions.has(rank) || this.#timers.has(rank)) return
+    if (daemon === undefined || this.#sessions.has(rank) || this.#timers.has(rank) || this.#rejected.has(rank)) return
     const mode = this.#modeFor(rank, daemon)
     if (mode === undefined) return
     const minPushSeq = mode === 'recover' ? this.#leftOpen.get(rank)! : 0n
@@ -209,6 +224,7 @@ export class Ranks {
     const { rank } = session
     this.#sessions.delete(rank)
     if (end.isLeftOpen) this.#leftOpen.set(rank, session.minPushSeq)
+    else if (end.error !== undefined) this.#rejected.add(rank)
     // The delay keeps a daemon that rejects or resets each session from being redialled in a tight loop.
     const hasFailed = end.error !== undefined || (end.isLeftOpen && session.mode !== 'open')
     this.#setTimer(rank, hasFailed ? RETRY_DELAY_MS : 0, () => undefined)

@@ -74,11 +74,11 @@ function withAlternateName({ name, lease, inode }: wire.ReaddirEntry): Entry {
   return { name: isValidName(alternate) ? alternate : name, inode }
 }
 
-function toPage({ dirStat, flags, entries }: wire.ReaddirReply, dir: InodeStat | undefined): Page {
+function toPage({ dirStat, flags, entries }: wire.ReaddirReply, charmap: InodeStat['charmap']): Page {
   if (!entries.every(({ name }) => isValidName(name))) throw new CodecError('A directory entry has an invalid name')
   const isEnd = (flags & wire.ReaddirFlag.FragEnd) !== 0
   if (dirStat.frag >>> 24 > 24) throw new CodecError(`Invalid directory fragment 0x${dirStat.frag.toString(16)}`)
-  const named = dir?.charmap?.casesensitive === false ? entries.map(withAlternateName) : entries
+  const named = charmap?.casesensitive === false ? entries.map(withAlternateName) : entries
   return { frag: dirStat.frag, isEnd, entries: named, last: entries.at(-1)?.name }
 }
 
@@ -104,7 +104,8 @@ export function decodeReply(reply: MClientReply): Reply {
     inode,
     dir: dentry?.dir,
     realms: decode(wire.snapTraceCodec, reply.snapTrace),
-    page: listing && toPage(listing, inode),
+    // `.snap` has no charmap, although libcephfs stores alternate names for snapshots.
+    page: listing && toPage(listing, op === MdsOp.Lssnap ? undefined : inode?.charmap),
     leases: dentry === undefined ? leasesOf(inode, listing?.entries ?? []) : leasesOf(dentry.dir, [dentry]),
     value: isOk && op === MdsOp.Getvxattr ? decode(wire.getvxattrReplyCodec, extra).value : undefined,
     isCreated: op === MdsOp.Create && extra.length > 0

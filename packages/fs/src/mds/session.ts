@@ -61,13 +61,15 @@ export interface SessionHost {
   readonly metadata: ReadonlyMap<string, string>
   /** Returns the milliseconds for which a renewal is valid. */
   sessionTimeout(): number
+  /** Returns the `required_client_features` of the file system. */
+  requiredFeatures(): Uint8Array
   /** Returns the highest osdmap epoch that an MDS has required. */
   epochBarrier(): number
   /** Resolves when no read or write in flight relies on a lost cap that the session does not reclaim. */
   drainIo(session: Session): Promise<void>
   /** Returns the caps that the session reclaims from the rank's previous daemon, by inode number. */
   reclaimCaps(session: Session): ReadonlyMap<bigint, ReclaimedCap>
-  /** Called when the session has opened, or the MDS has replied to a renewal. */
+  /** Called when the session has opened or become read-only, or the MDS has replied to a renewal. */
   onLive(session: Session): void
   onStale(session: Session): void
   /** Called with replies, forwards, caps and snap messages. It throws a CodecError for a malformed message. */
@@ -76,19 +78,31 @@ export interface SessionHost {
 }
 
 /**
- * Features of the client. NewSnaprealmInfo would change the snap traces. Without Charmap, an MDS refuses changes in
- * directories that ignore case.
+ * Features of the client, beside the releases up to Mimic and ReplyEncoding. NewSnaprealmInfo would change the snap traces.
+ * Without Charmap, an MDS refuses changes in directories that ignore case.
  */
 const FEATURES = [
+  // The MDS need not grant unused caps again after a stale session. Those of open files count as used.
   CephfsFeature.LazyCapWanted,
+  // The MDS answers the open of a session that exists.
+  CephfsFeature.NotifySessionState,
+  // The MDS sees each open and each change, and so can enforce root_squash.
+  CephfsFeature.MdsAuthCapsCheck,
+  // The MDS only compares these four with required_client_features.
   CephfsFeature.MultiReconnect,
-  CephfsFeature.DelegIno,
   CephfsFeature.MetricCollect,
   CephfsFeature.AlternateName,
-  CephfsFeature.NotifySessionState,
-  CephfsFeature.OpGetvxattr,
-  CephfsFeature.MdsAuthCapsCheck
+  CephfsFeature.OpGetvxattr
 ].reduce((bits, bit) => bits | (1n << BigInt(bit)), (2n << BigInt(CephfsFeature.ReplyEncoding)) - 1n)
+
+/**
+ * Returns the features to claim. With DelegIno, the MDS reserves inode numbers that this client never uses, and deletes an object
+ * for each at the close of the session. The bit also stands for Octopus, so it is claimed if the file system requires it.
+ */
+function featuresFor(required: Uint8Array): bigint {
+  const mask = required.reduceRight((bits, byte) => (bits << 8n) | BigInt(byte), 0n)
+  return FEATURES | (mask & (1n << BigInt(CephfsFeature.DelegIno)))
+}
 
 /** Maximum number of caps in one release message. */
 const MAX_RELEASES = 10_000
@@ -135,13 +149,16 @@ export class Session {
   /** Whether the MDS may check a flush against the key, and drop it. An MDS with MdsAuthCapsCheck leaves that to the client. */
   checksFlushes = true
   supportsCharmaps = false
+  /** Whether the MDS has become read-only. It stays so until it restarts. */
+  isReadOnly = false
   /** Whether messages wait for the end of this turn of the event loop. */
   isTurnScheduled = false
   readonly #host: SessionHost
   readonly #ending = new AbortController()
   #connection: MdsConnection | undefined
-  /** Reason why there is no connection yet. */
+  /** Reason why there is no connection yet, until a dial has failed. */
   #connectFault = 'this client waits for an OSD to complete a read or write of its previous session'
+  #dialError: Error | undefined
   #pushCount = 0n
   /** Lower bound of the push seq at the end of the session that this one recovers. */
   readonly #recoveredPushSeq: bigint
@@ -191,7 +208,12 @@ export class Session {
 
   /** Reason why the daemon cannot be reached; undefined while it is connected. */
   get fault(): string | undefined {
-    return this.#connection === undefined ? this.#connectFault : this.#connection.lastError?.message
+    return this.lastError?.message ?? (this.#connection === undefined ? this.#connectFault : undefined)
+  }
+
+  /** Error of the last dial or connection; undefined while the daemon is connected. */
+  get lastError(): Error | undefined {
+    return this.#connection === undefined ? this.#dialError : this.#connection.lastError
   }
 
   /** Whether the daemon may know of this session. */
@@ -280,7 +302,7 @@ export class Session {
       this.#connectFault = 'it has not accepted the connection'
       const connection = await this.#host.connect(this.daemon, {
         signal,
-        onFault: error => (this.#connectFault = error.message)
+        onFault: error => (this.#dialError = error)
       })
       if (signal.aborted) return connection.destroy()
       this.#connection = connection
@@ -308,7 +330,12 @@ export class Session {
     this.wasForgotten = this.mode === 'recover'
     if (this.mode === 'recover') this.#sendOp(SessionOp.RequestRenewcaps, 0n)
     const { metadata } = this.#host
-    const open = { op: SessionOp.RequestOpen, seq: 0n, metadata, supportedFeatures: FEATURES }
+    const open = {
+      op: SessionOp.RequestOpen,
+      seq: 0n,
+      metadata,
+      supportedFeatures: featuresFor(this.#host.requiredFeatures())
+    }
     this.send(encodeMessage(wire.clientSession, open))
   }
 
@@ -357,7 +384,10 @@ export class Session {
         return this.end({ isLeftOpen: false })
       case SessionOp.Reject:
         return this.end({ isLeftOpen: false, error: rejection(metadata.get('error_string') ?? 'no reason given') })
-      // RecallState: only open files have caps. ForceRo: the MDS refuses each change itself, with EROFS.
+      case SessionOp.ForceRo:
+        this.isReadOnly = true
+        return this.#host.onLive(this)
+      // RecallState: only open files have caps.
     }
   }
 

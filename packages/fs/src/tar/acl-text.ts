@@ -29,22 +29,30 @@ export function formatAcl(acl: Acl): string | undefined {
 
 /**
  * Parses the ACL of an archive. star and bsdtar add the numeric ID after a name; GNU tar does not.
- * @returns the ACL, or a description of the problem
+ * @throws the error that `refuse` returns for a description of the problem
  */
-export async function parseAcl(text: string, lookUpId: LookUpId | undefined): Promise<Acl | string> {
+export async function parseAcl(
+  text: string,
+  lookUpId: LookUpId | undefined,
+  refuse: (problem: string) => Error
+): Promise<Acl> {
   const entries: Acl[number][] = []
   for (const line of text.replace(/#.*/g, '').split(/[\n,]/)) {
     if (line.trim() === '') continue
     const [, keyword = '', name = '', letters = '', number] =
       /^(user|group|mask|other):([^:]*):([r-][w-][x-])(?::(\d+))?$/.exec(line.trim()) ?? []
     const tag = TAGS[keyword]?.[name === '' ? 0 : 1]
-    if (tag === undefined) return 'an invalid ACL'
+    if (tag === undefined) throw refuse('an invalid ACL')
     const digits = number ?? (/^\d+$/.test(name) ? name : undefined)
     const id = name === '' ? NO_ID : Number(digits ?? (await lookUpId?.(keyword as 'user' | 'group', name)))
     if (!Number.isInteger(id) || id < 0 || id > NO_ID) {
-      return `an ACL with the unknown ${keyword} ${name}; tar --xattrs --xattrs-include='*' stores ACLs with numeric IDs`
+      throw refuse(
+        `an ACL with the unknown ${keyword} ${name}; tar --xattrs --xattrs-include='*' stores ACLs with numeric IDs`
+      )
     }
     entries.push({ tag, id, perm: parseInt(letters.replace(/\w/g, '1').replaceAll('-', '0'), 2) })
   }
-  return decodeAcl(encodeAcl(entries.sort((a, b) => a.tag - b.tag || a.id - b.id))) ?? 'an invalid ACL'
+  const acl = decodeAcl(encodeAcl(entries.sort((a, b) => a.tag - b.tag || a.id - b.id)))
+  if (acl === undefined) throw refuse('an invalid ACL')
+  return acl
 }

@@ -341,8 +341,8 @@ class Import {
       // The xattr has numeric IDs where the text has names.
       const value = entry.xattrs.get(name)
       if (value === undefined && text === undefined) continue
-      const parsed = value === undefined ? await parseAcl(text!, lookUpId) : (acl.decodeAcl(value) ?? 'an invalid ACL')
-      if (typeof parsed === 'string') throw refuse(parsed)
+      const parsed = value === undefined ? await parseAcl(text!, lookUpId, refuse) : acl.decodeAcl(value)
+      if (parsed === undefined) throw refuse('an invalid ACL')
       if (name === acl.ACCESS_ACL ? !acl.isExtended(parsed) : parsed.length === 0) continue
       if (isSymlink || (name === acl.DEFAULT_ACL && type !== 'Directory'))
         throw refuse('an ACL that its type cannot have')

@@ -551,6 +551,34 @@ describe('caps', () => {
     expect(Buffer.from(mds.requests.at(-1)!.args).readUint32LE()).to.equal(0o755)
   })
 
+  it('a write removes the setuid and the capabilities that another client has set since the open, and the next asks nothing', async () => {
+    const scene = await start()
+    const { mds } = scene
+    const cap = capOf({ caps: READ_WRITE | Cap.AuthShared | Cap.XattrShared })
+    const privileged = file({ cap, mode: 0o104755, xattrs: new Map([['security.capability', Uint8Array.of(1)]]) })
+    mds.override = ({ op }) => ({ inode: op === MdsOp.Open || op === MdsOp.Setattr ? file({ cap }) : privileged })
+    const handle = await scene.fs.open('/file', 'r+')
+    mds.caps(CapOp.Revoke, { caps: READ_WRITE })
+    await scene.settle()
+    for (const text of ['a', 'b']) await handle.write(text)
+    expect(mds.requests.map(({ op }) => op)).to.deep.equal([MdsOp.Open, MdsOp.Getattr, MdsOp.Rmxattr, MdsOp.Setattr])
+  })
+
+  it('a read-only MDS fails waiting and new writes with EROFS until it is replaced, while reads and flushes go on', async () => {
+    const { scene, handle } = await open()
+    await handle.write('x', 0)
+    const waiting = track(handle.write('far', 9 * MiB))
+    await scene.settle()
+    scene.mds.session(SessionOp.ForceRo)
+    await scene.settle()
+    expect(waiting.error).to.include({ code: 'EROFS' })
+    expect(await errorOf(handle.write('x', 0))).to.include({ code: 'EROFS' })
+    await handle.sync()
+    expect(await handle.readFile('utf8')).to.equal('data')
+    await scene.failOver()
+    await handle.write('x', 0)
+  })
+
   it('a hole in a file of a snapshot that has been removed is ESTALE, not zeros', async () => {
     const { fs, mds } = await start()
     const inode = file({ snapid: 5n, size: 100n, cap: capOf({ capId: 0n }) })

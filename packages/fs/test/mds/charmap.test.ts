@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { storedName } from '../../src/mds/charmap.js'
-import { directory } from '../support/scripted.js'
+import { directory, pageOf, useScenes } from '../support/scripted.js'
 
 describe('storedName()', () => {
   const dir = (casesensitive: boolean, normalization: string) =>
@@ -18,5 +18,16 @@ describe('storedName()', () => {
 
   it('a directory without a charmap stores a name as it is', () => {
     expect(storedName(directory(), 'E\u0301')).to.equal('E\u0301')
+  })
+})
+
+describe('listings of a directory that ignores case', () => {
+  const start = useScenes()
+
+  it('entries are listed by their alternate names, and snapshots by their stored names', async () => {
+    const { fs, mds } = await start()
+    const inode = directory({ charmap: { casesensitive: false, normalization: 'nfd', encoding: 'utf8' } })
+    mds.override = () => ({ inode, extra: pageOf(['monday'], { alternateName: 'MONDAY' }) })
+    expect([await fs.readdir('/'), await fs.readdir('/.snap')]).to.deep.equal([['MONDAY'], ['monday']])
   })
 })

@@ -1,6 +1,7 @@
 import { MdsState } from '@cephwire/maps'
 import { encodeMessage } from '@cephwire/messages'
 import {
+  CephfsFeature,
   CapOp,
   clientLease,
   clientRequestForward,
@@ -305,5 +306,36 @@ describe('sessions', () => {
     reject(scene, "non-allowable root '/'")
     const error = await errorOf(scene.fs.stat('/'))
     expect(error).to.include({ code: 'EACCES' }).and.to.have.property('message').that.includes('option root')
+  })
+
+  it('a rejected session is tried again only for the next call', async () => {
+    const scene = await start()
+    await scene.settle(IDLE_TIMEOUT_MS)
+    reject(scene, "non-allowable root '/'")
+    await errorOf(scene.fs.stat('/'))
+    await scene.settle(2000)
+    expect(scene.connections).to.have.length(2)
+    scene.onConnect = () => undefined
+    await scene.fs.stat('/')
+  })
+
+  it('delegated inode numbers are claimed only if the file system requires that feature', async () => {
+    const bit = 1n << BigInt(CephfsFeature.DelegIno)
+    for (const required of [0n, bit]) {
+      const requiredClientFeatures = Buffer.alloc(8)
+      requiredClientFeatures.writeBigUInt64LE(required)
+      const { mds } = await start({ ...mapOf(1), requiredClientFeatures })
+      expect(mds.sessionOps[0]!.supportedFeatures & bit).to.equal(required)
+    }
+  })
+
+  it('the error of the last dial is the cause of a timeout', async () => {
+    const scene = await start()
+    const cause = new Error('The daemon has refused the ticket')
+    scene.mds.lastError = cause
+    scene.mds.autoReply.requests = false
+    const stat = track(scene.fs.stat('/', { timeout: 10 }))
+    await scene.settle(10)
+    expect(stat.error).to.include({ reason: 'unreachable', cause })
   })
 })

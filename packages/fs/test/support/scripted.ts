@@ -85,8 +85,8 @@ export const realm = (changes: Partial<SnapRealmInfo> = {}): SnapRealmInfo => ({
 })
 
 /** Encodes a page of a listing. */
-export function pageOf(names: readonly string[], { frag = 0, isEnd = true } = {}): Uint8Array {
-  const lease = { mask: 0, durationMs: 0, seq: 0, alternateName: NO_BYTES }
+export function pageOf(names: readonly string[], { frag = 0, isEnd = true, alternateName = '' } = {}): Uint8Array {
+  const lease = { mask: 0, durationMs: 0, seq: 0, alternateName: Buffer.from(alternateName) }
   const entries = names.map((name, i) => ({ name, lease, inode: file({ ino: 0x200n + BigInt(i) }) }))
   const flags = isEnd ? wire.ReaddirFlag.FragEnd : 0
   return encode(wire.readdirReplyCodec, { dirStat: { frag, auth: 0, dist: [] }, flags, entries })
@@ -180,8 +180,8 @@ export class ScriptedMds implements MdsConnection {
 
   /** Sends a cap message about the default file. */
   caps(op: number, changes: Partial<MClientCaps> = {}, tid = 0n): void {
-    const { ino, size, maxSize, layout, truncateSeq, truncateSize } = file()
-    const ofFile = { ino, size, maxSize, layout, truncateSeq, truncateSize }
+    const { ino, mode, uid, size, maxSize, layout, truncateSeq, truncateSize } = file()
+    const ofFile = { ino, mode, uid, size, maxSize, layout, truncateSeq, truncateSize }
     const ofCap = { capId: CAP_ID, seq: 2, caps: READ_WRITE, wanted: READ_WRITE }
     this.push({
       ...encodeMessage(wire.clientCaps, { ...wire.EMPTY_CLIENT_CAPS, ...ofFile, ...ofCap, op, ...changes }),
@@ -302,6 +302,7 @@ export function mapOf(...ranks: (number | readonly [gid: number, state: number])
     fsName: 'test',
     root: 0,
     sessionTimeout: 60,
+    requiredClientFeatures: NO_BYTES,
     maxFileSize: 2n ** 40n,
     lastFailureOsdEpoch: 0,
     inlineDataEnabled: false,
