@@ -1218,7 +1218,9 @@ export class Image implements AsyncDisposable {
     if (lease === undefined) {
       // After a flatten, a missing object is a hole. An outdated header would return the parent's data instead.
       const mayBeStale = given.view.overlap > 0 || !isReadable(given)
-      const image = mayBeStale ? await this.#current(given, { signal, timeout }) : given
+      const image = mayBeStale
+        ? await this.#current(given, { signal, timeout }, { isQuick: true, skipsParents: true })
+        : given
       // The refresh has just found the snapshot. The header of HEAD would not show a removal that is running.
       const isCurrent = (): boolean => mayBeStale && image.view.id !== cls.HEAD && !isTrashed(image)
       return readThroughParents(image, { signal, timeout }, current =>

@@ -106,6 +106,8 @@ export interface RefreshSettings {
    * new name or protection of a snapshot. Default: false.
    */
   readonly isQuick?: boolean
+  /** Whether to leave the ancestors of a clone as they are, for `readThroughParents()`. Default: false. */
+  readonly skipsParents?: boolean | undefined
 }
 
 /**

@@ -150,7 +150,7 @@ export async function refreshParents(
   options: OpOptions,
   settings: RefreshSettings
 ): Promise<void> {
-  if (cache.parent === undefined) return
+  if (cache.parent === undefined || settings.skipsParents === true) return
   cache.parent = await refreshImageCtx(bindImageCtx(cache.parent, rados), options, settings).catch(() => undefined)
 }
 

@@ -313,7 +313,7 @@ export class ExclusiveLock implements LocalOwner {
     const map = await HeadMap.load(image, options, {
       headerOp: () => this.locks.headerOp(guarded),
       mapOp: () => this.locks.objectMapOp(guarded),
-      relockMap: options => this.locks.relockMap(guarded, options)
+      relockMap: options => this.locks.relockMap(this.#control, options)
     })
     this.#context = { image, data, map, queue: new ObjectQueue(), copiedUp: new Set() }
     return this.#context

@@ -47,10 +47,11 @@ describe('the refresh of a header and its parents', () => {
     return image
   }
 
-  it('a watched clone reads inherited data with one op in a snapshot and two in HEAD, at any depth', async () => {
+  it('inherited data costs one op in a watched snapshot, and two in an unwatched one or a watched HEAD, at any depth', async () => {
     const clone = await f.rbd.open((await chainOf(3)).spec, { watch: true })
     for (const [image, ops] of [
-      [clone.at('s'), 1],
+      [await f.rbd.open(`${clone.spec}@s`, { watch: true }), 1],
+      [clone.at('s'), 2],
       [clone, 2]
     ] as const) {
       await image.read({ length: 1 })

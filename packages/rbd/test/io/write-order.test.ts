@@ -65,13 +65,14 @@ describe('writes concurrent with in-flight operations', () => {
     expect(await collect(image.at('t').listExtents())).to.deep.equal([{ offset: 0, length: 5 }])
   })
 
-  it('writeZeroes() rejects if the object map has disappeared', async () => {
+  it('writeZeroes() zeroes its range although the object map has disappeared', async () => {
     const image = await create()
     await image.write('first')
     await image.createSnapshot('s')
     await image.write('other', { offset: OBJECT })
     await f.pool.remove(`rbd_object_map.${image.id}`)
-    await rejectionOf(image.writeZeroes({ length: 5 }))
+    await image.writeZeroes({ length: 5 })
+    expect(await image.read({ length: 5 })).to.deep.equal(Buffer.alloc(5))
   })
 
   it('writeZeroes() on a clone rejects if the parent image has disappeared', async () => {
