@@ -18,6 +18,7 @@ import type { WatchIterator } from '@cephwire/mon-client'
 import type { Rados, RadosOptions } from '@cephwire/rados'
 import type { StallListener } from './client/stalls.js'
 import type { Identity } from './mds/request.js'
+import type { Resolved } from './mds/resolver.js'
 
 /** Options of `connect()`, which extend the options of rados and mon-client. */
 export interface CephFsOptions extends RadosOptions {
@@ -231,8 +232,7 @@ export async function connect(options: CephFsOptions = {}): Promise<CephFs> {
       cleanups.push(() => monmaps[Symbol.asyncDispose]())
       void client.follow(monmaps)
       preconnect(rados)
-      await checkRoot(client, call)
-      client.sizeCheck.isConfined = await isConfined(client, call)
+      await readAncestors(client, call, await mountRoot(client, call))
       const cephFs = new CephFs(client)
       cleanups.push(onAbort(signal, () => void cephFs.destroy()))
       return cephFs
@@ -269,19 +269,27 @@ async function connectUntilAborted(options: RadosOptions, signal: AbortSignal | 
   }
 }
 
-/** Returns whether the key is limited to a path. A client cannot read the caps of its key, so it tries the root of the file system. */
-async function isConfined({ resolver, calls }: Client, { signal, path }: Call): Promise<boolean> {
-  if (resolver.root.length === 0) return false
-  const call = new Call(calls, { syscall: 'mount', path }, { signal })
-  return (await calls.run(call, () => ignoreCodes(resolver.lookUpAbsolute(call, []), 'EACCES'))) === undefined
+/** Learns what depends on the directories above the client's root: their quotas, and whether the key is limited to a path. */
+async function readAncestors(client: Client, { signal, path }: Call, { realms }: Resolved): Promise<void> {
+  const { resolver, calls, quotas, sizeCheck } = client
+  if (resolver.root.length === 0) return
+  await calls.run(new Call(calls, { syscall: 'mount', path }, { signal }), async call => {
+    // A client cannot read the caps of its key, so it tries the root of the file system.
+    const [top] = await Promise.all([
+      ignoreCodes(resolver.lookUpAbsolute(call, []), 'EACCES'),
+      quotas.preload(call, realms)
+    ])
+    sizeCheck.isConfined = top === undefined
+  })
 }
 
-async function checkRoot(client: Client, { signal }: Call): Promise<void> {
+async function mountRoot(client: Client, { signal }: Call): Promise<Resolved> {
   const { resolver, calls } = client
   const call = new Call(calls, { syscall: 'mount', path: `/${resolver.root.join('/')}` }, { signal })
   try {
-    const { inode } = await calls.run(call, () => resolver.lookUp(call, []))
-    if (!isDirectory(inode)) throw call.error('ENOTDIR')
+    const root = await calls.run(call, () => resolver.mount(call))
+    if (!isDirectory(root.inode)) throw call.error('ENOTDIR')
+    return root
   } catch (error) {
     if (hasCode(error, 'ENOENT'))
       throw call.error('ENOENT', 'the root directory does not exist: create it, or correct the option root')

@@ -3,14 +3,19 @@
 
   Every directory with a quota is a snap realm, so the realms of a reply name all candidates. As in libcephfs, a change is checked
   against their recursive statistics. The statistics lag by up to 30 s, so the client credits what it has freed itself.
+
+  libcephfs uses the last statistics that it has got. So does this client while a rank is late with new ones: the directories
+  above a pinned root are at another rank, whose faults must not stop the client.
 */
 import { encode } from '@cephwire/codec'
+import { setTimer } from '@cephwire/internal'
 import { getattrArgs, MdsOp, STAT_RSTAT } from '@cephwire/messages/internal/mds'
+import { Call } from '../core/call.js'
 import { isDirectory, isFile } from '../core/constants.js'
 import { ignoreCodes } from '../core/errors.js'
 import type { Clock } from '@cephwire/internal'
 import type { InodeStat, SnapRealmInfo } from '@cephwire/messages/internal/mds'
-import type { Call } from '../core/call.js'
+import type { Calls } from '../core/call.js'
 import type { MdsClient } from '../mds/mds-client.js'
 
 type Resource = 'bytes' | 'files'
@@ -33,12 +38,17 @@ export interface RealmQuota extends Record<Resource, Account> {
   readonly ino: bigint
   /** Time at which the request for the statistics was made. */
   fetchedAt: number
+  /** `unknown` before the first reply; `late` while a refresh has been in flight for more than MAX_WAIT_MS. */
+  state: 'unknown' | 'known' | 'late'
   /** Number of the period of the last use. */
   period: number
 }
 
 /** Time for which the quota and the statistics of a realm are used. */
 const MAX_AGE_MS = 1000
+/** Time for which a change waits for newer statistics than the known ones. */
+const MAX_WAIT_MS = 1000
+const REFRESHING = { reason: 'slow', hint: 'the MDS has not sent the quota of a directory' } as const
 /** Half of the time after which the statistics are assumed to include a change. */
 const PERIOD_MS = 15_000
 const MAX_REALMS = 1024
@@ -51,14 +61,23 @@ const usageOf = ({ reported, credit }: Account): number => Math.max(0, reported 
 /** Checks changes against the quotas of the directories above them. */
 export class Quotas {
   readonly #mds: MdsClient
+  /** Calls of the client itself. A refresh can outlive the call that has started it. */
+  readonly #background: Calls
   readonly #clock: Clock
   readonly #isEnabled: boolean
   readonly #realms = new Map<bigint, RealmQuota>()
 
-  constructor(mds: MdsClient, clock: Clock, isEnabled: boolean) {
+  constructor(mds: MdsClient, background: Calls, isEnabled: boolean) {
     this.#isEnabled = isEnabled
     this.#mds = mds
-    this.#clock = clock
+    this.#background = background
+    this.#clock = background.clock
+  }
+
+  /** Fetches the quotas of realms, in case their rank is late at the first change. */
+  async preload(call: Call, realms: Realms): Promise<void> {
+    await this.#getAll(call, realms, -Infinity)
+    this.invalidate()
   }
 
   /**
@@ -122,6 +141,7 @@ export class Quotas {
         bytes: emptyAccount(),
         files: emptyAccount(),
         fetchedAt: -Infinity,
+        state: 'unknown',
         period
       }
       for (const account of quota.period < period ? [quota.bytes, quota.files] : []) {
@@ -133,12 +153,29 @@ export class Quotas {
     })
   }
 
-  /** Returns the quotas of the realms, fetched after the time `since`. */
+  /** Returns the quotas of the realms, fetched after the time `since` unless their rank is late. */
   async #getAll(call: Call, realms: Realms, since: number): Promise<RealmQuota[]> {
     const quotas = this.#quotasOf(realms)
-    const outdated = quotas.filter(({ fetchedAt }) => fetchedAt <= since)
-    if (outdated.length > 0) await Promise.all(outdated.map(quota => this.#fetch(call, quota)))
+    const outdated = quotas.filter(({ fetchedAt, state }) => fetchedAt <= since && state !== 'late')
+    if (outdated.length > 0) await Promise.all(outdated.map(quota => this.#refresh(call, quota)))
     return quotas
+  }
+
+  async #refresh(call: Call, quota: RealmQuota): Promise<void> {
+    if (quota.state === 'unknown') return this.#fetch(call, quota)
+    const refreshed = new Promise<void>((resolve, reject) => {
+      const cancelTimer = setTimer(this.#clock, MAX_WAIT_MS, () => {
+        quota.state = 'late'
+        resolve()
+      })
+      this.#fetch(new Call(this.#background, call), quota)
+        .finally(() => {
+          cancelTimer()
+          quota.state = 'known'
+        })
+        .then(resolve, reject)
+    })
+    await call.waitFor(refreshed, () => REFRESHING)
   }
 
   async #fetch(call: Call, quota: RealmQuota): Promise<void> {
@@ -156,6 +193,7 @@ export class Quotas {
       account.reported = Number(reported)
     }
     quota.fetchedAt = now
+    quota.state = 'known'
     update(quota.bytes, dir?.quota.maxBytes, dir?.rbytes)
     // As in libcephfs, directories count as files, including the directory that has the quota.
     update(quota.files, dir?.quota.maxFiles, dir && dir.rfiles + dir.rsubdirs)

@@ -265,7 +265,10 @@ export async function getLayout(client: Client, call: Call, target: Resolved): P
   const { resolver } = client
   let { inode } = target
   if (!isFile(inode) && !isDirectory(inode)) throw call.error('ENODATA')
-  for (const names = [...resolver.root, ...target.names]; !hasLayout(inode);) {
+  for (let depth = target.names.length - 1; depth >= 0 && !hasLayout(inode); depth--) {
+    inode = (await resolver.lookUp(call, target.names.slice(0, depth), wire.STAT_RSTAT)).inode
+  }
+  for (const names = [...resolver.root]; !hasLayout(inode);) {
     if (names.pop() === undefined) throw call.error('ENODATA')
     const parent = await ignoreCodes(resolver.lookUpAbsolute(call, names, wire.STAT_RSTAT), 'EACCES')
     if (parent === undefined) throw call.error('EACCES', 'the layout is that of a directory which the key may not read')

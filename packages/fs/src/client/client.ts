@@ -185,7 +185,7 @@ export class Client {
     const takeCaps = this.caps.takeReply.bind(this.caps)
     this.mds = new MdsClient({ clock, identity, ranks: this.ranks, takeCaps })
     this.resolver = new Resolver(this.mds, root, () => this.ranks.supportsCharmaps)
-    this.quotas = new Quotas(this.mds, clock, this.settings.usesQuotas)
+    this.quotas = new Quotas(this.mds, this.#background, this.settings.usesQuotas)
     this.sizeCheck = new SizeCheck(this.mds, identity)
   }
 

@@ -10,6 +10,7 @@ import { CodecError, encode, Errno, utimeFromMillis } from '@cephwire/codec'
 import { setTimer } from '@cephwire/internal'
 import * as wire from '@cephwire/messages/internal/mds'
 import { CephFsError, hasCode } from '../core/errors.js'
+import { RankHints } from './rank-hints.js'
 import { decodeReply } from './reply.js'
 import {
   encodeRequest,
@@ -21,7 +22,7 @@ import {
   NO_PATH
 } from './request.js'
 import type { Clock } from '@cephwire/internal'
-import type { InodeStat, MClientReply, MClientRequestForward } from '@cephwire/messages/internal/mds'
+import type { MClientReply, MClientRequestForward } from '@cephwire/messages/internal/mds'
 import type { Call, Waiter } from '../core/call.js'
 import type { ErrorFactory, TimeoutCause } from '../core/errors.js'
 import type { Ranks } from './ranks.js'
@@ -43,8 +44,6 @@ const { MdsOp } = wire
 const MAX_REQUESTS = 1024
 /** Maximum total size of the data sections in flight. A lossless session buffers at most 64 MiB. */
 const MAX_DATA_BYTES = 16 * 1024 * 1024
-/** Maximum number of inodes whose authoritative rank is cached. */
-const MAX_RANK_HINTS = 4096
 /** Time after which a request is assumed to wait for a journal flush that no client has requested. */
 const STALL_MS = 200
 /** Time that a request waits for a stopping rank with which the client has no session. */
@@ -65,7 +64,7 @@ export class MdsClient {
   readonly #batches = new Map<string, Request>()
   /** Latest unsafe change of each inode. */
   readonly #unsafe = new Map<bigint, Request>()
-  readonly #rankHints = new Map<bigint, number>()
+  readonly #rankHints = new RankHints()
   /** Total size of the data sections of `#requests`. */
   #dataBytes = 0
   #cancelStallTimer: (() => void) | undefined
@@ -119,7 +118,7 @@ export class MdsClient {
       spec,
       stamp: utimeFromMillis(Date.now()),
       waiters: new Map(),
-      rank: spec.rank ?? this.#rankHints.get(spec.path.ino) ?? this.#host.ranks.map.root,
+      rank: spec.rank ?? this.#rankHints.choose(spec) ?? this.#host.ranks.map.root,
       session: undefined,
       attempts: 0,
       forwards: 0,
@@ -221,8 +220,8 @@ export class MdsClient {
     }
     const reply = this.#host.takeCaps(session, decoded, isOpen)
     if (request === undefined) return
+    if (this.#host.ranks.map.in.size > 1) this.#rankHints.learn(request.spec, session.rank, inode)
     if (result < 0) return this.#refuse(request, result)
-    this.#rememberRank(session, inode)
     if (!request.isUnsafe) request.reply = reply
     if (!safe) {
       request.isUnsafe = true
@@ -290,13 +289,6 @@ export class MdsClient {
   #giveUp(request: Request, waiter: Waiter<RankReply>): void {
     request.waiters.delete(waiter)
     if (request.waiters.size === 0 && request.session === undefined) this.#remove(request)
-  }
-
-  #rememberRank({ rank }: Session, inode: InodeStat | undefined): void {
-    if (inode === undefined || (inode.cap.flags & wire.CAP_FLAG_AUTH) === 0) return
-    if (rank === this.#host.ranks.map.root) return void this.#rankHints.delete(inode.ino)
-    if (this.#rankHints.size >= MAX_RANK_HINTS) this.#rankHints.clear()
-    this.#rankHints.set(inode.ino, rank)
   }
 
   #watchForStalls(): void {

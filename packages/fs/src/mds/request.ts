@@ -28,8 +28,10 @@ export interface RequestSpec {
   /** Encoded arguments of the op. */
   readonly args?: Uint8Array | undefined
   readonly data?: Uint8Array | undefined
-  /** Rank that gets the request first. Default: the last known authoritative rank of the inode, or else the root's rank. */
+  /** Rank that gets the request first. Default: the last known rank of the directory or the inode, or else the root's rank. */
   readonly rank?: number | undefined
+  /** Whether a rank with a replica of the inode can answer. Default: false. */
+  readonly acceptsReplica?: boolean | undefined
   /** Called with the inode of each reply before its cap is handled, so that an open file can keep the cap. */
   readonly claim?: ((inode: InodeStat) => void) | undefined
   /** Whether the MDS may execute the change again after a lost reply, instead of looking up its outcome. */

@@ -2,7 +2,7 @@
   Path resolution                            path_resolution(7)
 
   The MDS walks a path of any length in one round trip, but follows no link and knows no `..`. Only a path that has one of
-  these is resolved name by name. All paths begin at the root inode of the file system, also with a key for a subtree.
+  these is resolved name by name. All paths begin at the inode of the client's root, as on a mount.
 */
 import { randomInt } from 'node:crypto'
 import { encode } from '@cephwire/codec'
@@ -102,11 +102,24 @@ export class Resolver {
   readonly root: readonly string[]
   readonly #mds: MdsClient
   readonly #supportsCharmaps: () => boolean
+  /** Inode at which all paths begin, and the names that lead from there to the client's root. */
+  #start: { readonly ino: bigint; readonly names: readonly string[] }
 
   constructor(mds: MdsClient, root: readonly string[], supportsCharmaps: () => boolean) {
     this.#mds = mds
     this.root = root
     this.#supportsCharmaps = supportsCharmaps
+    this.#start = { ino: INO_ROOT, names: root }
+  }
+
+  /** Looks up the client's root, and makes all later paths begin there. Only its path can address a root in a snapshot. */
+  async mount(call: Call): Promise<Resolved> {
+    const root = await this.lookUp(call, [])
+    this.#start = {
+      ino: root.at.ino,
+      names: isInSnapshot(root) ? this.root.slice(this.root.indexOf(SNAP_DIR_NAME)) : []
+    }
+    return root
   }
 
   /** Returns whether an error of the MDS may mean that it stores a name of the path in another spelling. */
@@ -165,22 +178,31 @@ export class Resolver {
 
   /** Returns the filepath of a path that the MDS can walk by itself unless it has a link; otherwise undefined. */
   direct(path: string): Filepath | undefined {
-    const names = [...this.root, ...namesOf(path)]
+    const names = [...this.#start.names, ...namesOf(path)]
     const isDirect = !endsAtDirectory(path) && names.every(name => isPlain(name) && name !== SNAP_DIR_NAME)
-    return isDirect ? { ino: INO_ROOT, path: names.join('/') } : undefined
+    return isDirect ? { ino: this.#start.ino, path: names.join('/') } : undefined
   }
 
   /** Looks up names below the root, without following links. */
   async lookUp(call: Call, names: readonly string[], mask = 0): Promise<Resolved> {
-    return { names, ...(await this.lookUpAbsolute(call, [...this.root, ...names], mask)) }
+    return { names, ...(await this.#lookUpBelow(call, this.#start.ino, [...this.#start.names, ...names], mask)) }
   }
 
   /** Looks up names below the root of the file system, without following links. */
-  async lookUpAbsolute(call: Call, names: readonly string[], mask = 0): Promise<Omit<Resolved, 'names'>> {
+  lookUpAbsolute(call: Call, names: readonly string[], mask = 0): Promise<Omit<Resolved, 'names'>> {
+    return this.#lookUpBelow(call, INO_ROOT, names, mask)
+  }
+
+  async #lookUpBelow(
+    call: Call,
+    start: bigint,
+    names: readonly string[],
+    mask: number
+  ): Promise<Omit<Resolved, 'names'>> {
     const snap = names.indexOf(SNAP_DIR_NAME)
     const head = snap < 0 ? names : names.slice(0, snap)
     const below = snap < 0 ? [] : names.slice(snap + 1)
-    const found = await this.#find(call, INO_ROOT, head, below.length > 0 ? 0 : mask)
+    const found = await this.#find(call, start, head, below.length > 0 ? 0 : mask)
     const { ino } = found.inode
     if (snap < 0) return { ...found, at: { ino, path: '' } }
     if (!isDirectory(found.inode)) throw call.error('ENOTDIR')
@@ -230,8 +252,15 @@ export class Resolver {
   async #getattr(call: Call, path: Filepath, mask: number): Promise<Pick<Resolved, 'inode' | 'realms'>> {
     // Calls that create many files in one directory share one lookup of that directory.
     const batchKey = mask === PARENT_MASK ? `${path.ino} ${path.path}` : undefined
+    const acceptsReplica = (mask & STAT_RSTAT) === 0
     const request = (mask: number, batchKey?: string): Promise<Reply> =>
-      this.#mds.request(call, { op: MdsOp.Getattr, path, args: encode(getattrArgs, { mask }), batchKey })
+      this.#mds.request(call, {
+        op: MdsOp.Getattr,
+        path,
+        args: encode(getattrArgs, { mask }),
+        batchKey,
+        acceptsReplica
+      })
     const reply = await request(mask, batchKey)
     // An MDS batches waiting requests with the same mask, and may then leave out the xattrs. It ignores the high bits otherwise.
     const lacksXattrs = (mask & Cap.XattrShared) !== 0 && reply.inode!.xattrs === undefined

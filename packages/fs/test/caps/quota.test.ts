@@ -104,4 +104,21 @@ describe('quotas', () => {
     const { handle } = await open({ rbytes: 0n })
     expect(await errorOf(handle.write('x', 2 ** 40))).to.include({ code: 'EFBIG' })
   })
+
+  it('writes use the last known quota while its rank does not reply, and the new one once it has', async () => {
+    const { scene, handle } = await open({ rbytes: 4n })
+    await handle.write('x', 4)
+    await scene.settle(2000)
+    scene.mds.autoReply.requests = false
+    const write = handle.write('x', 5)
+    await scene.settle()
+    await scene.settle(1000)
+    await write
+    expect(await errorOf(handle.write('x', 200))).to.include({ code: 'EDQUOT' })
+    scene.mds.autoReply.requests = true
+    scene.mds.override = () => undefined
+    scene.mds.reply({ inode: directory() })
+    await scene.settle()
+    await handle.write('x', 200)
+  })
 })

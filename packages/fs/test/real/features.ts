@@ -48,6 +48,16 @@ export function describeFeatures(testbed: Testbed): void {
       expect(await codeOf(fs.setQuota('/', { maxBytes: MiB }))).to.be.oneOf(['EACCES', 'EPERM'])
     })
 
+    it('a client keeps its root when that directory is renamed and another takes its name', async () => {
+      const { fs: admin, dir } = await testbed.begin()
+      await admin.mkdir(`${dir}/home`)
+      const fs = await testbed.connect({ ...(await createKey(`allow rw path=${dir}`)), root: `${dir}/home` })
+      await admin.rename(`${dir}/home`, `${dir}/moved`)
+      await admin.mkdir(`${dir}/home`)
+      await fs.writeFile('/file', 'inside')
+      expect([await fs.readFile('/file', 'utf8'), await read(`${dir}/moved/file`)]).to.deep.equal(['inside', 'inside'])
+    })
+
     it('a key that is limited to a uid writes whole files, and never reports success for a file that stays empty', async () => {
       const { fs: admin, dir } = await testbed.begin()
       await admin.chmod(dir, 0o777)
