@@ -3,8 +3,10 @@
 
   The table is in this package because files need its scripted MDS. The network and the time are simulated.
 */
+import { EntityType } from '@cephwire/codec'
 import { systemClock } from '@cephwire/internal'
 import { ConnectionFaultError } from '@cephwire/messenger'
+import { accept } from '@cephwire/messenger/accept'
 import { createMemoryNetwork, transportPair } from '@cephwire/messenger/testing'
 import { connect } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
@@ -134,6 +136,23 @@ describe('the cost of faults', () => {
     const ends = osds.map(fault)
     return () => ends.forEach(end => end())
   }
+
+  it('an op waits for OSDs that refuse its ticket, and its timeout has the refusal as the cause', async () => {
+    const refusal = { kind: 'bad_method', result: -13, allowedMethods: [2], allowedModes: [1] } as const
+    const authenticator = { begin: () => refusal, more: () => refusal }
+    const refuse = (addr: EntityAddr): Promise<Transport> => {
+      const [near, far] = transportPair(addr)
+      track(accept(far, { protocol: 'msgr2', addrs: [addr], name: { type: EntityType.Osd, num: 0n }, authenticator }))
+      return Promise.resolve(near)
+    }
+    await time.run(pool.writeFull('object', DATA))
+    const end = inject(osd => replaceDial(osd, refuse), cluster.osds)
+    const waiting = pool.stat('object', { timeout: 0 })
+    const error = await time.run(errorOf(pool.stat('object', { timeout: TIMEOUT_MS })))
+    expect(error).to.nested.include({ code: 'ERR_CEPH_RADOS_TIMEOUT', 'cause.code': 'EACCES' })
+    end()
+    await time.run(waiting)
+  })
 
   for (const [workload, prepare] of Object.entries(workloads)) {
     const warmUp = async (): Promise<Work> => {

@@ -327,7 +327,7 @@ export class OpenFile {
     grant: Pick<MClientCaps, 'seq' | 'caps' | 'wanted' | 'maxSize' | 'layout' | 'poolNs'>
   ): void {
     if ((cap.issued & ~grant.caps & (Cap.AuthShared | Cap.LinkShared)) !== 0) this.state.mayHaveNewPermissions = true
-    this.state.noteChangedBits(cap.issued ^ grant.caps)
+    if (cap.issued !== 0) this.state.noteChangedBits(cap.issued ^ grant.caps)
     this.state.hasCheckedFlushes ||= cap.session.checksFlushes
     cap.takeGrant(grant)
     this.state.takeLayout(grant)

@@ -1,6 +1,13 @@
-import { AuthMethodRejectedError, authNoneService, cephxService, ServiceId, TicketExpiredError } from '@cephwire/auth'
+import {
+  AuthError,
+  AuthMethodRejectedError,
+  authNoneService,
+  cephxService,
+  ServiceId,
+  TicketExpiredError
+} from '@cephwire/auth'
 import { entityTypeName, formatEntityAddrvec } from '@cephwire/codec'
-import { connect } from '@cephwire/messenger'
+import { connect, MessengerError, SessionResetError } from '@cephwire/messenger'
 import { ConfigError, printable } from '../errors.js'
 import { commonInit, conModesFor, withFreshNonce, withOverrides } from '../session/mon-connection.js'
 import { addrFor } from '../session/targets.js'
@@ -41,6 +48,8 @@ export class Daemons implements TellOwner {
   readonly maps: DaemonMaps
   readonly clock: Clock
   readonly #context: DaemonContext
+  /** Services of which a daemon has accepted this client. */
+  readonly #accepted = new Set<ServiceId>()
 
   constructor(context: DaemonContext) {
     this.#context = context
@@ -72,9 +81,8 @@ export class Daemons implements TellOwner {
    * concurrent commands with the same nonce would close each other's connections.
    */
   async connect(daemon: Daemon, credentials: DaemonCredentials, signal: AbortSignal): Promise<Connection> {
-    const mode = daemonMode(this.#context.config, daemon.service)
     const { sessionInit } = this.#context
-    return connectToDaemon(daemon, withFreshNonce(sessionInit), mode, credentials, signal, forCommands(sessionInit))
+    return this.#dial(daemon, withFreshNonce(sessionInit), credentials, signal, forCommands(sessionInit))
   }
 
   /**
@@ -91,9 +99,33 @@ export class Daemons implements TellOwner {
     return withTicket(
       daemon,
       rejected => this.credentials(daemon.service, rejected, signal),
-      credentials =>
-        connectToDaemon(daemon, session, daemonMode(this.#context.config, daemon.service), credentials, signal, options)
+      credentials => this.#dial(daemon, session, credentials, signal, options)
     )
+  }
+
+  /**
+   * Connects to a daemon. Once its service has accepted this client, every failed handshake is retryable: a daemon that starts
+   * listens before it has its rotating keys, and another process may have taken the port of a daemon that has died.
+   */
+  async #dial(
+    daemon: Daemon,
+    init: DaemonSessionInit,
+    credentials: DaemonCredentials,
+    signal: AbortSignal,
+    options: DaemonConnectOptions
+  ): Promise<Connection> {
+    const { service } = daemon
+    const mode = daemonMode(this.#context.config, service)
+    try {
+      const connection = await connectToDaemon(daemon, init, mode, credentials, signal, options)
+      this.#accepted.add(service)
+      return connection
+    } catch (error) {
+      // A reset is the answer of a daemon that has accepted the client.
+      const isHandshakeFailure =
+        error instanceof AuthError || (error instanceof MessengerError && !(error instanceof SessionResetError))
+      throw isHandshakeFailure && this.#accepted.has(service) ? Object.assign(error, { retryable: true }) : error
+    }
   }
 }
 

@@ -43,8 +43,9 @@ export class TellProgress {
     if (this.stage === 'sent') {
       return { reason: 'slow', hint: `${this.daemon} is connected but has not replied: it may need more time` }
     }
-    const why = isError(this.#lastError) ? `: ${printable(this.#lastError.message, 1024)}` : ''
+    const cause = isError(this.#lastError) ? this.#lastError : undefined
+    const why = cause === undefined ? '' : `: ${printable(cause.message, 1024)}`
     const problem = this.stage === 'lost' ? 'sent no valid reply' : 'cannot be reached'
-    return { reason: 'unreachable', hint: `${this.daemon} ${problem}${why}` }
+    return { reason: 'unreachable', hint: `${this.daemon} ${problem}${why}`, ...(cause && { cause }) }
   }
 }

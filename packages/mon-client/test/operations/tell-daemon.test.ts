@@ -199,7 +199,7 @@ describe('tellDaemon()', () => {
     const script = new Script(connection => void settle().then(() => connection.destroy()))
     const error = rejection(script.tell())
     await script.clock.advance(500)
-    expect(script.progress.timeoutDetails(() => undefined)).to.deep.equal({
+    expect(script.progress.timeoutDetails(() => undefined)).to.include({
       mayHaveExecuted: true,
       reason: 'unreachable',
       hint: 'osd.0 sent no valid reply: osd.0 closed the connection without replying'
@@ -300,7 +300,7 @@ describe('TellProgress', () => {
     progress.stage = 'connecting'
     expect(progress.timeoutDetails(explain).hint).to.equal('osd.0 cannot be reached')
     progress.failed(new Error('ECONNREFUSED'))
-    expect(progress.timeoutDetails(explain)).to.deep.equal({
+    expect(progress.timeoutDetails(explain)).to.include({
       mayHaveExecuted: false,
       reason: 'unreachable',
       hint: 'osd.0 cannot be reached: ECONNREFUSED'
