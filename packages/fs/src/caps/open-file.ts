@@ -91,15 +91,23 @@ export class OpenFile {
 
   /** Counts a handle that is opened (1) or closed (-1). */
   countHandle({ reads, writes }: Access, delta: 1 | -1): void {
-    const { handles, dirty, isStriped } = this.state
+    const { handles, dirty } = this.state
     handles.all += delta
     if (reads) handles.reads += delta
     if (writes) handles.writes += delta
-    const mayWrite = this.#gone === undefined && !this.#isReadOnlyFor('write')
-    // The acknowledgement of this flush says that the journal has no max size for this client any more.
-    if (writes && handles.writes === 0 && isStriped && mayWrite) dirty.markDirty()
+    if (writes && handles.writes === 0 && this.#needsClosingFlush()) dirty.markDirty()
     // An opened handle is followed by the cap of its reply.
     if (delta < 0) this.#check()
+  }
+
+  /**
+   * Returns whether the last writer ends with a flush even if nothing is unflushed. Its acknowledgement says that the journal has no
+   * max size for this client any more. A mere release can be lost with the MDS, whose successor would then probe each object.
+   */
+  #needsClosingFlush(): boolean {
+    if (this.#gone !== undefined || this.#isReadOnlyFor('write')) return false
+    const { isStriped, size, data } = this.state
+    return isStriped || (size > data.layout.objectSize && this.#may(Cap.FileWr))
   }
 
   /** Waits for the cap to read. */

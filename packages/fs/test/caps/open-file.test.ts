@@ -360,6 +360,18 @@ describe('caps', () => {
     expect([scene.mds.reclaimed.size, scene.mds.releases.length]).to.deep.equal([1, 1])
   })
 
+  it('the cap of a large file that is closed while its MDS is dead, but still in the map, is reclaimed', async () => {
+    const scene = await start()
+    scene.mds.override = () => ({ inode: file({ size: BigInt(40 * MiB) }) })
+    const handle = await scene.fs.open('/file', 'r+')
+    scene.mds.autoReply.flushes = false
+    const closing = handle.close()
+    await scene.settle()
+    await scene.failOver()
+    await closing
+    expect(scene.mds.reclaimed.size).to.equal(1)
+  })
+
   it('a file whose reclaimed cap the MDS reports as missing is opened again', async () => {
     const { scene, handle } = await open()
     await scene.failOver()

@@ -29,6 +29,8 @@ for (const release of releasesUnderTest()) {
       afterEach(() => testbed.cleanUp())
       after(() => testbed.stop())
 
+      // First, since the MDS would also count the recovery of files that the killed clients of other tests leave behind.
+      describeRestarts(testbed)
       describeNodeFs(testbed)
       describeHandles(testbed)
       describeCallbacks(testbed)
@@ -44,7 +46,6 @@ for (const release of releasesUnderTest()) {
       describeReadme(testbed)
       describeRefusals(testbed)
       describeNeighbour(testbed)
-      describeRestarts(testbed)
       describeOrdinaryLife(testbed)
       describeModel(testbed)
     }
