@@ -213,12 +213,42 @@ export async function withDeadline<T>(
  */
 export function raceSignal<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (signal === undefined) return promise
-  return new Promise((resolve, reject) => {
-    const abort = (): void => reject(signal.reason as Error)
-    const unsubscribe = onAbort(signal, abort)
-    promise.finally(unsubscribe).then(resolve, reject)
-    if (signal.aborted) abort()
-  })
+  // The caller has handed the promise over, so its rejection must not count as unhandled.
+  if (signal.aborted) promise.catch(() => undefined)
+  return abortable(signal, (resolve, reject) => onSettled(promise, resolve, reject))
+}
+
+interface Reaction {
+  resolve(value: unknown): void
+  reject(error: unknown): void
+}
+
+const reactionsByPromise = new WeakMap<Promise<unknown>, Set<Reaction>>()
+
+/**
+ * Does the same as `promise.then()`, and returns a function that removes the callbacks. Otherwise a promise that stays pending
+ * would retain every caller that has given up on it.
+ */
+export function onSettled<T>(
+  promise: Promise<T>,
+  resolve: (value: T) => void,
+  reject: (error: Error) => void
+): () => void {
+  const reactions = reactionsByPromise.get(promise) ?? createReactions(promise)
+  const reaction = { resolve, reject }
+  reactions.add(reaction)
+  return () => void reactions.delete(reaction)
+}
+
+function createReactions(promise: Promise<unknown>): Set<Reaction> {
+  const reactions = new Set<Reaction>()
+  const settle = (how: keyof Reaction) => (result: unknown) => {
+    reactionsByPromise.delete(promise)
+    for (const reaction of reactions) reaction[how](result)
+  }
+  promise.then(settle('resolve'), settle('reject'))
+  reactionsByPromise.set(promise, reactions)
+  return reactions
 }
 
 /**

@@ -8,6 +8,7 @@ export {
   createSystemClock,
   destroyOnAbort,
   onAbort,
+  onSettled,
   raceSignal,
   setDeadline,
   setTimer,
@@ -16,9 +17,11 @@ export {
 } from './clock.js'
 export type { Clock, SystemClockOptions } from './clock.js'
 export { forEachConcurrent, mapConcurrent, settleAll } from './concurrency.js'
+export { ControllerPool } from './controller-pool.js'
 export { copyData, copyOptions, withDefaults } from './copy.js'
 export { argumentError, invalidType, invalidValue, outOfRange } from './errors.js'
 export type { ArgumentErrorCode } from './errors.js'
+export { Fifo } from './fifo.js'
 export { formatMode } from './file-mode.js'
 export { homeDirectory, hostErrnos, linuxErrno, programDataDirectory } from './host.js'
 export {

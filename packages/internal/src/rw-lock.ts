@@ -1,19 +1,31 @@
 import { abortable } from './clock.js'
+import { Fifo } from './fifo.js'
+
+interface Waiter {
+  readonly isExclusive: boolean
+  readonly signal: AbortSignal | undefined
+  readonly enter: () => void
+}
 
 /** A FIFO readers-writer lock for the tasks of one process. */
 export class RwLock {
   /** Number of tasks that hold the lock in shared mode; -1 while it is held in exclusive mode. */
   #holders = 0
-  readonly #waiting: { readonly isExclusive: boolean; readonly enter: () => void }[] = []
+  readonly #waiting = new Fifo<Waiter>()
 
-  /** Runs `work` in shared mode, after all exclusive work that was queued earlier. */
-  shared<T>(work: () => Promise<T>): Promise<T> {
-    return this.#run(work, 'shared')
+  /** Whether no task holds the lock or waits for it. */
+  get isIdle(): boolean {
+    return this.#holders === 0 && this.#waiting.first === undefined
   }
 
-  /** Runs `work` in exclusive mode, after all work that was queued earlier. */
-  exclusive<T>(work: () => Promise<T>): Promise<T> {
-    return this.#run(work, 'exclusive')
+  /** Runs `work` in shared mode, after all exclusive work that was queued earlier. `signal` aborts the wait. */
+  shared<T>(work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+    return this.#run(work, 'shared', signal)
+  }
+
+  /** Runs `work` in exclusive mode, after all work that was queued earlier. `signal` aborts the wait. */
+  exclusive<T>(work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+    return this.#run(work, 'exclusive', signal)
   }
 
   /**
@@ -27,18 +39,17 @@ export class RwLock {
       this.#admit()
     }
     return abortable(signal, resolve => {
-      const waiter = { isExclusive, enter: () => resolve(release) }
-      this.#waiting.push(waiter)
+      const leave = this.#waiting.push({ isExclusive, signal, enter: () => resolve(release) })
       this.#admit()
       return () => {
-        this.#waiting.splice(this.#waiting.indexOf(waiter), 1)
+        leave()
         this.#admit()
       }
     })
   }
 
-  async #run<T>(work: () => Promise<T>, mode: 'shared' | 'exclusive'): Promise<T> {
-    const release = await this.acquire(mode)
+  async #run<T>(work: () => Promise<T>, mode: 'shared' | 'exclusive', signal: AbortSignal | undefined): Promise<T> {
+    const release = await this.acquire(mode, signal)
     try {
       return await work()
     } finally {
@@ -47,7 +58,9 @@ export class RwLock {
   }
 
   #admit(): void {
-    for (let next = this.#waiting[0]; next !== undefined; next = this.#waiting[0]) {
+    for (let next = this.#waiting.first; next !== undefined; next = this.#waiting.first) {
+      // The waiters of one signal leave one by one, and none may enter meanwhile.
+      if (next.signal?.aborted === true) return
       if (next.isExclusive ? this.#holders !== 0 : this.#holders < 0) return
       this.#holders = next.isExclusive ? -1 : this.#holders + 1
       this.#waiting.shift()

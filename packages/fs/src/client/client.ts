@@ -8,7 +8,7 @@
   blocklists the client before another client gets the file.
 */
 import { hostname } from 'node:os'
-import { closeOrDestroy, setTimer } from '@cephwire/internal'
+import { closeOrDestroy, ControllerPool, setTimer } from '@cephwire/internal'
 import { encode, Errno } from '@cephwire/codec'
 import { getattrArgs, MdsOp, openArgs } from '@cephwire/messages/internal/mds'
 import { BlocklistedError, RadosClosedError, RadosError, RadosTimeoutError } from '@cephwire/rados'
@@ -17,7 +17,6 @@ import { Quotas } from '../caps/quota.js'
 import { SizeCheck } from '../caps/size-check.js'
 import { Call, Calls } from '../core/call.js'
 import { constants } from '../core/constants.js'
-import { ControllerPool } from '../core/controller-pool.js'
 import {
   CephFsClosedError,
   CephFsError,

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { ControllerPool } from '../../src/core/controller-pool.js'
+import { ControllerPool } from '../src/controller-pool.js'
 
 describe('the pool of AbortControllers', () => {
   it('a released controller goes to one later op only', () => {

@@ -1,4 +1,4 @@
-import { onAbort } from '@cephwire/internal'
+import { onAbort } from './clock.js'
 
 /** Maximum number of idle controllers. */
 const MAX_IDLE = 256
