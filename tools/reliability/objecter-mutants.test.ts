@@ -44,10 +44,17 @@ const mutants: readonly Mutant[] = [
   },
   {
     what: 'the replies to cancelled reads pile up',
-    file: SESSION,
-    code: ' && !this.#lateReplies.hasBacklog',
+    file: 'rados/src/objecter/objecter.ts',
+    code: 'op.dequeue !== undefined && !writes',
+    instead: 'false',
+    tests: ['test/objecter/whole-reads.test.ts', 'do not pile up']
+  },
+  {
+    what: 'a whole read sees a later write',
+    file: 'rados/src/objecter/objecter.ts',
+    code: 'if (isOrderedWrite) this.#skipProbes(request)',
     instead: '',
-    tests: ['test/objecter/late-replies.test.ts', 'saturated link']
+    tests: ['test/objecter/whole-reads.test.ts', 'does not see a write']
   }
 ]
 

@@ -210,6 +210,7 @@ export class IoContext {
         snapContext: view.snapContext,
         beforeSend: view.beforeSend,
         cancelIfFull: view.cancelIfFull,
+        keepsSentOps: view.keepsSentOps,
         mtime,
         chooseReplica: needsPrimary ? undefined : client.selectorFor(readPolicy ?? view.readPolicy),
         signal,

@@ -129,6 +129,11 @@ export interface PoolView {
    */
   readonly cancelIfFull?: AbortSignal | undefined
   /**
+   * Whether a signal aborts only an op that has not been sent, so that the caller learns when the others have ended.
+   * @internal
+   */
+  readonly keepsSentOps?: boolean | undefined
+  /**
    * Whether the ops maintain a lease or a lock, as the pings of a watch do. `Rados#close()` neither rejects nor awaits them
    * while it drains, and reads bypass the throttle and the order of ops on their object. Default: false.
    */
@@ -165,6 +170,7 @@ export const execKinds = { writes: 'boolean', ...encodingKinds, ...opKinds } as 
 export const viewKinds = {
   beforeSend: 'function',
   cancelIfFull: 'signal',
+  keepsSentOps: 'boolean',
   background: 'boolean',
   namespace: 'string',
   locator: 'string',

@@ -101,6 +101,9 @@ function openSession(context: MdsContext, daemon: Daemon, options: ConnectToMdsO
         progress.failed(error)
         options.onFault?.(error)
       },
+      // As in libcephfs, any number of requests may be in flight.
+      maxUnacknowledgedMessages: Number.MAX_SAFE_INTEGER,
+      maxUnacknowledgedBytes: Number.MAX_SAFE_INTEGER,
       clock: context.clock,
       signal
     })

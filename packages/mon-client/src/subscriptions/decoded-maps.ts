@@ -75,7 +75,7 @@ export class LazyMap<T> implements MapUpdate<T> {
 const nextMaps = new WeakMap<Uint8Array, { readonly before: WeakRef<OsdMap>; readonly map: OsdMap }>()
 
 /** Applies an incremental, or returns the cached result if another watcher has already applied it to the same map. */
-function nextMapOf(before: OsdMap, bytes: Uint8Array): OsdMap {
+export function nextOsdMap(before: OsdMap, bytes: Uint8Array): OsdMap {
   const known = nextMaps.get(bytes)
   if (known?.before.deref() === before) return known.map
   const map = applyIncremental(before, decodeOsdMapIncremental(bytes))
@@ -118,7 +118,7 @@ export class OsdMapTracker implements WatchBuffer<EncodedOsdMaps, OsdMapUpdate> 
       if (epoch > (map?.epoch ?? 0)) map = decodeOnce(bytes, bytes => decodeOsdMap(bytes))
     try {
       for (const [epoch, bytes] of ascending(incrementals)) {
-        if (map !== undefined && epoch > map.epoch) map = nextMapOf(map, bytes)
+        if (map !== undefined && epoch > map.epoch) map = nextOsdMap(map, bytes)
       }
     } catch {
       this.#bytes.discard()

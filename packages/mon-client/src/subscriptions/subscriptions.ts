@@ -83,6 +83,11 @@ export class Subscriptions {
     return this.#resets
   }
 
+  /** Whether a cluster reset was detected in this session. */
+  get wasReset(): boolean {
+    return this.#resetSinceLastSession
+  }
+
   /** Returns the highest version that a shared subscription has received. */
   have(name: string): bigint | undefined {
     return this.#shared.get(name)?.have
@@ -324,8 +329,11 @@ export class Subscriptions {
     if (this.#resetSinceLastSession) return
     this.#resetSinceLastSession = true
     this.#resets++
-    // Unversioned updates are resent in each session anyway. MonMapKeeper checks the monmap.
-    const versioned = [...this.#shared.values()].filter(({ name, have }) => have !== undefined && name !== 'monmap')
+    // Unversioned updates are resent in each session anyway. MonMapKeeper checks the monmap. The osdmap has its own check too,
+    // because its reset ends every open pool, and an operator can rebuild the other maps without touching it.
+    const versioned = [...this.#shared.values()].filter(
+      ({ name, have }) => have !== undefined && name !== 'monmap' && name !== 'osdmap'
+    )
     for (const subscription of [...versioned, ...this.#dedicated.values()]) {
       if (subscription !== detector) subscription.reset()
     }

@@ -23,9 +23,9 @@ import type { Op, Request } from './op.js'
 const ignoresFull = ({ freesSpace, writes, flags = 0 }: Request): boolean =>
   freesSpace || !writes || (flags & (OsdFlag.FullTry | OsdFlag.FullForce)) !== 0
 
-/** Returns whether an op skips the throttle. In a full pool, blocked writes may hold all of the throttle's capacity. */
-export const bypassesThrottle = (map: OsdMap | undefined, request: Request): boolean =>
-  request.isKeepalive === true || (ignoresFull(request) && map !== undefined && isFull(map, request.locator.pool))
+/** Returns whether an op is sent although its pool is full. */
+export const isSentDespiteFull = (map: OsdMap | undefined, request: Request): boolean =>
+  ignoresFull(request) && map !== undefined && isFull(map, request.locator.pool)
 
 /** Returns the ops on the same object that were submitted before `op`. */
 export function opsBefore(op: Op, ops: Iterable<Op>): Op[] {

@@ -17,9 +17,13 @@ export class HeldOps {
 
   /** Holds an op. All ops that wait for the same promise are resumed together, or fail together. */
   add(op: Op, hold: Promise<unknown>): void {
-    const waiting = this.#byHold.get(hold)
-    if (waiting !== undefined) return void waiting.add(op)
-    const ops = new Set([op])
+    const ops = this.#byHold.get(hold) ?? this.#waitFor(hold)
+    ops.add(op)
+    op.cleanups.push(() => ops.delete(op))
+  }
+
+  #waitFor(hold: Promise<unknown>): Set<Op> {
+    const ops = new Set<Op>()
     this.#byHold.set(hold, ops)
     hold.then(
       () => {
@@ -32,5 +36,6 @@ export class HeldOps {
         for (const each of [...ops].reverse()) this.#fail(each, error)
       }
     )
+    return ops
   }
 }

@@ -22,7 +22,7 @@
 import { Errno } from '@cephwire/codec'
 import { MWatchNotify } from '@cephwire/messages'
 import { OsdFlag } from '@cephwire/messages/internal/osd-ops'
-import { onAbort, PendingMap, releaseBuffer } from '@cephwire/internal'
+import { onAbort, PendingMap, releaseBuffer, systemClock } from '@cephwire/internal'
 import { FrameTooLargeError } from '@cephwire/messenger'
 import { ConfigError } from '@cephwire/mon-client'
 import {
@@ -59,10 +59,10 @@ import { OpDeadlines } from './op-deadlines.js'
 import { OsdSessions } from './osd-sessions.js'
 import { OsdMapTracker } from './osdmap-tracker.js'
 import { PendingWrites } from './pending-writes.js'
-import { ReadBudget } from './read-window.js'
 import { Stalls } from './stalls.js'
 import { calcTarget, failsAllIo, retainTarget } from './target.js'
 import { Throttle } from './throttle.js'
+import { lengthOf, PendingProbes, PROBE_BYTES, probeFor } from './whole-reads.js'
 import type { OsdMap } from '@cephwire/maps'
 import type { MOSDOpReply } from '@cephwire/messages'
 import type { OutgoingMessage } from '@cephwire/messenger'
@@ -103,6 +103,8 @@ export class Objecter {
   readonly stalls: Stalls = new Stalls()
   readonly #mon: MonClient
   readonly #throttle: Throttle
+  /** Throttle of the reads from full pools, whose blocked writes may hold all the capacity of the other. */
+  readonly #fullPoolThrottle: Throttle
   readonly #sessions: OsdSessions<Op>
   /** All ops that are not done, by tid. */
   readonly #ops = new PendingMap<bigint, Op>()
@@ -112,7 +114,7 @@ export class Objecter {
   readonly #blockers = new Map<string, Op>()
   readonly #deadlines = new OpDeadlines<Op>(
     this.#ops,
-    op => this.#cancel(op, timeoutError(op)),
+    op => this.#fail(op, timeoutError(op)),
     now => this.stalls.check(this.#ops.values(), now)
   )
   readonly #held = new HeldOps(
@@ -120,6 +122,7 @@ export class Objecter {
     (op, error) => this.#fail(op, sendError(op, error))
   )
   readonly #writes = new PendingWrites()
+  readonly #probes = new PendingProbes()
   readonly #lingerOps = new LingerOps()
   /** Listeners of watches and notifies, by cookie. */
   readonly #listeners = new Map<bigint, WatchNotifyListener>()
@@ -132,19 +135,19 @@ export class Objecter {
     this.#mon = mon
     this.limits = limits
     this.#throttle = new Throttle(limits)
+    this.#fullPoolThrottle = new Throttle(limits)
     if (fenced.has(mon)) this.#stopped = blocklistedError
     this.osdmap = new OsdMapTracker(mon, {
-      onMaps: (maps, previous) => this.#throttle.pause(() => this.#handleMaps(maps, previous)),
-      onClusterReset: () => this.#throttle.pause(() => this.#abortAll(clusterResetError)),
+      onMaps: (maps, previous) => this.#pauseThrottles(() => this.#handleMaps(maps, previous)),
+      onClusterReset: () => this.#pauseThrottles(() => this.#abortAll(clusterResetError)),
       onError: error => {
-        this.#throttle.pause(() => {
+        this.#pauseThrottles(() => {
           for (const op of [...this.#ops.values()].reverse()) this.#fail(op, mapError(op, error))
         })
       },
       onClose: failure => this.#stop(failure === undefined ? closedError : oversizedError('The osdmap is', failure))
     })
     this.#sessions = new OsdSessions<Op>(mon, this.osdmap, {
-      readBudget: new ReadBudget(limits.maxInflightBytes),
       encode: (op, features, globalId) => this.#encode(op, features, globalId),
       locate: locateOp,
       priority: () => settingsOf(mon).priority,
@@ -153,7 +156,7 @@ export class Objecter {
       onWatchNotify: (event, data) => this.#listeners.get(event.cookie)?.(event, data),
       onOsdMap: message => this.osdmap.handleOsdMessage(message),
       onFault: (session, error, wasConnected) =>
-        this.#throttle.pause(() => this.#handleFault(session, error, wasConnected))
+        this.#pauseThrottles(() => this.#handleFault(session, error, wasConnected))
     })
     this.osdmap.start()
   }
@@ -179,26 +182,46 @@ export class Objecter {
           `${bytes} bytes exceed the maximum op size: write them in parts`
         )
       }
-      const budget = bytes + outputBytes(request.steps)
-      const op = new Op(request, budget, resolve, reject)
+      const isOrderedWrite = request.writes && !isKeepalive
+      if (isOrderedWrite) this.#skipProbes(request)
+      const probe = probeFor(request)
+      const op = new Op(request, bytes + outputBytes(probe ?? request.steps), resolve, reject)
+      op.probe = probe
+      op.throttle = this.#throttleFor(request)
       const { cleanups } = op
-      if (signal !== undefined) cleanups.push(onAbort(signal, () => this.#cancel(op, abortReason(op, signal))))
+      if (signal !== undefined)
+        cleanups.push(onAbort(signal, () => op.signal && this.#fail(op, abortReason(op, signal))))
       if (linger !== undefined) cleanups.push(onAbort(linger.signal, () => this.#fail(op, linger.signal.reason)))
-      op.bypassesThrottle = fullPool.bypassesThrottle(this.osdmap.newest, request)
-      if (op.bypassesThrottle && !isKeepalive) this.#admitEarlierOps(op)
-      if (request.writes && !isKeepalive) cleanups.push(this.#writes.add(request.oid))
+      const mayOvertake = op.throttle !== this.#throttle || this.#fullPoolThrottle.hasWaiters
+      if (mayOvertake && !isKeepalive) this.#admitEarlierOps(op)
+      if (isOrderedWrite) cleanups.push(this.#writes.add(request.oid))
+      if (probe !== undefined) cleanups.push(this.#probes.add(op))
       this.#ops.set(op.tid, op)
       this.#deadlines.opStarted(op)
-      if (op.bypassesThrottle) return this.#admit(op)
-      // The throttle calls #admit() synchronously if it has capacity, which is the usual case.
-      op.dequeue = this.#throttle.acquire(budget, () => this.#admit(op))
-      cleanups.push(op.dequeue)
+      this.#acquire(op)
     })
+  }
+
+  /** Returns the throttle of an op. Pings, renewals and the writes that a full pool accepts have none. */
+  #throttleFor(request: Request): Throttle | undefined {
+    if (request.isKeepalive === true) return undefined
+    if (!fullPool.isSentDespiteFull(this.osdmap.newest, request)) return this.#throttle
+    return request.writes ? undefined : this.#fullPoolThrottle
+  }
+
+  /** Admits an op once its throttle has capacity, which is usually at once. */
+  #acquire(op: Op, hasPriority = false): void {
+    if (op.throttle === undefined) this.#admit(op)
+    else op.dequeue = op.throttle.acquire(op.budget, () => this.#admit(op), hasPriority)
   }
 
   /** Dispatches an op that has passed the throttle, or releases its capacity if the op is already being cancelled. */
   #admit(op: Op): void {
-    if (this.#isCancelled(op)) return this.#releaseThrottle(op)
+    if (this.#isCancelled(op)) return op.throttle?.release(op.budget)
+    // As in librados, the reply has the whole timeout. Under overload, each read would otherwise be sent just before it times
+    // out, and the unwanted replies would fill the link.
+    const { writes, timeout } = op.request
+    if (op.dequeue !== undefined && !writes && timeout > 0) op.deadline = systemClock.now() + timeout
     op.state = 'blocked' // until #dispatch() hands the op to a session
     this.#admitted.set(op.tid, op)
     this.#dispatch(op)
@@ -217,7 +240,7 @@ export class Objecter {
       case 'wait':
         return this.#block(op, blocker.timeoutCause!)
       case 'supersede':
-        return this.#throttle.pause(() => this.#supersede(op, map))
+        return this.#pauseThrottles(() => this.#supersede(op, map))
       case 'fail':
         return this.#fail(op, fullPool.poolFullError(map, op, 'an earlier write to the object is waiting for space'))
     }
@@ -284,8 +307,14 @@ export class Objecter {
   #complete(op: Op, reply: MOSDOpReply, data: Uint8Array): void {
     const { request } = op
     try {
-      const outputs = outputsOf(request, reply, data)
-      const outcome = { version: reply.userVersion, outputs, globalId: op.globalId, bytesReceived: data.length }
+      let outputs = outputsOf({ steps: op.steps, ref: request.ref }, reply, data)
+      let bytesReceived = data.length
+      if (op.probe !== undefined) {
+        bytesReceived = lengthOf(request, outputs)
+        if (bytesReceived > PROBE_BYTES) return this.#readAgain(op, bytesReceived)
+        outputs = [request.steps[0]!.read(outputs[0] as Uint8Array, 0)]
+      }
+      const outcome = { version: reply.userVersion, outputs, globalId: op.globalId, bytesReceived }
       if (request.steps.every(({ copiesOutput }) => copiesOutput)) releaseBuffer(data)
       // If earlier writes to this object are still in flight, a full OSD may have dropped them.
       if (this.#writes.count(request.oid) > 1) fullPool.markOvertaken(op, this.#admitted.values())
@@ -300,12 +329,6 @@ export class Objecter {
     if (this.#finish(op)) op.reject(error)
   }
 
-  /** Fails an op after a timeout or an abort, of which its OSD knows nothing: `Objecter::op_cancel()`. */
-  #cancel(op: Op, error: unknown): void {
-    if (op.state === 'sent' && !op.request.writes) op.session!.expectLateReply(op)
-    this.#fail(op, error)
-  }
-
   /** Marks an op as done and releases its resources: `Objecter::_finish_op()`. Returns false if it was already done. */
   #finish(op: Op): boolean {
     if (op.state === 'done') return false
@@ -313,22 +336,45 @@ export class Objecter {
     this.#ops.delete(op.tid)
     this.#deadlines.opFinished()
     for (const cleanup of op.cleanups) cleanup()
+    op.dequeue?.()
     op.session?.remove(op)
     if (this.#blockerOf(op) === op) this.#unblockLaterOps(op)
-    if (this.#admitted.delete(op.tid)) this.#releaseThrottle(op)
+    if (this.#admitted.delete(op.tid)) op.throttle?.release(op.budget)
     return true
-  }
-
-  #releaseThrottle({ budget, bypassesThrottle }: Op): void {
-    if (!bypassesThrottle) this.#throttle.release(budget)
   }
 
   /** Returns whether an op is done or about to fail. An abort or a timeout fails its ops one by one, and none may be sent meanwhile. */
   #isCancelled(op: Op): boolean {
-    const { owner, signal, linger } = op.request
-    const isAborted = signal?.aborted === true || linger?.signal.aborted === true
+    const { owner, linger } = op.request
+    const isAborted = op.signal?.aborted === true || linger?.signal.aborted === true
     const isStopped = owner.isDestroyed || this.#stopped !== undefined
     return op.state === 'done' || isAborted || isStopped || this.#deadlines.isExpiring(op)
+  }
+
+  /** Runs a function while no throttle admits an op. See `Throttle#pause()`. */
+  #pauseThrottles(run: () => void): void {
+    this.#throttle.pause(() => this.#fullPoolThrottle.pause(run))
+  }
+
+  // Reads without a length
+
+  /** Sends the read of an object that is larger than its probe, once the throttle has capacity for `bytes`. */
+  #readAgain(op: Op, bytes: number): void {
+    this.#pauseThrottles(() => {
+      this.#restart(op)
+      op.throttle?.release(op.budget)
+      Object.assign(op, { state: 'throttled', probe: undefined, budget: bytes, dequeue: undefined })
+      if (this.#blockerOf(op) === op) this.#unblockLaterOps(op)
+      this.#acquire(op, /* hasPriority */ true)
+    })
+  }
+
+  /** Replaces the probes of an object by their reads before a write is submitted, which a later attempt would see. */
+  #skipProbes(write: Request): void {
+    for (const op of this.#probes.take(write)) {
+      op.probe = undefined
+      if (op.attempts > 0 && op.state !== 'done') this.#resubmit(op, {})
+    }
   }
 
   // Blocked ops
@@ -381,15 +427,15 @@ export class Objecter {
     for (const other of [...earlier, op]) this.#dispatch(other)
   }
 
-  /** Admits the throttled ops on the same object as `next`, which bypasses the throttle and must not overtake them. */
+  /** Admits the throttled ops on the same object as `next`, which does not queue behind them but must not overtake them. */
   #admitEarlierOps(next: Op): void {
     const { oid, writes } = next.request
     if (this.#ops.size === this.#admitted.size || (!writes && this.#writes.count(oid) === 0)) return
-    this.#throttle.pause(() => {
+    this.#pauseThrottles(() => {
       for (const op of fullPool.opsBefore(next, this.#ops.values())) {
         if (op.state !== 'throttled') continue
         op.dequeue?.()
-        op.bypassesThrottle = true
+        op.throttle = undefined
         this.#admit(op)
       }
     })
@@ -477,15 +523,21 @@ export class Objecter {
     this.#resubmit(op, { locator, oid: redirectObject === '' ? oid : redirectObject, flags: flags | REDIRECT_FLAGS })
   }
 
-  /** Submits an op again under a new tid, after a redirect or a replica's EAGAIN. The op keeps its throttle capacity. */
+  /** Submits an op again, as after a redirect or a replica's EAGAIN. The op keeps its throttle capacity. */
   #resubmit(op: Op, changes: Partial<Request>): void {
+    this.#restart(op)
+    op.request = { ...op.request, ...changes }
+    this.#admitted.set(op.tid, op)
+    this.#dispatch(op)
+  }
+
+  /** Withdraws an admitted op and gives it a new tid, so that the replies to its earlier attempts are ignored. */
+  #restart(op: Op): void {
     this.#leaveSession(op)
     this.#ops.delete(op.tid)
     this.#admitted.delete(op.tid)
-    Object.assign(op, { tid: nextTid(), attempts: 0, target: undefined, request: { ...op.request, ...changes } })
+    Object.assign(op, { tid: nextTid(), attempts: 0, target: undefined })
     this.#ops.set(op.tid, op)
-    this.#admitted.set(op.tid, op)
-    this.#dispatch(op)
   }
 
   /**

@@ -4,7 +4,7 @@ import { systemClock } from '@cephwire/internal'
 import { NO_SNAP, OsdFlag, OsdOpCode, OsdOpFlag } from '@cephwire/messages/internal/osd-ops'
 import { ConnectionFaultError } from '@cephwire/messenger'
 import { errorForResult, RadosOutcomeUnknownError, RadosTimeoutError, withMayHaveExecuted } from '../errors.js'
-import { EMPTY, isUnsized } from '../steps/step.js'
+import { EMPTY } from '../steps/step.js'
 import { nextTid } from './ids.js'
 import type { MOSDOpReply } from '@cephwire/messages'
 import type { OutgoingMessage } from '@cephwire/messenger'
@@ -13,6 +13,7 @@ import type { Step } from '../steps.js'
 import type { Timed } from './op-deadlines.js'
 import type { OpLocation, OpState, OsdSession, SessionOp } from './osd-session.js'
 import type { Target, TargetSpec } from './target.js'
+import type { Throttle } from './throttle.js'
 
 /** Snapshot context: the self-managed snapshots that a write must preserve. */
 export interface SnapContext {
@@ -51,6 +52,8 @@ export interface Request extends TargetSpec {
   readonly beforeSend?: SendGuard | undefined
   /** Signal that fails the op if it waits for space. */
   readonly cancelIfFull?: AbortSignal | undefined
+  /** Whether `signal` aborts the op only until it is first sent. */
+  readonly keepsSentOps?: boolean | undefined
   /** Modification time that a write records. Default: now. */
   readonly mtime?: Date | undefined
   readonly signal?: AbortSignal | undefined
@@ -93,23 +96,26 @@ export class Op implements SessionOp, Timed {
   timeoutCause: TimeoutCause | undefined
   /** Number of times that the op has been sent. */
   attempts = 0
-  sequence = 0
   /** Whether the last attempt went to a replica. `target` may already be that of the next attempt. */
   wasSentToReplica = false
   /** The global_id under which the op was first sent. OSDs detect duplicates by global_id and tid. */
   globalId: bigint | undefined
   /** Whether later ops on the same object are blocked behind this op. */
   blocksOthers = false
-  /** Whether the op is admitted without taking throttle capacity. */
-  bypassesThrottle = false
+  /** Throttle whose capacity the op takes; undefined if it bypasses the throttle. */
+  throttle: Throttle | undefined
+  /** Steps that are sent in place of a read without a length. See whole-reads.ts. */
+  probe: readonly Step<unknown>[] | undefined
+  /** The request's signal, for as long as it can abort the op. */
+  signal: AbortSignal | undefined
   /** Whether a later write to the object has succeeded first. The OSD has then dropped this write, which must not be resent. */
   isOvertaken = false
-  /** Removes the op from the throttle's queue. */
+  /** Removes the op from the throttle's queue; undefined if the op did not have to wait. */
   dequeue: (() => void) | undefined
   deadline: number
   extension = 0
   /** Bytes that the op takes from the throttle: its input and the lengths of its reads, as in `Objecter::calc_op_budget()`. */
-  readonly budget: number
+  budget: number
   /** Functions to call when the op completes, such as the removal of abort listeners. */
   readonly cleanups: (() => void)[] = []
   readonly resolve: (outcome: Outcome) => void
@@ -118,14 +124,16 @@ export class Op implements SessionOp, Timed {
   constructor(request: Request, budget: number, resolve: Op['resolve'], reject: Op['reject']) {
     const { timeout, since = systemClock.now() } = request
     this.request = request
+    this.signal = request.signal
     this.deadline = timeout > 0 ? since + timeout : Infinity
     this.budget = budget
     this.resolve = resolve
     this.reject = reject
   }
 
-  get isUnchargedRead(): boolean {
-    return !this.request.writes && (this.bypassesThrottle || this.request.steps.some(isUnsized))
+  /** Steps of the current attempt. */
+  get steps(): readonly Step<unknown>[] {
+    return this.probe ?? this.request.steps
   }
 }
 
@@ -136,15 +144,16 @@ export class Op implements SessionOp, Timed {
  * @throws CodecError for a request that cannot be encoded
  */
 export function encodeOp(op: Op, features: bigint, globalId: bigint, priority: number): OutgoingMessage {
-  const { request, target, attempts } = op
+  const { request, steps, target, attempts } = op
   op.globalId ??= globalId
   if (request.writes && op.globalId !== globalId) {
     throw new RadosOutcomeUnknownError(request.ref, 'The global_id has changed since the write was sent')
   }
-  const { oid, steps, flags = 0, writes, snapid = NO_SNAP, snapContext = NO_SNAPS, mtime } = request
+  const { oid, flags = 0, writes, snapid = NO_SNAP, snapContext = NO_SNAPS, mtime } = request
   const { seq, snaps } = snapContext
   const { locator, pg, hash, shard, epoch } = target!
   op.attempts++
+  if (request.keepsSentOps === true) op.signal = undefined
   op.wasSentToReplica = target!.isReplica
   const { type, version, compatVersion, front } = encodeMessage(
     MOSDOp,
@@ -229,7 +238,8 @@ export const objectKey = ({
 }): string => [locator.pool, locator.nspace, locator.key, oid].join('\0')
 
 /** Returns whether two ops are on the same object. The names are compared first, which is cheaper than building the keys. */
-export const isSameObject = (a: Op, b: Op): boolean => a.request.oid === b.request.oid && objectKey(a) === objectKey(b)
+export const isSameObject = (a: Op, b: Pick<Op, 'request'>): boolean =>
+  a.request.oid === b.request.oid && objectKey(a) === objectKey(b)
 
 export const isNotify = ({ steps }: Request): boolean => steps.some(({ op }) => op === OsdOpCode.Notify)
 
@@ -267,7 +277,7 @@ export const connectError = (op: Op, cause: Error): Error =>
  * @throws CodecError if the output count or lengths do not match the request
  */
 export function outputsOf(
-  { steps, ref }: Request,
+  { steps, ref }: Pick<Request, 'steps' | 'ref'>,
   { result, ops, rvals }: MOSDOpReply,
   data: Uint8Array
 ): readonly unknown[] {

@@ -4,20 +4,17 @@
   A session outlives its connections. It alone dials the OSD, for as long as it has ops, so the number of dials does not depend
   on the number of ops and watches that wait. Each new connection gets all ops of the session again, in their order.
 
-  An op passes the OSD's backoffs, then the read window, then the queue in front of the connection.
+  An op passes the OSD's backoffs, and then the queue in front of the connection.
 */
 import { randomInt } from 'node:crypto'
 import { decodeFront, encodeMessage, MOSDBackoff, MOSDMap, MOSDOpReply, MWatchNotify } from '@cephwire/messages'
 import { compareHObjects } from '@cephwire/messages/internal/osd-ops'
 import { PendingMap } from '@cephwire/internal'
 import { ConfigError } from '@cephwire/mon-client'
-import { LateReplies } from './late-replies.js'
-import { ReadWindow } from './read-window.js'
 import type { PgId } from '@cephwire/codec'
 import type { Clock } from '@cephwire/internal'
 import type { HObject } from '@cephwire/messages/internal/osd-ops'
 import type { Connection, Message, OutgoingMessage } from '@cephwire/messenger'
-import type { ReadBudget, WindowOp } from './read-window.js'
 
 /** Opcodes of MOSDBackoff: CEPH_OSD_BACKOFF_OP_* in src/include/rados.h. */
 const BackoffOp = { Block: 1, AckBlock: 2, Unblock: 3 } as const
@@ -41,16 +38,10 @@ const OSDMAP_BYTES_PER_TURN = 4096
 export type OpState = 'throttled' | 'blocked' | 'queued' | 'sent' | 'backoff' | 'done'
 
 /** The fields of an op that an OSD session uses. The session switches `state` between `queued`, `sent` and `backoff`. */
-export interface SessionOp extends WindowOp {
+export interface SessionOp {
   readonly tid: bigint
-  readonly request: {
-    readonly locator: { readonly pool: bigint }
-    readonly oid: string
-    readonly isKeepalive?: boolean
-  }
+  readonly request: { readonly isKeepalive?: boolean }
   state: OpState
-  /** Position of the op's last attempt among those that its session has sent. Tids are not sent in order. */
-  sequence: number
 }
 
 /** The PG shard and the `hobject_t` of an op, for matching against backoff ranges. */
@@ -62,7 +53,6 @@ export interface OpLocation {
 
 /** Callbacks from an OSD session to the objecter. */
 export interface SessionHandler<Op extends SessionOp> {
-  readonly readBudget: ReadBudget
   /**
    * Encodes the MOSDOp for the next attempt of an op. Returns undefined if the op must not be sent.
    *
@@ -92,11 +82,8 @@ export class OsdSession<Op extends SessionOp> {
   readonly #closing = new AbortController()
   /** All ops of the session by tid, in the order in which they are sent. */
   readonly #ops = new PendingMap<bigint, Op>()
-  /** Read windows by pool ID, since pools differ in their object sizes and in their health. */
-  readonly #readWindows = new Map<bigint, ReadWindow<Op>>()
-  /** Ops that have passed the read window, and wait for the connection to open or to drain, in order. */
+  /** Ops that wait for the connection to open or to drain, in order. */
   readonly #queue = new Set<Op>()
-  readonly #lateReplies: LateReplies
   /** Backoffs that the OSD has sent on the current connection, by ID. */
   readonly #backoffs = new Map<bigint, MOSDBackoff>()
   #connection: Connection | undefined
@@ -106,12 +93,10 @@ export class OsdSession<Op extends SessionOp> {
   #dialedAt = -Infinity
   /** Number of dials since a connection has last proved to work. */
   #dials = 0
-  #nextSequence = 0
 
   constructor(osd: number, host: SessionHost<Op>) {
     this.osd = osd
     this.#host = host
-    this.#lateReplies = new LateReplies(host.clock, () => this.#resume())
   }
 
   /** Whether the handshake with the OSD has completed. */
@@ -147,12 +132,7 @@ export class OsdSession<Op extends SessionOp> {
   /** Removes an op that has completed or is being resent elsewhere. */
   remove(op: Op): void {
     this.#ops.delete(op.tid)
-    this.#withdraw(op)
-  }
-
-  /** Notes that a sent read is being cancelled, so its reply will only occupy the connection. */
-  expectLateReply(op: Op): void {
-    this.#lateReplies.expect(op.tid, op.sequence)
+    this.#queue.delete(op)
   }
 
   /** Dials as soon as the interval since the last dial allows, unless the session is connected or already dialling. */
@@ -223,32 +203,21 @@ export class OsdSession<Op extends SessionOp> {
     this.#connection = undefined
     this.#lastError = error
     this.#backoffs.clear()
-    this.#lateReplies.clear()
-    for (const op of this.#ops.values()) this.#withdraw(op)
+    this.#queue.clear()
     for (const op of this.#ops.values()) this.#enqueue(op)
     this.#host.onFault(this, error, wasConnected)
   }
 
   // Sending
 
-  /** Sends an op, unless a backoff, the read window or the connection delays it. */
+  /** Sends an op, unless a backoff or the connection delays it. */
   #enqueue(op: Op): void {
     op.state = this.#isBackedOff(op) ? 'backoff' : 'queued'
     if (op.state === 'backoff') return
     const { isKeepalive = false } = op.request
-    if (!isKeepalive && !this.#readWindowOf(op).tryAdmit(op)) return
     const maySend = isKeepalive ? this.isConnected : this.#queue.size === 0 && this.#isWritable
     if (maySend) this.#send(op)
     else this.#sendLater(op)
-  }
-
-  #readWindowOf({ request: { locator } }: Op): ReadWindow<Op> {
-    let window = this.#readWindows.get(locator.pool)
-    if (window === undefined) {
-      window = new ReadWindow(this.#host.readBudget, op => this.#sendLater(op))
-      this.#readWindows.set(locator.pool, window)
-    }
-    return window
   }
 
   #sendLater(op: Op): void {
@@ -261,14 +230,8 @@ export class OsdSession<Op extends SessionOp> {
     if (this.#queue.size > 0 && !this.#isDraining) void this.#drain()
   }
 
-  /** Takes an op out of the queue and the read window. */
-  #withdraw(op: Op): void {
-    this.#queue.delete(op)
-    this.#readWindowOf(op).remove(op)
-  }
-
   get #isWritable(): boolean {
-    return this.isConnected && !this.#needsDrain && !this.#lateReplies.hasBacklog
+    return this.isConnected && !this.#needsDrain
   }
 
   get #needsDrain(): boolean {
@@ -301,7 +264,6 @@ export class OsdSession<Op extends SessionOp> {
     const message = this.#host.encode(op, connection.peer.features, connection.globalId)
     if (message === undefined) return
     op.state = 'sent'
-    op.sequence = this.#nextSequence++
     try {
       connection.send(message)
     } catch (error) {
@@ -331,12 +293,6 @@ export class OsdSession<Op extends SessionOp> {
     const op = this.#ops.get(tid)
     // Watches reconnect on every connection, so their replies do not show that it gets any work done.
     if (this.#dials > 1 && op?.request.isKeepalive !== true) this.#dials = 1
-    if (op?.state === 'sent') {
-      this.#readWindowOf(op).recordReply(op, data.length)
-      this.#lateReplies.recordReply(op.sequence)
-    } else {
-      this.#lateReplies.recordLateReply(tid, data.length)
-    }
     this.#host.onReply(tid, decodeFront(MOSDOpReply, message), data)
   }
 
@@ -346,7 +302,7 @@ export class OsdSession<Op extends SessionOp> {
       // The OSD has dropped the pending ops in the range, so they are resent on unblock.
       for (const op of this.ops.filter(op => this.#covers(backoff, op))) {
         op.state = 'backoff'
-        this.#withdraw(op)
+        this.#queue.delete(op)
       }
       // With a higher priority, the ack would pass the dropped ops in the OSD's queue, and the OSD would then execute them.
       const ack = encodeMessage(MOSDBackoff, { ...backoff, op: BackoffOp.AckBlock })

@@ -8,10 +8,10 @@
   An update is handled in the turn in which it arrives. Ops that follow `blocklistAdd()` must carry the epoch of its entry.
 */
 import { abortable, systemClock } from '@cephwire/internal'
-import { applyIncremental, decodeOsdMap, decodeOsdMapIncremental } from '@cephwire/maps'
+import { decodeOsdMap } from '@cephwire/maps'
 import { FrameTooLargeError } from '@cephwire/messenger'
 import { MonClientClosedError } from '@cephwire/mon-client'
-import { getOsdMapEpochInBackground } from '@cephwire/mon-client/internal'
+import { getOsdMapEpochInBackground, nextOsdMap } from '@cephwire/mon-client/internal'
 import { RadosClosedError } from '../errors.js'
 import type { OsdMap } from '@cephwire/maps'
 import type { MOSDMap } from '@cephwire/messages'
@@ -193,7 +193,7 @@ function mapAfter(current: OsdMap, { maps, incrementals, map: last }: Epochs): O
   const next = current.epoch + 1
   if (last?.epoch === next) return last
   const incremental = incrementals.get(next)
-  if (incremental !== undefined) return applyIncremental(current, decodeOsdMapIncremental(incremental))
+  if (incremental !== undefined) return nextOsdMap(current, incremental)
   if (last !== undefined && !maps.has(next)) return last.epoch > next ? last : undefined
   const [earliest] = [...maps.keys()].filter(epoch => epoch >= next).sort((a, b) => a - b)
   const full = earliest === undefined ? undefined : decodeOsdMap(maps.get(earliest)!)

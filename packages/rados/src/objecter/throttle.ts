@@ -1,3 +1,5 @@
+import { Fifo } from '@cephwire/internal'
+
 /** Limits of the client's op throttle. */
 export interface ThrottleLimits {
   /** Maximum number of in-flight ops; 0 for no limit. Default: objecter_inflight_ops, or else 1024. */
@@ -14,11 +16,9 @@ interface Waiter {
 /** Limits the number and total size of in-flight ops. Ops beyond the limits wait in FIFO order. */
 export class Throttle {
   readonly #limits: ThrottleLimits
-  /** Ops that wait for capacity, in FIFO order. */
-  readonly #queue = new Set<Waiter>()
-  /** Iterator just after `#head`. A new iterator for each op would pass all deleted entries again, in quadratic time. */
-  readonly #cursor = this.#queue.values()
-  #head: Waiter | undefined
+  readonly #queue = new Fifo<Waiter>()
+  /** Ops that have had their turn in the queue, and need more capacity. They go first. */
+  readonly #priorityQueue = new Fifo<Waiter>()
   #ops = 0
   #bytes = 0
   #isPaused = false
@@ -27,22 +27,30 @@ export class Throttle {
     this.#limits = limits
   }
 
+  get hasWaiters(): boolean {
+    return this.#nextQueue.first !== undefined
+  }
+
+  get #nextQueue(): Fifo<Waiter> {
+    return this.#priorityQueue.first === undefined ? this.#queue : this.#priorityQueue
+  }
+
   /**
    * Acquires capacity for one op, and calls `admit` as soon as it is available, which may be synchronously.
    *
-   * @returns a function that removes the op from the queue
+   * @returns a function that removes the op from the queue; undefined if the op did not have to wait
    */
-  acquire(bytes: number, admit: () => void): () => void {
-    if (this.#queue.size === 0 && !this.#isPaused && this.#hasCapacity(bytes)) {
+  acquire(bytes: number, admit: () => void, hasPriority = false): (() => void) | undefined {
+    const queue = hasPriority ? this.#priorityQueue : this.#queue
+    const isFirst = hasPriority ? queue.first === undefined : !this.hasWaiters && !this.#isPaused
+    if (isFirst && this.#hasCapacity(bytes)) {
       this.#grant(bytes, admit)
-      return () => undefined
+      return undefined
     }
-    const entry = { bytes, admit }
-    this.#queue.add(entry)
-    this.#drain()
+    const leave = queue.push({ bytes, admit })
     return () => {
       // The next op in the queue may be small enough to fit.
-      if (this.#remove(entry)) this.#drain()
+      if (leave()) this.#drain()
     }
   }
 
@@ -69,20 +77,12 @@ export class Throttle {
     // Prevents recursion: an admitted op may fail synchronously and release its capacity.
     if (this.#isPaused) return
     this.#isPaused = true
-    while (this.#queue.size > 0) {
-      this.#head ??= this.#cursor.next().value!
-      const head = this.#head
-      if (!this.#hasCapacity(head.bytes)) break
-      this.#remove(head)
-      this.#grant(head.bytes, head.admit)
+    for (let next = this.#nextQueue.first; next !== undefined; next = this.#nextQueue.first) {
+      if (!this.#hasCapacity(next.bytes)) break
+      this.#nextQueue.shift()
+      this.#grant(next.bytes, next.admit)
     }
     this.#isPaused = false
-  }
-
-  /** Removes an op from the queue, and returns whether it was queued. */
-  #remove(waiter: Waiter): boolean {
-    if (waiter === this.#head) this.#head = undefined
-    return this.#queue.delete(waiter)
   }
 
   #grant(bytes: number, admit: () => void): void {

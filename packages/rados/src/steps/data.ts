@@ -43,7 +43,9 @@ export function read<E extends Encoding = undefined>(request?: ReadRequest<E>): 
   const decoded = decoderOf(request)
   // To an OSD, a length of 0 means the whole object. So one byte is requested and dropped.
   if (length === 0) return rangeStep(OsdOpCode.Read, { offset, length: 1 }, () => decoded(EMPTY))
-  if (length === undefined) return stepWithOutput(OsdOpCode.Read, extent(offset, 0), EMPTY, decoded)
+  if (length === undefined) {
+    return { op: OsdOpCode.Read, flags: 0, union: extent(offset, 0), input: EMPTY, read: decoded, readsFrom: offset }
+  }
   if (into === undefined) return rangeStep(OsdOpCode.Read, { offset, length }, decoded)
   const copy = (output: Uint8Array): Decoded<E> => {
     if (output.length > length) throw new CodecError(`Received ${output.length} bytes, but requested ${length}`)
@@ -211,7 +213,8 @@ export function withTruncation<T>(step: Step<T>, { seq, size }: Truncation, osdR
   if (isInitial || !CARRIES_TRUNCATION.has(step.op)) return step
   const { offset, length } = decode(extentUnion, step.union)
   const union = encode(truncatedExtentUnion, { offset, length, truncateSize: size, truncateSeq: seq })
-  if (step.op !== OsdOpCode.SparseRead || osdRelease >= SPARSE_TRUNCATION_RELEASE) return { ...step, union }
+  if (step.op !== OsdOpCode.SparseRead || osdRelease >= SPARSE_TRUNCATION_RELEASE)
+    return { ...step, union, readsFrom: undefined }
   // Read the range as one extent instead, as an erasure-coded pool does.
   const read = (data: Uint8Array, result: number): T => {
     const extents = new Map(data.length === 0 ? [] : [[offset, BigInt(data.length)]])

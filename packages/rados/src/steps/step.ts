@@ -18,6 +18,8 @@ export interface Step<T> extends Omit<OsdStep, 'payloadLen'> {
   readonly copiesOutput?: boolean
   /** Number of bytes that a read of a range asks for. */
   readonly outputBytes?: number
+  /** Offset of a read without a length, which continues to the end of the object. */
+  readonly readsFrom?: number | undefined
 }
 
 export const writes = ({ op }: Pick<OsdStep, 'op'>): boolean => (op & OSD_OP_MODE_WR) !== 0
@@ -49,13 +51,6 @@ export const inputBytes = (steps: readonly Step<unknown>[]): number =>
 
 export const outputBytes = (steps: readonly Step<unknown>[]): number =>
   steps.reduce((sum, { outputBytes = 0 }) => sum + outputBytes, 0)
-
-/** Opcodes whose output can be megabytes. */
-const BULK_OUTPUT_OPS = new Set<number>([OsdOpCode.Read, OsdOpCode.OmapGetVals, OsdOpCode.OmapGetValsByKeys, Call])
-
-/** Returns whether the output of a step may be large, and has no known size. */
-export const isUnsized = ({ op, outputBytes }: Step<unknown>): boolean =>
-  outputBytes === undefined && BULK_OUTPUT_OPS.has(op)
 
 /** Value of the option `encoding`. */
 export type Encoding = BufferEncoding | null | undefined

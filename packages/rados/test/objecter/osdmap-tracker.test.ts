@@ -67,6 +67,16 @@ describe('the sequence of osdmaps', () => {
     expect(await s.time.run(blocked)).to.include({ code: 'EIO', mayHaveExecuted: false })
   })
 
+  it('a pool stays open after an operator has rebuilt the monmap', async () => {
+    const heal = s.network.fault('partition')
+    s.cluster.state.monmap.update({ created: { sec: 1, nsec: 0 } })
+    s.network.reset({ to: s.cluster.monitors[0]!.addrs[0]! })
+    heal()
+    await s.time.advance(20_000)
+    expect(s.rados.mon.monmap.created.sec).to.equal(1)
+    expect(await s.time.run(s.pool.read('a', 'utf8'))).to.equal('')
+  })
+
   it('after a cluster reset, earlier pools, watches and locks fail, and a pool can be opened again', async () => {
     const { rados, pool, time } = s
     const lock = await time.run(pool.lock('a', 'name'))

@@ -35,7 +35,7 @@ describe('Throttle', () => {
     ).map(([name, bytes]) => throttle.acquire(bytes, () => admitted.push(name)))
     cancels[1]!()
     expect(admitted).to.deep.equal(['a', 'c'])
-    for (const cancel of cancels) cancel()
+    for (const cancel of cancels) cancel?.()
     expect(admitted).to.deep.equal(['a', 'c'])
   })
 

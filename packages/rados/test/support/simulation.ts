@@ -21,11 +21,11 @@ export interface Simulation {
 }
 
 /** Sets up a cluster on a simulated network, in simulated time, for each test of the calling suite. */
-export function useSimulation(): Readonly<Simulation> {
+export function useSimulation({ window }: { readonly window?: number } = {}): Readonly<Simulation> {
   const time = useSimulatedTime()
   const simulation = { time } as Simulation
   async function start(): Promise<void> {
-    const network = createMemoryNetwork({ clock: systemClock, random: () => 0.5, latency: [10, 10] })
+    const network = createMemoryNetwork({ clock: systemClock, random: () => 0.5, latency: [10, 10], window })
     const cluster = await createTestMonitor({ osds: 2, listen: network.listen })
     cluster.state.osdmap.addPool('data', { size: 2, pgNum: 1 })
     const rados = await connect({ monHost: cluster.monHost, key: cluster.adminKey, dial: network.dial })

@@ -1,0 +1,65 @@
+/*
+  Reads without a length
+
+  The throttle has to know the size of a reply, or large reads would pile up at the OSD in front of pings and lock renewals. So
+  such a read is first sent as a probe, which asks for the object's size and its first bytes. That completes the read of a small
+  object. For a larger one the probe's data is dropped, and the original read is sent, charged with the size. It still has no
+  length, so it is atomic, and complete even if the object has grown.
+*/
+import { PendingMap } from '@cephwire/internal'
+import { statOutput } from '@cephwire/messages/internal/osd-ops'
+import { read, stat } from '../steps/data.js'
+import { decode } from '../steps/step.js'
+import { isSameObject } from './op.js'
+import type { Step } from '../steps.js'
+import type { Op, Request } from './op.js'
+
+/** Number of bytes that a probe reads. The default throttle has capacity for 1,024 of them. */
+export const PROBE_BYTES: number = 96 * 1024
+
+/** A STAT whose output is decoded only for a large object. */
+const ENCODED_STAT: Step<Uint8Array> = { ...stat(), read: output => output }
+const probeFrom = (offset: number): readonly Step<Uint8Array>[] => [read({ offset, length: PROBE_BYTES }), ENCODED_STAT]
+const PROBE_FROM_START = probeFrom(0)
+
+/** Returns the steps to send first if a request is nothing but a read without a length. */
+export function probeFor({ steps, writes, isKeepalive = false }: Request): readonly Step<unknown>[] | undefined {
+  if (steps.length !== 1 || writes || isKeepalive) return undefined
+  const { readsFrom, flags } = steps[0]!
+  if (readsFrom === undefined || flags !== 0) return undefined
+  return readsFrom === 0 ? PROBE_FROM_START : probeFrom(readsFrom)
+}
+
+/**
+ * Returns the length of a whole read, given the outputs of its probe.
+ * @throws CodecError
+ */
+export function lengthOf({ steps }: Request, outputs: readonly unknown[]): number {
+  const [data, encodedStat] = outputs as [Uint8Array, Uint8Array]
+  return data.length < PROBE_BYTES ? data.length : Number(decode(statOutput, encodedStat).size) - steps[0]!.readsFrom!
+}
+
+/** The reads whose probes are pending, by object name. */
+export class PendingProbes {
+  readonly #byOid = new PendingMap<string, Set<Op>>()
+
+  /** Registers an op, and returns a function to call when it is done. */
+  add(op: Op): () => void {
+    const { oid } = op.request
+    const ops = this.#byOid.get(oid) ?? new Set()
+    this.#byOid.set(oid, ops.add(op))
+    return () => {
+      if (ops.delete(op) && ops.size === 0) this.#byOid.delete(oid)
+    }
+  }
+
+  /** Removes and returns the probes of a request's object, oldest first. */
+  take(request: Request): readonly Op[] {
+    const ops = this.#byOid.get(request.oid)
+    if (ops === undefined) return []
+    const taken = [...ops].filter(op => isSameObject(op, { request }))
+    for (const op of taken) ops.delete(op)
+    if (ops.size === 0) this.#byOid.delete(request.oid)
+    return taken.filter(({ probe }) => probe !== undefined)
+  }
+}
