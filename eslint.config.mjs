@@ -259,8 +259,8 @@ export default defineConfig(
     }
   },
   {
-    // One table has the cost of faults for objects, images and files.
-    files: ['packages/fs/test/fault-cost.test.ts'],
+    // These tables of faults cover objects, images and files.
+    files: ['packages/fs/test/{fault-cost,stuck}.test.ts'],
     rules: { '@nx/enforce-module-boundaries': boundaries([...testLayers, 'rbd']) }
   },
   {

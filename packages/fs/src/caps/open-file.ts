@@ -15,7 +15,7 @@
   Every change of state ends in #check(), which decides what to tell the MDS.
 */
 import { Errno } from '@cephwire/codec'
-import { linuxErrno } from '@cephwire/internal'
+import { linuxErrno, RwLock } from '@cephwire/internal'
 import { Cap, CAP_FLAG_AUTH, CapOp } from '@cephwire/messages/internal/mds'
 import { CephFsError, hasCode } from '../core/errors.js'
 import { HeldCap } from '../mds/held-cap.js'
@@ -58,8 +58,8 @@ const readOnlyError: ErrorFactory = call =>
 /** An open regular file outside of snapshots. */
 export class OpenFile {
   readonly state: FileState
-  /** Settles when the last append of this client has ended. */
-  lastAppend: Promise<unknown> = Promise.resolve()
+  /** Mutex that serializes the appends of this client. */
+  readonly appendLock: RwLock = new RwLock()
   /** The check and removal of setuid or file capabilities that is in flight. It never rejects. */
   privilegeRemoval: Promise<void> | undefined
   readonly #host: OpenFileHost

@@ -3,7 +3,7 @@
 */
 import { Errno } from '@cephwire/codec'
 import { isError } from '@cephwire/codec/internal'
-import { onAbort, ProcessHold, setTimer } from '@cephwire/internal'
+import { onAbort, onSettled, ProcessHold, setTimer } from '@cephwire/internal'
 import { CephFsError, CephFsTimeoutError, closedError, hasCode } from './errors.js'
 import type { Clock } from '@cephwire/internal'
 import type { CallRef, ErrorFactory, TimeoutCause } from './errors.js'
@@ -166,11 +166,9 @@ export class Call implements CallRef {
 
   /** Waits for a promise as `wait()` does. A timeout or an abort cancels only the wait. */
   waitFor<T>(work: Promise<T>, diagnose?: () => TimeoutCause): Promise<T> {
-    work.catch(() => undefined)
-    return this.wait<T>(({ resolve, fail }) => {
-      work.then(resolve, (error: unknown) => fail(() => error as Error))
-      return undefined
-    }, diagnose)
+    // If the call has already ended, wait() does not look at the promise, whose rejection must not count as unhandled.
+    if (this.signal?.aborted === true || this.#calls.stopped !== undefined) work.catch(() => undefined)
+    return this.wait<T>(({ resolve, fail }) => onSettled(work, resolve, error => fail(() => error)), diagnose)
   }
 }
 

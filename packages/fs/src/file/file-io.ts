@@ -263,14 +263,11 @@ export class FileIo implements Target {
     if (data.length === 0) return position
     if (!this.appends) return this.#writeAt(call, file, data, position)
     // The appends of this client are serialized. Appends of different clients can overwrite each other.
-    const previous = file.lastAppend
-    const append = call.waitFor(previous).then(async () => {
+    return file.appendLock.exclusive(async () => {
       // An append whose caller has given up may still extend the file.
       await file.drainWrites(call)
       return this.#writeAt(call, file, data, await this.getSize(call))
-    })
-    file.lastAppend = Promise.allSettled([previous, append]).then(() => undefined)
-    return append
+    }, call.signal)
   }
 
   async #writeAt(call: Call, file: OpenFile, data: Uint8Array, position: number): Promise<number> {

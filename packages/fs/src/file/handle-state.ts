@@ -1,5 +1,6 @@
 import { finished } from 'node:stream/promises'
 import { Errno } from '@cephwire/codec'
+import { RwLock } from '@cephwire/internal'
 import { CephFsError } from '../core/errors.js'
 import { WriteStream } from './streams.js'
 import type { ChunkWriter } from '@cephwire/internal/streams'
@@ -20,8 +21,8 @@ export class HandleState {
   readonly #pending = new Set<Promise<unknown>>()
   readonly #streams = new Set<Closable>()
   readonly #writers = new Set<ChunkWriter>()
-  /** Settles when the last call that uses the position has ended. */
-  #lastSequential: Promise<unknown> = Promise.resolve()
+  /** Mutex of the calls that use the position. */
+  readonly #positionLock = new RwLock()
   /** Number of calls in `sequential()` that depend on an iterable of the caller. */
   #iterations = 0
   #closed: Promise<void> | undefined
@@ -57,13 +58,7 @@ export class HandleState {
 
   /** Runs `work` after the earlier calls that use the position, and after the data of the write streams. */
   sequential<T>(call: Call, work: () => Promise<T>): Promise<T> {
-    const previous = this.#lastSequential
-    const result = call
-      .waitFor(previous)
-      .then(() => this.flushWriters(call))
-      .then(work)
-    this.#lastSequential = Promise.allSettled([previous, result]).then(() => undefined)
-    return result
+    return this.#positionLock.exclusive(() => this.flushWriters(call).then(work), call.signal)
   }
 
   /** Does the same as `sequential()` for work that consumes an iterable. */
@@ -80,13 +75,11 @@ export class HandleState {
 
   /** Returns the position after the earlier calls that use it, and advances it by `length`. */
   #takePosition(length: number): Promise<number> {
-    const taken = this.#lastSequential.then(() => {
+    return this.#positionLock.exclusive(() => {
       const start = this.position
       this.position += length
-      return start
+      return Promise.resolve(start)
     })
-    this.#lastSequential = taken
-    return taken
   }
 
   /** Returns the source for a stream or an iterator of the handle. */

@@ -7,7 +7,7 @@
   request is resent with its tid, and the MDS does not repeat a change that it finds in its journal.
 */
 import { CodecError, encode, Errno, utimeFromMillis } from '@cephwire/codec'
-import { setTimer } from '@cephwire/internal'
+import { Fifo, setTimer } from '@cephwire/internal'
 import * as wire from '@cephwire/messages/internal/mds'
 import { CephFsError, hasCode } from '../core/errors.js'
 import { RankHints } from './rank-hints.js'
@@ -40,10 +40,6 @@ export interface MdsClientHost {
 }
 
 const { MdsOp } = wire
-/** Maximum number of requests in flight. Further requests wait in the order of their calls. */
-const MAX_REQUESTS = 1024
-/** Maximum total size of the data sections in flight. A lossless session buffers at most 64 MiB. */
-const MAX_DATA_BYTES = 16 * 1024 * 1024
 /** Time after which a request is assumed to wait for a journal flush that no client has requested. */
 const STALL_MS = 200
 /** Time that a request waits for a stopping rank with which the client has no session. */
@@ -56,17 +52,15 @@ export const nextTid = (): bigint => ++lastTid
 /** Sends requests to the ranks, and follows forwards and failovers. */
 export class MdsClient {
   readonly #host: MdsClientHost
-  /** Requests that have passed the throttle, oldest first. */
+  /** Pending requests, oldest first. As in libcephfs there is no limit, so that a stuck file holds up no other. */
   readonly #requests = new Map<bigint, Request>()
-  /** Requests that wait for capacity in the throttle. */
-  readonly #throttled = new Set<Request>()
+  /** Tids of the changes among them, oldest first. */
+  readonly #changes = new Fifo<bigint>()
   /** Requests that wait for the end of this turn of the event loop, by batch key. */
   readonly #batches = new Map<string, Request>()
   /** Latest unsafe change of each inode. */
   readonly #unsafe = new Map<bigint, Request>()
   readonly #rankHints = new RankHints()
-  /** Total size of the data sections of `#requests`. */
-  #dataBytes = 0
   #cancelStallTimer: (() => void) | undefined
   #cancelRedirectTimer: (() => void) | undefined
 
@@ -124,7 +118,8 @@ export class MdsClient {
       forwards: 0,
       reply: undefined,
       isUnsafe: false,
-      dependents: []
+      dependents: [],
+      dequeue: undefined
     }
   }
 
@@ -139,20 +134,10 @@ export class MdsClient {
 
   #start(request: Request): void {
     this.#host.ranks.use()
-    this.#throttled.add(request)
-    this.#admit()
-  }
-
-  /** Sends throttled requests while the throttle has capacity. */
-  #admit(): void {
-    for (const request of this.#throttled) {
-      if (this.#requests.size >= MAX_REQUESTS || this.#dataBytes >= MAX_DATA_BYTES) return
-      this.#throttled.delete(request)
-      this.#requests.set(request.tid, request)
-      this.#dataBytes += request.spec.data?.length ?? 0
-      this.#send(request)
-      this.#watchForStalls()
-    }
+    this.#requests.set(request.tid, request)
+    if (isChange(request)) request.dequeue = this.#changes.push(request.tid)
+    this.#send(request)
+    this.#watchForStalls()
   }
 
   /** Sends a request if its rank is ready. Otherwise `resume()` tries again. */
@@ -192,8 +177,8 @@ export class MdsClient {
 
   /** Returns `oldest_client_tid`: the MDS must remember the outcome of this and later changes. Changes are in tid order. */
   #oldestChange(tid: bigint): bigint {
-    for (const request of this.#requests.values()) if (isChange(request)) return request.tid < tid ? request.tid : tid
-    return tid
+    const oldest = this.#changes.first ?? tid
+    return oldest < tid ? oldest : tid
   }
 
   /** @throws CodecError for a malformed reply */
@@ -271,10 +256,8 @@ export class MdsClient {
 
   #remove(request: Request): void {
     this.#forgetAttempt(request)
-    this.#throttled.delete(request)
-    if (!this.#requests.delete(request.tid)) return
-    this.#dataBytes -= request.spec.data?.length ?? 0
-    this.#admit()
+    this.#requests.delete(request.tid)
+    request.dequeue?.()
   }
 
   #forgetAttempt(request: Request): void {
@@ -285,15 +268,16 @@ export class MdsClient {
     request.dependents = []
   }
 
-  /** Removes a call from a request. A request in flight stays, since other requests may depend on its safe reply. */
+  /** Removes a call from a request. A change in flight stays without its payload, since others may depend on its safe reply. */
   #giveUp(request: Request, waiter: Waiter<RankReply>): void {
     request.waiters.delete(waiter)
-    if (request.waiters.size === 0 && request.session === undefined) this.#remove(request)
+    if (request.waiters.size > 0) return
+    if (request.session === undefined || !isChange(request)) this.#remove(request)
+    else request.spec = { ...request.spec, data: undefined, claim: undefined }
   }
 
   #watchForStalls(): void {
-    const [oldest] = this.#requests.keys()
-    if (this.#cancelStallTimer !== undefined || oldest === undefined) return
+    if (this.#cancelStallTimer !== undefined || this.#requests.size === 0) return
     const newest = lastTid
     this.#cancelStallTimer = setTimer(this.#host.clock, STALL_MS, () => {
       this.#cancelStallTimer = undefined
@@ -346,6 +330,5 @@ export class MdsClient {
     this.#cancelStallTimer?.()
     this.#cancelRedirectTimer?.()
     this.#requests.clear()
-    this.#throttled.clear()
   }
 }

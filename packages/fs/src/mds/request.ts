@@ -43,7 +43,7 @@ export interface RequestSpec {
 /** A request without a final reply: `MetaRequest` of libcephfs. */
 export interface Request {
   readonly tid: bigint
-  readonly spec: RequestSpec
+  spec: RequestSpec
   readonly stamp: Utime
   /** Calls that wait for the reply. The map is empty once all of them have timed out or were aborted. */
   readonly waiters: Map<Waiter<RankReply>, Call>
@@ -57,6 +57,8 @@ export interface Request {
   isUnsafe: boolean
   /** Requests whose reply shows the inode of this unsafe change. They resolve when the change is safe. */
   dependents: Request[]
+  /** Removes a change from the queue of pending changes. */
+  dequeue: (() => void) | undefined
 }
 
 export interface RankReply extends Reply {

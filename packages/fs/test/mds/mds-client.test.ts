@@ -166,29 +166,15 @@ describe('requests', () => {
     expect(creates.map(({ path }) => path)).to.deep.equal(['x', 'y', 'z'].map(path => ({ ino: 5n, path })))
   })
 
-  it('at most 1,024 requests are in flight, and the others follow', async () => {
+  it('a request is answered while 1,100 earlier requests wait for the MDS', async () => {
     const scene = await start()
     scene.mds.autoReply.requests = false
-    for (let i = 0; i < 1025; i++) track(scene.fs.access('/'))
+    for (let i = 0; i < 1100; i++) track(scene.fs.access('/'))
     await scene.settle()
-    expect(scene.mds.requests).to.have.length(1024)
-    scene.mds.reply({ inode: directory() })
+    scene.mds.autoReply.requests = true
+    const later = track(scene.fs.access('/'))
     await scene.settle()
-    expect(scene.mds.requests).to.have.length(1025)
-  })
-
-  it('at most 16 MiB of xattr values are in flight, and the others follow', async () => {
-    const scene = await start()
-    const { mds } = scene
-    mds.autoReply.requests = false
-    for (let i = 0; i < 258; i++) track(scene.fs.setXattr('/file', 'user.a', new Uint8Array(65_536)))
-    await scene.settle()
-    for (const request of mds.requests.splice(0)) mds.reply({ inode: file() }, request)
-    await scene.settle()
-    expect(mds.requests).to.have.length(256)
-    mds.reply()
-    await scene.settle()
-    expect(mds.requests).to.have.length(257)
+    expect(later.state).to.equal('resolved')
   })
 
   it('a timeout names the rank without an active MDS, or the MDS that cannot be reached', async () => {

@@ -1,26 +1,34 @@
+import { RwLock } from '@cephwire/internal'
+
 /** Orders the modifications of each data object. Modifications of different objects run concurrently. */
 export class ObjectQueue {
-  /** For each busy object, a promise that resolves when its newest modification lets the next one start. */
-  readonly #tails = new Map<number, Promise<void>>()
+  /** Mutex of each busy object. */
+  readonly #locks = new Map<number, RwLock>()
 
   /** Returns whether a modification of an object is queued or running. */
   has(object: number): boolean {
-    return this.#tails.has(object)
+    return this.#locks.has(object)
   }
 
   /**
    * Runs a modification of an object after all earlier ones.
    * @param modify may call `startNext` before it ends, as soon as its own ops can no longer be overtaken
+   * @param signal drops the modification if it has not started
    */
-  run(object: number, modify: (startNext: () => void) => Promise<void>): Promise<void> {
-    const earlier = this.#tails.get(object)
-    let resolve: () => void
-    const tail = new Promise<void>(ended => (resolve = ended))
-    this.#tails.set(object, tail)
+  async run(object: number, modify: (startNext: () => void) => Promise<void>, signal?: AbortSignal): Promise<void> {
+    const lock = this.#locks.get(object) ?? new RwLock()
+    this.#locks.set(object, lock)
+    let release: (() => void) | undefined
     const startNext = (): void => {
-      if (this.#tails.get(object) === tail) this.#tails.delete(object)
-      resolve()
+      release?.()
+      release = undefined
+      if (lock.isIdle && this.#locks.get(object) === lock) this.#locks.delete(object)
     }
-    return (earlier === undefined ? modify(startNext) : earlier.then(() => modify(startNext))).finally(startNext)
+    try {
+      release = await lock.acquire('exclusive', signal)
+      await modify(startNext)
+    } finally {
+      startNext()
+    }
   }
 }

@@ -9,7 +9,7 @@
 */
 import { isAllZero, settleAll } from '@cephwire/internal'
 import { isErrno } from '@cephwire/rados'
-import { ignoreErrno, countObjects, toImage, bindPool } from '@cephwire/rados/internal'
+import { bindPool, countObjects, ignoreErrno, toImage, withView } from '@cephwire/rados/internal'
 import { sparseCopyup, sparsify, updateMap } from '../cls/io.js'
 import * as cls from '../cls/rbd.js'
 import { upTo } from '../core/extents.js'
@@ -42,7 +42,7 @@ export interface WriteContext {
 export function dataPoolFor(image: ImageCtx, beforeSend: SendGuard): Pool {
   const { snapSeq: seq, snapshots } = image.header
   const snapContext = { seq, snaps: snapshots.map(({ id }) => id).reverse() }
-  return image.data.with({ snapContext, beforeSend })
+  return withView(image.data, { snapContext, beforeSend, keepsSentOps: true })
 }
 
 /**
@@ -95,14 +95,18 @@ export class ObjectWriter {
   readonly #data: Pool
   readonly #map: HeadMap
   readonly #track: TrackWrite
+  /** Options of a change without copy-up. A copy-up that has begun is completed, since the object map already shows it. */
+  readonly #changeOptions: OpOptions
 
-  constructor(context: WriteContext, rados: Rados, track: TrackWrite) {
+  /** @param abandoned drops the changes that have not been sent, which then reject with its reason */
+  constructor(context: WriteContext, rados: Rados, track: TrackWrite, abandoned?: AbortSignal) {
     this.header = context.image.header
     this.#context = context
     this.#rados = rados
     this.#data = bindPool(rados, context.data)
     this.#map = context.map
     this.#track = track
+    this.#changeOptions = { timeout: 0, signal: abandoned }
   }
 
   /** Returns whether an object may exist. The result is false only if a valid object map marks it as nonexistent. */
@@ -253,7 +257,7 @@ export class ObjectWriter {
   }
 
   #enqueue(object: number, modify: (startNext: () => void) => Promise<void>): Promise<void> {
-    return this.#track(this.#context.queue.run(object, modify), object)
+    return this.#track(this.#context.queue.run(object, modify, this.#changeOptions.signal), object)
   }
 
   /** Marks an object in the object map and modifies it. An object of a clone is copied up first if it does not exist. */
@@ -271,7 +275,7 @@ export class ObjectWriter {
 
     const needsNoCopyUp = !this.isBacked(object) || copiedUp.has(object)
     if (needsNoCopyUp) {
-      const sent = addSteps(op).run(UNLIMITED)
+      const sent = addSteps(op).run(this.#changeOptions)
       startNext()
       await (allowsMissing === true ? ignoreErrno('ENOENT', sent) : sent)
       return

@@ -66,8 +66,8 @@ export interface WriteCaller {
   readonly rados: Rados
   /** Limits the wait for the exclusive lock. */
   readonly timeout: number | undefined
-  /** Returns whether the caller has stopped waiting. If so, a request that has not started is dropped. */
-  readonly isAbandoned: () => boolean
+  /** Signal that the caller has stopped waiting. The parts of the request that have not been sent are then dropped. */
+  readonly abandoned?: AbortSignal | undefined
 }
 
 /** The result of `ExclusiveLock#beginOperation()`. */
@@ -212,17 +212,23 @@ export class ExclusiveLock implements LocalOwner {
 
   /** Runs a write request once this client is allowed to write. */
   write(caller: WriteCaller, work: (writer: ObjectWriter) => Promise<void>): Promise<void> {
-    const { rados } = caller
+    const { rados, abandoned } = caller
     const write = (context: WriteContext): Promise<void> => {
-      const writer = new ObjectWriter(context, rados, (modification, object) =>
-        this.#trackModification(modification, object)
+      const writer = new ObjectWriter(
+        context,
+        rados,
+        (modification, object) => this.#trackModification(modification, object),
+        abandoned
       )
       return settleAll([work(writer), this.#updateMtime(rados)])
     }
-    return track(
-      this.#requests,
-      this.#ioLock.shared(() => this.#withContext(caller, write))
-    )
+    const written = this.#ioLock
+      .shared(() => this.#withContext(caller, write), abandoned)
+      .catch((error: unknown) => {
+        // The caller has had its error, which flush() must not repeat.
+        if (error !== abandoned?.reason) throw error
+      })
+    return track(this.#requests, written)
   }
 
   /**
@@ -235,7 +241,7 @@ export class ExclusiveLock implements LocalOwner {
     work: (writer: ObjectWriter) => Promise<unknown>
   ): Promise<boolean> {
     const { image, options } = operation
-    const caller = { rados: image.rados, timeout: options.timeout, isAbandoned: () => false }
+    const caller = { rados: image.rados, timeout: options.timeout }
     // A handover that is ahead in the queue may be waiting for a write that is stuck.
     const acquired = this.#ioLock.acquire('shared')
     const release = await waitFor(acquired, image, { ...options, signal }).catch((error: unknown) => {
@@ -260,8 +266,8 @@ export class ExclusiveLock implements LocalOwner {
   /** Runs `work` with the context of the current header, and again if another client changes the header meanwhile. */
   async #withContext(caller: WriteCaller, work: (context: WriteContext) => Promise<unknown>): Promise<void> {
     for (;;) {
-      while (!this.#isPrepared() && !caller.isAbandoned()) await this.#prepare(caller)
-      if (caller.isAbandoned()) return
+      while (!this.#isPrepared() && caller.abandoned?.aborted !== true) await this.#prepare(caller)
+      caller.abandoned?.throwIfAborted()
       const context = this.#context!
       try {
         await work(context)
@@ -280,7 +286,7 @@ export class ExclusiveLock implements LocalOwner {
   }
 
   /** Acquires the lock and loads the write context, or joins the write that is doing so. */
-  async #prepare({ rados, timeout }: WriteCaller): Promise<void> {
+  async #prepare({ rados, timeout, abandoned }: WriteCaller): Promise<void> {
     const prepare = async (): Promise<void> => {
       const options = { signal: this.#closing.signal, timeout }
       await this.acquire(rados, options)
@@ -290,7 +296,7 @@ export class ExclusiveLock implements LocalOwner {
       this.#preparing = prepare().finally(() => (this.#preparing = undefined))
       return this.#preparing
     }
-    await this.#preparing.catch((error: unknown) => {
+    await raceSignal(this.#preparing, abandoned).catch((error: unknown) => {
       // Another write's timeout does not apply to this one, which then starts its own attempt.
       if (!(error instanceof RadosTimeoutError || isErrno(error, 'EBUSY'))) throw error
     })

@@ -4,7 +4,7 @@
   A request is split by object. It completes when the OSDs have stored all its parts, so there is no cache to flush.
 */
 import { Writable } from 'node:stream'
-import { destroyOnAbort, settleAll } from '@cephwire/internal'
+import { ControllerPool, destroyOnAbort, settleAll } from '@cephwire/internal'
 import { ChunkWriter } from '@cephwire/internal/streams'
 import { countObjects, periodOf, toObjects } from '@cephwire/rados/internal'
 import { forEachObject } from '../core/bulk.js'
@@ -126,6 +126,8 @@ export function bytesBefore(layout: Layout, object: number, offset: number): num
   return Math.floor(inSet / stripeWidth) * stripeUnit + Math.min(stripeUnit, Math.max(0, inUnit))
 }
 
+const controllers = new ControllerPool()
+
 /** The caller's wait for a write. */
 interface Wait {
   readonly isAbandoned: () => boolean
@@ -135,7 +137,7 @@ interface Wait {
 
 /**
  * Submits a write to an image and waits for it to complete. `signal` and `timeout` cancel the caller's wait, but not
- * the write.
+ * the ops that have been sent.
  */
 async function submit(
   image: WritableImage,
@@ -147,9 +149,10 @@ async function submit(
   options.signal?.throwIfAborted()
   lock.lease.ended.throwIfAborted()
   if (length === 0) return
-  let isAbandoned = false
+  const controller = controllers.acquire()
+  const abandoned = controller.signal
   let hasProgressed = false
-  const wait = { isAbandoned: () => isAbandoned, onProgress: () => void (hasProgressed = true) }
+  const wait = { isAbandoned: () => abandoned.aborted, onProgress: () => void (hasProgressed = true) }
   const checked = (writer: ObjectWriter): Promise<void> => {
     const { size } = writer.header.head
     if (offset + length <= size) return work(writer, wait)
@@ -162,13 +165,13 @@ async function submit(
     return 'progress'
   }
   // Keep the client open separately, because the write can outlive the API call that started it.
-  const written = rados.keepOpen(rados =>
-    lock.write({ rados, timeout: options.timeout, isAbandoned: wait.isAbandoned }, checked)
-  )
+  const written = rados.keepOpen(rados => lock.write({ rados, timeout: options.timeout, abandoned }, checked))
   try {
     await waitFor(written, image, options, { writes: true, onTimeout })
-  } finally {
-    isAbandoned = true
+    controllers.release(controller)
+  } catch (error) {
+    controller.abort()
+    throw error
   }
 }
 
