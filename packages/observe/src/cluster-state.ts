@@ -92,7 +92,11 @@ export class ClusterState {
   /** Records a health report and `mon_status`. Returns whether the quorum has changed. */
   digest(health: Health, monStatus: unknown): boolean {
     const at = this.#now()
-    this.#health = { at, status: text(health.status) as HealthStatus, checks: checksOf(health) }
+    const checks = checksOf(health)
+    const cleared = [...(this.#health?.checks ?? []), ...(this.#health?.cleared ?? [])]
+      .filter(({ code }) => !checks.some(check => check.code === code))
+      .map(({ code, severity }) => ({ code, severity }))
+    this.#health = { at, status: text(health.status) as HealthStatus, checks, ...(cleared.length > 0 && { cleared }) }
     const { name, state, quorum } = fields(monStatus)
     const ranks = list(quorum).filter(rank => typeof rank === 'number')
     const changed = this.#quorum?.ranks.join() !== ranks.join()

@@ -1,6 +1,6 @@
 import { PgState, pgStateName } from '@cephwire/maps'
 import { isUsageCurrent, staleReason } from './model.js'
-import type { ClusterModel, OsdTree, TreeNode } from './model.js'
+import type { ClusterModel, HealthView, OsdTree, TreeNode } from './model.js'
 
 /*
   Metric names and labels follow Ceph's own exporter, src/pybind/mgr/prometheus/module.py, with two differences:
@@ -43,7 +43,6 @@ export function formatMetrics(model: ClusterModel, tree?: OsdTree): string {
 
 function healthMetrics({ health }: ClusterModel): string[] {
   if (health === undefined) return []
-  const checks = health.checks.map(({ code, severity }): Sample => [1, { name: code, severity }])
   const status = HEALTH[health.status]
   return [
     status === undefined
@@ -51,7 +50,36 @@ function healthMetrics({ health }: ClusterModel): string[] {
       : metric('ceph_health_status', 'untyped', 'Cluster health: 0 is HEALTH_OK, 1 HEALTH_WARN, 2 HEALTH_ERR.', [
           [status]
         ]),
-    metric('ceph_health_detail', 'gauge', 'Active health checks.', checks)
+    metric('ceph_health_detail', 'gauge', 'Whether a health check is raised.', checkSamples(health)),
+    ...slowOpsMetrics(health)
+  ]
+}
+
+/**
+ * Returns 1 for each raised check and 0 for each cleared one, as Ceph's exporter does. That exporter remembers checks across
+ * restarts, and this one does not. OSD_DOWN is therefore always present: CephPGUnavailableBlockingIO cannot fire without it.
+ */
+function checkSamples({ checks, cleared = [] }: HealthView): Sample[] {
+  const samples = new Map<string, Sample>([['OSD_DOWN', [0, { name: 'OSD_DOWN', severity: 'HEALTH_WARN' }]]])
+  for (const { code, severity } of cleared) samples.set(code, [0, { name: code, severity }])
+  for (const { code, severity } of checks) samples.set(code, [1, { name: code, severity }])
+  return [...samples.values()]
+}
+
+/** Reads the summary of SLOW_OPS, which has the total and up to ten daemons. Ceph keeps its format for its own exporter. */
+function slowOpsMetrics({ checks }: HealthView): string[] {
+  const summary = checks.find(({ code }) => code === 'SLOW_OPS')?.message ?? ''
+  const total = Number(/^\d+/.exec(summary)?.[0] ?? 0)
+  const daemons = summary.match(/\b[a-z]+\.[^\s,\]]+/g) ?? []
+  const atLeast = daemons.length === 1 ? total : 1
+  return [
+    metric('ceph_healthcheck_slow_ops', 'gauge', 'Number of slow ops of OSDs and monitors.', [[total]]),
+    metric(
+      'ceph_daemon_health_metrics',
+      'gauge',
+      'Lower bound of the number of slow ops of a daemon.',
+      daemons.map(daemon => [atLeast, { type: 'SLOW_OPS', ceph_daemon: daemon }])
+    )
   ]
 }
 

@@ -53,6 +53,8 @@ export interface HealthView {
   readonly at: number
   readonly status: HealthStatus
   readonly checks: readonly HealthCheck[]
+  /** Checks of earlier reports that are no longer raised. Absent if there are none. */
+  readonly cleared?: readonly Pick<HealthCheck, 'code' | 'severity'>[] | undefined
 }
 
 /** A monitor of the monmap, with the result of its last ping. */

@@ -2,6 +2,7 @@ import { parseEntityAddr } from '@cephwire/codec'
 import { createMonMap } from '@cephwire/maps'
 import { expect } from 'chai'
 import { ClusterState } from '../src/cluster-state.js'
+import { formatMetrics } from '../src/metrics.js'
 import type { MonMap } from '@cephwire/maps'
 import type { Health } from '@cephwire/mon-client'
 
@@ -24,6 +25,16 @@ describe('ClusterState', () => {
     cluster = new ClusterState(monmapOf('a', 'b', 'c'), () => now)
   })
   const quorum = (): string => cluster.model.monitors.flatMap(({ name, inQuorum }) => (inQuorum ? [name] : [])).join('')
+
+  it('a health check that has cleared keeps its metric, with the value 0', () => {
+    const check = { severity: 'HEALTH_WARN', summary: { message: '', count: 1 }, muted: false } as const
+    const raised: Health = { ...HEALTHY, checks: { MON_DOWN: check } }
+    const values = [HEALTHY, raised, HEALTHY, HEALTHY, raised].map(health => {
+      cluster.digest(health, {})
+      return /name="MON_DOWN".* (\d)/.exec(formatMetrics(cluster.model))?.[1]
+    })
+    expect(values).to.deep.equal([undefined, '1', '0', '0', '1'])
+  })
 
   it('the model tracks the session state, its start time and the previous monitor', () => {
     expect(cluster.model.session).to.deep.equal({

@@ -15,6 +15,7 @@ describe('formatMetrics()', () => {
     const text = formatMetrics({ ...model, osds: view }, osds.tree)
     expect(linesOf(text, 'ceph_health_status')).to.deep.equal(['ceph_health_status 1'])
     expect(linesOf(text, 'ceph_health_detail')).to.deep.equal([
+      'ceph_health_detail{name="OSD_DOWN",severity="HEALTH_WARN"} 0',
       'ceph_health_detail{name="MON_DOWN",severity="HEALTH_WARN"} 1'
     ])
     expect(linesOf(text, 'ceph_mon_quorum_status')).to.deep.equal([
@@ -33,6 +34,23 @@ describe('formatMetrics()', () => {
     expect(linesOf(text, 'ceph_pg_clean')).to.deep.equal(['ceph_pg_clean 57'])
     expect(linesOf(text, 'ceph_pg_inconsistent')).to.deep.equal(['ceph_pg_inconsistent 0'])
   })
+
+  for (const [message, total, daemons] of [
+    [undefined, 0, {}],
+    ['7 slow ops, oldest one blocked for 31 sec, mon.a has slow ops', 7, { 'mon.a': 7 }],
+    ['42 slow ops, oldest one blocked for 35 sec, daemons [osd.0,osd.3] have slow ops.', 42, { 'osd.0': 1, 'osd.3': 1 }]
+  ] as const) {
+    it(`formatMetrics() reports ${total} slow ops and their daemons`, () => {
+      const checks = message === undefined ? [] : [{ ...model.health!.checks[0]!, code: 'SLOW_OPS', message }]
+      const text = formatMetrics({ ...model, health: { ...model.health!, checks } })
+      expect(linesOf(text, 'ceph_healthcheck_slow_ops')).to.deep.equal([`ceph_healthcheck_slow_ops ${total}`])
+      expect(linesOf(text, 'ceph_daemon_health_metrics')).to.deep.equal(
+        Object.entries(daemons).map(
+          ([name, ops]) => `ceph_daemon_health_metrics{type="SLOW_OPS",ceph_daemon="${name}"} ${ops}`
+        )
+      )
+    })
+  }
 
   it('formatMetrics() escapes quotes, backslashes and newlines in label values', () => {
     const name = 'a"b\\c\nceph_health_status 0'
