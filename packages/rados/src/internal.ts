@@ -43,3 +43,4 @@ export {
 export type { ObjectExtent } from './layout.js'
 export type { Truncation } from './layout.js'
 export { ignoreErrno } from './errors.js'
+export { MonCommandError } from '@cephwire/mon-client'

@@ -2,7 +2,7 @@
   Pools and namespaces for images            src/librbd/api/Pool.cc, Namespace.cc, src/librbd/image/ValidatePoolRequest.cc
 */
 import { isErrno, RadosError } from '@cephwire/rados'
-import { ignoreErrno } from '@cephwire/rados/internal'
+import { ignoreErrno, MonCommandError } from '@cephwire/rados/internal'
 import * as lifecycle from '../cls/lifecycle.js'
 import { DirectoryState } from '../cls/lifecycle.js'
 import * as cls from '../cls/rbd.js'
@@ -26,9 +26,8 @@ export async function askMonitors<T>(pool: string, request: Promise<T>): Promise
   try {
     return await request
   } catch (cause) {
-    const { errno, status } = cause as { readonly errno?: unknown; readonly status?: unknown }
-    if (typeof errno !== 'number' || typeof status !== 'string') throw cause
-    throw new RadosError(Math.abs(errno), { pool, oid: '' }, status, { cause })
+    if (!(cause instanceof MonCommandError)) throw cause
+    throw new RadosError(Math.abs(cause.errno), { pool, oid: '' }, cause.status, { cause })
   }
 }
 
@@ -44,7 +43,7 @@ export async function validatePool({ mon }: Rados, given: Pool, options: OpOptio
   if (pool.alignment > 1) throw invalid('is erasure-coded, and needs allow_ec_overwrites')
   if ((await ignoreErrno('ENOENT', pool.read(POOL_INFO_OID, options)))?.toString() === VALIDATED) return
   const { id: snapid } = await mon.pools.createSelfManagedSnapshot(pool.id, options).catch((error: unknown) => {
-    const isRefused = (error as { readonly code?: unknown }).code === 'EINVAL'
+    const isRefused = error instanceof MonCommandError && error.code === 'EINVAL'
     throw isRefused ? invalid('has pool snapshots, which rule out image snapshots') : error
   })
   await mon.pools.removeSelfManagedSnapshot(pool.id, snapid, { timeout: options.timeout })
