@@ -227,7 +227,7 @@ export default defineConfig(
   {
     // A separate entry point, which browsers do not import.
     files: ['packages/codec/src/packed.ts'],
-    rules: { 'no-restricted-imports': codecLibraries(['buffer-layout']), 'no-restricted-globals': 'off' }
+    rules: { 'no-restricted-globals': 'off' }
   },
   {
     files: ['packages/codec/src/decode-only.ts'],

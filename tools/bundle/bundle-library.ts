@@ -32,6 +32,9 @@ export async function bundleLibrary(directory: string, dist = join(directory, 'd
       plugins: [builtIn],
       external: Object.keys({ ...dependencies, ...peerDependencies }).flatMap(name => [name, `${name}/*`]),
       format: 'esm',
+      // A CommonJS file stays a file of its own, because an ES module has no require().
+      loader: { '.cjs': 'copy' },
+      assetNames: '[name]',
       // The maps omit the sources, which are published in the package.
       sourcemap: true,
       sourcesContent: false,
@@ -67,7 +70,7 @@ export function named(code: string): string {
  * and chunk names change with their content, so the `bundle` target is never cached.
  */
 function removeStaleOutputs(directory: string, dist: string): void {
-  for (const file of codeIn(dist, /\.js(\.map)?$/)) rmSync(file)
+  for (const file of codeIn(dist, /\.c?js(\.map)?$/)) rmSync(file)
   // tsc keeps the declarations of a source file that was deleted.
   const declaration = /\.d\.ts(\.map)?$/
   for (const file of codeIn(dist, declaration)) {

@@ -1,0 +1,1 @@
+export * as bufferLayout from 'buffer-layout'
