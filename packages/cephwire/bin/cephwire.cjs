@@ -55,12 +55,6 @@ function createFileLoader() {
   const requireFile = file => require(join(directory, file))
   const cacheDirectory = process.env.NODE_DISABLE_COMPILE_CACHE ? undefined : openCacheDirectory()
   if (cacheDirectory === undefined) return requireFile
-  const { enableCompileCache } = module.constructor
-  if (enableCompileCache !== undefined) {
-    // Node's default directory is in /tmp, where another user can create it first.
-    enableCompileCache(cacheDirectory)
-    return requireFile
-  }
   const { crc32 } = require('node:zlib')
   return crc32 === undefined ? requireFile : createCachingLoader(cacheDirectory, crc32)
 }
@@ -87,8 +81,7 @@ function openCacheDirectory() {
 }
 
 /**
- * Creates a file loader with a compile cache, for Node before 22.8. V8 crashes on corrupt code, so cache files are
- * checksummed.
+ * Creates a file loader with a compile cache. V8 crashes on corrupt code, so cache files are checksummed.
  */
 function createCachingLoader(cacheDirectory, crc32) {
   const { Script } = require('node:vm')
