@@ -71,7 +71,7 @@ const keyOf = ({ sec, nsec }: Utime): string => `${sec}.${nsec}`
 
 /** Timing of periodic KEEPALIVE2 frames. */
 export interface Keepalive2Options {
-  /** Milliseconds between KEEPALIVE2 frames. Default: 10,000. */
+  /** Milliseconds between KEEPALIVE2 frames, give or take a twentieth. Default: 10,000. */
   readonly interval?: number | undefined
   /** Milliseconds without activity from the peer after which the connection faults; 0 for no limit. Default: 30,000. */
   readonly timeout?: number | undefined
@@ -95,6 +95,18 @@ interface Keepalive2Owner {
 /** Extra time for the peer's ack after the local process was suspended or its event loop was blocked. */
 const SUSPEND_GRACE_MS = 2000
 
+/** Number of points in each interval at which keepalives are due. */
+const GRID_POINTS = 10
+
+/**
+ * Returns a delay of about one interval that ends at a point of a grid that all connections share. Waking the process costs more than
+ * a keepalive does, so a thousand idle connections should wake it ten times per interval, not a thousand times.
+ */
+function alignToGrid(now: number, interval: number): number {
+  const step = Math.max(1, interval / GRID_POINTS)
+  return Math.max(1, Math.round((now + interval) / step) * step - now)
+}
+
 /**
  * Sends KEEPALIVE2 frames periodically, and faults the connection if the peer is inactive for longer than the timeout.
  *
@@ -113,9 +125,10 @@ export function startKeepalive2(owner: Keepalive2Owner, clock: Clock, options: K
   const ping = (): void => {
     const { interval, timeout: limit } = timing()
     const timeout = limit === 0 ? Infinity : limit
-    // A timeout shorter than the interval must be checked before the next KEEPALIVE2 is due.
-    const checkDelayMs = Math.max(1, Math.min(interval, timeout))
     const sentAt = clock.now()
+    const nextDelayMs = alignToGrid(sentAt, interval)
+    // A timeout shorter than the interval must be checked before the next KEEPALIVE2 is due.
+    const checkDelayMs = timeout < interval ? Math.max(1, timeout) : nextDelayMs
     owner.sendKeepalive2()
     wait(checkDelayMs, () => {
       const last = owner.lastActivity()
@@ -123,11 +136,11 @@ export function startKeepalive2(owner: Keepalive2Owner, clock: Clock, options: K
       if (idleMs >= timeout && last < sentAt) {
         const text = `Nothing received for ${Math.round(idleMs)} ms, KEEPALIVE2 unanswered`
         owner.fault(new ConnectionFaultError(text, owner.context))
-      } else if (interval > checkDelayMs) wait(interval - checkDelayMs, ping)
+      } else if (nextDelayMs > checkDelayMs) wait(nextDelayMs - checkDelayMs, ping)
       else ping()
     })
   }
-  wait(Math.max(1, timing().interval), ping)
+  wait(alignToGrid(clock.now(), timing().interval), ping)
   return () => {
     stopped = true
     cancel()

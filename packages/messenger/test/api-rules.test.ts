@@ -37,7 +37,7 @@ describe('the API conventions in @cephwire/messenger', () => {
   it('connect() completes a part of the option keepalive2 with the defaults of the rest', async () => {
     const timers: [millis: number, callback: () => void][] = []
     const setTimer = (millis: number, callback: () => void): (() => void) => (timers.push([millis, callback]), () => 0)
-    const clock = { ...createSystemClock(), setTimer }
+    const clock = { ...createSystemClock(), now: () => 0, setTimer }
     for (const [keepalive2, interval, firstCheck] of [
       [{ interval: 60_000 }, 60_000, 30_000],
       [{ interval: undefined, timeout: 5000 }, 10_000, 5000]

@@ -37,6 +37,18 @@ function runWith(clock: Clock, options: Keepalive2Options, { peerAcks }: { reado
 }
 
 describe('startKeepalive2()', () => {
+  it('connections that have opened at different times send their keepalives together', async () => {
+    const clock = createFakeClock()
+    const connections: Observed[] = []
+    for (let i = 0; i < 20; i++) {
+      connections.push(run(clock, 10_000, 30_000, { peerAcks: true }))
+      await clock.advance(47)
+    }
+    await clock.advance(25_000)
+    for (const { stop } of connections) stop()
+    expect([...new Set(connections.flatMap(({ sent }) => sent))]).to.have.members([10_000, 11_000, 20_000, 21_000])
+  })
+
   it('with the timeout 0, KEEPALIVE2 is sent at the interval and a silent peer is no fault', async () => {
     const clock = createFakeClock()
     const { sent, faults, stop } = run(clock, 10, 0)
