@@ -2,7 +2,7 @@ import { decode } from '@cephwire/codec'
 import { ConMode, Msgr2Feature, Tag, tagName } from '../constants.js'
 import { authDoneCodec } from '../frames/control.js'
 import { FrameIntegrityError } from '../errors.js'
-import { checkPreamble, preambleCrc } from '../frames/frame.js'
+import { checkPreamble, checkSections, FLAG_COMPRESSED, preambleCrc } from '../frames/frame.js'
 import { BANNER_HEAD_BYTES, checkBannerHead } from '../handshake/banner.js'
 import { MESSAGE_HEADER_BYTES, MessageSegment, toMessage } from '../frames/message.js'
 import { crcOpen } from '../onwire/crc.js'
@@ -40,6 +40,14 @@ export function* parseFramesV2(shared: SharedV2, owner: ParserOwner): Parser {
     // Each side sends its first frame after receiving the other's banner, so both banners are known here.
     const revision = revisionOf(shared)
     const preamble = parsePreamble(bytes, context)
+    // A live connection never offers compression, but recorded daemons may have agreed on it.
+    if ((preamble.flags & FLAG_COMPRESSED) !== 0 && preamble.lengths.length > 0) {
+      const length = strict[revision].bodyBytes(preamble)
+      checkSections(0, 0, length, limits, context)
+      const skipped = yield* takeBody(length)
+      emit({ kind: 'unread', bytes: bytes.length + skipped.bytes.length, missing: skipped.missing, why: 'compressed' })
+      continue
+    }
     checkPreamble(preamble, limits, context, { authenticated: true })
     const body = yield* takeBody(strict[revision].bodyBytes(preamble))
     if (body.missing > 0) {

@@ -3,6 +3,7 @@ import { crcSeal, encodeBanner, encodeMessageV2 } from '@cephwire/messenger/fram
 import { RecordedSession } from '@cephwire/messenger/recorded'
 import { Tag } from '@cephwire/messenger'
 import { expect } from 'chai'
+import { FLAG_COMPRESSED, preambleCrc } from '../../src/frames/frame.js'
 import { encodeMessageV1 } from '../../src/v1/message.js'
 import { concat } from '../support/bytes.js'
 import { readTranscript, transcriptNames } from '../support/replay.js'
@@ -65,6 +66,16 @@ describe('RecordedSession', () => {
       expect(parseCapture(bytes)).to.deep.equal(parseCapture(pieces))
     })
   }
+
+  it('RecordedSession skips a compressed frame without calling it malformed', () => {
+    const compressed = Buffer.from(message(1n, 'one'))
+    compressed[26] = FLAG_COMPRESSED
+    compressed.writeUInt32LE(preambleCrc(compressed), 28)
+    expect(parseCapture([['server', concat(compressed, message(2n, 'two'))]], { fromStart: false })).to.deep.equal([
+      `server unread ${compressed.length}+0: compressed`,
+      'server MESSAGE [41, 3] seq 2'
+    ])
+  })
 
   it('RecordedSession resynchronizes at the next msgr2 frame when the capture starts mid-stream', () => {
     const cut = concat(message(7n, 'seven'), message(8n, 'eight')).subarray(10)
