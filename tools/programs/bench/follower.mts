@@ -15,13 +15,16 @@ function cpuTime(): number {
   return user + system
 }
 
+/** Returns the CPU time of the main thread in microseconds. V8 compiles and collects garbage on other threads too. */
+const mainThreadTime = (): number => parseInt(readFileSync('/proc/thread-self/schedstat', 'latin1'), 10) / 1000
+
 let stall = 0
-/** Records the longest block of the event loop. Time in which the process does not run is not counted. */
+/** Records the longest block of the event loop. Time in which its thread does not run is not counted. */
 function measureStalls(): void {
-  let last = { cpu: cpuTime(), wall: performance.now() }
+  let last = mainThreadTime()
   setInterval(() => {
-    const now = { cpu: cpuTime(), wall: performance.now() }
-    stall = Math.max(stall, Math.min(now.cpu - last.cpu, 1000 * (now.wall - last.wall)))
+    const now = mainThreadTime()
+    stall = Math.max(stall, now - last)
     last = now
   }, 5)
 }
