@@ -138,6 +138,46 @@ const mechanisms: readonly (Mutant & { readonly fault: string })[] = [
     tests: ['test/connect.test.ts', 'opens only one TCP connection']
   },
   {
+    what: 'backoff in the first hunt',
+    fault: 'On a slow link, a handshake takes longer than a round.',
+    file: 'mon-client/src/session/hunt.ts',
+    code: 'backoff.roundTimedOut()',
+    instead: 'void 0',
+    tests: ['test/session/availability.test.ts', 'a round trip of 2 s']
+  },
+  {
+    what: 'a round without the lost monitor',
+    fault: 'The nearest monitor wins each hunt, also while it is outside the quorum.',
+    file: 'mon-client/src/session/hunt.ts',
+    code: 'isAmong(target, avoid)',
+    instead: 'false',
+    tests: ['test/session/availability.test.ts', 'nearest 1 of 3']
+  },
+  {
+    what: 'fast failover for a subscription',
+    fault: 'The first update of a watcher would wait 30 s for a stopped monitor.',
+    file: 'mon-client/src/session/liveness.ts',
+    code: ' && !this.#expectsActivity',
+    instead: '',
+    tests: ['test/session/availability.test.ts', 'watch.osdmap']
+  },
+  {
+    what: 'fast failover during a long wait',
+    fault: 'A monitor may stop while a call waits for a later map.',
+    file: 'mon-client/src/session/keeper.ts',
+    code: ' || this.#waitingCalls > 0',
+    instead: '',
+    tests: ['test/session/availability.test.ts', 'freezes during the wait']
+  },
+  {
+    what: 'postponing a retransmission',
+    fault: 'An overloaded monitor would execute each read several times.',
+    file: 'mon-client/src/requests/timers.ts',
+    code: 'pending.tid > lowestAnswered',
+    instead: 'false',
+    tests: ['test/requests/requests.test.ts', 'while earlier requests are answered']
+  },
+  {
     what: 'quick retries of a dropped connection',
     fault: 'On a lossy link, each dropped handshake would cost a hunt interval.',
     file: 'mon-client/src/session/hunt.ts',
@@ -157,8 +197,8 @@ const mechanisms: readonly (Mutant & { readonly fault: string })[] = [
     what: 'a grace period after a rejection',
     fault: 'A lagging monitor does not have a new key yet.',
     file: 'mon-client/src/session/hunt.ts',
-    code: 'timeoutAfter(REJECTION_GRACE_MS)',
-    instead: 'abandon()',
+    code: "after(REJECTION_GRACE_MS, () => abandon('failed'))",
+    instead: "abandon('failed')",
     tests: ['test/session/hunt.test.ts', 'after a one-second grace period']
   },
   {

@@ -178,27 +178,30 @@ interface DeadlineInit {
 
 /**
  * Runs an operation with a signal that is aborted when the timeout expires or one of the caller's signals is aborted.
+ * Until it settles, `run` may call `restartTimer` at each step, so that the timeout limits a step instead of the whole.
  * @throws The timeout error or the caller's abort reason, instead of the secondary error that the abort causes in
  *   `run`.
  */
 export async function withDeadline<T>(
   { clock, timeout, onTimeout, signals = [] }: DeadlineInit,
-  run: (signal: AbortSignal) => Promise<T>
+  run: (signal: AbortSignal, restartTimer: () => void) => Promise<T>
 ): Promise<T> {
   for (const signal of signals) signal?.throwIfAborted()
   const controller = new AbortController()
   const unsubscribe = signals.map(signal => onAbort(signal, () => controller.abort(signal?.reason)))
   let cancelTimer: (() => void) | undefined
-  const startTimer = (timeout: number): void => {
+  const startTimer = (): void => {
+    if (timeout === undefined) return
+    cancelTimer?.()
     cancelTimer = setDeadline(clock, timeout, () => {
       const error = onTimeout()
-      if (error === undefined) startTimer(timeout)
+      if (error === undefined) startTimer()
       else controller.abort(error)
     })
   }
-  if (timeout !== undefined) startTimer(timeout)
+  startTimer()
   try {
-    return await run(controller.signal)
+    return await run(controller.signal, startTimer)
   } catch (error) {
     throw controller.signal.aborted ? controller.signal.reason : error
   } finally {

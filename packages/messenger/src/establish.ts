@@ -18,14 +18,19 @@ interface Attempt {
   /** The peer's address. Its type selects the protocol. */
   readonly addr: EntityAddr
   /** The initial protocol state. */
-  readonly phase: string
+  readonly phase: 'CONNECTING' | 'ACCEPTING'
   readonly onPhase?: ((phase: string) => void) | undefined
   readonly session?: SessionState | undefined
   readonly open: (context: ConnectionContext, signal: AbortSignal) => Promise<Transport>
   readonly handshake: (init: StreamInit) => Promise<Wire>
 }
 
-/** Opens a transport and runs the handshake within `handshakeTimeout`. Destroys the transport on failure. */
+/**
+ * Opens a transport and runs the handshake. Destroys the transport on failure.
+ *
+ * A client allows `handshakeTimeout` for each phase, because a handshake takes six round trips, which add up on a slow link. A
+ * server allows it for all phases together, because its peer may be anyone.
+ */
 export async function establish(
   { clock = systemClock, limits: overrides, keepalive2, signal }: SessionInit,
   { addr, phase, onPhase, session, open, handshake }: Attempt
@@ -35,10 +40,15 @@ export async function establish(
   const timeout = limits.handshakeTimeout
   const names = addr.type === 'legacy' ? tagV1Name : tagName
   const frames = new RecentFrames({ clock, capacity: limits.maxRecentFrames, tagName: names })
-  const context = new ConnectionContext(formatEntityAddr(addr), frames, onPhase)
+  let restartTimer: (() => void) | undefined
+  const context = new ConnectionContext(formatEntityAddr(addr), frames, next => {
+    restartTimer?.()
+    onPhase?.(next)
+  })
   context.phase = phase
   const onTimeout = (): Error => new ConnectionFaultError(`Handshake timed out after ${timeout} ms`, context)
-  const wire = await withDeadline({ clock, timeout, onTimeout, signals: [signal] }, async signal => {
+  const wire = await withDeadline({ clock, timeout, onTimeout, signals: [signal] }, async (signal, restart) => {
+    if (phase === 'CONNECTING') restartTimer = restart
     const transport = await open(context, signal)
     const stopWaiting = onAbort(signal, () => transport.destroy(signal.reason as Error))
     try {
@@ -51,6 +61,7 @@ export async function establish(
       throw error
     } finally {
       stopWaiting()
+      restartTimer = undefined
     }
   })
   return new Connection({ wire, clock, limits, keepalive2, session })

@@ -23,7 +23,7 @@ export interface MessengerLimits {
   readonly maxQueuedMessages: number
   /** Total size of unconsumed received messages at which reading pauses for backpressure. Default: 64 MiB. */
   readonly maxQueuedBytes: number
-  /** Timeout for the dial and the handshake together. Default: 10,000 ms. */
+  /** Timeout of the dial and of each step of the handshake; for `accept()`, of all steps together. Default: 10,000 ms. */
   readonly handshakeTimeout: number
   /** Maximum time that `close()` waits for queued data to be flushed and read by the peer. Default: 200 ms. */
   readonly closeTimeout: number

@@ -4,6 +4,7 @@ import type { ProcessHold } from '@cephwire/internal'
 import type { Clock } from '@cephwire/messenger'
 import type { WaitOptions } from './call-options.js'
 import type { MonTimeoutInit } from './errors.js'
+import type { SessionKeeper } from './session/keeper.js'
 
 /**
  * The public calls in flight, for which `close()` waits. A call such as pool creation consists of several requests under one
@@ -13,12 +14,19 @@ export class Calls {
   readonly #clock: Clock
   readonly #config: { readonly commandTimeout: number }
   readonly #hold: ProcessHold
+  readonly #keeper: Pick<SessionKeeper, 'probeDuring'>
   readonly #closing = new AbortController()
   #inFlight = 0
   #drained: Promise<void> | undefined
   #resolveDrained = (): void => undefined
 
-  constructor(clock: Clock, config: { readonly commandTimeout: number }, hold: ProcessHold) {
+  constructor(
+    clock: Clock,
+    config: { readonly commandTimeout: number },
+    hold: ProcessHold,
+    keeper: Pick<SessionKeeper, 'probeDuring'>
+  ) {
+    this.#keeper = keeper
     this.#clock = clock
     this.#config = config
     this.#hold = hold
@@ -64,7 +72,7 @@ export class Calls {
   }
 
   /**
-   * Runs the steps of a call under a single deadline, and keeps the process alive meanwhile.
+   * Runs the steps of a call under a single deadline. Meanwhile the process stays alive, and a silent monitor is left.
    *
    * @param details called on timeout, returns details for the error, or `wait` to restart the timeout
    * @throws MonClientClosedError; MonTimeoutError; the signal's reason
@@ -76,7 +84,9 @@ export class Calls {
     details?: () => Partial<MonTimeoutInit> | 'wait' | undefined
   ): Promise<T> {
     const deadline = { signal, timeout, closing: this.closing }
-    return this.#hold.during(() => withTimeout(operation, deadline, this.#clock, run, details))
+    return this.#hold.during(() =>
+      this.#keeper.probeDuring(withTimeout(operation, deadline, this.#clock, run, details))
+    )
   }
 
   /** Rejects new calls, and aborts the calls in flight. */

@@ -25,7 +25,10 @@ export interface ClientContext {
   /** Keeps the process alive while a caller waits, if the client's sockets and timers do not. */
   readonly hold: ProcessHold
   readonly monmaps: Pick<MonMapKeeper, 'monmap' | 'addresses' | 'find'>
-  readonly keeper: Pick<SessionKeeper, 'session' | 'monitor' | 'globalId' | 'tickets' | 'hasTickets' | 'send'>
+  readonly keeper: Pick<
+    SessionKeeper,
+    'session' | 'monitor' | 'globalId' | 'tickets' | 'hasTickets' | 'send' | 'probeDuring' | 'untilResponsive'
+  >
   readonly requests: Pick<Requests, 'run' | 'waitFor' | 'retransmitEarly' | 'fork'>
   readonly explainer: TimeoutExplainer
   readonly subscriptions: Pick<Subscriptions, 'open' | 'have' | 'resets'>

@@ -40,8 +40,8 @@ export interface HuntingOptions {
    */
   readonly jitter?: number | undefined
   /**
-   * Whether a hunting round waits out its whole interval even if all its connection attempts have failed. Default:
-   * false.
+   * Whether a hunting round waits out its whole interval even if all its connection attempts have failed, and whether
+   * the first hunt keeps its interval, as in the kernel client. Default: false.
    */
   readonly wholeInterval?: boolean | undefined
 }

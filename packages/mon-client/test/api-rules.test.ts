@@ -21,7 +21,8 @@ function recordingClock(): Clock & { readonly timers: [millis: number, callback:
     timers.push([millis, () => (cancel(), callback())])
     return cancel
   }
-  return { ...systemClock, setTimer, timers }
+  // Time 0 is on the grid of every keepalive interval.
+  return { ...systemClock, now: () => 0, setTimer, timers }
 }
 
 describe('the API conventions in @cephwire/mon-client', () => {
@@ -144,6 +145,7 @@ describe('the API conventions in @cephwire/mon-client', () => {
       loadCredentials: { ...plain<typeof internal>(({ loadCredentials }) => loadCredentials(config)), wire: ['key'] },
       loadOptionTable: plain(({ loadOptionTable }) => loadOptionTable()),
       parseCephConf: plain(({ parseCephConf }) => parseCephConf('[global]\n', 'ceph.conf')),
+      parseCephJson: plain(({ parseCephJson }) => parseCephJson('{}')),
       splitCephArgs: plain(({ splitCephArgs }) => splitCephArgs('--id a')),
       connectToMds: { exempt: 'it is tested as a member of MonClient' },
       getOsdMapEpochInBackground: { exempt: 'only the objecter calls it, with fixed options' },

@@ -60,7 +60,7 @@ describe('Argument values in a command line for tell() or mgrCommand()', () => {
   it("when a monitor's status text quotes the command line, the error omits everything after the command's prefix", () => {
     const { prefix, line } = withPgid(prepareCommand(LINE, undefined), '1.0')
     const reply = { r: -22, rs: `unknown command prefix ${LINE}` }
-    const error = thrown(() => commandReplyOf(reply, new Uint8Array(0), prefix, line), MonCommandError)
+    const error = thrown(() => commandReplyOf(reply, new Uint8Array(0), { prefix, line }), MonCommandError)
     expect(error.status).to.equal('unknown command prefix config set …')
   })
 

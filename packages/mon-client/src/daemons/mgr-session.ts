@@ -62,7 +62,7 @@ class MgrSession {
     try {
       const reply = this.#requests.run(request)
       if (!this.#isServing) void this.#serve()
-      return await reply
+      return await keeper.probeDuring(reply)
     } catch (error) {
       if (error === this.#mgrMapDenied?.error) return await throughMonitors()
       throw error

@@ -4,6 +4,7 @@ import { commandPrefix, isReadOnly } from '@cephwire/commands/internal'
 import { copyOptions, toBuffer } from '@cephwire/internal'
 import { decodeFront, encodeMessage, MCommand, MMonCommand, MMonCommandAck } from '@cephwire/messages'
 import { CommandOutputError, invalidArgument, MonCommandError, outOfRange } from '../errors.js'
+import { parseCephJson } from '../json.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { Message, OutgoingMessage } from '@cephwire/messenger'
 import type { Request } from '../requests/request.js'
@@ -43,7 +44,9 @@ export interface CommandReply<Result = unknown> {
   toString(): string
   /**
    * Parses the output as JSON. A command line such as `'status'` returns plain text, as with `ceph`; send `{ prefix:
-   * 'status', format: 'json' }` instead. Integers above 2⁵³ lose precision, so use `text()` where that matters.
+   * 'status', format: 'json' }` instead. Integers above 2⁵³ lose precision, so use `text()` where that matters. The
+   * `inf` and `nan` of older releases become `null`, as later releases print them, and the two arrays of `osd blocklist ls`
+   * become one.
    * @throws MonClientError `ERR_CEPH_COMMAND_OUTPUT` if the output is not JSON
    */
   json<T = Result>(): T
@@ -65,6 +68,9 @@ export interface PreparedCommand {
    */
   readonly line?: string | undefined
 }
+
+/** The parts of a command that its errors need. */
+type SentCommand = Pick<PreparedCommand, 'prefix'> & Partial<PreparedCommand>
 
 /**
  * Serializes a command and checks its size and that of its input.
@@ -173,7 +179,7 @@ export function commandRequest(
     readOnly: isReadOnly(line ?? prefix),
     // No specific hints, but the presence of this object makes a timeout ping the monitor to find its cause.
     timeoutHints: {},
-    decode: reply => decodeCommandReply(reply, prefix, line),
+    decode: reply => decodeCommandReply(reply, command),
     signal,
     timeout,
     resend
@@ -202,19 +208,18 @@ export function encodeTell(fsid: string, { json }: PreparedCommand, input: Bytes
  * Decodes an MMonCommandAck.
  * @throws MonCommandError for a negative return code; CodecError
  */
-export function decodeCommandReply(message: Message, prefix: string, line?: string): CommandReply {
-  return commandReplyOf(decodeFront(MMonCommandAck, message), message.data, prefix, line)
+export function decodeCommandReply(message: Message, command: SentCommand): CommandReply {
+  return commandReplyOf(decodeFront(MMonCommandAck, message), message.data, command)
 }
 
 /**
- * Builds the CommandReply from the fields of a daemon's reply. `prefix` and `line` are those of the PreparedCommand.
+ * Builds the CommandReply from the fields of a daemon's reply.
  * @throws MonCommandError for a negative return code
  */
 export function commandReplyOf(
   { r: code, rs: status }: { readonly r: number; readonly rs: string },
   data: Uint8Array,
-  prefix: string,
-  line?: string
+  { prefix, line, json: sent = '{}' }: SentCommand
 ): CommandReply {
   const output = toBuffer(data)
   if (code < 0) {
@@ -225,10 +230,12 @@ export function commandReplyOf(
   const text = (): string => new TextDecoder().decode(output)
   const json = <T>(): T => {
     try {
-      return JSON.parse(text()) as T
+      return parseCephJson(text()) as T
     } catch {
+      const { format } = parseObject(sent) as { readonly format?: unknown }
+      const wasRequested = format === 'json' || format === 'json-pretty'
       // The command has succeeded, so `line` is a bare prefix without secret arguments, and is safe to show.
-      throw new CommandOutputError(line ?? prefix, output)
+      throw new CommandOutputError(line ?? prefix, output, { wasRequested })
     }
   }
   return { code, status, output, text, toString: text, json }

@@ -48,10 +48,9 @@ export async function tellOtherDaemon(
   const progress = new TellProgress()
   const explain = (): TimeoutCause | undefined => context.explainer.explain({ operation, hints: { caps }, attempts: 0 })
   const locate = (signal: AbortSignal): Promise<Daemon> => locateIn(context, target, signal)
-  const { prefix, line } = command
   const run = (signal: AbortSignal): Promise<CommandReply> =>
     tellDaemon(
-      { operation, prefix, line, locate, encode, resend: options.resend },
+      { ...command, operation, locate, encode, resend: options.resend },
       target.type === 'mds' ? mdsTellOwner(context) : daemonsOf(context),
       progress,
       signal
@@ -82,7 +81,7 @@ export function commandMgr(
     },
     replyType: MMgrCommandReply.type,
     timeoutHints: {},
-    decode: reply => commandReplyOf(decodeFront(MMgrCommandReply, reply), reply.data, prefix, line)
+    decode: reply => commandReplyOf(decodeFront(MMgrCommandReply, reply), reply.data, { json, prefix, line })
   }
   const { requests, monmaps } = context
   return session.run(request, () => requests.run({ ...commandRequest(monmaps.monmap.fsid, cmd, options), since }))
@@ -92,7 +91,7 @@ async function toActiveMgr(
   context: TellContext,
   name: string,
   operation: string,
-  { prefix, line }: PreparedCommand,
+  prepared: PreparedCommand,
   encode: () => OutgoingMessage,
   options: TellOptions
 ): Promise<CommandReply> {
@@ -106,9 +105,8 @@ async function toActiveMgr(
     withActiveMgr(daemonsOf(context).maps.mgrMaps(), name, signal, mgr => {
       known = mgr
       const command = {
+        ...prepared,
         operation,
-        prefix,
-        line,
         locate: (signal: AbortSignal) => mgr.locate(signal),
         encode,
         replaced: (signal: AbortSignal) => mgr.replaced(signal),
@@ -167,6 +165,7 @@ export async function connectTo(context: TellContext, to: string, options: Conne
   const explain = (): TimeoutCause | undefined => context.explainer.explain({ operation, hints: {}, attempts: 0 })
   const run = async (signal: AbortSignal): Promise<Connection> => {
     if (target.type === 'mon') {
+      if (target.id === '') await context.keeper.untilResponsive(signal)
       const name = target.id === '' ? context.keeper.monitor : target.id
       if (name === undefined) throw new MonSessionError('There is no monitor session')
       const session = withOverrides(context.sessionInit, options)

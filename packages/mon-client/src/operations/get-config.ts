@@ -1,9 +1,8 @@
 import { parseAuthEntity } from '@cephwire/auth'
 import { decodeFront, encodeMessage, MConfig, MGetConfig } from '@cephwire/messages'
-import { withTimeout } from '../abort.js'
-import { isRetryable, MonSessionError } from '../errors.js'
+import { Backoff } from '../session/backoff.js'
+import { hunt } from '../session/hunt.js'
 import { exchange, openDedicatedConnection } from '../session/mon-connection.js'
-import { formatTarget } from '../session/targets.js'
 import type { AuthEntity } from '@cephwire/auth'
 import type { ClientContext } from '../context.js'
 import type { MonTarget } from '../session/targets.js'
@@ -25,11 +24,8 @@ export interface GetConfigOptions extends WaitOptions {
   readonly deviceClass?: string | undefined
 }
 
-/**
- * Timeout of the attempt to fetch the configuration from one monitor. It does not apply to the last monitor to be
- * tried.
- */
-const ATTEMPT_TIMEOUT_MS = 3000
+/** Time after which other monitors are asked too, since that of the session may have died without closing its connection. */
+const HEAD_START_MS = 750
 
 /**
  * Fetches an entity's options from the monitors' config database. Uses a separate connection, because on the main
@@ -45,25 +41,24 @@ export async function getConfig(
     const own = await openDedicatedConnection(target, sessionInit, signal)
     return request.decode(await exchange(own, request.encode(1n), ({ type }) => type === request.replyType, signal))
   }
-  const current = keeper.session?.target
-  const isOther = (target: MonTarget): boolean =>
-    current === undefined || formatTarget(target) !== formatTarget(current)
-  const targets = [...(current === undefined ? [] : [current]), ...monmaps.addresses.filter(isOther)]
-  return calls.withTimeout(request.operation, options, async signal => {
-    // The monitor of the current session may have died without closing the connection.
-    for (const [i, target] of targets.entries()) {
-      const timeout = i + 1 < targets.length ? ATTEMPT_TIMEOUT_MS : 0
-      try {
-        return await withTimeout(request.operation, { timeout, signal }, sessionInit.clock, signal =>
-          fetchFrom(target, signal)
-        )
-      } catch (error) {
-        signal.throwIfAborted()
-        if (timeout === 0 || !isRetryable(error)) throw error
-      }
-    }
-    throw new MonSessionError('No monitor address is known')
-  })
+  const { clock } = sessionInit
+  // The weight puts the session's monitor first. It is certain to have the changes that this client has made.
+  const targets = (): MonTarget[] =>
+    monmaps.addresses.map(target => ({ ...target, priority: 0, weight: target.name === keeper.monitor ? 1 : 0 }))
+  return calls.withTimeout(request.operation, options, signal =>
+    hunt({
+      targets,
+      open: fetchFrom,
+      discard: () => undefined,
+      options: local.hunting,
+      headStart: HEAD_START_MS,
+      backoff: new Backoff(local.hunting, clock, local.keepalive.interval),
+      clock,
+      random: () => 0,
+      failFast: true,
+      signal
+    })
+  )
 }
 
 /**

@@ -236,7 +236,7 @@ class Steps {
     return this.run({
       ...commandRequest(this.#context.monmaps.monmap.fsid, command),
       decode: reply => {
-        const { status } = decodeCommandReply(reply, this.#operation)
+        const { status } = decodeCommandReply(reply, { prefix: this.#operation })
         return { status, epoch: Number(decodeFront(MMonCommandAck, reply).version) }
       }
     })

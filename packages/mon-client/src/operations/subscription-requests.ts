@@ -19,7 +19,7 @@ import type { MonCommand } from './command.js'
 
 type Client = Pick<ClientContext, 'config' | 'keeper' | 'requests' | 'monmaps' | 'sessionInit'>
 
-/** Timeout of one attempt to open a watcher's own monitor session. */
+/** Timeout of each step of an attempt to open a watcher's own monitor session. */
 const CONNECT_TIMEOUT_MS = 10_000
 /** Timeout of the command that checks whether the client has the caps for a subscription. */
 const CAPS_CHECK_TIMEOUT_MS = 10_000
@@ -59,8 +59,11 @@ export function createDedicatedSessions(client: Client, openSession = openMonSes
         fsid: main.monmap.fsid,
         msMode: main.connection.conMode === ConMode.Secure ? 'secure' : msMode
       } as const
-      return withTimeout('session of a watcher', { timeout: CONNECT_TIMEOUT_MS, signal }, clock, signal =>
-        openSession(main.target, init, new TicketStore(), signal)
+      const deadline = { timeout: CONNECT_TIMEOUT_MS, signal }
+      return client.keeper.probeDuring(
+        withTimeout('session of a watcher', deadline, clock, (signal, restartTimer) =>
+          openSession(main.target, { ...init, onPhase: restartTimer }, new TicketStore(), signal)
+        )
       )
     }
   }

@@ -12,15 +12,12 @@ import type { Clock, Message, OutgoingMessage } from '@cephwire/messenger'
 import type { TellOwner } from '../daemons/connection.js'
 import type { Daemon } from '../daemons/locate.js'
 import type { TellProgress } from '../daemons/progress.js'
-import type { CommandReply } from './command.js'
+import type { CommandReply, PreparedCommand } from './command.js'
 
 /** A `tell` command for a manager, OSD or MDS. */
-export interface DaemonCommand {
+export interface DaemonCommand extends PreparedCommand {
   /** Description of the command for error messages, such as `tell osd.0 version`. */
   readonly operation: string
-  readonly prefix: string
-  /** The full command line, if it contains more than `prefix`. It may contain secrets. */
-  readonly line?: string | undefined
   /** Looks up the daemon's addresses. Called again for each attempt. */
   readonly locate: (signal: AbortSignal) => Promise<Daemon>
   /** Encodes the command message, without a tid. */
@@ -109,7 +106,7 @@ async function sendCommand(
       throw once ? new MonOutcomeUnknownError(command.operation, { cause }) : cause
     }
   )
-  return replyOf(reply, daemon, command.prefix, command.line)
+  return replyOf(reply, daemon, command)
 }
 
 const isReply = ({ type, tid }: Message): boolean =>
@@ -122,10 +119,10 @@ const isReply = ({ type, tid }: Message): boolean =>
  * @throws MonCommandError for a negative result code
  * @throws CodecError if the reply is malformed
  */
-function replyOf(message: Message, { name, service }: Daemon, prefix: string, line?: string): CommandReply {
+function replyOf(message: Message, { name, service }: Daemon, { prefix, line, json }: DaemonCommand): CommandReply {
   const reply = decodeFront(message.type === MCommandReply.type ? MCommandReply : MMgrCommandReply, message)
   // The OSD is no longer the PG's primary: see Objecter::handle_command_reply.
   if (reply.r === -Errno.EAGAIN && service === ServiceId.Osd)
     throw new MonSessionError(`${name} returned EAGAIN: ${printable(reply.rs, 1024)}`)
-  return commandReplyOf(reply, message.data, prefix, line)
+  return commandReplyOf(reply, message.data, { prefix, line, json })
 }

@@ -55,7 +55,7 @@ export interface Tell {
   readonly sent?: () => void
   /** Number of retries after the first attempt. Default: 2, as Ceph's mon_client_directed_command_retry. */
   readonly retries?: number
-  /** Connect timeout of each attempt, and the interval between attempts, in milliseconds. Default: 3000. */
+  /** Interval between attempts, and the timeout of each step of the first handshake, in milliseconds. Default: 3000. */
   readonly interval?: number
 }
 
@@ -66,6 +66,8 @@ const TID = 1n
 const RETRIES = 2
 /** Default interval between attempts: Ceph's mon_client_hunt_interval. */
 const RETRY_INTERVAL_MS = 3000
+/** Factor by which the timeout grows with each attempt, as in a hunt, so that a slow link gets through. */
+const TIMEOUT_BACKOFF = 1.5
 
 /**
  * Sends a command to one monitor on a separate connection, like `ceph tell mon.a mon_status`. The monitor must be in
@@ -83,8 +85,9 @@ export async function tellMonitor(
   const { retries = RETRIES, interval = RETRY_INTERVAL_MS } = tell
   for (let left = retries; ; left--) {
     const started = init.clock.now()
+    const stepTimeout = interval * TIMEOUT_BACKOFF ** (retries - left)
     try {
-      return await attempt(target, init, { ...tell, interval }, signal, open)
+      return await attempt(target, init, { ...tell, stepTimeout }, signal, open)
     } catch (error) {
       signal.throwIfAborted()
       if (left <= 0 || !isRetryable(error)) throw error
@@ -96,21 +99,21 @@ export async function tellMonitor(
 async function attempt(
   target: MonTarget,
   init: MonSessionInit,
-  tell: Tell & { readonly interval: number },
+  tell: Tell & { readonly stepTimeout: number },
   signal: AbortSignal,
   open: OpenOwnConnection
 ): Promise<CommandReply> {
-  const { prefix, line } = tell.command
-  const deadline = { timeout: tell.interval, signal }
-  const own = await withTimeout(`connect to mon.${target.name}`, deadline, init.clock, signal =>
-    open(target, init, signal)
+  const { prefix } = tell.command
+  const deadline = { timeout: tell.stepTimeout, signal }
+  const own = await withTimeout(`connect to mon.${target.name}`, deadline, init.clock, (signal, restartTimer) =>
+    open(target, { ...init, onPhase: restartTimer }, signal)
   )
   tell.sent?.()
   const request = { ...encodeTell(tell.fsid, tell.command, tell.input), tid: TID }
   const reply = await exchange(own, request, isReply, signal).catch((cause: unknown) => {
     throw tell.resend === false ? new MonOutcomeUnknownError(`tell mon.${target.name} ${prefix}`, { cause }) : cause
   })
-  return commandReplyOf(decodeFront(MCommandReply, reply), reply.data, prefix, line)
+  return commandReplyOf(decodeFront(MCommandReply, reply), reply.data, tell.command)
 }
 
 const isReply = ({ type, tid }: Message): boolean => type === MCommandReply.type && (tid === TID || tid === 0n)

@@ -49,7 +49,7 @@ export interface RawWatchOptions extends WatchOptions {
  * MonCommandError with EACCES that names the caps.
  *
  * Each `kv()`, `log()` and `mdsmap()` iterator holds its own connection to the session's monitor until it ends. It
- * throws an AuthError if the monitor no longer accepts the client's key for that connection.
+ * throws an AuthError if the monitor rejects the client's key for the first such connection. Later it waits for a new key.
  */
 export interface MonWatch {
   /** Yields the current monmap, and then the latest monmap after each change. */

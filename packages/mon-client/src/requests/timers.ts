@@ -26,6 +26,9 @@ export class RequestTimers {
   readonly #actions: TimerActions
   #due = Infinity
   #cancel = (): void => undefined
+  /** Lowest tid that has had a reply since the last sweep. */
+  #lowestAnswered: bigint | undefined
+  #lastReplyAt = 0
 
   constructor(table: { values(): Iterable<PendingRequest> }, clock: Clock, actions: TimerActions) {
     this.#table = table
@@ -48,6 +51,12 @@ export class RequestTimers {
     if (readOnly !== true) return
     pending.retransmitAt = now + RETRANSMIT_MS * (skipsBackoff === true ? 1 : 2 ** (pending.sessionAttempts - 1))
     this.#schedule(pending.retransmitAt)
+  }
+
+  /** Records a reply, also one whose call has ended. The monitor has had to work on that request all the same. */
+  answered(tid: bigint): void {
+    if (tid <= (this.#lowestAnswered ?? tid)) this.#lowestAnswered = tid
+    this.#lastReplyAt = this.#clock.now()
   }
 
   /** Brings a retransmission forward, so that a call with the given timeout does not wait for the accumulated backoff. */
@@ -73,6 +82,8 @@ export class RequestTimers {
   /** Each due time is moved before its action, or a dying connection would make the sweep loop. */
   readonly #sweep = (now: number): void => {
     this.#due = Infinity
+    const lowestAnswered = this.#lowestAnswered ?? Infinity
+    this.#lowestAnswered = undefined
     let next = Infinity
     for (const pending of this.#table.values()) {
       if (now >= pending.expireAt) {
@@ -82,6 +93,10 @@ export class RequestTimers {
       if (now >= pending.pingAt) {
         pending.pingAt = Infinity
         this.#actions.ping()
+      }
+      // A monitor that is still answering earlier requests has not come to this one, and a copy would only add to its load.
+      if (pending.tid > lowestAnswered && this.#lastReplyAt > (pending.sentAt ?? Infinity)) {
+        pending.retransmitAt = Math.max(pending.retransmitAt, this.#lastReplyAt + RETRANSMIT_MS)
       }
       if (now >= pending.retransmitAt) {
         pending.retransmitAt = Infinity

@@ -41,8 +41,8 @@ const MAX_UNREACHABLE_DELAY_MS = 4500
 /**
  * Computes the delays used while hunting.
  *
- * Unresponsive monitors get the hunt interval times a multiplier. From the second hunt on, the multiplier grows with
- * each round. It shrinks by one step per session, plus one step per keepalive interval that the session lasted.
+ * Unresponsive monitors get the hunt interval times a multiplier. The multiplier grows with
+ * each round that times out. It shrinks by one step per session, plus one step per keepalive interval that the session lasted.
  * Monitors that drop the connection or are unreachable are retried sooner.
  */
 export class Backoff {
@@ -116,15 +116,27 @@ export class Backoff {
 
   /**
    * Starts a new hunt interval. Called before the first round and after each wait; back-to-back rounds share an
-   * interval. The very first hunt does not back off.
+   * interval.
    *
    * @param options.grow false if no monitor timed out in the last round, because all were unreachable or dropped the
    *   connection
    */
   startInterval({ grow = true } = {}): void {
-    const { backoff, maxMultiple, jitter } = this.#options
+    const { jitter } = this.#options
     this.#jitter = 1 + jitter * (2 * this.#random() - 1)
-    if (!this.#hadSession || !grow) return
+    if (this.#hadSession && grow) this.#grow()
+  }
+
+  /**
+   * Records that a round has timed out. Ceph's clients do not back off before their first session, and so never connect over a
+   * link on which a handshake takes longer than the interval. `wholeInterval` keeps that fixed schedule.
+   */
+  roundTimedOut(): void {
+    if (!this.#hadSession && !this.#options.wholeInterval) this.#grow()
+  }
+
+  #grow(): void {
+    const { backoff, maxMultiple } = this.#options
     this.#multiplier = Math.min(this.#multiplier * backoff, Math.max(maxMultiple, this.#minMultiplier))
   }
 

@@ -1,6 +1,8 @@
+import { sameEntityAddr } from '@cephwire/codec'
 import { raceSignal } from '@cephwire/internal'
 import { withTimeout } from '../abort.js'
 import { unionOfTargets } from './targets.js'
+import type { EntityAddr } from '@cephwire/codec'
 import type { Clock } from '@cephwire/messenger'
 import type { MonMapKeeper } from './monmap.js'
 import type { MonTarget } from './targets.js'
@@ -9,6 +11,8 @@ type Monitors = Pick<MonMapKeeper, 'configured' | 'targets' | 'nameOf' | 'isDown
 
 /** Maximum time to wait for DNS resolution of `mon_host` when a monmap already provides monitors to try. */
 const DNS_WAIT_MS = 250
+/** Time for which a lost monitor is avoided. After that, its priority and weight count again. */
+const AVOID_MS = 60_000
 
 /**
  * Lists the monitors to hunt for: the monitors in the monmap, plus the configured monitors in case the monmap is stale.
@@ -19,10 +23,23 @@ export class Candidates {
   #configured: readonly MonTarget[] = []
   /** The DNS resolution in flight, if any. At most one runs at a time. */
   #pendingLookup: Promise<void> | undefined
+  /** The monitors of the last sessions, latest first, with the clock times at which they were lost. */
+  #lost: readonly { readonly addr: EntityAddr; readonly at: number }[] = []
 
   constructor(monitors: Monitors, clock: Clock) {
     this.#monitors = monitors
     this.#clock = clock
+  }
+
+  /** Addresses of the monitors whose sessions have ended lately, perhaps because they are outside the quorum. */
+  get avoided(): readonly EntityAddr[] {
+    return this.#lost.filter(({ at }) => this.#clock.now() - at < AVOID_MS).map(({ addr }) => addr)
+  }
+
+  /** Records the end of a session. At most half of the monitors are avoided, since a quorum leaves no more outside. */
+  sessionLost({ addr }: MonTarget): void {
+    const earlier = this.#lost.filter(lost => !sameEntityAddr(lost.addr, addr))
+    this.#lost = [{ addr, at: this.#clock.now() }, ...earlier].slice(0, Math.floor(this.#monitors.targets.length / 2))
   }
 
   /**

@@ -25,7 +25,7 @@ export type Silence =
   | 'dead'
   /** A request has timed out, and the monitor has not replied to a ping either. */
   | 'stalled'
-  /** Requests are pending and a keepalive has no ack: the process is stopped, or the network is partitioned. */
+  /** The client is waiting and a keepalive has no ack: the process is stopped, or the network is partitioned. */
   | 'stopped'
   /** The messenger acks keepalives, but the monitor replies to nothing, for example because its disk hangs. */
   | 'hung'
@@ -40,7 +40,8 @@ export type Verdict =
 export interface SessionFacts {
   /** Clock time of the last bytes from the monitor. */
   readonly lastActivity: number
-  readonly hasPendingRequests: boolean
+  /** Whether a call is waiting for a reply, a map or a ticket, or for a daemon whose replacement only a monitor can report. */
+  readonly hasWaitingCalls: boolean
   /** Whether a pending request that changes something has been sent on this session. */
   readonly hasPendingChange: boolean
   /** Whether a change is waiting for the end of the doubt. */
@@ -59,8 +60,10 @@ export class Liveness {
   #keepalivesAcked = 0
   /** Time of the last periodic keepalive. */
   #tickAt: number
-  /** Time since which requests have been pending; undefined if none was at the last check. */
+  /** Time since which the client has been waiting for the monitor; undefined if it was not at the last check. */
   #waitingSince: number | undefined
+  /** Whether a wait has begun since the last message or ack. This covers subscriptions, and calls that give up early. */
+  #expectsActivity = false
   /** Time of the keepalive probe after which nothing has arrived. */
   #keepaliveProbeAt: number | undefined
   /** Times of the first and the last MMonGetMap probe after which no message has arrived. */
@@ -100,8 +103,9 @@ export class Liveness {
     return isSilent || this.#monmapProbes !== undefined || this.#isStalled
   }
 
-  /** Records that a message was sent. */
-  sent(now: number): void {
+  /** Records that a message was sent, or that a call has begun to wait. */
+  expect(now: number): void {
+    this.#expectsActivity = true
     if (this.#waitingSince !== undefined) return
     this.#waitingSince = now
     this.#due = Math.min(this.#due, now + PROBE_DELAY_MS)
@@ -109,6 +113,7 @@ export class Liveness {
 
   /** Records that a message has arrived. */
   received(now: number): void {
+    this.#expectsActivity = false
     this.#lastActivity = now
     this.#lastMessage = now
     this.#monmapProbes = undefined
@@ -118,6 +123,7 @@ export class Liveness {
 
   /** Records the ack of the oldest unacknowledged keepalive. The monitor's messenger has read all that was sent before it. */
   acked(now: number): void {
+    this.#expectsActivity = false
     this.#lastActivity = now
     this.#keepalivesAcked++
     if (this.#keepalivesAcked === this.#barrier) this.#barrierAckedAt = now
@@ -140,7 +146,7 @@ export class Liveness {
     const mayLeaveEarly = facts.hasOtherMonitor && !hasChange
     this.#lastActivity = Math.max(this.#lastActivity, facts.lastActivity)
     if (this.#lastActivity >= (this.#keepaliveProbeAt ?? Infinity)) this.#keepaliveProbeAt = undefined
-    if (!facts.hasPendingRequests) this.#waitingSince = undefined
+    if (!facts.hasWaitingCalls && !this.#expectsActivity) this.#waitingSince = undefined
     else if (this.#waitingSince === undefined || !mayLeaveEarly) this.#waitingSince = now
 
     // The time of each step, in order of precedence. Infinity means never.

@@ -51,6 +51,9 @@ export function unionOfTargets(a: readonly MonTarget[], b: readonly MonTarget[])
   return [...a, ...b.filter(({ addr }) => !a.some(other => sameEntityAddr(other.addr, addr)))]
 }
 
+export const isAmong = ({ addr }: MonTarget, addrs: readonly EntityAddr[]): boolean =>
+  addrs.some(other => sameEntityAddr(addr, other))
+
 export const formatTarget = ({ addr }: MonTarget): string => formatEntityAddr(addr)
 
 /**
@@ -69,12 +72,12 @@ export type RandomNumber = () => number
 
 /**
  * Sorts targets into hunting order, as in MonClient::_add_conns(): msgr2 before msgr1, then by ascending priority.
- * Within a priority the order is random, weighted if weights are set. The address `avoid` comes last.
+ * Within a priority the order is random, weighted if weights are set. The addresses in `avoid` come last.
  */
 export function tryOrder(
   targets: readonly MonTarget[],
   random: RandomNumber,
-  avoid?: EntityAddr
+  avoid: readonly EntityAddr[] = []
 ): readonly MonTarget[] {
   const groups = new Map<string, MonTarget[]>()
   const keyOf = ({ addr, priority }: MonTarget): string =>
@@ -83,7 +86,7 @@ export function tryOrder(
   const order = [...groups.entries()]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .flatMap(([, group]) => shuffled(group, random))
-  const avoided = (target: MonTarget): boolean => avoid !== undefined && sameEntityAddr(target.addr, avoid)
+  const avoided = (target: MonTarget): boolean => isAmong(target, avoid)
   return [...order.filter(target => !avoided(target)), ...order.filter(avoided)]
 }
 

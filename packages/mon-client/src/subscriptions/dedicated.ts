@@ -9,6 +9,7 @@
 import { destroyOnAbort } from '../abort.js'
 import { publishMap } from '../diagnostics.js'
 import { isRetryable, MonCommandError, MonSessionError } from '../errors.js'
+import { isAuthRejection } from '../session/hunt.js'
 import { defaultFscidOf } from './maps.js'
 import { subscribeMessage } from './watcher.js'
 import type { Clock, Message } from '@cephwire/messenger'
@@ -18,7 +19,7 @@ import type { AnyWatcher, Feed } from './watcher.js'
 /** Bounds of the backoff between attempts to open a watcher's own monitor session. */
 const MIN_RETRY_DELAY_MS = 50
 const MAX_RETRY_DELAY_MS = 3000
-/** Number of consecutive non-retryable errors, such as a rejected key, after which the watcher fails. */
+/** Number of consecutive non-retryable errors, such as an update that cannot be decoded, after which the watcher fails. */
 const MAX_PERMANENT_ERRORS = 3
 
 export const RECONNECT = new MonSessionError('The watcher moves to a new session')
@@ -64,6 +65,8 @@ export class DedicatedSubscription {
   #attempt: AbortController | undefined
   /** Number of errors since the last message of the subscription, for the backoff. */
   #failures = 0
+  /** Whether a monitor has accepted the key for this watcher. */
+  #hadSession: boolean
   #defaultFscid: number | undefined
 
   constructor(
@@ -78,6 +81,7 @@ export class DedicatedSubscription {
     this.#sessions = sessions
     this.#clock = clock
     this.#events = events
+    this.#hadSession = watcher.begun
     this.#run(this.#closing.signal).catch((error: unknown) => {
       if (!this.#closing.signal.aborted) watcher.end(error as Error)
     })
@@ -95,7 +99,9 @@ export class DedicatedSubscription {
       } catch (error) {
         closing.throwIfAborted()
         if (error === RECONNECT) continue
-        permanentErrors = isRetryable(error) ? 0 : this.#failures === 0 ? 1 : permanentErrors + 1
+        // After a key rotation the keyring may follow a minute later. The main session waits for it too.
+        const isTransient = isRetryable(error) || (this.#hadSession && isAuthRejection(error))
+        permanentErrors = isTransient ? 0 : this.#failures === 0 ? 1 : permanentErrors + 1
         if (error instanceof MonCommandError || permanentErrors === MAX_PERMANENT_ERRORS) throw error
         const delay = Math.min(MIN_RETRY_DELAY_MS * 2 ** this.#failures++, MAX_RETRY_DELAY_MS)
         await this.#clock.sleep(delay, { signal: closing })
@@ -122,6 +128,7 @@ export class DedicatedSubscription {
   /** Opens a session, subscribes, and delivers the updates to the watcher. Rejects when the session ends. */
   async #serve(signal: AbortSignal): Promise<never> {
     const { connection, messages } = await this.#sessions.open(signal)
+    this.#hadSession = true
     const { name } = this.#watcher
     const subscribe = (names: readonly string[]): void => {
       const startOf = (each: string): bigint => (each === name ? this.#watcher.wanted : 0n)

@@ -80,14 +80,14 @@ describe('Kernel parity: hunting', () => {
     for (let i = 0; i < 10_000; i++) {
       // Unlike the kernel, this client identifies the current monitor by address, not by its index in the monmap.
       const shifted = [...targets.slice(i % 5), ...targets.slice(0, i % 5)]
-      const { name } = tryOrder(shifted, random, current.addr)[0]!
+      const { name } = tryOrder(shifted, random, [current.addr])[0]!
       counts.set(name, (counts.get(name) ?? 0) + 1)
     }
     expect([...counts.keys()]).to.have.members(['a', 'b', 'd', 'e'])
     const chiSquare = [...counts.values()].reduce((sum, count) => sum + (count - 2500) ** 2 / 2500, 0)
     expect(chiSquare).to.be.lessThan(16.27)
-    expect(tryOrder([current], random, current.addr)).to.deep.equal([current])
-    expect(tryOrder([], random, current.addr)).to.deep.equal([])
+    expect(tryOrder([current], random, [current.addr])).to.deep.equal([current])
+    expect(tryOrder([], random, [current.addr])).to.deep.equal([])
   })
 
   it('the client reports a lost session once, however many monitors the hunt tries (kernel: reopen_session)', async () => {

@@ -137,10 +137,12 @@ describe('Kernel parity: sessions', () => {
     await peers.clock.advance(1)
     expect(peers.subscribed.at(-1)).to.deep.equal(['config 0', 'monmap 2'])
 
+    acknowledge(peers.connection, 500)
+    await peers.clock.advance(5000)
     peers.acksKeepalives = false
     peers.dials.length = 0
-    await peers.clock.advance(24_999)
-    expect(peers.keepalives).to.deep.equal([10_000, 20_000, 30_000, 40_000])
+    await peers.clock.advance(29_999)
+    expect(peers.keepalives).to.deep.equal([10_000, 20_000, 30_000, 40_000, 50_000])
     expect(peers.connection.monitor).to.equal(first)
     await peers.clock.advance(1)
     expect(peers.dials).to.have.lengthOf(1)

@@ -10,9 +10,12 @@ import type { CommandReply, MonCommand } from '../../src/operations/command.js'
 
 const json = (cmd: unknown): string => prepareCommand(cmd as MonCommand, undefined).json
 
-const answer = (r: number, rs: string, data = ''): CommandReply => {
+const answer = (r: number, rs: string, data = '', format = 'plain'): CommandReply => {
   const message = encodeMessage(MMonCommandAck, { version: 0n, r, rs, cmd: [] })
-  return decodeCommandReply(received({ ...message, data: Buffer.from(data) }), 'osd dump')
+  return decodeCommandReply(
+    received({ ...message, data: Buffer.from(data) }),
+    prepareCommand({ prefix: 'osd dump', format }, undefined)
+  )
 }
 
 describe('prepareCommand()', () => {
@@ -125,6 +128,21 @@ describe('decodeCommandReply()', () => {
     )
   })
 
+  it('json() reads a bare inf or nan as null, and leaves strings alone', () => {
+    const output = String.raw`{"a":inf,"b":[-inf, nan,-nan],"c":"x\":inf,\\","d": inf}`
+    expect(answer(0, '', output).json()).to.deep.equal({ a: null, b: [null, null, null], c: 'x":inf,\\', d: null })
+  })
+
+  it('json() joins the two arrays that `osd blocklist ls` prints', () => {
+    expect(answer(0, '', '[{"addr":"]["}][{"range":"r"}]').json()).to.deep.equal([{ addr: '][' }, { range: 'r' }])
+    expect(answer(0, '', '[]\n[]\n').json()).to.deep.equal([])
+  })
+
+  it('json() does not advise to request JSON if the caller has done so', () => {
+    expect(() => answer(0, '', 'text', 'json').json()).to.throw('has ignored the format, so call text()')
+    expect(() => answer(0, 'text', '', 'json-pretty').json()).to.throw('so read the status')
+  })
+
   it('decodeCommandReply() treats a positive return code as success', () => {
     expect(answer(3, '').code).to.equal(3)
   })
@@ -155,7 +173,7 @@ describe('decodeCommandReply()', () => {
     const { front, ...rest } = encodeMessage(MMonCommandAck, { version: 0n, r: 0, rs: 'x', cmd: [] })
     for (let length = 0; length < front.length; length++) {
       const message = received({ ...rest, front: front.subarray(0, length) })
-      expect(() => decodeCommandReply(message, 'x')).to.throw(TruncatedError)
+      expect(() => decodeCommandReply(message, { prefix: 'x' })).to.throw(TruncatedError)
     }
   })
 })

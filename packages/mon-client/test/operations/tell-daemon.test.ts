@@ -60,6 +60,7 @@ class Script {
     const whole = {
       operation: 'tell osd.0 version',
       prefix: 'version',
+      json: '{"prefix":"version"}',
       locate: () => Promise.resolve(this.daemon),
       encode: () => ({ type: 97, front: new Uint8Array(0) }),
       ...command

@@ -320,6 +320,27 @@ describe('Requests', () => {
     expect(requests.handleReply(1n, reply(1n))).to.equal(false)
   })
 
+  it('a read is not retransmitted while earlier requests are answered, also ones that have timed out', async () => {
+    for (const timeout of [0, 1000, 0, 0]) void settled(run({ readOnly: true, timeout }))
+    for (const tid of [1n, 2n, 3n]) {
+      await clock.advance(4000)
+      requests.handleReply(tid, reply(tid))
+    }
+    await clock.advance(4999)
+    expect(sent).to.deep.equal([1n, 2n, 3n, 4n])
+    await clock.advance(1)
+    expect(sent).to.deep.equal([1n, 2n, 3n, 4n, 4n])
+  })
+
+  it('replies to later requests do not postpone the retransmission of a read', async () => {
+    void settled(run({ readOnly: true }))
+    const later = run({ readOnly: true })
+    await clock.advance(4000)
+    requests.handleReply(2n, reply(2n))
+    await Promise.all([later, clock.advance(1000)])
+    expect(sent).to.deep.equal([1n, 2n, 1n])
+  })
+
   it('a read-only request with skipsBackoff is retransmitted every five seconds', async () => {
     const read = run({ readOnly: true, skipsBackoff: true })
     await clock.advance(20_000)

@@ -226,8 +226,8 @@ describe('hunt()', () => {
   it('hunt() does not mix monitor priorities or messenger protocols within a round', async () => {
     const targets = [target('a', { priority: 1 }), target('b'), target('c', { v1: true }), target('d', { priority: 1 })]
     const h: Hunt = new Hunt(() => targets, silent)
-    await h.clock.advance(6000)
-    const rounds = [0, 3000, 6000].map(time =>
+    await h.clock.advance(7500)
+    const rounds = [0, 3000, 7500].map(time =>
       h.opened
         .filter(opened => opened.endsWith(`@${time}`))
         .map(opened => opened[0])

@@ -194,6 +194,8 @@ describe('SessionKeeper', () => {
     connections.forEach(connection => connection.destroy(new Error('reset')))
     opened.length = 0
     await clock.advance(50)
+    expect(opened.map(({ name }) => name)).not.to.include(first)
+    await clock.advance(4500)
     expect(opened.map(({ name }) => name)).to.have.members(['a', 'b', 'z'])
     expect(opened.at(-1)!.name).to.equal(first)
   })

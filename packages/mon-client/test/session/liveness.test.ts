@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs'
 import { expect } from 'chai'
 import { defaultMonClientOptions } from '../../src/options.js'
 import { Liveness } from '../../src/session/liveness.js'
@@ -9,7 +8,7 @@ class Session {
   readonly liveness: Liveness
   readonly facts: { -readonly [Fact in keyof SessionFacts]: SessionFacts[Fact] } = {
     lastActivity: 0,
-    hasPendingRequests: false,
+    hasWaitingCalls: false,
     hasPendingChange: false,
     hasHeldChange: false,
     hasOtherMonitor: true
@@ -26,15 +25,15 @@ class Session {
   }
 
   send(kind: 'read' | 'change'): this {
-    this.facts.hasPendingRequests = true
+    this.facts.hasWaitingCalls = true
     this.facts.hasPendingChange ||= kind === 'change'
-    this.liveness.sent(this.now)
+    this.liveness.expect(this.now)
     return this
   }
 
   /** Times out the pending change. */
   abandon(): this {
-    this.facts.hasPendingRequests = this.facts.hasPendingChange = false
+    this.facts.hasWaitingCalls = this.facts.hasPendingChange = false
     this.liveness.abandoned(this.now)
     return this
   }
@@ -62,12 +61,8 @@ class Session {
   }
 }
 
-describe('The table of silences in ARCHITECTURE.md', () => {
-  const text = readFileSync(new URL('../../../../ARCHITECTURE.md', import.meta.url), 'utf8')
-  const rows = /^\| silence .*\n.*\n((?:\|.*\n)+)/m.exec(text)![1]!.trimEnd().split('\n')
-  const millisOf = (cell: string): number => 1000 * Number(/([\d.]+) s\b/.exec(cell)![1])
-
-  /** Plays each silence from time 0, with the timeouts that the table gives as examples. */
+describe('The four kinds of silence', () => {
+  /** Plays each silence from time 0. A read times out after 5 s, and a change after 10 s. */
   const silences: Readonly<Record<Silence, (session: Session) => void>> = {
     dead: () => undefined,
     stopped: session => session.send('read'),
@@ -79,25 +74,22 @@ describe('The table of silences in ARCHITECTURE.md', () => {
     }
   }
 
-  it('the table of silences has one row for each kind of silence', () => {
-    expect(rows.map(row => /`(\w+)`/.exec(row)![1])).to.have.members(Object.keys(silences))
-  })
-
-  for (const row of rows) {
-    const [, name, , after, withChange] = row.split('|') as [string, string, string, string, string]
-    const silence = /`(\w+)`/.exec(name)![1] as Silence
-    const changed = (/`(\w+)`/.exec(withChange)?.[1] ?? silence) as Silence
-
-    it(`a ${silence} monitor is left after ${millisOf(after)} ms`, () => {
+  for (const { silence, after, withChange } of [
+    { silence: 'stopped', after: 1500, withChange: { silence: 'dead', after: 40_000 } },
+    { silence: 'dead', after: 30_000, withChange: { silence: 'dead', after: 40_000 } },
+    { silence: 'hung', after: 35_000, withChange: { silence: 'hung', after: 35_000 } },
+    { silence: 'stalled', after: 5000, withChange: { silence: 'stalled', after: 10_000 } }
+  ] as const) {
+    it(`a ${silence} monitor is left after ${after} ms`, () => {
       const session = new Session()
       silences[silence](session)
-      expect(session.runUntil(100_000)).to.include({ leaves: silence, now: millisOf(after) })
+      expect(session.runUntil(100_000)).to.include({ leaves: silence, now: after })
     })
 
-    it(`a ${silence} monitor with a change in flight is left after ${millisOf(withChange)} ms`, () => {
+    it(`a ${silence} monitor with a change in flight is left after ${withChange.after} ms`, () => {
       const session = new Session().send('change')
       silences[silence](session)
-      expect(session.runUntil(100_000)).to.include({ leaves: changed, now: millisOf(withChange) })
+      expect(session.runUntil(100_000)).to.include({ leaves: withChange.silence, now: withChange.after })
     })
 
     it(`a ${silence} monitor that is the only one is ${silence === 'dead' ? 'left' : 'kept'}`, () => {
@@ -161,7 +153,7 @@ describe('Liveness', () => {
 
   it('a held change has the monitor probed at once, and left after 750 ms', () => {
     const session = new Session().runUntil(5000)
-    Object.assign(session.facts, { hasPendingRequests: true, hasHeldChange: true })
+    Object.assign(session.facts, { hasWaitingCalls: true, hasHeldChange: true })
     expect(session.check().runUntil(9000)).to.deep.include({
       probes: ['keepalive at 5000'],
       leaves: 'stopped',

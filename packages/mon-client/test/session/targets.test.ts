@@ -131,9 +131,9 @@ describe('tryOrder()', () => {
   it('tryOrder() puts the address passed as `avoid` last, but keeps it when it is the only monitor', () => {
     const targets = ['a', 'b', 'c'].map(name => target(name))
     for (let seed = 0; seed < 100; seed++) {
-      expect(tryOrder(targets, seeded(seed), targets[1]!.addr).at(-1)!.name).to.equal('b')
+      expect(tryOrder(targets, seeded(seed), [targets[1]!.addr]).at(-1)!.name).to.equal('b')
     }
-    expect(names(tryOrder([targets[1]!], seeded(0), targets[1]!.addr))).to.equal('b')
+    expect(names(tryOrder([targets[1]!], seeded(0), [targets[1]!.addr]))).to.equal('b')
   })
 
   it('tryOrder() returns all monitors when the random number is 0 or just below 1', () => {

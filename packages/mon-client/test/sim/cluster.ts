@@ -66,6 +66,7 @@ export class SimCluster {
     const cluster = await createTestCluster({
       monitors: setup.monitors,
       auth: setup.auth,
+      limits: { handshakeTimeout: Math.max(10_000, 20 * setup.latency[1]) },
       clock,
       listen: network.listen,
       random: length => random.bytes(length),
@@ -99,14 +100,16 @@ export class SimCluster {
   /**
    * Returns whether the faults since a request was issued could make librados, too, leave a session whose bytes arrive later.
    * Packet loss alone cannot, because a reset discards the bytes, and neither can a stall within the keepalive timeout, or a hang.
+   * An overload holds requests, but is itself no reason to leave.
    */
   excusesLateBytes(issuedAt: number): boolean {
     const { keepalive, latency } = this.#init.setup
     const recent = this.#history.filter(
-      ({ fault, until }) => fault.kind !== 'hang' && until >= issuedAt - keepalive.timeout
+      ({ fault, until }) => fault.kind !== 'hang' && fault.kind !== 'overload' && until >= issuedAt - keepalive.timeout
     )
     const faults = recent.map(({ fault }) => (fault.kind === 'network' ? fault.fault : fault.kind))
-    if (!faults.some(fault => HOLDING.includes(fault))) return false
+    const isOverloaded = this.#history.some(({ fault }) => fault.kind === 'overload')
+    if (!isOverloaded && !faults.some(fault => HOLDING.includes(fault))) return false
     const silence = recent.reduce((sum, { since, until }) => sum + until - since + 2 * latency[1], 0)
     return recent.some(({ fault }) => fault.kind !== 'network') || silence >= keepalive.timeout - keepalive.interval
   }
@@ -149,6 +152,12 @@ export class SimCluster {
         this.#with(fault.monitor, ({ faults }) => {
           faults.set({ silentTypes: [MMonCommand.type, MMonGetMap.type] })
           this.#until(fault.millis, () => faults.set({ silentTypes: undefined }))
+        })
+        break
+      case 'overload':
+        this.#with(fault.monitor, ({ faults }) => {
+          faults.set({ delay: fault.delay })
+          this.#until(fault.millis, () => faults.set({ delay: undefined }))
         })
         break
       case 'trouble':

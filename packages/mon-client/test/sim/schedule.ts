@@ -84,6 +84,8 @@ export type Fault =
   | { readonly kind: 'mute'; readonly monitor: string; readonly millis: number }
   /** The monitor acks keepalives, but drops commands and the probes for a hung monitor. */
   | { readonly kind: 'hang'; readonly monitor: string; readonly millis: number }
+  /** The monitor needs `delay` milliseconds for each message, and so falls behind. */
+  | { readonly kind: 'overload'; readonly monitor: string; readonly delay: number; readonly millis: number }
   | { readonly kind: 'trouble'; readonly monitor: string; readonly faults: Faults; readonly millis: number }
   | { readonly kind: 'leave'; readonly monitors: readonly string[]; readonly millis: number }
   | { readonly kind: 'addMonitor' | 'removeMonitor'; readonly monitor: string }
@@ -150,6 +152,39 @@ export function createSchedule(random: Random): Schedule {
   // A hang is noticed only after a long time without any message, so it follows all other events.
   const hang = { ...lateBytes(random), hangMillis: random.integer(15_000, 55_000), at: length }
   return { setup, events: [...events, hang], length: length + hang.hangMillis + hang.millis }
+}
+
+/** The part that is slow throughout a run. */
+export type Slowness = 'link' | 'monitor'
+
+/** Moves a schedule to a link with a round trip of 0.6 to 2 s, or to overloaded monitors that get bursts of reads. */
+export function slowDown({ setup, events, length }: Schedule, slow: Slowness, random: Random): Schedule {
+  if (slow === 'link') {
+    const oneWay = random.integer(300, 1000)
+    const patient = {
+      keepalive: { interval: 10_000, timeout: 30_000 },
+      hunting: { ...setup.hunting, interval: 3000 },
+      connectTimeout: 120_000
+    }
+    // The events begin when the client has had the time to connect.
+    const start = 40 * oneWay
+    return {
+      setup: { ...setup, ...patient, latency: [oneWay, oneWay] },
+      events: events.map(event => ({ ...event, at: start + event.at })),
+      length: start + length
+    }
+  }
+  const overloads = NAMES.slice(0, setup.monitors).map((monitor): SimEvent => ({
+    kind: 'overload',
+    monitor,
+    delay: random.integer(100, 900),
+    millis: length,
+    at: 0
+  }))
+  const bursts = [random.integer(0, length), random.integer(0, length)].flatMap(at =>
+    Array.from({ length: 20 }, (): SimEvent => ({ kind: 'statfs', at }))
+  )
+  return { setup, events: [...overloads, ...events, ...bursts].sort((a, b) => a.at - b.at), length }
 }
 
 function createSetup(random: Random): Setup {

@@ -5,6 +5,7 @@ import type { Outcome } from './ledger.js'
 import type { SimResult } from './simulate.js'
 
 const SCHEDULES = sized(30, 10_000)
+const SLOW_SCHEDULES = sized(2, 1000)
 
 /** Formats a failed run with the command that reproduces it, its violations and its trace. */
 function report({ seed, schedule, violations, trace }: SimResult): string {
@@ -37,6 +38,16 @@ describe('A client in simulated time', () => {
       'failed'
     ])
   })
+
+  for (const slow of ['link', 'monitor'] as const) {
+    it(`the client upholds its guarantees in ${SLOW_SCHEDULES} schedules with a slow ${slow} (seed ${SEED})`, async function () {
+      this.timeout(0)
+      for (const seed of seeds(SLOW_SCHEDULES)) {
+        const { violations } = await simulate(seed, { slow })
+        if (violations.length > 0) expect.fail(report(await simulate(seed, { slow, tracing: true })))
+      }
+    })
+  }
 
   it('the client upholds its guarantees in the schedules that have once failed', async () => {
     for (const seed of [374_592, 378_571, 218_934, 222, 708])

@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto'
 import { createRandom } from './random.js'
-import { createSchedule } from './schedule.js'
+import { createSchedule, slowDown } from './schedule.js'
 import { describeError } from './ledger.js'
 import { World } from './world.js'
 import type { Ledger } from './ledger.js'
-import type { Schedule } from './schedule.js'
+import type { Schedule, Slowness } from './schedule.js'
 
 /** The result of one simulation run. */
 export interface SimResult {
@@ -26,9 +26,13 @@ export interface SimResult {
 const MAX_RUN_MS = 3_600_000
 
 /** Runs the schedule of a seed. With `tracing`, every event is recorded in the result. */
-export async function simulate(seed: number, { tracing = false } = {}): Promise<SimResult> {
+export async function simulate(
+  seed: number,
+  { tracing = false, slow }: { readonly tracing?: boolean; readonly slow?: Slowness } = {}
+): Promise<SimResult> {
   const random = createRandom(seed)
-  const schedule = createSchedule(random)
+  const usual = createSchedule(random)
+  const schedule = slow === undefined ? usual : slowDown(usual, slow, random)
   const violations: string[] = []
   const trace: string[] = []
   const note = (text: string): void => void trace.push(`${world.clock.now().toFixed(3)} ${text}`)

@@ -29,12 +29,16 @@ export class SmallWorld {
     this.#sleepers = clock.sleepers
   }
 
-  /** Starts a cluster with the given number of monitors and further cluster options. */
-  static async start(monitors: number, options: TestClusterOptions = {}): Promise<SmallWorld> {
+  /** Starts a cluster with the given number of monitors, further cluster options, and the one-way latency in milliseconds. */
+  static async start(
+    monitors: number,
+    options: TestClusterOptions = {},
+    latency: readonly [min: number, max: number] = [1, 3]
+  ): Promise<SmallWorld> {
     const clock = createVirtualClock()
     const random = seeded(1)
     const events = { listener: (): void => undefined }
-    const network = createMemoryNetwork({ clock, random, latency: [1, 3], observe: () => events.listener() })
+    const network = createMemoryNetwork({ clock, random, latency, observe: () => events.listener() })
     const cluster = await createTestCluster({
       monitors,
       clock,

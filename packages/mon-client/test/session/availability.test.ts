@@ -1,0 +1,156 @@
+import { expect } from 'chai'
+import { MonHuntError, MonTimeoutError } from '../../src/errors.js'
+import { rejection } from '../support/canary.js'
+import { SmallWorld } from '../support/small-world.js'
+import type { MonClient } from '@cephwire/mon-client'
+
+describe('The availability of a client', () => {
+  let world: SmallWorld
+  let client: MonClient
+
+  const run = <T>(promise: Promise<T>): Promise<T> => world.clock.run(promise, 600_000)
+  const freezeMonitor = (): void => {
+    for (const to of world.cluster.monitor(client.session!.monitor).bindAddrs) world.network.fault('stall', { to })
+  }
+
+  afterEach(async () => {
+    await run(client.destroy())
+    world.network.heal()
+    await world.end()
+  })
+
+  describe('whose monitor freezes after an idle minute', () => {
+    const calls: Readonly<Record<string, () => Promise<unknown>>> = {
+      'command() that reads': () => client.command({ prefix: 'fsid' }),
+      'command() that changes': () => client.command({ prefix: 'config-key set', key: 'k', val: 'v' }),
+      'command() for the manager': () => client.command('pg stat'),
+      'mgrCommand()': () => client.mgrCommand('pg stat'),
+      'getVersion()': () => client.getVersion('osdmap'),
+      'statfs()': () => client.statfs(),
+      'getPoolStats()': () => client.getPoolStats(['data']),
+      'getOsdMaps()': () => client.getOsdMaps(1, 2),
+      'getConfig()': () => client.getConfig(),
+      'log()': () => client.log('text'),
+      'blocklistAdd()': () => client.blocklistAdd('10.0.0.1:0/1234'),
+      'waitForMap()': () => client.waitForMap('osdmap', 1),
+      "tell('mon')": () => client.tell('mon', 'version'),
+      "listTellTargets('osd.*')": () => client.listTellTargets('osd.*'),
+      "listTellTargets('mds.*')": () => client.listTellTargets('mds.*'),
+      "listTellTargets('mgr.*')": () => client.listTellTargets('mgr.*'),
+      "connectTo('mon')": async () => (await client.connectTo('mon')).destroy(),
+      "connectTo('mgr')": async () => (await client.connectTo('mgr')).destroy(),
+      "connectTo('osd.0')": async () => (await client.connectTo('osd.0')).destroy(),
+      'pools.create()': () => client.pools.create('new'),
+      'pools.remove()': () => client.pools.remove('data'),
+      'pools.createSnapshot()': () => client.pools.createSnapshot('data', 'friday'),
+      'pools.removeSnapshot()': () => client.pools.removeSnapshot('data', 'monday'),
+      'pools.listSnapshots()': () => client.pools.listSnapshots('data'),
+      'pools.createSelfManagedSnapshot()': () => client.pools.createSelfManagedSnapshot('images'),
+      'pools.removeSelfManagedSnapshot()': () => client.pools.removeSelfManagedSnapshot('images', 2n),
+      'watch.osdmap()': () => client.watch.osdmap().next(),
+      'watch.mgrmap()': () => client.watch.mgrmap().next(),
+      'watch.fsmap()': () => client.watch.fsmap().next(),
+      'watch.fsmapUser()': () => client.watch.fsmapUser().next(),
+      'watch.servicemap()': () => client.watch.servicemap().next(),
+      'watch.config()': () => client.watch.config().next(),
+      'watch.health()': () => client.watch.health().next(),
+      'watch.kv()': () => client.watch.kv('').next(),
+      'watch.log()': () => client.watch.log('debug', { start: 1 }).next(),
+      'watch.raw()': () => client.watch.raw('mgrmap').next()
+    }
+
+    beforeEach(async () => {
+      world = await SmallWorld.start(3, { managers: 1, osds: 1 })
+      const admin = await run(world.connect())
+      await run(admin.command({ prefix: 'config set', who: 'mon', name: 'mon_allow_pool_delete', value: 'true' }))
+      for (const pool of ['data', 'images']) await run(admin.pools.create(pool))
+      await run(admin.pools.createSnapshot('data', 'monday'))
+      await run(admin.pools.createSelfManagedSnapshot('images'))
+      await run(admin.log('text'))
+      await run(admin.close())
+      client = await run(world.connect())
+      await world.clock.advance(62_000)
+    })
+
+    for (const [name, call] of Object.entries(calls)) {
+      it(`${name} at a frozen monitor is answered within 2 s`, async () => {
+        freezeMonitor()
+        const started = world.clock.now()
+        await run(call())
+        expect(world.clock.now() - started).to.be.below(2000)
+      })
+    }
+
+    it('waitForMap() fails over within 2 s if the monitor freezes during the wait', async () => {
+      const reached = client.waitForMap('monmap', client.monmap.epoch + 1)
+      await world.clock.advance(3000)
+      freezeMonitor()
+      world.cluster.bump('monmap')
+      await world.clock.run(reached, 2000)
+    })
+
+    it('calls that each give up after 300 ms start the failover too', async () => {
+      freezeMonitor()
+      await run(rejection(client.statfs({ timeout: 300 }), MonTimeoutError))
+      await world.clock.advance(1700)
+      await run(client.statfs({ timeout: 300 }))
+    })
+  })
+
+  it('over a link with a round trip of 2 s, the client reaches every kind of daemon, given the time', async () => {
+    world = await SmallWorld.start(3, { managers: 1, osds: 1, limits: { handshakeTimeout: 60_000 } }, [1000, 1000])
+    client = await run(world.connect({ connectTimeout: 60_000 }))
+    await run(client.command('config-key set k v'))
+    await run(client.getConfig())
+    await run(client.watch.kv('').next())
+    await run(client.ping('a'))
+    await run(client.tell('mon.a', 'version'))
+    await run(client.mgrCommand('pg stat'))
+    await run(client.connectTo('osd.0').then(connection => connection.destroy()))
+  })
+
+  it('a connect timeout on a slow link blames the slowness, and neither the quorum nor the MTU', async () => {
+    world = await SmallWorld.start(1, {}, [400, 400])
+    const { message } = await run(rejection(world.connect({ connectTimeout: 4000 }), MonHuntError))
+    expect(message)
+      .to.include('replies, but slowly')
+      .and.not.match(/quorum|MTU/)
+    client = await run(world.connect({ connectTimeout: 20_000 }))
+  })
+
+  for (const [count, near] of [
+    [3, ['a']],
+    [5, ['a', 'b']]
+  ] as const) {
+    it(`the client gets away from the nearest ${near.length} of ${count} monitors if they drop each session`, async () => {
+      world = await SmallWorld.start(count)
+      const nearPorts = near.flatMap(name => world.cluster.monitor(name).bindAddrs.map(({ port }) => port))
+      const dial: typeof world.network.dial = async (addr, options) => {
+        if (!nearPorts.includes(addr.port)) await world.clock.sleep(200)
+        return world.network.dial(addr, options)
+      }
+      client = await run(world.connect({ dial, hunting: { parallel: 0 } }))
+      for (let drops = 0; drops < near.length; drops++) {
+        expect(client.session!.monitor).to.be.oneOf(near)
+        world.network.reset()
+        await world.clock.advance(5000)
+      }
+      expect(client.session!.monitor).not.to.be.oneOf(near)
+    })
+  }
+
+  it('a watcher that loses its connection while the key is rejected resumes once it is accepted again', async () => {
+    world = await SmallWorld.start(1)
+    client = await run(world.connect())
+    const { auth, configKey } = world.cluster.state
+    const updates = client.watch.kv('app/')
+    await run(updates.next())
+    const { key } = auth.get('client.admin')!
+    auth.set('client.admin', { key: auth.generateKey() })
+    world.cluster.monitor('a').connections.at(-1)!.drop()
+    configKey.set('app/k', 'v')
+    await world.clock.advance(20_000)
+    auth.set('client.admin', { key })
+    expect((await run(updates.next())).value!.data).to.have.keys('app/k')
+  })
+})
