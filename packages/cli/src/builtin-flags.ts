@@ -58,14 +58,14 @@ export function parseOwnFlags<Command extends keyof Table>(
 }
 
 /**
- * Rejects global `ceph` flags that a built-in command would silently ignore.
+ * Rejects global `ceph` flags that a built-in command would silently ignore, except those that `ceph` ignores there too.
  * @param argv the command line without CEPH_ARGS. Flags in CEPH_ARGS are only defaults, so they are not checked.
  * @param format the effective `--format`
  * @throws UsageError
  */
 export function checkGlobalFlags(name: string, argv: readonly string[], format: Format | undefined): void {
-  const { globalFlags = [], formats } = builtinCommand(name)!
-  const accepted: readonly FlagName[] = [...globalFlags, 'adminSocket'] // --admin-daemon selects `daemon`.
+  const { globalFlags = [], ignoredFlags = [], formats } = builtinCommand(name)!
+  const accepted: readonly FlagName[] = [...globalFlags, ...ignoredFlags, 'adminSocket'] // --admin-daemon selects `daemon`.
   const refused = givenFlags(argv).find(flag => Object.hasOwn(commandFlags, flag) && !accepted.includes(flag))
   if (refused !== undefined) {
     throw new UsageError(`${name} does not take ${spellings[refused].find(flag => flag.startsWith('--'))!}`)

@@ -94,8 +94,6 @@ class AdminSocketError extends CephError {
 
 interface AdminSocketOptions {
   readonly signal?: AbortSignal
-  /** Idle timeout of an admin socket request, in milliseconds. Default: 5 minutes, because some commands are slow. */
-  readonly timeout?: number
   /** Maximum size of an admin socket reply, in bytes. Default: 2,000 MiB. */
   readonly maxLength?: number
 }
@@ -104,7 +102,8 @@ interface AdminSocketOptions {
 const MAX_COMMAND_LENGTH = 1024 * 1024
 
 /**
- * Sends a command to a daemon's admin socket and returns the reply payload.
+ * Sends a command to a daemon's admin socket and returns the reply payload. As with `ceph`, there is no timeout, because a
+ * command such as `compact` can take hours.
  * @param command the command as JSON text
  * @throws AdminSocketError, or the signal's reason
  */
@@ -113,14 +112,13 @@ export async function requestAdminSocket(
   command: string,
   options: AdminSocketOptions = {}
 ): Promise<Uint8Array> {
-  const { signal, timeout = 300_000, maxLength = 2000 * 1024 * 1024 } = options
+  const { signal, maxLength = 2000 * 1024 * 1024 } = options
   if (command.length > MAX_COMMAND_LENGTH)
     throw new AdminSocketError(`The command is longer than ${MAX_COMMAND_LENGTH} characters`)
   signal?.throwIfAborted()
   const socket = createConnection({ path })
   const abort = (): void => void socket.destroy(signal!.reason as Error)
   signal?.addEventListener('abort', abort, { once: true })
-  socket.setTimeout(timeout, () => socket.destroy(new AdminSocketError(`No reply within ${timeout} ms`)))
   socket.write(`${command}\0`)
   try {
     return await readReply(socket, maxLength)

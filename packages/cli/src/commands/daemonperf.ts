@@ -1,3 +1,4 @@
+import { parseCephJson } from '@cephwire/mon-client/internal'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ExitCode, UsageError, messageOf } from '../errors.js'
 import { printStderr, write, writeData } from '../io.js'
@@ -46,7 +47,7 @@ export async function daemonPerf(flags: Flags, io: Io): Promise<number> {
 
 async function fetchJson(path: string, prefix: string, io: Io): Promise<unknown> {
   const reply = await requestDaemon(path, JSON.stringify({ prefix }), io)
-  return JSON.parse(new TextDecoder().decode(reply))
+  return parseCephJson(new TextDecoder().decode(reply))
 }
 
 async function show(path: string, counters: readonly Counter[], options: PerfArguments, io: Io): Promise<void> {

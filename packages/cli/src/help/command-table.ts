@@ -19,6 +19,8 @@ export interface BuiltinCommand {
    * command does not read the Ceph configuration.
    */
   readonly globalFlags?: readonly CommandFlag[]
+  /** Further global flags that the command accepts without using them, as `ceph` does. */
+  readonly ignoredFlags?: readonly CommandFlag[]
   /** Values of the global `--format` flag that a built-in command accepts. By default it accepts every format. */
   readonly formats?: readonly Format[]
   /** Example command lines, without the program name. */
@@ -27,6 +29,8 @@ export interface BuiltinCommand {
 
 const plainOrJson = ['plain', 'json'] as const
 const outputFlags = ['outFile', 'setUser', 'setGroup'] as const
+/** Flags that wrappers of `ceph` add to each call, and that change neither a command nor its input. */
+const harmlessFlags = ['format', ...outputFlags, 'period', 'block', 'verbose', 'concise'] as const
 const daemonArgument: Row = ['DAEMON', 'Path of the admin socket, or a name such as osd.0 to look the path up']
 
 /**
@@ -117,6 +121,7 @@ export const commandTable = {
     ],
     flags: {},
     globalFlags: ['format', 'inFile', ...outputFlags, 'daemonOutputFile', 'period', 'verbose', 'concise'],
+    ignoredFlags: harmlessFlags,
     examples: ['tell osd.0 help', "tell 'osd.*' config get osd_max_backfills"]
   },
   ping: {
@@ -128,6 +133,7 @@ export const commandTable = {
     ],
     flags: {},
     globalFlags: ['format'],
+    ignoredFlags: harmlessFlags,
     formats: ['plain', 'json', 'json-pretty'],
     examples: ['ping mon.a', "ping 'mon.*'"]
   },
@@ -138,6 +144,7 @@ export const commandTable = {
     arguments: [daemonArgument, ['COMMAND', 'A command of that daemon; "help" lists them']],
     flags: {},
     globalFlags: ['format'],
+    ignoredFlags: harmlessFlags,
     examples: ['daemon osd.0 perf dump', 'daemon /var/run/ceph/ceph-mon.a.asok mon_status']
   },
   daemonperf: {
@@ -154,6 +161,7 @@ export const commandTable = {
     ],
     flags: {},
     globalFlags: [],
+    ignoredFlags: harmlessFlags,
     examples: ['daemonperf osd.0', "daemonperf osd.0 'osd.op*' useful 5 10"]
   },
   decode: {

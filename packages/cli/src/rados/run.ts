@@ -12,6 +12,7 @@ import { parseSize } from '../tool/values.js'
 import { radosTool } from './arguments.js'
 import { contentOf } from './attributes.js'
 import { radosTable } from './commands.js'
+import { withoutIgnoredFlags } from './ignored-flags.js'
 import { openPool, poolOfPg } from './pools.js'
 import type { Pool, PoolSnapshot, Rados } from '@cephwire/rados'
 import type { Io } from '../io.js'
@@ -25,9 +26,10 @@ import type { RadosContext } from './context.js'
  * @returns the exit code
  * @throws UsageError or ToolError for an invalid command line, before any connection is made
  */
-export async function runRados({ flags, line }: RadosLine, io: Io): Promise<number> {
+export async function runRados({ flags: given, line }: RadosLine, io: Io): Promise<number> {
   if (line.args.length === 0) throw new UsageError('rados: you must give a command. Try --help')
   const { name, command, operands } = findCommand(radosTable, line.args)
+  const flags = withoutIgnoredFlags(name, command, given)
   checkFlags(name, command, flags)
   checkUtf8([...operands, flags.namespace, flags.objectLocator, flags.targetNamespace, flags.targetLocator])
   const args = await withArgsFromFiles(operands, command.args, flags)

@@ -11,7 +11,7 @@ export interface ToolCommand<Flag extends string = string> {
   readonly summary: string
   /** Sentences that a subcommand's help page shows in addition to its one-line summary. */
   readonly details?: string
-  /** Flags that a tool's subcommand accepts. Passing a flag that is not listed is a usage error. */
+  /** Flags that a tool's subcommand uses. Any other is a usage error, except those that `rados` ignores. */
   readonly flags: readonly Flag[]
   /**
    * Help texts for flags that have a special meaning in this subcommand. Each replaces the flag's default help text.

@@ -1,3 +1,4 @@
+import { parseCephJson } from '@cephwire/mon-client/internal'
 import { clipLine, paint, span } from '../terminal/span.js'
 import { table } from '../terminal/table.js'
 import { keysLine, escapedSpan } from './layout.js'
@@ -177,7 +178,7 @@ export class Views {
     if (performance.now() - this.#requestedAt < OSD_DF_INTERVAL_MS) return
     this.#requestedAt = performance.now()
     // Without a manager the command gets no reply, and the list shows only the data from the maps.
-    const sent = this.#cluster.send({ prefix: 'osd df', format: 'json' }).then(text => JSON.parse(text) as unknown)
+    const sent = this.#cluster.send({ prefix: 'osd df', format: 'json' }).then(parseCephJson)
     sent.then(
       osdDf => {
         this.#osdDf = osdDf

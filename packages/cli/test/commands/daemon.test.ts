@@ -60,15 +60,13 @@ describe('an admin socket', () => {
     expect(await failure(requestAdminSocket(file('file', 'x'), '{}'))).to.equal('[Errno 111] Connection refused')
   })
 
-  it('requestAdminSocket() rejects if the reply is malformed or never arrives', async () => {
+  it('requestAdminSocket() rejects if the reply is malformed or missing', async () => {
     const long = await daemon(socket => socket.write(reply('', 5)))
     expect(await failure(requestAdminSocket(long, '{}', { maxLength: 4 }))).to.include('5 bytes; the limit is 4')
     const short = await daemon(socket => socket.end(reply('abc', 5)))
     expect(await failure(requestAdminSocket(short, '{}'))).to.equal('The reply is truncated after 3 of 5 bytes')
     const none = await daemon(socket => socket.end())
     expect(await failure(requestAdminSocket(none, '{}'))).to.equal('no data returned from admin socket')
-    const silent = await daemon(() => undefined)
-    expect(await failure(requestAdminSocket(silent, '{}', { timeout: 20 }))).to.equal('No reply within 20 ms')
   })
 
   it("requestAdminSocket() rejects with the signal's reason if it is aborted while waiting for a reply", async () => {

@@ -28,9 +28,15 @@ describe('an extra argument', () => {
 })
 
 describe('--admin-daemon', () => {
-  it('`cephwire --admin-daemon` rejects the -o flag instead of ignoring it', async () => {
+  it('`cephwire --admin-daemon` rejects the -i flag instead of ignoring it', async () => {
     const io = fakeIo()
-    expect(await run(['--admin-daemon', '/nowhere', '-o', 'file', 'version'], io)).to.equal(2)
-    expect(io.stderr.text()).to.include('does not take --out-file')
+    expect(await run(['--admin-daemon', '/nowhere', '-i', 'file', 'version'], io)).to.equal(2)
+    expect(io.stderr.text()).to.include('does not take --in-file')
+  })
+
+  it('`cephwire --admin-daemon` ignores --concise, as ceph does', async () => {
+    const io = fakeIo()
+    await run(['--admin-daemon', '/nowhere', '--concise', 'version'], io)
+    expect(io.stderr.text()).to.match(/^admin_socket: /)
   })
 })

@@ -11,6 +11,7 @@ import { commandFlags } from '../../src/help/global-flags.js'
 import { reportTypo } from '../../src/help/typos.js'
 import { isManagerCommand, builtinCommandNames } from '../../src/builtin-commands.js'
 import { radosTable } from '../../src/rados/commands.js'
+import { ignoresFlag } from '../../src/rados/ignored-flags.js'
 import { rbdTable } from '../../src/rbd/commands.js'
 import { fakeIo } from '../support/io.js'
 import type { CommandTable, ToolCommand } from '../../src/tool/commands.js'
@@ -82,7 +83,7 @@ describe('the general help', () => {
 
 describe('a built-in command', () => {
   for (const name of Object.keys(commandTable)) {
-    const { flags, globalFlags } = builtinCommand(name)!
+    const { flags, globalFlags, ignoredFlags = [] } = builtinCommand(name)!
 
     it(`"cephwire ${name} --help" lists exactly the flags that the command accepts`, async () => {
       const text = await page(`${name} --help`)
@@ -99,7 +100,7 @@ describe('a built-in command', () => {
     it(`"cephwire ${name}" rejects unsupported ceph flags before connecting`, async () => {
       // These two flags select a different command: `status`, or an admin socket command.
       const selectors: readonly CommandFlag[] = ['status', 'adminSocket']
-      const accepted = [...selectors, ...(globalFlags ?? []), ...Object.keys(flags)]
+      const accepted = [...selectors, ...ignoredFlags, ...(globalFlags ?? []), ...Object.keys(flags)]
       for (const flag of (Object.keys(commandFlags) as CommandFlag[]).filter(flag => !accepted.includes(flag))) {
         const spelling = spellings[flag].find(word => word.startsWith('--'))!
         const value = takesValue(flag) ? `=${flag === 'format' ? 'json' : '1'}` : ''
@@ -161,7 +162,7 @@ for (const { tool, commands, aliases } of toolTables) {
     })
 
     for (const [name, command] of Object.entries(commands)) {
-      it(`"${tool.name} ${name}" accepts exactly the flags that its help page lists`, async () => {
+      it(`"${tool.name} ${name}" uses exactly the flags that its help page lists`, async () => {
         const text = await page(`${tool.name} ${name} --help`)
         expect(text).to.match(new RegExp(`^usage: cephwire ${tool.name} (?:-p POOL )?${name} `))
         for (const line of [`${tool.name} help ${name}`, `help ${tool.name} ${name}`]) {
@@ -169,7 +170,8 @@ for (const { tool, commands, aliases } of toolTables) {
         }
         const accepted = all.filter(([flag]) => command.flags.includes(flag))
         expect(flagsOn(text)).to.have.members(accepted.flatMap(([, words]) => words))
-        const others = all.filter(entry => !accepted.includes(entry))
+        const isIgnored = (flag: string): boolean => tool.name === 'rados' && ignoresFlag(name, flag as never)
+        const others = all.filter(entry => !accepted.includes(entry) && !isIgnored(entry[0]))
         for (const [flag, words] of sampled(others, 12)) {
           const spelling = words.find(word => word.startsWith('--'))!
           const value = Object.hasOwn(tool.valueFlags, flag) ? '=1' : ''

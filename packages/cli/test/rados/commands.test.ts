@@ -47,6 +47,16 @@ describe('cephwire rados', () => {
     expect(await printed('stat large')).to.match(/^data\/large mtime \S+, size 200002\n$/)
   })
 
+  it('`cephwire rados` ignores an unused flag that cannot hit the wrong data, as rados does', async () => {
+    await printed('create guarded --format json')
+    await printed('lock get guarded guard --lock-tag tag --lock-cookie c')
+    const [holder] = /client\.\d+/.exec(await printed('lock info guarded guard'))!
+    await printed(`lock break guarded guard ${holder} --lock-tag tag --lock-cookie c`)
+    expect(await printed('lock info guarded guard')).not.to.include(holder)
+    expect(await printed('lspools -N other --format json')).to.equal(await printed('lspools'))
+    await printed('rm guarded -t 4')
+  })
+
   it('`cephwire rados` makes no changes if given an unsupported flag or a non-UTF-8 argument', async () => {
     await printed(`put kept ${file('kept', Buffer.from('as it was'))}`)
     for (const [line, reason] of [
@@ -213,7 +223,7 @@ describe('cephwire rados', () => {
     ['stat --obj-name-file /no/file', /^error reading \/no\/file: ENOENT/],
     ['stat --obj-name-file /dev/zero', /larger than 64 MiB\n$/],
     ['ls -o /no/file', /^error listing data into \/no\/file: \(2\)/],
-    ['df -o /no/file', /^rados: df does not take --output; see "cephwire rados df --help"\n$/],
+    ['df --pgid 1.0', /^rados: df does not take --pgid; see "cephwire rados df --help"\n$/],
     ['bench 1 write -o /no/file', /--output needs --format\n$/],
     ['bench 1 write -f xml -o /no/file', /^error writing \/no\/file: \(2\)/],
     ['setxattr a b --input-file /no/file', /^rados: setxattr does not take --input-file; /],

@@ -1,0 +1,33 @@
+/*
+  Ceph's rados ignores each flag that a subcommand does not use, and scripts rely on that: Rook passes --lock-tag to `lock break`.
+  Such a flag is ignored here too, unless it selects or protects data. `purge -N x` would purge all namespaces, and `rm --dry-run`
+  would remove the object, so these stay errors.
+*/
+import type { RadosFlags } from './arguments.js'
+import type { Command } from './commands.js'
+
+type Flag = keyof RadosFlags
+
+const HARMLESS_FLAGS: readonly Flag[] = [
+  ...(['format', 'prettyFormat', 'output', 'showTime'] as const),
+  ...(['lockTag', 'lockCookie', 'lockDescription', 'lockDuration', 'lockType'] as const),
+  ...(['blockSize', 'objectSize', 'concurrentIos', 'noCleanup', 'noVerify', 'noHints', 'reuseBench'] as const),
+  ...(['default', 'forceFull', 'yesIReallyMeanIt', 'yesIReallyReallyMeanIt'] as const)
+]
+
+/** Flags that wrappers add to each call to address their objects. */
+const ADDRESSING_FLAGS: readonly Flag[] = ['namespace', 'objectLocator', 'all', 'striper']
+
+/** Subcommands that neither copy nor change any object, so that a wider scope than intended does no harm. */
+const WITHOUT_OBJECT_DATA = /^(lspools|df|ls|lssnap|mksnap|list-inconsistent-\w+)$/
+
+/** Returns whether a subcommand accepts a flag that it does not use. */
+export function ignoresFlag(name: string, flag: Flag): boolean {
+  return HARMLESS_FLAGS.includes(flag) || (ADDRESSING_FLAGS.includes(flag) && WITHOUT_OBJECT_DATA.test(name))
+}
+
+/** Removes the flags that a subcommand ignores, so that they cannot have an effect. */
+export function withoutIgnoredFlags(name: string, command: Command, flags: RadosFlags): RadosFlags {
+  const isKept = (flag: Flag): boolean => command.flags.includes(flag) || !ignoresFlag(name, flag)
+  return Object.fromEntries(Object.entries(flags).filter(([flag]) => isKept(flag as Flag)))
+}
