@@ -1,5 +1,6 @@
 import { parseAuthEntity } from '@cephwire/auth'
 import { decodeFront, encodeMessage, MConfig, MGetConfig } from '@cephwire/messages'
+import { defaultMonClientOptions } from '../options.js'
 import { Backoff } from '../session/backoff.js'
 import { hunt } from '../session/hunt.js'
 import { exchange, openDedicatedConnection } from '../session/mon-connection.js'
@@ -26,6 +27,8 @@ export interface GetConfigOptions extends WaitOptions {
 
 /** Time after which other monitors are asked too, since that of the session may have died without closing its connection. */
 const HEAD_START_MS = 750
+/** One long round with all monitors. No silent monitor holds up another, so a slow one need not be cut off. */
+const HUNTING = { ...defaultMonClientOptions.hunting, parallel: 0, interval: 30_000 }
 
 /**
  * Fetches an entity's options from the monitors' config database. Uses a separate connection, because on the main
@@ -50,9 +53,9 @@ export async function getConfig(
       targets,
       open: fetchFrom,
       discard: () => undefined,
-      options: local.hunting,
+      options: HUNTING,
       headStart: HEAD_START_MS,
-      backoff: new Backoff(local.hunting, clock, local.keepalive.interval),
+      backoff: new Backoff(HUNTING, clock, local.keepalive.interval),
       clock,
       random: () => 0,
       failFast: true,
