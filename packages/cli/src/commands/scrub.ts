@@ -1,3 +1,4 @@
+import { parseCephJson } from '@cephwire/mon-client/internal'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { UsageError } from '../errors.js'
 import { write } from '../io.js'
@@ -33,8 +34,8 @@ export async function waitForScrub(
   const field = `last_${scrub.replace('-', '_')}_stamp`
   const command = JSON.stringify({ prefix: 'pg dump', dumpcontents: ['pgs'], format: 'json' })
   const fetchStamps = async (): Promise<Stamps> => {
-    const reply = await client.command(command, { signal: io.signal })
-    const dump = reply.json<PgDump>()
+    const { output } = await client.command(command, { signal: io.signal })
+    const dump = parseCephJson(new TextDecoder().decode(output)) as PgDump
     const stats = (dump.pg_map ?? dump).pg_stats ?? []
     const primaryPgs = stats.filter(pg => osd === undefined || pg['up_primary'] === Number(osd))
     return new Map(primaryPgs.map(pg => [String(pg['pgid']), String(pg[field])]))
