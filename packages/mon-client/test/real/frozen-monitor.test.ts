@@ -74,6 +74,8 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
           for await (const each of client.watchState()) states.push({ ...each, at: performance.now() })
         })(client)
 
+        // The first subscriptions are answered before this request.
+        await client.getVersion('monmap')
         stopped.pause()
         // No request is pending, so only the keepalive timeout detects the frozen monitor.
         while (client.session?.monitor === stopped.name) await sleep(20)
