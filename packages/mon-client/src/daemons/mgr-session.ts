@@ -87,7 +87,8 @@ class MgrSession {
     this.#isServing = true
     while (this.#requests.size > 0) {
       const retryAt = clock.now() + RETRY_INTERVAL_MS
-      const mgr = (this.#mgr ??= this.#followMgrMap(signal))
+      this.#mgr ??= this.#followMgrMap(signal)
+      const mgr = this.#mgr
       try {
         await this.#connect(mgr, signal)
       } catch (error) {
