@@ -12,6 +12,7 @@ module.exports = {
   'node-option': ['conditions=@cephwire/source', 'import=@cephwire/tools/typescript', ...inspectFlags],
   slow: 2000,
   timeout: 180_000,
+  'fail-zero': true,
   'forbid-only': Boolean(process.env.CI),
   // Node cannot reload ES modules. Parallel mode starts new processes for each run, so they load the changed files.
   ...(process.argv.some(argument => argument === '--watch' || argument === '-w') && {

@@ -4,7 +4,7 @@ import { defineConfig, globalIgnores } from 'eslint/config'
 import * as jsonc from 'jsonc-eslint-parser'
 import mocha from 'eslint-plugin-mocha'
 import tseslint from 'typescript-eslint'
-import { folderOrder, noImportCycle } from './tools/import-rules.mjs'
+import { folderOrder, noImportCycle } from './tools/build/import-rules.mjs'
 
 /** Workspace packages that each layer may import, besides itself. */
 const layers = {
@@ -37,8 +37,9 @@ const layers = {
   ],
   'test-monitor': ['codec', 'internal', 'messenger', 'auth', 'messages', 'maps'],
   program: [],
-  tools: [],
-  programs: [
+  build: [],
+  testing: ['build'],
+  tools: [
     'codec',
     'internal',
     'messenger',
@@ -53,7 +54,8 @@ const layers = {
     'observe',
     'test-monitor',
     'cli',
-    'tools'
+    'testing',
+    'build'
   ]
 }
 
@@ -90,7 +92,7 @@ export const folders = {
 }
 
 /** Additional layers that tests may import. No package depends on tests, so this creates no cycle. */
-const testLayers = ['tools', 'test-monitor']
+const testLayers = ['build', 'testing', 'test-monitor']
 
 const boundaries = extra => [
   'error',
@@ -272,7 +274,7 @@ export default defineConfig(
         'error',
         {
           ignoredFiles: ['{projectRoot}/test/**/*', '{projectRoot}/eslint.config.*'],
-          ignoredDependencies: ['@cephwire/tools']
+          ignoredDependencies: ['@cephwire/build', '@cephwire/testing']
         }
       ]
     }

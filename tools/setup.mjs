@@ -1,6 +1,6 @@
 /**
  * Prepares a clone: runs `npm ci` if node_modules is older than the lock file, and builds the packages if the argument
- * is `build`. Prints one line per step, and the full output of a step that fails.
+ * is `--build`. Prints one line per step, and the full output of a step that fails.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, statSync } from 'node:fs'
@@ -9,10 +9,15 @@ import { fileURLToPath } from 'node:url'
 
 // Node 18, which has to get as far as the check of the version, lacks import.meta.dirname.
 const root = fileURLToPath(new URL('..', import.meta.url))
+/** @param {string} file */
 const modified = file => statSync(join(root, file)).mtimeMs
 const installed = 'node_modules/.package-lock.json'
 
-/** Runs a command line. It takes a shell to start npm on Windows. */
+/**
+ * Runs a command line. It takes a shell to start npm on Windows.
+ * @param {string} title
+ * @param {string} command
+ */
 function step(title, command) {
   const start = Date.now()
   const { status, signal, stdout, stderr, error } = spawnSync(command, {
@@ -38,6 +43,6 @@ if (!existsSync(join(root, installed)) || modified(installed) < modified('packag
   // No dependency needs its install script, and that of ssh2 would compile optional native code.
   step('npm ci', 'npm ci --ignore-scripts')
 }
-if (process.argv[2] === 'build') {
+if (process.argv[2] === '--build') {
   step('build', `"${process.execPath}" node_modules/nx/dist/bin/nx.js run-many -t build`)
 }

@@ -53,7 +53,7 @@ jobs:
       options: --init
     steps:
       - uses: actions/checkout@v5
-      - run: tools/ceph/install.sh pacific
+      - run: tools/testing/ceph/install.sh pacific
       - run: npm run test:runtimes
 
   pack:

@@ -31,7 +31,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: tools/needs/install.sh
-      - run: tools/kernel/install.sh 6.1
-      - run: node tools/corpus.mjs
+      - run: tools/testing/needs/install.sh
+      - run: tools/testing/kernel/install.sh 6.1
+      - run: node tools/testing/needs/corpus.mjs
       - run: npm run ${{ matrix.script }}

@@ -1,10 +1,10 @@
 import { execFile } from 'node:child_process'
-import { mkdtempSync, readFileSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
-import { startCluster, startLargeCluster } from '../ceph/index.js'
-import { strip } from '../typescript/strip.mjs'
+import { startCluster, startLargeCluster } from '@cephwire/testing/ceph'
+import { strip } from '@cephwire/build/typescript/strip.mjs'
 import { compare } from './report.js'
 import { startSlowLink } from './slow-link.js'
 import type { Figure, Result } from './report.js'
@@ -28,8 +28,10 @@ export function makeDirectory(checkout: string): string {
   const directory = mkdtempSync(join(tmpdir(), 'cephwire-bench-'))
   process.once('exit', () => rmSync(directory, { recursive: true, force: true }))
   symlinkSync(resolve(checkout, 'node_modules'), join(directory, 'node_modules'))
-  // Each checkout has the programs for its own API.
-  const programs = resolve(checkout, 'tools/programs/bench')
+  // Each checkout has the programs for its own API. Older ones keep them in the second place.
+  const programs = ['tools/bench/programs', 'tools/programs/bench']
+    .map(path => resolve(checkout, path))
+    .find(existsSync)!
   for (const name of readdirSync(programs).map(file => basename(file, '.mts'))) {
     writeFileSync(join(directory, `${name}.mjs`), strip(readFileSync(join(programs, `${name}.mts`), 'utf8')))
   }

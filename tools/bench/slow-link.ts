@@ -8,7 +8,7 @@ import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import type { Socket } from 'node:net'
-import type { Cluster } from '../ceph/index.js'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 export const ROUND_TRIP_MS = 40
 

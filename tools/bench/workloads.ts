@@ -1,5 +1,5 @@
 import { ROUND_TRIP_MS } from './slow-link.js'
-import type { ClusterInit } from '../ceph/index.js'
+import type { ClusterInit } from '@cephwire/testing/ceph'
 import type { Figure } from './report.js'
 
 /** Workload that Cephwire and a baseline program run in turn. */

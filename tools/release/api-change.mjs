@@ -5,7 +5,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import ts from 'typescript'
-import { root } from '../workspace.mjs'
+import { root } from '@cephwire/build/workspace.mjs'
 
 /**
  * Returns the name of an entry point's file in api/: `rbd-nbd.api.md` for `@cephwire/rbd/nbd`.

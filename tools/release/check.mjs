@@ -7,14 +7,23 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import semver from 'semver'
-import { root, workspacePackages } from '../workspace.mjs'
+import { root, workspacePackages } from '@cephwire/build/workspace.mjs'
 import { apiChange } from './api-change.mjs'
 import { problemOfCombination } from './combination.mjs'
+/** @import { Manifest } from '@cephwire/build/workspace.mjs' */
 
 const BUMPS = ['none', 'patch', 'minor', 'major']
+/** @param {string[]} args */
 const git = (...args) => execFileSync('git', args, { cwd: root, encoding: 'utf8', maxBuffer: 64 * 1024 * 1024 })
 const packages = new Map(workspacePackages().flatMap(manifest => (manifest.private ? [] : [[manifest.name, manifest]])))
+/** @param {string} name */
+const manifestOf = name => packages.get(name) ?? refuse([`Unknown package ${name}`])
+/**
+ * @param {string} bump
+ * @param {string} needed
+ */
 const isAtLeast = (bump, needed) => BUMPS.indexOf(bump) >= BUMPS.indexOf(needed)
+/** @param {Manifest} manifest */
 const rangesOf = ({ dependencies, peerDependencies }) =>
   Object.entries({ ...dependencies, ...peerDependencies }).filter(([name]) => packages.has(name))
 
@@ -25,7 +34,7 @@ function readPlans() {
   for (const file of existsSync(folder) ? readdirSync(folder) : []) {
     const [, head = ''] = readFileSync(join(folder, file), 'utf8').split(/^---\s*$/m)
     for (const line of head.split('\n').filter(line => line.trim() !== '')) {
-      const [name, bump] = line.split(':').map(part => part.trim().replaceAll(/['"]/g, ''))
+      const [name = '', bump = ''] = line.split(':').map(part => part.trim().replaceAll(/['"]/g, ''))
       if (!packages.has(name) || !BUMPS.includes(bump))
         refuse([`${file}: expected a package and patch, minor or major: ${line}`])
       if (isAtLeast(bump, plan.get(name) ?? 'none')) plan.set(name, bump)
@@ -34,21 +43,28 @@ function readPlans() {
   return plan
 }
 
-function tagOf(name, version = packages.get(name).version) {
+/** @param {string} name */
+function tagOf(name, version = manifestOf(name).version) {
   const tag = `${name}@${version}`
   if (git('tag', '--list', tag) === '') refuse([`There is no tag ${tag}: run git fetch --tags`])
   return tag
 }
 
-/** Checks that the plan of each package is as large as the change of its API reports since its last release. */
+/**
+ * Checks that the plan of each package is as large as the change of its API reports since its last release.
+ * @param {Map<string, string>} plan
+ */
 function* checkSizes(plan) {
   for (const [name, bump] of plan) {
-    const { needed, reason } = apiChange(git, tagOf(name), packages.get(name))
+    const { needed, reason } = apiChange(git, tagOf(name), manifestOf(name))
     if (!isAtLeast(bump, needed)) yield `${name} ${reason}: its plan has to say ${needed}, not ${bump}`
   }
 }
 
-/** Checks that a breaking release takes its dependents along. A new range for a peer is a breaking change in turn. */
+/**
+ * Checks that a breaking release takes its dependents along. A new range for a peer is a breaking change in turn.
+ * @param {Map<string, string>} plan
+ */
 function* checkDependents(plan) {
   for (const dependent of packages.values()) {
     for (const [name] of rangesOf(dependent).filter(([name]) => plan.get(name) === 'major')) {
@@ -59,39 +75,47 @@ function* checkDependents(plan) {
   }
 }
 
-/** Returns the lowest versions that an installation of a planned package can get: a tag, or undefined for the working tree. */
+/**
+ * Returns the lowest versions that an installation of a planned package can get: a tag, or undefined for the working tree.
+ * @param {string} planned
+ * @param {Map<string, string>} plan
+ */
 function lowestVersions(planned, plan) {
-  const versions = new Map([[planned, undefined]])
+  const versions = new Map().set(planned, undefined)
+  /** @param {Manifest} manifest */
   const visit = manifest => {
     for (const [name, range] of rangesOf(manifest)) {
-      const version = plan.has(name) ? undefined : semver.minVersion(range).version
+      const version = plan.has(name) ? undefined : semver.minVersion(range)?.version
       if (versions.has(name) && (version === undefined || semver.gte(versions.get(name), version))) continue
       versions.set(name, version)
-      const { directory } = packages.get(name)
+      const { directory } = manifestOf(name)
       visit(
         version === undefined
-          ? packages.get(name)
+          ? manifestOf(name)
           : JSON.parse(git('show', `${tagOf(name, version)}:${directory}/package.json`))
       )
     }
   }
-  visit(packages.get(planned))
+  visit(manifestOf(planned))
   return new Map([...versions].map(([name, version]) => [name, version && tagOf(name, version)]))
 }
 
-/** Checks each planned package against the lowest versions of its dependencies, and the other packages against the planned ones. */
+/**
+ * Checks each planned package against the lowest versions of its dependencies, and the other packages against the planned ones.
+ * @param {Map<string, string>} plan
+ */
 function* checkCombinations(plan) {
   const libraries = [...packages.values()].filter(({ exports }) => '.' in exports).map(({ name }) => name)
   const latest = new Map(libraries.map(name => [name, plan.has(name) ? undefined : tagOf(name)]))
-  const combinations = [
-    ...libraries.filter(name => plan.has(name)).map(name => [`${name} does not work`, lowestVersions(name, plan)]),
-    ['The planned packages do not work', latest]
-  ]
+  const planned = libraries.filter(name => plan.has(name))
+  const combinations = new Map(planned.map(name => [`${name} does not work`, lowestVersions(name, plan)]))
+  combinations.set('The planned packages do not work', latest)
   for (const [subject, tags] of combinations) {
-    const sources = [...tags].map(([name, tag]) => ({ ...packages.get(name), tag }))
+    const sources = [...tags].map(([name, tag]) => ({ ...manifestOf(name), tag }))
     const changed = sources.filter(
       ({ tag, directory }) => tag && git('diff', '--name-only', tag, '--', `${directory}/src`) !== ''
     )
+    /** @param {Manifest} manifest */
     const isPublished = ({ name, directory }) =>
       git('diff', '--name-only', tagOf(name), '--', `${directory}/src`) === ''
     // CI has tested the working tree as a whole, and an earlier release has tested what is published.
@@ -103,6 +127,10 @@ function* checkCombinations(plan) {
   }
 }
 
+/**
+ * @param {string[]} problems
+ * @returns {never}
+ */
 function refuse(problems) {
   console.error(`The release is refused:\n${problems.map(problem => `- ${problem}\n`).join('')}`)
   process.exit(1)

@@ -2,11 +2,13 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { root } from '../workspace.mjs'
+import { root } from '@cephwire/build/workspace.mjs'
+/** @import { Manifest } from '@cephwire/build/workspace.mjs' */
 
 /**
  * Type-checks and loads the entry points of a set of packages, each from its tag or else from the working tree.
  *
+ * @param {(Manifest & { tag: string | undefined })[]} packages
  * @returns the first lines of the errors, or undefined if there are none
  */
 export function problemOfCombination(packages) {
@@ -39,7 +41,11 @@ export function problemOfCombination(packages) {
   }
 }
 
-/** Writes the sources of the packages and a node_modules that links to them. Returns the specifiers of their entry points. */
+/**
+ * Writes the sources of the packages and a node_modules that links to them. Returns the specifiers of their entry points.
+ * @param {string} folder
+ * @param {(Manifest & { tag: string | undefined })[]} packages
+ */
 function layOut(folder, packages) {
   mkdirSync(join(folder, 'node_modules/@cephwire'), { recursive: true })
   for (const name of [...readdirSync(join(root, 'node_modules')), '@cephwire/tools'].filter(
@@ -55,7 +61,7 @@ function layOut(folder, packages) {
       execFileSync('tar', ['-xf', 'package.tar'], { cwd: folder })
     }
     symlinkSync(join(folder, directory), join(folder, 'node_modules', name))
-    const { exports } = JSON.parse(readFileSync(join(folder, paths[0]), 'utf8'))
+    const { exports } = JSON.parse(readFileSync(join(folder, directory, 'package.json'), 'utf8'))
     return Object.keys(exports).flatMap(path => (path === './package.json' ? [] : [name + path.slice(1)]))
   })
 }

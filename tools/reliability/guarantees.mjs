@@ -7,7 +7,10 @@
  */
 const of = (name, files, grep) => ({ directory: name === 'tools' ? name : `packages/${name}`, files, grep })
 
-/** The tests of each guarantee that docs/reliability.md states, by the guarantee's name. */
+/**
+ * The tests of each guarantee that docs/reliability.md states, by the guarantee's name.
+ * @type {Record<string, ReturnType<typeof of>[]>}
+ */
 export const guarantees = {
   'hostile-input': [
     of('messenger', ['test/hostile/*.test.ts']),
@@ -97,7 +100,7 @@ export const guarantees = {
       'reliability/objecter-mutants.test.ts'
     ])
   ],
-  release: [of('tools', ['reliability/release/release.test.ts']), of('tools', ['reliability/build-cache.test.ts'])],
+  release: [of('tools', ['release/rehearsal/release.test.ts']), of('tools', ['reliability/build-cache.test.ts'])],
   layers: [of('tools', ['reliability/boundaries.test.ts'])],
   'image-model': [of('rbd', ['test/model/model.test.ts', 'test/real/model.test.ts'])],
   'image-mutants': [of('tools', ['reliability/image-mutants.test.ts'])],

@@ -28,6 +28,7 @@ export function copyRepository(): string {
     symlinkSync(join(copy, 'packages', name), join(modules, '@cephwire', name))
   }
   symlinkSync(join(copy, 'tools'), join(modules, '@cephwire', 'tools'))
+  for (const name of ['build', 'testing']) symlinkSync(join(copy, 'tools', name), join(modules, '@cephwire', name))
   return copy
 }
 

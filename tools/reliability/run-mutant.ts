@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
-import { mocha } from '../workspace.mjs'
+import { mocha } from '@cephwire/build/workspace.mjs'
 import { root } from './repository-copy.js'
 
 /** One-line mutation, and the tests that must detect it. */

@@ -4,7 +4,7 @@ import { guarantees } from './guarantees.mjs'
 
 const usage = `npm run reliability -- GUARANTEE… [OPTION…]
   Guarantees of docs/reliability.md: ${Object.keys(guarantees).join(', ')}`
-const { values, positionals: names } = parseCommandLine(usage)
+const { values, positionals: names } = parseCommandLine(usage, {})
 const unknown = names.find(name => !Object.hasOwn(guarantees, name))
 if (names.length === 0 || unknown !== undefined) {
   console.error(`${unknown === undefined ? 'No guarantee was named' : `Unknown guarantee ${unknown}`}. Usage: ${usage}`)
@@ -13,7 +13,7 @@ if (names.length === 0 || unknown !== undefined) {
 
 process.env.CEPHWIRE_SCALE ||= '1'
 const jobs = names.flatMap(name =>
-  guarantees[name].map(({ directory, files, grep }) => ({
+  (guarantees[name] ?? []).map(({ directory, files, grep }) => ({
     row: name,
     name,
     directory,

@@ -1,7 +1,7 @@
 import { readFileSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { buildPackages, publishedPackages } from './release/build-packages.js'
+import { buildPackages, publishedPackages } from '../release/rehearsal/build-packages.js'
 import { copyRepository, root, succeed } from './repository-copy.js'
 
 interface Manifest {

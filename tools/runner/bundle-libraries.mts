@@ -5,18 +5,11 @@
 import { writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { bundleLibrary } from '../bundle/bundle-library.js'
-import { root, workspacePackages } from '../workspace.mjs'
-
-interface Manifest {
-  readonly name: string
-  readonly directory: string
-  readonly exports: Readonly<Record<string, string | { readonly default: string }>>
-  readonly nx?: { readonly targets?: { readonly bundle?: unknown } }
-}
+import { bundleLibrary } from '@cephwire/build/bundle/bundle-library'
+import { root, workspacePackages } from '@cephwire/build/workspace.mjs'
 
 const output = process.argv[2]!
-const libraries = (workspacePackages() as Manifest[]).filter(({ nx }) => nx?.targets?.bundle !== undefined)
+const libraries = workspacePackages().filter(({ nx }) => nx?.targets?.bundle !== undefined)
 const imports: Record<string, string> = {}
 
 for (const { name, directory, exports } of libraries) {

@@ -1,17 +1,21 @@
 import { existsSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join, resolve } from 'node:path'
-import { cephPrograms, otherPrograms } from '../needs/optional.mjs'
+import { cephPrograms, otherPrograms } from '@cephwire/testing/needs/optional.mjs'
 
+/** @type {Record<string, readonly string[]>} */
 const groups = { ceph: cephPrograms, others: otherPrograms, all: [...cephPrograms, ...otherPrograms] }
 
-/** Replaces PATH by a directory with links to all its programs, except a group of the optional ones. */
+/**
+ * Replaces PATH by a directory with links to all its programs, except a group of the optional ones.
+ * @param {string} group
+ */
 export function hidePrograms(group) {
   if (!Object.hasOwn(groups, group)) throw new RangeError(`--without takes ceph, others or all, not "${group}"`)
   const links = mkdtempSync(join(tmpdir(), 'cephwire-path-'))
   process.once('exit', () => rmSync(links, { recursive: true }))
   const seen = new Set(groups[group])
-  for (const directory of process.env.PATH.split(delimiter).filter(existsSync)) {
+  for (const directory of (process.env.PATH ?? '').split(delimiter).filter(existsSync)) {
     for (const name of readdirSync(directory).filter(name => !seen.has(name))) {
       seen.add(name)
       symlinkSync(resolve(directory, name), join(links, name))

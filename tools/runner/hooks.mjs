@@ -30,10 +30,14 @@ const GRACE_PERIOD_MS = 1_000
 
 const leakWarnings = ['MaxListenersExceededWarning', 'TimeoutOverflowWarning', 'TimeoutNegativeWarning']
 
-/** Unhandled rejections and warnings that have not been reported yet. */
+/** @type {string[]} Unhandled rejections and warnings that have not been reported yet. */
 const unreported = []
 let current = 'no test'
 
+/**
+ * @param {string} what
+ * @param {unknown} error
+ */
 const record = (what, error) => {
   unreported.push(`${what} in "${current}": ${error instanceof Error ? error.stack : String(error)}`)
 }
@@ -48,10 +52,17 @@ process.on('exit', () => {
   process.exit(1)
 })
 
-/** Counts the active timers, except mocha's timeout for the calling hook. */
+/**
+ * Counts the active timers, except mocha's timeout for the calling hook.
+ * @param {Mocha.Runnable} hook
+ */
 const timersOf = hook => openTimers() - (hook.timeout() > 0 ? 1 : 0)
 
-/** Throws if handles or timers are open that were not open at the start. Each leak is reported once. */
+/**
+ * Throws if handles or timers are open that were not open at the start. Each leak is reported once.
+ * @param {Mocha.Runnable} hook
+ * @param {{ handles: Set<object>, timers: number }} known
+ */
 async function assertNoLeaks(hook, known) {
   const deadline =
     performance.now() + Math.min(GRACE_PERIOD_MS, hook.timeout() > 0 ? hook.timeout() / 2 : GRACE_PERIOD_MS)
@@ -70,17 +81,19 @@ async function assertNoLeaks(hook, known) {
   }
 }
 
+/** @type {ThisType<{ test: Mocha.Hook & { parent: Mocha.Suite }, currentTest: Mocha.Test }>} */
 export const mochaHooks = {
   async beforeAll() {
     // Mocha starts the timer of a hook once the hook has begun to wait.
     await setTimeout(0)
     const root = this.test.parent
     const known = { handles: new Set(openHandles()), timers: timersOf(this.test) }
+    /** @this {Mocha.Context} */
     const check = async function () {
       await setTimeout(0)
       const found = unreported.splice(0)
       if (found.length > 0) throw Object.assign(new Error(found.join('\n')), { stack: '' })
-      await assertNoLeaks(this.test, known)
+      await assertNoLeaks(this.runnable(), known)
     }
     for (const suite of root.suites) suite.afterAll('leaves nothing behind', check)
     root.afterAll('leaves nothing behind', check)

@@ -1,7 +1,18 @@
 /** Divides the test files into jobs, each of which is one mocha process. */
 import { readdirSync } from 'node:fs'
 import { basename, join, sep } from 'node:path'
-import { root } from '../workspace.mjs'
+import { root } from '@cephwire/build/workspace.mjs'
+
+/**
+ * @typedef {object} Job One mocha process.
+ * @property {string} row Row of the summary.
+ * @property {string} name
+ * @property {string} directory Working directory, relative to the repository.
+ * @property {string[]} files
+ * @property {string[]} [flags] Additional flags for mocha.
+ * @property {Record<string, string>} [env] Additional environment variables.
+ * @property {boolean} [mayBeEmpty] Whether the job passes without a test.
+ */
 
 /** The jobs that take longest, by name. They start first, so that the run does not end with one of them alone. */
 const SLOWEST = [
@@ -18,31 +29,53 @@ const SLOWEST = [
   'rbd'
 ]
 
-/** Orders jobs: the slowest, then those with a cluster, which wait while the others compute. */
+/**
+ * Orders jobs: the slowest, then those with a cluster, which wait while the others compute.
+ * @param {Job} a
+ * @param {Job} b
+ */
 export function bySlowness(a, b) {
+  /** @param {Job} job */
   const rank = ({ name }) => (SLOWEST.includes(name) ? SLOWEST.indexOf(name) : SLOWEST.length + (isReal(name) ? 0 : 1))
   return rank(a) - rank(b)
 }
 
-/** Returns whether a file or job has tests with Ceph's programs: it is in `real/`, or is named `…real.test.ts`. */
+/**
+ * Returns whether a file or job has tests with Ceph's programs: it is in `real/`, or is named `…real.test.ts`.
+ * @param {string} path
+ */
 export const isReal = path => /\/real\/|real(\.test\.ts)?$/.test(path)
 
-/** Returns the test files in a folder of a package, relative to the package. */
+/**
+ * Returns the test files in a folder of a package, relative to the package.
+ * @param {string} directory
+ */
 export function testFilesOf(directory, folder = 'test') {
-  const names = readdirSync(join(root, directory, folder), { recursive: true })
+  const names = readdirSync(join(root, directory, folder), { recursive: true, encoding: 'utf8' })
   return names
     .filter(name => name.endsWith('.test.ts'))
     .map(name => `${folder}/${name.replaceAll(sep, '/')}`)
     .sort()
 }
 
-/** Returns a job that runs one file. */
+/**
+ * Returns a job that runs one file.
+ * @param {string} directory
+ * @param {string} file
+ * @returns {Job}
+ */
 export function fileJob(directory, file) {
   const row = basename(directory)
   return { row, name: `${row}${file.replace(/^\w+|\.test\.ts$/g, '')}`, directory, files: [file] }
 }
 
-/** Returns the jobs of a package: one for each file for which `runsAlone` is true, and one for all other files. */
+/**
+ * Returns the jobs of a package: one for each file for which `runsAlone` is true, and one for all other files.
+ * @param {string} directory
+ * @param {string[]} files
+ * @param {(file: string) => boolean} runsAlone
+ * @returns {Job[]}
+ */
 export function packageJobs(directory, files, runsAlone) {
   const row = basename(directory)
   const others = files.filter(file => !runsAlone(file))

@@ -2,8 +2,10 @@ import { writeFileSync } from 'node:fs'
 import { relative } from 'node:path'
 import { inspect } from 'node:util'
 import mocha from 'mocha'
-import { saveFailure } from './failure-logs.mjs'
+import { saveFailure } from '@cephwire/testing/ceph/failure-logs.mjs'
 import { formatSkips } from './summary.mjs'
+
+/** @typedef {import('./summary.mjs').Result['skipped'][number]} Skip */
 
 const { Base } = mocha.reporters
 const colour = Base.color
@@ -13,11 +15,18 @@ const colour = Base.color
  * tests counts as skipped, which mocha would not report. `--reporter-option output=FILE` also writes the results as JSON.
  */
 export default class Reporter extends Base {
+  /** @type {Skip[]} */
   #skipped = []
+  /** @type {string[]} */
   #slow = []
+  /** @type {object[]} */
   #failures = []
   #failedSuites = new Set()
 
+  /**
+   * @param {Mocha.Runner} runner
+   * @param {Mocha.MochaOptions & { files?: string[], reporterOption?: { output?: string } }} options
+   */
   constructor(runner, options) {
     super(runner, options)
     runner.once('start', () => this.#skipped.push(...describeEmpty(runner.suite, options.files ?? [])))
@@ -36,8 +45,9 @@ export default class Reporter extends Base {
     runner.once('end', () => this.#end(options.reporterOption?.output))
   }
 
+  /** @param {Mocha.Suite} suite */
   #suiteEnd(suite) {
-    if (suite.root || !suite.parent.root) return
+    if (suite.root || !suite.parent?.root) return
     const tests = testsOf(suite)
     const passed = tests.filter(test => test.state === 'passed').length
     const counts = `${passed} of ${tests.length}`
@@ -46,6 +56,7 @@ export default class Reporter extends Base {
     Base.consoleLog(`${mark} ${suite.title} ${colour('medium', counts)}`)
   }
 
+  /** @param {string} [output] */
   #end(output) {
     for (const test of this.#slow) Base.consoleLog(colour('slow', `slow: ${test}`))
     for (const line of formatSkips(this.#skipped)) Base.consoleLog(colour('pending', line))
@@ -56,9 +67,13 @@ export default class Reporter extends Base {
   }
 }
 
-/** Formats an error with its causes. A failed comparison ends with a diff. */
+/**
+ * Formats an error with its causes. A failed comparison ends with a diff.
+ * @param {Error & { actual?: unknown, expected?: unknown, showDiff?: boolean }} error
+ */
 function describeError(error) {
   const { stack, message, cause, actual, expected, showDiff } = error
+  /** @param {unknown} value */
   const text = value => (typeof value === 'string' ? value : mocha.utils.stringify(value))
   return [
     stack?.includes(message) ? stack : `${message}\n${stack ?? ''}`,
@@ -67,15 +82,26 @@ function describeError(error) {
   ].join('\n')
 }
 
-/** Describes a skipped test. `missing` is set on the suite by `@cephwire/tools/needs`. */
+/**
+ * Describes a skipped test. `missing` is set on the suite by `@cephwire/testing/needs`.
+ * @param {Mocha.Test} test
+ */
 function describeSkip(test) {
   const title = test.fullTitle()
   const missing = parentsOf(test).flatMap(suite => suite.missing ?? [])
   return missing.length > 0 ? { title, missing } : { title, reason: 'skipped without a reason, or without a body' }
 }
 
-/** Returns the suites and files that contain no test, as skips. */
+/**
+ * Returns the suites and files that contain no test, as skips.
+ * @param {Mocha.Suite} root
+ * @param {string[]} files
+ */
 function describeEmpty(root, files) {
+  /**
+   * @param {Mocha.Suite} suite
+   * @returns {Mocha.Suite[]}
+   */
   const suitesOf = suite => [suite, ...suite.suites.flatMap(suitesOf)]
   const suites = suitesOf(root).filter(suite => !suite.root && suite.total() === 0)
   const tested = new Set(testsOf(root).map(({ file }) => file))
@@ -84,10 +110,18 @@ function describeEmpty(root, files) {
   return titles.map(title => ({ title, reason: 'has no test' }))
 }
 
+/**
+ * @param {Mocha.Runnable | Mocha.Suite} child
+ * @returns {(Mocha.Suite & Pick<Skip, 'missing'>)[]}
+ */
 function parentsOf({ parent }) {
   return parent ? [parent, ...parentsOf(parent)] : []
 }
 
+/**
+ * @param {Mocha.Suite} suite
+ * @returns {Mocha.Test[]}
+ */
 function testsOf(suite) {
   return [...suite.tests, ...suite.suites.flatMap(testsOf)]
 }

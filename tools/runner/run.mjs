@@ -6,20 +6,11 @@ import { availableParallelism, cpus } from 'node:os'
 import { basename, join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { node, root } from '../workspace.mjs'
+import { node, root } from '@cephwire/build/workspace.mjs'
 import { bySlowness, isReal } from './jobs.mjs'
 import { summarize } from './summary.mjs'
-
-/**
- * @typedef {object} Job One mocha process.
- * @property {string} row Row of the summary.
- * @property {string} name
- * @property {string} directory Working directory, relative to the repository.
- * @property {string[]} files
- * @property {string[]} [flags] Additional flags for mocha.
- * @property {Record<string, string>} [env] Additional environment variables.
- * @property {boolean} [mayBeEmpty] Whether the job passes without a test.
- */
+/** @import { Job } from './jobs.mjs' */
+/** @import { Result } from './summary.mjs' */
 
 const CORES = availableParallelism()
 /** Maximum number of processes. Most of those with a cluster wait for it most of the time. */
@@ -30,18 +21,26 @@ const POLL_INTERVAL_MS = 300
 /** Interval between lines of progress if the output is not a terminal. It grows with the time that has passed. */
 const MIN_PROGRESS_INTERVAL_MS = 30_000
 
+const RUN_OPTIONS = /** @type {const} */ ({ verbose: { type: 'boolean' }, strict: { type: 'boolean' } })
+
 const CACHE = join(root, 'node_modules/.cache')
 const FROM_SOURCE = ['--conditions=@cephwire/source', '--import=@cephwire/tools/typescript']
 /** Starts mocha without its launcher, which is a process of its own that only passes on the flags of `.mocharc.cjs`. */
 const MOCHA = [...FROM_SOURCE, join(root, 'node_modules/mocha/lib/cli/cli.js')]
 
-/** Parses the arguments of a command, with the options of `runJobs()`. Exits with the usage if they are wrong. */
-export function parseCommandLine(usage, own = {}) {
-  const options = { ...own, verbose: { type: 'boolean' }, strict: { type: 'boolean' } }
+/**
+ * Parses the arguments of a command, with the options of `runJobs()`. Exits with the usage if they are wrong.
+ * @template {NonNullable<import('node:util').ParseArgsConfig['options']>} Own
+ * @param {string} usage
+ * @param {Own} own
+ * @returns {ReturnType<typeof parseArgs<{ options: Own & typeof RUN_OPTIONS, allowPositionals: true }>>}
+ */
+export function parseCommandLine(usage, own) {
+  const options = { ...own, ...RUN_OPTIONS }
   try {
     return parseArgs({ options, allowPositionals: true })
   } catch (error) {
-    console.error(`${error.message.split('. ')[0]}. Usage: ${usage}
+    console.error(`${/** @type {Error} */ (error).message.split('. ')[0]}. Usage: ${usage}
   --verbose       print every suite, and errors in full
   --strict        count a skipped test as failed`)
     return process.exit(2)
@@ -51,6 +50,7 @@ export function parseCommandLine(usage, own = {}) {
 /**
  * Runs the jobs, prints the summary and sets the exit code. `verbose` prints mocha's output for each job, and `strict`
  * makes a skipped test a failure.
+ * @param {Job[]} jobs
  */
 export async function runJobs(jobs, { verbose = false, strict = false } = {}) {
   // Every Node process would read these certificates at start-up, and no test uses TLS beyond loopback.
@@ -65,6 +65,7 @@ export async function runJobs(jobs, { verbose = false, strict = false } = {}) {
   const results = new Map()
   const running = new Map()
   const queue = jobs.toSorted(bySlowness)
+  /** @param {Job} job */
   const start = async job => {
     const result = await runJob(withBundles(job, imports), join(directory, `${jobs.indexOf(job)}.json`))
     running.delete(job)
@@ -77,7 +78,7 @@ export async function runJobs(jobs, { verbose = false, strict = false } = {}) {
     const load = () => [...running.keys()].reduce((total, job) => total + (isReal(job.name) ? 0.5 : 1), 0)
     for (let spare = idle > MIN_IDLE_SHARE; queue.length > 0 && running.size < MAX_PROCESSES; spare = false) {
       if (load() >= CORES && !spare) break
-      const job = queue.shift()
+      const job = /** @type {Job} */ (queue.shift())
       running.set(job, start(job))
     }
     progress.update([...results.values()], [...running.keys()])
@@ -89,7 +90,10 @@ export async function runJobs(jobs, { verbose = false, strict = false } = {}) {
   process.exitCode = failed > 0 ? 1 : 0
 }
 
-/** Bundles the libraries. Returns the URL of each bundled entry point. */
+/**
+ * Bundles the libraries. Returns the URL of each bundled entry point.
+ * @param {string} directory
+ */
 async function bundleLibraries(directory) {
   const code = await node([...FROM_SOURCE, 'tools/runner/bundle-libraries.mts', directory])
   if (code === 0) return JSON.parse(readFileSync(join(directory, 'imports.json'), 'utf8'))
@@ -97,7 +101,11 @@ async function bundleLibraries(directory) {
   return process.exit(1)
 }
 
-/** Lets a job and its child processes import the other packages from bundles. The tools change sources, so they do not. */
+/**
+ * Lets a job and its child processes import the other packages from bundles. The tools change sources, so they do not.
+ * @param {Job} job
+ * @param {Record<string, string>} imports
+ */
 function withBundles(job, imports) {
   if (job.directory === 'tools') return job
   const others = Object.entries(imports).filter(([specifier]) => specifier.split('/')[1] !== basename(job.directory))
@@ -109,12 +117,20 @@ function withBundles(job, imports) {
  *
  * @param {Job} job
  * @param {string} file
- * @returns {Promise<import('./summary.mjs').Result & { output: string }>}
+ * @returns {Promise<Result & { output: string }>}
  */
 export async function runJob({ row, name, directory, files, flags = [], env, mayBeEmpty }, file) {
   const started = performance.now()
   // The jobs keep every core busy, so further threads for garbage collection only cost time.
-  const args = ['--single-threaded-gc', ...MOCHA, '--reporter-option', `output=${file}`, ...flags, ...files]
+  const args = [
+    '--single-threaded-gc',
+    ...MOCHA,
+    '--no-fail-zero',
+    '--reporter-option',
+    `output=${file}`,
+    ...flags,
+    ...files
+  ]
   const child = spawn(process.execPath, args, {
     cwd: join(root, directory),
     env: { ...process.env, ...env },
@@ -123,6 +139,7 @@ export async function runJob({ row, name, directory, files, flags = [], env, may
   let output = ''
   for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', text => (output += text))
   const [code, signal] = await once(child, 'close')
+  /** @type {Partial<Result>} */
   const { passed = 0, failures = [], skipped = [] } = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : {}
   if (failures.length === 0 && (code !== 0 || (passed + skipped.length === 0 && !mayBeEmpty))) {
     const title = code === 0 ? `${name} ran no test` : `${name} ended with ${signal ?? `exit code ${code}`}`
@@ -146,10 +163,17 @@ class Progress {
   #started = performance.now()
   #dueMs = 0
 
+  /**
+   * @param {number} total
+   */
   constructor(total) {
     this.#total = total
   }
 
+  /**
+   * @param {Result[]} results
+   * @param {Job[]} running
+   */
   update(results, running) {
     const elapsedMs = performance.now() - this.#started
     const time = new Date(elapsedMs).toISOString().slice(11, 19)
@@ -165,6 +189,7 @@ class Progress {
     }
   }
 
+  /** @param {string} text */
   print(text) {
     console.log(process.stdout.isTTY ? `\r\x1b[K${text}` : text)
   }

@@ -35,6 +35,7 @@ export function summarize(results, { strict = false } = {}) {
   return { lines, failed }
 }
 
+/** @param {Result[]} results */
 function formatTable(results) {
   const rows = [...groupBy(results, ({ row }) => row)].map(([row, group]) => [
     row,
@@ -43,12 +44,13 @@ function formatTable(results) {
     sum(group, ({ skipped }) => skipped.length),
     Math.round(sum(group, ({ seconds }) => seconds))
   ])
-  const width = Math.max(...rows.map(([row]) => row.length))
+  const width = Math.max(...rows.map(([row]) => String(row).length))
   return [['', 'passed', 'failed', 'skipped', 'seconds'], ...rows].map(
-    ([row, ...cells]) => row.padEnd(width) + cells.map(cell => String(cell).padStart(9)).join('')
+    ([row, ...cells]) => String(row).padEnd(width) + cells.map(cell => String(cell).padStart(9)).join('')
   )
 }
 
+/** @param {Result['failures'][number] & { row: string }} failure */
 function formatFailure({ row, title, file, error, logs }) {
   const lines = error.trimEnd().split('\n')
   const omitted = lines.splice(MAX_ERROR_LINES).length
@@ -58,7 +60,10 @@ function formatFailure({ row, title, file, error, logs }) {
   return ['', `failed: ${row}: ${title}`, ...lines.map(line => `    ${line}`)]
 }
 
-/** Returns one line for each missing program, with the command that installs it, and one for each other skipped test. */
+/**
+ * Returns one line for each missing program, with the command that installs it, and one for each other skipped test.
+ * @param {Result['skipped']} skipped
+ */
 export function formatSkips(skipped) {
   const missing = skipped.flatMap(({ missing = [] }) => [
     ...new Set(missing.map(({ what, remedy }) => `without ${what}: ${remedy}`))
@@ -71,10 +76,21 @@ export function formatSkips(skipped) {
   ]
 }
 
+/**
+ * @template T
+ * @param {T[]} items
+ * @param {(item: T) => string} keyOf
+ */
 function groupBy(items, keyOf) {
+  /** @type {Map<string, T[]>} */
   const groups = new Map()
   for (const item of items) groups.set(keyOf(item), [...(groups.get(keyOf(item)) ?? []), item])
   return groups
 }
 
+/**
+ * @template T
+ * @param {T[]} items
+ * @param {(item: T) => number} valueOf
+ */
 const sum = (items, valueOf) => items.reduce((total, item) => total + valueOf(item), 0)

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { ArgumentSpy } from '../api-rules/arguments.js'
-import { faultsOfResult, publicMembers, sharedMutable } from '../api-rules/inspect.js'
+import { ArgumentSpy } from '@cephwire/testing/api-rules/arguments'
+import { faultsOfResult, publicMembers, sharedMutable } from '@cephwire/testing/api-rules/inspect'
 
 describe('the tests of the API conventions', () => {
   it('the API inspection finds inherited methods and getters, but no private members', () => {

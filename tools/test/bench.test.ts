@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { expect } from 'chai'
 import { compare, formatFigure, formatTable } from '../bench/report.js'
 import { groups } from '../bench/workloads.js'
-import { itWith } from '../needs/index.js'
+import { itWith } from '@cephwire/testing/needs'
 
 describe('the benchmark report', () => {
   const fsid = { name: 'fsid', figure: 'time', other: 'librados', ...compare('time', [[100, 300]]) } as const
@@ -73,7 +73,7 @@ describe('the benchmark command', () => {
     () => {
       const older = mkdtempSync(join(tmpdir(), 'cephwire-older-'))
       try {
-        mkdirSync(join(older, 'tools/programs/bench'), { recursive: true })
+        mkdirSync(join(older, 'tools/bench/programs'), { recursive: true })
         expect(bench('--beside', older, '--only', 'nbdcopy')).to.deep.equal({
           status: 2,
           lines: [`NBD: nbdcopy of 512 MiB: skipped, ${older} lacks the program nbd.mjs`, 'No row is left to measure']

@@ -1,8 +1,8 @@
 import { readdirSync } from 'node:fs'
 import { expect } from 'chai'
-import { bundleForBrowser, printedInBrowser, runsInBrowser } from '../examples/browser.js'
-import { describeWith } from '../needs/index.js'
-import { Browser } from '../screens/index.js'
+import { bundleForBrowser, printedInBrowser, runsInBrowser } from '@cephwire/testing/examples/browser'
+import { describeWith } from '@cephwire/testing/needs'
+import { Browser } from '@cephwire/testing/screens'
 
 /** Wraps a synchronous script in an expression that returns its console output. */
 const expression = (script: string): string => `(() => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { named } from '../bundle/bundle-library.js'
+import { named } from '@cephwire/build/bundle/bundle-library'
 
 describe('bundles of packages', () => {
   it('the bundler restores the name of a class that esbuild renamed', async () => {

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
 import { build, stop } from 'esbuild'
-import { bundleLibrary } from '../bundle/index.js'
+import { bundleLibrary } from '@cephwire/build/bundle'
 
 const root = join(import.meta.dirname, '../..')
 

@@ -1,8 +1,8 @@
 import { setTimeout } from 'node:timers/promises'
 import { existsSync, readFileSync } from 'node:fs'
 import { expect } from 'chai'
-import type { Cluster } from '@cephwire/tools/ceph'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 
 for (const release of releasesUnderTest()) {
   describeWithCeph(`startCluster (${release})`, { release }, () => {

@@ -2,9 +2,9 @@ import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { corpusFingerprint } from '../needs/corpus-fingerprint.js'
-import { describeWith, findCorpus } from '../needs/index.js'
-import type { CustomNeed } from '../needs/index.js'
+import { corpusFingerprint } from '@cephwire/testing/needs/corpus-fingerprint'
+import { describeWith, findCorpus } from '@cephwire/testing/needs'
+import type { CustomNeed } from '@cephwire/testing/needs'
 
 const root = join(import.meta.dirname, '../..')
 const corpus = findCorpus()
@@ -16,11 +16,11 @@ const sameSelection: CustomNeed = {
   missing: () =>
     corpus === undefined || committed.includes(`\nCorpus ${corpusFingerprint(corpus)}:`)
       ? undefined
-      : { what: name, remedy: 'unset CEPH_OBJECT_CORPUS; rm -rf .corpus; node tools/corpus.mjs' }
+      : { what: name, remedy: 'unset CEPH_OBJECT_CORPUS; rm -rf .corpus; node tools/testing/needs/corpus.mjs' }
 }
 
 function print(folder: string): string {
-  const program = join(root, 'tools/programs/compatibility.mts')
+  const program = join(root, 'tools/generate/compatibility.mts')
   const flags = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript']
   const { status, stdout, stderr } = spawnSync(process.execPath, [...flags, program, folder], {
     cwd: root,

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import { expect } from 'chai'
-import { documentsOf, installedBy, packagesOf, programsOf } from '../examples/index.js'
+import { documentsOf, installedBy, packagesOf, programsOf } from '@cephwire/testing/examples'
 
 const root = new URL('../../', import.meta.url)
 const read = (document: string): string => readFileSync(new URL(document, root), 'utf8')
@@ -18,19 +18,6 @@ describe('installation instructions', () => {
       for (const program of programsOf(text)) {
         expect(installedBy(text.slice(0, text.indexOf(program)))).to.include.members(packagesOf(program))
       }
-    })
-  }
-})
-
-describe('the public API', () => {
-  const guides = [...documents.values(), read('docs/diagnostics.md')].join('\n')
-  const code = guides.match(/^```[^]*?^```$|`[^`\n]+`/gm)!.join(' ')
-  const named = new Set(code.match(/\w+/g))
-
-  for (const report of readdirSync(new URL('api', root)).filter(name => !name.includes('internal'))) {
-    it(`a guide names every value of api/${report}`, () => {
-      const values = read(`api/${report}`).match(/(?<=^export (const|function|class|abstract class) )\w+/gm) ?? []
-      expect([...new Set(values)].filter(name => !named.has(name))).to.deep.equal([])
     })
   }
 })

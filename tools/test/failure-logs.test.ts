@@ -2,9 +2,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { expect } from 'chai'
-import { Home } from '../ceph/home.js'
-import { logDirectories, saveFailure } from '../runner/failure-logs.mjs'
-import { SEED } from '../sweep/index.js'
+import { Home } from '@cephwire/testing/ceph/home'
+import { logDirectories, saveFailure } from '@cephwire/testing/ceph/failure-logs.mjs'
+import { SEED } from '@cephwire/testing/sweep'
 
 describe('saveFailure()', () => {
   it('a failure keeps its message, its seed and the logs of a cluster that the test has already removed', () => {

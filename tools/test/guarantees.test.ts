@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { guarantees } from '../reliability/guarantees.mjs'
-import { root } from '../workspace.mjs'
+import { root } from '@cephwire/build/workspace.mjs'
 
 type LookupFiles = (path: string, extensions: readonly string[], recursive: boolean) => string | string[]
 

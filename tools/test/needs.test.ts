@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import Mocha from 'mocha'
-import { describeWithCeph } from '../ceph/index.js'
-import { describeWith, itWith } from '../needs/index.js'
-import type { SuiteWithNeeds } from '../needs/index.js'
+import { describeWithCeph } from '@cephwire/testing/ceph'
+import { describeWith, itWith } from '@cephwire/testing/needs'
+import type { SuiteWithNeeds } from '@cephwire/testing/needs'
 
 describe('suites with needs', () => {
   let bin: string
@@ -69,7 +69,7 @@ describe('suites with needs', () => {
   it('a release that is not installed is one reason, beside the other needs', () => {
     const suite = declared([], () => describeWithCeph('suite', { release: 'reef', needs: ['chromium'] }, nothing))
     expect(suite.missing).to.deep.equal([
-      { what: 'Ceph reef', remedy: 'sudo tools/ceph/install.sh reef' },
+      { what: 'Ceph reef', remedy: 'sudo tools/testing/ceph/install.sh reef' },
       { what: 'chromium', remedy: 'sudo apt install chromium' }
     ])
   })

@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
-import { until } from '../ceph/until.js'
-import { describeWith } from '../needs/index.js'
+import { until } from '@cephwire/testing/async'
+import { describeWith } from '@cephwire/testing/needs'
 
 /** Returns the name of a running process; undefined if the process is gone or a zombie. */
 function nameOf(pid: number): string | undefined {
@@ -16,7 +16,7 @@ function nameOf(pid: number): string | undefined {
 describeWith('Daemon', ['Linux', 'setpriv'], () => {
   it('a daemon without a parent-death signal, such as a respawned MDS, ends when the test run is killed', async function () {
     this.timeout(20_000)
-    const script = `import { Daemon } from '${new URL('../ceph/process.ts', import.meta.url).href}'
+    const script = `import { Daemon } from '${new URL('../testing/ceph/process.ts', import.meta.url).href}'
       console.log(String(new Daemon(['setpriv', '--pdeathsig', 'clear', 'sleep', '30'], '/dev/null').pid))`
     const args = ['--import', '@cephwire/tools/typescript', '--input-type=module', '--eval', script]
     const run = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] })

@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { expect } from 'chai'
-import { itWith } from '../needs/index.js'
+import { itWith } from '@cephwire/testing/needs'
 import { runJob } from '../runner/run.mjs'
-import { root } from '../workspace.mjs'
+import { root } from '@cephwire/build/workspace.mjs'
 import type { Result } from '../runner/summary.mjs'
 
 describe('a job of the test runner', function () {
@@ -39,6 +39,19 @@ describe('a job of the test runner', function () {
       expect(failures[0]!.error).to.match(new RegExp(message)).and.include(join(directory, 'broken.test.ts'))
     })
   }
+
+  it('a part of a suite runs alone, with the hooks of the file that imports it', async () => {
+    const host = `import { part } from './part.js'
+      describe('host', () => {
+        let isReady = false
+        before(() => { isReady = true })
+        describe('other', () => { it('fails', () => { throw new Error() }) })
+        part(() => { if (!isReady) throw new Error() })
+      })`
+    writeFileSync(join(directory, 'host.test.ts'), host)
+    const result = await run({ 'part.ts': "export const part = (test: () => void) => it('passes', test)" })
+    expect(result).to.deep.include({ passed: 1, failures: [], skipped: [] })
+  })
 
   it('a job records the title, the file and the message of each failing test', async () => {
     const { failures } = await run({

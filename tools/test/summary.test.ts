@@ -8,7 +8,7 @@ const result = (row: string, more: Partial<Result> = {}): Result => ({
 })
 
 const tmux = { what: 'tmux', remedy: 'sudo apt install tmux' }
-const ceph = { what: 'Ceph pacific', remedy: 'sudo tools/ceph/install.sh pacific' }
+const ceph = { what: 'Ceph pacific', remedy: 'sudo tools/testing/ceph/install.sh pacific' }
 const skipped = [
   { title: 'top draws', missing: [ceph, tmux] },
   { title: 'a session', missing: [ceph] },
@@ -45,7 +45,7 @@ describe('the summary of a test run', () => {
 
   it('the summary has one line for each missing program, with the command that installs it', () => {
     expect(summarize([result('cli', { skipped })]).lines.slice(3)).to.deep.equal([
-      '2 skipped without Ceph pacific: sudo tools/ceph/install.sh pacific',
+      '2 skipped without Ceph pacific: sudo tools/testing/ceph/install.sh pacific',
       '1 skipped without tmux: sudo apt install tmux',
       'has no test: ideas',
       '2 passed, 0 failed'

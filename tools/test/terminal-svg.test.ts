@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { terminalSvg } from '@cephwire/tools/screens'
+import { terminalSvg } from '@cephwire/testing/screens'
 
 describe('terminalSvg()', () => {
   it('terminalSvg() draws each run of text in its column and colour', () => {

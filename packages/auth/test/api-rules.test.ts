@@ -11,7 +11,7 @@ import {
 } from '@cephwire/auth'
 import { createAuthorizerServer, createAuthServer, KeyServer } from '@cephwire/auth/server'
 import { Queue } from '@cephwire/internal'
-import { itReadsArgumentsAtTheCall } from '@cephwire/tools/api-rules'
+import { itReadsArgumentsAtTheCall } from '@cephwire/testing/api-rules'
 import { expect } from 'chai'
 
 describe('the API conventions in @cephwire/auth', () => {

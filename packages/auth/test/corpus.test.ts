@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { describeWithCorpus } from '@cephwire/tools/needs'
+import { describeWithCorpus } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import { decode, authEntityCodec } from '@cephwire/codec'
 import { acceptedTruncations, checkRoundTrip } from '@cephwire/codec/internal/testing'

@@ -1,5 +1,5 @@
 import { inspect } from 'node:util'
-import { describeExamples } from '@cephwire/tools/examples'
+import { describeExamples } from '@cephwire/testing/examples'
 import { expect } from 'chai'
 
 // Example 02 needs a monitor, so packages/cli/test/real/documents.test.ts runs it.

@@ -1,4 +1,4 @@
-import { ownTime } from '@cephwire/tools/own-time'
+import { ownTime } from '@cephwire/testing/time'
 import { expect } from 'chai'
 import { AuthError, CryptoKey, CryptoKeyType, Keyring, KeyringError, parseAuthEntity, parseKey } from '@cephwire/auth'
 import { thrownBy } from './support/vectors.js'

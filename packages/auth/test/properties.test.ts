@@ -1,4 +1,4 @@
-import { SEED, sized } from '@cephwire/tools/sweep'
+import { SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { CephError, Reader } from '@cephwire/codec'
 import { createRandom } from '@cephwire/codec/internal/testing'

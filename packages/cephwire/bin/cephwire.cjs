@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 'use strict'
-/** Loads the bundle that tools/bundle builds, with a compile cache where that is safe. See docs/adr/0008. */
+/** Loads the bundle that tools/build/bundle builds, with a compile cache where that is safe. See docs/adr/0008. */
 const { lstatSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } = require('node:fs')
 const { join } = require('node:path')
 const { pathToFileURL } = require('node:url')

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { describeWith } from '@cephwire/tools/needs'
+import { describeWith } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import { bareEnvironment, runToExit, install } from './support/installed.js'
 import type { ChildProcess } from 'node:child_process'

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { bundled } from './support/bundled.js'
-import type { Program } from '@cephwire/tools/bundle'
+import type { Program } from '@cephwire/build/bundle'
 
 const src = 'packages/cli/src'
 

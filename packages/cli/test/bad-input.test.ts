@@ -1,6 +1,6 @@
 import { createServer } from 'node:net'
 import { run } from '@cephwire/cli'
-import { ownTime } from '@cephwire/tools/own-time'
+import { ownTime } from '@cephwire/testing/time'
 import { expect } from 'chai'
 import { temporaryDirectory } from './support/files.js'
 import { fakeIo } from './support/io.js'

@@ -1,4 +1,4 @@
-import { ownTime } from '@cephwire/tools/own-time'
+import { ownTime } from '@cephwire/testing/time'
 import { expect } from 'chai'
 import { escapeLine, escapeText, forTerminal, stringify } from '../src/escape.js'
 

@@ -1,12 +1,12 @@
 import { open } from 'node:fs/promises'
 import { userInfo } from 'node:os'
-import { describeWith, asPlatform, itWith } from '@cephwire/tools/needs'
+import { describeWith, asPlatform, itWith } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import { parseFlags } from '../src/argparse/flags.js'
 import { readInput, openSink, changeOwner } from '../src/files.js'
 import { temporaryDirectory } from './support/files.js'
 import { fakeIo } from './support/io.js'
-import type { CustomNeed } from '@cephwire/tools/needs'
+import type { CustomNeed } from '@cephwire/testing/needs'
 import type { Input } from '../src/io.js'
 
 async function* endless(): AsyncGenerator<Uint8Array> {

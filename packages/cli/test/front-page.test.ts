@@ -1,6 +1,6 @@
 import { mkdirSync, readFileSync } from 'node:fs'
 import { createTestCluster } from '@cephwire/test-monitor'
-import { programsOf, runProgram } from '@cephwire/tools/examples'
+import { programsOf, runProgram } from '@cephwire/testing/examples'
 import { expect } from 'chai'
 import { temporaryDirectory } from './support/files.js'
 import type { TestCluster } from '@cephwire/test-monitor'

@@ -1,6 +1,6 @@
 import { copyFileSync, readFileSync } from 'node:fs'
 import { run } from '@cephwire/cli'
-import { programsOf, runProgram } from '@cephwire/tools/examples'
+import { programsOf, runProgram } from '@cephwire/testing/examples'
 import { expect } from 'chai'
 import { socketPath, temporaryDirectory } from './support/files.js'
 import { fakeIo } from './support/io.js'

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
-import { describeWith } from '@cephwire/tools/needs'
+import { describeWith } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import { banner, connection } from './support/conversation.js'
 import { temporaryDirectory } from './support/files.js'

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { createTestMonitor } from '@cephwire/test-monitor'
-import { programsOf, runProgram } from '@cephwire/tools/examples'
+import { programsOf, runProgram } from '@cephwire/testing/examples'
 import { expect } from 'chai'
 
 interface Span {

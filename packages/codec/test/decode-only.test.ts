@@ -1,4 +1,4 @@
-import { SEED } from '@cephwire/tools/sweep'
+import { SEED } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import fc from 'fast-check'
 import { TruncatedError } from '@cephwire/codec'

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { itWith } from '@cephwire/tools/needs'
+import { itWith } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import { errnoName, errnoNumber, errnoText } from '../src/errno.js'
 

@@ -1,4 +1,4 @@
-import { SEED, sized } from '@cephwire/tools/sweep'
+import { SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import fc from 'fast-check'
 import {

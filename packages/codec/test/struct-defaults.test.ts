@@ -3,7 +3,7 @@ import { decode, fromHex } from '@cephwire/codec'
 import { createParser } from '@cephwire/codec/decode-only'
 import * as types from '@cephwire/codec/struct'
 import { printed } from '@cephwire/codec/internal'
-import { itReadsArgumentsAtTheCall, sharedMutable } from '@cephwire/tools/api-rules'
+import { itReadsArgumentsAtTheCall, sharedMutable } from '@cephwire/testing/api-rules'
 import { expect } from 'chai'
 import type { WireType } from '@cephwire/codec/struct'
 

@@ -14,7 +14,7 @@ import {
   union,
   versioned
 } from '@cephwire/codec/struct'
-import { bundleForBrowser } from '@cephwire/tools/examples'
+import { bundleForBrowser } from '@cephwire/testing/examples'
 import { expect } from 'chai'
 
 /** Bypasses type checking, to pass a value as a JavaScript caller could. */

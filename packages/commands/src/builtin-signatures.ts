@@ -7,7 +7,7 @@ import type { CommandFields, CommandInput } from './command.js'
 /*
   Signatures of the monitor commands common to all supported releases. A match skips `get_command_descriptions`. A
   mismatch is never an error, because a cluster may have more commands and arguments. Manager commands are not included.
-  tools/commands/signature-table.ts documents the format of the table.
+  tools/generate/commands/signature-table.ts documents the format of the table.
 */
 
 interface BuiltinArgument {

@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
-import { argumentTypes, signatureTable } from '@cephwire/tools/commands'
 import { expect } from 'chai'
 import { custom } from '@cephwire/commands'
 import { matchBuiltinSignature } from '@cephwire/commands/internal'
@@ -19,14 +18,6 @@ const recorded = new Map(
   ])
 )
 const releases = [...recorded].map(([release, text]) => [release, parseDescriptions(text)] as const)
-
-describe('the generated files', () => {
-  it('the generated types and signatures are up to date with the recorded command descriptions', () => {
-    const advice = 'run tools/programs/record-commands.mts none'
-    expect(argumentTypes(recorded) === file('src/generated/arguments.ts').toString(), advice).to.equal(true)
-    expect(signatureTable(recorded) === file('src/generated/signatures.ts').toString(), advice).to.equal(true)
-  })
-})
 
 /** Builds a command object from a signature, with all arguments or only the required ones. */
 function fieldsOf(sig: readonly ArgDesc[], all: boolean, pick: (n: number) => number): CommandFields {

@@ -1,10 +1,10 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { createTestMonitor } from '@cephwire/test-monitor'
-import { itFollowsTheApiRules, itReadsArgumentsAtTheCall } from '@cephwire/tools/api-rules'
+import { itFollowsTheApiRules, itReadsArgumentsAtTheCall } from '@cephwire/testing/api-rules'
 import { expect } from 'chai'
 import { connect } from '../src/index.js'
 import { errorOf, useScenes } from './support/scripted.js'
-import type { MemberEntry } from '@cephwire/tools/api-rules'
+import type { MemberEntry } from '@cephwire/testing/api-rules'
 import type { CephFs, Dir, FileHandle } from '../src/index.js'
 
 const nodeMethods: Readonly<Record<string, MemberEntry<CephFs>>> = {

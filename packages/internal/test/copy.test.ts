@@ -1,6 +1,6 @@
 import { runInNewContext } from 'node:vm'
 import { copyData, copyOptions, withDefaults } from '@cephwire/internal'
-import { sharedMutable } from '@cephwire/tools/api-rules'
+import { sharedMutable } from '@cephwire/testing/api-rules'
 import { expect } from 'chai'
 
 describe('copies of arguments', () => {

@@ -1,4 +1,4 @@
-import { describeExamples } from '@cephwire/tools/examples'
+import { describeExamples } from '@cephwire/testing/examples'
 
 const text = `epoch 0
 fsid 00112233-4455-6677-8899-aabbccddeeff

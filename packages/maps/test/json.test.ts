@@ -17,7 +17,7 @@ import {
   pgPoolCodec,
   poolStatCodec
 } from '@cephwire/maps/internal'
-import { findCorpus, itWith } from '@cephwire/tools/needs'
+import { findCorpus, itWith } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import { dumpBytes, readChain } from './osdmap/support.js'
 import { erase } from './support/corpus.js'

@@ -1,4 +1,4 @@
-import { describeExamples } from '@cephwire/tools/examples'
+import { describeExamples } from '@cephwire/testing/examples'
 
 describeExamples(
   import.meta.url,

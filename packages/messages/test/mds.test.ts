@@ -8,7 +8,7 @@ import { expect } from 'chai'
 import type { EncodedMessage, MessageCodec } from '@cephwire/messages'
 
 const { Cap, CapOp, MdsOp } = mds
-/** Time that tools/programs/record-mds.mts sends in its requests. */
+/** Time that tools/generate/record-mds.mts sends in its requests. */
 const STAMP = { sec: 1_700_000_000, nsec: 123 }
 
 function readVectors(release: string): EncodedMessage[] {

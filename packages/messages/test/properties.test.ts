@@ -1,7 +1,7 @@
 import { CodecError } from '@cephwire/codec'
 import { createRandom, fromHex } from '@cephwire/codec/internal/testing'
 import { decodeFront } from '@cephwire/messages'
-import { SEED, sized } from '@cephwire/tools/sweep'
+import { SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { samples } from './samples/index.js'
 

@@ -1,4 +1,4 @@
-import { describeExamples } from '@cephwire/tools/examples'
+import { describeExamples } from '@cephwire/testing/examples'
 
 describeExamples(import.meta.url, {
   '01-in-memory-echo.ts': ['msgr2.1', 'client.4117', 2, 1n, 'hello'],

@@ -1,4 +1,4 @@
-import { seeds, sized } from '@cephwire/tools/sweep'
+import { seeds, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { createRandom, toHex } from '@cephwire/codec/internal/testing'
 import { ConnectionFaultError } from '@cephwire/messenger'

@@ -3,13 +3,13 @@ import * as api from '@cephwire/mon-client'
 import { custom } from '@cephwire/mon-client'
 import * as internal from '@cephwire/mon-client/internal'
 import { CommandFlag, createTestCluster } from '@cephwire/test-monitor'
-import { itFollowsTheApiRules } from '@cephwire/tools/api-rules'
+import { itFollowsTheApiRules } from '@cephwire/testing/api-rules'
 import { expect } from 'chai'
 import { rejection } from './support/canary.js'
 import type { Clock } from '@cephwire/messenger'
 import type { MonClient, MonClientOptions, PoolOps, ResolvedConfig, MonWatch } from '@cephwire/mon-client'
 import type { TestCluster } from '@cephwire/test-monitor'
-import type { MethodEntry, NestedOption } from '@cephwire/tools/api-rules'
+import type { MethodEntry, NestedOption } from '@cephwire/testing/api-rules'
 
 const INTERNAL = { exempt: 'internal, and not in the declarations' }
 

@@ -1,4 +1,4 @@
-import { IS_FULL_SIZE } from '@cephwire/tools/sweep'
+import { IS_FULL_SIZE } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { SmallWorld, NOTHING } from './support/small-world.js'
 import type { TransportDial, Transport } from '@cephwire/messenger'

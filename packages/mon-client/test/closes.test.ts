@@ -1,4 +1,4 @@
-import { IS_FULL_SIZE } from '@cephwire/tools/sweep'
+import { IS_FULL_SIZE } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { NOTHING, SmallWorld } from './support/small-world.js'
 import type { MonClient } from '@cephwire/mon-client'

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createTestCluster } from '@cephwire/test-monitor'
-import { runProgram } from '@cephwire/tools/examples'
+import { runProgram } from '@cephwire/testing/examples'
 import { expect } from 'chai'
 import type { TestCluster } from '@cephwire/test-monitor'
 

@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createTestCluster } from '@cephwire/test-monitor'
-import { describeExamples } from '@cephwire/tools/examples'
+import { describeExamples } from '@cephwire/testing/examples'
 import { expect } from 'chai'
 import type { TestCluster } from '@cephwire/test-monitor'
-import type { ExampleOutput } from '@cephwire/tools/examples'
+import type { ExampleOutput } from '@cephwire/testing/examples'
 
 // The daemon command example needs real daemons, so packages/cli/test/real/documents.test.ts runs it.
 describe('with a cluster', () => {

@@ -7,7 +7,7 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { CommandFlag, createTestCluster } from '@cephwire/test-monitor'
-import { IS_FULL_SIZE, sized } from '@cephwire/tools/sweep'
+import { IS_FULL_SIZE, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { connect } from '../src/connect.js'
 import { SharedFetch } from '../src/daemons/maps.js'
@@ -181,7 +181,7 @@ describe('Memory leaks of a client', function () {
 /** Returns a program that opens clients with watchers and pending commands, and destroys them on a line from stdin. */
 const program = (options: readonly object[]): string => `
   import { connect } from '@cephwire/mon-client'
-  import { ownTime } from '@cephwire/tools/own-time'
+  import { ownTime } from '@cephwire/testing/time'
   const settled = []
   const settle = promise => settled.push(promise.then(() => 'well', () => 'badly'))
   const read = async iterator => { for await (const each of iterator); }

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { describeWithCeph } from '@cephwire/tools/ceph'
+import { describeWithCeph } from '@cephwire/testing/ceph'
 
 /** Declares a suite that runs one of Ceph's tools. */
 export function describeWithTool(tool: 'ceph-conf' | 'monmaptool', title: string, body: (run: Run) => void): void {

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { createTestMonitor } from '@cephwire/test-monitor'
-import { describeWith } from '@cephwire/tools/needs'
+import { describeWith } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import type { TestCluster } from '@cephwire/test-monitor'
 

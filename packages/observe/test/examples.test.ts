@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createTestCluster } from '@cephwire/test-monitor'
-import { describeExamples } from '@cephwire/tools/examples'
+import { describeExamples } from '@cephwire/testing/examples'
 import type { TestCluster } from '@cephwire/test-monitor'
 
 // The server example never exits, so packages/cli/test/real/documents.test.ts runs it.

@@ -3,11 +3,11 @@ import { list, string, u8, versioned } from '@cephwire/codec/struct'
 import { bindPool, diagnoseOps, iterateAsCall, preconnect, ignoreErrno, withView } from '@cephwire/rados/internal'
 import * as api from '@cephwire/rados'
 import { createTestCluster } from '@cephwire/test-monitor'
-import { itFollowsTheApiRules } from '@cephwire/tools/api-rules'
+import { itFollowsTheApiRules } from '@cephwire/testing/api-rules'
 import { expect } from 'chai'
 import type { Notification, ObjectLock, Pool, Rados, ReadOp, Striper, Watch, WriteOp } from '@cephwire/rados'
 import type { TestCluster } from '@cephwire/test-monitor'
-import type { MemberEntry, MethodEntry, NestedOption } from '@cephwire/tools/api-rules'
+import type { MemberEntry, MethodEntry, NestedOption } from '@cephwire/testing/api-rules'
 
 const TO_MON_CLIENT = { passedTo: 'connect() of mon-client' }
 const HEAD = { v: 1, compat: 1 } as const

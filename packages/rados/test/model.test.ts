@@ -1,7 +1,7 @@
 import { connect } from '@cephwire/rados'
 import { createRandom } from '@cephwire/codec/internal/testing'
 import { createTestMonitor } from '@cephwire/test-monitor'
-import { SEED, sized } from '@cephwire/tools/sweep'
+import { SEED, sized } from '@cephwire/testing/sweep'
 import { runModel } from './support/model.js'
 
 const OPS = sized(1000, 3000)

@@ -1,6 +1,6 @@
 import { Errno } from '@cephwire/codec'
 import { CommandError } from '@cephwire/test-monitor'
-import { itFollowsTheApiRules } from '@cephwire/tools/api-rules'
+import { itFollowsTheApiRules } from '@cephwire/testing/api-rules'
 import { expect } from 'chai'
 import { failOnce, rejectionOf } from './support/failures.js'
 import { KiB, useFixture } from './support/fixture.js'

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { runProgram } from '@cephwire/tools/examples'
+import { runProgram } from '@cephwire/testing/examples'
 import { expect } from 'chai'
 
 describe('Tests without Ceph', () => {

@@ -4,12 +4,12 @@ import { join } from 'node:path'
 import { parseAuthEntity } from '@cephwire/auth'
 import { encodeMessage, MMonGetMap } from '@cephwire/messages'
 import * as api from '@cephwire/test-monitor'
-import { itFollowsTheApiRules } from '@cephwire/tools/api-rules'
+import { itFollowsTheApiRules } from '@cephwire/testing/api-rules'
 import { expect } from 'chai'
 import { defaultTestMonitorLimits } from '../src/options.js'
 import { rejection, TestClient } from './test-client.js'
 import type { ClusterState, TestCluster } from '@cephwire/test-monitor'
-import type { MemberEntry, MethodEntry, NestedOption } from '@cephwire/tools/api-rules'
+import type { MemberEntry, MethodEntry, NestedOption } from '@cephwire/testing/api-rules'
 
 const properties = (names: string): Record<string, 'property'> =>
   Object.fromEntries(names.split(' ').map(name => [name, 'property']))

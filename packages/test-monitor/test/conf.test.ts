@@ -1,7 +1,7 @@
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { itWith } from '@cephwire/tools/needs'
+import { itWith } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import { formatConf, writeConfFiles } from '../src/conf.js'
 

@@ -1,5 +1,5 @@
 import { createTestMonitor, runTestMonitor } from '@cephwire/test-monitor'
-import { itWith } from '@cephwire/tools/needs'
+import { itWith } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import { spawn } from 'node:child_process'
 import { mkdtemp, readFile, readdir, rm, symlink, writeFile } from 'node:fs/promises'

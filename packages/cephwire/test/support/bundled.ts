@@ -1,5 +1,5 @@
-import { bundleProgram } from '@cephwire/tools/bundle'
-import type { Program } from '@cephwire/tools/bundle'
+import { bundleProgram } from '@cephwire/build/bundle'
+import type { Program } from '@cephwire/build/bundle'
 
 let program: Promise<Program> | undefined
 

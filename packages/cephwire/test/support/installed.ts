@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { cpSync, existsSync, mkdirSync, readdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs'
 import { basename, delimiter, dirname, join } from 'node:path'
-import { writeProgram } from '@cephwire/tools/bundle'
+import { writeProgram } from '@cephwire/build/bundle'
 import { bundled } from './bundled.js'
 
 const own = join(import.meta.dirname, '../..')

@@ -1,6 +1,6 @@
 import { createServer } from 'node:net'
 import { run } from '@cephwire/cli'
-import { itWith } from '@cephwire/tools/needs'
+import { itWith } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import { requestAdminSocket, adminSocketPath } from '../../src/commands/daemon.js'
 import { socketPath, temporaryDirectory } from '../support/files.js'

@@ -1,9 +1,9 @@
 // Compares help and completion with the output of each release's own `ceph`, against the same cluster.
 import { run } from '@cephwire/cli'
 import { expect } from 'chai'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { fakeIo } from '../support/io.js'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 for (const release of releasesUnderTest()) {
   describeWithCeph(`help and completion compared with ceph (${release})`, { release }, () => {

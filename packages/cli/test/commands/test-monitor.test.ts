@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { run } from '@cephwire/cli'
-import { itWith } from '@cephwire/tools/needs'
+import { itWith } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import { temporaryDirectory } from '../support/files.js'
 import { fakeIo } from '../support/io.js'

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { describeWith } from '@cephwire/tools/needs'
+import { describeWith } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import { completionScripts } from '../../src/completion/scripts.js'
 

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { run } from '@cephwire/cli'
-import { describeWithCorpus } from '@cephwire/tools/needs'
+import { describeWithCorpus } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import { decodableTypes } from '../../src/decode/types.js'
 import { fakeIo } from '../support/io.js'

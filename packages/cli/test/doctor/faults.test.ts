@@ -1,6 +1,6 @@
 import { chmodSync } from 'node:fs'
 import { createTestMonitor } from '@cephwire/test-monitor'
-import { ownTime } from '@cephwire/tools/own-time'
+import { ownTime } from '@cephwire/testing/time'
 import { expect } from 'chai'
 import { diagnose, problemOf } from '../support/doctor.js'
 import { temporaryDirectory } from '../support/files.js'

@@ -1,6 +1,6 @@
 import { chmodSync, mkdirSync } from 'node:fs'
 import { resolveConfig } from '@cephwire/mon-client'
-import { itWith } from '@cephwire/tools/needs'
+import { itWith } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import { checkKeyring } from '../../src/doctor/keyring.js'
 import { temporaryDirectory } from '../support/files.js'

@@ -1,4 +1,4 @@
-import { asPlatform } from '@cephwire/tools/needs'
+import { asPlatform } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import { formatLocalUtime, parseCommonDate, parseDate } from '../../src/rbd/dates.js'
 

@@ -7,14 +7,14 @@ import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
 import { run } from '@cephwire/cli'
-import { until } from '@cephwire/tools/ceph'
-import { describeWith } from '@cephwire/tools/needs'
-import { IS_FULL_SIZE, sized } from '@cephwire/tools/sweep'
+import { until } from '@cephwire/testing/ceph'
+import { describeWith } from '@cephwire/testing/needs'
+import { IS_FULL_SIZE, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { temporaryDirectory } from '../support/files.js'
 import { fakeIo } from '../support/io.js'
 import { readTree, writeTree } from '../support/trees.js'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 const main = new URL('../../src/main.ts', import.meta.url).pathname
 const PAUSE_MS = sized(0, 90_000)

@@ -5,13 +5,13 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { connect as connectFs } from '@cephwire/fs'
 import { connect } from '@cephwire/mon-client'
-import { until } from '@cephwire/tools/ceph'
-import { programsOf, runProgram } from '@cephwire/tools/examples'
-import { sized } from '@cephwire/tools/sweep'
+import { until } from '@cephwire/testing/ceph'
+import { programsOf, runProgram } from '@cephwire/testing/examples'
+import { sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import type { CephFs } from '@cephwire/fs'
 import type { MonClient } from '@cephwire/mon-client'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 const recipes = readFileSync(new URL('../../../../docs/recipes.md', import.meta.url), 'utf8')
 

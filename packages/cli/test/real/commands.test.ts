@@ -1,12 +1,12 @@
 import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { run } from '@cephwire/cli'
-import { sampled } from '@cephwire/tools/sweep'
+import { sampled } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { temporaryDirectory } from '../support/files.js'
 import { fakeIo } from '../support/io.js'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 /** Well-formed key that no cluster has. */
 const WRONG_KEY = 'AQBnu2VoAAAAABAAMDEyMzQ1Njc4OWFiY2RlZg=='

@@ -1,10 +1,10 @@
 import { run } from '@cephwire/cli'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import { temporaryDirectory } from '../support/files.js'
 import { fakeIo } from '../support/io.js'
 import { Capture } from '../support/capture.js'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 for (const release of releasesUnderTest()) {
   describeWithCeph(

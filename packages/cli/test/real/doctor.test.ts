@@ -3,11 +3,11 @@ import { once } from 'node:events'
 import { createConnection, createServer } from 'node:net'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { diagnose, problemOf } from '../support/doctor.js'
 import { temporaryDirectory } from '../support/files.js'
 import type { AddressInfo, Socket } from 'node:net'
-import type { Cluster, Monitor } from '@cephwire/tools/ceph'
+import type { Cluster, Monitor } from '@cephwire/testing/ceph'
 import type { Diagnosis } from '../support/doctor.js'
 
 const AES = 1

@@ -2,11 +2,11 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { documentsOf, programsOf, runProgram } from '@cephwire/tools/examples'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
+import { documentsOf, programsOf, runProgram } from '@cephwire/testing/examples'
 import { expect } from 'chai'
 import type { AddressInfo } from 'node:net'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 const root = new URL('../../../../', import.meta.url)
 /** Reads a document. For a package, returns its README.md and REFERENCE.md together. */

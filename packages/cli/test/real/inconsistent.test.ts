@@ -1,10 +1,10 @@
 import { setTimeout } from 'node:timers/promises'
 import { run } from '@cephwire/cli'
 import { connect } from '@cephwire/rados'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import { fakeIo } from '../support/io.js'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 interface RunResult {
   readonly code: number

@@ -1,10 +1,10 @@
 import { join } from 'node:path'
 import { run } from '@cephwire/cli'
 import { expect } from 'chai'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { temporaryDirectory } from '../support/files.js'
 import { fakeIo } from '../support/io.js'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 interface RunResult {
   readonly exitCode: number

@@ -1,7 +1,7 @@
-import { describeWithCeph, releasesUnderTest, startCluster, until } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest, startCluster, until } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import { Assistant } from '../support/mcp.js'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 /** Errors of commands that need a module or feature that this cluster lacks, or that may not print JSON. */
 const unavailable =

@@ -3,13 +3,13 @@ import { decode } from '@cephwire/codec'
 import { crushMapCodec, crushMapToJson, osdMapObjectToPg, osdMapPgToOsds } from '@cephwire/maps'
 import { connect as connectToMonitors } from '@cephwire/mon-client'
 import { connect } from '@cephwire/rados'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import { fakeIo } from '../support/io.js'
 import { tap } from '../support/tap.js'
 import type { OsdMap } from '@cephwire/maps'
 import type { MonClient } from '@cephwire/mon-client'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 const NAMES = Array.from({ length: 100 }, (_, i) => `object ${i}`)
 

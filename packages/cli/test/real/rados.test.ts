@@ -2,10 +2,10 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { run } from '@cephwire/cli'
 import { connect } from '@cephwire/rados'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import { fakeIo } from '../support/io.js'
-import type { Cluster, Release } from '@cephwire/tools/ceph'
+import type { Cluster, Release } from '@cephwire/testing/ceph'
 
 interface RunResult {
   readonly code: number

@@ -2,7 +2,7 @@ import { run } from '@cephwire/cli'
 import { expect } from 'chai'
 import { fakeIo } from '../support/io.js'
 import { withoutExplanations } from '../support/rbd.js'
-import type { Cluster, Release } from '@cephwire/tools/ceph'
+import type { Cluster, Release } from '@cephwire/testing/ceph'
 
 /**
  * Commands that each program runs in its own pool. Ceph's `rbd` runs those that begin with `!` in both pools, to prepare

@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto'
 import { run } from '@cephwire/cli'
 import { Pool } from '@cephwire/rados'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import { isManagerCommand } from '../../src/builtin-commands.js'
 import { brokenOutput, fakeIo } from '../support/io.js'
 import { withoutExplanations } from '../support/rbd.js'
 import { describeAdminCommands } from './rbd-admin.js'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 /** Commands that Ceph's `rbd` runs to set up the images. */
 const made = [

@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { run } from '@cephwire/cli'
 import { connect } from '@cephwire/mon-client'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { Browser } from '@cephwire/tools/screens'
-import { ownTime } from '@cephwire/tools/own-time'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
+import { Browser } from '@cephwire/testing/screens'
+import { ownTime } from '@cephwire/testing/time'
 import { expect } from 'chai'
 import { fakeIo } from '../support/io.js'
 import { tap } from '../support/tap.js'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 /** Polls until a condition is true. */
 async function until(what: string, condition: () => Promise<boolean>): Promise<void> {

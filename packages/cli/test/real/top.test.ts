@@ -1,12 +1,12 @@
 import { execFileSync } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { run } from '@cephwire/cli'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { Tmux } from '@cephwire/tools/screens'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
+import { Tmux } from '@cephwire/testing/screens'
 import { expect } from 'chai'
 import { fakeIo } from '../support/io.js'
 import { tap } from '../support/tap.js'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 const sizes = [
   { columns: 80, rows: 24 },

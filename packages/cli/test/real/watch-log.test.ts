@@ -1,14 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { run } from '@cephwire/cli'
 import { connect } from '@cephwire/mon-client'
-import { sized } from '@cephwire/tools/sweep'
+import { sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { fakeIo } from '../support/io.js'
 import { RunningCeph } from '../support/running-ceph.js'
 import { until } from '../support/until.js'
 import type { MonClient } from '@cephwire/mon-client'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 import type { FakeIo } from '../support/io.js'
 
 /** Duration for which both programs follow the log, in seconds. */

@@ -1,5 +1,5 @@
 import { PassThrough } from 'node:stream'
-import { asPlatform, itWith } from '@cephwire/tools/needs'
+import { asPlatform, itWith } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import { TerminalLines, linesOf } from '../../src/terminal/lines.js'
 import { fakeIo } from '../support/io.js'

@@ -1,4 +1,4 @@
-import { asPlatform, itWith } from '@cephwire/tools/needs'
+import { asPlatform, itWith } from '@cephwire/testing/needs'
 import FakeTimers from '@sinonjs/fake-timers'
 import { expect } from 'chai'
 import { ENTER, LEAVE, Terminal, Canvas, Throttle } from '../../src/terminal/screen.js'

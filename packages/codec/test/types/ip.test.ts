@@ -1,5 +1,5 @@
 import net from 'node:net'
-import { SEED } from '@cephwire/tools/sweep'
+import { SEED } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import fc from 'fast-check'
 import { isIPv4, isIPv6 } from '@cephwire/codec/internal'

@@ -1,4 +1,4 @@
-/* Written by tools/programs/record-commands.mts from the descriptions of real monitors. */
+/* Written by tools/generate/record-commands.mts from the descriptions of real monitors. */
 
 /** Integer argument of a command. Use a bigint for values above 2⁵³. */
 export type Int = number | bigint

@@ -1,6 +1,6 @@
-/* Written by tools/programs/record-commands.mts from the descriptions of real monitors. */
+/* Written by tools/generate/record-commands.mts from the descriptions of real monitors. */
 
-/** Signatures of the monitor commands common to all releases, in the format of tools/commands/signature-table.ts. */
+/** Signatures of the monitor commands common to all releases, in the format of tools/generate/commands/signature-table.ts. */
 export const signatures = `
 ?get_command_descriptions
 add_bootstrap_peer_hint addr:x!

@@ -7,9 +7,9 @@
   - Python accepts Unicode digits and infinite floats; this package accepts only 0 to 9.
   - Input that crashes the script with a traceback yields a command or a one-line error here.
 */
-import { IS_FULL_SIZE, SEED, sampled, sized } from '@cephwire/tools/sweep'
+import { IS_FULL_SIZE, SEED, sampled, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
-import { describeWithCeph, releasesUnderTest } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest } from '@cephwire/testing/ceph'
 import { complete, parseDescriptions } from '@cephwire/commands/argparse'
 import { commandList, validateCommand } from '@cephwire/commands/internal/argparse'
 import { callByName, callByPosition, seeded } from '../support/calls.js'

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
-import type { Release } from '@cephwire/tools/ceph'
+import type { Release } from '@cephwire/testing/ceph'
 
 /** Client for ceph-argparse.py, which runs the argument parser of a Ceph release. */
 export interface CephArgparse {

@@ -1,7 +1,7 @@
 /*
   POSIX ACLs: each change is made by this client and by libcephfs, and the results are compared.
 */
-import { sized } from '@cephwire/tools/sweep'
+import { sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { ACCESS, aclOf, DEFAULT } from '../support/acl.js'
 import { errorOf } from './support/testbed.js'

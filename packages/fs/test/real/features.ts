@@ -2,7 +2,7 @@
   Keys, subvolumes, several file systems, quotas, snapshots and connection modes.
 */
 import { connect } from 'node:net'
-import { until } from '@cephwire/tools/ceph'
+import { until } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import { errorOf } from './support/testbed.js'
 import type { Socket } from 'node:net'

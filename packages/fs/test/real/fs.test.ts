@@ -1,4 +1,4 @@
-import { describeWithCeph, releasesUnderTest } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest } from '@cephwire/testing/ceph'
 import { describeAcls } from './acls.js'
 import { describeCallbacks } from './callbacks.js'
 import { describeEdges } from './edges.js'

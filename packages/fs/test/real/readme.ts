@@ -2,7 +2,7 @@
   The programs of README.md.
 */
 import { readFileSync } from 'node:fs'
-import { programsOf, runProgram } from '@cephwire/tools/examples'
+import { programsOf, runProgram } from '@cephwire/testing/examples'
 import { expect } from 'chai'
 import type { Testbed } from './support/testbed.js'
 

@@ -2,7 +2,7 @@
   What the client refuses, on files that libcephfs has made.
 */
 import { promisify } from 'node:util'
-import { until } from '@cephwire/tools/ceph'
+import { until } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import { errorOf } from './support/testbed.js'
 import type { Testbed } from './support/testbed.js'

@@ -1,4 +1,4 @@
-import { sized } from '@cephwire/tools/sweep'
+import { sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import type { FileHandle } from '@cephwire/fs'
 import type { Testbed } from './support/testbed.js'

@@ -4,14 +4,14 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { decode, encode } from '@cephwire/codec'
 import { crushDoRule, crushMapCodec } from '@cephwire/maps'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { seeds, sized } from '@cephwire/tools/sweep'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
+import { seeds, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { commandOf, innerDir } from '../support/real.js'
 import { readVector } from '../support/vectors.js'
 import { msrRulesOf, randomMap, weightsOf } from './random-map.js'
 import type { CrushMap } from '@cephwire/maps'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 const INPUTS = 1024
 /** Number of random CRUSH maps to test. */

@@ -5,12 +5,12 @@ import { promisify } from 'node:util'
 import { decode, encode } from '@cephwire/codec'
 import { checkRoundTrip } from '@cephwire/codec/internal/testing'
 import { CrushBucketAlg, crushMapCodec, crushMapToJson, CrushRuleOp, CrushRuleType } from '@cephwire/maps'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import { ceph, cephJson, commandOf, innerDir } from '../support/real.js'
 import { readVector } from '../support/vectors.js'
 import type { CrushMap } from '@cephwire/maps'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 const runFile = promisify(execFile)
 

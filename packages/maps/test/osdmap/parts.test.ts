@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { decode, encode, parseEntityAddr } from '@cephwire/codec'
-import { SEED, sized } from '@cephwire/tools/sweep'
+import { SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import fc from 'fast-check'
 import { createPgPool } from '../../src/index.js'

@@ -12,13 +12,13 @@ import {
   osdMapPgToOsds,
   osdMapToJson
 } from '@cephwire/maps'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { sized } from '@cephwire/tools/sweep'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
+import { sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { commandOf, innerDir } from '../support/real.js'
 import { nextMap } from './support.js'
 import type { OsdMapJson } from '@cephwire/maps/json'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 /** Number of consecutive osdmap changes to test. */
 const changes = sized(15, 60)

@@ -8,7 +8,7 @@ import {
   pgMapDigestCodec,
   pgMapDigestToJson
 } from '@cephwire/maps/internal'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import { cephJson, lastReports, stored, waitUntil } from '../support/real.js'
 import type { Json } from '@cephwire/codec/struct'

@@ -5,14 +5,14 @@ import { join } from 'node:path'
 import { encode, Reader, stringifyJson } from '@cephwire/codec'
 import { checkRoundTrip, toHex } from '@cephwire/codec/internal/testing'
 import { mgrMapCodec, mgrMapToJson, serviceMapCodec, serviceMapToJson } from '@cephwire/maps'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { IS_FULL_SIZE } from '@cephwire/tools/sweep'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
+import { IS_FULL_SIZE } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { ceph, cephJson, commandOf, innerDir, lastReports, stored, waitUntil } from '../support/real.js'
 import type { ChildProcess } from 'node:child_process'
 import type { ServiceMap } from '@cephwire/maps'
 import type { MgrMapJson, ServiceMapJson } from '@cephwire/maps/internal'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 /** Starts a second manager, which becomes a standby. */
 async function startStandby(cluster: Cluster): Promise<ChildProcess> {

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { Reader } from '@cephwire/codec'
 import { parseJson } from '@cephwire/codec/internal/testing'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 const runFile = promisify(execFile)
 

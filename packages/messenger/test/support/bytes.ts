@@ -1,6 +1,6 @@
 import type { ErrorContext, MessengerLimits } from '@cephwire/messenger'
 import { defaultMessengerLimits } from '@cephwire/messenger'
-import { IS_FULL_SIZE } from '@cephwire/tools/sweep'
+import { IS_FULL_SIZE } from '@cephwire/testing/sweep'
 
 export const context: ErrorContext = { peer: 'v2:10.0.0.1:3300/0', phase: 'TESTING' }
 

@@ -2,7 +2,7 @@
   The effect of each Ceph option on this project's clients        src/common/options/*.yaml.in
 
   An option whose value would change the target, the safety or the result of a call is followed or refused. docs/settings.md
-  is generated from this table by tools/programs/settings-page.mts. A running client does not load it.
+  is generated from this table by tools/generate/settings-page.mts. A running client does not load it.
 */
 
 /** A group of Ceph options with the same effect. */

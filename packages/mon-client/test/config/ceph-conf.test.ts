@@ -1,5 +1,5 @@
 import { writeFileSync } from 'node:fs'
-import { ownTime } from '@cephwire/tools/own-time'
+import { ownTime } from '@cephwire/testing/time'
 import { expect } from 'chai'
 import { normalizeOptionName, parseCephConf, sectionsOf } from '../../src/config/ceph-conf.js'
 import { ConfigValues } from '../../src/config/values.js'

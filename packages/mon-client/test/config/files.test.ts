@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { devNull } from 'node:os'
-import { itWith } from '@cephwire/tools/needs'
+import { itWith } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import { isMissing, MAX_CONF_BYTES, readCephConf } from '../../src/config/files.js'
 import { ConfigError } from '../../src/errors.js'

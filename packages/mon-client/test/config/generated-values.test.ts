@@ -1,5 +1,5 @@
 import { writeFileSync } from 'node:fs'
-import { SEED, sized } from '@cephwire/tools/sweep'
+import { SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import fc from 'fast-check'
 import { resolveConfig } from '../../src/config/resolve-config.js'

@@ -1,5 +1,5 @@
 import { formatEntityAddrvec } from '@cephwire/codec'
-import { ownTime } from '@cephwire/tools/own-time'
+import { ownTime } from '@cephwire/testing/time'
 import { expect } from 'chai'
 import { parseMonHost, resolveMonHost } from '../../src/config/mon-host.js'
 import { ConfigError, DnsError } from '../../src/errors.js'

@@ -3,9 +3,9 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'chai'
 import { connect, custom } from '@cephwire/mon-client'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { FAST_ELECTIONS } from './support/fast-elections.js'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 import type { MonClient } from '@cephwire/mon-client'
 
 /** Collects the updates of an async iterable into an array in the background. */

@@ -1,10 +1,10 @@
 import { expect } from 'chai'
 import { FrameTooLargeError } from '@cephwire/messenger'
 import { MonOutcomeUnknownError, connect } from '@cephwire/mon-client'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { scaleTimeout } from '@cephwire/tools/own-time'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
+import { scaleTimeout } from '@cephwire/testing/time'
 import { rejection } from '../support/canary.js'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 import type { MonClient } from '@cephwire/mon-client'
 
 /** Size of one config-key value. Five such values exceed the client's limit for a single reply. */

@@ -1,12 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'chai'
 import { MonOutcomeUnknownError, MonTimeoutError, connect, pingMonitor } from '@cephwire/mon-client'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { ownTime, scaleTimeout } from '@cephwire/tools/own-time'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
+import { ownTime, scaleTimeout } from '@cephwire/testing/time'
 import { rejection } from '../support/canary.js'
 import { FAST_ELECTIONS } from './support/fast-elections.js'
 import type { MonClient, MonClientStatus } from '@cephwire/mon-client'
-import type { Cluster, Monitor } from '@cephwire/tools/ceph'
+import type { Cluster, Monitor } from '@cephwire/testing/ceph'
 
 for (const release of releasesUnderTest().filter(release => release === 'pacific')) {
   describeWithCeph(`monitors frozen by SIGSTOP (${release})`, { release }, () => {

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'chai'
 import { MonOutcomeUnknownError, MonTimeoutError, connect } from '@cephwire/mon-client'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { ownTime, scaleTimeout } from '@cephwire/tools/own-time'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
+import { ownTime, scaleTimeout } from '@cephwire/testing/time'
 import { rejection } from '../support/canary.js'
-import type { Cluster, Monitor } from '@cephwire/tools/ceph'
+import type { Cluster, Monitor } from '@cephwire/testing/ceph'
 import type { MonClient, MonClientStatus } from '@cephwire/mon-client'
 
 /**

@@ -1,9 +1,9 @@
 import { expect } from 'chai'
 import { connect } from '@cephwire/mon-client'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { scaleTimeout } from '@cephwire/tools/own-time'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
+import { scaleTimeout } from '@cephwire/testing/time'
 import type { KVUpdate, MonClient } from '@cephwire/mon-client'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 for (const release of releasesUnderTest()) {
   const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const

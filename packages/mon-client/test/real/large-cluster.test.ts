@@ -6,11 +6,11 @@ import { encode, formatPgId, parsePgId } from '@cephwire/codec'
 import { createRandom } from '@cephwire/codec/internal/testing'
 import { decodeOsdMap, decodeOsdMapIncremental, osdMapCodec, osdMapPgToOsds } from '@cephwire/maps'
 import { connect } from '@cephwire/mon-client'
-import { describeWithCeph, startLargeCluster } from '@cephwire/tools/ceph'
-import { IS_FULL_SIZE, SEED, sized } from '@cephwire/tools/sweep'
+import { describeWithCeph, startLargeCluster } from '@cephwire/testing/ceph'
+import { IS_FULL_SIZE, SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import type { OsdMap } from '@cephwire/maps'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 const OSDS = IS_FULL_SIZE ? 1000 : 100
 const EPOCHS = sized(20, 1000)

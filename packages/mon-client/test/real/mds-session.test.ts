@@ -3,14 +3,14 @@ import { SessionOp, clientSession } from '@cephwire/messages/internal/mds'
 import { SessionResetError, dialTcp } from '@cephwire/messenger'
 import { TargetError, connect } from '@cephwire/mon-client'
 import { connectToMds } from '@cephwire/mon-client/internal'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { scaleTimeout } from '@cephwire/tools/own-time'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
+import { scaleTimeout } from '@cephwire/testing/time'
 import { expect } from 'chai'
 import { rejection } from '../support/canary.js'
 import type { LosslessSession, Transport, TransportDial } from '@cephwire/messenger'
 import type { MonClient, MonClientOptions } from '@cephwire/mon-client'
 import type { MdsTarget } from '@cephwire/mon-client/internal'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 const programs = ['ceph-mon', 'ceph-osd', 'ceph-mds'] as const
 

@@ -1,11 +1,11 @@
 import { expect } from 'chai'
 import { connect, custom } from '@cephwire/mon-client'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { ownTime, scaleTimeout } from '@cephwire/tools/own-time'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
+import { ownTime, scaleTimeout } from '@cephwire/testing/time'
 import { FAST_ELECTIONS } from './support/fast-elections.js'
 import { UpdateRecorder } from './support/update-recorder.js'
 import type { MonClient } from '@cephwire/mon-client'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 for (const release of releasesUnderTest().filter(release => release === 'pacific')) {
   describeWithCeph(`commands and subscriptions when the monitor in use is killed (${release})`, { release }, () => {

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { connect } from '@cephwire/mon-client'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { FAST_ELECTIONS } from './support/fast-elections.js'
 import { UpdateRecorder } from './support/update-recorder.js'
 

@@ -1,11 +1,11 @@
-import { sized } from '@cephwire/tools/sweep'
+import { sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { MonOutcomeUnknownError, connect } from '@cephwire/mon-client'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { scaleTimeout } from '@cephwire/tools/own-time'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
+import { scaleTimeout } from '@cephwire/testing/time'
 import { Injector } from './support/injector.js'
 import { FAST_ELECTIONS } from './support/fast-elections.js'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 import type { MonClient } from '@cephwire/mon-client'
 
 /** Number of commands per test. */

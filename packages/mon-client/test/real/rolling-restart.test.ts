@@ -1,11 +1,11 @@
-import { sized } from '@cephwire/tools/sweep'
+import { sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { connect } from '@cephwire/mon-client'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { Load } from './support/load.js'
 import { FAST_ELECTIONS } from './support/fast-elections.js'
 import { UpdateRecorder } from './support/update-recorder.js'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 import type { MonClient, MonClientStatus } from '@cephwire/mon-client'
 
 /** Number of rolling restarts of all three monitors. */

@@ -2,14 +2,14 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { decodeFront, encodeMessage, MCommand, MCommandReply } from '@cephwire/messages'
 import { ConMode } from '@cephwire/messenger'
 import { MonCommandError, TargetError, connect } from '@cephwire/mon-client'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { scaleTimeout } from '@cephwire/tools/own-time'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
+import { scaleTimeout } from '@cephwire/testing/time'
 import { expect } from 'chai'
 import { rejection } from '../support/canary.js'
 import { ceph, cephWithRetry, endProcess, startMds, waitUntil } from './support/mds.js'
 import type { ChildProcess } from 'node:child_process'
 import type { MonClient, MonClientOptions, MonCommand } from '@cephwire/mon-client'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 interface Dump {
   readonly filesystems: readonly { readonly mdsmap: { readonly info: Readonly<Record<string, { gid: number }>> } }[]

@@ -2,10 +2,10 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'chai'
 import { connect } from '@cephwire/mon-client'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { waitUntil } from './support/mds.js'
 import type { MonClient, MonClientStatus } from '@cephwire/mon-client'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 /** Ticket lifetimes in seconds. The monitor rotates keys once per mon_tick_interval, which must not be longer. */
 const TTL = { auth_mon_ticket_ttl: '8', auth_service_ticket_ttl: '1.4', mon_tick_interval: '1' }

@@ -6,10 +6,10 @@ import { promisify } from 'node:util'
 import { expect } from 'chai'
 import { dialTcp } from '@cephwire/messenger'
 import { MonOutcomeUnknownError, MonTimeoutError, connect } from '@cephwire/mon-client'
-import { describeWithCeph, releasesUnderTest, startCluster, until } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest, startCluster, until } from '@cephwire/testing/ceph'
 import { rejection } from '../support/canary.js'
 import type { Dial } from '@cephwire/messenger'
-import type { Cluster, Monitor } from '@cephwire/tools/ceph'
+import type { Cluster, Monitor } from '@cephwire/testing/ceph'
 import type { MonClient, MonClientOptions, MonTimeoutReason, VersionedMap } from '@cephwire/mon-client'
 
 const run = promisify(execFile)

@@ -1,8 +1,8 @@
 import { MMgrMap } from '@cephwire/messages'
 import { expect } from 'chai'
 import { connect } from '@cephwire/mon-client'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import type { Cluster } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 import type { MonClient } from '@cephwire/mon-client'
 
 for (const release of releasesUnderTest()) {

@@ -1,4 +1,4 @@
-import { SEED, seeds, sized } from '@cephwire/tools/sweep'
+import { SEED, seeds, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { simulate } from './simulate.js'
 import type { Outcome } from './ledger.js'

@@ -1,6 +1,6 @@
 import { systemClock } from '@cephwire/internal'
 import { sinceStall } from '@cephwire/rados/internal'
-import { stepTime } from '@cephwire/tools/own-time'
+import { stepTime } from '@cephwire/testing/time'
 import { expect } from 'chai'
 import { rejectionOf } from '../support/errors.js'
 import { useFixture } from '../support/fixture.js'

@@ -3,11 +3,11 @@ import { connect as connectSocket } from 'node:net'
 import { createInterface } from 'node:readline'
 import { socketTransport } from '@cephwire/messenger'
 import { BlocklistedError, connect } from '@cephwire/rados'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import type { Dial } from '@cephwire/messenger'
 import type { Rados, RadosOptions } from '@cephwire/rados'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 const programs = ['ceph-mon', 'ceph-osd'] as const
 

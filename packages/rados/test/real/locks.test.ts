@@ -1,10 +1,10 @@
 import { connect, LockLostError, RadosError } from '@cephwire/rados'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import { describeShutdown } from './shutdown.js'
 import { describeStriper } from './striper.js'
 import type { Pool, Rados } from '@cephwire/rados'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
 

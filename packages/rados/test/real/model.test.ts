@@ -1,12 +1,12 @@
 import { createRandom } from '@cephwire/codec/internal/testing'
 import { connect } from '@cephwire/rados'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { SEED, sized } from '@cephwire/tools/sweep'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
+import { SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { runModel } from '../support/model.js'
 import { Python } from '../support/python.js'
 import type { Pool, Rados } from '@cephwire/rados'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
 /** Duration of each test in seconds. Runs of ten minutes or more find bugs that short runs miss. */

@@ -6,12 +6,12 @@ import { encodeByteString } from '@cephwire/codec/internal'
 import { connect as connectToMonitors } from '@cephwire/mon-client'
 import { BlocklistedError, connect, RadosError, RadosTimeoutError } from '@cephwire/rados'
 import { withView } from '@cephwire/rados/internal'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { programsOf, runProgram } from '@cephwire/tools/examples'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
+import { programsOf, runProgram } from '@cephwire/testing/examples'
 import { expect } from 'chai'
 import { collect } from '../support/collect.js'
 import type { Pool, Rados } from '@cephwire/rados'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)

@@ -1,10 +1,10 @@
 import { connect } from '@cephwire/rados'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import { collect } from '../support/collect.js'
 import { resultOf, Python } from '../support/python.js'
 import type { Pool, Rados, ReadOp, WriteOp } from '@cephwire/rados'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 const programs = ['ceph-mon', 'ceph-osd'] as const
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)

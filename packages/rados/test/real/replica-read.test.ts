@@ -1,8 +1,8 @@
 import { connect } from '@cephwire/rados'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import type { Pool, Rados, RadosOptions } from '@cephwire/rados'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 const programs = ['ceph-mon', 'ceph-osd'] as const
 const OBJECTS = 40

@@ -15,7 +15,7 @@ import { abortOf, rejectionOf } from '../support/errors.js'
 import { Python } from '../support/python.js'
 import type { MonClient } from '@cephwire/mon-client'
 import type { Pool, Rados, RadosOptions } from '@cephwire/rados'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString()
 

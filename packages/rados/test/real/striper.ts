@@ -6,7 +6,7 @@ import { expect } from 'chai'
 import { StriperFormatError } from '../../src/errors.js'
 import { collect } from '../support/collect.js'
 import type { Pool } from '@cephwire/rados'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 const UNIT = 65_536
 const layout = { objectSize: 2 * UNIT, stripeUnit: UNIT, stripeCount: 3 }

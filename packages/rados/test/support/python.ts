@@ -1,7 +1,7 @@
 import { createInterface } from 'node:readline'
 import { FIRST_MISMATCH } from '@cephwire/messages/internal/osd-ops'
 import { ExtentMismatchError, RadosError } from '@cephwire/rados'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 /** Result of a librados call: a JSON value, with bytes as Latin-1, or a positive errno. */
 export type PythonResult = { readonly value: unknown } | { readonly errno: number }

@@ -2,11 +2,11 @@ import { systemClock } from '@cephwire/internal'
 import { createMemoryNetwork } from '@cephwire/messenger/testing'
 import { connect } from '@cephwire/rados'
 import { createTestMonitor } from '@cephwire/test-monitor'
-import { useSimulatedTime } from '@cephwire/tools/own-time'
+import { useSimulatedTime } from '@cephwire/testing/time'
 import type { MemoryNetwork } from '@cephwire/messenger/testing'
 import type { Pool, Rados } from '@cephwire/rados'
 import type { TestCluster, TestOsd } from '@cephwire/test-monitor'
-import type { SimulatedTime } from '@cephwire/tools/own-time'
+import type { SimulatedTime } from '@cephwire/testing/time'
 
 /** A client of two OSDs with the pool `data`, which has one PG. The properties are valid only during a test. */
 export interface Simulation {

@@ -1,4 +1,4 @@
-import { stepTime } from '@cephwire/tools/own-time'
+import { stepTime } from '@cephwire/testing/time'
 import { expect } from 'chai'
 import { rejectionOf } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'

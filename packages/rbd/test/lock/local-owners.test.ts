@@ -1,6 +1,6 @@
 import { Errno } from '@cephwire/codec'
 import { isErrno } from '@cephwire/rados'
-import { stepTime } from '@cephwire/tools/own-time'
+import { stepTime } from '@cephwire/testing/time'
 import { expect } from 'chai'
 import { rejectionOf } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'

@@ -3,7 +3,7 @@
 */
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 import type { Peer, View } from './client.js'
 import type { Job } from './model.js'
 

@@ -1,4 +1,4 @@
-import { seeds, sized } from '@cephwire/tools/sweep'
+import { seeds, sized } from '@cephwire/testing/sweep'
 import { useFixture } from '../support/fixture.js'
 import { Client } from './client.js'
 import { runModel, prepareCluster } from './run.js'

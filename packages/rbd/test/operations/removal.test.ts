@@ -1,4 +1,4 @@
-import { itFollowsTheApiRules } from '@cephwire/tools/api-rules'
+import { itFollowsTheApiRules } from '@cephwire/testing/api-rules'
 import { expect } from 'chai'
 import { rejectionOf } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'

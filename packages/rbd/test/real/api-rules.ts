@@ -10,12 +10,12 @@ import { pathToFileURL } from 'node:url'
 import { inspect } from 'node:util'
 import * as api from '@cephwire/rbd'
 import { serveNbd } from '@cephwire/rbd/nbd'
-import { itFollowsTheApiRules, itReadsArgumentsAtTheCall } from '@cephwire/tools/api-rules'
+import { itFollowsTheApiRules, itReadsArgumentsAtTheCall } from '@cephwire/testing/api-rules'
 import { expect } from 'chai'
 import type { Rados } from '@cephwire/rados'
 import type { Image, Rbd, RbdOpTrace } from '@cephwire/rbd'
-import type { NestedOption } from '@cephwire/tools/api-rules'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { NestedOption } from '@cephwire/testing/api-rules'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 const SIZE = 2 ** 20
 

@@ -6,11 +6,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { connect } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import type { ChildProcess } from 'node:child_process'
 import type { Rados } from '@cephwire/rados'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd', 'python3-rbd'] as const
 const writerPath = fileURLToPath(new URL('support/sleeping-writer.ts', import.meta.url))

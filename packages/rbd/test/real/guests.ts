@@ -10,12 +10,12 @@ import { createRandom } from '@cephwire/codec/internal/testing'
 import { connect } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
 import { serveNbd } from '@cephwire/rbd/nbd'
-import { scaleTimeout } from '@cephwire/tools/own-time'
-import { IS_FULL_SIZE, SEED, sized } from '@cephwire/tools/sweep'
+import { scaleTimeout } from '@cephwire/testing/time'
+import { IS_FULL_SIZE, SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { CMD, NbdClient } from '../support/nbd-client.js'
 import type { Image } from '@cephwire/rbd'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 const BLOCK_BYTES = 4096
 const OBJECT_BYTES = 4 * BLOCK_BYTES

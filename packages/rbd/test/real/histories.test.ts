@@ -3,12 +3,12 @@ import { once } from 'node:events'
 import { text } from 'node:stream/consumers'
 import { connect } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { SEED, sized } from '@cephwire/tools/sweep'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
+import { SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import type { Rados } from '@cephwire/rados'
 import type { DiffOptions, Image } from '@cephwire/rbd'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 const programs = ['ceph-mon', 'ceph-osd', 'python3-rbd'] as const
 const IMAGES = sized(3, 8)

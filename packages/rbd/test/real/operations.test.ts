@@ -6,14 +6,14 @@ import { encode } from '@cephwire/codec'
 import { record, u64 } from '@cephwire/codec/struct'
 import { connect, Pool, RadosClosedError } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import { describeApiRules } from './api-rules.js'
 import { withQuiesceClient } from './support/quiesce-client.js'
 import { describeWrites } from './writes.js'
 import type { Rados } from '@cephwire/rados'
 import type { CreateOptions } from '@cephwire/rbd'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 const programs = ['ceph-mon', 'ceph-osd', 'python3-rbd'] as const
 

@@ -4,12 +4,12 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { connect } from '@cephwire/rados'
 import { mergeDiff, Rbd } from '@cephwire/rbd'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import { rejectionOf } from '../support/failures.js'
 import { collect } from '../support/transfer.js'
 import type { Rados } from '@cephwire/rados'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 const programs = ['ceph-mon', 'ceph-osd', 'python3-rbd'] as const
 const OBJECT = 2 ** 16

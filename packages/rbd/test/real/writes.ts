@@ -3,7 +3,7 @@ import { createInterface } from 'node:readline'
 import { Rbd } from '@cephwire/rbd'
 import { expect } from 'chai'
 import type { Rados } from '@cephwire/rados'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 const OBJECT = 65_536
 

@@ -1,6 +1,6 @@
 import { MonCap } from '@cephwire/test-monitor'
 import { parseAuthEntity } from '@cephwire/auth'
-import { ownTime } from '@cephwire/tools/own-time'
+import { ownTime } from '@cephwire/testing/time'
 import { expect } from 'chai'
 import type { CapRequest } from '@cephwire/test-monitor'
 

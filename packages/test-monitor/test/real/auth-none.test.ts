@@ -1,5 +1,5 @@
 import { createTestMonitor } from '@cephwire/test-monitor'
-import { describeWithCeph, releasesUnderTest } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import { RealClient } from './real-client.js'
 

@@ -1,9 +1,9 @@
-import { describeWithCeph, releasesUnderTest } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest } from '@cephwire/testing/ceph'
 import { createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { RealClient } from './real-client.js'
 import type { MsMode, TestCluster } from '@cephwire/test-monitor'
-import type { Release } from '@cephwire/tools/ceph'
+import type { Release } from '@cephwire/testing/ceph'
 
 /** Python program that exercises the monitor requests of librados, stops its monitor, and sends another command. */
 const program = `

@@ -1,4 +1,4 @@
-import { describeWithCeph, releasesUnderTest } from '@cephwire/tools/ceph'
+import { describeWithCeph, releasesUnderTest } from '@cephwire/testing/ceph'
 import { CommandFlag, createTestMonitor } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { RealClient } from './real-client.js'

@@ -3,8 +3,8 @@ import { once } from 'node:events'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { prepareRoot } from '@cephwire/tools/ceph'
-import type { Release } from '@cephwire/tools/ceph'
+import { prepareRoot } from '@cephwire/testing/ceph'
+import type { Release } from '@cephwire/testing/ceph'
 import type { MsMode, TestCluster } from '@cephwire/test-monitor'
 
 /** Lowest exit code of a process that was killed by a signal. */

@@ -1,5 +1,5 @@
 import { differences } from './differences.js'
-import type { Release } from '@cephwire/tools/ceph'
+import type { Release } from '@cephwire/testing/ceph'
 import type { Difference, DifferenceName } from './differences.js'
 import type { RuleName } from './rules.js'
 

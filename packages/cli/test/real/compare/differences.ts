@@ -1,4 +1,4 @@
-import type { Release } from '@cephwire/tools/ceph'
+import type { Release } from '@cephwire/testing/ceph'
 
 /** Documented difference between cephwire and `ceph`. */
 export interface Difference {

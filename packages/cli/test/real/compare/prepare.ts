@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect } from 'chai'
 import { binary } from './binary.js'
 import { entities, osds } from './side-by-side.js'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 /** Caps of the clients that the command table uses, by client id. */
 const clients: Readonly<Record<string, readonly string[]>> = {

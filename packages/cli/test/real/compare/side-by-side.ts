@@ -5,7 +5,7 @@ import { redactKeys } from '@cephwire/codec/internal'
 import { fakeIo } from '../../support/io.js'
 import { parts } from './command.js'
 import { rules } from './rules.js'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 import type { Command, Part } from './command.js'
 
 /** Values of the `{x}` placeholder for the two programs. They have equal length, so that table columns line up. */

@@ -11,7 +11,7 @@ import { importTar } from '@cephwire/fs/tar'
 import { archiveOf } from '../../support/tar.js'
 import type { AddressInfo, Socket } from 'node:net'
 import type { CephFs } from '@cephwire/fs'
-import type { Kernel } from '@cephwire/tools/kernel'
+import type { Kernel } from '@cephwire/testing/kernel'
 
 /** Everything that can be seen of an entry. Times are nanoseconds, and the values of xattrs are in hex. */
 export interface Entry {

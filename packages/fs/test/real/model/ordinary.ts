@@ -4,8 +4,8 @@
 */
 import { setImmediate, setTimeout } from 'node:timers/promises'
 import { createRandom } from '@cephwire/codec/internal/testing'
-import { until } from '@cephwire/tools/ceph'
-import { SEED, sized } from '@cephwire/tools/sweep'
+import { until } from '@cephwire/testing/ceph'
+import { SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import type { Random } from '@cephwire/codec/internal/testing'
 import type { CephFs } from '@cephwire/fs'

@@ -2,7 +2,7 @@
   libcephfs of the release under test, in a long-lived Python process. Each call runs in a thread of its own.
 */
 import { Remote } from './remote.js'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 const program = `
 import base64, cephfs, errno, json, os, sys, threading, traceback

@@ -5,10 +5,10 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { connect } from '@cephwire/fs'
-import { startCluster } from '@cephwire/tools/ceph'
+import { startCluster } from '@cephwire/testing/ceph'
 import { startLibcephfs } from './libcephfs.js'
 import type { CephFs, CephFsOptions } from '@cephwire/fs'
-import type { Cluster, FileSystem, Release } from '@cephwire/tools/ceph'
+import type { Cluster, FileSystem, Release } from '@cephwire/testing/ceph'
 import type { Remote } from './remote.js'
 
 /** Entry of `session ls`. */

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ChildProcess } from 'node:child_process'
-import type { Cluster } from '@cephwire/tools/ceph'
+import type { Cluster } from '@cephwire/testing/ceph'
 
 /** Returns the root of a release's chroot, whose /tmp contains the cluster directory, or '' without a chroot. */
 function rootOf({ release, dir }: Cluster): string {

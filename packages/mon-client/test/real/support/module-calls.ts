@@ -4,11 +4,11 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { custom } from '@cephwire/mon-client'
-import { until } from '@cephwire/tools/ceph'
+import { until } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import type { CommandResults } from '@cephwire/commands'
 import type { MonClient } from '@cephwire/mon-client'
-import type { Cluster, Release } from '@cephwire/tools/ceph'
+import type { Cluster, Release } from '@cephwire/testing/ceph'
 
 export type ModulePrefix = Extract<
   keyof CommandResults,

@@ -7,7 +7,7 @@ import { reads } from './reads.js'
 import { refusals } from './refusals.js'
 import { sessions } from './sessions.js'
 import { writes } from './writes.js'
-import type { Release } from '@cephwire/tools/ceph'
+import type { Release } from '@cephwire/testing/ceph'
 import type { Command, Group } from '../command.js'
 
 export const groups: readonly Group[] = [

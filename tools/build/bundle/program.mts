@@ -1,0 +1,5 @@
+/** Builds packages/cephwire/bundle from source: `nx build cephwire`. */
+import { join } from 'node:path'
+import { bundleProgram, writeProgram } from './index.js'
+
+writeProgram(await bundleProgram(), join(import.meta.dirname, '../../../packages/cephwire/bundle'))

@@ -1,0 +1,75 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { readFileSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
+
+/** The repository's root directory. */
+export const root = join(import.meta.dirname, '../..')
+
+/**
+ * @typedef {object} Manifest A package.json.
+ * @property {string} directory Folder of the package, relative to the root.
+ * @property {string} name
+ * @property {string} version
+ * @property {boolean} [private]
+ * @property {Record<string, string | Record<'@cephwire/source' | 'types' | 'default', string>>} exports
+ * @property {Record<string, string>} [dependencies]
+ * @property {Record<string, string>} [peerDependencies]
+ * @property {{ targets?: Record<string, unknown> }} [nx]
+ */
+
+/**
+ * Returns the manifest of each workspace package that has tests.
+ * @returns {Manifest[]}
+ */
+export function workspacePackages() {
+  // The Finder leaves a .DS_Store in each directory that it shows.
+  const names = readdirSync(join(root, 'packages')).filter(name => !name.startsWith('.'))
+  const directories = [...names.map(name => `packages/${name}`), 'tools']
+  return directories.map(directory => ({
+    ...JSON.parse(readFileSync(join(root, directory, 'package.json'), 'utf8')),
+    directory
+  }))
+}
+
+/**
+ * Returns the packages with the given names (`codec` or `@cephwire/codec`), or all packages if `names` is empty.
+ * Exits with an error message if a name is unknown.
+ * @param {string[]} names
+ */
+export function selectPackages(names) {
+  const packages = workspacePackages()
+  const selected = names.map(wanted => {
+    const found = packages.find(({ name }) => name === wanted || name === `@cephwire/${wanted}`)
+    if (found !== undefined) return found
+    console.error(`Unknown package ${wanted}. Packages: ${packages.map(({ name }) => name).join(', ')}`)
+    console.error('To run one test file: npx mocha FILE')
+    return process.exit(2)
+  })
+  return names.length === 0 ? packages : [...new Set(selected)]
+}
+
+/** Mocha arguments that exclude the tests which start real Ceph daemons. */
+export const WITHOUT_REAL_CEPH = ['--ignore', '**/real/**', '--ignore', '**/*real.test.ts']
+
+/**
+ * Runs Node with inherited output and resolves to the exit code.
+ * @param {string[]} args
+ * @param {{ cwd?: string, env?: Record<string, string> }} options
+ */
+export async function node(args, options = {}) {
+  const env = { ...process.env, NX_DAEMON: 'false', NX_TUI: 'false', ...options.env }
+  const child = spawn(process.execPath, args, {
+    stdio: ['ignore', 'inherit', 'inherit'],
+    cwd: options.cwd ?? root,
+    env
+  })
+  const [code] = await once(child, 'close')
+  return code ?? 1
+}
+
+/** Path of the nx executable. npx might download a newer version. */
+export const nx = join(root, 'node_modules/nx/dist/bin/nx.js')
+
+/** Path of the mocha executable. */
+export const mocha = join(root, 'node_modules/mocha/bin/mocha.js')

@@ -1,0 +1,58 @@
+/*
+  `npm run test:quick-start`: the README as a new user follows it, in a clone in which nothing but `npm run demo` has run. The
+  tests of cli check the output of each command; these check that the clone can run them.
+*/
+import { execSync, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { root } from '@cephwire/build/workspace.mjs'
+import { programsOf } from '@cephwire/testing/examples'
+import { expect } from 'chai'
+
+const env = { ...process.env, CEPH_CONF: join(root, 'demo/ceph.conf') }
+const sh = (line: string): string => execSync(line, { cwd: root, env, encoding: 'utf8', timeout: 60_000 })
+
+describe('the quick start in a clone', () => {
+  const cleanups: (() => unknown)[] = []
+  let gitStatus: string
+  let addrWithoutCephx: string
+
+  /** Starts a cluster in memory, and returns the address of a monitor. */
+  async function startCluster(dir: string, ...flags: string[]): Promise<string> {
+    const args = ['test-monitor', '--dir', dir, ...flags]
+    const child = spawn('node_modules/.bin/cephwire', args, { cwd: root, stdio: ['ignore', 'pipe', 'inherit'] })
+    const closed = once(child, 'close')
+    cleanups.unshift(() => child.kill('SIGINT') && closed)
+    await Promise.race([once(child.stdout, 'data'), closed])
+    return /v2:[\d.:]+/.exec(readFileSync(join(root, dir, 'ceph.conf'), 'utf8'))![0]
+  }
+
+  before(async () => {
+    for (const path of [join(root, 'demo'), join(root, 'first.mjs')]) {
+      if (existsSync(path)) throw new Error(`This test would overwrite ${path}: remove it first`)
+      cleanups.push(() => rmSync(path, { recursive: true, force: true }))
+    }
+    gitStatus = sh('git status --porcelain')
+    await startCluster('demo')
+    addrWithoutCephx = await startCluster('demo/none', '--empty', '--auth', 'none')
+  })
+  after(async () => {
+    for (const cleanup of cleanups) await cleanup()
+  })
+
+  it('npx cephwire status reaches the cluster in memory', () => {
+    expect(sh('npx --no-install cephwire status')).to.include('HEALTH_OK')
+  })
+
+  for (const [i, program] of programsOf(readFileSync(join(root, 'README.md'), 'utf8')).entries()) {
+    it(`program ${i + 1} of the README runs as first.mjs`, () => {
+      writeFileSync(join(root, 'first.mjs'), program)
+      expect(sh(`node first.mjs ${program.includes('authNone') ? addrWithoutCephx : ''}`)).not.to.equal('')
+    })
+  }
+
+  it('git ignores the files of the quick start', () => {
+    expect(sh('git status --porcelain')).to.equal(gitStatus)
+  })
+})

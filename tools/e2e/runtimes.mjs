@@ -1,0 +1,179 @@
+/**
+ * `npm run test:runtimes`: connects from other runtimes and test runners with the packed packages, both without a
+ * ceph.conf and with the ceph.conf of another cluster. Needs the npm registry. Arguments select runtimes by name. Ends
+ * with `N passed, N failed`.
+ */
+import { spawnSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { startCluster } from '@cephwire/testing/ceph'
+import { buildSync } from 'esbuild'
+import { root } from '@cephwire/build/workspace.mjs'
+
+const PACKAGES = ['codec', 'internal', 'messenger', 'auth', 'messages', 'maps', 'commands', 'mon-client', 'rados']
+const PROGRAMS = { Jest: 'jest@30', Vitest: 'vitest@4', Bun: 'bun@1', Deno: 'deno@2', workerd: 'workerd@1' }
+const names = process.argv.slice(2).map(name => name.toLowerCase())
+/** @param {string} name */
+const isSelected = name => names.length === 0 || names.includes(name.toLowerCase())
+
+/** Test body that every runtime executes. Its inputs come from the environment. */
+const body = `
+  const options = JSON.parse(process.env.OPTIONS)
+  const mon = await connect(options)
+  const answer = await mon.command({ prefix: 'fsid', format: 'json' })
+  const { fsid } = answer.json()
+  for await (const { map } of mon.watch.osdmap()) {
+    if (map.fsid !== fsid) throw new Error('An osdmap of ' + map.fsid)
+    break
+  }
+  await mon.close()
+  const refused = await connect({ ...options, key: process.env.WRONG_KEY }).catch(error => error)
+  if (refused.code !== 'EACCES') throw refused
+  if (fsid !== process.env.FSID) throw new Error('This is cluster ' + fsid)
+`
+const load = `import { connect } from '@cephwire/mon-client'\n`
+const guide = readFileSync(join(root, 'docs/bastion.md'), 'utf8')
+/** Tests of `workerd test`, one for each export. Objects of several MiB take the paths that reuse memory. */
+const worker = `${load}
+import { connect as connectSocket } from 'cloudflare:sockets'
+import { connect as connectRados } from '@cephwire/rados'
+import recipe from './recipe.mjs'
+
+const tests = dialOptions => ({
+  async test() {
+    ${body.replace('JSON.parse(process.env.OPTIONS)', '{ ...JSON.parse(process.env.OPTIONS), ...dialOptions }')}
+    for (const msMode of ['secure', 'crc', 'legacy']) {
+      const rados = await connectRados({ ...options, msMode })
+      const pool = await rados.openPool('data')
+      const data = Buffer.alloc(3_000_000, msMode + '!')
+      await pool.writeFull('object', data)
+      if (!data.equals(await pool.read('object'))) throw new Error('The object differs in mode ' + msMode)
+      await rados.close()
+    }
+  }
+})
+export const defaultDial = tests({})
+export const socketsDial = tests({ dial: ({ host, port }) => connectSocket({ hostname: host, port }) })
+export const documented = {
+  async test() {
+    const { monHost, key } = JSON.parse(process.env.OPTIONS)
+    const response = await recipe.fetch(undefined, { MON_HOST: monHost, CEPH_KEY: key })
+    if (!(await response.text()).startsWith('HEALTH_')) throw new Error('The response has no health status')
+  }
+}
+`
+const workerdConfig = `using Workerd = import "/workerd/workerd.capnp";
+const config :Workerd.Config = (services = [
+  (name = "main", worker = (
+    modules = [(name = "worker", esModule = embed "worker.bundle.mjs")],
+    compatibilityDate = "2025-09-15",
+    compatibilityFlags = ["nodejs_compat"],
+    bindings = [${['OPTIONS', 'FSID', 'WRONG_KEY'].map(name => `(name = "${name}", fromEnvironment = "${name}")`).join(', ')}]
+  )),
+  (name = "internet", network = (allow = ["local"]))
+]);
+`
+const workerdTests = {
+  'with the default dial': 'defaultDial',
+  'over cloudflare:sockets': 'socketsDial',
+  'as in docs/bastion.md': 'documented'
+}
+const files = {
+  'worker.mjs': worker,
+  'recipe.mjs': /^```js\n(.*?)^```$/ms.exec(guide)?.[1] ?? '',
+  'workerd.capnp': workerdConfig,
+  'program.mjs': `${load}${body}`,
+  'jest.test.mjs': `${load}test('connects', async () => {${body}})\n`,
+  'vitest.spec.mjs': `${load}import { test } from 'vitest'\ntest('connects', async () => {${body}})\n`,
+  'package.json': '{ "private": true, "type": "module", "jest": { "transform": {} } }\n'
+}
+/** @param {string} name */
+const bin = name => `node_modules/.bin/${name}`
+const runtimes = {
+  Node: [process.execPath, 'program.mjs'],
+  Jest: [
+    process.execPath,
+    '--experimental-vm-modules',
+    'node_modules/jest/bin/jest.js',
+    '--testMatch',
+    '**/jest.test.mjs'
+  ],
+  Vitest: [bin('vitest'), 'run', 'vitest.spec.mjs'],
+  Bun: [bin('bun'), 'program.mjs'],
+  Deno: [bin('deno'), 'run', '--allow-all', '--node-modules-dir=manual', 'program.mjs']
+}
+
+/**
+ * @param {string[]} command
+ * @param {string} cwd
+ */
+function run([program = '', ...args], cwd, env = {}) {
+  const ended = spawnSync(program, args, { cwd, encoding: 'utf8', env: { ...process.env, ...env }, timeout: 120_000 })
+  return { ok: ended.status === 0, output: `${ended.stdout}${ended.stderr}${ended.error ?? ''}` }
+}
+
+/**
+ * @param {string[]} command
+ * @param {string} cwd
+ */
+function must(command, cwd) {
+  const { ok, output } = run(command, cwd)
+  if (!ok) throw new Error(`${command.join(' ')}: ${output}`)
+}
+
+const unknown = names.find(name => ![...Object.keys(runtimes), 'workerd'].some(known => known.toLowerCase() === name))
+if (unknown !== undefined) throw new Error(`Unknown runtime: ${unknown}`)
+
+const folder = mkdtempSync(join(tmpdir(), 'cephwire-runtimes-'))
+const tarballs = join(folder, 'tarballs')
+const clusters = []
+/** @type {string[]} */
+const failed = []
+let passed = 0
+
+/**
+ * @param {string} title
+ * @param {{ ok: boolean, output: string }} outcome
+ */
+function report(title, { ok, output }) {
+  console.log(`${ok ? 'ok' : 'FAILED'}: ${title}`)
+  if (ok) passed++
+  else failed.push(output)
+}
+
+try {
+  mkdirSync(tarballs)
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text)
+  for (const name of PACKAGES) must(['npm', 'pack', '--pack-destination', tarballs], join(root, 'packages', name))
+  const packed = readdirSync(tarballs).map(name => join(tarballs, name))
+  const programs = Object.entries(PROGRAMS).flatMap(([name, program]) => (isSelected(name) ? program : []))
+  must(['npm', 'install', '--no-audit', '--no-fund', '--foreground-scripts', ...packed, ...programs], folder)
+  const cluster = await startCluster({ monitors: 1, osds: 1 })
+  clusters.push(cluster)
+  const another = await startCluster({ monitors: 1 })
+  clusters.push(another)
+  const { fsid, monHost, adminKey } = cluster
+  const env = { FSID: fsid, WRONG_KEY: another.adminKey, OPTIONS: JSON.stringify({ monHost, key: adminKey }) }
+  const situations = { 'without a ceph.conf': {}, "beside another cluster's ceph.conf": { CEPH_CONF: another.conf } }
+  for (const [runtime, command] of Object.entries(runtimes).filter(([name]) => isSelected(name))) {
+    for (const [situation, more] of Object.entries(situations)) {
+      report(`${runtime} connects ${situation}`, run(command, folder, { ...env, ...more }))
+    }
+  }
+  if (isSelected('workerd')) {
+    await cluster.ceph(['osd', 'pool', 'create', 'data', '1'])
+    /** @type {import('esbuild').BuildOptions} */
+    const bundle = { bundle: true, format: 'esm', platform: 'node', external: ['cloudflare:sockets'] }
+    buildSync({ ...bundle, absWorkingDir: folder, entryPoints: ['worker.mjs'], outfile: 'worker.bundle.mjs' })
+    for (const [title, test] of Object.entries(workerdTests)) {
+      report(`workerd connects ${title}`, run([bin('workerd'), 'test', 'workerd.capnp', `main:${test}`], folder, env))
+    }
+  }
+} finally {
+  for (const cluster of clusters) await cluster.stop()
+  rmSync(folder, { recursive: true })
+}
+for (const output of failed) console.log(output)
+console.log(`${passed} passed, ${failed.length} failed`)
+process.exitCode = failed.length > 0 ? 1 : 0

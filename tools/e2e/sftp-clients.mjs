@@ -1,0 +1,149 @@
+/**
+ * Runs real SFTP clients against the published program and a real cluster: `npm run test:sftp`. Ends with `N passed, N failed`.
+ * The clients are started by the lines that the reference of the command line prints.
+ */
+import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { releasesUnderTest, startCluster, until } from '@cephwire/testing/ceph'
+import { cleanups, must, path, run, runTests, SSHD, startSshd } from './program-tests.mjs'
+import { root } from '@cephwire/build/workspace.mjs'
+/** @import { Cluster } from '@cephwire/testing/ceph' */
+
+const needs = {
+  'the package openssh-server': ['test', '-x', SSHD],
+  'the package openssh-client': ['ssh', '-V'],
+  'the package git': ['git', '--version'],
+  'the package restic': ['restic', 'version'],
+  'the package sshfs': ['sshfs', '--version'],
+  'access to /dev/fuse': ['test', '-w', '/dev/fuse'],
+  'rclone 1.64 or later': ['rclone', '--sftp-ssh', 'true', 'version']
+}
+
+const program = join(root, 'packages/cephwire')
+const reference = readFileSync(join(program, 'REFERENCE.md'), 'utf8').split('\n')
+
+/**
+ * Returns the first line of the reference that begins with a text.
+ * @param {string} start
+ */
+const documented = start =>
+  reference.find(line => line.startsWith(start)) ?? assert.fail(`No line begins with ${start}`)
+
+function createFiles() {
+  for (const dir of ['bin', 'mountpoint', 'photos/2024/empty']) mkdirSync(path(dir), { recursive: true })
+  const { bin } = JSON.parse(readFileSync(join(program, 'package.json'), 'utf8'))
+  for (const [name, file] of Object.entries(bin)) symlinkSync(join(program, file), path(`bin/${name}`))
+  for (let i = 0; i < 120; i++) writeFileSync(path(`photos/2024/${i} é.jpg`), randomBytes(i * 1000))
+  writeFileSync(path('photos/film'), randomBytes(40_000_001))
+}
+
+/**
+ * @param {Cluster} cluster
+ * @param {Awaited<ReturnType<Cluster['createFileSystem']>>} fileSystem
+ */
+async function testsOf(cluster, fileSystem) {
+  const env = {
+    PATH: `${path('bin')}:${process.env.PATH}`,
+    HOME: path('.'),
+    LC_ALL: 'C.UTF-8',
+    CEPH_CONF: cluster.conf,
+    RESTIC_PASSWORD: 'test'
+  }
+  /** @param {string} script */
+  const bash = script => ['bash', '-euo', 'pipefail', '-c', `cd ${path('.')}\n${script}`]
+  /** @param {string} script */
+  const sh = script => must(bash(script), env)
+  /** @returns {Promise<unknown[]>} */
+  const sessions = () => fileSystem.admin(0, 'session ls')
+  const hasNoSessions = async () => (await sessions()).length === 0
+  const untilNoSessions = () => until('the MDS has no sessions', hasNoSessions, { timeout: 10_000 })
+  const sftp = `${documented('sftp -D')} -b -`
+  const rclone = documented('rclone ').replace(/ sync .*/, '')
+  const restic = documented('restic ').replace(/ init$/, '')
+
+  /** @type {[{ key: string }]} */
+  const [{ key }] = await cluster.ask(
+    `auth get-or-create client.gateway mon 'allow r' mds 'allow rw path=/shared' osd 'allow rw tag cephfs data=a'`
+  )
+  writeFileSync(path('gateway.keyring'), `[client.gateway]\nkey = ${key}\n`)
+  const port = await startSshd(
+    documented('Subsystem ').replace('/usr/local/bin', `${process.execPath} ${path('bin')}`),
+    `SetEnv CEPH_CONF=${cluster.conf} CEPH_KEYRING=${path('gateway.keyring')}`
+  )
+  const login = `-F /dev/null -P ${port} -i user-key -o UserKnownHostsFile=known-hosts -o HostKeyAlias=test`
+
+  const tests = {
+    'sftp copies a tree up and down, resumes an upload, and renames, links, lists and removes': async () => {
+      const stdout = await sh(`head -c 1000000 photos/film | cephwire cephfs put - /resumed
+        ${sftp} <<<'put -rpf photos up
+          get -rp up down
+          reput photos/film resumed
+          rename resumed renamed
+          ln renamed hard
+          ln -s hard soft
+          chmod 640 soft
+          get soft film
+          ls -l
+          df
+          rm renamed'
+        diff -r photos down; cmp photos/film film`)
+      assert.match(stdout, /^-rw-r----- .* 40000001 .* hard$/m)
+    },
+    'scp copies a tree up and down, and the read-only server refuses an upload': async () => {
+      await sh(`${documented('scp ')}; ${documented("CEPH_ARGS='--root")}; diff -r photos restored`)
+      const { code, stderr } = await run(bash(`${documented("sftp -D '")} -b - <<<'put photos/film'`), env)
+      assert.deepEqual([code, /Permission denied/.test(stderr)], [1, true], stderr)
+    },
+    'rclone sync copies, replaces and deletes, and rclone check finds the same data': async () => {
+      await sh(`cephwire cephfs rm -r --force /photos; ${documented('rclone ')}
+        rm 'photos/2024/1 é.jpg'; echo changed >'photos/2024/2 é.jpg'; ${documented('rclone ')}
+        ${rclone} check photos :sftp:/photos; ${rclone} check --download photos :sftp:/photos`)
+    },
+    'restic backup, check --read-data and restore give the same tree': async () => {
+      await sh(`${documented('restic ')}; ${restic} backup photos; ${restic} check --read-data
+        ${restic} restore latest --target from-restic; diff -r photos from-restic/photos`)
+    },
+    'git clone and git fsck succeed on an sshfs mount, and the clone is intact without the mount': async () => {
+      await sh(`${documented('sshfs ')} >/dev/null 2>&1; trap 'fusermount3 -uz mountpoint' EXIT
+        git init -q origin; cp -r ${root}/docs ${root}/packages/fs/src origin; git -C origin add .
+        git -C origin -c user.name=Test -c user.email=test@example.org commit -qm files
+        git clone -q origin mountpoint/clone; git -C mountpoint/clone fsck --full --strict
+        test -z "$(git -C mountpoint/clone status --porcelain)"
+        cp photos/film mountpoint/mounted; cmp photos/film mountpoint/mounted`)
+      await sh('cephwire cephfs get -r /clone clone; git -C clone fsck --full --strict; diff -r -x .git origin clone')
+    },
+    'an exceeded quota fails sftp, scp and cp on an sshfs mount, and the server names it': async () => {
+      await sh('cephwire cephfs mkdir /small; cephwire cephfs quota /small --max-bytes 5M')
+      const { code, stderr } = await run(bash(`${sftp} <<<'put photos/film /small'`), env)
+      assert.deepEqual([code, /EDQUOT/.test(stderr)], [1, true], stderr)
+      assert.equal((await run(bash('scp -D cephwire-sftp-server photos/film ceph:/small/copied'), env)).code, 1)
+      await sh(`${documented('sshfs ')} >/dev/null 2>&1; trap 'fusermount3 -uz mountpoint' EXIT
+        if cp photos/film mountpoint/small/mounted; then exit 1; fi`)
+    },
+    'an sshfs that is killed with a file open for writing leaves no session': async () => {
+      await sh(`${documented('sshfs ')} -f & trap 'fusermount3 -uz mountpoint' EXIT
+        until mountpoint -q mountpoint; do kill -0 $!; sleep 0.1; done
+        exec 3>mountpoint/open; echo data >&3; kill -KILL $!`)
+    },
+    'as the Subsystem of sshd, the server is a gateway to one directory with a key for that path': async () => {
+      await sh(`cephwire cephfs mkdir /shared; scp ${login} photos/film 127.0.0.1:../through-ssh
+        cephwire cephfs cat /shared/through-ssh | cmp - photos/film`)
+    }
+  }
+  return Object.fromEntries(Object.entries(tests).map(([title, test]) => [title, () => test().then(untilNoSessions)]))
+}
+
+await runTests(needs, async () => {
+  createFiles()
+  const cluster = await startCluster({
+    release: releasesUnderTest()[0],
+    monitors: 1,
+    osds: 1,
+    mds: 1,
+    objectstore: 'bluestore'
+  })
+  cleanups.push(() => cluster.stop())
+  return testsOf(cluster, await cluster.createFileSystem('a'))
+})

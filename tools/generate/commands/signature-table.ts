@@ -1,0 +1,75 @@
+import { argumentsOf, commandsOf, repeats } from './signatures.js'
+import type { Argument, MergedArgument } from './signatures.js'
+
+/*
+  A line for each command that monitors of all releases run    read by packages/commands/src/builtin-signatures.ts
+
+    osd pool create pool:s! pg_num:i0 pool_type:creplicated|erasure …
+    ?osd dump epoch:i0
+
+  A question mark stands before commands that execute nothing. After the name of an argument stands what every release takes for it:
+    s  text                i  integer, with its range      b  boolean
+    w  A-Z a-z 0-9 _ -     f  float, with its range        c  one of these words
+    p  placement group
+    x  the releases differ, or the text has a form of its own: the cluster has to say
+  Then ! if some release wants it, and * if it takes several values.
+*/
+
+/** Every monitor accepts this command, but none describes it. */
+const DESCRIBE = '?get_command_descriptions'
+
+/** Generates the TypeScript table of the signatures that are common to all releases. */
+export function signatureTable(answers: ReadonlyMap<string, string>): string {
+  const common = commandsOf(answers).filter(({ releases, ofManager }) => releases.length === answers.size && !ofManager)
+  const lines = common.map(command =>
+    [
+      `${command.readOnly ? '?' : ''}${command.prefix}`,
+      ...argumentsOf(command).map(arg => `${arg.name}:${formOf(arg)}`)
+    ].join(' ')
+  )
+  return `/* Written by tools/generate/record-commands.mts from the descriptions of real monitors. */
+
+/** Signatures of the monitor commands common to all releases, in the format of tools/generate/commands/signature-table.ts. */
+export const signatures = \`
+${[DESCRIBE, ...lines].join('\n')}
+\`
+`
+}
+
+function formOf({ forms, everywhere, everRequired }: MergedArgument): string {
+  const values = new Set(forms.map(valueForm))
+  const several = forms.some(repeats)
+  const agreed = everywhere && forms.every(form => repeats(form) === several)
+  const value = !agreed ? 'x' : values.size === 1 ? [...values][0]! : commonChoices(forms)
+  return `${value}${everRequired ? '!' : ''}${several ? '*' : ''}`
+}
+
+function commonChoices(forms: readonly Argument[]): string {
+  if (forms.some(({ type }) => type !== 'CephChoices')) return 'x'
+  const [first = [], ...others] = forms.map(({ strings = '' }) => strings.split('|'))
+  return `c${first.filter(word => others.every(words => words.includes(word))).join('|')}`
+}
+
+function valueForm({ type, strings = '', range = '', goodchars = '' }: Argument): string {
+  switch (type) {
+    case 'CephInt':
+      return `i${range}`
+    case 'CephOsdName':
+      return 'i0'
+    case 'CephFloat':
+      return `f${range}`
+    case 'CephBool':
+      return 'b'
+    case 'CephChoices':
+      return `c${strings}`
+    case 'CephString':
+      return goodchars === '' ? 's' : goodchars.startsWith('[A-Za-z0-9-_') ? 'w' : 'x'
+    case 'CephPgid':
+      return 'p'
+    case 'CephPoolname':
+    case 'CephObjectname':
+      return 's'
+    default:
+      return 'x'
+  }
+}

@@ -1,0 +1,120 @@
+/** `npm run docs`: writes the guides and the API reference as a searchable site into docs/api. It fails if there is a warning. */
+import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join, relative, resolve } from 'node:path'
+import { root } from '@cephwire/build/workspace.mjs'
+import { Application, ReflectionKind } from 'typedoc'
+import { entryPoints, isPublic } from '../../release/entry-points.mjs'
+
+const REPOSITORY = 'https://github.com/cephwire/cephwire'
+/** @param {string} folder */
+const markdownIn = folder =>
+  readdirSync(join(root, folder))
+    .filter(name => name.endsWith('.md'))
+    .map(name => join(folder, name))
+
+/** The pages of the site, by their group in the navigation. */
+const groups = {
+  Guides: markdownIn('docs'),
+  Packages: readdirSync(join(root, 'packages'))
+    .filter(name => name !== 'internal' && name !== 'cli')
+    .flatMap(name => markdownIn(`packages/${name}`))
+    .filter(path => !path.endsWith('CHANGELOG.md')),
+  Project: ['ARCHITECTURE.md', 'CONTRIBUTING.md', 'SECURITY.md', ...markdownIn('docs/adr')]
+}
+const pages = new Set(['README.md', ...Object.values(groups).flat()])
+
+/**
+ * Typedoc leaves inline code out of the anchor of a heading, and GitHub does not.
+ * @param {string} text
+ */
+const withPlainHeadings = text => text.replaceAll(/^#+ .*/gm, heading => heading.replaceAll('`', ''))
+
+/**
+ * Copies a page and its pictures to `folder`. Links to other files of the repository become links to its web page.
+ * @param {string} page
+ * @param {string} folder
+ * @param {string} [group]
+ */
+function copyPage(page, folder, group) {
+  const copy = join(folder, page)
+  mkdirSync(dirname(copy), { recursive: true })
+  /**
+   * @param {string} _
+   * @param {string} before
+   * @param {string} target
+   */
+  const link = (_, before, target, hash = '') => {
+    const path = relative(root, resolve(root, dirname(page), target))
+    const own = [path, join(path, 'README.md')].find(each => pages.has(each))
+    if (own !== undefined) return `${before}${relative(dirname(page), own)}${hash}`
+    if (!path.startsWith('docs/pictures/')) return `${before}${REPOSITORY}/blob/main/${path}${hash}`
+    mkdirSync(join(folder, dirname(path)), { recursive: true })
+    copyFileSync(join(root, path), join(folder, path))
+    return before + target
+  }
+  const text = readFileSync(join(root, page), 'utf8')
+  const parts = text.split(/(^```[^]*?^```$)/m)
+  const linked = parts.map((part, i) =>
+    i % 2 === 1
+      ? part
+      : withPlainHeadings(part).replaceAll(
+          /(\]\(|^\[[^\]]+\]: | src(?:set)?=")([\w.][\w./-]*)(#[^)\s]*)?(?=[)"]|$)/gm,
+          link
+        )
+  )
+  const title = /^# (.*)/m.exec(text)?.[1]?.replaceAll('`', '') ?? page
+  const head = group === undefined ? '' : `---\ntitle: ${JSON.stringify(title)}\ngroup: ${group}\n---\n`
+  writeFileSync(copy, head + linked.join(''))
+  return copy
+}
+
+/**
+ * Names a destructured parameter after the last word of its type: `options` for `Keepalive2Options`.
+ * @param {import('typedoc').ParameterReflection} parameter
+ */
+const nameOfDestructured = ({ type }) =>
+  (type?.type === 'reference' &&
+    type.typeArguments === undefined &&
+    /[A-Z][a-z]+$/.exec(type.name)?.[0].toLowerCase()) ||
+  'fields'
+
+const scratch = mkdtempSync(join(tmpdir(), 'cephwire-site-'))
+process.once('exit', () => rmSync(scratch, { recursive: true, force: true }))
+const entries = entryPoints().filter(isPublic)
+const app = await Application.bootstrap({
+  name: 'Cephwire',
+  entryPoints: entries.map(({ source }) => source),
+  tsconfig: join(import.meta.dirname, 'tsconfig.json'),
+  readme: copyPage('README.md', scratch),
+  projectDocuments: Object.entries(groups).flatMap(([group, each]) => each.map(page => copyPage(page, scratch, group))),
+  groupOrder: ['Guides', 'Packages', 'Modules', '*', 'Project'],
+  navigation: { includeGroups: true, includeFolders: false },
+  navigationLinks: { GitHub: REPOSITORY },
+  headings: { readme: false },
+  // That page lacks the types that extend a type alias, so their links to it would be broken.
+  includeHierarchySummary: false,
+  searchInDocuments: true,
+  highlightLanguages: ['bash', 'console', 'css', 'html', 'ini', 'javascript', 'json', 'typescript', 'yaml'],
+  // Inherited comments of Node's streams link to members that this reference does not have.
+  externalSymbolLinkMappings: { '@types/node': { '*': '#' } },
+  excludeInternal: true,
+  excludePrivate: true,
+  disableSources: true,
+  // The build checks the types.
+  skipErrorChecking: true,
+  out: join(root, 'docs/api')
+})
+const project = await app.convert()
+if (project === undefined) process.exit(1)
+// typedoc names modules after their files: `codec/src/testing`.
+/** @param {string} source */
+const moduleOf = source => relative(join(root, 'packages'), source).replace(/(\/index)?\.ts$/, '')
+const names = new Map(entries.map(({ name, source }) => [moduleOf(source), name]))
+for (const module of project.children ?? []) module.name = names.get(module.name) ?? module.name
+for (const parameter of project.getReflectionsByKind(ReflectionKind.Parameter)) {
+  if (parameter.isParameter() && parameter.name === '__namedParameters') parameter.name = nameOfDestructured(parameter)
+}
+app.validate(project)
+await app.generateOutputs(project)
+if (app.logger.hasErrors() || app.logger.hasWarnings()) process.exitCode = 1

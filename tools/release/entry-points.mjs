@@ -1,0 +1,25 @@
+import { join, posix } from 'node:path'
+import { root, workspacePackages } from '@cephwire/build/workspace.mjs'
+
+/** Returns the entry points of the published libraries: the import specifier, the package folder, the source and the built types. */
+export function entryPoints() {
+  const published = workspacePackages().filter(manifest => manifest.private !== true)
+  return published.flatMap(({ name, directory, exports }) =>
+    Object.entries(exports).flatMap(([path, entry]) => {
+      if (typeof entry === 'string') return []
+      const folder = join(root, directory)
+      return {
+        name: posix.join(name, path),
+        folder,
+        source: join(folder, entry['@cephwire/source']),
+        types: join(folder, entry.types)
+      }
+    })
+  )
+}
+
+/**
+ * Returns whether an entry point is public. One with `internal` in its path is for this project's own packages, and is not on the site.
+ * @param {{ name: string }} entry
+ */
+export const isPublic = ({ name }) => !name.split('/').includes('internal')

@@ -1,0 +1,35 @@
+/** `npm test`: runs the tests of all packages, or of the named ones. */
+import { randomInt } from 'node:crypto'
+import { join } from 'node:path'
+import { hasProgram } from '@cephwire/testing/needs/optional.mjs'
+import { hidePrograms } from './hide-programs.mjs'
+import { isReal, packageJobs, testFilesOf } from './jobs.mjs'
+import { parseCommandLine, runJobs } from './run.mjs'
+import { selectPackages } from '@cephwire/build/workspace.mjs'
+
+const usage = `npm test -- [PACKAGE…] [OPTION…]
+  --full          run every sweep at its full size, with a new seed unless CEPHWIRE_SEED is set
+  --without WHAT  hide optional programs from PATH: ceph, others or all
+  --only-skipped  load every suite, but run only the hooks around those that are skipped`
+const { values, positionals } = parseCommandLine(usage, {
+  full: { type: 'boolean' },
+  without: { type: 'string' },
+  'only-skipped': { type: 'boolean' }
+})
+const packages = selectPackages(positionals)
+const onlySkipped = values['only-skipped'] === true
+
+if (values.without !== undefined) hidePrograms(values.without)
+if (values.full) {
+  process.env.CEPHWIRE_SCALE ||= '1'
+  process.env.CEPHWIRE_SEED ||= String(randomInt(2, 1_000_000))
+  console.log(`CEPHWIRE_SEED=${process.env.CEPHWIRE_SEED} CEPHWIRE_SCALE=${process.env.CEPHWIRE_SCALE}`)
+}
+
+// A file that will start no cluster is not worth a process.
+const runsAlone = hasProgram('ceph') && !onlySkipped ? isReal : () => false
+const pruning = { flags: ['--require', join(import.meta.dirname, 'only-skipped.mjs')], mayBeEmpty: true }
+const jobs = packages
+  .flatMap(({ directory }) => packageJobs(directory, testFilesOf(directory), runsAlone))
+  .map(job => (onlySkipped ? { ...job, ...pruning } : job))
+await runJobs(jobs, values)

@@ -1,1 +1,0 @@
-export function strip(source: string, filename?: string): string
