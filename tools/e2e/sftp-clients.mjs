@@ -55,18 +55,17 @@ async function testsOf(cluster, fileSystem) {
   const bash = script => ['bash', '-euo', 'pipefail', '-c', `cd ${path('.')}\n${script}`]
   /** @param {string} script */
   const sh = script => must(bash(script), env)
-  /** @returns {Promise<unknown[]>} */
-  const sessions = () => fileSystem.admin(0, 'session ls')
+  const sessions = () => /** @type {Promise<unknown[]>} */ (fileSystem.admin(0, 'session ls'))
   const hasNoSessions = async () => (await sessions()).length === 0
   const untilNoSessions = () => until('the MDS has no sessions', hasNoSessions, { timeout: 10_000 })
   const sftp = `${documented('sftp -D')} -b -`
   const rclone = documented('rclone ').replace(/ sync .*/, '')
   const restic = documented('restic ').replace(/ init$/, '')
 
-  /** @type {[{ key: string }]} */
-  const [{ key }] = await cluster.ask(
+  const { 0: entity } = await cluster.ask(
     `auth get-or-create client.gateway mon 'allow r' mds 'allow rw path=/shared' osd 'allow rw tag cephfs data=a'`
   )
+  const { key } = /** @type {{ key: string }} */ (entity)
   writeFileSync(path('gateway.keyring'), `[client.gateway]\nkey = ${key}\n`)
   const port = await startSshd(
     documented('Subsystem ').replace('/usr/local/bin', `${process.execPath} ${path('bin')}`),

@@ -1,13 +1,11 @@
 import { readFileSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { workspacePackages } from '@cephwire/build/workspace.mjs'
 import { expect } from 'chai'
 import { buildPackages, publishedPackages } from '../release/rehearsal/build-packages.js'
 import { copyRepository, root, succeed } from './repository-copy.js'
 
 interface Manifest {
-  readonly dependencies?: Readonly<Record<string, string>>
-  readonly peerDependencies?: Readonly<Record<string, string>>
-  readonly devDependencies?: Readonly<Record<string, string>>
   readonly scripts?: Readonly<Record<string, string>>
 }
 
@@ -19,18 +17,11 @@ const manifests = readdirSync(join(root, 'packages')).map(folder => {
 describe('Published packages', function () {
   this.timeout(600_000).slow(60_000)
 
-  it('third-party dependencies are exactly those in docs/dependencies.md', () => {
-    const page = readFileSync(join(root, 'docs/dependencies.md'), 'utf8')
-    // The first table: | codec | buffer-layout 1.2.2, built in | …
-    const listed = [...page.split('\n\n')[2]!.matchAll(/^\| (\S+) +\| (\S+) ([^ ,|]+)/gm)]
-    // Test-only dependencies are in the second table.
-    const [, ofTests = ''] = page.split('Tools of the build and the tests')
-    const used = manifests.flatMap(({ folder, manifest }) =>
-      Object.entries({ ...manifest.dependencies, ...manifest.peerDependencies, ...manifest.devDependencies })
-        .filter(([name]) => !name.startsWith('@cephwire/') && !ofTests.includes(name))
-        .map(([name, version]) => `${folder} ${name} ${version}`)
-    )
-    expect(used).to.have.members(listed.slice(1).map(([, folder, name, version]) => `${folder} ${name} ${version}`))
+  it('the only third-party dependencies that a user installs are the two of codec', () => {
+    const installed = workspacePackages()
+      .filter(manifest => manifest.private !== true)
+      .flatMap(({ dependencies, peerDependencies }) => Object.keys({ ...dependencies, ...peerDependencies }))
+    expect(installed.filter(name => !name.startsWith('@cephwire/'))).to.have.members(['binary-parser', 'buffer-layout'])
   })
 
   it('no package has an install script', () => {

@@ -28,7 +28,10 @@ const matches = (text: string, pattern: RegExp): string[] => [
   ...new Set([...text.matchAll(pattern)].map(([, name]) => name!))
 ]
 
-const channels = matches(source('docs/diagnostics.md'), /`(ceph:[a-z:]+)`/g)
+const channels = matches(
+  source('packages/messenger/src/diagnostics.ts') + source('packages/mon-client/src/diagnostics.ts'),
+  /'(ceph:[a-z:]+)'/g
+)
 const variables = matches(
   source('packages/mon-client/src/config/resolve-config.ts') + source('packages/internal/src/host.ts'),
   /env\['(\w+)'\]/g

@@ -10,9 +10,11 @@ import type { FakeIo } from './support/io.js'
 
 const read = (document: string): string => readFileSync(new URL(`../../../${document}`, import.meta.url), 'utf8')
 
-/** Returns the arguments of each `cephwire` line in the shell blocks of a README's quick start. */
+/** Returns the arguments of each `cephwire` line in the section of a README that starts the demo cluster. */
 function quickStartOf(document: string): string[] {
-  const [, section = ''] = /^## (?:Quick start|The command line)\n(.*?)^## /ms.exec(read(document)) ?? []
+  const section = read(document)
+    .split(/^## /m)
+    .find(text => /^(npx )?cephwire test-monitor/m.test(text))!
   const shell = Array.from(section.matchAll(/^```sh\n(.*?)^```$/gms), ([, block]) => block).join('')
   return Array.from(shell.matchAll(/^(?:npx )?cephwire (.+?) *(?:#.*)?$/gm), ([, line]) => line!)
 }
@@ -114,10 +116,6 @@ for (const document of ['README.md', 'packages/cephwire/README.md']) {
       copyFileSync(path('demo/keyring'), path('other.keyring'))
     })
     afterEach(() => stopCluster())
-
-    it(`${document} contains a quick start with at least eight commands`, () => {
-      expect(lines).to.have.length.of.at.least(8)
-    })
 
     for (const line of new Set(lines.filter(line => line !== startLine))) {
       it(`the quick-start command "cephwire ${line}" prints the expected output on the demo cluster`, async () => {

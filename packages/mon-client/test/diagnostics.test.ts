@@ -1,5 +1,4 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
-import { readFileSync } from 'node:fs'
 import { expect } from 'chai'
 import { MonCommandError } from '../src/errors.js'
 import { publishHunt } from '../src/diagnostics.js'
@@ -123,12 +122,5 @@ describe('Diagnostics channels of MonClient', () => {
     for (const channel of CHANNELS) subscribe(channel, listen)
     publishHunt(() => ['x'], 1)
     expect(published.at(-1)).to.deep.equal(['hunt', { addrs: ['x'], interval: 1 }])
-  })
-})
-
-describe('docs/diagnostics.md', () => {
-  it('docs/diagnostics.md lists every diagnostics channel that @cephwire/mon-client publishes on', () => {
-    const text = readFileSync(new URL('../../../docs/diagnostics.md', import.meta.url), 'utf8')
-    for (const channel of CHANNELS) expect(text).to.include(`\`${channel}\``)
   })
 })

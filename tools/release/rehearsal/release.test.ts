@@ -96,14 +96,10 @@ describe('a release', function () {
     await commitAll()
   }
 
-  /** Returns the command of CONTRIBUTING.md that has the given comment. */
-  const commandOf = (comment: string): string =>
-    new RegExp(`^(.*?) +# ${comment}`, 'm').exec(readFileSync(join(copy, 'CONTRIBUTING.md'), 'utf8'))![1]!
-
   /** Applies a version plan, publishes the packages, and returns the files that the release commit has changed. */
   async function release(plan: Readonly<Record<string, string>>): Promise<readonly string[]> {
     await writePlan(plan)
-    await succeed(copy, 'sh', '-c', commandOf('applies the plans'))
+    await succeed(copy, process.execPath, nx, 'release', '--skip-publish')
     await runNx(
       'release',
       'publish',
@@ -118,7 +114,7 @@ describe('a release', function () {
   async function refusal(plan: object): Promise<string> {
     await writePlan(plan)
     const before = [await git('tag'), await git('rev-parse', 'HEAD')]
-    const { code, output } = await run(copy, 'sh', '-c', commandOf('applies the plans'))
+    const { code, output } = await run(copy, process.execPath, nx, 'release', '--skip-publish')
     expect([code, await git('tag'), await git('rev-parse', 'HEAD')], output).to.deep.equal([1, ...before])
     return output
   }
@@ -172,7 +168,7 @@ describe('a release', function () {
 
   it('the first release, made as CONTRIBUTING.md describes, tags and publishes every package', async () => {
     const guide = readFileSync(join(copy, 'CONTRIBUTING.md'), 'utf8')
-    const [build, ...commands] = /^### The first release$.*?^```sh\n(.*?)\n```/ms.exec(guide)![1]!.split('\n')
+    const [build, ...commands] = /^```sh\n([^`]*--first-release)\n```/m.exec(guide)![1]!.split('\n')
     // before() has built the packages.
     expect(build).to.equal('npm run build')
     for (const command of commands) await succeed(copy, 'sh', '-c', command)
@@ -310,6 +306,19 @@ describe('a release', function () {
     it('installing a package pulls in no duplicate, and no third-party package but the two of codec', () => {
       const ours = [...packages.map(({ name }) => name), ...THIRD_PARTY]
       for (const { name, brought } of installed) expect(ours, name).to.include.members(brought)
+    })
+
+    it('mon-client connects if it is installed alone with --legacy-peer-deps', async () => {
+      const client = packages.find(({ name }) => name === '@cephwire/mon-client')!
+      const { folder } = await install(client, mkdtempSync(join(below, 'legacy-')), [...npmFlags, '--legacy-peer-deps'])
+      const script = `import { connect } from '@cephwire/mon-client'
+        const mon = await connect({ conf: process.argv[2], keyring: process.argv[3] })
+        console.log(mon.state)
+        await mon.close()`
+      writeFileSync(join(folder, 'first.mjs'), script)
+      expect(await succeed(folder, process.execPath, 'first.mjs', monitors.conf, monitors.keyring)).to.equal(
+        'have_session\n'
+      )
     })
 
     it('every tarball passes publint and Are the types wrong?', async () => {

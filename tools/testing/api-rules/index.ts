@@ -34,6 +34,8 @@ export interface MethodEntry<Subject> {
    * options object.
    */
   readonly options?: 'abortable' | 'checked' | 'none'
+  /** Expected result of the call. */
+  readonly result?: unknown
   /** Whether the result has to contain a Buffer. A result never contains another Uint8Array. */
   readonly bytes?: true
   /** Whether the result is an iterator that yields nothing yet. Otherwise its first value is read. */
@@ -54,6 +56,8 @@ export type MemberEntry<Subject> = MethodEntry<Subject> | 'property' | { readonl
 export interface ApiRulesOptions<Subject> {
   /** Name of the class or module in test titles. */
   readonly name: string
+  /** Place at which to add a missing entry, for the message of the failure. */
+  readonly table?: string
   /** Returns the object under test. Called in each test; the caller's hooks clean up. */
   readonly subject: () => Subject | Promise<Subject>
   /** An entry for each public member. Classes and constants of a module namespace need none. */
@@ -148,11 +152,13 @@ export function itReadsArgumentsAtTheCall(
 
 /** Declares the tests of one class or module. Call it inside a `describe()`. */
 export function itFollowsTheApiRules<Subject extends object>(options: ApiRulesOptions<Subject>): void {
-  const { name, subject, members } = options
+  const { name, subject, members, table = 'the table of this test' } = options
 
   it(`${name} has an entry for each public member, and is disposable if it can be closed`, async () => {
     const object = await subject()
-    expect(publicMembers(object)).to.have.members(Object.keys(members))
+    const missing = publicMembers(object).filter(member => !Object.hasOwn(members, member))
+    expect(missing, `members that need an entry in ${table}`).to.deep.equal([])
+    expect(publicMembers(object)).to.include.members(Object.keys(members))
     expectDisposable(object)
   })
 
@@ -185,6 +191,7 @@ function itFollowsTheMethodRules<Subject extends object>(
     const spy = new ArgumentSpy()
     const results = await spy.during(object, member, watched => settle(() => call(watched, {}), idle))
     try {
+      if ('result' in entry) expect(results[0]).to.deep.equal(entry.result)
       expectDisposable(results[0])
       const { faults, buffers } = faultsOfResult(results, wire)
       expect(faults).to.deep.equal([])

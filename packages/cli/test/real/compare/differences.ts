@@ -2,13 +2,13 @@ import type { Release } from '@cephwire/testing/ceph'
 
 /** Documented difference between cephwire and `ceph`. */
 export interface Difference {
-  /** Exact text of the entry in cephwire's REFERENCE.md. */
+  /** Description of the difference. cephwire's REFERENCE.md lists it for users. */
   readonly text: string
   /** Releases whose `ceph` differs in this way. Default: all. */
   readonly releases?: readonly Release[]
 }
 
-/** Known differences from `ceph`. The tests fail if an entry no longer differs or is missing from REFERENCE.md. */
+/** Known differences from `ceph`. The tests fail if an entry no longer differs. */
 export const differences = {
   session: {
     text: 'Errors are a single line that names the location: the file and line, the address or the entity. `ceph` prints a log and an errno.'

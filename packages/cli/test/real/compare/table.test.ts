@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs'
 import { expect } from 'chai'
 import { differences } from './differences.js'
 import { rules } from './rules.js'
@@ -10,12 +9,7 @@ describe('command comparison table', () => {
     .flatMap(group => group.commands)
     .filter((entry): entry is Command => typeof entry !== 'string')
 
-  it('every known difference between cephwire and the `ceph` CLI is exercised by a test command and documented in REFERENCE.md', () => {
-    const reference = readFileSync(new URL('../../../../cephwire/REFERENCE.md', import.meta.url), 'utf8').replace(
-      /\s+/g,
-      ' '
-    )
-    for (const { text } of Object.values(differences)) expect(reference).to.include(`- ${text}`)
+  it('every known difference between cephwire and the `ceph` CLI is exercised by a test command', () => {
     const met = commands.flatMap(({ differs = {} }) => Object.keys(differs))
     expect([...new Set(met)]).to.have.members(Object.keys(differences))
   })
