@@ -2,7 +2,7 @@
   Prints docs/compatibility.md: what `cephwire decode --check` makes of a copy of ceph-object-corpus, which is
   RELEASE/TYPE/HASH or RELEASE/objects/TYPE/HASH.
 
-    node --conditions=@cephwire/source --import @cephwire/tools/typescript tools/generate/compatibility.mts CORPUS \
+    node tools/run.mjs generate/compatibility.mts CORPUS \
       > docs/compatibility.md
 */
 import { existsSync, readFileSync, readdirSync } from 'node:fs'

@@ -1,7 +1,7 @@
 /*
   Takes the pictures of README.md, of `cephwire top` and of the page of `cephwire serve`, with a real cluster:
 
-    node --conditions=@cephwire/source --import @cephwire/tools/typescript tools/generate/pictures.mts
+    node tools/run.mjs generate/pictures.mts
 
   It needs Ceph (tools/testing/ceph/install.sh), tmux and chromium, and takes about two minutes.
 */

@@ -2,7 +2,7 @@
   Records what real monitors answer to get_command_descriptions, with a manager and its modules, and writes the generated
   files of @cephwire/commands from it:
 
-    node --conditions=@cephwire/source --import @cephwire/tools/typescript tools/generate/record-commands.mts [RELEASE…]
+    node tools/run.mjs generate/record-commands.mts [RELEASE…]
 
   Records all releases by default; with `none` it only writes the files again.
 */

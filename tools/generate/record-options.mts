@@ -2,7 +2,7 @@
   Records the names of the configuration options that a real monitor of each release reports (`config help`), and writes
   the generated table of @cephwire/mon-client from them:
 
-    node --conditions=@cephwire/source --import @cephwire/tools/typescript tools/generate/record-options.mts
+    node tools/run.mjs generate/record-options.mts
 */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,7 +1,7 @@
 /*
   Records a session of our client with a real monitor: byte for byte, frame by frame, without times.
 
-    node --conditions=@cephwire/source --import @cephwire/tools/typescript tools/generate/record-transcript.mts \
+    node tools/run.mjs generate/record-transcript.mts \
       --addr v2:127.0.0.1:3300/0 --release 16.2.15 --mode secure --keyring throw-away.keyring > transcript.txt
 
   --mode crc|secure, msgr2 only. Without --keyring: authentication "none". --without SERVER_NAUTILUS,MSG_ADDR2: claims to

@@ -1,7 +1,7 @@
 /*
   Prints docs/settings.md from the option table of @cephwire/mon-client:
 
-    node --conditions=@cephwire/source --import @cephwire/tools/typescript tools/generate/settings-page.mts > docs/settings.md
+    node tools/run.mjs generate/settings-page.mts > docs/settings.md
 */
 import { loadOptionTable } from '@cephwire/mon-client/internal'
 import { format } from 'oxfmt'

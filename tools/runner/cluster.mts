@@ -1,7 +1,7 @@
 /**
  * Starts a real cluster and runs it until SIGINT or SIGTERM, for manual testing:
  *
- *   node --conditions=@cephwire/source --import @cephwire/tools/typescript tools/runner/cluster.mts \
+ *   node tools/run.mjs runner/cluster.mts \
  *     --release pacific --monitors 3 --auth cephx --set 'ms_cluster_mode = secure'
  */
 import { parseArgs } from 'node:util'

@@ -8,7 +8,7 @@ describe('an old version of Node', () => {
   const { engines } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { engines: { node: string } }
   const needed = /\d+\.\d+/.exec(engines.node)![0]
 
-  for (const script of ['packages/cephwire/bin/cephwire.cjs', 'tools/setup.mjs']) {
+  for (const script of ['packages/cephwire/bin/cephwire.cjs', 'tools/run.mjs']) {
     for (const version of ['18.20.4', '20.9.0']) {
       it(`${script} on Node ${version} names the version that it needs, in one sentence`, async () => {
         const pretend = `data:text/javascript,Object.defineProperty(process.versions,'node',{value:'${version}'})`
