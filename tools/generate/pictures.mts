@@ -13,6 +13,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connect } from '@cephwire/mon-client'
 import { createHandler, observe } from '@cephwire/observe'
+import { until } from '@cephwire/testing/async'
 import { startCluster } from '@cephwire/testing/ceph'
 import { Browser, Tmux, terminalSvg } from '@cephwire/testing/screens'
 import type { ChildProcess } from 'node:child_process'
@@ -59,18 +60,13 @@ async function prepare(cluster: Cluster): Promise<() => Promise<void>> {
 const ended = async (child: ChildProcess): Promise<unknown> =>
   child.exitCode ?? child.signalCode ?? (await once(child, 'exit'))
 
-async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await sleep(500)
-}
-
 async function photographTop({ conf, keyring }: Cluster): Promise<void> {
   const size = { columns: 100, rows: 32 }
   const main = join(root, 'packages/cli/src/main.ts')
   const node = [process.execPath, '--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', main]
   const tmux = new Tmux(size, [...node, '-c', conf, '-k', keyring, 'top'])
   try {
-    // Wait until a pool shows I/O rates.
-    await until(() => tmux.screen().some(line => /^volumes .*\dk?$/.test(line)))
+    await until('a pool has I/O rates', () => tmux.screen().some(line => /^volumes .*\dk?$/.test(line)))
     await sleep(SETTLE)
     writeFileSync(join(folder, 'top.svg'), terminalSvg(tmux.colouredScreen(), size.columns))
   } finally {
@@ -84,7 +80,10 @@ async function photographPage({ conf, keyring }: Cluster): Promise<void> {
   const server = createServer(createHandler(observation)).listen(0, '127.0.0.1')
   const browser = new Browser()
   try {
-    await until(() => observation.model.usage?.pools.some(({ io }) => io !== undefined) ?? false)
+    await until(
+      'a pool has I/O rates',
+      () => observation.model.usage?.pools.some(({ io }) => io !== undefined) ?? false
+    )
     await sleep(SETTLE)
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`
     const when = "document.body.innerText.includes('volumes')"

@@ -49,7 +49,7 @@ export function hiddenSecrets(
   connectionSecret: Uint8Array | undefined,
   more: Pick<AuthSecrets, 'signMessage' | 'globalId'> = {}
 ): AuthSecrets {
-  return new HiddenSecrets({ sessionKey: sessionKey?.exportSecret(), connectionSecret, ...more }) as AuthSecrets
+  return new HiddenSecrets({ sessionKey: sessionKey?.exportSecret(), connectionSecret, ...more })
 }
 
 /** Holder that keeps the secrets in a private field, because `%o` also prints non-enumerable properties. */

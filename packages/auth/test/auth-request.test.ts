@@ -1,8 +1,8 @@
+import { thrown } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { EntityType, encode, authEntityCodec } from '@cephwire/codec'
 import { toHex } from '@cephwire/codec/internal/testing'
 import { AuthError, formatAuthEntity, parseAuthEntity } from '@cephwire/auth'
-import { thrownBy } from './support/vectors.js'
 
 describe('parseAuthEntity()', () => {
   for (const [text, type, id] of [
@@ -38,7 +38,7 @@ describe('parseAuthEntity()', () => {
 
   it('parseAuthEntity() rejects control characters and keeps them out of the error message', () => {
     for (const id of ['\x1b[31m', '\0', 'a\u202eb', 'a\u2028b', '\ud800', '\u0085', '\x7f']) {
-      const error = thrownBy(() => parseAuthEntity(`client.${id}`)) as Error
+      const error = thrown(() => parseAuthEntity(`client.${id}`))
       expect(error).to.be.instanceOf(AuthError)
       expect(error.message).not.to.match(/[\p{C}\u2028\u2029]/u)
     }
@@ -46,9 +46,9 @@ describe('parseAuthEntity()', () => {
 
   it('parseAuthEntity() rejects ids over 255 bytes with a short error message', () => {
     expect(parseAuthEntity(`client.${'ä'.repeat(127)}`).id).to.have.lengthOf(127)
-    const error = thrownBy(() => parseAuthEntity(`client.${'ä'.repeat(128)}`)) as Error
+    const error = thrown(() => parseAuthEntity(`client.${'ä'.repeat(128)}`))
     expect(error).to.be.instanceOf(AuthError)
-    expect((thrownBy(() => parseAuthEntity('x'.repeat(100_000))) as Error).message.length).to.be.below(200)
+    expect(thrown(() => parseAuthEntity('x'.repeat(100_000))).message.length).to.be.below(200)
   })
 })
 

@@ -1,3 +1,4 @@
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { CEPH_FEATURES_ALL, CephFeature, crc32c } from '@cephwire/codec'
 import { AuthRefusedError, FrameIntegrityError } from '@cephwire/messenger'
@@ -31,15 +32,6 @@ import {
   renew
 } from './support/pair.js'
 import type { ConnectedPair, Mon } from './support/pair.js'
-
-async function rejection(promise: Promise<unknown>): Promise<Error> {
-  try {
-    await promise
-  } catch (error) {
-    return error as Error
-  }
-  throw new Error('Expected the promise to reject')
-}
 
 async function close({ client, mon }: ConnectedPair): Promise<void> {
   await client.close()

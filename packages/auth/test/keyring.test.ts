@@ -1,7 +1,7 @@
+import { thrown } from '@cephwire/testing/async'
 import { ownTime } from '@cephwire/testing/time'
 import { expect } from 'chai'
 import { AuthError, CryptoKey, CryptoKeyType, Keyring, KeyringError, parseAuthEntity, parseKey } from '@cephwire/auth'
-import { thrownBy } from './support/vectors.js'
 
 const admin = parseAuthEntity('client.admin')
 const tester = parseAuthEntity('client.tester')
@@ -77,7 +77,7 @@ describe('Keyring.parse()', () => {
 
   it('Keyring.parse() accepts an empty file as a keyring without keys, as Ceph does', () => {
     for (const text of ['', '# nothing\n']) {
-      const error = thrownBy(() => Keyring.parse(text).require(admin)) as KeyringError
+      const error = thrown(() => Keyring.parse(text).require(admin), KeyringError)
       expect(error.message).to.equal('No key for client.admin in the keyring; found: no keys at all')
       expect(error.missingEntity).to.equal('client.admin')
     }
@@ -152,7 +152,7 @@ describe('Keyring.parse()', () => {
   ]
   for (const [title, text, line, reason] of bad) {
     it(`Keyring.parse() rejects ${title} with the location and reason, without leaking the key`, () => {
-      const error = thrownBy(() => Keyring.parse(text, { file: '/etc/ceph/keyring' })) as KeyringError
+      const error = thrown(() => Keyring.parse(text, { file: '/etc/ceph/keyring' }), KeyringError)
       expect(error).to.be.instanceOf(KeyringError)
       expect(error.file).to.equal('/etc/ceph/keyring')
       if (line !== undefined) {

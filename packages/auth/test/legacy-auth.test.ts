@@ -2,6 +2,7 @@ import { AuthError, AuthMethod, AuthMethodRejectedError, authenticateLegacy, aut
 import { defined } from '@cephwire/codec/internal'
 import { Queue } from '@cephwire/internal'
 import { decodeFront, encodeMessage, MAuth, MAuthReply } from '@cephwire/messages'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import type { LegacyAuthenticated, MonAuthenticator } from '@cephwire/auth'
 import type { Message, OutgoingMessage } from '@cephwire/messenger'
@@ -9,11 +10,6 @@ import type { Message, OutgoingMessage } from '@cephwire/messenger'
 const EMPTY = new Uint8Array(0)
 const DEFAULTS = { seq: 0n, tid: 0n, priority: 0, version: 1, compatVersion: 1, middle: EMPTY, data: EMPTY }
 const received = (message: OutgoingMessage): Message => ({ ...DEFAULTS, ...defined(message) })
-const rejection = (call: Promise<unknown>): Promise<Error> =>
-  call.then(
-    () => expect.fail('Expected a rejection'),
-    (error: unknown) => error as Error
-  )
 
 /** A connection whose incoming messages a test provides. */
 class FakeConnection {

@@ -1,4 +1,5 @@
 import { inspect } from 'node:util'
+import { thrown } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { Writer, encode } from '@cephwire/codec'
 import {
@@ -26,7 +27,7 @@ import {
 import { encodeEncrypt, encodeEncryptEncBl } from '../src/cephx/encryption.js'
 import { CephxKeyUsage } from '../src/constants.js'
 import { Authorizer, buildAuthorizer } from '../src/cephx/authorizer.js'
-import { stoppedClock, thrownBy } from './support/vectors.js'
+import { stoppedClock } from './support/vectors.js'
 
 const CANARY = 'CanaryCanaryC4n4'
 const secret = Buffer.from(CANARY)
@@ -128,7 +129,7 @@ describe('secrets', () => {
       const authenticator = cephx({ entity, key, clock })
       authenticator.start()
       authenticator.more(encode(cephxServerChallengeCodec, { serverChallenge: 1n }))
-      return thrownBy(() => authenticator.done(payload, { globalId, conMode: 2 }))
+      return thrown(() => authenticator.done(payload, { globalId, conMode: 2 }))
     }
     const payload = done()
     for (let length = 0; length < payload.length; length++)
@@ -149,11 +150,11 @@ describe('secrets', () => {
     for (const keyring of broken)
       expectNoCanary(
         'keyring',
-        thrownBy(() => Keyring.parse(keyring).require(entity))
+        thrown(() => Keyring.parse(keyring).require(entity))
       )
     expectNoCanary(
       'parseKey',
-      thrownBy(() => parseKey(`${text}x`))
+      thrown(() => parseKey(`${text}x`))
     )
     const refusal = { method: 2, result: -13, allowedMethods: [2], allowedModes: [1] }
     expectNoCanary('refused', cephx({ entity, key }).refused(refusal))

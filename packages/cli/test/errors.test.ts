@@ -1,6 +1,7 @@
 import { Keyring } from '@cephwire/auth'
 import { EntityType } from '@cephwire/codec'
 import { ConfigError } from '@cephwire/mon-client'
+import { thrown } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { configMessage, failureOf, messageOf } from '../src/errors.js'
 
@@ -17,14 +18,6 @@ describe('failureOf()', () => {
     expect(failureOf(empty, 'connect')).to.include({ exitCode: 13 })
   })
 })
-
-function thrown(run: () => unknown): unknown {
-  try {
-    return run()
-  } catch (error) {
-    return error
-  }
-}
 
 describe('configMessage()', () => {
   it('configMessage() does not append a file or option name that the ConfigError message already contains', () => {

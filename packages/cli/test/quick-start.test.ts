@@ -1,11 +1,11 @@
 import { copyFileSync, readFileSync } from 'node:fs'
 import { run } from '@cephwire/cli'
+import { until } from '@cephwire/testing/async'
 import { programsOf, runProgram } from '@cephwire/testing/examples'
 import { expect } from 'chai'
 import { socketPath, temporaryDirectory } from './support/files.js'
 import { fakeIo } from './support/io.js'
 import { Assistant } from './support/mcp.js'
-import { until } from './support/until.js'
 import type { FakeIo } from './support/io.js'
 
 const read = (document: string): string => readFileSync(new URL(`../../../${document}`, import.meta.url), 'utf8')
@@ -80,7 +80,7 @@ for (const document of ['README.md', 'packages/cephwire/README.md']) {
         expect(await exitCode, io.stderr.text()).to.equal(0)
       }
       try {
-        await until(`${ready} from ${line}`, () => hasEnded || ready.test(io.stdout.text()), 20_000)
+        await until(`${ready} from ${line}`, () => hasEnded || ready.test(io.stdout.text()), { timeout: 20_000 })
         expect(io.stdout.text(), io.stderr.text()).to.match(ready)
       } catch (error) {
         interrupt.abort()

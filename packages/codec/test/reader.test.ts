@@ -1,19 +1,10 @@
+import { thrown } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { CodecError, LimitError, Reader, TrailingBytesError, TruncatedError } from '@cephwire/codec'
 import { fromHex } from '@cephwire/codec/internal/testing'
 import { defaultReaderLimits } from '../src/limits.js'
 
 const reader = (hex: string): Reader => new Reader(fromHex(hex))
-
-function thrownBy(act: () => unknown): CodecError {
-  try {
-    act()
-  } catch (error) {
-    if (error instanceof CodecError) return error
-    throw error
-  }
-  throw new Error('Nothing was thrown')
-}
 
 describe('Reader', () => {
   describe('scalars', () => {
@@ -47,7 +38,7 @@ describe('Reader', () => {
     const widths = { u8: 1, u16: 2, u32: 4, u64: 8, s8: 1, s16: 2, s32: 4, s64: 8, f32: 4, f64: 8 } as const
     for (const [name, width] of Object.entries(widths) as [keyof typeof widths, number][]) {
       it(`Reader#${name}() throws TruncatedError when one byte is missing`, () => {
-        const error = thrownBy(() => new Reader(new Uint8Array(width - 1))[name]())
+        const error = thrown(() => new Reader(new Uint8Array(width - 1))[name](), CodecError)
         expect(error).to.be.instanceOf(TruncatedError)
         expect(error.message).to.equal(`Need ${width} bytes, have ${width - 1} at offset 0`)
       })
@@ -116,7 +107,7 @@ describe('Reader', () => {
 
     it('Reader#list() rejects a count that exceeds the remaining input before reading any element', () => {
       let reads = 0
-      const error = thrownBy(() => reader('03 00 00 00 00 00 00 00 00 00 00 00').list(() => reads++, 4))
+      const error = thrown(() => reader('03 00 00 00 00 00 00 00 00 00 00 00').list(() => reads++, 4), CodecError)
       expect(error).to.be.instanceOf(TruncatedError)
       expect(error.message).to.include('3 elements of at least 4 bytes are declared')
       expect(reads).to.equal(0)
@@ -206,13 +197,15 @@ describe('Reader', () => {
   describe('errors', () => {
     it('a decoding error lists the enclosing field names, indexes and keys, outermost first', () => {
       const bytes = fromHex('01 00 00 00  05 00 00 00 6e 6f 64 65 31  02 00 00 00  01 00 02')
-      const error = thrownBy(() =>
-        new Reader(bytes).field('mons', mons =>
-          mons.map(
-            r => r.string(),
-            r => r.list(inner => inner.field('rank', field => field.u16()))
-          )
-        )
+      const error = thrown(
+        () =>
+          new Reader(bytes).field('mons', mons =>
+            mons.map(
+              r => r.string(),
+              r => r.list(inner => inner.field('rank', field => field.u16()))
+            )
+          ),
+        CodecError
       )
       expect(error.path).to.deep.equal(['mons', '[node1]', '[1]', 'rank'])
       expect(error.offset).to.equal(19)
@@ -220,7 +213,7 @@ describe('Reader', () => {
     })
 
     it('an error while decoding a map key names the index of the entry, and does not name fields that were already decoded', () => {
-      const error = thrownBy(() => {
+      const error = thrown(() => {
         const r = reader('01  01 00 00 00 05 00')
         r.field('done', field => field.u8())
         r.field('pools', field =>
@@ -229,13 +222,13 @@ describe('Reader', () => {
             value => value.u8()
           )
         )
-      })
+      }, CodecError)
       expect(error.path).to.deep.equal(['pools', '[0]'])
     })
 
     it('Reader#fail() throws an error that reports the byte offset, the current field and the cause', () => {
       const cause = new Error('inner')
-      const error = thrownBy(() => reader('00').field('epoch', r => r.fail('Not so', cause)))
+      const error = thrown(() => reader('00').field('epoch', r => r.fail('Not so', cause)), CodecError)
       expect(error).to.include({ message: 'Not so at offset 0 (epoch)', offset: 0, cause })
     })
   })

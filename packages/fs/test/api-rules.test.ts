@@ -1,9 +1,10 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { itFollowsTheApiRules, itReadsArgumentsAtTheCall } from '@cephwire/testing/api-rules'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { connect } from '../src/index.js'
-import { errorOf, useScenes } from './support/scripted.js'
+import { useScenes } from './support/scripted.js'
 import type { MemberEntry } from '@cephwire/testing/api-rules'
 import type { CephFs, Dir, FileHandle } from '../src/index.js'
 
@@ -154,7 +155,7 @@ describe('the API conventions in @cephwire/fs', () => {
       const cluster = await createTestMonitor()
       try {
         const options = { monHost: cluster.monHost, key: cluster.adminKey, groups: [1], keepalive: { interval: 9000 } }
-        expect(await errorOf(watch(connect)(options))).to.include({ code: 'ENOENT' })
+        expect(await rejection(watch(connect)(options))).to.include({ code: 'ENOENT' })
       } finally {
         await cluster.destroy()
       }
@@ -171,7 +172,7 @@ describe('the API conventions in @cephwire/fs', () => {
     const readFile = Reflect.get(fs.promises, 'readFile') as (...args: unknown[]) => Promise<unknown>
     expect(Object.keys(fs)).to.include('promises')
     expect(await readFile('/file', { encoding: 'utf8', autocrlf: 'true' })).to.equal('data')
-    expect(await errorOf(readFile())).to.be.instanceOf(TypeError)
+    expect(await rejection(readFile())).to.be.instanceOf(TypeError)
   })
 
   it('a call is published on ceph:fs:op with its client and its paths', async () => {
@@ -197,7 +198,7 @@ describe('the API conventions in @cephwire/fs', () => {
       { umask: 0o1000 }
     ]
     for (const options of invalid) {
-      const error = await errorOf(connect(options))
+      const error = await rejection(connect(options))
       expect(error)
         .to.have.property('message')
         .that.includes(`option ${Object.keys(options)[0]!}`)

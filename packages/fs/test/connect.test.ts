@@ -1,22 +1,22 @@
 import { Errno } from '@cephwire/codec'
 import { createSystemClock } from '@cephwire/internal'
 import { MonCommandError } from '@cephwire/mon-client'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { Call, Calls } from '../src/core/call.js'
 import { connect, findSubvolume } from '../src/connect.js'
-import { errorOf } from './support/scripted.js'
 
 /** Returns the message of the error for a subvolume whose path the manager refuses with `errno`. */
 async function refusalOf(subvolume: string, errno: number): Promise<string> {
   const call = new Call(new Calls(createSystemClock({ ref: false }), 0), { syscall: 'mount' })
   const mon = { mgrCommand: () => Promise.reject(new MonCommandError({ code: -errno, status: 'refused' })) }
-  return ((await errorOf(findSubvolume(call, mon, 'cephfs', subvolume))) as Error).message
+  return (await rejection(findSubvolume(call, mon, 'cephfs', subvolume))).message
 }
 
 describe('connect()', () => {
   for (const option of ['root', 'fs']) {
     it(`an empty option ${option}, as from an unset variable, is refused before any connection`, async () => {
-      const { message } = (await errorOf(connect({ [option]: '' }))) as Error
+      const { message } = await rejection(connect({ [option]: '' }))
       expect(message).to.match(new RegExp(`option ${option}: expected a \\w+, not an empty string$`))
     })
   }

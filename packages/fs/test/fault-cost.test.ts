@@ -11,9 +11,10 @@ import { createMemoryNetwork, transportPair } from '@cephwire/messenger/testing'
 import { connect } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
 import { createTestMonitor } from '@cephwire/test-monitor'
+import { rejection } from '@cephwire/testing/async'
 import { useSimulatedTime } from '@cephwire/testing/time'
 import { expect } from 'chai'
-import { errorOf, mapOf, Scene, track } from './support/scripted.js'
+import { mapOf, Scene, track } from './support/scripted.js'
 import type { EntityAddr } from '@cephwire/codec'
 import type { Transport } from '@cephwire/messenger'
 import type { MemoryNetwork } from '@cephwire/messenger/testing'
@@ -148,7 +149,7 @@ describe('the cost of faults', () => {
     await time.run(pool.writeFull('object', DATA))
     const end = inject(osd => replaceDial(osd, refuse), cluster.osds)
     const waiting = pool.stat('object', { timeout: 0 })
-    const error = await time.run(errorOf(pool.stat('object', { timeout: TIMEOUT_MS })))
+    const error = await time.run(rejection(pool.stat('object', { timeout: TIMEOUT_MS })))
     expect(error).to.nested.include({ code: 'ERR_CEPH_RADOS_TIMEOUT', 'cause.code': 'EACCES' })
     end()
     await time.run(waiting)
@@ -166,7 +167,7 @@ describe('the cost of faults', () => {
         const work = await warmUp()
         const end = inject(fault, cluster.osds)
         const waiting = work({ timeout: 0 })
-        const timedOut = errorOf(work({ timeout: TIMEOUT_MS }))
+        const timedOut = rejection(work({ timeout: TIMEOUT_MS }))
         expect(await time.measure(timedOut), 'ms until the timeout').to.be.within(TIMEOUT_MS, TIMEOUT_MS + AT_ONCE_MS)
         expect(await timedOut).to.match(/timed out .*osd\.\d cannot be reached/i)
         await time.advance(FAULT_MS - TIMEOUT_MS)

@@ -10,9 +10,10 @@ import { createMemoryNetwork } from '@cephwire/messenger/testing'
 import { connect } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
 import { createTestMonitor } from '@cephwire/test-monitor'
+import { rejection } from '@cephwire/testing/async'
 import { useSimulatedTime } from '@cephwire/testing/time'
 import { expect } from 'chai'
-import { errorOf, mapOf, Scene, track } from './support/scripted.js'
+import { mapOf, Scene, track } from './support/scripted.js'
 import type { MemoryNetwork } from '@cephwire/messenger/testing'
 import type { OpOptions, Pool, Rados } from '@cephwire/rados'
 import type { TestCluster, TestOsd } from '@cephwire/test-monitor'
@@ -131,7 +132,7 @@ describe('a client with one stuck thing', () => {
     const options = ending === 'time out' ? { timeout: TIMEOUT_MS } : { signal: controller.signal }
     const payloads = Array.from({ length: CALLS_PER_ROUND }, () => Buffer.alloc(128, 1))
     swallow?.(true)
-    const errors = Promise.all(payloads.map(payload => errorOf(stuck(payload, options))))
+    const errors = Promise.all(payloads.map(payload => rejection(stuck(payload, options))))
     const ended = track(errors)
     await time.advance(AT_ONCE_MS)
     swallow?.(false)

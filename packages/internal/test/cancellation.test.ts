@@ -1,19 +1,22 @@
 import { getEventListeners, once } from 'node:events'
 import { PassThrough } from 'node:stream'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { closeOrDestroy, destroyOnAbort, raceSignal, systemClock } from '../src/clock.js'
 
 const reason = new Error('aborted')
-const caught = (work: Promise<unknown>): Promise<unknown> => work.catch((error: unknown) => error)
 
 describe('cancellation', () => {
   it('raceSignal() settles like the promise, or rejects with the reason, and leaves no listener', async () => {
     const stop = new AbortController()
     expect(await raceSignal(Promise.resolve(1), stop.signal)).to.equal(1)
     expect(getEventListeners(stop.signal, 'abort')).to.deep.equal([])
-    const waiting = caught(raceSignal(new Promise(() => undefined), stop.signal))
+    const waiting = rejection(raceSignal(new Promise(() => undefined), stop.signal))
     stop.abort(reason)
-    expect([await waiting, await caught(raceSignal(Promise.resolve(1), stop.signal))]).to.deep.equal([reason, reason])
+    expect([await waiting, await rejection(raceSignal(Promise.resolve(1), stop.signal))]).to.deep.equal([
+      reason,
+      reason
+    ])
   })
 
   it('destroyOnAbort() destroys a stream with the reason of a signal that aborts later or has already aborted', async () => {
@@ -31,6 +34,6 @@ describe('cancellation', () => {
       return { clock: systemClock, close: () => closed, destroy }
     }
     await closeOrDestroy({ timeout: 1 }, hanging())
-    expect(await caught(closeOrDestroy({ signal: AbortSignal.abort(reason) }, hanging()))).to.equal(reason)
+    expect(await rejection(closeOrDestroy({ signal: AbortSignal.abort(reason) }, hanging()))).to.equal(reason)
   })
 })

@@ -1,4 +1,5 @@
 import { getEventListeners } from 'node:events'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import {
   abortable,
@@ -10,7 +11,6 @@ import {
   withDeadline
 } from '@cephwire/internal'
 import { createFakeClock } from '@cephwire/internal/testing'
-import { failure } from './failure.js'
 
 describe('systemClock', () => {
   it('now() is monotonic', () => {
@@ -37,16 +37,16 @@ describe('systemClock', () => {
     await systemClock.sleep(2)
     expect(woke).to.equal(false)
     abort.abort()
-    await failure(sleeping)
+    await rejection(sleeping)
   })
 
   it('sleep() rejects with the abort reason, whether the signal is aborted before or during the call', async () => {
     const abort = new AbortController()
-    const sleeping = failure(systemClock.sleep(10_000, { signal: abort.signal }))
+    const sleeping = rejection(systemClock.sleep(10_000, { signal: abort.signal }))
     const reason = new Error('up')
     abort.abort(reason)
     expect(await sleeping).to.equal(reason)
-    expect(await failure(systemClock.sleep(10_000, { signal: abort.signal }))).to.equal(reason)
+    expect(await rejection(systemClock.sleep(10_000, { signal: abort.signal }))).to.equal(reason)
   })
 
   it('a pending sleep() keeps the process alive unless the clock has ref: false', async () => {
@@ -54,7 +54,7 @@ describe('systemClock', () => {
     const abort = new AbortController()
     const before = timers()
     const sleeping = [createSystemClock({ ref: false }), createSystemClock()].map(async (clock, i) => {
-      const slept = failure(clock.sleep(10_000, { signal: abort.signal }))
+      const slept = rejection(clock.sleep(10_000, { signal: abort.signal }))
       expect(timers() - before).to.equal(i)
       await slept
     })
@@ -146,14 +146,14 @@ describe('abortable()', () => {
         return never
       })
     expect(await start(resolve => resolve(7))).to.equal(7)
-    expect(await failure(start((_resolve, reject) => reject(reason)))).to.equal(reason)
+    expect(await rejection(start((_resolve, reject) => reject(reason)))).to.equal(reason)
     expect(listeners(signal)).to.equal(0)
   })
 
   it('abortable() cancels the operation and rejects with the abort reason', async () => {
     const controller = new AbortController()
     let cancellations = 0
-    const waiting = failure(abortable(controller.signal, () => () => (cancellations += 1)))
+    const waiting = rejection(abortable(controller.signal, () => () => (cancellations += 1)))
     controller.abort(reason)
     expect(await waiting).to.equal(reason)
     expect(cancellations).to.equal(1)
@@ -161,7 +161,7 @@ describe('abortable()', () => {
 
   it('abortable() does not start the operation if the signal is already aborted', async () => {
     const start = (): never => expect.fail('it started')
-    expect(await failure(abortable(AbortSignal.abort(reason), start))).to.equal(reason)
+    expect(await rejection(abortable(AbortSignal.abort(reason), start))).to.equal(reason)
   })
 })
 
@@ -181,7 +181,7 @@ describe('withDeadline()', () => {
 
   it('withDeadline() rejects with the error from onTimeout() when the timeout expires', async () => {
     const clock = createFakeClock()
-    const waiting = failure(withDeadline({ clock, timeout: 100, onTimeout }, untilAborted))
+    const waiting = rejection(withDeadline({ clock, timeout: 100, onTimeout }, untilAborted))
     await clock.advance(99)
     expect(clock.sleepers).to.equal(1)
     await clock.advance(1)
@@ -195,7 +195,7 @@ describe('withDeadline()', () => {
       const signals = [undefined, ...controllers.map(({ signal }) => signal)]
       const run = (signal: AbortSignal): Promise<never> =>
         untilAborted(signal).catch(() => Promise.reject(new Error('read ECONNRESET')))
-      const waiting = failure(withDeadline({ clock, onTimeout, signals }, run))
+      const waiting = rejection(withDeadline({ clock, onTimeout, signals }, run))
       const reason = new Error(`enough ${i}`)
       controllers[i]!.abort(reason)
       expect(await waiting).to.equal(reason)
@@ -207,7 +207,7 @@ describe('withDeadline()', () => {
     const reason = new Error('enough')
     const run = (): never => expect.fail('it ran')
     const signals = [AbortSignal.abort(reason)]
-    expect(await failure(withDeadline({ clock: createFakeClock(), onTimeout, signals }, run))).to.equal(reason)
+    expect(await rejection(withDeadline({ clock: createFakeClock(), onTimeout, signals }, run))).to.equal(reason)
   })
 })
 

@@ -1,7 +1,7 @@
 import { setImmediate as turn } from 'node:timers/promises'
 import { forEachConcurrent, mapConcurrent, settleAll } from '@cephwire/internal'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { failure } from './failure.js'
 
 const numbers = (length: number): number[] => Array.from({ length }, (_, i) => i)
 
@@ -27,7 +27,7 @@ describe('forEachConcurrent()', () => {
     const ending = forEachConcurrent(slowly(), item =>
       begun.push(item) === 3 ? Promise.reject(error) : Promise.resolve()
     )
-    expect(await failure(ending)).to.equal(error)
+    expect(await rejection(ending)).to.equal(error)
     expect(begun).to.deep.equal([0, 1, 2])
   })
 
@@ -38,7 +38,7 @@ describe('forEachConcurrent()', () => {
       ended.push(item)
       throw new Error(String(item))
     })
-    expect(await failure(ending)).to.include({ message: '0' })
+    expect(await rejection(ending)).to.include({ message: '0' })
     expect(ended).to.deep.equal([0, 1, 2])
   })
 
@@ -49,7 +49,7 @@ describe('forEachConcurrent()', () => {
       throw error
     }
     const ended: number[] = []
-    expect(await failure(forEachConcurrent(breaking(), async item => ended.push(await turn(item))))).to.equal(error)
+    expect(await rejection(forEachConcurrent(breaking(), async item => ended.push(await turn(item))))).to.equal(error)
     expect(ended).to.deep.equal([0])
   })
 })
@@ -76,7 +76,7 @@ describe('mapConcurrent()', () => {
     const error = new Error('the second')
     const results = mapConcurrent(numbers(3), item => (item === 1 ? Promise.reject(error) : turn(item)))
     expect(await results.next()).to.include({ value: 0 })
-    expect(await failure(results.next())).to.equal(error)
+    expect(await rejection(results.next())).to.equal(error)
   })
 })
 
@@ -85,7 +85,7 @@ describe('settleAll()', () => {
     const error = new Error('first')
     let isDone = false
     const slow = turn().then(() => (isDone = true))
-    expect(await failure(settleAll([Promise.reject(error), slow]))).to.equal(error)
+    expect(await rejection(settleAll([Promise.reject(error), slow]))).to.equal(error)
     expect(isDone).to.equal(true)
   })
 })

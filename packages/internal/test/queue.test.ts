@@ -1,6 +1,6 @@
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { Queue } from '../src/queue.js'
-import { failure } from './failure.js'
 
 interface Message {
   readonly seq: bigint
@@ -46,7 +46,7 @@ describe('Queue', () => {
 
   it('Queue.end(error) rejects a pending next() once, then reports done', async () => {
     const queue = new Queue<Message>()
-    const waiting = failure(queue.next())
+    const waiting = rejection(queue.next())
     const error = new Error('over')
     queue.end(error)
     queue.end(new Error('again'))
@@ -58,14 +58,14 @@ describe('Queue', () => {
     const queue = new Queue<Message>()
     const error = new Error('over')
     queue.end(error)
-    expect(await failure(queue.next())).to.equal(error)
+    expect(await rejection(queue.next())).to.equal(error)
     expect(await queue.next()).to.deep.equal(END)
   })
 
   it('Queue rejects a second concurrent next() with a TypeError', async () => {
     const queue = new Queue<Message>()
     const waiting = queue.next()
-    expect(await failure(queue.next())).to.be.instanceOf(TypeError)
+    expect(await rejection(queue.next())).to.be.instanceOf(TypeError)
     queue.end(undefined)
     await waiting
   })

@@ -1,6 +1,6 @@
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { createFakeClock, createVirtualClock } from '@cephwire/internal/testing'
-import { failure } from './failure.js'
 
 describe('createFakeClock()', () => {
   it('a fake clock changes its time only through advance()', async () => {
@@ -45,11 +45,11 @@ describe('createFakeClock()', () => {
   it('sleep() on a fake clock rejects with the abort reason', async () => {
     const clock = createFakeClock()
     const abort = new AbortController()
-    const sleeping = failure(clock.sleep(10, { signal: abort.signal }))
+    const sleeping = rejection(clock.sleep(10, { signal: abort.signal }))
     const reason = new Error('up')
     abort.abort(reason)
     expect(await sleeping).to.equal(reason)
-    expect(await failure(clock.sleep(10, { signal: abort.signal }))).to.equal(reason)
+    expect(await rejection(clock.sleep(10, { signal: abort.signal }))).to.equal(reason)
     expect(clock.sleepers).to.equal(0)
   })
 })
@@ -98,13 +98,13 @@ describe('createVirtualClock()', () => {
   it('VirtualClock.run() propagates the rejection of the promise', async () => {
     const clock = createVirtualClock()
     const error = new Error('no')
-    expect(await failure(clock.run(clock.sleep(1).then(() => Promise.reject(error))))).to.equal(error)
+    expect(await rejection(clock.run(clock.sleep(1).then(() => Promise.reject(error))))).to.equal(error)
   })
 
   it('VirtualClock.run() rejects when no timers are left or the time limit is reached', async () => {
     const clock = createVirtualClock()
     const never = new Promise(() => undefined)
-    expect(await failure(clock.run(never))).to.have.property(
+    expect(await rejection(clock.run(never))).to.have.property(
       'message',
       'The promise does not settle: no timers are pending'
     )
@@ -112,8 +112,8 @@ describe('createVirtualClock()', () => {
       for (;;) await clock.sleep(10, { signal })
     }
     const stop = new AbortController()
-    const ticking = failure(tick(stop.signal))
-    expect(await failure(clock.run(never, 1005))).to.have.property(
+    const ticking = rejection(tick(stop.signal))
+    expect(await rejection(clock.run(never, 1005))).to.have.property(
       'message',
       'The promise does not settle: 1005 ms have passed'
     )
@@ -140,11 +140,11 @@ describe('createVirtualClock()', () => {
     const clock = createVirtualClock()
     const abort = new AbortController()
     const reason = new Error('up')
-    const sleeping = Promise.all([10, 20].map(millis => failure(clock.sleep(millis, { signal: abort.signal }))))
+    const sleeping = Promise.all([10, 20].map(millis => rejection(clock.sleep(millis, { signal: abort.signal }))))
     const other = clock.sleep(30)
     abort.abort(reason)
     expect(await sleeping).to.deep.equal([reason, reason])
-    expect(await failure(clock.sleep(10, { signal: abort.signal }))).to.equal(reason)
+    expect(await rejection(clock.sleep(10, { signal: abort.signal }))).to.equal(reason)
     expect(clock.sleepers).to.equal(1)
     await clock.run(other)
     expect({ now: clock.now(), sleepers: clock.sleepers }).to.deep.equal({ now: 30, sleepers: 0 })

@@ -1,7 +1,7 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { createTracer } from '@cephwire/internal'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { failure } from './failure.js'
 
 describe('createTracer()', () => {
   const trace = createTracer<{ oid: string }>('ceph:test')
@@ -30,7 +30,7 @@ describe('createTracer()', () => {
         )
       ).to.equal(1)
       expect(
-        await failure(
+        await rejection(
           trace(
             () => ({ oid: 'b' }),
             () => Promise.reject(error)

@@ -1,11 +1,12 @@
 import { once } from 'node:events'
 import { createServer } from 'node:net'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { EntityType, parseEntityAddr } from '@cephwire/codec'
 import { ConMode, ConnectionClosedError, ConnectionFaultError, connect, socketTransport } from '@cephwire/messenger'
 import { accept, remoteAddr } from '@cephwire/messenger/accept'
 import { createFakeClock } from '@cephwire/messenger/testing'
-import { failure, nextMessage } from './support/attack.js'
+import { nextMessage } from './support/attack.js'
 import { noneAuthenticator } from './support/authenticators.js'
 import type { AddressInfo, Server, Socket } from 'node:net'
 import type { Connection } from '@cephwire/messenger'
@@ -106,11 +107,11 @@ describe('the end of a TCP connection', () => {
   it('flushed() rejects with the fault if the peer dies first, and so does a later call', async () => {
     socket.pause()
     client.send(large)
-    const flushed = failure(client.flushed())
+    const flushed = rejection(client.flushed())
     socket.destroy()
     const error = await client.closed
     expect(error).to.be.instanceOf(ConnectionFaultError)
-    expect([await flushed, await failure(client.flushed())]).to.have.ordered.members([error, error])
+    expect([await flushed, await rejection(client.flushed())]).to.have.ordered.members([error, error])
   })
 
   it('destroy() closes the socket while the shutdown of close() is pending', async () => {

@@ -1,15 +1,15 @@
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { EntityType, parseEntityAddr } from '@cephwire/codec'
 import { ConMode, ConModeError, connect } from '@cephwire/messenger'
 import { accept } from '@cephwire/messenger/accept'
 import { transportPair } from '@cephwire/messenger/testing'
-import { failure } from './support/attack.js'
 import { noneAuthenticator } from './support/authenticators.js'
 import type { ConnectInit } from '@cephwire/messenger'
 
 /** Returns the error of a connect() whose dial fails. */
 const refusal = (addr: string, init: Partial<ConnectInit> = {}): Promise<Error> =>
-  failure(
+  rejection(
     connect({
       addr: parseEntityAddr(addr),
       authenticator: noneAuthenticator(),
@@ -37,7 +37,7 @@ describe('the choice of protocol and mode', () => {
     expect(await refusal('10.0.0.1:3300'))
       .to.be.instanceOf(TypeError)
       .and.to.match(/with v2: for msgr2/)
-    const portless = await failure(connect({ addr: parseEntityAddr('v2:127.0.0.1') }))
+    const portless = await rejection(connect({ addr: parseEntityAddr('v2:127.0.0.1') }))
     expect(portless)
       .to.be.instanceOf(TypeError)
       .and.to.match(/has no port/)
@@ -46,6 +46,6 @@ describe('the choice of protocol and mode', () => {
   it('accept() rejects with TypeError for an unknown protocol instead of falling back to msgr1', async () => {
     const [transport] = transportPair()
     const init = { protocol: 'msgr2.1' as never, addrs: [], name: { type: EntityType.Mon, num: 0n } }
-    expect(await failure(accept(transport, init))).to.be.instanceOf(TypeError)
+    expect(await rejection(accept(transport, init))).to.be.instanceOf(TypeError)
   })
 })

@@ -1,3 +1,4 @@
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { encode, utimeCodec } from '@cephwire/codec'
 import {
@@ -10,7 +11,7 @@ import {
 } from '@cephwire/messenger'
 import { encodeMessageV2 } from '@cephwire/messenger/frames'
 import { createFakeClock, transportPair } from '@cephwire/messenger/testing'
-import { failure, readySession } from './support/attack.js'
+import { readySession } from './support/attack.js'
 import { scriptedAuthenticator } from './support/authenticators.js'
 import { ascii, concat, pattern } from './support/bytes.js'
 import { messageHeader } from './support/message-header.js'
@@ -233,11 +234,11 @@ describe('Connection', () => {
     it('keepalive2() rejects with the abort reason of a signal aborted before or during the call', async () => {
       const { connection } = await readySession()
       const abort = new AbortController()
-      const ping = failure(connection.keepalive2({ signal: abort.signal }))
+      const ping = rejection(connection.keepalive2({ signal: abort.signal }))
       const reason = new Error('enough')
       abort.abort(reason)
       expect(await ping).to.equal(reason)
-      expect(await failure(connection.keepalive2({ signal: abort.signal }))).to.equal(reason)
+      expect(await rejection(connection.keepalive2({ signal: abort.signal }))).to.equal(reason)
       await connection.close()
     })
 
@@ -253,9 +254,9 @@ describe('Connection', () => {
   describe('closing', () => {
     it('reports a fault once to the iterator, to pending keepalive2() calls and to `closed`', async () => {
       const { server, connection } = await readySession()
-      const pings = [connection.keepalive2(), connection.keepalive2()].map(failure)
+      const pings = [connection.keepalive2(), connection.keepalive2()].map(call => rejection(call))
       const messages = connection[Symbol.asyncIterator]()
-      const waiting = failure(messages.next())
+      const waiting = rejection(messages.next())
       server.destroy()
       const error = await connection.closed
       expect(error).to.be.instanceOf(ConnectionFaultError)
@@ -272,13 +273,13 @@ describe('Connection', () => {
       const messages = connection[Symbol.asyncIterator]()
       expect((await messages.next()).value).to.include({ seq: 1n })
       expect((await messages.next()).value).to.include({ seq: 2n })
-      expect(await failure(messages.next())).to.equal(error)
+      expect(await rejection(messages.next())).to.equal(error)
       expect(await messages.next()).to.deep.equal({ value: undefined, done: true })
     })
 
     it('close() finishes the message iterator without an error and rejects pending keepalive2() calls', async () => {
       const { server, connection } = await readySession()
-      const ping = failure(connection.keepalive2())
+      const ping = rejection(connection.keepalive2())
       const messages = connection[Symbol.asyncIterator]()
       const waiting = messages.next()
       connection.send({ type: 1, front: ascii('last') })
@@ -304,7 +305,7 @@ describe('Connection', () => {
       const cause = new Error('enough')
       connection.destroy(cause)
       expect(await connection.closed).to.equal(cause)
-      expect(await failure(connection.keepalive2())).to.equal(cause)
+      expect(await rejection(connection.keepalive2())).to.equal(cause)
       await connection.close()
     })
 
@@ -402,7 +403,7 @@ describe('Connection', () => {
     const { connection } = await readySession()
     const messages = connection[Symbol.asyncIterator]()
     const waiting = messages.next()
-    expect(await failure(messages.next())).to.be.instanceOf(TypeError)
+    expect(await rejection(messages.next())).to.be.instanceOf(TypeError)
     await connection.close()
     await waiting
   })

@@ -6,8 +6,9 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { EntityType, parseEntityAddr } from '@cephwire/codec'
 import { ConMode, ConnectionFaultError, connect, socketTransport } from '@cephwire/messenger'
 import { accept } from '@cephwire/messenger/accept'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { failure, nextMessage } from './support/attack.js'
+import { nextMessage } from './support/attack.js'
 import { noneAuthenticator } from './support/authenticators.js'
 import { pattern, scattered } from './support/bytes.js'
 import type { AddressInfo } from 'node:net'
@@ -122,7 +123,7 @@ for (const [kind, wrap] of Object.entries(kinds)) {
       expect(client.bufferedBytes).to.be.above(5_000_000)
       const flushed = client.flushed()
       client.destroy()
-      expect(await failure(flushed)).to.equal(await client.closed)
+      expect(await rejection(flushed)).to.equal(await client.closed)
     })
 
     it('half-closes on close(), delivers the last message, and waits for the peer to end', async () => {
@@ -161,14 +162,14 @@ for (const [kind, wrap] of Object.entries(kinds)) {
     it('connect() rejects immediately if the dialled stream is already closed', async () => {
       const [near] = duplexPair()
       await once(near.destroy(), 'close')
-      expect(await failure(dialling(() => wrap(near)))).to.be.instanceOf(ConnectionFaultError)
+      expect(await rejection(dialling(() => wrap(near)))).to.be.instanceOf(ConnectionFaultError)
     })
 
     it('connect() rejects with the abort reason and destroys a stream that the dial delivers later', async () => {
       const [near] = duplexPair()
       const abort = new AbortController()
       let deliver!: (result: DialResult) => void
-      const failed = failure(dialling(() => new Promise(resolve => (deliver = resolve)), { signal: abort.signal }))
+      const failed = rejection(dialling(() => new Promise(resolve => (deliver = resolve)), { signal: abort.signal }))
       abort.abort(new Error('enough'))
       expect(await failed).to.equal(abort.signal.reason)
       deliver(wrap(near))
@@ -193,7 +194,7 @@ describe('the dial option', () => {
   it('connect() rejects with a TypeError that names the type if the dial returns no duplex stream', async () => {
     const expected = 'a Duplex, a { readable, writable } pair of web streams or a Transport'
     for (const [value, received] of wrong) {
-      const error = await failure(dialling(() => Promise.resolve(value as DialResult)))
+      const error = await rejection(dialling(() => Promise.resolve(value as DialResult)))
       expect(error).to.be.instanceOf(TypeError)
       expect(error.message).to.equal(`The dial function must return ${expected}. Received ${received}`)
     }
@@ -201,10 +202,10 @@ describe('the dial option', () => {
 
   it('connect() rejects if the dial returns a stream of strings', async () => {
     const stream = new PassThrough({ encoding: 'utf8' })
-    expect(await failure(dialling(() => stream))).to.be.instanceOf(TypeError)
+    expect(await rejection(dialling(() => stream))).to.be.instanceOf(TypeError)
     expect(stream.destroyed).to.equal(true)
     const readable = new ReadableStream({ start: controller => controller.enqueue('ceph v2\n') })
-    const error = await failure(dialling(() => ({ readable, writable: new WritableStream() })))
+    const error = await rejection(dialling(() => ({ readable, writable: new WritableStream() })))
     expect(error.message).to.include('The stream must deliver bytes. Received type string')
   })
 
@@ -215,33 +216,33 @@ describe('the dial option', () => {
       pull: source => (chunks++ < 100_000 ? source.enqueue(new Uint8Array(0)) : source.close())
     })
     const signal = AbortSignal.timeout(50)
-    const error = await failure(dialling(() => ({ readable, writable: new WritableStream() }), { signal }))
+    const error = await rejection(dialling(() => ({ readable, writable: new WritableStream() }), { signal }))
     expect(error).to.equal(signal.reason)
   })
 
   it('connect() rejects with a TypeError that names parseEntityAddr() if an address is a string', async () => {
     for (const option of ['addr', 'dialAddr']) {
-      const error = await failure(dialling(() => new PassThrough(), { [option]: 'v2:10.0.0.1:3300/0' }))
+      const error = await rejection(dialling(() => new PassThrough(), { [option]: 'v2:10.0.0.1:3300/0' }))
       expect(error).to.be.instanceOf(TypeError)
       expect(error.message).to.include(`The ${option} option must be an EntityAddr, such as parseEntityAddr(`)
     }
   })
 
   it('connect() rejects an unknown option instead of dialling TCP directly', async () => {
-    const error = await failure(dialling(() => new PassThrough(), { stream: new PassThrough() } as never))
+    const error = await rejection(dialling(() => new PassThrough(), { stream: new PassThrough() } as never))
     expect(error).to.be.instanceOf(TypeError)
     expect(error.message).to.include('stream')
   })
 
   it('connect() rejects with a TypeError if the dial option is not a function', async () => {
-    const error = await failure(dialling('socks5://user:secret@host' as unknown as Dial))
+    const error = await rejection(dialling('socks5://user:secret@host' as unknown as Dial))
     expect(error).to.be.instanceOf(TypeError)
     expect(error.message).to.equal('The dial option must be a function. Received type string')
   })
 
   it("connect() rejects with a TypeError if the dialled stream has a 'readable' listener", async () => {
     const stream = new PassThrough().on('readable', () => undefined)
-    const error = await failure(dialling(() => stream))
+    const error = await rejection(dialling(() => stream))
     expect(error).to.be.instanceOf(TypeError)
     expect(error.message).to.include("Remove its 'readable' listener")
     expect(stream.destroyed).to.equal(true)
@@ -250,7 +251,7 @@ describe('the dial option', () => {
   it('connect() called from a timer handles an error that the dialled stream emits in the next tick', async () => {
     const cause = new Error('No route')
     const dial = (): Duplex => new PassThrough().destroy(cause)
-    const error = await failure(new Promise(resolve => setTimeout(() => resolve(dialling(dial)), 0)))
+    const error = await rejection(new Promise(resolve => setTimeout(() => resolve(dialling(dial)), 0)))
     expect(error).to.be.instanceOf(ConnectionFaultError).and.to.include({ cause })
   })
 
@@ -286,7 +287,7 @@ describe('the dial option', () => {
 
   it('connect() rejects with ConnectionFaultError if the dial throws synchronously', async () => {
     const cause = new Error('Not connected')
-    const error = await failure(
+    const error = await rejection(
       dialling(() => {
         throw cause
       })
@@ -299,14 +300,14 @@ describe('the dial option', () => {
     await once(server, 'listening')
     const { port } = server.address() as AddressInfo
     await once(server.close(), 'close')
-    const error = await failure(dialling(() => createConnection(port, '127.0.0.1')))
+    const error = await rejection(dialling(() => createConnection(port, '127.0.0.1')))
     expect(error).to.include({ phase: 'CONNECTING' }).and.to.have.nested.property('cause.code', 'ECONNREFUSED')
   })
 
   it('connect() rejects and closes the web streams if their `opened` promise rejects', async () => {
     const cause = new Error('refused')
     let closes = 0
-    const error = await failure(
+    const error = await rejection(
       dialling(() => {
         const { readable, writable } = new TransformStream()
         return { readable, writable, opened: Promise.reject(cause), close: () => closes++ }
@@ -320,7 +321,7 @@ describe('the dial option', () => {
   it('connect() times out even if the stream never calls back and ignores destroy()', async () => {
     const stream = new Duplex({ read: () => undefined, write: () => undefined })
     stream.destroy = () => stream
-    const error = await failure(dialling(() => stream, { limits: { handshakeTimeout: 20 } }))
+    const error = await rejection(dialling(() => stream, { limits: { handshakeTimeout: 20 } }))
     expect(error.message).to.include('Handshake timed out after 20 ms')
   })
 })

@@ -1,7 +1,8 @@
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { connect } from '@cephwire/messenger'
 import { createFakeClock } from '@cephwire/messenger/testing'
-import { failure, readySession, scriptedSession } from './support/attack.js'
+import { readySession, scriptedSession } from './support/attack.js'
 import { scriptedAuthenticator } from './support/authenticators.js'
 import { target } from './support/scripted-server.js'
 import { sessionV1 } from './support/scripted-server-v1.js'
@@ -55,7 +56,7 @@ describe('onPhase', () => {
       await server.upTo(at as keyof typeof waiting)
       const reason = new Error('enough')
       abort.abort(reason)
-      expect(await failure(connecting)).to.equal(reason)
+      expect(await rejection(connecting)).to.equal(reason)
       expect(last).to.equal(expected)
     })
   }
@@ -72,7 +73,7 @@ describe('onPhase', () => {
       onPhase: phase => void phases.push(phase)
     })
     abort.abort(new Error('enough'))
-    await failure(connecting)
+    await rejection(connecting)
     expect(phases).to.deep.equal(['CONNECTING'])
   })
 
@@ -81,7 +82,7 @@ describe('onPhase', () => {
     const { connecting } = scriptedSession({
       connect: { signal: AbortSignal.abort(new Error('enough')), onPhase: phase => void phases.push(phase) }
     })
-    await failure(connecting)
+    await rejection(connecting)
     expect(phases).to.deep.equal([])
   })
 
@@ -94,7 +95,7 @@ describe('onPhase', () => {
       }
       const { server, connecting } = scriptedSession({ connect: { signal: abort.signal, onPhase } })
       server.upTo('ready').catch(() => undefined)
-      expect(await failure(connecting)).to.equal(reason)
+      expect(await rejection(connecting)).to.equal(reason)
     })
 
     it(`connect() rejects with the error that onPhase throws at ${phase}`, async () => {
@@ -109,7 +110,7 @@ describe('onPhase', () => {
         }
       })
       server.upTo('ready').catch(() => undefined)
-      expect(await failure(connecting)).to.equal(thrown)
+      expect(await rejection(connecting)).to.equal(thrown)
       expect(clock.sleepers).to.equal(0)
     })
   }

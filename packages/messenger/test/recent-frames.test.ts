@@ -1,10 +1,11 @@
 import { inspect } from 'node:util'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { ConnectionFaultError, FrameIntegrityError, formatFrameRecord } from '@cephwire/messenger'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import type { FrameRecord } from '@cephwire/messenger'
 import { accepted } from './accept/support/accepted.js'
-import { attack, checkErrorText, failure, nextMessage, readySession } from './support/attack.js'
+import { attack, checkErrorText, nextMessage, readySession } from './support/attack.js'
 import { ascii, pattern } from './support/bytes.js'
 import { attackV1, messageBytes, pack, sessionV1 } from './support/scripted-server-v1.js'
 
@@ -147,7 +148,7 @@ describe('the error for an unexpected close by the peer', () => {
     const { client, accepting } = accepted()
     await client.upTo('hello')
     client.destroy()
-    const error = await failure(accepting)
+    const error = await rejection(accepting)
     expect(error.message).to.include('HELLO_ACCEPTING); last sent: HELLO, 0 ms ago; last received: BANNER')
   })
 

@@ -1,12 +1,12 @@
 import { once } from 'node:events'
 import { Socket, createServer } from 'node:net'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { parseEntityAddr } from '@cephwire/codec'
 import { dialTcp } from '@cephwire/messenger'
 import type { Transport } from '@cephwire/messenger'
 import type { AddressInfo, Server } from 'node:net'
 import { ReceiveBuffer } from '../src/frames/receive-buffer.js'
-import { failure } from './support/attack.js'
 import { concat, pattern, scattered } from './support/bytes.js'
 
 describe('dialTcp()', () => {
@@ -77,22 +77,22 @@ describe('dialTcp()', () => {
     transport.write(new Uint8Array(16 * 1024 * 1024)).catch(() => undefined)
     await new Promise(resolve => setImmediate(resolve))
     let settled = false
-    const large = failure(transport.write(new Uint8Array(64 * 1024 * 1024)).finally(() => (settled = true)))
+    const large = rejection(transport.write(new Uint8Array(64 * 1024 * 1024)).finally(() => (settled = true)))
     await new Promise(resolve => setImmediate(resolve))
     expect(settled).to.equal(false)
     const cause = new Error('enough')
     transport.destroy(cause)
     expect(await large).to.equal(cause)
-    expect(await failure(transport.write(pattern(1)))).to.equal(cause)
+    expect(await rejection(transport.write(pattern(1)))).to.equal(cause)
   })
 
   it('a TCP reset rejects both the pending read and later writes', async () => {
     const peer = accepted()
     const transport = await dialTcp(addr(), { signal })
     ;(await peer).resetAndDestroy()
-    const error = await failure(transport.chunks[Symbol.asyncIterator]().next())
+    const error = await rejection(transport.chunks[Symbol.asyncIterator]().next())
     expect(error).to.include({ code: 'ECONNRESET' })
-    expect(await failure(transport.write(pattern(1)))).to.be.instanceOf(Error)
+    expect(await rejection(transport.write(pattern(1)))).to.be.instanceOf(Error)
     transport.destroy()
   })
 
@@ -163,7 +163,7 @@ describe('dialTcp()', () => {
       const waiting = chunks.next()
       transport.destroy(cause)
       if (cause === undefined) expect(await waiting).to.deep.equal({ value: undefined, done: true })
-      else expect(await failure(waiting)).to.equal(cause)
+      else expect(await rejection(waiting)).to.equal(cause)
       expect(await chunks.next()).to.deep.equal({ value: undefined, done: true })
     }
   })
@@ -175,23 +175,23 @@ describe('dialTcp()', () => {
       expect(Uint8Array.from(chunk)).to.deep.equal(pattern(10))
       break
     }
-    expect(await failure(transport.write(pattern(1)))).to.be.instanceOf(Error)
+    expect(await rejection(transport.write(pattern(1)))).to.be.instanceOf(Error)
   })
 
   it('dialTcp() rejects with the abort reason of a signal aborted before or during the dial', async () => {
     const abort = new AbortController()
     const peer = accepted()
-    const dialling = failure(dialTcp(addr(), { signal: abort.signal }))
+    const dialling = rejection(dialTcp(addr(), { signal: abort.signal }))
     const reason = new Error('enough')
     abort.abort(reason)
     expect(await dialling).to.equal(reason)
-    expect(await failure(dialTcp(addr(), { signal: abort.signal }))).to.equal(reason)
+    expect(await rejection(dialTcp(addr(), { signal: abort.signal }))).to.equal(reason)
     void peer
   })
 
   it('dialTcp() rejects an address with an empty host or an invalid port', async () => {
-    expect(await failure(dialTcp({ type: 'none', nonce: 0, host: '', port: 0 }, { signal }))).to.be.instanceOf(Error)
-    expect(await failure(dialTcp({ ...addr(), host: '' }, { signal }))).to.be.instanceOf(Error)
-    expect(await failure(dialTcp({ ...addr(), port: 70_000 }, { signal }))).to.be.instanceOf(RangeError)
+    expect(await rejection(dialTcp({ type: 'none', nonce: 0, host: '', port: 0 }, { signal }))).to.be.instanceOf(Error)
+    expect(await rejection(dialTcp({ ...addr(), host: '' }, { signal }))).to.be.instanceOf(Error)
+    expect(await rejection(dialTcp({ ...addr(), port: 70_000 }, { signal }))).to.be.instanceOf(RangeError)
   })
 })

@@ -1,10 +1,10 @@
 import { onAbort, raceSignal } from '@cephwire/internal'
 import { getEventListeners } from 'node:events'
 import { createFakeClock } from '@cephwire/messenger/testing'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { Waiters, withTimeout } from '../src/abort.js'
 import { MonTimeoutError } from '../src/errors.js'
-import { rejection } from './support/canary.js'
 import { deferred } from './support/targets.js'
 import type { FakeClock } from '@cephwire/messenger/testing'
 

@@ -1,11 +1,11 @@
 import { systemClock } from '@cephwire/messenger'
 import * as api from '@cephwire/mon-client'
-import { custom } from '@cephwire/mon-client'
 import * as internal from '@cephwire/mon-client/internal'
-import { CommandFlag, createTestCluster } from '@cephwire/test-monitor'
+import { createTestCluster } from '@cephwire/test-monitor'
 import { itFollowsTheApiRules } from '@cephwire/testing/api-rules'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { rejection } from './support/canary.js'
+import { clientRequests, poolRequests, prepareCluster } from './support/requests.js'
 import type { Clock } from '@cephwire/messenger'
 import type { MonClient, MonClientOptions, PoolOps, ResolvedConfig, MonWatch } from '@cephwire/mon-client'
 import type { TestCluster } from '@cephwire/test-monitor'
@@ -33,25 +33,26 @@ describe('the API conventions in @cephwire/mon-client', () => {
   let names = 0
   const unique = (): string => `name-${++names}`
 
-  before(async () => {
+  async function start(): Promise<void> {
     cluster = await createTestCluster({ monitors: 1, managers: 1, osds: 1 })
-    cluster.commands.register({ signature: 'coffee brew', flags: CommandFlag.Mgr, handler: () => ({ output: 'done' }) })
     connection = { monHost: cluster.monHost, key: cluster.adminKey, config: { no_config_file: 'true' } }
     config = await api.resolveConfig(connection)
     // Only this object has the key, so the tests must not replace it.
     Object.freeze(config.keySource)
+    await prepareCluster(await api.connect(connection))
     client = await api.connect(connection)
-    await client.command('config set mon mon_allow_pool_delete true')
-    await client.command({ prefix: 'config-key set', key: 'app/colour', val: 'blue' })
-    for (const pool of ['data', 'images']) await client.pools.create(pool)
-  })
+  }
+
+  async function stop(): Promise<void> {
+    await client.destroy()
+    await cluster.close()
+  }
+
+  before(start)
   beforeEach(async () => {
     if (client.state === 'closed') client = await api.connect(connection)
   })
-  after(async () => {
-    await client.destroy()
-    await cluster.close()
-  })
+  after(stop)
 
   const settingsOf = (group: 'hunting' | 'keepalive', given: Record<string, unknown>): NestedOption<unknown> => ({
     given,
@@ -149,6 +150,7 @@ describe('the API conventions in @cephwire/mon-client', () => {
       splitCephArgs: plain(({ splitCephArgs }) => splitCephArgs('--id a')),
       connectToMds: { exempt: 'it is tested as a member of MonClient' },
       getOsdMapEpochInBackground: { exempt: 'only the objecter calls it, with fixed options' },
+      nextOsdMap: { exempt: 'it caches by the identity of its arguments' },
       unsupportedOptionError: { exempt: 'it returns an error' }
     }
   })
@@ -181,6 +183,7 @@ describe('the API conventions in @cephwire/mon-client', () => {
 
   itFollowsTheApiRules<MonClient>({
     name: 'MonClient',
+    table: 'support/requests.ts, or here if they do not wait for the cluster',
     subject: () => client,
     members: {
       watch: 'property',
@@ -193,33 +196,7 @@ describe('the API conventions in @cephwire/mon-client', () => {
       config: 'property',
       session: 'property',
       watchState: { call: (mon, options) => mon.watchState(options) },
-      command: {
-        call: (mon, options) => mon.command({ prefix: 'osd pool get', pool: 'data', var: 'size' }, options),
-        bytes: true,
-        refused: ['ENOENT', mon => mon.command({ prefix: 'config-key get', key: 'missing' })]
-      },
-      mgrCommand: {
-        call: (mon, options) => mon.mgrCommand(custom({ prefix: 'coffee brew' }), options),
-        bytes: true,
-        refused: ['EINVAL', mon => mon.mgrCommand('no such command')]
-      },
-      tell: {
-        call: (mon, options) => mon.tell('mon.a', { prefix: 'version' }, options),
-        bytes: true,
-        refused: ['ENOENT', mon => mon.tell('osd.99', 'version')]
-      },
-      listTellTargets: { call: (mon, options) => mon.listTellTargets('mon.a', options) },
-      getVersion: { call: (mon, options) => mon.getVersion('osdmap', options) },
-      statfs: {
-        call: (mon, options) => mon.statfs({ pool: 'data', ...options }),
-        refused: ['ENOENT', mon => mon.statfs({ pool: 'missing' })]
-      },
-      getPoolStats: { call: (mon, options) => mon.getPoolStats(['data'], options), wire: ['stat'] },
-      getOsdMaps: { call: (mon, options) => mon.getOsdMaps(2, 3, options), bytes: true },
-      log: { call: (mon, options) => mon.log(unique(), options) },
-      blocklistAdd: { call: (mon, options) => mon.blocklistAdd('10.0.0.1:0/1234', options) },
-      waitForMap: { call: (mon, options) => mon.waitForMap('monmap', 1, options) },
-      ping: { call: (mon, options) => mon.ping('a', options), refused: ['ENOENT', mon => mon.ping('z')] },
+      ...clientRequests,
       connectTo: {
         call: async (mon, options) => (await mon.connectTo('osd.0', { limits, keepalive, ...options })).close(),
         nested: {
@@ -244,8 +221,6 @@ describe('the API conventions in @cephwire/mon-client', () => {
           mon.registerService({ service: 'gateway', daemon: 'a', metadata: { zone: 'a' }, ...options }),
         options: 'checked'
       },
-      getConfig: { call: (mon, options) => mon.getConfig(options) },
-      keepalive: { call: (mon, options) => mon.keepalive(options) },
       onMessage: { call: mon => mon.onMessage(() => false)(), options: 'none' },
       close: { call: (mon, options) => mon.close(options) },
       destroy: { call: mon => mon.destroy(), options: 'none' },
@@ -258,50 +233,10 @@ describe('the API conventions in @cephwire/mon-client', () => {
     }
   })
 
-  itFollowsTheApiRules<PoolOps>({
-    name: 'MonClient.pools',
-    subject: () => client.pools,
-    members: {
-      create: {
-        call: (pools, options) => pools.create(unique(), options),
-        refused: ['EEXIST', pools => pools.create('data')]
-      },
-      remove: {
-        async call(pools, options) {
-          const name = unique()
-          await pools.create(name)
-          return pools.remove(name, options)
-        },
-        refused: ['ENOENT', pools => pools.remove('missing')]
-      },
-      createSnapshot: {
-        call: (pools, options) => pools.createSnapshot('data', unique(), options),
-        refused: ['ENOENT', pools => pools.createSnapshot('missing', 'monday')]
-      },
-      removeSnapshot: {
-        async call(pools, options) {
-          const name = unique()
-          await pools.createSnapshot('data', name)
-          return pools.removeSnapshot('data', name, options)
-        },
-        refused: ['ENOENT', pools => pools.removeSnapshot('data', 'missing')]
-      },
-      listSnapshots: {
-        call: (pools, options) => pools.listSnapshots('data', options),
-        refused: ['ENOENT', pools => pools.listSnapshots('missing')]
-      },
-      createSelfManagedSnapshot: {
-        call: (pools, options) => pools.createSelfManagedSnapshot('images', options),
-        refused: ['ENOENT', pools => pools.createSelfManagedSnapshot('missing')]
-      },
-      removeSelfManagedSnapshot: {
-        async call(pools, options) {
-          const { id: snapid } = await pools.createSelfManagedSnapshot('images')
-          return pools.removeSelfManagedSnapshot('images', snapid, options)
-        },
-        refused: ['ENOENT', pools => pools.removeSelfManagedSnapshot('missing', 1n)]
-      }
-    }
+  describe('on a new cluster', () => {
+    afterEach(() => stop().then(start))
+
+    itFollowsTheApiRules<PoolOps>({ name: 'MonClient.pools', subject: () => client.pools, members: poolRequests })
   })
 
   const map = (call: MethodEntry<MonWatch>['call']): MethodEntry<MonWatch> => ({

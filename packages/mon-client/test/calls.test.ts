@@ -1,42 +1,9 @@
-import { MonClient, MonClientClosedError, MonTimeoutError, custom } from '@cephwire/mon-client'
+import { MonClientClosedError, MonTimeoutError, custom } from '@cephwire/mon-client'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { rejection } from './support/canary.js'
+import { prepareCluster, requests } from './support/requests.js'
 import { NOTHING, SmallWorld } from './support/small-world.js'
-
-type Call = (client: MonClient) => Promise<unknown>
-
-/** A call of each public method that sends a request, and whether that method modifies the cluster. */
-const calls: Readonly<Record<string, readonly [call: Call, changes: boolean]>> = {
-  command: [client => client.command('config-key set key value'), true],
-  getVersion: [client => client.getVersion('osdmap'), false],
-  statfs: [client => client.statfs(), false],
-  getPoolStats: [client => client.getPoolStats(['data']), false],
-  getOsdMaps: [client => client.getOsdMaps(2, 3), false],
-  log: [client => client.log('text'), true],
-  blocklistAdd: [client => client.blocklistAdd('10.0.0.1:0/1234'), true],
-  waitForMap: [client => client.waitForMap('osdmap', 1), false],
-  ping: [client => client.ping('a'), false],
-  tell: [client => client.tell('mon.a', 'version'), false],
-  listTellTargets: [client => client.listTellTargets('osd.*'), false],
-  connectTo: [async client => (await client.connectTo('mon.a')).destroy(), false],
-  mgrCommand: [client => client.mgrCommand({ prefix: 'config-key set', key: 'key', val: 'value' }), true],
-  getConfig: [client => client.getConfig(), false],
-  keepalive: [client => client.keepalive(), false],
-  'pools.create': [client => client.pools.create('new'), true],
-  'pools.remove': [client => client.pools.remove('doomed'), true],
-  'pools.createSnapshot': [client => client.pools.createSnapshot('data', 'friday'), true],
-  'pools.removeSnapshot': [client => client.pools.removeSnapshot('data', 'monday'), true],
-  'pools.listSnapshots': [client => client.pools.listSnapshots('data'), false],
-  'pools.createSelfManagedSnapshot': [client => client.pools.createSelfManagedSnapshot('images'), true],
-  'pools.removeSelfManagedSnapshot': [client => client.pools.removeSelfManagedSnapshot('images', 2n), true]
-}
-
-/** Public methods that do not wait for a reply. */
-const others = ['constructor', 'watchState', 'onMessage', 'registerService', 'close', 'destroy', 'open']
-/** Methods that need a daemon which the test cluster lacks. Their own tests cover close() and destroy(). */
-const testedElsewhere = ['connectToMds']
-/** Internal methods for which `close()` does not wait. */
-const inBackground = ['getVersionInBackground']
+import type { MonClient } from '@cephwire/mon-client'
 
 describe('Closing a client', () => {
   let world: SmallWorld
@@ -47,12 +14,7 @@ describe('Closing a client', () => {
   beforeEach(async () => {
     world = await SmallWorld.start(1, { managers: 1 })
     world.cluster.commands.register({ signature: 'hang', handler: () => new Promise(() => undefined) })
-    const admin = await run(world.connect())
-    await run(admin.command('config set mon mon_allow_pool_delete true'))
-    for (const pool of ['data', 'doomed', 'images']) await run(admin.pools.create(pool))
-    await run(admin.pools.createSnapshot('data', 'monday'))
-    await run(admin.pools.createSelfManagedSnapshot('images'))
-    await run(admin.close())
+    await run(world.connect().then(prepareCluster))
     client = await run(world.connect())
   })
   afterEach(async () => {
@@ -60,15 +22,7 @@ describe('Closing a client', () => {
     await world.end()
   })
 
-  it('the close() and destroy() tests cover every public method that sends a request', () => {
-    const methods = Object.entries(Object.getOwnPropertyDescriptors(MonClient.prototype))
-      .filter(([name, { value }]) => typeof value === 'function' && !others.includes(name))
-      .map(([name]) => name)
-    const ofPools = Object.keys(client.pools).map(name => `pools.${name}`)
-    expect([...Object.keys(calls), ...testedElsewhere, ...inBackground]).to.have.members([...methods, ...ofPools])
-  })
-
-  for (const [name, [call, changes]] of Object.entries(calls)) {
+  for (const { name, call, changes = false } of requests) {
     it(`close() lets a pending ${name}() call succeed, and rejects a new call`, async () => {
       const inFlight = call(client)
       const closed = client.close()
@@ -95,7 +49,7 @@ describe('Closing a client', () => {
     })
   }
 
-  for (const [name, [call]] of Object.entries(calls).filter(([, [, changes]]) => changes)) {
+  for (const { name, call } of requests.filter(({ changes }) => changes)) {
     it(`destroy() rejects ${name}() with mayHaveExecuted: false if there was no session to send it on`, async () => {
       world.network.fault('refuse')
       world.network.reset()
@@ -106,6 +60,11 @@ describe('Closing a client', () => {
       expect(await error).to.include({ mayHaveExecuted: false })
     })
   }
+
+  it('close() lets a command line succeed that still waits for the command descriptions', async () => {
+    const [{ code }] = await run(Promise.all([client.command('config-key set key value'), client.close()]))
+    expect(code).to.equal(0)
+  })
 
   it('close() still resends a command in flight after a lost session', async () => {
     const inFlight = client.command({ prefix: 'config-key set', key: 'key', val: 'value' })

@@ -8,11 +8,11 @@ import {
   MMonSubscribe
 } from '@cephwire/messages'
 import { createFakeClock } from '@cephwire/messenger/testing'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { MonClient } from '../src/client.js'
 import { resolveConfig } from '../src/config/resolve-config.js'
 import { MonClientClosedError, MonTimeoutError, TargetError } from '../src/errors.js'
-import { rejection } from './support/canary.js'
 import { FakeConnection } from './support/fake-connection.js'
 import { FSID, monMapMessage, monmapOf, received } from './support/monmaps.js'
 import { seeded } from './support/targets.js'

@@ -6,8 +6,9 @@ import { connect } from '@cephwire/mon-client'
 import { inheritOptions } from '@cephwire/mon-client/internal'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { createTestCluster } from '@cephwire/test-monitor'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { expectNoSecret, rejection } from './support/canary.js'
+import { expectNoSecret } from './support/canary.js'
 import { temporaryDirectory } from './real-tools.js'
 import type { TestCluster } from '@cephwire/test-monitor'
 import type {
@@ -223,7 +224,7 @@ describe('inheritOptions()', () => {
   })
 
   it('a client with inherited options has the same settings, and its own global_id, address and lifetime', async () => {
-    const options = inheritOptions(client, { name: undefined as never, config: { rados_mon_op_timeout: '5' } })
+    const options = inheritOptions(client, { name: undefined, config: { rados_mon_op_timeout: '5' } })
     expect(options).to.include({ fsid: client.fsid }).and.not.to.have.any.keys('signal', 'ref', 'name')
     const other = await connect(options)
     await other.close()

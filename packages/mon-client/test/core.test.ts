@@ -14,9 +14,9 @@ import {
   MStatfs,
   MStatfsReply
 } from '@cephwire/messages'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { MonClientClosedError, MonSessionError, MonTimeoutError } from '../src/errors.js'
-import { rejection } from './support/canary.js'
 import { ack, FakeClient, MONITORS, settle } from './support/fake-client.js'
 import { FSID, monMapMessage, monmapOf, received } from './support/monmaps.js'
 import { fullOsdMap, incrementalOsdMap } from './support/osdmaps.js'

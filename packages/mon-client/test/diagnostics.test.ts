@@ -1,8 +1,8 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { MonCommandError } from '../src/errors.js'
 import { publishHunt } from '../src/diagnostics.js'
-import { rejection } from './support/canary.js'
 import { FakeClient, MONITORS, ack, settle } from './support/fake-client.js'
 import { monMapMessage, monmapOf } from './support/monmaps.js'
 

@@ -1,7 +1,7 @@
 import { FrameTooLargeError } from '@cephwire/messenger'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { MonOutcomeUnknownError } from '../src/errors.js'
-import { rejection } from './support/canary.js'
 import { SmallWorld } from './support/small-world.js'
 import type { MonClient } from '@cephwire/mon-client'
 

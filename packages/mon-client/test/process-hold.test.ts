@@ -1,6 +1,6 @@
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { ProcessHold } from '@cephwire/internal'
-import { rejection } from './support/canary.js'
 import { deferred } from './support/targets.js'
 
 const timers = (): number => process.getActiveResourcesInfo().filter(name => name === 'Timeout').length

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { createHandler } from '@cephwire/observe'
-import { until } from '@cephwire/testing/ceph'
+import { until } from '@cephwire/testing/async'
 import { describeWith } from '@cephwire/testing/needs'
 import { Browser } from '@cephwire/testing/screens'
 import { expect } from 'chai'

@@ -4,9 +4,10 @@ import { finished } from 'node:stream/promises'
 import { dialTcp } from '@cephwire/messenger'
 import { connect, RadosClosedError, RadosError, RadosTimeoutError, Striper } from '@cephwire/rados'
 import { bindPool } from '@cephwire/rados/internal'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { collect } from './support/collect.js'
-import { abortOf, rejectionOf } from './support/errors.js'
+import { abortOf } from './support/errors.js'
 import { useFixture } from './support/fixture.js'
 import type { Pool } from '@cephwire/rados'
 
@@ -36,7 +37,7 @@ describe('Rados#close()', () => {
       rados.openPool('data'),
       rados.keepOpen(() => Promise.resolve())
     ]
-    for (const error of await Promise.all(refused.map(rejectionOf))) expectClosed(error, false)
+    for (const error of await Promise.all(refused.map(call => rejection(call)))) expectClosed(error, false)
     await Promise.all([closed, appends])
     expect(rados.mon.state).to.equal('closed')
     expect(await stored('a')).to.equal('x'.repeat(20))
@@ -95,8 +96,8 @@ describe('Rados#close()', () => {
     const stream = pool.createWriteStream('b', { chunkBytes: 1, timeout: 1000 })
     stream.write('x')
     await rados.close()
-    expectClosed(await rejectionOf(collect(keys)), false)
-    expectClosed(await rejectionOf(finished(stream.end('y'))), true)
+    expectClosed(await rejection(collect(keys)), false)
+    expectClosed(await rejection(finished(stream.end('y'))), true)
   })
 
   it('close() keeps locks and watches until the in-flight calls have completed', async () => {
@@ -116,7 +117,7 @@ describe('Rados#close()', () => {
   it('close() waits for an unanswered op only until that op times out', async () => {
     const { rados, pool } = await open()
     fixture.cluster.osd(0).faults = { silent: true }
-    const [error] = await Promise.all([rejectionOf(pool.append('a', 'x', { timeout: 50 })), rados.close()])
+    const [error] = await Promise.all([rejection(pool.append('a', 'x', { timeout: 50 })), rados.close()])
     expect(error).to.be.instanceOf(RadosTimeoutError).and.to.include({ mayHaveExecuted: true, retryable: false })
   })
 
@@ -124,7 +125,7 @@ describe('Rados#close()', () => {
     const { rados, pool } = await open()
     await pool.lock('a', 'l', { duration: 0 })
     fixture.cluster.osd(0).faults = { errno: 5 }
-    expect(await rejectionOf(rados.close()))
+    expect(await rejection(rados.close()))
       .to.be.instanceOf(RadosError)
       .and.to.include({ code: 'EIO', oid: 'a' })
     expect(rados.mon.state).to.equal('closed')
@@ -135,7 +136,7 @@ describe('Rados#close()', () => {
     const first = await open()
     const second = await open({ mon: first.rados.mon })
     fixture.cluster.osd(0).faults = { silent: true }
-    const waiting = rejectionOf(first.pool.append('a', 'x', { timeout: 0 }))
+    const waiting = rejection(first.pool.append('a', 'x', { timeout: 0 }))
     await second.rados.close()
     expect(first.rados.mon.state).not.to.equal('closed')
     await first.rados.destroy()
@@ -144,7 +145,7 @@ describe('Rados#close()', () => {
 
   it('close() rejects unknown options, and leaves no abort listener on its signal', async () => {
     const { rados } = await open()
-    expect(await rejectionOf(rados.close({ timeOut: 1 } as never)))
+    expect(await rejection(rados.close({ timeOut: 1 } as never)))
       .to.have.property('message')
       .that.includes('timeOut')
     const { signal } = new AbortController()
@@ -164,7 +165,7 @@ describe('Aborting a Rados', () => {
     'the timeout of close()': rados => rados.close({ timeout: 10 }),
     'the signal of close()': async rados => {
       const stop = new AbortController()
-      const closed = rejectionOf(rados.close({ signal: stop.signal }))
+      const closed = rejection(rados.close({ signal: stop.signal }))
       stop.abort(reason)
       expect(await closed).to.equal(reason)
     },
@@ -178,11 +179,11 @@ describe('Aborting a Rados', () => {
       const lock = await pool.lock('a', 'l', { duration: 0 })
       const watch = pool.watch('a')
       await watch.ready()
-      const notified = rejectionOf(pool.notify('a', ''))
+      const notified = rejection(pool.notify('a', ''))
       await watch.next()
       await pool.stat('a')
       fixture.cluster.osd(0).faults = { silent: true }
-      const calls = [pool.append('a', '1'), pool.read('a'), pool.append('a', '2')].map(rejectionOf)
+      const calls = [pool.append('a', '1'), pool.read('a'), pool.append('a', '2')].map(call => rejection(call))
       await end(rados)
       const [sent, read, throttled] = await Promise.all(calls)
       expectClosed(sent, true)
@@ -190,8 +191,8 @@ describe('Aborting a Rados', () => {
       expectClosed(throttled, false)
       expectClosed(await notified, true)
       expectClosed(lock.signal.reason, false)
-      expectClosed(await rejectionOf(watch.next()), false)
-      expectClosed(await rejectionOf(lock.release()), false)
+      expectClosed(await rejection(watch.next()), false)
+      expectClosed(await rejection(lock.release()), false)
       await rados.close()
     })
   }
@@ -203,7 +204,7 @@ describe('Aborting a Rados', () => {
       await rados.destroy()
       await pool.append('a', '2')
     })
-    expectClosed(await rejectionOf(call), true)
+    expectClosed(await rejection(call), true)
   })
 
   it('MonClient#close() does not wait for a pending dial to an unresponsive OSD', async () => {
@@ -220,7 +221,7 @@ describe('Aborting a Rados', () => {
     })
     const pool = await rados.openPool('data')
     const dialled = new Promise<void>(resolve => (onOsdDial = resolve))
-    const written = rejectionOf(pool.writeFull('a', ''))
+    const written = rejection(pool.writeFull('a', ''))
     await dialled
     // The signal fails the call if it takes as long as the connect timeout.
     await rados.mon.close({ signal: AbortSignal.timeout(5000) })
@@ -230,7 +231,7 @@ describe('Aborting a Rados', () => {
 
   it('destroy() aborts openPool() even though the shared MonClient stays open', async () => {
     const { rados } = await fixture.open({ mon: (await fixture.open()).rados.mon })
-    const [error] = await Promise.all([rejectionOf(rados.openPool('data')), rados.destroy()])
+    const [error] = await Promise.all([rejection(rados.openPool('data')), rados.destroy()])
     expectClosed(error, false)
   })
 })
@@ -242,18 +243,18 @@ describe('The error of keepOpen()', () => {
     const { pool } = await fixture.open()
     fixture.cluster.osd(0).faults = { silent: true }
     const call = pool.keepOpen(pool => Promise.all([pool.stat('a', { timeout: 20 }), pool.append('a', 'x')]))
-    expect(await rejectionOf(call)).to.include({ code: 'ERR_CEPH_RADOS_TIMEOUT', mayHaveExecuted: true })
+    expect(await rejection(call)).to.include({ code: 'ERR_CEPH_RADOS_TIMEOUT', mayHaveExecuted: true })
   })
 
   const first: Readonly<Record<string, readonly [call: (pool: Pool) => Promise<unknown>, mayHaveExecuted: boolean]>> = {
     'createSnapshot()': [pool => pool.createSnapshot('s'), true],
-    'a write that the OSD rejected': [pool => rejectionOf(pool.remove('none')), false]
+    'a write that the OSD rejected': [pool => rejection(pool.remove('none')), false]
   }
   for (const [name, [call, mayHaveExecuted]] of Object.entries(first)) {
     it(`keepOpen() rejects with mayHaveExecuted: ${mayHaveExecuted} if an op fails after ${name}`, async () => {
       const { pool } = await fixture.open()
       const failed = pool.keepOpen(pool => call(pool).then(() => pool.stat('none')))
-      expect(await rejectionOf(failed)).to.include({ code: 'ENOENT', mayHaveExecuted })
+      expect(await rejection(failed)).to.include({ code: 'ENOENT', mayHaveExecuted })
     })
   }
 })
@@ -267,7 +268,7 @@ describe('Watch#close()', () => {
     const watch = pool.watch('a')
     await watch.ready()
     fixture.cluster.osd(0).faults = { errno: 5 }
-    expect(await rejectionOf(watch.close())).to.include({ code: 'EIO' })
+    expect(await rejection(watch.close())).to.include({ code: 'EIO' })
     expect(await collect(watch)).to.deep.equal([])
   })
 })

@@ -1,12 +1,7 @@
 import { RadosError } from '@cephwire/rados'
 import { ignoreErrno } from '@cephwire/rados/internal'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
-
-const failure = (work: Promise<unknown>): Promise<unknown> =>
-  work.then(
-    () => 'it has succeeded',
-    (error: unknown) => error
-  )
 
 describe('ignoreErrno()', () => {
   const missing = new RadosError(2, { pool: 'p', oid: 'o' })
@@ -17,6 +12,6 @@ describe('ignoreErrno()', () => {
   })
 
   it('ignoreErrno() rethrows errors with another errno', async () => {
-    expect(await failure(ignoreErrno('EEXIST', Promise.reject(missing)))).to.equal(missing)
+    expect(await rejection(ignoreErrno('EEXIST', Promise.reject(missing)))).to.equal(missing)
   })
 })

@@ -1,8 +1,9 @@
 import { connect as connectToMonitors } from '@cephwire/mon-client'
 import { BlocklistedError, Striper } from '@cephwire/rados'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { OsdMapTracker } from '../src/objecter/osdmap-tracker.js'
-import { abortOf, rejectionOf } from './support/errors.js'
+import { abortOf } from './support/errors.js'
 import { useFixture } from './support/fixture.js'
 
 const FOREVER = { sec: 4e9, nsec: 0 }
@@ -18,7 +19,7 @@ describe('A fenced client', () => {
     'an osdmap entry for its host': () => fixture.cluster.state.osdmap.blocklistAdd('127.0.0.1:0/0', FOREVER),
     'an EBLOCKLISTED reply': ({ pool }) => {
       fixture.cluster.osd(0).faults = { errno: EBLOCKLISTED }
-      return rejectionOf(pool.stat('a'))
+      return rejection(pool.stat('a'))
     }
   }
   for (const [testCase, fence] of Object.entries(cases)) {
@@ -30,7 +31,7 @@ describe('A fenced client', () => {
       const locks = [await pool.lock('a', 'l', { duration: 0 }), await sibling.pool.lock('a', 'm')]
       const watch = pool.watch('a')
       await watch.ready()
-      const next = rejectionOf(watch.next())
+      const next = rejection(watch.next())
       await fence(client)
       for (const lock of locks) expect(await abortOf(lock.signal)).to.be.instanceOf(BlocklistedError)
       expect(await next).to.be.instanceOf(BlocklistedError)
@@ -44,7 +45,7 @@ describe('A fenced client', () => {
         new Striper(again).append('a', ''),
         locks[0]!.release()
       ]
-      for (const error of await Promise.all(calls.map(rejectionOf))) {
+      for (const error of await Promise.all(calls.map(call => rejection(call)))) {
         expect(error).to.be.instanceOf(BlocklistedError).and.to.include({ mayHaveExecuted: false })
       }
       expect(await stored('a')).to.equal('before')
@@ -69,7 +70,7 @@ describe('A fenced client', () => {
     const { rados, pool } = await open({ maxInflightOps: 1 })
     await pool.writeFull('a', 'before')
     fixture.cluster.osd(0).faults = { silent: true }
-    const writes = ['1', '2'].map(text => rejectionOf(pool.append('a', text)))
+    const writes = ['1', '2'].map(text => rejection(pool.append('a', text)))
     // Both epochs arrive in one batch, so the entry is already gone when the client first sees it.
     fixture.cluster.state.osdmap.blocklistAdd(rados.mon.addr, FOREVER)
     fixture.cluster.state.osdmap.blocklistClear()
@@ -81,7 +82,7 @@ describe('A fenced client', () => {
   it('a write that the OSD rejects with EBLOCKLISTED fails with mayHaveExecuted: false', async () => {
     const { pool } = await open()
     fixture.cluster.osd(0).faults = { errno: EBLOCKLISTED }
-    expect(await rejectionOf(pool.append('a', 'x'))).to.include({ mayHaveExecuted: false })
+    expect(await rejection(pool.append('a', 'x'))).to.include({ mayHaveExecuted: false })
   })
 })
 

@@ -1,8 +1,8 @@
+import { rejection } from '@cephwire/testing/async'
 import { install } from '@sinonjs/fake-timers'
 import { expect } from 'chai'
 import { LockLostError, RadosError, RadosTimeoutError } from '../src/errors.js'
 import { takeLock } from '../src/object-lock.js'
-import { rejectionOf } from './support/errors.js'
 import type { Clock } from '@sinonjs/fake-timers'
 import type { Resource } from '../src/lifecycle.js'
 import type { LockHost, ObjectLock } from '../src/object-lock.js'
@@ -82,13 +82,13 @@ describe('ObjectLock', () => {
 
   it('lock() rejects with EBUSY if another client acquired the lock while the reply was late', async () => {
     replies = [10_000, new RadosError(16, ref)]
-    const [error] = await Promise.all([rejectionOf(acquire(9000)), clock.tickAsync(10_000)])
+    const [error] = await Promise.all([rejection(acquire(9000)), clock.tickAsync(10_000)])
     expect(error).to.include({ code: 'EBUSY' })
   })
 
   it('a failed lock() sends an unlock only if its request may have been executed', async () => {
     replies = [timeout(false), busy, timeout(true)]
-    for (let i = 0; i < 3; i++) await rejectionOf(acquire(0))
+    for (let i = 0; i < 3; i++) await rejection(acquire(0))
     await clock.tickAsync(0)
     expect(methods()).to.deep.equal(['lock', 'lock', 'lock', 'unlock'])
     expect(held.size).to.equal(0)
@@ -106,22 +106,22 @@ describe('ObjectLock', () => {
   it('release() and asyncDispose reject with LockLostError if the lock was no longer held', async () => {
     const lock = await acquire(0)
     replies = [missing]
-    expect(await rejectionOf(lock.release())).to.be.instanceOf(LockLostError)
-    expect(await rejectionOf(lock[Symbol.asyncDispose]())).to.be.instanceOf(LockLostError)
+    expect(await rejection(lock.release())).to.be.instanceOf(LockLostError)
+    expect(await rejection(lock[Symbol.asyncDispose]())).to.be.instanceOf(LockLostError)
   })
 
   it('release() sends no unlock after a renewal has failed with ENOENT', async () => {
     const lock = await acquire(9000)
     replies = [missing]
     await clock.tickAsync(3000)
-    expect(await rejectionOf(lock.release())).to.equal(lock.signal.reason)
+    expect(await rejection(lock.release())).to.equal(lock.signal.reason)
     expect(methods()).to.deep.equal(['lock', 'lock'])
   })
 
   it('a failed lock() does not unlock a held lock that has the same cookie', async () => {
     const lock = await acquire(0, { cookie: 'c' })
     replies = [timeout(true)]
-    await rejectionOf(acquire(0, { cookie: 'c' }))
+    await rejection(acquire(0, { cookie: 'c' }))
     await clock.tickAsync(0)
     expect(methods()).to.deep.equal(['lock', 'lock'])
     await lock.release()
@@ -132,10 +132,10 @@ describe('ObjectLock', () => {
     const first = await acquire(0, { cookie: 'c' })
     const second = await acquire(0, { cookie: 'c' })
     expect(first.signal.reason).to.be.instanceOf(LockLostError)
-    expect(await rejectionOf(first.release())).to.be.instanceOf(LockLostError)
+    expect(await rejection(first.release())).to.be.instanceOf(LockLostError)
     replies = [100]
     const third = acquire(0, { cookie: 'c' })
-    const [error] = await Promise.all([rejectionOf(second.release()), third, clock.tickAsync(100)])
+    const [error] = await Promise.all([rejection(second.release()), third, clock.tickAsync(100)])
     expect(error).to.be.instanceOf(LockLostError)
     expect(methods()).to.deep.equal(['lock', 'lock', 'lock'])
   })
@@ -143,7 +143,7 @@ describe('ObjectLock', () => {
   it('release() waits for an in-flight lock() with the same cookie, and unlocks once that is rejected', async () => {
     const lock = await acquire(0, { cookie: 'c' })
     replies = [new RadosError(17, ref)]
-    await Promise.all([rejectionOf(acquire(0, { cookie: 'c' })), lock.release()])
+    await Promise.all([rejection(acquire(0, { cookie: 'c' })), lock.release()])
     expect(methods()).to.deep.equal(['lock', 'lock', 'unlock'])
   })
 
@@ -151,7 +151,7 @@ describe('ObjectLock', () => {
     const first = await acquire(3000, { cookie: 'c' })
     replies = [2000]
     const second = acquire(0, { cookie: 'c' })
-    await Promise.all([rejectionOf(first.release()), second, clock.tickAsync(2000)])
+    await Promise.all([rejection(first.release()), second, clock.tickAsync(2000)])
     expect(methods()).to.deep.equal(['lock', 'lock'])
   })
 
@@ -180,8 +180,8 @@ describe('ObjectLock', () => {
   it('close() retries a lock release that timed out, and rejects if the retry times out too', async () => {
     const lock = await acquire(0)
     replies = [timeout(true), timeout(true), missing]
-    expect(await rejectionOf(lock.release())).to.be.instanceOf(RadosTimeoutError)
-    expect(await rejectionOf([...held][0]!.release())).to.be.instanceOf(RadosTimeoutError)
+    expect(await rejection(lock.release())).to.be.instanceOf(RadosTimeoutError)
+    expect(await rejection([...held][0]!.release())).to.be.instanceOf(RadosTimeoutError)
     // One of the earlier attempts has released it.
     await lock.release()
     expect(held.size).to.equal(0)

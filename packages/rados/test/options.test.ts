@@ -2,9 +2,9 @@ import { buffer } from 'node:stream/consumers'
 import { finished } from 'node:stream/promises'
 import { connect, Striper } from '@cephwire/rados'
 import { createTestMonitor } from '@cephwire/test-monitor'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { collect } from './support/collect.js'
-import { rejectionOf } from './support/errors.js'
 import { useFixture } from './support/fixture.js'
 import type { Readable } from 'node:stream'
 
@@ -179,7 +179,7 @@ describe('Options of reads', () => {
     const iterators = [pool.list({ signal }), pool.listOmap('a', { signal }), pool.listOmapKeys('a', { signal })]
     for (const iterator of iterators) await iterator.next()
     stop.abort(new Error('enough'))
-    for (const iterator of iterators) expect(await rejectionOf(iterator.next())).to.equal(signal.reason)
+    for (const iterator of iterators) expect(await rejection(iterator.next())).to.equal(signal.reason)
   })
 })
 
@@ -191,14 +191,14 @@ describe('Options of writes and of connect()', () => {
     const mtime = new Date(1_600_000_000_000)
     await pool.writeFull('a', '', { mtime })
     expect((await pool.stat('a')).mtime).to.deep.equal(mtime)
-    expect(await rejectionOf(pool.append('a', '', { mtime: new Date(NaN) }))).to.be.instanceOf(RangeError)
-    expect(await rejectionOf(pool.append('a', '', { mtime: {} as Date }))).to.be.instanceOf(TypeError)
+    expect(await rejection(pool.append('a', '', { mtime: new Date(NaN) }))).to.be.instanceOf(RangeError)
+    expect(await rejection(pool.append('a', '', { mtime: {} as Date }))).to.be.instanceOf(TypeError)
   })
 
   it('connect() rejects throttle limits that differ from those of another client on the same MonClient', async () => {
     const { rados } = await fixture.open({ maxInflightOps: 7 })
     await fixture.open({ mon: rados.mon, maxInflightOps: 7 })
-    expect(String(await rejectionOf(connect({ mon: rados.mon, maxInflightOps: 8 })))).to.match(
+    expect(String(await rejection(connect({ mon: rados.mon, maxInflightOps: 8 })))).to.match(
       /^TypeError.*share a limit of 7/
     )
   })
@@ -230,12 +230,12 @@ describe('Names and ids', () => {
   it('rollback() rejects the ID of a removed or unknown snapshot with ENOENT, and leaves the object unchanged', async () => {
     const { pool } = await fixture.open()
     await pool.writeFull('a', 'old')
-    expect(await rejectionOf(pool.rollback('a', 0))).to.include({ code: 'ENOENT' })
+    expect(await rejection(pool.rollback('a', 0))).to.include({ code: 'ENOENT' })
     const { id } = await pool.createSnapshot('monday')
     await pool.writeFull('a', 'new')
     await pool.removeSnapshot(id)
     for (const unknown of [id, 2024])
-      expect(await rejectionOf(pool.rollback('a', unknown))).to.include({ code: 'ENOENT' })
+      expect(await rejection(pool.rollback('a', unknown))).to.include({ code: 'ENOENT' })
     expect(await fixture.stored('a')).to.equal('new')
   })
 
@@ -256,7 +256,7 @@ describe('Names and ids', () => {
       () => rados.mon.statfs({ pool: foreign }),
       () => rados.mon.getPoolStats([foreign])
     ]) {
-      expect(String(await rejectionOf(call()))).to.match(/^TypeError.*another cluster/)
+      expect(String(await rejection(call()))).to.match(/^TypeError.*another cluster/)
     }
     await pool.copy({ oid: 'a', pool: (await fixture.open()).pool }, 'b')
     expect(await rados.mon.pools.listSnapshots(pool)).to.deep.equal([])
@@ -289,8 +289,7 @@ describe('Invalid arguments from JavaScript callers', () => {
       ...[['key', 'value'], '', { key: 'value' }, [[1, 'value']]].map(entries => pool.setOmap('a', entries as never)),
       ...[undefined, null, [1]].flatMap(keys => [pool.removeOmap('a', keys as never), pool.getOmap('a', keys as never)])
     ]
-    for (const error of await Promise.all(calls.map(call => rejectionOf(call))))
-      expect(error).to.be.instanceOf(TypeError)
+    for (const error of await Promise.all(calls.map(call => rejection(call)))) expect(error).to.be.instanceOf(TypeError)
     expect(() => pool.writeOp('a').compareXattr('x', undefined as never)).to.throw(TypeError)
     expect(await pool.getXattr('a', 'x', { encoding: 'utf8' })).to.equal('kept')
     expect(await collect(pool.listOmapKeys('a'))).to.deep.equal([])
@@ -304,7 +303,7 @@ describe('Invalid arguments from JavaScript callers', () => {
         pool.listLockers('a', name),
         pool.breakLock('a', name, { client: 1n, cookie: '' })
       ]
-      for (const error of await Promise.all(calls.map(rejectionOf))) {
+      for (const error of await Promise.all(calls.map(call => rejection(call)))) {
         expect(error)
           .to.be.instanceOf(TypeError)
           .with.property('message')

@@ -6,6 +6,7 @@ import { MMonGetVersion } from '@cephwire/messages'
 import { MonTimeoutError } from '@cephwire/mon-client'
 import { BlocklistedError, connect, RadosError, RadosTimeoutError } from '@cephwire/rados'
 import { createTestMonitor } from '@cephwire/test-monitor'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { collect } from './support/collect.js'
 import type { Pool, Rados } from '@cephwire/rados'
@@ -103,7 +104,7 @@ describe('Pool with test OSDs', () => {
     await pool.writeFull('some', bytes('hello'))
     expect(await pool.read('some', { offset: 1, length: 0 })).to.have.lengthOf(0)
     expect((await pool.readOp('some').read({ length: 0 }).read().run()).results.map(text)).to.deep.equal(['', 'hello'])
-    expect(await failure(pool.read('none', { length: 0 }))).to.include({ code: 'ENOENT' })
+    expect(await rejection(pool.read('none', { length: 0 }), RadosError)).to.include({ code: 'ENOENT' })
   })
 
   it('openPool() finds a pool by name, by bigint ID and by number ID', async () => {
@@ -123,7 +124,7 @@ describe('Pool with test OSDs', () => {
   it('a compound op without steps succeeds without creating the object, as in librados', async () => {
     expect(await pool.readOp('none').run()).to.deep.equal({ version: 0n, results: [] })
     expect(await pool.writeOp('none').run()).to.deep.equal({ version: 0n, results: [] })
-    expect(await failure(pool.stat('none'))).to.include({ code: 'ENOENT' })
+    expect(await rejection(pool.stat('none'), RadosError)).to.include({ code: 'ENOENT' })
   })
 
   it('append() is executed exactly once when OSD replies are dropped', async () => {
@@ -133,20 +134,11 @@ describe('Pool with test OSDs', () => {
     expect(text(await pool.read('b'))).to.equal('012345678')
   })
 
-  const failure = async (done: Promise<unknown>): Promise<RadosError> => {
-    const error = await done.then(
-      () => undefined,
-      (error: unknown) => error
-    )
-    expect(error).to.be.instanceOf(RadosError)
-    return error as RadosError
-  }
-
   it('RadosTimeoutError reports the reason: pool-full, paused, slow or no-primary', async () => {
     const late = async (oid = 'late'): Promise<RadosError> => {
       // Waits for the newest map.
       await rados.openPool('data')
-      const error = await failure(pool.append(oid, bytes('x'), { timeout: 150 }))
+      const error = await rejection(pool.append(oid, bytes('x'), { timeout: 150 }), RadosError)
       expect(error).to.be.instanceOf(RadosTimeoutError)
       return error
     }
@@ -159,7 +151,7 @@ describe('Pool with test OSDs', () => {
     expect(await late()).to.include({ reason: 'paused', mayHaveExecuted: false })
     osdmap.setFlags(['pausewr'], false)
     // Opens the connection to the primary, so that the write is sent before it can time out.
-    await failure(pool.stat('late'))
+    await rejection(pool.stat('late'), RadosError)
     for (const osd of cluster.osds) osd.faults = { silent: true }
     expect(await late()).to.include({ reason: 'slow', mayHaveExecuted: true })
     for (const osd of cluster.osds) osd.faults = {}
@@ -178,7 +170,7 @@ describe('Pool with test OSDs', () => {
     const short = await rados.openPool('short')
     await short.writeFull('a', bytes('x'))
     for (const osd of cluster.osds) osd.faults = { silent: true }
-    const waiting = failure(short.append('a', bytes('x')))
+    const waiting = rejection(short.append('a', bytes('x')), RadosError)
     osdmap.removePool(Number(short.id))
     expect(await waiting)
       .to.include({ code: 'ERR_CEPH_RADOS_POOL_DELETED' })
@@ -189,12 +181,14 @@ describe('Pool with test OSDs', () => {
     const otherPool = await other.openPool('data')
     await otherPool.append('b', bytes('!'))
     osdmap.blocklistAdd(other.mon.addr, { sec: 4e9, nsec: 0 })
-    expect(await failure(otherPool.append('b', bytes('!')))).to.be.instanceOf(BlocklistedError)
+    expect(await rejection(otherPool.append('b', bytes('!')), RadosError)).to.be.instanceOf(BlocklistedError)
     await other.close()
     const third = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
     // Blocklists all clients on this host.
     await third.mon.command({ prefix: 'osd blocklist', blocklistop: 'add', addr: '127.0.0.1:0/0' })
-    expect(await failure((await third.openPool('data')).append('b', bytes('!')))).to.be.instanceOf(BlocklistedError)
+    expect(await rejection((await third.openPool('data')).append('b', bytes('!')), RadosError)).to.be.instanceOf(
+      BlocklistedError
+    )
     osdmap.blocklistClear()
     await third.close()
     // The entry for the host has fenced the client of this suite too.
@@ -218,7 +212,9 @@ describe('Pool with test OSDs', () => {
     const { osdmap } = cluster.state
     osdmap.updatePool(Number(pool.id), { flags: new Set(['hashpspool', 'full']) })
     await rados.openPool('data')
-    expect(await failure(pool.with({ full: 'try' }).append('f', bytes('x')))).to.include({ code: 'ENOSPC' })
+    expect(await rejection(pool.with({ full: 'try' }).append('f', bytes('x')), RadosError)).to.include({
+      code: 'ENOSPC'
+    })
     await pool.with({ full: 'force' }).append('f', bytes('x'))
     await pool.with({ full: 'try' }).remove('f')
     osdmap.updatePool(Number(pool.id), { flags: new Set(['hashpspool']) })
@@ -226,7 +222,7 @@ describe('Pool with test OSDs', () => {
   })
 
   it('read() of a missing object rejects with ENOENT', async () => {
-    expect(await failure(pool.read('nothing'))).to.include({ code: 'ENOENT' })
+    expect(await rejection(pool.read('nothing'), RadosError)).to.include({ code: 'ENOENT' })
   })
 
   it('copy() copies data, xattrs and omap to another namespace, and rejects a missing or identical source', async () => {
@@ -283,7 +279,7 @@ describe('Pool with test OSDs', () => {
     expect(text(await pool.read('s'))).to.equal('two')
     // An object created later does not exist in the snapshot.
     await pool.writeFull('later', bytes('x'))
-    expect(await failure(then.read('later'))).to.include({ code: 'ENOENT' })
+    expect(await rejection(then.read('later'), RadosError)).to.include({ code: 'ENOENT' })
     await pool.removeSnapshot('monday')
     expect(await pool.listSnapshots()).to.deep.equal([])
     const missing = await pool.removeSnapshot('monday').catch((error: unknown) => error)
@@ -306,7 +302,7 @@ describe('Pool with test OSDs', () => {
       calls++
       throw new Error('my bug')
     })
-    expect(await failure(pool.exec('a', 'bad', 'method'))).to.include({ code: 'EIO' })
+    expect(await rejection(pool.exec('a', 'bad', 'method'), RadosError)).to.include({ code: 'EIO' })
     expect(calls).to.equal(1)
     expect(cluster.state.log.entries.at(-1)!.entry.msg).to.include('my bug')
   })

@@ -1,8 +1,8 @@
 import { connect, PoolNotFoundError, RadosClosedError, RadosTimeoutError } from '@cephwire/rados'
 import { preconnect, withView } from '@cephwire/rados/internal'
 import { createTestMonitor } from '@cephwire/test-monitor'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { rejectionOf } from './support/errors.js'
 import { useFixture } from './support/fixture.js'
 
 describe('Rados and its osdmap', () => {
@@ -12,7 +12,7 @@ describe('Rados and its osdmap', () => {
     const { rados } = await fixture.open()
     const next = rados.epoch + 1
     const waiting = rados.waitForEpoch(next)
-    expect(await rejectionOf(rados.waitForEpoch(next, { timeout: 20 }))).to.be.instanceOf(RadosTimeoutError)
+    expect(await rejection(rados.waitForEpoch(next, { timeout: 20 }))).to.be.instanceOf(RadosTimeoutError)
     fixture.cluster.state.osdmap.addPool('more')
     await waiting
     expect(rados.epoch).to.be.at.least(next)
@@ -20,15 +20,15 @@ describe('Rados and its osdmap', () => {
 
   it('waitForEpoch() rejects with RadosClosedError when the client is destroyed, and afterwards', async () => {
     const { rados } = await fixture.open()
-    const waiting = rejectionOf(rados.waitForEpoch(rados.epoch + 1))
+    const waiting = rejection(rados.waitForEpoch(rados.epoch + 1))
     await rados.destroy()
     expect(await waiting).to.be.instanceOf(RadosClosedError)
-    expect(await rejectionOf(rados.waitForEpoch(1))).to.be.instanceOf(RadosClosedError)
+    expect(await rejection(rados.waitForEpoch(1))).to.be.instanceOf(RadosClosedError)
   })
 
   it('waitForEpoch() rejects an epoch that is not a whole number', async () => {
     const { rados } = await fixture.open()
-    expect(await rejectionOf(rados.waitForEpoch(NaN))).to.be.instanceOf(RangeError)
+    expect(await rejection(rados.waitForEpoch(NaN))).to.be.instanceOf(RangeError)
   })
 
   it('openPool() with cached asks the monitors only for a pool that is not in the current osdmap', async () => {
@@ -44,7 +44,7 @@ describe('Rados and its osdmap', () => {
     expect(requests).to.equal(0)
     fixture.cluster.state.osdmap.addPool('more')
     expect(await rados.openPool('more', { cached: true })).to.include({ name: 'more' })
-    expect(await rejectionOf(rados.openPool(99, { cached: true }))).to.be.instanceOf(PoolNotFoundError)
+    expect(await rejection(rados.openPool(99, { cached: true }))).to.be.instanceOf(PoolNotFoundError)
     expect(requests).to.equal(2)
   })
 

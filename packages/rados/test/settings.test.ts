@@ -1,5 +1,6 @@
 import { connect as connectToMonitors } from '@cephwire/mon-client'
-import { connect, RadosTimeoutError } from '@cephwire/rados'
+import { connect, RadosError, RadosTimeoutError } from '@cephwire/rados'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { settingsOf } from '../src/settings.js'
 import { useFixture } from './support/fixture.js'
@@ -7,7 +8,6 @@ import type { Rados } from '@cephwire/rados'
 
 describe("Ceph's options for librados", () => {
   const f = useFixture()
-  const errorOf = (promise: Promise<unknown>): Promise<unknown> => promise.catch((error: unknown) => error)
 
   /** Sets an option in the configuration database, and waits until the client has it. */
   async function set({ mon }: Rados, name: string, value: string): Promise<void> {
@@ -19,7 +19,7 @@ describe("Ceph's options for librados", () => {
     const [{ rados, pool }, given] = [await f.open(), await f.open({ timeout: 60_000 })]
     for (const client of [rados, given.rados]) await set(client, 'rados_osd_op_timeout', '0.02')
     f.cluster.osd(0).faults = { delay: 100 }
-    const error = await errorOf(pool.writeFull('a', 'b'))
+    const error = await rejection(pool.writeFull('a', 'b'))
     expect(error).to.be.instanceOf(RadosTimeoutError).and.have.property('message').that.includes('20 ms')
     await given.pool.writeFull('c', 'd')
   })
@@ -56,7 +56,7 @@ describe("Ceph's options for librados", () => {
     await set(rados, 'rados_mon_op_timeout', '0.02')
     await f.cluster.monitor('a').stop()
     for (const call of [() => rados.listPools(), () => rados.createPool('new')]) {
-      expect(await errorOf(call())).to.include({ name: 'MonTimeoutError', timeout: 20 })
+      expect(await rejection(call())).to.include({ name: 'MonTimeoutError', timeout: 20 })
     }
   })
 
@@ -68,10 +68,10 @@ describe("Ceph's options for librados", () => {
       f.cluster.state.config.set('client', name, value)
       const { rados, pool } = await f.open()
       f.cluster.osd(0).faults = { silent: true }
-      const writes = ['a', 'b'].map(oid => errorOf(pool.writeFull(oid, Buffer.alloc(1024))))
+      const writes = ['a', 'b'].map(oid => rejection(pool.writeFull(oid, Buffer.alloc(1024)), RadosError))
       await rados.listPools()
       await rados.destroy()
-      const sent = (await Promise.all(writes)).map(error => (error as { mayHaveExecuted: boolean }).mayHaveExecuted)
+      const sent = (await Promise.all(writes)).map(error => error.mayHaveExecuted)
       expect(sent).to.deep.equal([true, false])
     })
   }
@@ -87,7 +87,7 @@ describe("Ceph's options for librados", () => {
 
   it('connect() rejects an invalid value and names its source', async () => {
     const { monHost, adminKey: key } = f.cluster
-    const error = await errorOf(connect({ monHost, key, env: { CEPH_ARGS: '--rados-osd-op-timeout soon' } }))
+    const error = await rejection(connect({ monHost, key, env: { CEPH_ARGS: '--rados-osd-op-timeout soon' } }))
     expect(String(error)).to.match(/^ConfigError: .* rados_osd_op_timeout \(CEPH_ARGS\)/)
   })
 })

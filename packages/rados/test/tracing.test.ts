@@ -1,9 +1,9 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { bindPool } from '@cephwire/rados/internal'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { collect } from './support/collect.js'
-import { rejectionOf } from './support/errors.js'
 import { useFixture } from './support/fixture.js'
 import type { RadosOpTrace } from '@cephwire/rados'
 
@@ -34,7 +34,7 @@ describe('the tracing channel ceph:rados:op', () => {
     const view = pool.with({ namespace: 'ns' })
     const written = await view.writeFull('a', 'hello')
     const read = await rados.keepOpen(inner => bindPool(inner, view).read('a', { length: 4 }))
-    const error = await rejectionOf(view.stat('missing'))
+    const error = await rejection(view.stat('missing'))
     const target = { client: rados, pool: 'data', namespace: 'ns', oid: 'a', bytesSent: 0, bytesReceived: 0 }
     expect(started).to.have.lengthOf(3)
     expect(started[0]).to.include({ ...target, operation: 'writeFull', bytesSent: 5, result: written })

@@ -1,6 +1,7 @@
 import { readdir, readFile, writeFile } from 'node:fs/promises'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { failOnce, rejectionOf } from './support/failures.js'
+import { failOnce } from './support/failures.js'
 import { KiB, useFixture } from './support/fixture.js'
 import { collect, fill, useDirectory } from './support/transfer.js'
 
@@ -35,7 +36,7 @@ describe("The README's backup program", function () {
     await image.createSnapshot('backup-before-upgrade')
     await f.rbd.create('vms/gone', 8 * KiB)
     failOnce(f.cluster, 'rbd.trash_state_set')
-    await rejectionOf(f.rbd.remove('vms/gone'))
+    await rejection(f.rbd.remove('vms/gone'))
     await run('backup', 'vms', pathOf('backup'))
     await f.rbd.remove('vms/gone')
     expect((await image.listSnapshots())[0]).to.include({ name: 'backup-before-upgrade' })

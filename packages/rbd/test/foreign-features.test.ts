@@ -1,8 +1,8 @@
 import { encode } from '@cephwire/codec'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { getMirrored } from '../src/cls/rbd.js'
 import { bitsOf, headerOid } from '../src/core/header.js'
-import { rejectionOf } from './support/failures.js'
 import { KiB, useFixture } from './support/fixture.js'
 import { fill } from './support/transfer.js'
 import type { Codec } from '@cephwire/codec'
@@ -31,7 +31,7 @@ describe('images with features that only librbd sets', () => {
     const clone = await image.at('s').clone('rbd/clone', { format: 2 })
     await addFeature('dirty-cache')
     for (const each of [image.at('s'), clone]) expect((await each.read())[0]).to.equal(7)
-    expect(await rejectionOf(image.read())).to.include({ code: 'ENOTSUP' })
+    expect(await rejection(image.read())).to.include({ code: 'ENOTSUP' })
   })
 
   for (const feature of ['journaling', 'non-primary', 'dirty-cache'] as const) {
@@ -48,7 +48,7 @@ describe('images with features that only librbd sets', () => {
     const record = encode(getMirrored(image.id).output as Codec<unknown>, { globalId: 'id', state: 1, mode: 1 })
     await f.pool.setOmap('rbd_mirroring', [[`image_${image.id}`, record]])
     const writer = await f.rbd.open(image.spec, { writable: true })
-    expect(await rejectionOf(writer.acquireExclusiveLock())).to.include({ code: 'ENOTSUP' })
+    expect(await rejection(writer.acquireExclusiveLock())).to.include({ code: 'ENOTSUP' })
     expect(await writer.isExclusiveLockOwner()).to.equal(false)
     await writer.write('x')
   })
@@ -65,7 +65,7 @@ describe('images with features that only librbd sets', () => {
       () => image.at('s').clone('rbd/clone', { format: 2 }),
       () => f.rbd.remove(image.spec)
     ]
-    for (const call of forbidden) expect(await rejectionOf(call()), String(call)).to.include({ code: 'EROFS' })
+    for (const call of forbidden) expect(await rejection(call()), String(call)).to.include({ code: 'EROFS' })
     await fill(f.rbd, image.spec, [0, 1, 8])
     await image.setSnapshotLimit(5)
     await f.rbd.trash.move(image.spec)

@@ -1,8 +1,9 @@
 import { Errno } from '@cephwire/codec'
 import { CommandError } from '@cephwire/test-monitor'
 import { itFollowsTheApiRules } from '@cephwire/testing/api-rules'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { failOnce, rejectionOf } from './support/failures.js'
+import { failOnce } from './support/failures.js'
 import { KiB, useFixture } from './support/fixture.js'
 import type { Groups } from '@cephwire/rbd'
 
@@ -83,15 +84,15 @@ describe('rbd.groups', () => {
 
   it('groups.create() fails with EEXIST for an existing group and leaves no stray RADOS object behind', async () => {
     const before = await f.listObjects()
-    expect(await rejectionOf(f.rbd.groups.create(GROUP))).to.include({ code: 'EEXIST' })
+    expect(await rejection(f.rbd.groups.create(GROUP))).to.include({ code: 'EEXIST' })
     expect(await f.listObjects()).to.deep.equal(before)
   })
 
   it('an image that belongs to one RBD group cannot be added to or removed from a different group', async () => {
     const { groups } = f.rbd
     await groups.create('rbd/other')
-    expect(await rejectionOf(groups.addImage('rbd/other', 'rbd/system'))).to.include({ code: 'EEXIST' })
-    expect(await rejectionOf(groups.removeImage('rbd/other', 'rbd/system'))).to.include({ code: 'EBADF' })
+    expect(await rejection(groups.addImage('rbd/other', 'rbd/system'))).to.include({ code: 'EEXIST' })
+    expect(await rejection(groups.removeImage('rbd/other', 'rbd/system'))).to.include({ code: 'EBADF' })
     expect(await groups.listImages('rbd/other')).to.deep.equal([])
   })
 
@@ -99,14 +100,14 @@ describe('rbd.groups', () => {
     f.cluster.objectClasses.set('rbd.image_group_add', () => {
       throw new CommandError(-Errno.EPERM, '')
     })
-    expect(await rejectionOf(f.rbd.groups.addImage(GROUP, 'vms/data'))).to.include({ code: 'EPERM' })
+    expect(await rejection(f.rbd.groups.addImage(GROUP, 'vms/data'))).to.include({ code: 'EPERM' })
     expect((await f.rbd.groups.listImages(GROUP)).map(({ state }) => state)).to.deep.equal(['attached', 'attached'])
   })
 
   it('retrying an interrupted groups.removeImage() finishes removing the image from the group', async () => {
     const { groups } = f.rbd
     failOnce(f.cluster, 'rbd.group_image_remove')
-    await rejectionOf(groups.removeImage(GROUP, 'vms/data'))
+    await rejection(groups.removeImage(GROUP, 'vms/data'))
     expect((await groups.listImages(GROUP)).map(({ state }) => state)).to.deep.equal(['attached', 'incomplete'])
     await groups.removeImage(GROUP, 'vms/data')
     expect(await groups.listImages(GROUP)).to.have.length(1)
@@ -139,23 +140,23 @@ describe('rbd.groups', () => {
     await writeAll('new')
     const writer = await (await f.connect()).rbd.open('vms/data', { writable: true })
     await writer.write('new')
-    expect(await rejectionOf(f.rbd.groups.rollback(GROUP, 'monday'))).to.include({ code: 'EROFS' })
+    expect(await rejection(f.rbd.groups.rollback(GROUP, 'monday'))).to.include({ code: 'EROFS' })
     await writer.close()
     await f.rbd.groups.removeImage(GROUP, 'vms/data')
-    expect(await rejectionOf(f.rbd.groups.rollback(GROUP, 'monday'))).to.include({ code: 'EINVAL' })
+    expect(await rejection(f.rbd.groups.rollback(GROUP, 'monday'))).to.include({ code: 'EINVAL' })
     expect(await readAll()).to.deep.equal(['new', 'new'])
   })
 
   it('if a group snapshot fails on one image, it is removed from all images in the group', async () => {
     failOnce(f.cluster, 'rbd.snapshot_add')
-    expect(await rejectionOf(f.rbd.groups.createSnapshot(GROUP, 'monday'))).to.include({ code: 'EIO' })
+    expect(await rejection(f.rbd.groups.createSnapshot(GROUP, 'monday'))).to.include({ code: 'EIO' })
     expect([await snapshotNames(), await countSnapshots()]).to.deep.equal([[], [0, 0]])
   })
 
   it("retrying an interrupted groups.removeSnapshot() also removes the image's snapshot that was left in the trash", async () => {
     await f.rbd.groups.createSnapshot(GROUP, 'monday')
     failOnce(f.cluster, 'rbd.snapshot_remove')
-    await rejectionOf(f.rbd.groups.removeSnapshot(GROUP, 'monday'))
+    await rejection(f.rbd.groups.removeSnapshot(GROUP, 'monday'))
     await f.rbd.groups.removeSnapshot(GROUP, 'monday')
     expect([await snapshotNames(), await countSnapshots()]).to.deep.equal([[], [0, 0]])
   })
@@ -169,8 +170,8 @@ describe('rbd.groups', () => {
   it('group snapshots are listed in creation order and must have unique names', async () => {
     const { groups } = f.rbd
     for (const name of ['d', 'c', 'b', 'a']) await groups.createSnapshot(GROUP, name)
-    expect(await rejectionOf(groups.createSnapshot(GROUP, 'a'))).to.include({ code: 'EEXIST' })
-    expect(await rejectionOf(groups.renameSnapshot(GROUP, 'a', 'b'))).to.include({ code: 'EEXIST' })
+    expect(await rejection(groups.createSnapshot(GROUP, 'a'))).to.include({ code: 'EEXIST' })
+    expect(await rejection(groups.renameSnapshot(GROUP, 'a', 'b'))).to.include({ code: 'EEXIST' })
     await groups.renameSnapshot(GROUP, 'd', 'z')
     await groups.removeSnapshot(GROUP, 'c')
     expect([await snapshotNames(), await countSnapshots()]).to.deep.equal([
@@ -185,6 +186,6 @@ describe('rbd.groups', () => {
     await f.rbd.groups.remove(GROUP)
     expect(await (await f.rbd.open('rbd/system')).getInfo()).to.include({ group: undefined, snapshotCount: 0 })
     expect((await f.listObjects()).filter(oid => oid.startsWith('rbd_group_header'))).to.deep.equal([])
-    expect(await rejectionOf(f.rbd.groups.remove(GROUP))).to.include({ code: 'ENOENT' })
+    expect(await rejection(f.rbd.groups.remove(GROUP))).to.include({ code: 'ENOENT' })
   })
 })

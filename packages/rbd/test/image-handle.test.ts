@@ -1,6 +1,6 @@
 import { buffer } from 'node:stream/consumers'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { rejectionOf } from './support/failures.js'
 import { KiB, useFixture } from './support/fixture.js'
 import { collect, diffOf, fill, historyOf } from './support/transfer.js'
 import type { Image } from '@cephwire/rbd'
@@ -96,6 +96,6 @@ describe('An image handle whose image is changed by another client', () => {
     const fresh = await f.rbd.open('rbd/disk')
     await fresh.removeSnapshot('s')
     await fresh.createSnapshot('s')
-    expect(String(await rejectionOf(diffOf(stale, { from: 's' })))).to.match(/ENOENT: Snapshot s was removed after/)
+    expect(String(await rejection(diffOf(stale, { from: 's' })))).to.match(/ENOENT: Snapshot s was removed after/)
   })
 })

@@ -1,7 +1,8 @@
 import { once } from 'node:events'
 import { createTestMonitor } from '@cephwire/test-monitor'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { rejection, TestClient } from './test-client.js'
+import { TestClient } from './test-client.js'
 import type { TestCluster } from '@cephwire/test-monitor'
 
 describe('Closing a test cluster with a command in flight', () => {

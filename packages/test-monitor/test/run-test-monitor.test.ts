@@ -1,4 +1,5 @@
 import { createTestMonitor, runTestMonitor } from '@cephwire/test-monitor'
+import { rejection } from '@cephwire/testing/async'
 import { itWith } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import { spawn } from 'node:child_process'
@@ -7,7 +8,6 @@ import { connect } from 'node:net'
 import { once } from 'node:events'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { rejection } from './test-client.js'
 import type { TestMonitorReady } from '@cephwire/test-monitor'
 
 describe('runTestMonitor()', () => {

@@ -171,13 +171,3 @@ export class TestClient {
     this.inbox.push(message)
   }
 }
-
-/** Resolves to the reason of a rejection. Rejects if the promise is fulfilled. */
-export async function rejection(promise: Promise<unknown>): Promise<Error> {
-  try {
-    await promise
-  } catch (error) {
-    return error as Error
-  }
-  throw new Error('Expected a rejection')
-}

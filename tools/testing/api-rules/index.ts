@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs'
 import { Readable, Writable } from 'node:stream'
 import { finished } from 'node:stream/promises'
 import { expect } from 'chai'
+import { rejection } from '../async.js'
 import { ArgumentSpy } from './arguments.js'
 import { faultsOfResult, isAsync, isIterable, isObject, objectsIn, publicMembers } from './inspect.js'
 
@@ -77,11 +78,7 @@ async function settle(call: () => unknown, idle = false): Promise<unknown[]> {
   }
 }
 
-const failureOf = (call: () => unknown): Promise<unknown> =>
-  settle(call).then(
-    () => expect.fail('The call succeeded'),
-    (error: unknown) => error
-  )
+const failureOf = (call: () => unknown): Promise<unknown> => rejection(settle(call))
 
 async function dispose(value: unknown): Promise<void> {
   // Disposing of a stream whose iterator has destroyed it rejects with an AbortError.

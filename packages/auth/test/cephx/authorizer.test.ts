@@ -1,3 +1,4 @@
+import { thrown } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { Reader, Writer, decode, encode } from '@cephwire/codec'
 import { CryptoKey, CryptoKeyType, ServiceId, Ticket } from '@cephwire/auth'
@@ -11,7 +12,7 @@ import { decodeDecrypt, encodeEncrypt, encodeEncryptEncBl } from '../../src/ceph
 import { buildAuthorizer } from '../../src/cephx/authorizer.js'
 import { ServerProofError } from '../../src/errors.js'
 import { CephxKeyUsage } from '../../src/constants.js'
-import { recordedRandom, thrownBy } from '../support/vectors.js'
+import { recordedRandom } from '../support/vectors.js'
 
 for (const type of [CryptoKeyType.Aes, CryptoKeyType.Aes256k]) {
   const sessionKey = CryptoKey.generate(type)
@@ -56,7 +57,7 @@ for (const type of [CryptoKeyType.Aes, CryptoKeyType.Aes256k]) {
       const secret = new Uint8Array(64).fill(5)
       expect([...authorizer.verifyReply(reply(plusOne, secret)).connectionSecret!]).to.deep.equal([...secret])
       for (const bad of [reply(nonce), reply(plusOne, secret, CryptoKey.generate(type))]) {
-        const error = thrownBy(() => authorizer.verifyReply(bad)) as Error
+        const error = thrown(() => authorizer.verifyReply(bad))
         expect(error).to.be.instanceOf(ServerProofError)
         expect(error.message).to.equal('Authorizer reply failed verification')
       }

@@ -1,3 +1,4 @@
+import { thrown } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { CodecError, LimitError, encode } from '@cephwire/codec'
 import {
@@ -15,7 +16,7 @@ import { encodeEncryptEncBl } from '../../src/cephx/encryption.js'
 import { ServerProofError } from '../../src/errors.js'
 import { CephxKeyUsage } from '../../src/constants.js'
 import { entityKey, fakeChallenge, fakeDone, sealSecret, sessionKey, ticketList } from '../support/fake-monitor.js'
-import { stoppedClock, thrownBy } from '../support/vectors.js'
+import { stoppedClock } from '../support/vectors.js'
 import type { CephxAuthenticator, CephxInit } from '@cephwire/auth'
 import type { FakeReply } from '../support/fake-monitor.js'
 
@@ -35,7 +36,7 @@ function refusalOf(reply: FakeReply | Uint8Array, result: { globalId?: bigint; c
   const authenticator = challenged()
   const payload = reply instanceof Uint8Array ? reply : fakeDone(reply)
   const { globalId = 5n, conMode = CRC } = result
-  const error = thrownBy(() => authenticator.done(payload, { globalId, conMode: conMode as 1 }))
+  const error = thrown(() => authenticator.done(payload, { globalId, conMode: conMode as 1 }))
   expect(authenticator.tickets.globalId).to.equal(0n)
   expect(authenticator.tickets.services()).to.deep.equal([])
   return error
@@ -77,10 +78,10 @@ describe('cephx, with a hostile monitor', () => {
     ]
     for (const order of orders) {
       const authenticator = fresh()
-      expect(thrownBy(() => order(authenticator))).to.be.instanceOf(AuthError)
+      expect(thrown(() => order(authenticator))).to.be.instanceOf(AuthError)
     }
     const authenticator = fresh()
-    thrownBy(() => authenticator.done(fakeDone(), done))
+    thrown(() => authenticator.done(fakeDone(), done))
     expect(() => authenticator.start()).to.throw(AuthError, 'out of order')
   })
 

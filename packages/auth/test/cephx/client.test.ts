@@ -1,8 +1,9 @@
+import { thrown } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { CephError, Reader } from '@cephwire/codec'
 import { everyTruncation, toHex } from '@cephwire/codec/internal/testing'
 import { AuthMethodRejectedError, ServiceId, TicketStore, cephx, parseAuthEntity } from '@cephwire/auth'
-import { readVector, recordedRandom, stoppedClock, thrownBy } from '../support/vectors.js'
+import { readVector, recordedRandom, stoppedClock } from '../support/vectors.js'
 import type { CephxAuthenticator } from '@cephwire/auth'
 import type { Vector } from '../support/vectors.js'
 
@@ -103,7 +104,7 @@ describe('cephx, with recorded monitors', () => {
       for (const cut of everyTruncation(vector.bytes('challenge'))) {
         const authenticator = client(vector)
         authenticator.start()
-        expect(CephError.isCephError(thrownBy(() => authenticator.more(cut))), `${cut.length} bytes`).to.equal(true)
+        expect(CephError.isCephError(thrown(() => authenticator.more(cut))), `${cut.length} bytes`).to.equal(true)
       }
     }
   })
@@ -168,7 +169,7 @@ describe('cephx, renewing with recorded monitors', () => {
       const before = authenticator.tickets.get(ServiceId.Osd)
       for (const cut of everyTruncation(vector.bytes('services_reply'))) {
         authenticator.renewal()
-        expect(CephError.isCephError(thrownBy(() => authenticator.renewed(cut))), `${cut.length} bytes`).to.equal(true)
+        expect(CephError.isCephError(thrown(() => authenticator.renewed(cut))), `${cut.length} bytes`).to.equal(true)
         expect(authenticator.tickets.get(ServiceId.Osd)).to.equal(before)
       }
     })

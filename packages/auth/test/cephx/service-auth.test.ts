@@ -1,3 +1,4 @@
+import { thrown } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { CephError } from '@cephwire/codec'
 import { everyTruncation, toHex } from '@cephwire/codec/internal/testing'
@@ -18,7 +19,7 @@ import type { ClientAuthenticator } from '@cephwire/messenger'
 import type { AuthStep } from '@cephwire/messenger/accept'
 import type { AuthorizerSession } from '@cephwire/auth/server'
 import { CRC, SECURE, admin, authenticated, client, createMon, keyTypes } from '../support/pair.js'
-import { readVector, recordedRandom, stoppedClock, thrownBy } from '../support/vectors.js'
+import { readVector, recordedRandom, stoppedClock } from '../support/vectors.js'
 
 type More = AuthStep & { readonly kind: 'more' }
 type Done = AuthStep & { readonly kind: 'done' }
@@ -57,7 +58,7 @@ describe('cephxService()', () => {
       for (const cut of everyTruncation(vector.bytes(name))) {
         const manager = cephxService({ tickets, service: ServiceId.Mgr, random: recordedRandom, clock: stoppedClock() })
         manager.start()
-        const error = thrownBy(() =>
+        const error = thrown(() =>
           name === 'challenge' ? manager.more(cut) : manager.done(cut, { globalId: 0n, conMode: SECURE })
         )
         expect(CephError.isCephError(error), `${name}, ${cut.length} bytes`).to.equal(true)
@@ -68,7 +69,7 @@ describe('cephxService()', () => {
   it('start() throws a TicketExpiredError that names the service if its ticket is missing or expired', () => {
     const tickets = recordedTickets()
     const start = (store: TicketStore, now: number): unknown =>
-      thrownBy(() => cephxService({ tickets: store, service: ServiceId.Mgr, clock: stoppedClock(now) }).start())
+      thrown(() => cephxService({ tickets: store, service: ServiceId.Mgr, clock: stoppedClock(now) }).start())
     for (const error of [start(new TicketStore(), 0), start(tickets, 3_600_000)]) {
       expect(error).to.be.instanceOf(TicketExpiredError)
       expect((error as TicketExpiredError).service).to.equal(ServiceId.Mgr)

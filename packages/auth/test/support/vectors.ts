@@ -47,13 +47,3 @@ export function stoppedClock(now = 0): { now: () => number; at: (millis: number)
   let time = now
   return { now: () => time, at: millis => void (time = millis) }
 }
-
-/** Returns the error that a function throws, and fails if it does not throw. */
-export function thrownBy(run: () => unknown): unknown {
-  try {
-    run()
-  } catch (error) {
-    return error
-  }
-  throw new Error('Nothing was thrown')
-}

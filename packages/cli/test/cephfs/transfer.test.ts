@@ -6,6 +6,7 @@ import { posix, sep } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { Errno } from '@cephwire/codec'
 import { CephFsTimeoutError } from '@cephwire/fs'
+import { rejection, until } from '@cephwire/testing/async'
 import { asPlatform, describeWith, itWith } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import { Failures } from '../../src/cephfs/context.js'
@@ -14,7 +15,6 @@ import { localFileSystem } from '../../src/cephfs/tree/local.js'
 import { temporaryDirectory } from '../support/files.js'
 import { fakeIo } from '../support/io.js'
 import { readTree, writeTree } from '../support/trees.js'
-import { until } from '../support/until.js'
 import type { CephfsFlags } from '../../src/cephfs/arguments.js'
 import type { Entry, FileSystem } from '../../src/cephfs/tree/file-system.js'
 import type { FakeIo } from '../support/io.js'
@@ -40,12 +40,6 @@ interface Result {
 }
 
 const errorOf = (code: keyof typeof Errno): Error => Object.assign(new Error(code), { code, errno: -Errno[code] })
-
-const rejection = (work: Promise<unknown>): Promise<unknown> =>
-  work.then(
-    () => expect.fail('the command succeeded'),
-    (error: unknown) => error
-  )
 
 /** Returns a listing of these entries, which ends with an error if one is given. */
 async function* listing(entries: readonly Entry[], error?: Error): AsyncGenerator<Entry> {
@@ -281,7 +275,7 @@ describe('copying between two file systems', () => {
       const io = fakeIo({ isTTY: true })
       const line = /getting: 1 files, 1 KiB of 2 KiB, \d+ B\/s, \ds left/
       const open: FileSystem['open'] = async path => {
-        if (path.endsWith('b')) await until('progress', () => line.test(io.stderr.text()), 5000)
+        if (path.endsWith('b')) await until('progress', () => line.test(io.stderr.text()), { timeout: 5000 })
         return disk.open(path)
       }
       const { stderr } = await get([from, to], { io, source: { open } })

@@ -2,10 +2,10 @@ import { PassThrough } from 'node:stream'
 import { run } from '@cephwire/cli'
 import { connect } from '@cephwire/rados'
 import { createTestMonitor } from '@cephwire/test-monitor'
+import { until } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { temporaryDirectory } from '../support/files.js'
 import { fakeIo } from '../support/io.js'
-import { until } from '../support/until.js'
 import type { TestCluster } from '@cephwire/test-monitor'
 
 describe('cephwire rbd: arguments, errors and administration', () => {

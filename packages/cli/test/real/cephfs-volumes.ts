@@ -5,7 +5,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { connect as connectFs } from '@cephwire/fs'
 import { connect } from '@cephwire/mon-client'
-import { until } from '@cephwire/testing/ceph'
+import { rejection, until } from '@cephwire/testing/async'
 import { programsOf, runProgram } from '@cephwire/testing/examples'
 import { sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
@@ -14,12 +14,6 @@ import type { MonClient } from '@cephwire/mon-client'
 import type { Cluster } from '@cephwire/testing/ceph'
 
 const recipes = readFileSync(new URL('../../../../docs/recipes.md', import.meta.url), 'utf8')
-
-const codeOf = (call: Promise<unknown>): Promise<unknown> =>
-  call.then(
-    () => 'success',
-    (error: unknown) => (error as NodeJS.ErrnoException).code
-  )
 
 /** Declares the tests for a cluster that has the file system `a`. They add the file system `b`. */
 export function describeVolumes(getCluster: () => Cluster): void {
@@ -70,7 +64,9 @@ export function describeVolumes(getCluster: () => Cluster): void {
 
       const provisioner = await connect({ env })
       clients.push(provisioner)
-      expect(await codeOf(provisioner.command({ prefix: 'auth get-key', entity: 'client.admin' }))).to.equal('EACCES')
+      expect(await rejection(provisioner.command({ prefix: 'auth get-key', entity: 'client.admin' }))).to.include({
+        code: 'EACCES'
+      })
     })
 
     it('getpath ends in a newline, and authorize returns the key only with a tenant_id, as the recipe warns', async () => {
@@ -129,7 +125,8 @@ export function describeVolumes(getCluster: () => Cluster): void {
       const spared = await serve('a', 'spared', { hasOwnKey: false })
       const [lost, kept] = await Promise.all([evicted.open('/file', 'w'), spared.open('/file', 'w')])
       await mon.command({ prefix: 'fs subvolume evict', vol_name: 'a', sub_name: 'evicted', auth_id: 'admin' })
-      await until('the eviction is noticed', async () => (await codeOf(lost.write('x'))) === 'ERR_CEPH_FS_EVICTED')
+      const writes = until('the eviction is noticed', () => lost.write('x').then(() => false))
+      expect(await rejection(writes)).to.include({ code: 'ERR_CEPH_FS_EVICTED' })
       await kept.write('kept')
       expect(await spared.readFile('/file', 'utf8')).to.equal('kept')
       const again = await serve('a', 'evicted', { hasOwnKey: false })

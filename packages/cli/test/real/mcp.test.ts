@@ -1,4 +1,5 @@
-import { describeWithCeph, releasesUnderTest, startCluster, until } from '@cephwire/testing/ceph'
+import { until } from '@cephwire/testing/async'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import { Assistant } from '../support/mcp.js'
 import type { Cluster } from '@cephwire/testing/ceph'

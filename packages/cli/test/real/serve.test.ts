@@ -1,6 +1,6 @@
-import { setTimeout as sleep } from 'node:timers/promises'
 import { run } from '@cephwire/cli'
 import { connect } from '@cephwire/mon-client'
+import { until } from '@cephwire/testing/async'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { Browser } from '@cephwire/testing/screens'
 import { ownTime } from '@cephwire/testing/time'
@@ -8,15 +8,6 @@ import { expect } from 'chai'
 import { fakeIo } from '../support/io.js'
 import { tap } from '../support/tap.js'
 import type { Cluster } from '@cephwire/testing/ceph'
-
-/** Polls until a condition is true. */
-async function until(what: string, condition: () => Promise<boolean>): Promise<void> {
-  for (let tries = 0; tries < 600; tries++) {
-    if (await condition()) return
-    await sleep(100)
-  }
-  throw new Error(`Timed out waiting for: ${what}`)
-}
 
 for (const release of releasesUnderTest()) {
   describeWithCeph(

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { run } from '@cephwire/cli'
+import { until } from '@cephwire/testing/async'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { Tmux } from '@cephwire/testing/screens'
 import { expect } from 'chai'
@@ -15,13 +15,10 @@ const sizes = [
 const main = new URL('../../src/main.ts', import.meta.url).pathname
 
 /** Waits until the screen satisfies a condition. On timeout, throws with the last screen contents. */
-async function until(tmux: Tmux, what: string, condition: (text: string) => boolean): Promise<string> {
-  for (let tries = 0; tries < 1200; tries++) {
-    const text = tmux.screen().join('\n')
-    if (condition(text)) return text
-    await sleep(100)
-  }
-  throw new Error(`The screen never showed ${what}:\n${tmux.screen().join('\n')}`)
+async function untilScreen(tmux: Tmux, what: string, condition: (text: string) => boolean): Promise<string> {
+  let text = ''
+  await until(what, () => condition((text = tmux.screen().join('\n'))), { interval: 100, log: () => text })
+  return text
 }
 
 /** Returns the pid of the cephwire process under the terminal's shell. */
@@ -57,7 +54,7 @@ for (const release of releasesUnderTest()) {
       it('`cephwire top` shows the cluster on 80×24 and 200×50 terminals, and reports a killed monitor', async () => {
         const tmuxes = sizes.map(size => open(size))
         for (const [i, tmux] of tmuxes.entries()) {
-          const text = await until(
+          const text = await untilScreen(
             tmux,
             'everything',
             text => /quorum a,b,c\n/.test(text) && / ms\b/.test(text) && !text.includes('waiting for data')
@@ -83,7 +80,7 @@ for (const release of releasesUnderTest()) {
           // A new Tentacle cluster waits a minute before it raises MON_DOWN, regardless of the settings.
           const hasMonDown = (text: string): boolean =>
             release === 'tentacle' || text.includes(`1/3 mons down, quorum ${left.join(',')}`)
-          const text = await until(
+          const text = await untilScreen(
             tmux,
             'the monitor that is down',
             text => text.includes(out) && unreachable.test(text) && hasMonDown(text) && sessionOf(text) !== ''
@@ -93,20 +90,20 @@ for (const release of releasesUnderTest()) {
         }
         await cluster.monitors.find(({ name }) => name === stopped)!.start()
         await cluster.waitForQuorum()
-        for (const tmux of tmuxes) await until(tmux, 'all in quorum again', text => /quorum a,b,c\n/.test(text))
+        for (const tmux of tmuxes) await untilScreen(tmux, 'all in quorum again', text => /quorum a,b,c\n/.test(text))
 
         const [small, large] = tmuxes as [Tmux, Tmux]
         small.resize(100, 30)
-        await until(
+        await untilScreen(
           small,
           'thirty lines',
           text => text.startsWith('HEALTH') && / {2}\d\d:\d\d:\d\d$/.test(text.slice(0, 100).trimEnd())
         )
-        await until(small, 'the keys', text => text.includes('q quit'))
+        await untilScreen(small, 'the keys', text => text.includes('q quit'))
         small.keys('q')
         large.keys('C-c')
         for (const tmux of tmuxes) {
-          const text = await until(tmux, 'the restored screen', text => text.includes('ended with 0'))
+          const text = await untilScreen(tmux, 'the restored screen', text => text.includes('ended with 0'))
           expect(text).to.match(/^before\nended with 0\n/)
           expect(tmux.cursor).to.equal('1')
         }
@@ -114,22 +111,24 @@ for (const release of releasesUnderTest()) {
 
       it('`cephwire top` lists the OSDs and shows the metadata of the selected OSD', async () => {
         const tmux = open(sizes[0]!)
-        await until(tmux, 'the OSD', text => text.includes('1 up, 1 in'))
+        await untilScreen(tmux, 'the OSD', text => text.includes('1 up, 1 in'))
         tmux.keys('o')
-        await until(tmux, 'its use', text => /^> osd\.0 +up\/in +\S+ +1\.00 +\d+ .*\d\.\d\d$/m.test(text))
+        await untilScreen(tmux, 'its use', text => /^> osd\.0 +up\/in +\S+ +1\.00 +\d+ .*\d\.\d\d$/m.test(text))
         tmux.keys('Enter')
-        await until(tmux, 'its metadata', text => /^hostname: \S+$/m.test(text))
+        await untilScreen(tmux, 'its metadata', text => /^hostname: \S+$/m.test(text))
         tmux.keys('Escape')
-        await until(tmux, 'the list', text => text.includes('OSDs: 1, by state'))
+        await untilScreen(tmux, 'the list', text => text.includes('OSDs: 1, by state'))
         tmux.keys('Escape')
-        await until(tmux, 'the overview', text => text.includes('\nsession '))
+        await untilScreen(tmux, 'the overview', text => text.includes('\nsession '))
       })
 
       it('`cephwire top` restores the terminal and exits with 0 on SIGTERM', async () => {
         const tmux = open(sizes[0]!, 'NO_COLOR=1')
-        await until(tmux, 'health', text => text.startsWith('HEALTH'))
+        await untilScreen(tmux, 'health', text => text.startsWith('HEALTH'))
         process.kill(programIn(tmux), 'SIGTERM')
-        expect(await until(tmux, 'its end', text => text.includes('ended with'))).to.match(/^before\nended with 0\n/)
+        expect(await untilScreen(tmux, 'its end', text => text.includes('ended with'))).to.match(
+          /^before\nended with 0\n/
+        )
         expect(tmux.cursor).to.equal('1')
       })
 

@@ -2,8 +2,9 @@ import { MdsState } from '@cephwire/maps'
 import { encodeMessage } from '@cephwire/messages'
 import { Cap, CapOp, clientCaps, EMPTY_CLIENT_CAPS, MdsOp, SessionOp } from '@cephwire/messages/internal/mds'
 import { SessionResetError } from '@cephwire/messenger'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { capOf, errorOf, file, FILE_INO, mapOf, MiB, READ_WRITE, realm, track, useScenes } from '../support/scripted.js'
+import { capOf, file, FILE_INO, mapOf, MiB, READ_WRITE, realm, track, useScenes } from '../support/scripted.js'
 import type { MdsMap } from '@cephwire/maps'
 import type { FileHandle } from '../../src/index.js'
 import type { Scene } from '../support/scripted.js'
@@ -223,7 +224,7 @@ describe('caps', () => {
   it('an open for writing whose reply has a file in a snapshot fails with EROFS', async () => {
     const scene = await start()
     scene.mds.override = () => ({ inode: file({ snapid: 5n }) })
-    expect(await errorOf(scene.fs.open('/file', 'r+'))).to.include({ code: 'EROFS' })
+    expect(await rejection(scene.fs.open('/file', 'r+'))).to.include({ code: 'EROFS' })
   })
 
   for (const method of ['sync', 'close'] as const) {
@@ -426,7 +427,7 @@ describe('caps', () => {
     const { scene, handle } = await open()
     scene.onConnect = mds => (mds.override = () => ({ result: -116 }))
     await scene.failOver()
-    expect(await errorOf(handle.write('x'))).to.include({ code: 'ESTALE', path: '/file' })
+    expect(await rejection(handle.write('x'))).to.include({ code: 'ESTALE', path: '/file' })
   })
 
   const calls: Readonly<Record<string, (handle: FileHandle) => Promise<unknown>>> = {
@@ -440,8 +441,8 @@ describe('caps', () => {
       const sizeAfter = (op: number): bigint => (op === MdsOp.Setattr ? 8n : 0n)
       scene.onConnect = mds => (mds.override = ({ op }) => ({ inode: file({ nlink: 0, size: sizeAfter(op) }) }))
       await loseSession(scene)
-      expect(await errorOf(call(handle))).to.include({ code: 'ESTALE', path: '/file' })
-      expect(await errorOf(handle.write('x'))).to.include({ code: 'ESTALE' })
+      expect(await rejection(call(handle))).to.include({ code: 'ESTALE', path: '/file' })
+      expect(await rejection(handle.write('x'))).to.include({ code: 'ESTALE' })
     })
   }
 
@@ -459,7 +460,7 @@ describe('caps', () => {
     scene.onConnect = mds => (mds.override = () => ({ inode: file({ nlink: 0, size: 0n }) }))
     await scene.failOver()
     expect([scene.connections.length, scene.mds.reclaimed.size]).to.deep.equal([4, 0])
-    expect(await errorOf(handle.readFile())).to.include({ code: 'ESTALE' })
+    expect(await rejection(handle.readFile())).to.include({ code: 'ESTALE' })
   })
 
   it('a revoke of a cap that was released gets another release, and a grant gets nothing', async () => {
@@ -584,7 +585,7 @@ describe('caps', () => {
     scene.mds.session(SessionOp.ForceRo)
     await scene.settle()
     expect(waiting.error).to.include({ code: 'EROFS' })
-    expect(await errorOf(handle.write('x', 0))).to.include({ code: 'EROFS' })
+    expect(await rejection(handle.write('x', 0))).to.include({ code: 'EROFS' })
     await handle.sync()
     expect(await handle.readFile('utf8')).to.equal('data')
     await scene.failOver()
@@ -597,6 +598,6 @@ describe('caps', () => {
     mds.override = ({ path }) => (path.path === '/s/file' ? { inode } : undefined)
     const handle = await fs.open('/.snap/s/file')
     mds.override = () => ({ result: -2 })
-    expect(await errorOf(handle.readFile())).to.include({ code: 'ESTALE' })
+    expect(await rejection(handle.readFile())).to.include({ code: 'ESTALE' })
   })
 })

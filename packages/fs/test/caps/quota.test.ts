@@ -1,7 +1,8 @@
 import { MdsOp } from '@cephwire/messages/internal/mds'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { constants } from '../../src/index.js'
-import { directory, errorOf, useScenes } from '../support/scripted.js'
+import { directory, useScenes } from '../support/scripted.js'
 import type { FileHandle } from '../../src/index.js'
 import type { Scene } from '../support/scripted.js'
 
@@ -27,7 +28,7 @@ describe('quotas', () => {
     const usage = { rbytes: 4n }
     const { scene, handle } = await open(usage)
     await handle.write('x'.repeat(60), 4)
-    expect(await errorOf(handle.write('x'.repeat(37), 64))).to.include({ code: 'EDQUOT', mayHaveExecuted: false })
+    expect(await rejection(handle.write('x'.repeat(37), 64))).to.include({ code: 'EDQUOT', mayHaveExecuted: false })
     usage.rbytes = 64n
     await scene.settle(5000)
     await handle.write('x'.repeat(36), 64)
@@ -44,7 +45,7 @@ describe('quotas', () => {
     const { scene, handle } = await open({ rbytes: 100n })
     await handle.close()
     const replace = (data: string): Promise<void> => scene.fs.writeFile('/file', data, { flag: O_WRONLY | O_TRUNC })
-    expect(await errorOf(replace('12345'))).to.include({ code: 'EDQUOT', mayHaveExecuted: false })
+    expect(await rejection(replace('12345'))).to.include({ code: 'EDQUOT', mayHaveExecuted: false })
     expect(scene.mds.requests.map(({ op }) => op)).not.to.include(MdsOp.Setattr)
     await replace('1234')
   })
@@ -55,11 +56,11 @@ describe('quotas', () => {
     await handle.close()
     await scene.fs.unlink('/file')
     await scene.fs.writeFile('/new', '1234')
-    expect(await errorOf(scene.fs.writeFile('/new', '1'))).to.include({ code: 'EDQUOT' })
+    expect(await rejection(scene.fs.writeFile('/new', '1'))).to.include({ code: 'EDQUOT' })
     await scene.fs.unlink('/file')
     usage.rbytes = 96n
     await scene.settle(2000)
-    expect(await errorOf(scene.fs.writeFile('/new', '12345'))).to.include({ code: 'EDQUOT' })
+    expect(await rejection(scene.fs.writeFile('/new', '12345'))).to.include({ code: 'EDQUOT' })
   })
 
   it('a truncation is credited in full after the usage has fallen from beyond the quota', async () => {
@@ -68,7 +69,7 @@ describe('quotas', () => {
     await scene.fs.unlink('/file')
     usage.rbytes = 100n
     await scene.settle(2000)
-    expect(await errorOf(handle.write('x', 4))).to.include({ code: 'EDQUOT' })
+    expect(await rejection(handle.write('x', 4))).to.include({ code: 'EDQUOT' })
     await handle.truncate(0)
     await handle.write('1234', 0)
   })
@@ -77,7 +78,7 @@ describe('quotas', () => {
     const { scene, handle } = await open({ rbytes: 100n })
     await handle.close()
     for (let i = 0; i < 10; i++) await scene.settle(10_000).then(() => scene.fs.unlink('/file'))
-    expect(await errorOf(scene.fs.writeFile('/new', 'x'.repeat(13)))).to.include({ code: 'EDQUOT' })
+    expect(await rejection(scene.fs.writeFile('/new', 'x'.repeat(13)))).to.include({ code: 'EDQUOT' })
     await scene.fs.writeFile('/new', 'x'.repeat(8))
   })
 
@@ -88,7 +89,7 @@ describe('quotas', () => {
         return ++fetches > 2 ? 0n : 100n
       }
     })
-    const errors = await Promise.all([handle.write('12', 4), handle.write('34', 6)].map(errorOf))
+    const errors = await Promise.all([handle.write('12', 4), handle.write('34', 6)].map(call => rejection(call)))
     for (const error of errors) expect(error).to.include({ code: 'EDQUOT' })
     expect(scene.osds.ops).to.have.length(0)
   })
@@ -97,12 +98,12 @@ describe('quotas', () => {
     const { handle } = await open({ rbytes: 1000n })
     await handle.write('data', 0)
     await handle.truncate(2)
-    expect(await errorOf(handle.truncate(5))).to.include({ code: 'EDQUOT' })
+    expect(await rejection(handle.truncate(5))).to.include({ code: 'EDQUOT' })
   })
 
   it('a write beyond the maximum file size is EFBIG', async () => {
     const { handle } = await open({ rbytes: 0n })
-    expect(await errorOf(handle.write('x', 2 ** 40))).to.include({ code: 'EFBIG' })
+    expect(await rejection(handle.write('x', 2 ** 40))).to.include({ code: 'EFBIG' })
   })
 
   it('writes use the last known quota while its rank does not reply, and the new one once it has', async () => {
@@ -114,7 +115,7 @@ describe('quotas', () => {
     await scene.settle()
     await scene.settle(1000)
     await write
-    expect(await errorOf(handle.write('x', 200))).to.include({ code: 'EDQUOT' })
+    expect(await rejection(handle.write('x', 200))).to.include({ code: 'EDQUOT' })
     scene.mds.autoReply.requests = true
     scene.mds.override = () => undefined
     scene.mds.reply({ inode: directory() })

@@ -1,7 +1,8 @@
 import { Errno } from '@cephwire/codec'
 import { Cap, CapOp, MdsOp, SessionOp } from '@cephwire/messages/internal/mds'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { capOf, errorOf, file, FILE_INO, MiB, READ_WRITE, track, useScenes } from '../support/scripted.js'
+import { capOf, file, FILE_INO, MiB, READ_WRITE, track, useScenes } from '../support/scripted.js'
 import type { InodeStat } from '@cephwire/messages/internal/mds'
 import type { CephFsError } from '../../src/index.js'
 import type { Scene } from '../support/scripted.js'
@@ -33,7 +34,7 @@ describe('a flush that the key may not allow', () => {
     ['the file of another user', { uid: 7 }]
   ] as const) {
     it(`close() of ${name} fails with EACCES if the MDS has acknowledged the size and dropped it`, async () => {
-      expect(await errorOf(extend(await start(), inode))).to.include({ code: 'EACCES' })
+      expect(await rejection(extend(await start(), inode))).to.include({ code: 'EACCES' })
     })
   }
 
@@ -44,7 +45,7 @@ describe('a flush that the key may not allow', () => {
     scene.mds.caps(CapOp.Revoke)
     await scene.settle()
     await handle.write('longer')
-    expect(await errorOf(handle.close())).to.include({ code: 'EACCES' })
+    expect(await rejection(handle.close())).to.include({ code: 'EACCES' })
   })
 
   for (const [name, mode, revoked, outcome] of [
@@ -72,20 +73,20 @@ describe('a flush that the key may not allow', () => {
     const handle = await scene.fs.open('/file', 'r+')
     await handle.write('longer')
     scene.mds.override = () => ({ result: -Errno.EACCES })
-    expect(await errorOf(handle.close())).to.include({ code: 'EACCES' })
+    expect(await rejection(handle.close())).to.include({ code: 'EACCES' })
   })
 
   it('close() of the client fails with EACCES for the dropped size of an open file, and closes the session', async () => {
     const { fs, mds } = await start()
     mds.override = () => ({ inode: file({ mode: 0o100444 }) })
     await (await fs.open('/file', 'r+')).write('longer')
-    expect(await errorOf(fs.close())).to.include({ code: 'EACCES', syscall: 'close', path: '/file' })
+    expect(await rejection(fs.close())).to.include({ code: 'EACCES', syscall: 'close', path: '/file' })
     expect(mds.sent(SessionOp.RequestClose)).to.have.length(1)
   })
 
   it('close() of the client does not repeat the error of a file that is closed', async () => {
     const scene = await start()
-    await errorOf(extend(scene, { mode: 0o100444 }))
+    await rejection(extend(scene, { mode: 0o100444 }))
     await scene.fs.close()
     expect(checksOf(scene)).to.equal(1)
   })
@@ -121,7 +122,7 @@ describe('a flush that the key may not allow', () => {
 
   it('with supplementary groups the sizes are checked until the MDS has kept one', async () => {
     const scene = await start(undefined, [2000])
-    expect(await errorOf(extend(scene, {}))).to.include({ code: 'EACCES' })
+    expect(await rejection(extend(scene, {}))).to.include({ code: 'EACCES' })
     for (let i = 0; i < 2; i++) await extend(scene, {}, { size: 6n })
     expect(checksOf(scene)).to.equal(2)
   })

@@ -1,7 +1,8 @@
 import { MdsOp } from '@cephwire/messages/internal/mds'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { ACCESS, aclOf, DEFAULT } from '../support/acl.js'
-import { directory, errorOf, file, useScenes } from '../support/scripted.js'
+import { directory, file, useScenes } from '../support/scripted.js'
 import type { InodeStat } from '@cephwire/messages/internal/mds'
 import type { CephFs } from '../../src/index.js'
 
@@ -60,7 +61,7 @@ describe('the requests for ACLs', () => {
     for (const value of [...entries.map(aclOf), ...values]) {
       const ops = await opsOf(directory(), async fs => {
         for (const name of [ACCESS, DEFAULT])
-          expect(await errorOf(fs.setXattr('/', name, value))).to.include({ code: 'EINVAL' })
+          expect(await rejection(fs.setXattr('/', name, value))).to.include({ code: 'EINVAL' })
       })
       expect(changes(ops)).to.deep.equal([])
     }
@@ -69,7 +70,7 @@ describe('the requests for ACLs', () => {
   it('nothing is created below a default ACL that is damaged', async () => {
     const ops = await opsOf(directory({ xattrs: new Map([[DEFAULT, SHARED.subarray(1)]]) }), async fs => {
       for (const call of [() => fs.mkdir('/new'), () => fs.writeFile('/new', 'x')]) {
-        expect(await errorOf(call()))
+        expect(await rejection(call()))
           .to.include({ code: 'EIO' })
           .and.have.property('message')
           .that.includes(DEFAULT)

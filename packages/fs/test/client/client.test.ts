@@ -2,9 +2,10 @@ import { Readable } from 'node:stream'
 import { Errno } from '@cephwire/codec'
 import { MdsOp } from '@cephwire/messages/internal/mds'
 import { RadosError } from '@cephwire/rados'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { importTar } from '../../src/tar/import.js'
-import { errorOf, file, mapOf, useScenes } from '../support/scripted.js'
+import { file, mapOf, useScenes } from '../support/scripted.js'
 import { archiveOf } from '../support/tar.js'
 import type { CephFs } from '../../src/cephfs.js'
 
@@ -15,8 +16,8 @@ describe('Client', () => {
     const { fs, client, osds } = await createScene()
     const handle = await fs.open('/file', 'r+')
     await client.follow(Readable.from([{ map: mapOf(1), reset: true }]))
-    expect(await errorOf(handle.write('x'))).to.include({ code: 'ESTALE' })
-    expect(await errorOf(fs.stat('/file'))).to.include({ code: 'ESTALE' })
+    expect(await rejection(handle.write('x'))).to.include({ code: 'ESTALE' })
+    expect(await rejection(fs.stat('/file'))).to.include({ code: 'ESTALE' })
     expect(osds.ops).to.deep.equal([])
   })
 
@@ -33,7 +34,7 @@ describe('Client', () => {
         if (op === MdsOp.Rename) return { result: -Errno.EPERM }
         return path.path.endsWith('old') ? { inode: file({ ino: 0x300n }) } : undefined
       }
-      expect(await errorOf(copy(fs))).to.match(
+      expect(await rejection(copy(fs))).to.match(
         /incomplete files that may be left: \/dir\/(new|\.cephwire-\w+\.partial)$/
       )
     })

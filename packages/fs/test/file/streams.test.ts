@@ -3,9 +3,10 @@ import { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { finished, pipeline } from 'node:stream/promises'
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { CephFsClosedError } from '../../src/index.js'
-import { errorOf, MiB, track, useScenes } from '../support/scripted.js'
+import { MiB, track, useScenes } from '../support/scripted.js'
 import type { FileHandle, WriteStream } from '../../src/index.js'
 import type { Scene } from '../support/scripted.js'
 
@@ -133,7 +134,9 @@ describe('streams', () => {
         await nextTurn()
         return amount < MiB ? 0 : undefined
       }
-      expect(await errorOf(append(scene, [Buffer.alloc(4 * MiB), Buffer.from('tail')]))).to.include({ code: 'EDQUOT' })
+      expect(await rejection(append(scene, [Buffer.alloc(4 * MiB), Buffer.from('tail')]))).to.include({
+        code: 'EDQUOT'
+      })
       expect(scene.osds.ops).to.deep.equal([])
     })
   }
@@ -232,7 +235,7 @@ describe('streams', () => {
     const { scene, handle } = await open()
     handle.createWriteStream().end('lost')
     void scene.fs.destroy()
-    expect(await errorOf(handle.close())).to.be.instanceOf(CephFsClosedError)
+    expect(await rejection(handle.close())).to.be.instanceOf(CephFsClosedError)
   })
 
   it('the first close() of a handle that a read stream has closed rejects with the error of its write stream', async () => {
@@ -243,7 +246,7 @@ describe('streams', () => {
     stream.write('beyond the quota')
     await text(handle.createReadStream())
     await scene.settle()
-    expect(await errorOf(handle.close())).to.include({ code: 'EDQUOT' })
+    expect(await rejection(handle.close())).to.include({ code: 'EDQUOT' })
     await handle.close()
   })
 
@@ -263,7 +266,7 @@ describe('streams', () => {
     await once(stream, 'ready')
     await nextTurn()
     stream.write('dropped')
-    expect(await errorOf(finished(stream.destroy()))).to.include({ code: 'ERR_STREAM_PREMATURE_CLOSE' })
+    expect(await rejection(finished(stream.destroy()))).to.include({ code: 'ERR_STREAM_PREMATURE_CLOSE' })
   })
 
   it('writeFile() leaves the position after its data if the OSDs acknowledge the chunks out of order', async () => {
@@ -290,7 +293,7 @@ describe('streams', () => {
     const scene = await start()
     const stream = scene.fs.createWriteStream('/file', { flags: 'r+' })
     scene.osds.holdsWrites = true
-    const piping = errorOf(pipeline(['unacknowledged'], stream))
+    const piping = rejection(pipeline(['unacknowledged'], stream))
     await scene.settle()
     stream.destroy()
     scene.osds.ops[0]!.complete()
@@ -310,7 +313,7 @@ describe('streams', () => {
     await write(stream, 'dropped')
     await once(stream.destroy(), 'close')
     expect(await new Promise(resolve => stream.end(resolve))).to.include({ code: 'ERR_STREAM_DESTROYED' })
-    expect(await errorOf(finished(stream))).to.include({ code: 'ERR_STREAM_PREMATURE_CLOSE' })
+    expect(await rejection(finished(stream))).to.include({ code: 'ERR_STREAM_PREMATURE_CLOSE' })
   })
 
   for (const isReady of [false, true]) {
@@ -335,7 +338,7 @@ describe('streams', () => {
     quotas.charge = (_call, _realms, resource, amount) =>
       Promise.resolve(resource === 'files' || lengths.push(amount) === 0 ? 0 : undefined)
     stream.write(Buffer.alloc(3 * MiB))
-    await errorOf(finished(stream.end(Buffer.alloc(2 * MiB))))
+    await rejection(finished(stream.end(Buffer.alloc(2 * MiB))))
     expect(lengths[0]).to.equal(3 * MiB)
   })
 
@@ -344,7 +347,7 @@ describe('streams', () => {
     const lengths: number[] = []
     scene.client.quotas.charge = (_call, _realms, resource, amount) =>
       Promise.resolve(resource === 'files' || lengths.push(amount) === 0 ? 0 : undefined)
-    await errorOf(scene.fs.appendFile('/file', [Buffer.alloc(3 * MiB), Buffer.alloc(2 * MiB)]))
+    await rejection(scene.fs.appendFile('/file', [Buffer.alloc(3 * MiB), Buffer.alloc(2 * MiB)]))
     expect(lengths[0]).to.equal(3 * MiB)
   })
 
@@ -352,6 +355,6 @@ describe('streams', () => {
     const { fs } = await start()
     const error = new Error('no such source')
     const source = new Readable({ construct: callback => callback(error) })
-    expect(await errorOf(fs.writeFile('/file', source))).to.equal(error)
+    expect(await rejection(fs.writeFile('/file', source))).to.equal(error)
   })
 })

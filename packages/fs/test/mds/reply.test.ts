@@ -1,9 +1,10 @@
 import { encodeMessage } from '@cephwire/messages'
 import * as wire from '@cephwire/messages/internal/mds'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { MdsProtocolError } from '../../src/core/errors.js'
 import { snapContextOf } from '../../src/mds/reply.js'
-import { directory, errorOf, file, pageOf, realm, track, useScenes } from '../support/scripted.js'
+import { directory, file, pageOf, realm, track, useScenes } from '../support/scripted.js'
 import type { ReplyInit, ScriptedMds } from '../support/scripted.js'
 
 const { CapOp, MdsOp } = wire
@@ -69,7 +70,7 @@ describe('malformed messages of an MDS', () => {
     it(`a listing with ${name} fails with MdsProtocolError`, async () => {
       const { fs, mds } = await start()
       mds.override = ({ op }) => (op === MdsOp.Readdir ? { extra } : undefined)
-      expect(await errorOf(fs.readdir('/'))).to.be.instanceOf(MdsProtocolError)
+      expect(await rejection(fs.readdir('/'))).to.be.instanceOf(MdsProtocolError)
     })
   }
 

@@ -10,9 +10,10 @@ import {
   SessionOp
 } from '@cephwire/messages/internal/mds'
 import { SessionResetError } from '@cephwire/messenger'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { IDLE_TIMEOUT_MS } from '../../src/mds/ranks.js'
-import { errorOf, mapOf, track, useScenes } from '../support/scripted.js'
+import { mapOf, track, useScenes } from '../support/scripted.js'
 import type { Scene } from '../support/scripted.js'
 
 const EMPTY_LEASE = { action: LeaseAction.Release, mask: 0, ino: 1n, first: 0n, last: 0n, durationMs: 0, dname: '' }
@@ -110,7 +111,7 @@ describe('sessions', () => {
     const { fs, osds } = await start()
     const stream = fs.createWriteStream('/file').end('last words')
     const closing = fs.close()
-    expect(await errorOf(fs.stat('/'))).to.include({ code: 'ERR_CEPH_FS_CLOSED' })
+    expect(await rejection(fs.stat('/'))).to.include({ code: 'ERR_CEPH_FS_CLOSED' })
     await closing
     expect([stream.writableFinished, String(osds.ops[0]!.data)]).to.deep.equal([true, 'last words'])
   })
@@ -294,7 +295,7 @@ describe('sessions', () => {
     scene.mds.destroy(reset())
     await scene.settle()
     for (const call of [() => handle.write('x'), () => scene.fs.stat('/')]) {
-      expect(await errorOf(call())).to.include({ name: 'EvictedError', code: 'ERR_CEPH_FS_EVICTED' })
+      expect(await rejection(call())).to.include({ name: 'EvictedError', code: 'ERR_CEPH_FS_EVICTED' })
     }
     await scene.settle(10_000)
     expect(scene.connections).to.have.length(2)
@@ -304,7 +305,7 @@ describe('sessions', () => {
     const scene = await start()
     await scene.settle(IDLE_TIMEOUT_MS)
     reject(scene, "non-allowable root '/'")
-    const error = await errorOf(scene.fs.stat('/'))
+    const error = await rejection(scene.fs.stat('/'))
     expect(error).to.include({ code: 'EACCES' }).and.to.have.property('message').that.includes('option root')
   })
 
@@ -312,7 +313,7 @@ describe('sessions', () => {
     const scene = await start()
     await scene.settle(IDLE_TIMEOUT_MS)
     reject(scene, "non-allowable root '/'")
-    await errorOf(scene.fs.stat('/'))
+    await rejection(scene.fs.stat('/'))
     await scene.settle(2000)
     expect(scene.connections).to.have.length(2)
     scene.onConnect = () => undefined

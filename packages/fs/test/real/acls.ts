@@ -1,10 +1,10 @@
 /*
   POSIX ACLs: each change is made by this client and by libcephfs, and the results are compared.
 */
+import { rejection } from '@cephwire/testing/async'
 import { sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { ACCESS, aclOf, DEFAULT } from '../support/acl.js'
-import { errorOf } from './support/testbed.js'
 import type { CephFs } from '@cephwire/fs'
 import type { Testbed } from './support/testbed.js'
 
@@ -117,11 +117,11 @@ export function describeAcls(testbed: Testbed): void {
       const [path, link, acl] = [`${dir}/file`, `${dir}/link`, aclOf(SHARED)]
       await fs.writeFile(path, '')
       await fs.symlink('file', link)
-      expect(await errorOf(fs.setXattr(path, DEFAULT, acl))).to.include({ code: 'EACCES' })
-      expect(await errorOf(testbed.libcephfs.call('setXattr', path, DEFAULT, acl))).to.include({ code: 'EACCES' })
-      expect(await errorOf(fs.setXattr(link, ACCESS, acl, { follow: false }))).to.include({ code: 'ENOTSUP' })
-      expect(await errorOf(fs.setXattr(path, ACCESS, acl, { flag: 'replace' }))).to.include({ code: 'ENODATA' })
-      expect(await errorOf(fs.setXattr(path, 'system.other', acl))).to.include({ code: 'ENOTSUP' })
+      expect(await rejection(fs.setXattr(path, DEFAULT, acl))).to.include({ code: 'EACCES' })
+      expect(await rejection(testbed.libcephfs.call('setXattr', path, DEFAULT, acl))).to.include({ code: 'EACCES' })
+      expect(await rejection(fs.setXattr(link, ACCESS, acl, { follow: false }))).to.include({ code: 'ENOTSUP' })
+      expect(await rejection(fs.setXattr(path, ACCESS, acl, { flag: 'replace' }))).to.include({ code: 'ENODATA' })
+      expect(await rejection(fs.setXattr(path, 'system.other', acl))).to.include({ code: 'ENOTSUP' })
       expect(await permissionsOf(fs, path))
         .to.include({ mode: '100644' })
         .and.not.have.property(ACCESS)

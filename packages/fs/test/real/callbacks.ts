@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os'
 import { finished, pipeline } from 'node:stream/promises'
 import { text } from 'node:stream/consumers'
 import { promisify } from 'node:util'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { errorOf } from './support/testbed.js'
 import type { CallbackFs } from '@cephwire/fs'
 import type { Testbed } from './support/testbed.js'
 
@@ -182,7 +182,7 @@ export function describeCallbacks(testbed: Testbed): void {
           directory.read((_error, entry) => resolve(entry))
         )
         await new Promise(resolve => directory.close(resolve))
-        return [entry!.name, (await errorOf(directory.close())).code]
+        return [entry!.name, (await rejection(directory.close())).code]
       })
       expect(results).to.deep.equal(['f', 'ERR_DIR_CLOSED'])
     })
@@ -204,7 +204,7 @@ export function describeCallbacks(testbed: Testbed): void {
         ['ERR_OUT_OF_RANGE', () => fs.open(`${dir}/f`, 2 ** 32)],
         ['ERR_FS_INVALID_SYMLINK_TYPE', () => fs.symlink('a', `${dir}/s`, 'other')]
       ] as const) {
-        expect(await errorOf(call())).to.include({ code })
+        expect(await rejection(call())).to.include({ code })
       }
       const entries = await fs.readdir(dir, { withFileTypes: true })
       expect(entries.map(entry => `${entry.path}/${entry.name}`)).to.deep.equal(

@@ -5,8 +5,8 @@ import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { errorOf } from './support/testbed.js'
 import type { Testbed } from './support/testbed.js'
 
 /** Blocks the event loop until a file exists, so that the client sees no message of the MDS meanwhile. */
@@ -30,7 +30,7 @@ export function describeEdges(testbed: Testbed): void {
       const { fs, dir } = await testbed.begin()
       await fs.mkdir(`${dir}/source`)
       const copy = fs.cp(`${dir}/source`, `${dir}/missing/../source/copy`, { recursive: true, filter: bounded() })
-      expect(await errorOf(copy)).to.include({ code: 'ERR_FS_CP_EINVAL' })
+      expect(await rejection(copy)).to.include({ code: 'ERR_FS_CP_EINVAL' })
       expect(await fs.readdir(`${dir}/source`)).to.deep.equal([])
     })
 
@@ -39,7 +39,7 @@ export function describeEdges(testbed: Testbed): void {
       await fs.mkdir(`${dir}/source`)
       await fs.symlink('../copy', `${dir}/source/link`)
       const copy = fs.cp(`${dir}/source`, `${dir}/copy`, { recursive: true, dereference: true, filter: bounded() })
-      expect(await errorOf(copy)).to.include({ code: 'ERR_FS_CP_EINVAL' })
+      expect(await rejection(copy)).to.include({ code: 'ERR_FS_CP_EINVAL' })
     })
 
     it('without force, a link does not replace a link', async () => {
@@ -53,7 +53,7 @@ export function describeEdges(testbed: Testbed): void {
       const { fs, dir } = await testbed.begin()
       for (const name of ['a', 'b']) await fs.writeFile(`${dir}/${name}`, name)
       const copy = fs.cp(`${dir}/a`, `${dir}/b`, { mode: fs.constants.COPYFILE_FICLONE_FORCE })
-      expect(await errorOf(copy)).to.include({ code: 'ENOTSUP' })
+      expect(await rejection(copy)).to.include({ code: 'ENOTSUP' })
       expect(await fs.readFile(`${dir}/b`, 'utf8')).to.equal('b')
       expect(await fs.readdir(dir)).to.deep.equal(['a', 'b'])
       await fs.link(`${dir}/b`, `${dir}/other`)
@@ -80,7 +80,7 @@ export function describeEdges(testbed: Testbed): void {
       await fs.setQuota(dir, { maxBytes: 4096 })
       const handle = await fs.open(`${dir}/file`, 'w')
       handle.createWriteStream().end(Buffer.alloc(5000))
-      expect(await errorOf(handle.close())).to.include({ code: 'EDQUOT' })
+      expect(await rejection(handle.close())).to.include({ code: 'EDQUOT' })
     })
 
     it('an iterable that is appended after a truncation leaves the position at the new end', async () => {
@@ -113,7 +113,7 @@ export function describeEdges(testbed: Testbed): void {
       const handle = await fs.open(`${dir}/old`, 'w')
       await fs.rename(`${dir}/old`, `${dir}/new`)
       for (const name of ['a', 'b']) await handle.setXattr(`user.${name}`, name)
-      expect(await errorOf(handle.setXattr('user.a', '', { flag: 'create' }))).to.include({ code: 'EEXIST' })
+      expect(await rejection(handle.setXattr('user.a', '', { flag: 'create' }))).to.include({ code: 'EEXIST' })
       await handle.removeXattr('user.a')
       expect([...(await handle.getXattrs('utf8'))]).to.deep.equal([['user.b', 'b']])
       expect([await handle.getXattr('user.b', 'utf8'), await fs.getXattr(`${dir}/new`, 'user.b', 'utf8')]).to.eql([
@@ -206,19 +206,19 @@ export function describeEdges(testbed: Testbed): void {
       const { fs, dir } = await testbed.begin()
       await fs.mkdir(`${dir}/a`)
       await fs.writeFile(`${dir}/a/file`, '')
-      expect(await errorOf(fs.rename(`${dir}/a/file/`, `${dir}/a`))).to.include({ code: 'ENOTEMPTY' })
-      expect(await errorOf(fs.rename(`${dir}/a/file/`, `${dir}/b`))).to.include({ code: 'ENOTDIR' })
+      expect(await rejection(fs.rename(`${dir}/a/file/`, `${dir}/a`))).to.include({ code: 'ENOTEMPTY' })
+      expect(await rejection(fs.rename(`${dir}/a/file/`, `${dir}/b`))).to.include({ code: 'ENOTDIR' })
     })
 
     it('the error of a recursive mkdir() below a dangling link names the link', async () => {
       const { fs, dir } = await testbed.begin()
       await fs.symlink('missing', `${dir}/link`)
-      const error = await errorOf(fs.mkdir(`${dir}/link/a/b`, { recursive: true }))
+      const error = await rejection(fs.mkdir(`${dir}/link/a/b`, { recursive: true }))
       expect(error).to.include({ code: 'ENOTDIR', syscall: 'mkdir', path: `${dir}/link` })
     })
 
     it('an empty root is refused, and does not select the whole file system', async () => {
-      expect(await errorOf(testbed.connect({ root: '' }))).to.include({ code: 'ERR_INVALID_ARG_VALUE' })
+      expect(await rejection(testbed.connect({ root: '' }))).to.include({ code: 'ERR_INVALID_ARG_VALUE' })
     })
 
     it('only a mkdir() that names just a snapshot creates one', async () => {
@@ -230,7 +230,7 @@ export function describeEdges(testbed: Testbed): void {
         () => fs.cp(`${dir}/source`, `${dir}/.snap/evil`, { recursive: true }),
         () => fs.cp(`${dir}/source`, `${dir}/.snap/evil/x`, { recursive: true })
       ]
-      for (const call of calls) expect(await errorOf(call())).to.include({ code: 'EROFS' })
+      for (const call of calls) expect(await rejection(call())).to.include({ code: 'EROFS' })
       await fs.mkdir(`${dir}/.snap/named`)
       expect(await fs.readdir(`${dir}/.snap`)).to.deep.equal(['named'])
     })
@@ -278,10 +278,14 @@ export function describeEdges(testbed: Testbed): void {
     it('the errors of snapshots name the snapshot, and rm() of its directory names snapshots as a cause', async () => {
       const { fs, dir } = await testbed.begin()
       await fs.createSnapshot(dir, 'monday')
-      expect((await errorOf(fs.createSnapshot(dir, 'monday'))).message).to.match(/^EEXIST: the snapshot monday already/)
-      expect((await errorOf(fs.createSnapshot(dir, '_a'))).message).to.match(/^EINVAL: .* cannot begin with _/)
-      expect((await errorOf(fs.removeSnapshot(dir, 'sunday'))).message).to.match(/^ENOENT: there is no snapshot sunday/)
-      expect((await errorOf(fs.rm(dir, { recursive: true }))).message).to.match(/^ENOTEMPTY: .*snapshots/)
+      expect((await rejection(fs.createSnapshot(dir, 'monday'))).message).to.match(
+        /^EEXIST: the snapshot monday already/
+      )
+      expect((await rejection(fs.createSnapshot(dir, '_a'))).message).to.match(/^EINVAL: .* cannot begin with _/)
+      expect((await rejection(fs.removeSnapshot(dir, 'sunday'))).message).to.match(
+        /^ENOENT: there is no snapshot sunday/
+      )
+      expect((await rejection(fs.rm(dir, { recursive: true }))).message).to.match(/^ENOTEMPTY: .*snapshots/)
       await fs.removeSnapshot(dir, 'monday')
     })
 
@@ -292,7 +296,7 @@ export function describeEdges(testbed: Testbed): void {
       const snapshots = await fs.listSnapshots(dir)
       expect(snapshots.map(({ metadata }) => metadata)).to.deep.equal([{}, { job: 'nightly', é: '' }])
       const invalid = fs.createSnapshot(dir, 'invalid', { metadata: { count: 1 as unknown as string } })
-      expect(await errorOf(invalid)).to.include({ code: 'ERR_INVALID_ARG_TYPE' })
+      expect(await rejection(invalid)).to.include({ code: 'ERR_INVALID_ARG_TYPE' })
     })
   })
 }

@@ -2,9 +2,8 @@
   Keys, subvolumes, several file systems, quotas, snapshots and connection modes.
 */
 import { connect } from 'node:net'
-import { until } from '@cephwire/testing/ceph'
+import { rejection, until } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { errorOf } from './support/testbed.js'
 import type { Socket } from 'node:net'
 import type { EntityAddr } from '@cephwire/codec'
 import type { CephFs, CephFsError, CephFsOptions } from '@cephwire/fs'
@@ -12,7 +11,7 @@ import type { Testbed } from './support/testbed.js'
 
 const MiB = 2 ** 20
 
-const codeOf = async (call: Promise<unknown>): Promise<unknown> => (await errorOf(call)).code
+const codeOf = async (call: Promise<unknown>): Promise<unknown> => (await rejection(call)).code
 
 export function describeFeatures(testbed: Testbed): void {
   const read = async (path: string): Promise<string> => String(await testbed.libcephfs.call<Buffer>('readFile', path))
@@ -34,7 +33,7 @@ export function describeFeatures(testbed: Testbed): void {
       await admin.mkdir(`${dir}/home`)
       await admin.writeFile(`${dir}/secret`, 'outside')
       const key = await createKey(`allow rw path=${dir}/home`)
-      const refusal = await errorOf(testbed.connect(key))
+      const refusal = await rejection(testbed.connect(key))
       expect(refusal).to.include({ code: 'EACCES' }).and.to.have.property('message').that.includes('root')
 
       const fs = await testbed.connect({ ...key, root: `${dir}/home` })
@@ -129,7 +128,7 @@ export function describeFeatures(testbed: Testbed): void {
       await admin.writeFile(`${dir}/file`, 'data')
       const fs = await testbed.connect(await createKey('allow rw', 'allow rw pool=second.data'))
       for (const call of [() => fs.readFile(`${dir}/file`), () => fs.appendFile(`${dir}/file`, 'x')]) {
-        expect((await errorOf(call())).message).to.match(/^EPERM: the OSD caps of the key do not allow/)
+        expect((await rejection(call())).message).to.match(/^EPERM: the OSD caps of the key do not allow/)
       }
     })
 
@@ -167,7 +166,7 @@ export function describeFeatures(testbed: Testbed): void {
       expect(await read(path)).to.equal('first')
       expect(await second.readFile(path, 'utf8')).to.equal('second')
       expect(await second.getLayout(path)).to.include({ pool: 'second.data' })
-      const error = await errorOf(testbed.connect({ fs: 'third' }))
+      const error = await rejection(testbed.connect({ fs: 'third' }))
       expect(error).to.include({ code: 'ENOENT' }).and.to.have.property('message').that.includes('third')
     })
 

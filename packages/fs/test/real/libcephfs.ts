@@ -1,8 +1,8 @@
 /*
   Results that must equal those of libcephfs, and changes that libcephfs makes before they are in the journal.
 */
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { errorOf } from './support/testbed.js'
 import type { Testbed } from './support/testbed.js'
 
 export function describeLibcephfs(testbed: Testbed): void {
@@ -33,7 +33,7 @@ export function describeLibcephfs(testbed: Testbed): void {
         ['.snap/a/sub', 'c', 'EXDEV'],
         ['sub', '.snap/a/c', 'EXDEV']
       ] as const) {
-        expect(await errorOf(fs.rename(`${dir}/${from}`, `${dir}/${to}`)), `${from} to ${to}`).to.include({ code })
+        expect(await rejection(fs.rename(`${dir}/${from}`, `${dir}/${to}`)), `${from} to ${to}`).to.include({ code })
       }
       expect(await fs.readdir(`${dir}/.snap`)).to.deep.equal(['a', 'b'])
     })
@@ -55,7 +55,7 @@ export function describeLibcephfs(testbed: Testbed): void {
   describe('attributes as in libcephfs', () => {
     it('a change of ceph.dir.rbytes is refused as read-only', async () => {
       const { fs, dir } = await testbed.begin()
-      const error = await errorOf(fs.setXattr(dir, 'ceph.dir.rbytes', '1'))
+      const error = await rejection(fs.setXattr(dir, 'ceph.dir.rbytes', '1'))
       expect(error).to.include({ code: 'ENOTSUP' }).and.to.have.property('message').that.includes('read-only')
     })
 

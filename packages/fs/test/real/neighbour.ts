@@ -8,10 +8,9 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { bundleScript } from '@cephwire/build/bundle'
-import { until } from '@cephwire/testing/ceph'
+import { rejection, until } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { calls } from './support/calls.js'
-import { errorOf } from './support/testbed.js'
 import type { MdsSession, Testbed } from './support/testbed.js'
 
 const FORGETFUL_SOURCE = fileURLToPath(new URL('support/forgetful.ts', import.meta.url))
@@ -19,7 +18,7 @@ const BLOCKING_SOURCE = fileURLToPath(new URL('support/blocking.ts', import.meta
 const timeout = 700
 
 async function expectTimeout(call: Promise<unknown>, reason: string, message: RegExp): Promise<void> {
-  const error = await errorOf(call)
+  const error = await rejection(call)
   expect(error, error.stack).to.include({ code: 'ERR_CEPH_FS_TIMEOUT', reason })
   expect(error.message).to.match(message)
 }
@@ -136,7 +135,7 @@ export function describeNeighbour(testbed: Testbed): void {
       const daemon = testbed.cluster.daemons.get(name)!
       daemon.signal('SIGSTOP')
       testbed.defer(() => daemon.signal('SIGCONT'))
-      const error = await errorOf(fs.chmod(dir, 0o700, { timeout }))
+      const error = await rejection(fs.chmod(dir, 0o700, { timeout }))
       expect(error).to.include({ code: 'ERR_CEPH_FS_TIMEOUT' })
       expect(error.message).to.include(name)
     })

@@ -2,13 +2,12 @@
   What the client refuses, on files that libcephfs has made.
 */
 import { promisify } from 'node:util'
-import { until } from '@cephwire/testing/ceph'
+import { rejection, until } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { errorOf } from './support/testbed.js'
 import type { Testbed } from './support/testbed.js'
 
 async function expectRefusal(call: Promise<unknown>, reason: RegExp, code = 'ENOTSUP'): Promise<void> {
-  const error = await errorOf(call)
+  const error = await rejection(call)
   expect(error.code, error.stack).to.equal(code)
   expect(error.message).to.match(reason)
 }
@@ -80,7 +79,7 @@ export function describeRefusals(testbed: Testbed): void {
               expect(await fs.readFile(`${root}/${spelling}`, 'utf8')).to.equal(name)
             }
           }
-          expect(await errorOf(fs.stat(`${root}/Docs/Missing/File`))).to.include({ code: 'ENOENT' })
+          expect(await rejection(fs.stat(`${root}/Docs/Missing/File`))).to.include({ code: 'ENOENT' })
         }
         const below = await testbed.connect({ root: `${dir}/DOCS` })
         expect(await below.readFile('/CAFÉ.pdf', 'utf8')).to.equal(names[1])
@@ -102,7 +101,7 @@ export function describeRefusals(testbed: Testbed): void {
         expect(await fs.readdir(dir)).to.deep.equal(await libcephfs.call('readdir', dir))
         for (const form of ['NFC', 'NFD'])
           expect(await fs.readFile(`${dir}/Café`.normalize(form), 'utf8')).to.equal('data')
-        expect(await errorOf(fs.stat(`${dir}/café`))).to.include({ code: 'ENOENT' })
+        expect(await rejection(fs.stat(`${dir}/café`))).to.include({ code: 'ENOENT' })
       })
     }
 

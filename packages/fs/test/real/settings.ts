@@ -1,8 +1,8 @@
 /*
   Ceph's options, which must select the same files and results as in libcephfs.
 */
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { errorOf } from './support/testbed.js'
 import type { Remote } from './support/remote.js'
 import type { Testbed } from './support/testbed.js'
 
@@ -23,7 +23,7 @@ export function describeSettings(testbed: Testbed): void {
         await fs.mkdir(`${dir}/ours`)
         expect(await (await mountWith(config)).call('readdir', dir)).to.deep.equal(['ours'])
         const first = await testbed.connect({ config, fs: 'first' })
-        expect(await errorOf(first.stat(dir))).to.include({ code: 'ENOENT' })
+        expect(await rejection(first.stat(dir))).to.include({ code: 'ENOENT' })
       })
     }
 
@@ -63,7 +63,7 @@ export function describeSettings(testbed: Testbed): void {
       await fs.setQuota(dir, { maxBytes: 4096 })
       expect((await (await testbed.connect()).statfs(dir)).blocks).to.equal(1)
       expect((await fs.statfs(dir)).blocks).not.to.equal(1)
-      expect(await errorOf(fs.writeFile(`${dir}/file`, Buffer.alloc(8192)))).to.include({ code: 'EDQUOT' })
+      expect(await rejection(fs.writeFile(`${dir}/file`, Buffer.alloc(8192)))).to.include({ code: 'EDQUOT' })
       await (await testbed.connect({ config: { client_quota: 'false' } })).writeFile(`${dir}/file`, Buffer.alloc(8192))
     })
   })

@@ -8,13 +8,12 @@ import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { exportTar, importTar } from '@cephwire/fs/tar'
-import { until } from '@cephwire/testing/ceph'
+import { rejection, until } from '@cephwire/testing/async'
 import { describeWith } from '@cephwire/testing/needs'
 import { sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { ACCESS, aclOf, DEFAULT } from '../support/acl.js'
 import { archiveOf, gnuTar, memberOf, sparseMember } from '../support/tar.js'
-import { errorOf } from './support/testbed.js'
 import type { CephFs, CephFsError } from '@cephwire/fs'
 import type { Member } from '../support/tar.js'
 import type { Testbed } from './support/testbed.js'
@@ -179,7 +178,7 @@ export function describeTar(testbed: Testbed): void {
         ['cannot replace a directory', { name: 'dir', type: '5' }, { ...symlink, name: 'dir' }, { name: 'dir/secret' }]
       ]
       for (const [problem, ...members] of hostile) {
-        expect((await errorOf(importMembers(fs, inside, ...members))).message).to.include(problem)
+        expect((await rejection(importMembers(fs, inside, ...members))).message).to.include(problem)
       }
 
       // A link in the place of an entry is replaced.
@@ -200,12 +199,12 @@ export function describeTar(testbed: Testbed): void {
       const data = Buffer.alloc(5 * MiB, 1)
       for (const name of ['old', 'new']) {
         const truncated = archiveOf({ name, data }).subarray(0, 5 * MiB)
-        expect((await errorOf(importTar(fs, [truncated], dir))).message).to.include('the archive is truncated')
+        expect((await rejection(importTar(fs, [truncated], dir))).message).to.include('the archive is truncated')
       }
       await fs.setQuota(dir, { maxBytes: MiB })
       for (const name of ['old', 'new']) {
         for (const member of [{ name, data }, sparseMember(name, 2 * MiB, '1 0 1', 'x')]) {
-          expect(await errorOf(importMembers(fs, dir, member))).to.include({ code: 'EDQUOT', path: `${dir}/${name}` })
+          expect(await rejection(importMembers(fs, dir, member))).to.include({ code: 'EDQUOT', path: `${dir}/${name}` })
         }
       }
       expect(await fs.readdir(dir)).to.deep.equal(['old'])
@@ -220,7 +219,7 @@ export function describeTar(testbed: Testbed): void {
       for (const [name, message] of Object.entries({ dir: 'EISDIR', file: 'stop' })) {
         const source = new PassThrough()
         source.write(memberOf({ name }))
-        expect((await errorOf(importTar(fs, source, dir, options))).message).to.include(message)
+        expect((await rejection(importTar(fs, source, dir, options))).message).to.include(message)
         expect(source.destroyed).to.equal(true)
       }
     })
@@ -232,7 +231,7 @@ export function describeTar(testbed: Testbed): void {
         for (let i = 0; i < 40; i++) yield memberOf({ name: `${i}`, data: 'data' })
         controller.abort(new Error('stop'))
       })()
-      expect(await errorOf(importTar(fs, source, dir, { signal: controller.signal }))).to.equal(
+      expect(await rejection(importTar(fs, source, dir, { signal: controller.signal }))).to.equal(
         controller.signal.reason
       )
       const entries = await fs.readdir(dir, { withFileTypes: true })
@@ -294,7 +293,7 @@ export function describeTar(testbed: Testbed): void {
         { name: 'private', type: '5', mode: 0o777, pax: { 'SCHILY.acl.default': SHARED_TEXT } },
         { name: 'private/inherits', type: '5', mode: 0o755 }
       )
-      const error = await errorOf(importing({ name: 'stolen', type: '1', target: 'private/secret' }))
+      const error = await rejection(importing({ name: 'stolen', type: '1', target: 'private/secret' }))
       expect(error.message).to.include('not an imported file')
       const modes: Record<string, string> = {}
       for (const name of await fs.readdir(dir, { recursive: true })) {
@@ -319,7 +318,7 @@ export function describeTar(testbed: Testbed): void {
           await fs.chmod(`${dir}/${target}`, mode)
           yield archiveOf({ name: 'stolen', type: '1', target })
         })()
-        const error = await errorOf(importTar(fs, source, dir, { sameOwner: false }))
+        const error = await rejection(importTar(fs, source, dir, { sameOwner: false }))
         expect(error.message).to.include(`${target}, which is not an imported file`)
       }
     })
@@ -385,7 +384,7 @@ export function describeTar(testbed: Testbed): void {
       const exporting = async (): Promise<void> => {
         for await (const chunk of exportTar(fs, dir, { onEntry: () => fs.unlink(`${dir}/file`) })) chunks.push(chunk)
       }
-      expect(await errorOf(exporting())).to.include({ code: 'ENOENT', path: `${dir}/file` })
+      expect(await rejection(exporting())).to.include({ code: 'ENOENT', path: `${dir}/file` })
       expect(() => namesOf(Buffer.concat(chunks))).to.throw('Unexpected EOF')
     })
 
@@ -394,7 +393,7 @@ export function describeTar(testbed: Testbed): void {
       await fs.mkdir(`${dir}/inner`)
       await fs.createSnapshot(dir, 'night')
       const { ino } = await fs.stat(dir, { bigint: true })
-      const error = await errorOf(buffer(exportTar(fs, `${dir}/inner/.snap/night`)))
+      const error = await rejection(buffer(exportTar(fs, `${dir}/inner/.snap/night`)))
       expect(error.message)
         .to.match(/^ENOENT: /)
         .and.include(`is named _night_${ino}`)

@@ -1,12 +1,13 @@
 import { PassThrough } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
 import { createRandom } from '@cephwire/codec/internal/testing'
+import { rejection } from '@cephwire/testing/async'
 import { SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { MAX_HANDLES } from '../../src/sftp/handles.js'
 import { serveSftp } from '../../src/sftp/index.js'
 import { MAX_IN_FLIGHT_REQUESTS } from '../../src/sftp/session.js'
-import { errorOf, track, useScenes } from '../support/scripted.js'
+import { track, useScenes } from '../support/scripted.js'
 import { APPEND, attrsOf, NO_ATTRS, packetOf, READ, serve, WRITE } from '../support/sftp-client.js'
 import type { ServeSftpOptions } from '../../src/sftp/index.js'
 import type { Scene } from '../support/scripted.js'
@@ -188,8 +189,8 @@ describe('serveSftp() with a scripted cluster', () => {
   it('serveSftp() rejects an unknown option, a missing stream and a promise in place of the client', async () => {
     const { fs } = await start()
     const stream = new PassThrough()
-    expect(String(await errorOf(serveSftp(fs, stream, { readonly: true } as never)))).to.include('readOnly')
-    expect(String(await errorOf(serveSftp(fs, undefined as never)))).to.include('expected a Duplex')
-    expect(String(await errorOf(serveSftp(Promise.resolve(fs) as never, stream)))).to.include('await it')
+    expect(String(await rejection(serveSftp(fs, stream, { readonly: true } as never)))).to.include('readOnly')
+    expect(String(await rejection(serveSftp(fs, undefined as never)))).to.include('expected a Duplex')
+    expect(String(await rejection(serveSftp(Promise.resolve(fs) as never, stream)))).to.include('await it')
   })
 })

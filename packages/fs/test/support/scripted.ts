@@ -8,7 +8,6 @@ import { MdsState } from '@cephwire/maps'
 import { encodeMessage } from '@cephwire/messages'
 import * as wire from '@cephwire/messages/internal/mds'
 import { NO_SNAP } from '@cephwire/messages/internal/osd-ops'
-import { expect } from 'chai'
 import { CephFs } from '../../src/cephfs.js'
 import { Client } from '../../src/client/client.js'
 import { Stalls } from '../../src/client/stalls.js'
@@ -402,9 +401,3 @@ export function track<T>(promise: Promise<T>): Outcome<T> {
   )
   return outcome
 }
-
-export const errorOf = (call: Promise<unknown>): Promise<unknown> =>
-  call.then(
-    () => expect.fail('The call has succeeded'),
-    (error: unknown) => error
-  )

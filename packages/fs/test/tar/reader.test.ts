@@ -2,13 +2,13 @@ import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
+import { rejection } from '@cephwire/testing/async'
 import { describeWith } from '@cephwire/testing/needs'
 import { sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { makeDevice } from '../../src/core/device.js'
 import { ArchiveError, encodeHeaders } from '../../src/tar/format.js'
 import { TarReader } from '../../src/tar/reader.js'
-import { errorOf } from '../support/scripted.js'
 import { archiveOf, END, gnuTar, memberOf, padded, sparseMember, withChecksum } from '../support/tar.js'
 import type { TarEntry } from '../../src/tar/format.js'
 
@@ -34,9 +34,9 @@ async function read(archive: Buffer, pieceBytes = Infinity): Promise<(TarEntry &
 }
 
 async function problemOf(archive: Buffer): Promise<string> {
-  const error = await errorOf(read(archive))
-  expect(error).to.be.instanceOf(ArchiveError).and.include({ code: 'ERR_CEPH_FS_ARCHIVE' })
-  return (error as ArchiveError).message
+  const error = await rejection(read(archive), ArchiveError)
+  expect(error).to.include({ code: 'ERR_CEPH_FS_ARCHIVE' })
+  return error.message
 }
 
 describe('TarReader', () => {

@@ -5,9 +5,10 @@ import { join } from 'node:path'
 import { stringifyJson } from '@cephwire/codec'
 import { checkRoundTrip } from '@cephwire/codec/internal/testing'
 import { fsMapCodec, fsMapToJson } from '@cephwire/maps'
+import { until } from '@cephwire/testing/async'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
-import { ceph, cephJson, commandOf, innerDir, stored, waitUntil } from '../support/real.js'
+import { ceph, cephJson, commandOf, innerDir, stored } from '../support/real.js'
 import type { ChildProcess } from 'node:child_process'
 import type { FsMapJson } from '@cephwire/maps/internal'
 import type { Cluster } from '@cephwire/testing/ceph'
@@ -57,7 +58,7 @@ for (const release of releasesUnderTest()) {
         try {
           await makeFileSystems(cluster)
           for (const name of ['x', 'y', 'z']) daemons.push(await startMds(cluster, name))
-          await waitUntil(async () => {
+          await until('the ranks are filled', async () => {
             const { filesystems, standbys } = await dump(cluster)
             // Every daemon starts as a standby, so the standby count alone does not prove that the ranks are filled.
             return standbys.length === 1 && filesystems.every(({ mdsmap }) => Object.keys(mdsmap.info).length === 1)

@@ -8,9 +8,10 @@ import {
   pgMapDigestCodec,
   pgMapDigestToJson
 } from '@cephwire/maps/internal'
+import { until } from '@cephwire/testing/async'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
-import { cephJson, lastReports, stored, waitUntil } from '../support/real.js'
+import { cephJson, lastReports, stored } from '../support/real.js'
 import type { Json } from '@cephwire/codec/struct'
 import type { healthCheckCodec } from '@cephwire/maps/internal'
 import type { PgMapDigestJson } from '@cephwire/maps/json'
@@ -47,7 +48,7 @@ for (const release of releasesUnderTest()) {
         await cluster.ask('osd set noout')
         await cluster.ask('health mute OSDMAP_FLAGS 1h --sticky')
         await cluster.ask('health mute OSD_DOWN --sticky')
-        await waitUntil(async () => {
+        await until('all PGs are active', async () => {
           const { pool_stats, num_pg, num_pg_active } = await cephJson<Report>(cluster, 'report')
           return pool_stats.length >= 2 && num_pg > 0 && num_pg_active === num_pg
         })

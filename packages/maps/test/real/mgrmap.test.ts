@@ -5,10 +5,11 @@ import { join } from 'node:path'
 import { encode, Reader, stringifyJson } from '@cephwire/codec'
 import { checkRoundTrip, toHex } from '@cephwire/codec/internal/testing'
 import { mgrMapCodec, mgrMapToJson, serviceMapCodec, serviceMapToJson } from '@cephwire/maps'
+import { until } from '@cephwire/testing/async'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { IS_FULL_SIZE } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
-import { ceph, cephJson, commandOf, innerDir, lastReports, stored, waitUntil } from '../support/real.js'
+import { ceph, cephJson, commandOf, innerDir, lastReports, stored } from '../support/real.js'
 import type { ChildProcess } from 'node:child_process'
 import type { ServiceMap } from '@cephwire/maps'
 import type { MgrMapJson, ServiceMapJson } from '@cephwire/maps/internal'
@@ -66,7 +67,7 @@ for (const release of releasesUnderTest()) {
         const dump = async (...epoch: string[]): Promise<MgrMapJson> =>
           cephJson<MgrMapJson>(cluster, 'mgr', 'dump', ...epoch)
         const services = async (): Promise<ServiceMapJson> => cephJson<ServiceMapJson>(cluster, 'service', 'dump')
-        await waitUntil(async () => (await cluster.ask('mgr stat'))['num_standby'] === 1)
+        await until('a standby manager', async () => (await cluster.ask('mgr stat'))['num_standby'] === 1)
         const { epoch } = await dump()
         const dumps = new Map<number, MgrMapJson>()
         for (let e = epoch; e > epoch - 3; e--) dumps.set(e, await dump(String(e)))
@@ -74,7 +75,9 @@ for (const release of releasesUnderTest()) {
         const registered = ({ services }: ServiceMapJson): boolean =>
           Object.keys(services['rgw']?.daemons ?? {}).length === 3 &&
           Object.keys(services['iscsi']?.daemons ?? {}).length === 2
-        await waitUntil(async () => registered((await cluster.ask('service dump')) as unknown as ServiceMapJson))
+        await until('the service is registered', async () =>
+          registered((await cluster.ask('service dump')) as unknown as ServiceMapJson)
+        )
         const printed = await services()
         await cluster.monitors[0]!.kill('SIGKILL')
 

@@ -56,8 +56,3 @@ export async function lastReports(cluster: Cluster): Promise<Uint8Array[]> {
   }
   return reports
 }
-
-/** Polls until the condition is true. The test's timeout bounds the wait. */
-export async function waitUntil(condition: () => Promise<boolean>): Promise<void> {
-  while (!(await condition())) await new Promise(resolve => setTimeout(resolve, 100))
-}

@@ -1,3 +1,4 @@
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import {
   CEPH_FEATURES_ALL,
@@ -14,7 +15,6 @@ import { accept } from '@cephwire/messenger/accept'
 import { createFakeClock, transportPair } from '@cephwire/messenger/testing'
 import type { Connection, Transport } from '@cephwire/messenger'
 import type { AcceptInit } from '@cephwire/messenger/accept'
-import { failure } from '../support/attack.js'
 import { ascii, concat, pattern } from '../support/bytes.js'
 import { clientAddr, monAddr, monAddrV1 } from './support/scripted-client.js'
 
@@ -106,7 +106,7 @@ describe('accept() on msgr1', () => {
       concat(ascii('ceph v027'), encode(entityAddrCodec, monAddrV1, 0n), encode(entityAddrCodec, seen, 0n))
     )
     near.destroy()
-    await failure(accepting)
+    await rejection(accepting)
   })
 
   it('accept() substitutes the socket address when a msgr1 client reports a blank IP', async () => {
@@ -146,7 +146,7 @@ describe('accept() on msgr1', () => {
       await near.write(msgConnect(fields))
       await take(REPLY_BYTES)
       near.destroy()
-      expect(await failure(accepting)).to.be.instanceOf(expected)
+      expect(await rejection(accepting)).to.be.instanceOf(expected)
     })
   }
 
@@ -158,7 +158,7 @@ describe('accept() on msgr1', () => {
       await take(REPLY_BYTES)
     }
     await near.write(msgConnect({}))
-    expect(await failure(accepting)).to.be.instanceOf(UnexpectedFrameError)
+    expect(await rejection(accepting)).to.be.instanceOf(UnexpectedFrameError)
   })
 
   for (const length of [4096, 0x7fffffff, 0xffffffff]) {
@@ -168,7 +168,7 @@ describe('accept() on msgr1', () => {
       const connect = msgConnect({})
       new DataView(connect.buffer, connect.byteOffset).setUint32(28, length, true)
       await near.write(connect)
-      expect(await failure(accepting))
+      expect(await rejection(accepting))
         .to.be.instanceOf(FrameTooLargeError)
         .and.to.include({ declared: length })
     })
@@ -178,7 +178,7 @@ describe('accept() on msgr1', () => {
     it(`accept() rejects with BannerError when a msgr1 client sends ${JSON.stringify(banner)}`, async () => {
       const { near, accepting } = pair()
       await near.write(ascii(banner))
-      expect(await failure(accepting)).to.be.instanceOf(BannerError)
+      expect(await rejection(accepting)).to.be.instanceOf(BannerError)
     })
   }
 
@@ -205,6 +205,6 @@ describe('accept() on msgr1', () => {
 
   it('accept() rejects with PeerMismatchError for msgr1 if the server has no v1 address', async () => {
     const { accepting } = pair({ addrs: [monAddr] })
-    expect(await failure(accepting)).to.be.instanceOf(PeerMismatchError)
+    expect(await rejection(accepting)).to.be.instanceOf(PeerMismatchError)
   })
 })

@@ -1,3 +1,4 @@
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { CEPH_FEATURES_ALL, CephFeature, EntityType, decode, parseEntityAddr } from '@cephwire/codec'
 import {
@@ -30,7 +31,6 @@ import { createFakeClock, transportPair } from '@cephwire/messenger/testing'
 import type { InternalAcceptInit } from '@cephwire/messenger/internal'
 import type { Connection } from '@cephwire/messenger'
 import type { AcceptInit, ServerAuthenticator } from '@cephwire/messenger/accept'
-import { failure } from '../support/attack.js'
 import { noneAuthenticator, scriptedAuthenticator } from '../support/authenticators.js'
 import { ascii, concat, flipBit, pattern } from '../support/bytes.js'
 import { accepted, attackServer, scriptedServerAuthenticator } from './support/accepted.js'
@@ -149,7 +149,7 @@ describe('accept() on msgr2', () => {
   it('accept() rejects with TypeError for msgr2 without an authenticator', async () => {
     const [, far] = transportPair()
     const init = { protocol: 'msgr2', addrs: [monAddr], name, clock: createFakeClock() } as const
-    expect(await failure(accept(far, init))).to.be.instanceOf(TypeError)
+    expect(await rejection(accept(far, init))).to.be.instanceOf(TypeError)
   })
 
   describe('handshake timeout', () => {
@@ -160,7 +160,7 @@ describe('accept() on msgr2', () => {
         await clock.advance(9_999)
         expect(clock.sleepers).to.equal(1)
         await clock.advance(1)
-        const error = await failure(accepting)
+        const error = await rejection(accepting)
         expect(error).to.be.instanceOf(ConnectionFaultError)
         expect(error.message).to.include('Handshake timed out after 10000 ms')
         await client.rest()
@@ -174,7 +174,7 @@ describe('accept() on msgr2', () => {
         await client.raw(Uint8Array.of(byte))
         await clock.advance(1000)
       }
-      expect((await failure(accepting)).message).to.include('Handshake timed out after')
+      expect((await rejection(accepting)).message).to.include('Handshake timed out after')
     })
 
     it('accept() rejects with the reason of an aborted signal', async () => {
@@ -183,7 +183,7 @@ describe('accept() on msgr2', () => {
       await client.upTo('auth')
       const reason = new Error('Shutting down')
       abort.abort(reason)
-      expect(await failure(accepting)).to.equal(reason)
+      expect(await rejection(accepting)).to.equal(reason)
       await client.rest()
     })
   })
@@ -208,7 +208,7 @@ describe('accept() on msgr2', () => {
         })
       }
       await client.authRequest()
-      const error = await failure(accepting)
+      const error = await rejection(accepting)
       expect(error).to.be.instanceOf(AuthRefusedError).and.to.include({ errno: -95 })
       expect(await client.rest()).to.have.lengthOf(0)
     })
@@ -234,7 +234,7 @@ describe('accept() on msgr2', () => {
       await client.authRequest()
       await client.read(Tag.AuthBadMethod)
       client.destroy()
-      expect(await failure(accepting)).to.be.instanceOf(AuthRefusedError)
+      expect(await rejection(accepting)).to.be.instanceOf(AuthRefusedError)
     })
 
     it('accept() allows no retry after it has rejected an AUTH_REQUEST_MORE', async () => {
@@ -398,7 +398,7 @@ describe('accept() on msgr2', () => {
       await client.control(Tag.ClientIdent, clientIdentCodec, { ...goodIdent, supportedFeatures: 1n })
       await client.read(Tag.IdentMissingFeatures)
       client.destroy()
-      const error = await failure(accepting)
+      const error = await rejection(accepting)
       expect(error).to.be.instanceOf(FeatureMismatchError).and.to.include({ missing: CephFeature.CRUSH_V4 })
     })
 
@@ -481,6 +481,6 @@ describe('accept() on msgr2', () => {
     const { segments } = await client.read(Tag.AuthDone)
     expect(decode(authDoneCodec, segments[0]!)).to.deep.equal({ globalId: 4242n, conMode: 1, payload: ascii('done') })
     client.destroy()
-    await failure(accepting)
+    await rejection(accepting)
   })
 })

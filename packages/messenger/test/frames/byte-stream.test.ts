@@ -1,3 +1,4 @@
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { BannerError, ConnectionFaultError } from '../../src/errors.js'
@@ -5,7 +6,6 @@ import { ByteStream } from '../../src/frames/byte-stream.js'
 import { ConnectionContext, RecentFrames } from '../../src/error-context.js'
 import { defaultMessengerLimits } from '../../src/limits.js'
 import { pattern } from '../support/bytes.js'
-import { failure } from '../support/attack.js'
 
 /** Returns a ByteStream over a transport that yields the given chunks, and a counter of transport reads. */
 function stream(...chunks: readonly Uint8Array[]): { readonly bytes: ByteStream; readonly reads: () => number } {
@@ -42,7 +42,7 @@ describe('ByteStream', () => {
       seen.push(head.length)
       if (head.length > 2) throw new BannerError('Wrong banner')
     })
-    expect(await failure(banner)).to.be.instanceOf(BannerError)
+    expect(await rejection(banner)).to.be.instanceOf(BannerError)
     expect(seen).to.deep.equal([2, 3])
     expect(reads()).to.equal(2)
   })
@@ -55,10 +55,10 @@ describe('ByteStream', () => {
 
   it('reports EOF and transport write errors as ConnectionFaultError', async () => {
     const { bytes } = stream()
-    const end = await failure(bytes.take(1))
+    const end = await rejection(bytes.take(1))
     expect(end).to.be.instanceOf(ConnectionFaultError)
     expect(end.message).to.include('The peer closed the connection')
-    const error = await failure(bytes.writeBytes(pattern(1)))
+    const error = await rejection(bytes.writeBytes(pattern(1)))
     expect(error).to.be.instanceOf(ConnectionFaultError)
     expect(error.message).to.include('EPIPE')
   })

@@ -1,3 +1,4 @@
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { CodecError } from '@cephwire/codec'
 import {
@@ -16,7 +17,7 @@ import { authSignatureCodec } from '../../src/frames/control.js'
 import { createFakeClock, transportPair } from '@cephwire/messenger/testing'
 import type { AuthBadMethod, TransportDial } from '@cephwire/messenger'
 import { noneAuthenticator, scriptedAuthenticator, secrets } from '../support/authenticators.js'
-import { attack, failure, readySession, scriptedSession } from '../support/attack.js'
+import { attack, readySession, scriptedSession } from '../support/attack.js'
 import { STEP, ascii, concat, flipBit } from '../support/bytes.js'
 import { ScriptedServer, WrongSignature, target } from '../support/scripted-server.js'
 import { vector } from '../support/vectors.js'
@@ -176,7 +177,7 @@ describe('hostile authentication', () => {
       await server.upTo('sign')
       const own = mode === 'crc' ? taken.at(-1)!.subarray(0, 32) : new Uint8Array(32)
       await server.control(Tag.AuthSignature, authSignatureCodec, own)
-      expect(await failure(connecting))
+      expect(await rejection(connecting))
         .to.be.instanceOf(FrameIntegrityError)
         .and.to.include({ part: 'signature' })
       expect(await server.rest()).to.have.length(0)
@@ -225,7 +226,7 @@ describe('hostile authentication', () => {
         clock,
         dial
       })
-      const outcome = failure(connecting)
+      const outcome = rejection(connecting)
       let identified = false
       const script = async (): Promise<void> => {
         await server.upTo('sign')
@@ -288,8 +289,8 @@ describe('hostile authentication', () => {
   it('the scripted test server detects an invalid AUTH_SIGNATURE', async () => {
     const { server, connecting } = scriptedSession({ sessionKey: new Uint8Array(16) })
     await server.upTo('auth')
-    expect(await failure(server.step())).to.be.instanceOf(WrongSignature)
-    await failure(connecting)
+    expect(await rejection(server.step())).to.be.instanceOf(WrongSignature)
+    await rejection(connecting)
   })
 
   const none = { sessionKey: undefined, more: false, connect: { authenticator: noneAuthenticator() } } as const

@@ -1,3 +1,4 @@
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import {
   BannerError,
@@ -11,7 +12,7 @@ import {
 import { createFakeClock, transportPair } from '@cephwire/messenger/testing'
 import { FeatureMismatchError } from '../../src/errors.js'
 import { scriptedAuthenticator } from '../support/authenticators.js'
-import { attack, failure, readySession, scriptedSession } from '../support/attack.js'
+import { attack, readySession, scriptedSession } from '../support/attack.js'
 import { ascii, concat } from '../support/bytes.js'
 import { ScriptedServer, target } from '../support/scripted-server.js'
 import { vector } from '../support/vectors.js'
@@ -48,7 +49,7 @@ describe('hostile banners', () => {
     await server.take(26)
     await server.read(1)
     server.destroy()
-    expect(await failure(connecting)).to.include({ phase: 'HELLO_CONNECTING' })
+    expect(await rejection(connecting)).to.include({ phase: 'HELLO_CONNECTING' })
   })
 
   it('connect() rejects a banner payload that is too short', async () => {
@@ -113,7 +114,7 @@ describe('hostile banners', () => {
       await server.raw(vector('valid-banner').subarray(0, length))
       const reset = Object.assign(new Error('read ECONNRESET'), { code: 'ECONNRESET' })
       client.destroy(reset)
-      const error = await failure(connecting)
+      const error = await rejection(connecting)
       expect(error).to.be.instanceOf(ConnectionFaultError)
       expect(error.cause).to.equal(reset)
     }
@@ -149,7 +150,7 @@ describe('hostile banners', () => {
     await clock.advance(9_999)
     expect(clock.sleepers).to.equal(1)
     await clock.advance(1)
-    const error = await failure(connecting)
+    const error = await rejection(connecting)
     expect(error).to.be.instanceOf(ConnectionFaultError).and.to.include({ phase: 'BANNER_CONNECTING' })
     expect(error.message).to.include('Handshake timed out after 10000 ms')
     expect(concat(await server.rest())).to.have.length(0)

@@ -1,10 +1,11 @@
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { CodecError, crc32c } from '@cephwire/codec'
 import { FrameIntegrityError, FrameTooLargeError, PeerMismatchError, Tag } from '@cephwire/messenger'
 import { MalformedFrameError, UnexpectedFrameError } from '../../src/errors.js'
 import { crcSeal, encodeMessageV2 } from '@cephwire/messenger/frames'
 import { PREAMBLE_BYTES, encodePreamble } from '@cephwire/messenger/internal'
-import { attack, failure, nextMessage, readySession, scriptedSession } from '../support/attack.js'
+import { attack, nextMessage, readySession, scriptedSession } from '../support/attack.js'
 import { ascii, concat, flipBit, pattern } from '../support/bytes.js'
 import { vector } from '../support/vectors.js'
 
@@ -96,7 +97,7 @@ describe('hostile frames', () => {
     await server.raw(vector('hello-unused-segment-entry'))
     await server.read(Tag.AuthRequest)
     server.destroy()
-    expect(await failure(connecting)).to.include({ phase: 'AUTH_CONNECTING' })
+    expect(await rejection(connecting)).to.include({ phase: 'AUTH_CONNECTING' })
   })
 
   for (const alignment of [0, 3, 0x8000, 0xffff]) {
@@ -106,7 +107,7 @@ describe('hostile frames', () => {
       await server.raw(aligned(alignment, Tag.Hello, helloSegment.length), withCrc(helloSegment))
       await server.read(Tag.AuthRequest)
       server.destroy()
-      await failure(connecting)
+      await rejection(connecting)
     })
   }
 
@@ -258,7 +259,7 @@ describe('hostile frames', () => {
     await server.raw(vector('hello-unknown-addr-family'))
     await server.read(Tag.AuthRequest)
     server.destroy()
-    expect(await failure(connecting)).to.include({ phase: 'AUTH_CONNECTING' })
+    expect(await rejection(connecting)).to.include({ phase: 'AUTH_CONNECTING' })
   })
 })
 

@@ -1,5 +1,6 @@
 import { createServer } from 'node:net'
 import { once } from 'node:events'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { encode, parseEntityAddr, utimeCodec } from '@cephwire/codec'
 import { ConnectionFaultError, Tag, connect } from '@cephwire/messenger'
@@ -7,7 +8,7 @@ import { createFakeClock, transportPair } from '@cephwire/messenger/testing'
 import type { AddressInfo, Socket } from 'node:net'
 import type { Connection, MessengerError } from '@cephwire/messenger'
 import { scriptedAuthenticator } from '../support/authenticators.js'
-import { attack, failure, readySession, scriptedSession } from '../support/attack.js'
+import { attack, readySession, scriptedSession } from '../support/attack.js'
 import { pattern } from '../support/bytes.js'
 import { ScriptedServer, target } from '../support/scripted-server.js'
 import { stallable } from '../support/stalled-transport.js'
@@ -40,7 +41,7 @@ describe('hostile networks', () => {
       const clock = createFakeClock()
       const { server, connecting } = scriptedSession({ connect: { clock } })
       await server.upTo(phase)
-      const error = failure(connecting)
+      const error = rejection(connecting)
       const slow = new Uint8Array(32)
       slow.set(vector('valid-hello-mon-127.0.0.1:50000').subarray(0, 31))
       for (let at = 0; at < 10; at++) {
@@ -63,7 +64,7 @@ describe('hostile networks', () => {
       clock,
       dial: () => new Promise(resolve => (dialled = resolve))
     })
-    const error = failure(connecting)
+    const error = rejection(connecting)
     await clock.advance(10_000)
     expect(await error)
       .to.be.instanceOf(ConnectionFaultError)
@@ -85,7 +86,7 @@ describe('hostile networks', () => {
         return Promise.resolve(client)
       }
     })
-    expect(await failure(connecting)).to.equal(reason)
+    expect(await rejection(connecting)).to.equal(reason)
     expect(await peer.chunks[Symbol.asyncIterator]().next()).to.deep.equal({ value: undefined, done: true })
   })
 
@@ -97,7 +98,7 @@ describe('hostile networks', () => {
       for (let turn = 0; turn < turns; turn++) await Promise.resolve()
       const reason = new Error('enough')
       abort.abort(reason)
-      expect(await failure(connecting), `after ${turns}`).to.equal(reason)
+      expect(await rejection(connecting), `after ${turns}`).to.equal(reason)
       await server.rest()
       expect(clock.sleepers).to.equal(0)
     }
@@ -204,7 +205,7 @@ describe('hostile networks', () => {
 
     it('connect() rejects with ConnectionFaultError when the peer half-closes the socket', async () => {
       const { port, close } = await listening(socket => void socket.end(vector('valid-banner')))
-      const error = await failure(connect(init(port)))
+      const error = await rejection(connect(init(port)))
       expect(error).to.be.instanceOf(ConnectionFaultError)
       expect(error.message).to.include('The peer closed the connection')
       await close()
@@ -214,7 +215,7 @@ describe('hostile networks', () => {
       const { port, close } = await listening(
         socket => void socket.write(vector('valid-banner'), () => socket.resetAndDestroy())
       )
-      const error = await failure(connect(init(port)))
+      const error = await rejection(connect(init(port)))
       expect(error).to.be.instanceOf(ConnectionFaultError)
       await close()
     })
@@ -222,7 +223,7 @@ describe('hostile networks', () => {
     it('connect() rejects with ECONNREFUSED as the cause when the port is closed', async () => {
       const { port, close } = await listening(() => undefined)
       await close()
-      const error = await failure(connect(init(port)))
+      const error = await rejection(connect(init(port)))
       expect(error).to.be.instanceOf(ConnectionFaultError).and.to.include({ phase: 'CONNECTING', retryable: true })
       expect(error.cause).to.include({ code: 'ECONNREFUSED' })
     })
@@ -231,7 +232,7 @@ describe('hostile networks', () => {
       const received: Buffer[] = []
       const { port, close } = await listening(socket => void socket.on('data', (chunk: Buffer) => received.push(chunk)))
       const clock = createFakeClock()
-      const error = failure(connect({ ...init(port), limits: { handshakeTimeout: 30 }, clock }))
+      const error = rejection(connect({ ...init(port), limits: { handshakeTimeout: 30 }, clock }))
       while (received.length === 0) await nextTurn()
       await clock.advance(30)
       expect(await error)
@@ -243,12 +244,12 @@ describe('hostile networks', () => {
     it('connect() over TCP rejects with the reason of an aborted signal', async () => {
       const { port, close } = await listening(() => undefined)
       const abort = new AbortController()
-      const error = failure(connect({ ...init(port), signal: abort.signal }))
+      const error = rejection(connect({ ...init(port), signal: abort.signal }))
       await nextTurn()
       const reason = new Error('enough')
       abort.abort(reason)
       expect(await error).to.equal(reason)
-      expect(await failure(connect({ ...init(port), signal: abort.signal }))).to.equal(reason)
+      expect(await rejection(connect({ ...init(port), signal: abort.signal }))).to.equal(reason)
       await close()
     })
   })

@@ -1,3 +1,4 @@
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { crc32c } from '@cephwire/codec'
 import {
@@ -11,7 +12,7 @@ import {
 import { FeatureMismatchError, MalformedFrameError, UnexpectedFrameError } from '../../src/errors.js'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { STEP, ascii, concat, flipBit } from '../support/bytes.js'
-import { failure, nextMessage } from '../support/attack.js'
+import { nextMessage } from '../support/attack.js'
 import {
   attackV1,
   greeting,
@@ -60,12 +61,12 @@ describe('hostile msgr1', () => {
       await server.raw(greeting({ ...targetV1, host, ...(host === '' && { port: 0 }) }))
       if (host === '') {
         // An address without a family has no port either, so it cannot match the dialled port.
-        expect(await failure(connecting)).to.be.instanceOf(PeerMismatchError)
+        expect(await rejection(connecting)).to.be.instanceOf(PeerMismatchError)
         return
       }
       await server.take(9 + 136 + 33)
       server.destroy()
-      await failure(connecting)
+      await rejection(connecting)
     })
   }
 
@@ -155,7 +156,7 @@ describe('hostile msgr1', () => {
     const bytes = await server.take(9 + 136 + 33)
     expect([...bytes.subarray(9 + 136 + 12, 9 + 136 + 16)]).to.deep.equal([5, 0, 0, 0])
     server.destroy()
-    await failure(connecting)
+    await rejection(connecting)
   })
 
   it('the connection faults on a flipped bit in any byte of a msgr1 message header', async () => {

@@ -1,3 +1,4 @@
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { decode, encode } from '@cephwire/codec'
 import {
@@ -17,7 +18,6 @@ import { authDoneCodec, encodeMessageV2, seqCodec } from '@cephwire/messenger/fr
 import { authSignatureCodec, sessionResetCodec } from '../../src/frames/control.js'
 import { createVirtualClock, transportPair } from '@cephwire/messenger/testing'
 import type { LosslessSession, Message, OutgoingMessage } from '@cephwire/messenger'
-import { failure } from '../support/attack.js'
 import { noneAuthenticator, scriptedAuthenticator } from '../support/authenticators.js'
 import { ascii, concat } from '../support/bytes.js'
 import { LosslessPeer, SERVER_COOKIE } from '../support/lossless-peer.js'
@@ -181,8 +181,8 @@ describe('acknowledgements in a lossless session', () => {
     const { session } = await new LosslessPeer().open()
     session.send(numbered(1))
     const controller = new AbortController()
-    const [aborted, pending] = [session.acknowledged({ signal: controller.signal }), session.acknowledged()].map(
-      failure
+    const [aborted, pending] = [session.acknowledged({ signal: controller.signal }), session.acknowledged()].map(call =>
+      rejection(call)
     )
     const [reason, cause] = [new Error('aborted'), new Error('destroyed')]
     controller.abort(reason)
@@ -235,7 +235,7 @@ describe('the end of a lossless session', () => {
       const error = await session.closed
       expect(error).to.be.instanceOf(SessionResetError).and.to.include({ phase: 'SESSION_RECONNECTING' })
       expect((await receive(session)).seq).to.equal(1n)
-      expect(await failure(receive(session))).to.equal(error)
+      expect(await rejection(receive(session))).to.equal(error)
       expect(() => session.send(numbered(1))).to.throw(error!)
       expect(await server.rest()).to.have.length(0)
       expect(peer.clock.sleepers).to.equal(0)
@@ -272,7 +272,7 @@ describe('the end of a lossless session', () => {
     it(`a message that ${title} ends the session with ${type.name}`, async () => {
       const { session, server } = await new LosslessPeer().open()
       await server.frame(Tag.Message, encodeMessageV2(numbered(1), seq, ackSeq))
-      expect(await failure(receive(session))).to.be.instanceOf(type)
+      expect(await rejection(receive(session))).to.be.instanceOf(type)
     })
   }
 
@@ -368,7 +368,7 @@ describe('openLosslessSession()', () => {
     const peer = new LosslessPeer({ wrap: refuse, session: { signal: controller.signal } })
     await peer.clock.advance(500)
     controller.abort()
-    expect(await failure(peer.opening)).to.equal(controller.signal.reason)
+    expect(await rejection(peer.opening)).to.equal(controller.signal.reason)
     expect([peer.dials, peer.clock.sleepers]).to.deep.equal([[0, 100, 300], 0])
   })
 
@@ -377,18 +377,18 @@ describe('openLosslessSession()', () => {
     const final = new Error('The third attempt')
     const errors = [new PeerMismatchError('An OSD has the port'), new BannerError('A msgr1 port'), final]
     const opening = openLosslessSession({ clock, connect: () => Promise.reject(errors.shift()!) })
-    expect(await clock.run(failure(opening))).to.equal(final)
+    expect(await clock.run(rejection(opening))).to.equal(final)
   })
 
   it('openLosslessSession() rejects at once with an error that is not retryable', async () => {
     const error = new AuthRefusedError({ result: -13, allowedMethods: [], allowedModes: [] })
-    expect(await failure(openLosslessSession({ connect: () => Promise.reject(error) }))).to.equal(error)
+    expect(await rejection(openLosslessSession({ connect: () => Promise.reject(error) }))).to.equal(error)
   })
 
   it('openLosslessSession() rejects with TypeError if the callback does not pass the session on', async () => {
     const [near, far] = transportPair(target)
     const init = { addr: target, authenticator: scriptedAuthenticator(), dial: () => Promise.resolve(near) }
-    const opening = failure(openLosslessSession({ connect: () => connect(init) }))
+    const opening = rejection(openLosslessSession({ connect: () => connect(init) }))
     await new ScriptedServer(far).upTo('ready')
     expect(await opening).to.be.instanceOf(TypeError)
     expect((await opening).message).to.include('must pass its session')
@@ -400,7 +400,7 @@ describe('openLosslessSession()', () => {
       [openLosslessSession({} as never), 'requires the connect option'],
       [connect({ addr: target, session: {} as never }), 'must come from openLosslessSession()']
     ] as const) {
-      const error = await failure(call)
+      const error = await rejection(call)
       expect(error).to.be.instanceOf(TypeError)
       expect(error.message).to.include(text)
     }

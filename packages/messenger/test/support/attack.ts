@@ -1,4 +1,5 @@
 import { inspect } from 'node:util'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { CephError } from '@cephwire/codec'
 import { ConMode, connect } from '@cephwire/messenger'
@@ -49,7 +50,7 @@ export async function attack(
   await server.upTo(phase)
   const connection = phase === 'ready' ? await connecting : undefined
   await misbehave(server, connection)
-  const error = connection === undefined ? await failure(connecting) : await connection.closed
+  const error = connection === undefined ? await rejection(connecting) : await connection.closed
   await checkFailure(server, error)
   if (connection !== undefined) await checkEnded(connection, error)
   return error as MessengerError
@@ -59,15 +60,6 @@ export async function nextMessage(connection: Connection): Promise<Message> {
   const { value, done } = (await connection[Symbol.asyncIterator]().next()) as IteratorResult<Message, undefined>
   if (done === true) throw new Error('The connection ended')
   return value
-}
-
-export async function failure(promise: Promise<unknown>): Promise<Error> {
-  try {
-    await promise
-  } catch (error) {
-    return error as Error
-  }
-  throw new Error('Expected the promise to reject')
 }
 
 /** Checks that the client closed the transport, and that its error is a CephError that leaks no secrets. */

@@ -2,10 +2,11 @@ import { CEPH_FEATURES_ALL, encode, entityAddrCodec, parseEntityAddr } from '@ce
 import { connect } from '@cephwire/messenger'
 import { createFakeClock, transportPair } from '@cephwire/messenger/testing'
 import { crc32c } from '@cephwire/codec'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import type { EntityAddr } from '@cephwire/codec'
 import type { ConnectInit, Connection, MessengerError, Transport } from '@cephwire/messenger'
-import { checkErrorText, failure } from './attack.js'
+import { checkErrorText } from './attack.js'
 import { ascii, concat } from './bytes.js'
 
 export const targetV1 = parseEntityAddr('v1:10.0.0.1:6789/0')
@@ -157,7 +158,7 @@ export async function attackV1(
   if (at === 'open') await server.accept()
   const connection = at === 'open' ? await connecting : undefined
   await misbehave(server, connection)
-  const error = connection === undefined ? await failure(connecting) : await connection.closed
+  const error = connection === undefined ? await rejection(connecting) : await connection.closed
   await server.rest()
   checkErrorText(error!)
   expect(error).to.have.property('cephError')

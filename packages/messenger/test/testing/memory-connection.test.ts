@@ -1,7 +1,7 @@
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { parseEntityAddr } from '@cephwire/codec'
 import { transportPair } from '@cephwire/messenger/testing'
-import { failure } from '../support/attack.js'
 import { pattern } from '../support/bytes.js'
 
 describe('transportPair()', () => {
@@ -34,12 +34,12 @@ describe('transportPair()', () => {
     const got: Uint8Array[] = []
     for await (const chunk of right.chunks) got.push(chunk)
     expect(got).to.deep.equal([pattern(3)])
-    expect(await failure(right.write(pattern(1)))).to.be.instanceOf(Error)
+    expect(await rejection(right.write(pattern(1)))).to.be.instanceOf(Error)
   })
 
   it('destroy(cause) on a transportPair() end rejects its pending read with the cause', async () => {
     const [left, right] = transportPair()
-    const waiting = failure(left.chunks[Symbol.asyncIterator]().next())
+    const waiting = rejection(left.chunks[Symbol.asyncIterator]().next())
     const cause = new Error('reset')
     left.destroy(cause)
     left.destroy()

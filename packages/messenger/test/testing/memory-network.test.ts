@@ -1,7 +1,7 @@
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { parseEntityAddr } from '@cephwire/codec'
 import { createMemoryNetwork, createVirtualClock } from '@cephwire/messenger/testing'
-import { failure } from '../support/attack.js'
 import { pattern } from '../support/bytes.js'
 import type { Transport } from '@cephwire/messenger'
 import type { MemoryNetwork, MemoryNetworkInit, MemoryPort, VirtualClock } from '@cephwire/messenger/testing'
@@ -87,9 +87,9 @@ describe('createMemoryNetwork()', () => {
     await client.write(pattern(3))
     client.destroy()
     client.destroy()
-    expect(await failure(client.write(pattern(1)))).to.have.property('message', 'The connection is closed')
+    expect(await rejection(client.write(pattern(1)))).to.have.property('message', 'The connection is closed')
     expect(await clock.run(readAll(server))).to.deep.equal([pattern(3)])
-    expect(await failure(server.write(pattern(1)))).to.have.property('message', 'write EPIPE')
+    expect(await rejection(server.write(pattern(1)))).to.have.property('message', 'write EPIPE')
     expect(network.connections).to.have.lengthOf(1)
     server.destroy()
     expect(network.connections).to.have.lengthOf(0)
@@ -98,7 +98,7 @@ describe('createMemoryNetwork()', () => {
 
   it('destroy(cause) rejects the pending read of the same end with the cause', async () => {
     const [client, server] = await pair()
-    const waiting = failure(next(client))
+    const waiting = rejection(next(client))
     const cause = new Error('enough')
     client.destroy(cause)
     expect(await waiting).to.equal(cause)
@@ -120,7 +120,7 @@ describe('createMemoryNetwork()', () => {
 
   it('dial() rejects with ECONNREFUSED when the port has no listener', async () => {
     await port.close()
-    expect(await failure(clock.run(dial()))).to.have.property('message', 'connect ECONNREFUSED 10.0.0.1:3300')
+    expect(await rejection(clock.run(dial()))).to.have.property('message', 'connect ECONNREFUSED 10.0.0.1:3300')
     expect(network.connections).to.have.lengthOf(0)
   })
 
@@ -128,7 +128,7 @@ describe('createMemoryNetwork()', () => {
     const any = { host: '10.0.0.1', port: 0 }
     const ports = [await network.listen(any, () => undefined), await network.listen(any, () => undefined)]
     expect(new Set([...ports.map(({ port }) => port), 0])).to.have.property('size', 3)
-    expect(await failure(network.listen(ADDR, () => undefined))).to.have.property(
+    expect(await rejection(network.listen(ADDR, () => undefined))).to.have.property(
       'message',
       'listen EADDRINUSE 10.0.0.1:3300'
     )
@@ -143,7 +143,7 @@ describe('createMemoryNetwork()', () => {
       const abort = new AbortController()
       const reason = new Error(`after ${after}`)
       if (after === 0) abort.abort(reason)
-      const dialled = failure(dial(abort.signal))
+      const dialled = rejection(dial(abort.signal))
       await clock.advance(after)
       expect(network.connections).to.have.lengthOf(connections)
       abort.abort(reason)
@@ -165,7 +165,7 @@ describe('createMemoryNetwork()', () => {
     await writing
     const failing = client.write(pattern(101))
     client.destroy()
-    expect(await failure(failing)).to.have.property('message', 'The connection is closed')
+    expect(await rejection(failing)).to.have.property('message', 'The connection is closed')
     await end(server)
   })
 
@@ -201,7 +201,7 @@ describe('createMemoryNetwork()', () => {
 
     it('a refuse fault fails dials with ECONNREFUSED until it is removed', async () => {
       const stop = network.fault('refuse', { to })
-      expect(await failure(clock.run(dial()))).to.have.property('message', 'connect ECONNREFUSED 10.0.0.1:3300')
+      expect(await rejection(clock.run(dial()))).to.have.property('message', 'connect ECONNREFUSED 10.0.0.1:3300')
       stop()
       await end(...(await pair()))
     })
@@ -262,7 +262,7 @@ describe('createMemoryNetwork()', () => {
       network.fault('stall')
       const client = await clock.run(dial())
       await port.close()
-      expect(await failure(next(client))).to.have.property('message', 'read ECONNRESET')
+      expect(await rejection(next(client))).to.have.property('message', 'read ECONNRESET')
       await end(client)
       expect(network.connections).to.have.lengthOf(0)
     })
@@ -276,10 +276,10 @@ describe('createMemoryNetwork()', () => {
       await end(...(await pair()))
       const other = (): Promise<Transport> =>
         network.dialFrom('10.255.0.2')(ADDR, { signal: new AbortController().signal })
-      await failure(clock.run(other()))
+      await rejection(clock.run(other()))
       stops[1]!()
       stops[1]!()
-      await failure(clock.run(other()))
+      await rejection(clock.run(other()))
       stops[2]!()
       await end(await clock.run(other()), accepted.at(-1)!)
     })
@@ -292,8 +292,8 @@ describe('createMemoryNetwork()', () => {
     expect(network.reset({ to: { host: '10.0.0.2' } })).to.equal(0)
     expect(network.reset()).to.equal(2)
     for (const each of [client, server, other, otherServer]) {
-      expect(await failure(next(each))).to.have.property('message', 'read ECONNRESET')
-      expect(await failure(each.write(pattern(1)))).to.have.property('message', 'read ECONNRESET')
+      expect(await rejection(next(each))).to.have.property('message', 'read ECONNRESET')
+      expect(await rejection(each.write(pattern(1)))).to.have.property('message', 'read ECONNRESET')
     }
     await end(client, server, other, otherServer)
     expect(network.connections).to.have.lengthOf(0)

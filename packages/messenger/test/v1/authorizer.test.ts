@@ -2,10 +2,11 @@ import { CEPH_FEATURES_ALL, CephFeature, EntityType } from '@cephwire/codec'
 import { AuthRefusedError, ConnectionFaultError, FrameIntegrityError, connect } from '@cephwire/messenger'
 import { accept } from '@cephwire/messenger/accept'
 import { createFakeClock, transportPair } from '@cephwire/messenger/testing'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { FeatureMismatchError } from '../../src/errors.js'
 import { monAddrV1 as osdAddr, clientAddr } from '../accept/support/scripted-client.js'
-import { failure, nextMessage } from '../support/attack.js'
+import { nextMessage } from '../support/attack.js'
 import { scriptedAuthenticator } from '../support/authenticators.js'
 import { ascii } from '../support/bytes.js'
 import type { AuthSecrets, ClientAuthenticator, ConnectInit, Connection } from '@cephwire/messenger'
@@ -103,17 +104,17 @@ describe('an authorizer on msgr1', () => {
   for (const steps of [['no'], ['more', 'no']] as const) {
     it(`connect() rejects when the server refuses the authorizer ${steps.length === 1 ? 'immediately' : 'after the challenge'}`, async () => {
       const refused = connectPair({ authenticator: client(1) }, { authenticator: server(1, steps) })
-      expect(await failure(refused.connecting))
+      expect(await rejection(refused.connecting))
         .to.be.instanceOf(AuthRefusedError)
         .and.to.include({ errno: -13 })
-      await failure(refused.accepting)
+      await rejection(refused.accepting)
       const reason = new Error('custom refusal')
       const custom = connectPair(
         { authenticator: client(1, { refused: () => reason }) },
         { authenticator: server(1, steps) }
       )
-      expect(await failure(custom.connecting)).to.equal(reason)
-      await failure(custom.accepting)
+      expect(await rejection(custom.connecting)).to.equal(reason)
+      await rejection(custom.accepting)
     })
   }
 
@@ -127,7 +128,7 @@ describe('an authorizer on msgr1', () => {
         { authenticator: client(1, overrides) },
         { authenticator: server(1, ['more', 'done']) }
       )
-      expect(await failure(connecting)).to.equal(reason)
+      expect(await rejection(connecting)).to.equal(reason)
       await accepting.then(
         connection => connection.closed,
         () => undefined
@@ -150,9 +151,9 @@ describe('an authorizer on msgr1', () => {
       { authenticator: client(1) },
       { features, authenticator: server(1, ['done']) }
     )
-    const error = await failure(connecting)
+    const error = await rejection(connecting)
     expect(error).to.be.instanceOf(FeatureMismatchError).and.to.include({ missing: CephFeature.CEPHX_V2 })
-    await failure(accepting)
+    await rejection(accepting)
   })
 
   it('a client that signs refuses a msgr1 server whose features would turn the signatures off', async () => {
@@ -161,7 +162,7 @@ describe('an authorizer on msgr1', () => {
       { authenticator: client(1) },
       { features, authenticator: server(2, ['done']) }
     )
-    const [error] = await Promise.all([failure(connecting), accepting.catch(() => undefined)])
+    const [error] = await Promise.all([rejection(connecting), accepting.catch(() => undefined)])
     expect(error).to.include({ code: 'ERR_CEPH_MSGR_FEATURES', missing: CephFeature.MSG_AUTH })
   })
 

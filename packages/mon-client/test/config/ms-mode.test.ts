@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs'
 import { devNull } from 'node:os'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { resolveConfig } from '../../src/config/resolve-config.js'
 import { temporaryDirectory } from '../real-tools.js'
-import { rejection } from '../support/canary.js'
 import type { MonClientOptions, MsMode } from '../../src/options.js'
 
 interface Settings extends Pick<MonClientOptions, 'msMode' | 'config'> {

@@ -1,6 +1,6 @@
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { DaemonMaps, SharedFetch } from '../../src/daemons/maps.js'
-import { rejection } from '../support/canary.js'
 import { settle } from '../support/fake-client.js'
 import { deferred } from '../support/targets.js'
 

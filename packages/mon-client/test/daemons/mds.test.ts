@@ -5,9 +5,8 @@ import { createFakeClock } from '@cephwire/messenger/testing'
 import { MonClientClosedError, MonTimeoutError, TargetError, connect } from '@cephwire/mon-client'
 import { connectToMds } from '@cephwire/mon-client/internal'
 import { createTestCluster } from '@cephwire/test-monitor'
+import { rejection, until } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { rejection } from '../support/canary.js'
-import { until } from './support/events.js'
 import { fakeDaemons } from './support/fake-daemon.js'
 import type { MonClient } from '@cephwire/mon-client'
 import type { MdsTarget } from '@cephwire/mon-client/internal'
@@ -61,7 +60,7 @@ describe('MonClient#connectToMds()', () => {
     const faults: Error[] = []
     const options = { timeout: 500, onFault: (error: Error) => faults.push(error) }
     const timedOut = rejection(connectToMds(client, mds, options), MonTimeoutError)
-    await until(() => faults.length > 0)
+    await until('a fault', () => faults.length > 0)
     await clock.advance(500)
     const error = await timedOut
     expect(error.reason).to.equal('unreachable')

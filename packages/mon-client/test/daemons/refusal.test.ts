@@ -4,9 +4,8 @@ import { createFakeClock } from '@cephwire/messenger/testing'
 import { connect, MonCommandError, MonTimeoutError } from '@cephwire/mon-client'
 import { connectToMds } from '@cephwire/mon-client/internal'
 import { createTestCluster } from '@cephwire/test-monitor'
+import { rejection, until } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { rejection } from '../support/canary.js'
-import { until } from './support/events.js'
 import { fakeDaemons } from './support/fake-daemon.js'
 import type { Socket } from 'node:net'
 import type { MonClient } from '@cephwire/mon-client'
@@ -59,7 +58,7 @@ describe('a daemon that refuses the client', () => {
     await clock.advance(1000)
   }
 
-  const refusal = (): Promise<unknown> => until(() => sockets.some(({ closed }) => closed))
+  const refusal = (): Promise<unknown> => until('a socket is closed', () => sockets.some(({ closed }) => closed))
 
   const calls = [
     ['a manager', ServiceId.Mgr, timeout => client.mgrCommand('pg stat', { timeout })],

@@ -6,10 +6,10 @@ import {
   MMonGetVersionReply,
   MOSDMap
 } from '@cephwire/messages'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { MonCommandError, MonSessionError, MonTimeoutError } from '../../src/errors.js'
 import { blocklistCommands, isBeforeBlocklist } from '../../src/operations/blocklist.js'
-import { rejection } from '../support/canary.js'
 import { ack, FakeClient, settle } from '../support/fake-client.js'
 import { FSID, received } from '../support/monmaps.js'
 import type { OutgoingMessage } from '@cephwire/messenger'

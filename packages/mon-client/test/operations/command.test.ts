@@ -1,10 +1,11 @@
 import { TruncatedError } from '@cephwire/codec'
 import { CephFloat, InvalidCommandError } from '@cephwire/commands'
 import { decodeFront, encodeMessage, MMonCommand, MMonCommandAck } from '@cephwire/messages'
+import { thrown } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { CommandOutputError, MonCommandError } from '../../src/errors.js'
 import { commandRequest, decodeCommandReply, encodeCommand, prepareCommand } from '../../src/operations/command.js'
-import { printed, thrown } from '../support/canary.js'
+import { printed } from '../support/canary.js'
 import { FSID, received } from '../support/monmaps.js'
 import type { CommandReply, MonCommand } from '../../src/operations/command.js'
 

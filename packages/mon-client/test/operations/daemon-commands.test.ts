@@ -9,11 +9,11 @@ import { dialTcp } from '@cephwire/messenger'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { connect } from '@cephwire/mon-client'
 import { createTestCluster } from '@cephwire/test-monitor'
+import { rejection, until } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { MonCommandError, MonOutcomeUnknownError, MonTimeoutError, TargetError } from '../../src/errors.js'
-import { rejection } from '../support/canary.js'
 import { setActiveMgr } from '../daemons/support/active-mgr.js'
-import { nextMgrMap, until } from '../daemons/support/events.js'
+import { nextMgrMap } from '../daemons/support/events.js'
 import { fakeDaemons } from '../daemons/support/fake-daemon.js'
 import type { TransportDial } from '@cephwire/messenger'
 import type { FakeClock } from '@cephwire/messenger/testing'
@@ -105,7 +105,7 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
     const controller = new AbortController()
     const pending = client.tell('osd.0', 'compact', { timeout: 50, waitForReply: true, signal: controller.signal })
     const outcome = pending.catch(() => 'rejected')
-    await until(() => osd.messages.length > 0)
+    await until('the OSD has the command', () => osd.messages.length > 0)
     await clock.advance(300)
     expect(await Promise.race([outcome, new Promise(resolve => setImmediate(resolve))])).to.equal(undefined)
     controller.abort(new Error('enough'))
@@ -113,7 +113,7 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
     expect(osd.messages).to.have.length(1)
     await osd.stop()
     const gone = rejection(client.tell('osd.0', 'compact', { timeout: 50, waitForReply: true }), MonTimeoutError)
-    await until(() => osdDials >= 2)
+    await until('a second dial', () => osdDials >= 2)
     await clock.advance(50)
     expect(await gone).to.include({ reason: 'unreachable' })
   })
@@ -129,14 +129,14 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
       })
     )
     const silent = rejection(client.tell('osd.0', 'version', { timeout: 300 }), MonTimeoutError)
-    await until(() => osd.messages.length > 0)
+    await until('the OSD has the command', () => osd.messages.length > 0)
     await clock.advance(300)
     expect(await silent).to.include({ reason: 'slow', mayHaveExecuted: true, operation: 'tell osd.0 version' })
     const gone = await start({ type: ServiceId.Osd })
     await gone.stop()
     setOsds(gone.addr)
     const refused = rejection(client.tell('osd.0', 'version', { timeout: 300 }), MonTimeoutError)
-    await until(() => refusals > 0)
+    await until('a refusal', () => refusals > 0)
     await clock.advance(300)
     const unreachable = await refused
     expect(unreachable).to.include({ reason: 'unreachable', mayHaveExecuted: false })
@@ -193,7 +193,7 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
     setMgr(first.addr, 7n)
     const again = client.mgrCommand('pg stat')
     const once = rejection(client.mgrCommand('pg stat', { resend: false }), MonOutcomeUnknownError)
-    await until(() => first.messages.length >= 2)
+    await until('two messages', () => first.messages.length >= 2)
     setMgr(second.addr, 8n)
     expect(await again).to.include({ status: 'second' })
     await once
@@ -229,7 +229,7 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
     const errors = prefixes.map(async prefix => {
       return (await rejection(client.tell('mon.a', prefix, { timeout: 300 }), MonTimeoutError)).mayHaveExecuted
     })
-    await until(() => prefixes.every(prefix => written.includes(`"${prefix}"`)))
+    await until('all commands are written', () => prefixes.every(prefix => written.includes(`"${prefix}"`)))
     await clock.advance(300)
     expect(await Promise.all(errors)).to.deep.equal([true, false])
   })

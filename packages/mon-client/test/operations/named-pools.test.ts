@@ -1,7 +1,7 @@
 import { decodeFront, MMonCommand, MPoolOp } from '@cephwire/messages'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { MonCommandError, MonOutcomeUnknownError, MonTimeoutError } from '../../src/errors.js'
-import { rejection } from '../support/canary.js'
 import { ack, FakeClient, settle } from '../support/fake-client.js'
 import { received } from '../support/monmaps.js'
 import type { PoolRef } from '../../src/operations/named-pools.js'

@@ -1,9 +1,9 @@
 import { CodecError } from '@cephwire/codec'
 import { decodeFront, encodeMessage, MPoolOp, MPoolOpReply, PoolOpCode } from '@cephwire/messages'
+import { thrown } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { MonCommandError } from '../../src/errors.js'
 import { poolRequests } from '../../src/operations/pools.js'
-import { thrown } from '../support/canary.js'
 import { FSID, received } from '../support/monmaps.js'
 import type { Message } from '@cephwire/messenger'
 

@@ -1,6 +1,6 @@
 import { cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
+import { until } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { connect, custom } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
@@ -29,13 +29,6 @@ for (const release of releasesUnderTest()) {
       await client.close()
       await cluster.stop()
     })
-
-    const until = async (what: string, condition: () => boolean): Promise<void> => {
-      for (let left = 30_000; !condition(); left -= 20) {
-        if (left <= 0) throw new Error(`Timed out waiting for ${what}`)
-        await sleep(20)
-      }
-    }
     const set = (name: string, value: string): Promise<unknown> =>
       client.command({ prefix: 'config-key set', key: `app/${name}`, val: value })
     const flags = async (...prefixes: string[]): Promise<void> => {

@@ -1,9 +1,9 @@
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { FrameTooLargeError } from '@cephwire/messenger'
 import { MonOutcomeUnknownError, connect } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { scaleTimeout } from '@cephwire/testing/time'
-import { rejection } from '../support/canary.js'
 import type { Cluster } from '@cephwire/testing/ceph'
 import type { MonClient } from '@cephwire/mon-client'
 

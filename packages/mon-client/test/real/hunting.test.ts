@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { MonOutcomeUnknownError, MonTimeoutError, connect } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { ownTime, scaleTimeout } from '@cephwire/testing/time'
-import { rejection } from '../support/canary.js'
 import type { Cluster, Monitor } from '@cephwire/testing/ceph'
 import type { MonClient, MonClientStatus } from '@cephwire/mon-client'
 

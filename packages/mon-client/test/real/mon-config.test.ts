@@ -2,9 +2,10 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { text } from 'node:stream/consumers'
 import { FrameIntegrityError } from '@cephwire/messenger'
 import { connect } from '@cephwire/mon-client'
+import { until } from '@cephwire/testing/async'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
-import { cephWithRetry, waitUntil } from './support/mds.js'
+import { cephWithRetry } from './support/mds.js'
 import type { MonClient, MonClientOptions } from '@cephwire/mon-client'
 import type { Cluster } from '@cephwire/testing/ceph'
 
@@ -79,15 +80,15 @@ with rados.Rados(conffile=sys.argv[1]) as cluster: print(${expression}, end='')`
         await cephWithRetry(cluster, 'config', 'set', 'global', 'ms_client_mode', 'secure')
         await cephWithRetry(cluster, 'config', 'set', 'global', 'mon_client_ping_timeout', '15')
         await cephWithRetry(cluster, 'config', 'set', 'client.admin', 'mon_client_ping_interval', '2')
-        await waitUntil(() => Promise.resolve(client.config.keepalive.interval === 2000))
+        await until('the client has the new value', () => Promise.resolve(client.config.keepalive.interval === 2000))
         expect(client.config).to.include({ commandTimeout: 50_000, clientMsMode: 'secure' })
         expect(client.config.keepalive.timeout).to.equal(20_000)
         expect(client.config.sources).to.include({ commandTimeout: 'mon', 'keepalive.timeout': 'options' })
         const other = await connect({ conf: cluster.conf })
-        await waitUntil(() => Promise.resolve(other.config.commandTimeout === 50_000))
+        await until('the client has the new value', () => Promise.resolve(other.config.commandTimeout === 50_000))
         await other.close()
         await cephWithRetry(cluster, 'config', 'rm', 'client', 'rados_mon_op_timeout')
-        await waitUntil(is(60_000))
+        await until('the client has the new value', is(60_000))
       } finally {
         await client.close()
       }

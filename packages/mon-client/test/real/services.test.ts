@@ -1,7 +1,8 @@
 import { connect } from '@cephwire/mon-client'
+import { until } from '@cephwire/testing/async'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
-import { ceph, waitUntil } from './support/mds.js'
+import { ceph } from './support/mds.js'
 import type { MonClient } from '@cephwire/mon-client'
 import type { Cluster } from '@cephwire/testing/ceph'
 
@@ -46,7 +47,7 @@ for (const release of releasesUnderTest()) {
         status: { sessions: '0' }
       })
       await service.waitUntilReady()
-      await waitUntil(async () => (await dump()) !== undefined)
+      await until('the service is listed', async () => (await dump()) !== undefined)
       const { gid, addr, metadata } = (await dump())!
       expect({ gid, addr, url: metadata['url'] }).to.deep.equal({
         gid: Number(client.globalId),
@@ -56,20 +57,20 @@ for (const release of releasesUnderTest()) {
       expect(await ceph(cluster, '-s')).to.match(/my-gateway: 1 daemon active/)
       expect(await status()).to.deep.equal({ sessions: '0' })
       service.setStatus({ sessions: '3' })
-      await waitUntil(async () => JSON.stringify(await status()) === '{"sessions":"3"}')
+      await until('the status is reported', async () => JSON.stringify(await status()) === '{"sessions":"3"}')
       await service.close()
-      await waitUntil(async () => (await dump()) === undefined)
+      await until('the service is gone', async () => (await dump()) === undefined)
       expect(await ceph(cluster, '-s')).not.to.include('my-gateway')
     })
 
     it('a service registers again after a manager failover and is removed when the client closes', async () => {
       const service = await client.registerService({ service: 'my-gateway', daemon: 'a', status: { sessions: '1' } })
       await service.waitUntilReady()
-      await waitUntil(async () => (await dump()) !== undefined)
+      await until('the service is listed', async () => (await dump()) !== undefined)
       await client.command({ prefix: 'mgr fail', who: 'x' })
-      await waitUntil(async () => JSON.stringify(await status()) === '{"sessions":"1"}')
+      await until('the status is reported', async () => JSON.stringify(await status()) === '{"sessions":"1"}')
       await client.close()
-      await waitUntil(async () => (await dump()) === undefined)
+      await until('the service is gone', async () => (await dump()) === undefined)
     })
 
     it('registerService() works with read-only mon and mgr caps', async () => {
@@ -79,11 +80,11 @@ for (const release of releasesUnderTest()) {
       const weak = await connect({ conf: cluster.conf, name: 'client.gw', keyring: `${cluster.dir}/gw.keyring` })
       try {
         await (await weak.registerService({ service: 'my-gateway', daemon: 'a' })).waitUntilReady()
-        await waitUntil(async () => (await dump()) !== undefined)
+        await until('the service is listed', async () => (await dump()) !== undefined)
       } finally {
         await weak.close()
       }
-      await waitUntil(async () => (await dump()) === undefined)
+      await until('the service is gone', async () => (await dump()) === undefined)
     })
   })
 }

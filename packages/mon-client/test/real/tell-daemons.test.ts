@@ -2,11 +2,11 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { decodeFront, encodeMessage, MCommand, MCommandReply } from '@cephwire/messages'
 import { ConMode } from '@cephwire/messenger'
 import { MonCommandError, TargetError, connect } from '@cephwire/mon-client'
+import { rejection, until } from '@cephwire/testing/async'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { scaleTimeout } from '@cephwire/testing/time'
 import { expect } from 'chai'
-import { rejection } from '../support/canary.js'
-import { ceph, cephWithRetry, endProcess, startMds, waitUntil } from './support/mds.js'
+import { ceph, cephWithRetry, endProcess, startMds } from './support/mds.js'
 import type { ChildProcess } from 'node:child_process'
 import type { MonClient, MonClientOptions, MonCommand } from '@cephwire/mon-client'
 import type { Cluster } from '@cephwire/testing/ceph'
@@ -54,15 +54,17 @@ for (const release of releasesUnderTest()) {
       await cluster.ask('fs new one meta data')
       for (const name of ['a', 'b']) daemons.push(await startMds(cluster, name))
       const dump = async (): Promise<Dump> => (await cluster.ask('fs dump')) as unknown as Dump
-      await waitUntil(async () => /"name":"b"/.test(JSON.stringify(await dump())))
-      await waitUntil(async () => /up:active/.test(JSON.stringify(await dump())))
+      await until('mds.b is listed', async () => /"name":"b"/.test(JSON.stringify(await dump())))
+      await until('an MDS is active', async () => /up:active/.test(JSON.stringify(await dump())))
       gid = Object.values((await dump()).filesystems[0]!.mdsmap.info)[0]!.gid
       const pools = JSON.parse(await ceph(cluster, 'osd', 'lspools', '-f', 'json')) as {
         poolnum: number
         poolname: string
       }[]
       pgid = `${pools.find(({ poolname }) => poolname === 'data')!.poolnum}.0`
-      await waitUntil(async () => JSON.stringify(await cluster.ask('pg ls-by-pool data')).includes('"state":"active'))
+      await until('a PG is active', async () =>
+        JSON.stringify(await cluster.ask('pg ls-by-pool data')).includes('"state":"active')
+      )
       for (const [target, words] of cases) {
         cephOutputs.set(target, JSON.parse(await cephWithRetry(cluster, 'tell', target, ...words, '-f', 'json')))
       }
@@ -245,7 +247,7 @@ for (const release of releasesUnderTest()) {
         expect(error).to.include({ code: 'ENXIO', retryable: true })
         expect((await cluster.ceph(['tell', 'osd.1', 'version'])).code).to.equal(-error.errno)
         await cluster.ask('osd unset noup')
-        await waitUntil(async () => (await cluster.ask('osd stat'))['num_up_osds'] === 2)
+        await until('two OSDs are up', async () => (await cluster.ask('osd stat'))['num_up_osds'] === 2)
         expect((await client.tell('osd.1', 'version')).code).to.equal(0)
       })
     })

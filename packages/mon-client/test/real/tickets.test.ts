@@ -1,9 +1,9 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { until } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { connect } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
-import { waitUntil } from './support/mds.js'
 import type { MonClient, MonClientStatus } from '@cephwire/mon-client'
 import type { Cluster } from '@cephwire/testing/ceph'
 
@@ -88,11 +88,11 @@ for (const release of releases) {
           const before = client.monmap.authEpoch!
           renewals.length = 0
           await cluster.ask('auth wipe-rotating-service-keys')
-          await waitUntil(() => Promise.resolve(renewals.length > 0))
+          await until('a renewal', () => Promise.resolve(renewals.length > 0))
           expect(renewals).to.deep.equal([{ error: undefined }])
           expect(client.monmap.authEpoch).to.be.greaterThan(before)
           // The manager rejects all clients until it has fetched the new rotating keys itself.
-          await waitUntil(() =>
+          await until('the manager accepts the ticket', () =>
             client.tell('mgr', 'version').then(
               ({ code }) => code === 0,
               () => false

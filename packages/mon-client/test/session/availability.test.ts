@@ -1,6 +1,7 @@
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { MonHuntError, MonTimeoutError } from '../../src/errors.js'
-import { rejection } from '../support/canary.js'
+import { prepareCluster, requests } from '../support/requests.js'
 import { SmallWorld } from '../support/small-world.js'
 import type { MonClient } from '@cephwire/mon-client'
 
@@ -20,33 +21,17 @@ describe('The availability of a client', () => {
   })
 
   describe('whose monitor freezes after an idle minute', () => {
+    const forAnyMonitor = requests.filter(({ isForOneMonitor }) => isForOneMonitor !== true)
     const calls: Readonly<Record<string, () => Promise<unknown>>> = {
+      ...Object.fromEntries(forAnyMonitor.map(({ name, call }) => [`${name}()`, () => call(client)])),
       'command() that reads': () => client.command({ prefix: 'fsid' }),
-      'command() that changes': () => client.command({ prefix: 'config-key set', key: 'k', val: 'v' }),
       'command() for the manager': () => client.command('pg stat'),
-      'mgrCommand()': () => client.mgrCommand('pg stat'),
-      'getVersion()': () => client.getVersion('osdmap'),
-      'statfs()': () => client.statfs(),
-      'getPoolStats()': () => client.getPoolStats(['data']),
-      'getOsdMaps()': () => client.getOsdMaps(1, 2),
-      'getConfig()': () => client.getConfig(),
-      'log()': () => client.log('text'),
-      'blocklistAdd()': () => client.blocklistAdd('10.0.0.1:0/1234'),
-      'waitForMap()': () => client.waitForMap('osdmap', 1),
       "tell('mon')": () => client.tell('mon', 'version'),
-      "listTellTargets('osd.*')": () => client.listTellTargets('osd.*'),
       "listTellTargets('mds.*')": () => client.listTellTargets('mds.*'),
       "listTellTargets('mgr.*')": () => client.listTellTargets('mgr.*'),
       "connectTo('mon')": async () => (await client.connectTo('mon')).destroy(),
       "connectTo('mgr')": async () => (await client.connectTo('mgr')).destroy(),
       "connectTo('osd.0')": async () => (await client.connectTo('osd.0')).destroy(),
-      'pools.create()': () => client.pools.create('new'),
-      'pools.remove()': () => client.pools.remove('data'),
-      'pools.createSnapshot()': () => client.pools.createSnapshot('data', 'friday'),
-      'pools.removeSnapshot()': () => client.pools.removeSnapshot('data', 'monday'),
-      'pools.listSnapshots()': () => client.pools.listSnapshots('data'),
-      'pools.createSelfManagedSnapshot()': () => client.pools.createSelfManagedSnapshot('images'),
-      'pools.removeSelfManagedSnapshot()': () => client.pools.removeSelfManagedSnapshot('images', 2n),
       'watch.osdmap()': () => client.watch.osdmap().next(),
       'watch.mgrmap()': () => client.watch.mgrmap().next(),
       'watch.fsmap()': () => client.watch.fsmap().next(),
@@ -61,13 +46,7 @@ describe('The availability of a client', () => {
 
     beforeEach(async () => {
       world = await SmallWorld.start(3, { managers: 1, osds: 1 })
-      const admin = await run(world.connect())
-      await run(admin.command({ prefix: 'config set', who: 'mon', name: 'mon_allow_pool_delete', value: 'true' }))
-      for (const pool of ['data', 'images']) await run(admin.pools.create(pool))
-      await run(admin.pools.createSnapshot('data', 'monday'))
-      await run(admin.pools.createSelfManagedSnapshot('images'))
-      await run(admin.log('text'))
-      await run(admin.close())
+      await run(world.connect().then(prepareCluster))
       client = await run(world.connect())
       await world.clock.advance(62_000)
     })

@@ -1,6 +1,6 @@
 import { MonHuntError } from '@cephwire/mon-client'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { rejection } from '../support/canary.js'
 import { SmallWorld } from '../support/small-world.js'
 import type { Dial } from '@cephwire/messenger'
 

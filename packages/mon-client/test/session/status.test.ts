@@ -1,6 +1,6 @@
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { StatusStream } from '../../src/session/status.js'
-import { rejection } from '../support/canary.js'
 import type { MonClientStatus } from '../../src/diagnostics.js'
 
 const session = (monitor: string): MonClientStatus => ({ state: 'have_session', monitor, addr: '', globalId: 1n })

@@ -1,6 +1,6 @@
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { MonCommandError } from '@cephwire/mon-client'
-import { rejection } from '../support/canary.js'
 import { NOTHING, SmallWorld } from '../support/small-world.js'
 import type { MonClient } from '@cephwire/mon-client'
 

@@ -1,10 +1,10 @@
 import { encodeMessage, MOSDMap } from '@cephwire/messages'
+import { thrown } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { kvFeed } from '../../src/subscriptions/kv.js'
 import { logFeed } from '../../src/subscriptions/log.js'
 import * as maps from '../../src/subscriptions/maps.js'
 import { feedFor, RawBuffer } from '../../src/subscriptions/raw.js'
-import { thrown } from '../support/canary.js'
 import { FSID, received } from '../support/monmaps.js'
 import type { Update } from '../../src/subscriptions/watcher.js'
 

@@ -1,6 +1,6 @@
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { DecodingIterator, Watcher } from '../../src/subscriptions/watcher.js'
-import { rejection } from '../support/canary.js'
 import type { Update, WatchBuffer, WatcherInit } from '../../src/subscriptions/watcher.js'
 
 /** A buffer that keeps even numbers, drops odd ones, and reports a gap for 666. */

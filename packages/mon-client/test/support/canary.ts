@@ -19,28 +19,3 @@ export function expectNoSecret(error: unknown, key: string): void {
   for (const spelling of spellings) expect(text.includes(spelling), 'the error holds the key').to.equal(false)
   expect(text.includes(secret.toString('latin1')), 'the error holds the raw key').to.equal(false)
 }
-
-type Type<E> = abstract new (...args: never[]) => E
-
-/** Returns a promise's rejection reason. Throws if the promise resolves, or rejects with an error of another class. */
-export async function rejection(promise: Promise<unknown>): Promise<Error>
-export async function rejection<E extends Error>(promise: Promise<unknown>, type: Type<E>): Promise<E>
-export async function rejection(promise: Promise<unknown>, type: Type<Error> = Error): Promise<Error> {
-  const error = await promise.then(
-    () => undefined,
-    (error: unknown) => error
-  )
-  if (error instanceof type) return error
-  throw new Error(`Expected a rejection with ${type.name}`, { cause: error })
-}
-
-/** Returns the error that a function throws. Throws if it returns, or throws an error of another class. */
-export function thrown<E extends Error>(run: () => unknown, type: Type<E>): E {
-  try {
-    run()
-  } catch (error) {
-    if (error instanceof type) return error
-    throw error
-  }
-  throw new Error(`Expected ${type.name}`)
-}

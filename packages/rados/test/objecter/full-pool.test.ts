@@ -1,8 +1,8 @@
 import { PoolDeletedError, PoolFullError, PoolNotFoundError, Striper } from '@cephwire/rados'
 import { ignoreErrno, withView } from '@cephwire/rados/internal'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { collect } from '../support/collect.js'
-import { rejectionOf } from '../support/errors.js'
 import { useFixture } from '../support/fixture.js'
 import type { Pool, Rados } from '@cephwire/rados'
 
@@ -30,7 +30,7 @@ describe('In a full pool', () => {
       await pool.writeOp('a').writeFull('x').setXattr('k', 'v').run()
       await setFull(rados, pool, true)
       const other = pool.append('b', 'kept')
-      const waiting = [1, 2, 3].map(() => rejectionOf(pool.append('a', 'stale')))
+      const waiting = [1, 2, 3].map(() => rejection(pool.append('a', 'stale')))
       const read = pool.read('a')
       const passed = pass(pool)
       const later = pool.append('a', '!')
@@ -50,7 +50,7 @@ describe('In a full pool', () => {
     const cancel = new AbortController()
     const view = withView(pool, { cancelIfFull: cancel.signal })
     await setFull(rados, pool, true)
-    const waiting = ['a', 'a', 'b'].map(oid => rejectionOf(view.append(oid, 'cancelled')))
+    const waiting = ['a', 'a', 'b'].map(oid => rejection(view.append(oid, 'cancelled')))
     cancel.abort()
     for (const error of await Promise.all(waiting)) expect(error).to.be.instanceOf(PoolFullError)
     await setFull(rados, pool, false)
@@ -80,7 +80,7 @@ describe('In a full pool', () => {
     const { rados, pool } = await open()
     await pool.writeFull('a', 'x')
     const isKnown = setFull(rados, pool, true)
-    const dropped = rejectionOf(pool.append('a', 'stale'))
+    const dropped = rejection(pool.append('a', 'stale'))
     await isKnown
     await pool.remove('a')
     await setFull(rados, pool, false)
@@ -97,7 +97,7 @@ describe('In a full pool', () => {
     let received = 0
     // Only the first op is dropped.
     Object.defineProperty(osd, 'faults', { get: () => ({ silent: received++ === 0 }) })
-    const dropped = rejectionOf(pool.append('a', 'stale'))
+    const dropped = rejection(pool.append('a', 'stale'))
     await pool.remove('a')
     for (const connection of osd.connections) connection.destroy()
     expect(await dropped)
@@ -110,7 +110,7 @@ describe('In a full pool', () => {
     const { rados, pool } = await open()
     await setFull(rados, pool, true)
     const waiting = pool.append('a', 'x')
-    expect(await rejectionOf(pool.with({ full: 'try' }).truncate('a', 0))).to.be.instanceOf(PoolFullError)
+    expect(await rejection(pool.with({ full: 'try' }).truncate('a', 0))).to.be.instanceOf(PoolFullError)
     await setFull(rados, pool, false)
     await waiting
   })
@@ -138,14 +138,14 @@ describe('A deleted pool', () => {
     const watch = pool.watch('a')
     await watch.ready()
     fixture.cluster.osd(0).faults = { silent: true }
-    const sent = rejectionOf(pool.append('a', 'x'))
+    const sent = rejection(pool.append('a', 'x'))
     await rados.mon.command('config set mon mon_allow_pool_delete true')
     await rados.mon.pools.remove(pool.id)
     expect(await sent)
       .to.be.instanceOf(PoolNotFoundError)
       .and.to.include({ mayHaveExecuted: true })
     fixture.cluster.osd(0).faults = {}
-    expect(await rejectionOf(ignoreErrno('ENOENT', rados.openPool('data')))).to.be.instanceOf(PoolNotFoundError)
+    expect(await rejection(ignoreErrno('ENOENT', rados.openPool('data')))).to.be.instanceOf(PoolNotFoundError)
     const calls: readonly Promise<unknown>[] = [
       rados.openPool(pool),
       pool.listSnapshots(),
@@ -158,7 +158,7 @@ describe('A deleted pool', () => {
       other.copy({ oid: 'missing', pool }, 'a'),
       new Striper(pool).read('a')
     ]
-    for (const error of await Promise.all(calls.map(call => rejectionOf(ignoreErrno('ENOENT', call))))) {
+    for (const error of await Promise.all(calls.map(call => rejection(ignoreErrno('ENOENT', call))))) {
       expect(error)
         .to.be.instanceOf(PoolDeletedError)
         .and.to.include({ code: 'ERR_CEPH_RADOS_POOL_DELETED', errno: -2, mayHaveExecuted: false })
@@ -172,7 +172,7 @@ describe('Rados#openPool()', () => {
   it('openPool() treats a string of digits as a name, and a number as an ID', async () => {
     const { rados, pool } = await fixture.open()
     const digits = String(pool.id)
-    expect(await rejectionOf(rados.openPool(digits)))
+    expect(await rejection(rados.openPool(digits)))
       .to.be.instanceOf(PoolNotFoundError)
       .and.to.include({ code: 'ENOENT' })
     fixture.cluster.state.osdmap.addPool(digits)
@@ -184,6 +184,6 @@ describe('Rados#openPool()', () => {
     const { pool } = await fixture.open()
     const { id } = await pool.createSnapshot('first')
     expect(() => pool.with({ snapshot: String(id) })).to.throw(`No such snapshot: ${id}`)
-    expect(await rejectionOf(pool.rollback('a', String(id)))).to.include({ code: 'ENOENT' })
+    expect(await rejection(pool.rollback('a', String(id)))).to.include({ code: 'ENOENT' })
   })
 })

@@ -5,6 +5,7 @@ import { remoteAddr } from '@cephwire/messenger/accept'
 import { connect as connectToMonitors } from '@cephwire/mon-client'
 import { connect, RadosClosedError, RadosError, RadosOutcomeUnknownError } from '@cephwire/rados'
 import { createTestMonitor } from '@cephwire/test-monitor'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { contextOf } from '../../src/pool.js'
 import { collect } from '../support/collect.js'
@@ -14,7 +15,6 @@ import type { TestCluster, TestClusterOptions } from '@cephwire/test-monitor'
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes)
-const errorOf = (promise: Promise<unknown>): Promise<unknown> => promise.catch((error: unknown) => error)
 
 /** Forces the client to authenticate with a new global_id, as it does after its ticket has expired. */
 async function changeGlobalId({ monitors: [monitor] }: TestCluster, { mon }: Rados): Promise<void> {
@@ -58,10 +58,10 @@ describe('Objecter', () => {
     await its.writeFull('a', bytes(''))
     cluster.state.osdmap.setFlags(['pausewr'])
     await two.openPool('data')
-    const waiting = errorOf(its.append('a', bytes('x')))
+    const waiting = rejection(its.append('a', bytes('x')))
     await one.close({ timeout: 1 })
     expect(await waiting).to.be.instanceOf(RadosClosedError)
-    expect(await errorOf(its.read('a'))).to.be.instanceOf(RadosClosedError)
+    expect(await rejection(its.read('a'))).to.be.instanceOf(RadosClosedError)
     expect(await others.read('a')).to.have.lengthOf(0)
     await two.close()
     await mon.close()
@@ -76,7 +76,7 @@ describe('Objecter', () => {
     for (const osd of cluster.osds) osd.faults = { delay: 20 }
     const stop = new AbortController()
     const all = Array.from({ length: 1000 }, (_, i) =>
-      errorOf(pool.writeFull(`${i}`, bytes(''), { signal: stop.signal }))
+      rejection(pool.writeFull(`${i}`, bytes(''), { signal: stop.signal }))
     )
     stop.abort(new Error('enough'))
     await Promise.all(all)
@@ -92,7 +92,7 @@ describe('Objecter', () => {
     for (const osd of cluster.osds) osd.faults = { delay: 20 }
     const sent = Array.from({ length: 10 }, (_, i) => pool.writeFull(`${i}`, bytes('')))
     const stop = new AbortController()
-    const waiting = Array.from({ length: 10_000 }, () => errorOf(pool.remove('0', { signal: stop.signal })))
+    const waiting = Array.from({ length: 10_000 }, () => rejection(pool.remove('0', { signal: stop.signal })))
     stop.abort(new Error('enough'))
     await Promise.all(sent)
     expect(new Set((await Promise.all(waiting)).map(error => (error as Error).message))).to.deep.equal(
@@ -109,7 +109,7 @@ describe('Objecter', () => {
     await pool.writeFull('a', bytes(''))
     await changeGlobalId(one, rados)
     one.osd(0).faults = { dropReplyEvery: 1 }
-    const lost = errorOf(pool.append('a', bytes('x')))
+    const lost = rejection(pool.append('a', bytes('x')))
     expect(await lost).to.be.instanceOf(RadosOutcomeUnknownError)
     one.osd(0).faults = {}
     expect(text(await pool.read('a'))).to.equal('x')
@@ -125,7 +125,7 @@ describe('Objecter', () => {
     await Promise.all(['a', 'b'].map(oid => pool.writeFull(oid, bytes(''))))
     const osd = one.osd(0)
     osd.faults = { dropReplyEvery: 1 }
-    const unknown = ['1', '2'].map(text => errorOf(pool.append('a', bytes(text))))
+    const unknown = ['1', '2'].map(text => rejection(pool.append('a', bytes(text))))
     osd.faults = { refuseConnections: true, dropReplyEvery: 1 }
     await new Promise(resolve => setTimeout(resolve, 50))
     const later = ['3', '4', '5', '6'].map(text => pool.append('b', bytes(text)))
@@ -144,7 +144,7 @@ describe('Objecter', () => {
     await pool.writeFull('large', bytes(''))
     await pool.truncate('large', 70 << 20)
     expect(await pool.read('large')).to.have.lengthOf(70 << 20)
-    const tooMuch = errorOf(pool.readOp('large').read().read().run())
+    const tooMuch = rejection(pool.readOp('large').read().read().run())
     // These reads are in flight when the oversized reply resets the connection.
     const others = await Promise.all(Array.from({ length: 5 }, (_, i) => pool.read('large', { length: i })))
     expect(others.map(({ length }) => length)).to.deep.equal([0, 1, 2, 3, 4])
@@ -203,7 +203,7 @@ describe('Objecter', () => {
     const corrupt = pool.with({ snapContext: { seq: 1n, snaps: [] } })
     const snaps = contextOf(corrupt).view.snapContext!.snaps as bigint[]
     snaps.push('x' as never)
-    const nonsense = (): Promise<unknown> => errorOf(corrupt.writeOp('a').create().run({ timeout: 3000 }))
+    const nonsense = (): Promise<unknown> => rejection(corrupt.writeOp('a').create().run({ timeout: 3000 }))
     for (let i = 0; i < 2; i++) {
       const [error, written] = await Promise.all([nonsense(), pool.append('b', bytes('x'), { timeout: 3000 })])
       expect(error).to.have.property('code').that.is.not.equal('ERR_CEPH_RADOS_TIMEOUT')
@@ -217,10 +217,10 @@ describe('Objecter', () => {
     const rados = await connect({ mon, timeout: 0 })
     cluster.state.osdmap.setFlags(['pausewr'])
     const pool = await rados.openPool('data')
-    const waiting = errorOf(pool.append('a', bytes('x')))
+    const waiting = rejection(pool.append('a', bytes('x')))
     await mon.close()
     expect(await waiting).to.be.instanceOf(RadosClosedError)
-    expect(await errorOf(pool.append('a', bytes('x')))).to.be.instanceOf(RadosClosedError)
+    expect(await rejection(pool.append('a', bytes('x')))).to.be.instanceOf(RadosClosedError)
     await rados.close()
   })
 })

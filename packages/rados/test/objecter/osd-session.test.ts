@@ -1,9 +1,8 @@
 import { ConnectionFaultError } from '@cephwire/messenger'
-import { connect } from '@cephwire/rados'
+import { connect, RadosTimeoutError } from '@cephwire/rados'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { rejectionOf } from '../support/errors.js'
 import { useSimulation } from '../support/simulation.js'
-import type { RadosTimeoutError } from '@cephwire/rados'
 
 const MiB = 2 ** 20
 
@@ -13,7 +12,7 @@ describe('OsdSession', () => {
   it('the error of the last dial is the cause of a timeout', async () => {
     s.network.fault('refuse', { to: s.primary.addr })
     s.network.reset({ to: s.primary.addr })
-    const { cause, hint } = (await s.time.run(rejectionOf(s.pool.read('a', { timeout: 1000 })))) as RadosTimeoutError
+    const { cause, hint } = await s.time.run(rejection(s.pool.read('a', { timeout: 1000 }), RadosTimeoutError))
     expect(cause).to.be.instanceOf(ConnectionFaultError)
     expect(hint).to.include(`osd.${s.primary.id} cannot be reached`).and.to.include('ECONNREFUSED')
   })
@@ -30,7 +29,7 @@ describe('OsdSession', () => {
   it('a write that is aborted while it waits for the connection to drain is never sent', async () => {
     const stop = new AbortController()
     const large = s.pool.writeFull('b', Buffer.alloc(2 * MiB))
-    const aborted = rejectionOf(s.pool.writeFull('a', 'late', { signal: stop.signal }))
+    const aborted = rejection(s.pool.writeFull('a', 'late', { signal: stop.signal }))
     stop.abort()
     await s.time.run(Promise.all([large, aborted]))
     expect(await s.time.run(s.pool.read('a', 'utf8'))).to.equal('')
@@ -63,7 +62,7 @@ describe('OsdSession', () => {
   it('a lock is renewed while its release waits in the throttle', async () => {
     const lock = await s.time.run(s.pool.lock('a', 'name', { duration: 3000 }))
     const held = s.pool.with({ beforeSend: () => new Promise(() => undefined) })
-    const backlog = Array.from({ length: 1024 }, () => rejectionOf(held.stat('b', { timeout: 10_000 })))
+    const backlog = Array.from({ length: 1024 }, () => rejection(held.stat('b', { timeout: 10_000 })))
     const released = lock.release()
     await s.time.advance(9000)
     const { lockers } = await s.time.run(s.pool.with({ background: true }).listLockers('a', 'name'))
@@ -85,7 +84,7 @@ describe('OsdSession', () => {
       }
     }
     const replying = reply()
-    const error = await s.time.run(rejectionOf(pool.notify('a', 'once')))
+    const error = await s.time.run(rejection(pool.notify('a', 'once')))
     await s.time.run(Promise.all([rados.close(), watch.close(), replying]))
     expect(String(error)).to.include('limits.maxDataBytes')
     expect(deliveries).to.equal(1)

@@ -1,10 +1,10 @@
 import { encode } from '@cephwire/codec'
 import { createOsdMap, osdMapCodec } from '@cephwire/maps'
 import { FrameTooLargeError } from '@cephwire/messenger'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { OsdMapTracker } from '../../src/objecter/osdmap-tracker.js'
 import { PoolDeletedError, RadosClosedError } from '@cephwire/rados'
-import { rejectionOf } from '../support/errors.js'
 import { useSimulation } from '../support/simulation.js'
 import type { MonClient, OsdMapUpdate } from '@cephwire/mon-client'
 
@@ -62,7 +62,7 @@ describe('the sequence of osdmaps', () => {
     const { osdmap } = s.cluster.state
     osdmap.setFlag('pausewr')
     await s.time.advance(100)
-    const blocked = rejectionOf(s.pool.append('a', 'x'))
+    const blocked = rejection(s.pool.append('a', 'x'))
     osdmap.updatePool('data', { flags: new Set(['hashpspool', 'eio']) })
     expect(await s.time.run(blocked)).to.include({ code: 'EIO', mayHaveExecuted: false })
   })
@@ -80,7 +80,7 @@ describe('the sequence of osdmaps', () => {
   it('after a cluster reset, earlier pools, watches and locks fail, and a pool can be opened again', async () => {
     const { rados, pool, time } = s
     const lock = await time.run(pool.lock('a', 'name'))
-    const event = rejectionOf(pool.watch('a').next())
+    const event = rejection(pool.watch('a').next())
     const { osdmap } = s.cluster.state
     osdmap.set(encode(osdMapCodec, { ...osdmap.map, epoch: 2 }), 2)
     s.network.reset({ to: s.cluster.monitors[0]!.addrs[0]! })
@@ -94,7 +94,7 @@ describe('the sequence of osdmaps', () => {
       rados.openPool(pool),
       rados.deletePool(pool)
     ]
-    for (const error of await time.run(Promise.all(calls.map(rejectionOf))))
+    for (const error of await time.run(Promise.all(calls.map(call => rejection(call)))))
       expect(error).to.be.instanceOf(PoolDeletedError)
     expect(await time.run(fresh.read('a', 'utf8'))).to.equal('')
   })

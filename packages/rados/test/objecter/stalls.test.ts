@@ -1,8 +1,8 @@
 import { systemClock } from '@cephwire/internal'
 import { sinceStall } from '@cephwire/rados/internal'
+import { rejection } from '@cephwire/testing/async'
 import { stepTime } from '@cephwire/testing/time'
 import { expect } from 'chai'
-import { rejectionOf } from '../support/errors.js'
 import { useFixture } from '../support/fixture.js'
 
 describe('A client with onStall', () => {
@@ -40,7 +40,7 @@ describe('A client with onStall', () => {
     ] as const
     pause(true)
     for (const [{ rados }] of clients) await rados.openPool('data')
-    const errors = clients.map(([{ pool }, timeout]) => rejectionOf(pool.append('a', 'x', { timeout })))
+    const errors = clients.map(([{ pool }, timeout]) => rejection(pool.append('a', 'x', { timeout })))
     for (const error of await Promise.all(errors)) expect(error).to.include({ reason: 'paused' })
   })
 })

@@ -1,4 +1,5 @@
-import { connect, LockLostError, RadosError } from '@cephwire/rados'
+import { connect, LockLostError } from '@cephwire/rados'
+import { rejection } from '@cephwire/testing/async'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import { describeShutdown } from './shutdown.js'
@@ -7,12 +8,6 @@ import type { Pool, Rados } from '@cephwire/rados'
 import type { Cluster } from '@cephwire/testing/ceph'
 
 const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
-
-const failure = (call: Promise<unknown>): Promise<unknown> =>
-  call.then(
-    () => 'done',
-    (error: unknown) => (error instanceof RadosError ? error.code : error)
-  )
 
 for (const release of releasesUnderTest()) {
   describeWithCeph(`locks on objects (${release})`, { release, programs }, () => {
@@ -39,7 +34,7 @@ for (const release of releasesUnderTest()) {
 
     it('an exclusive lock is held by one client at a time, is visible to `rados lock`, and can be released', async () => {
       const lock = await one.lock('job', 'worker', { description: 'one' })
-      expect(await failure(two.lock('job', 'worker'))).to.equal('EBUSY')
+      expect(await rejection(two.lock('job', 'worker'))).to.include({ code: 'EBUSY' })
       const { exclusive, lockers } = await two.listLockers('job', 'worker')
       expect(exclusive).to.equal(true)
       expect(await two.listLockers('job', 'unused')).to.deep.equal({ exclusive: false, tag: '', lockers: [] })
@@ -58,8 +53,8 @@ for (const release of releasesUnderTest()) {
     it('a shared lock is held by several clients with the same tag, and excludes other lockers', async () => {
       const options = { shared: true, tag: 'readers' }
       const locks = await Promise.all([one, two].map(pool => pool.lock('book', 'page', options)))
-      expect(await failure(one.lock('book', 'page'))).to.equal('EBUSY')
-      expect(await failure(one.lock('book', 'page', { shared: true }))).to.equal('EBUSY')
+      expect(await rejection(one.lock('book', 'page'))).to.include({ code: 'EBUSY' })
+      expect(await rejection(one.lock('book', 'page', { shared: true }))).to.include({ code: 'EBUSY' })
       expect(await one.listLockers('book', 'page')).to.deep.include({ exclusive: false, tag: 'readers' })
       await Promise.all(locks.map(lock => lock.release()))
     })
@@ -88,13 +83,15 @@ for (const release of releasesUnderTest()) {
 
     it('breakLock() removes a lock, and the former holder gets LockLostError', async () => {
       const lock = await one.lock('job', 'worker', { duration: 600 })
-      expect(await failure(two.breakLock('job', 'worker', { client: 1n, cookie: 'no' }))).to.equal('ENOENT')
+      expect(await rejection(two.breakLock('job', 'worker', { client: 1n, cookie: 'no' }))).to.include({
+        code: 'ENOENT'
+      })
       const [locker] = (await two.listLockers('job', 'worker')).lockers
       await two.breakLock('job', 'worker', locker!)
       const mine = await two.lock('job', 'worker')
       await new Promise(resolve => lock.signal.addEventListener('abort', resolve, { once: true }))
       expect(lock.signal.reason).to.be.instanceOf(LockLostError)
-      expect(await failure(lock.release())).to.equal('ERR_CEPH_RADOS_LOCK_LOST')
+      expect(await rejection(lock.release())).to.include({ code: 'ERR_CEPH_RADOS_LOCK_LOST' })
       await mine.release()
     })
 

@@ -6,6 +6,7 @@ import { encodeByteString } from '@cephwire/codec/internal'
 import { connect as connectToMonitors } from '@cephwire/mon-client'
 import { BlocklistedError, connect, RadosError, RadosTimeoutError } from '@cephwire/rados'
 import { withView } from '@cephwire/rados/internal'
+import { rejection } from '@cephwire/testing/async'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { programsOf, runProgram } from '@cephwire/testing/examples'
 import { expect } from 'chai'
@@ -17,15 +18,6 @@ const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes)
 const sleep = (millis: number): Promise<void> => new Promise(resolve => setTimeout(resolve, millis))
-
-async function failure(promise: Promise<unknown>): Promise<RadosError> {
-  const error = await promise.then(
-    () => undefined,
-    (error: unknown) => error
-  )
-  expect(error).to.be.instanceOf(RadosError)
-  return error as RadosError
-}
 
 for (const release of releasesUnderTest()) {
   describeWithCeph(`objects (${release})`, { release, programs }, () => {
@@ -97,7 +89,7 @@ for (const release of releasesUnderTest()) {
       await pool.append('ours', bytes('end'))
       expect(await said('stat', 'ours')).to.match(/size 8\n$/)
       await pool.remove('ours')
-      expect((await failure(pool.read('ours'))).code).to.equal('ENOENT')
+      expect((await rejection(pool.read('ours'), RadosError)).code).to.equal('ENOENT')
     })
 
     it('list() matches `rados ls`, also in slices and when resumed after any object', async () => {
@@ -140,7 +132,7 @@ for (const release of releasesUnderTest()) {
         ['one', '1'],
         ['two', '2']
       ])
-      expect((await failure(pool.getXattr('meta', 'three'))).code).to.equal('ENODATA')
+      expect((await rejection(pool.getXattr('meta', 'three'), RadosError)).code).to.equal('ENODATA')
       const entries = Array.from(
         { length: 2500 },
         (_, i) => [`key${String(i).padStart(5, '0')}`, bytes(`${i}`)] as const
@@ -184,22 +176,24 @@ for (const release of releasesUnderTest()) {
       expect(text(await other.read('new'))).to.equal('old')
       expect([...(await other.getXattrs('new')).keys()]).to.deep.equal(['x'])
       expect((await other.stat('new')).mtime).to.deep.equal(mtime)
-      expect((await failure(pool.copy({ oid: 'old' }, 'old'))).code).to.equal('EINVAL')
-      expect((await failure(pool.copy({ oid: 'nothing' }, 'new'))).code).to.equal('ENOENT')
+      expect((await rejection(pool.copy({ oid: 'old' }, 'old'), RadosError)).code).to.equal('EINVAL')
+      expect((await rejection(pool.copy({ oid: 'nothing' }, 'new'), RadosError)).code).to.equal('ENOENT')
       await pool.removeXattr('old', 'nothing')
     })
 
     it('compound ops are atomic on real OSDs: a failed guard leaves the object unchanged', async () => {
       const make = pool.writeOp('lock').create({ exclusive: true }).append(bytes('free')).setXattr('owner', bytes('me'))
       await make.run()
-      expect((await failure(make.run())).code).to.equal('EEXIST')
+      expect((await rejection(make.run(), RadosError)).code).to.equal('EEXIST')
       const { version, results } = await pool.readOp('lock').stat().read().getXattr('owner').run()
       const [{ size }, content, owner] = results
       expect([size, text(content), text(owner)]).to.deep.equal([4, 'free', 'me'])
       const steal = pool.writeOp('lock').compareXattr('owner', bytes('you')).writeFull(bytes('stolen'))
-      expect((await failure(steal.run())).code).to.equal('ECANCELED')
+      expect((await rejection(steal.run(), RadosError)).code).to.equal('ECANCELED')
       await pool.writeOp('lock').assertVersion(version).writeFull(bytes('taken')).run()
-      expect((await failure(pool.readOp('lock').assertVersion(version).read().run())).code).to.equal('ERANGE')
+      expect((await rejection(pool.readOp('lock').assertVersion(version).read().run(), RadosError)).code).to.equal(
+        'ERANGE'
+      )
       expect(text(await pool.read('lock'))).to.equal('taken')
     })
 
@@ -256,7 +250,7 @@ for (const release of releasesUnderTest()) {
       const real = (await said('ls', '--all')).trimEnd().split('\n')
       expect(listed.sort()).to.deep.equal(real.map(line => line.split('\t').slice(0, 2).join('\t')).sort())
       expect(text(await pool.exec('theirs', 'hello', 'say_hello', bytes('you')))).to.equal('Hello, you!')
-      expect((await failure(pool.exec('theirs', 'hello', 'nothing'))).code).to.equal('ENOTSUP')
+      expect((await rejection(pool.exec('theirs', 'hello', 'nothing'), RadosError)).code).to.equal('ENOTSUP')
     })
 
     it('reads and writes go through a writeback cache tier, as with the `rados` command', async () => {
@@ -283,12 +277,12 @@ for (const release of releasesUnderTest()) {
       await cluster.ask('osd pause')
       // Waits for the newest map.
       await rados!.openPool('behind')
-      const paused = await failure(pool.append('meta', bytes('x'), { timeout: 300 }))
+      const paused = await rejection(pool.append('meta', bytes('x'), { timeout: 300 }), RadosError)
       await cluster.ask('osd unpause')
       expect(paused).to.be.instanceOf(RadosTimeoutError).and.to.include({ reason: 'paused', mayHaveExecuted: false })
       await pool.append('meta', bytes('x'))
       for (const osd of [0, 1, 2]) cluster.daemons.get(`osd.${osd}`)!.signal('SIGSTOP')
-      const slow = await failure(pool.append('meta', bytes('x'), { timeout: 1000 }))
+      const slow = await rejection(pool.append('meta', bytes('x'), { timeout: 1000 }), RadosError)
       for (const osd of [0, 1, 2]) cluster.daemons.get(`osd.${osd}`)!.signal('SIGCONT')
       expect(slow).to.include({ reason: 'slow', mayHaveExecuted: true })
       expect(slow.message).to.match(/osd\.\d has not replied/)
@@ -299,7 +293,7 @@ for (const release of releasesUnderTest()) {
       await cluster.ask('osd crush rule create-simple nowhere nowhere osd')
       await cluster.ask('osd pool create homeless 1 1 replicated nowhere')
       const homeless = await rados!.openPool('homeless')
-      const error = await failure(homeless.writeFull('a', bytes('x'), { timeout: 500 }))
+      const error = await rejection(homeless.writeFull('a', bytes('x'), { timeout: 500 }), RadosError)
       expect(error).to.be.instanceOf(RadosTimeoutError)
       expect(error).to.include({ reason: 'no-primary', mayHaveExecuted: false }).and.have.deep.property('osds', [])
     })
@@ -316,7 +310,7 @@ for (const release of releasesUnderTest()) {
         await small.writeFull('b', bytes('x'), { timeout: 500 }).catch((error: unknown) => (full = error as RadosError))
       }
       expect(full).to.include({ reason: 'pool-full' })
-      const later = await failure(small.writeFull('b', bytes('x'), { timeout: 300 }))
+      const later = await rejection(small.writeFull('b', bytes('x'), { timeout: 300 }), RadosError)
       expect(later).to.include({ reason: 'pool-full', mayHaveExecuted: false })
       // Removals succeed in a full pool.
       await small.remove('a')
@@ -324,7 +318,7 @@ for (const release of releasesUnderTest()) {
       await cluster.ask('osd pool delete small small --yes-i-really-really-mean-it')
       // Until the client or the OSD has the new osdmap, a read still succeeds.
       await rados!.waitForEpoch((await rados!.mon.getVersion('osdmap')).newest)
-      expect((await failure(small.read('b'))).message).to.include('No such pool')
+      expect((await rejection(small.read('b'), RadosError)).message).to.include('No such pool')
     })
 
     it("a blocklisted client's write rejects with BlocklistedError, and other clients are unaffected", async () => {
@@ -334,7 +328,7 @@ for (const release of releasesUnderTest()) {
       const admin = await connectToMonitors({ conf: cluster.conf })
       await admin.blocklistAdd(other.mon.addr)
       await admin.close()
-      const error = await failure(otherPool.append('meta', bytes('x'), { timeout: 20_000 }))
+      const error = await rejection(otherPool.append('meta', bytes('x'), { timeout: 20_000 }), RadosError)
       expect(error).to.be.instanceOf(BlocklistedError)
       await other.close()
       await pool.append('meta', bytes('x'))

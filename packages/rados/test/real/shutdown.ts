@@ -8,10 +8,11 @@ import { socketTransport } from '@cephwire/messenger'
 import { connect as connectToMonitors } from '@cephwire/mon-client'
 import { BlocklistedError, connect, LockLostError, PoolFullError, PoolNotFoundError, Striper } from '@cephwire/rados'
 import { ignoreErrno } from '@cephwire/rados/internal'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { takeLock } from '../../src/object-lock.js'
 import { collect } from '../support/collect.js'
-import { abortOf, rejectionOf } from '../support/errors.js'
+import { abortOf } from '../support/errors.js'
 import { Python } from '../support/python.js'
 import type { MonClient } from '@cephwire/mon-client'
 import type { Pool, Rados, RadosOptions } from '@cephwire/rados'
@@ -64,7 +65,7 @@ export function describeShutdown(context: () => { readonly cluster: Cluster; rea
       expect(await python.evaluate("io.unlock(o, 'it', 'c')", 'broken')).to.deep.equal({ errno: 2 })
       const lock = await pool.lock('broken', 'it', { duration: 0 })
       await breakLocks('broken', 'it')
-      expect(await rejectionOf(lock.release())).to.be.instanceOf(LockLostError)
+      expect(await rejection(lock.release())).to.be.instanceOf(LockLostError)
     })
 
     it('release() removes the lock from the OSD after the global_id has changed', async () => {
@@ -98,7 +99,7 @@ export function describeShutdown(context: () => { readonly cluster: Cluster; rea
           await breakLocks('stolen.0000000000000000', 'striper.lock')
         }
       }
-      expect(await rejectionOf(read())).to.be.instanceOf(LockLostError)
+      expect(await rejection(read())).to.be.instanceOf(LockLostError)
       await striper.remove('stolen')
     })
 
@@ -118,12 +119,12 @@ export function describeShutdown(context: () => { readonly cluster: Cluster; rea
         const watch = pool.watch(oid)
         await watch.ready()
         // The OSD may disconnect the watch before the map arrives, which yields a gap event first.
-        const next = rejectionOf(collect(watch))
+        const next = rejection(collect(watch))
         await admin.command(`osd blocklist ${args(rados.mon.addr)}`)
         expect(await abortOf(lock.signal)).to.be.instanceOf(BlocklistedError)
         expect(await next).to.be.instanceOf(BlocklistedError)
         await admin.command('osd blocklist clear')
-        expect(await rejectionOf((await rados.openPool('data')).writeFull(oid, 'after'))).to.be.instanceOf(
+        expect(await rejection((await rados.openPool('data')).writeFull(oid, 'after'))).to.be.instanceOf(
           BlocklistedError
         )
         expect(await python.evaluate('io.read(o)', oid)).to.deep.equal({ value: 'before' })
@@ -142,14 +143,14 @@ export function describeShutdown(context: () => { readonly cluster: Cluster; rea
       }
       await admin.command('osd pool set-quota small max_bytes 1')
       await untilFull(true)
-      const waiting = rejectionOf(pool.writeFull('a', 'stale'))
+      const waiting = rejection(pool.writeFull('a', 'stale'))
       await pool.remove('a')
       expect(await waiting)
         .to.be.instanceOf(PoolFullError)
         .and.to.include({ code: 'EDQUOT', mayHaveExecuted: false })
 
       await admin.pools.remove(pool.id)
-      expect(await rejectionOf(ignoreErrno('ENOENT', pool.read('a')))).to.be.instanceOf(PoolNotFoundError)
+      expect(await rejection(ignoreErrno('ENOENT', pool.read('a')))).to.be.instanceOf(PoolNotFoundError)
     })
   })
 }

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { buffer } from 'node:stream/consumers'
 import { connect, Striper } from '@cephwire/rados'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { StriperFormatError } from '../../src/errors.js'
 import { collect } from '../support/collect.js'
@@ -14,11 +15,6 @@ const FIRST = 'a.0000000000000000'
 
 const noise = (length: number): Buffer => createHash('shake128', { outputLength: length }).update(`${length}`).digest()
 const digest = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex')
-const failure = (call: Promise<unknown>): Promise<unknown> =>
-  call.then(
-    () => ({}),
-    (error: unknown) => error
-  )
 
 /** Declares the Striper tests. They run on the cluster of locks.test.ts, with two clients of its pool `data`. */
 export function describeStriper(
@@ -98,11 +94,11 @@ export function describeStriper(
       await once(stream, 'readable')
       expect((await pool.listLockers(FIRST, 'striper.lock')).lockers[0]!.expires).to.be.instanceOf(Date)
       await rados('get a -')
-      expect(String(await failure(rados('rm a')))).to.include('(16)')
-      expect(await failure(other.writeFull('a', ''))).to.include({ code: 'EBUSY' })
+      expect(String(await rejection(rados('rm a')))).to.include('(16)')
+      expect(await rejection(other.writeFull('a', ''))).to.include({ code: 'EBUSY' })
       await once(stream.destroy(), 'close')
       await rados(`lock get ${FIRST} striper.lock`)
-      expect(await failure(striper.read('a'))).to.include({ code: 'EBUSY' })
+      expect(await rejection(striper.read('a'))).to.include({ code: 'EBUSY' })
     })
 
     it('a striper read stream fails instead of returning zeros when its client closes or its first object is removed', async () => {
@@ -119,9 +115,9 @@ export function describeStriper(
         )
       )
       await client.close()
-      expect(await failure(buffer(streams[0]!))).to.include({ code: 'ERR_CEPH_RADOS_CLOSED' })
+      expect(await rejection(buffer(streams[0]!))).to.include({ code: 'ERR_CEPH_RADOS_CLOSED' })
       await pool.remove(FIRST)
-      expect(await failure(buffer(streams[1]!))).to.include({ code: 'ENOENT' })
+      expect(await rejection(buffer(streams[1]!))).to.include({ code: 'ENOENT' })
     })
 
     it('concurrent striper appends and writes from two clients lose no data', async () => {
@@ -149,7 +145,7 @@ export function describeStriper(
         const watched = pool.with({})
         const keepOpen = (work: (pool: Pool) => unknown): unknown => work(watched)
         Object.assign(watched, { [method]: interrupting, with: () => watched, keepOpen })
-        const error = await failure(new Striper(watched).writeFull('a', noise(20 * UNIT), { signal: stop.signal }))
+        const error = await rejection(new Striper(watched).writeFull('a', noise(20 * UNIT), { signal: stop.signal }))
         expect(error).to.equal(stop.signal.reason)
         await other.remove('a')
         expect(await partsOf('')).to.deep.equal([])
@@ -161,7 +157,7 @@ export function describeStriper(
       const old = new Striper(pool.with({ snapshot: (await pool.createSnapshot('striped')).id }))
       await striper.remove('a')
       expect(digest(await old.read('a'))).to.equal(digest(noise(3 * UNIT)))
-      expect(await failure(old.remove('a'))).to.include({ code: 'EROFS' })
+      expect(await rejection(old.remove('a'))).to.include({ code: 'EROFS' })
     })
 
     it('Striper rejects with a StriperFormatError that names the corrupt xattr, and leaves the object unchanged', async () => {
@@ -176,10 +172,10 @@ export function describeStriper(
         const right = await pool.getXattr(FIRST, attribute)
         for (const value of values) {
           await (value === undefined ? pool.removeXattr(FIRST, attribute) : pool.setXattr(FIRST, attribute, value))
-          expect(await failure(striper.read('a')))
+          expect(await rejection(striper.read('a')))
             .to.be.instanceOf(StriperFormatError)
             .and.include({ attribute })
-          expect(await failure(striper.remove('a'))).to.include({ attribute })
+          expect(await rejection(striper.remove('a'))).to.include({ attribute })
         }
         await striper.setXattr('a', attribute, right)
       }
@@ -188,9 +184,9 @@ export function describeStriper(
 
     it('Striper rejects an oversized read with EMSGSIZE, and an oversized write or truncate with EFBIG', async () => {
       await striper.write('a', 'x', { offset: 2 ** 33 })
-      expect(await failure(striper.read('a'))).to.include({ code: 'EMSGSIZE' })
-      expect(await failure(striper.write('a', 'x', { offset: 2 ** 50 }))).to.include({ code: 'EFBIG' })
-      expect(await failure(striper.truncate('a', 2 ** 50))).to.include({ code: 'EFBIG' })
+      expect(await rejection(striper.read('a'))).to.include({ code: 'EMSGSIZE' })
+      expect(await rejection(striper.write('a', 'x', { offset: 2 ** 50 }))).to.include({ code: 'EFBIG' })
+      expect(await rejection(striper.truncate('a', 2 ** 50))).to.include({ code: 'EFBIG' })
       await striper.append('a', 'y')
       expect(String(await rados('stat a'))).to.include(`size ${2 ** 33 + 2}`)
     })
@@ -206,7 +202,7 @@ export function describeStriper(
         ['RangeError', () => striper.read('a', { length: -1 })],
         ['did you mean timeout', () => striper.writeFull('a', 'x', { timout: 1 } as never)]
       ] as const
-      for (const [expected, call] of calls) expect(String(await failure(call()))).to.include(expected)
+      for (const [expected, call] of calls) expect(String(await rejection(call()))).to.include(expected)
       for (const wrong of [{ stripeUnit: 4096 }, { stripeCount: 0 }, { stripeUnit: 3 * UNIT }]) {
         expect(() => new Striper(pool, wrong)).to.throw(RangeError)
       }

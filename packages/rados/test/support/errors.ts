@@ -1,10 +1,3 @@
-/** Returns the error with which a promise rejects. Rejects if the promise resolves. */
-export const rejectionOf = (promise: Promise<unknown>): Promise<unknown> =>
-  promise.then(
-    () => Promise.reject(new Error('Expected a rejection')),
-    (error: unknown) => error
-  )
-
 /** Returns the reason of a signal, once it is aborted. */
 export const abortOf = (signal: AbortSignal): Promise<unknown> =>
   new Promise(resolve => {

@@ -1,7 +1,7 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { bitsOf } from '../../src/core/header.js'
-import { rejectionOf } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'
 import { fill } from '../support/transfer.js'
 import type { Feature, Image } from '@cephwire/rbd'
@@ -72,7 +72,7 @@ describe('the refresh of a header and its parents', () => {
       const setFeatures = (names: Iterable<Feature>): Promise<unknown> =>
         f.pool.setOmap(`rbd_header.${parent.id}`, [['features', BigUint64Array.of(bitsOf(names))]])
       await setFeatures([...features, 'migrating'])
-      expect(await rejectionOf(clone.read())).to.include({ code: 'ENOTSUP' })
+      expect(await rejection(clone.read())).to.include({ code: 'ENOTSUP' })
       await setFeatures(features)
       expect((await clone.read())[0]).to.equal(7)
     })

@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Errno } from '@cephwire/codec'
 import { itFollowsTheApiRules } from '@cephwire/testing/api-rules'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { defaultQuiesceMode, whileQuiesced } from '../../src/lock/quiesce.js'
-import { rejectionOf } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'
 import type { Config, CreateOptions, Image } from '@cephwire/rbd'
 
@@ -77,7 +77,7 @@ describe('the rbd_* options of Ceph', () => {
     const { rbd } = await f.connect({ config: { rbd_auto_exclusive_lock_until_manual_request: 'false' } })
     await rbd.create('rbd/exclusive', KiB)
     await rbd.create('rbd/shared', KiB, { shared: true })
-    expect(await rejectionOf(rbd.open('rbd/exclusive', { writable: true }))).to.include({ code: 'ENOTSUP' })
+    expect(await rejection(rbd.open('rbd/exclusive', { writable: true }))).to.include({ code: 'ENOTSUP' })
     await (await rbd.open('rbd/shared', { writable: true })).close()
   })
 
@@ -96,7 +96,7 @@ describe('the rbd_* options of Ceph', () => {
     const image = { rados: f.rados, pool: Object.assign(f.pool.with({}), { notify }), id }
     const snapshot = async (): Promise<unknown> =>
       whileQuiesced(image, await defaultQuiesceMode(image, {}), {}, () => Promise.resolve('taken'))
-    expect(String(await rejectionOf(snapshot()))).to.include('client.2 has not quiesced')
+    expect(String(await rejection(snapshot()))).to.include('client.2 has not quiesced')
     await f.rbd.config.set(pool, 'rbd_default_snapshot_quiesce_mode', 'skip')
     expect(await snapshot()).to.equal('taken')
   })
@@ -129,7 +129,7 @@ describe('the rbd_* options of Ceph', () => {
     ['rbd_default_format', '1', 'ENOTSUP']
   ] as const) {
     it(`create() with ${option} = ${value} fails with ${code} and names the option`, async () => {
-      expect(await rejectionOf(createWith({ [option]: value })))
+      expect(await rejection(createWith({ [option]: value })))
         .to.include({ code })
         .and.property('message')
         .includes(option)
@@ -138,7 +138,7 @@ describe('the rbd_* options of Ceph', () => {
 
   it('create() rejects a pool that has pool snapshots unless the pool was already validated for RBD', async () => {
     await f.pool.createSnapshot('s')
-    expect(await rejectionOf(createWith({}))).to.include({ code: 'EINVAL' })
+    expect(await rejection(createWith({}))).to.include({ code: 'EINVAL' })
     await f.pool.writeFull('rbd_info', 'overwrite validated')
     await createWith({})
   })
@@ -148,11 +148,11 @@ describe('the rbd_* options of Ceph', () => {
     await parent.createSnapshot('s')
     const isFormat2 = async (): Promise<boolean> =>
       (await (await parent.at('s').clone(`rbd/i${count++}`)).getInfo()).opFeatures.includes('clone-child')
-    expect(await rejectionOf(isFormat2())).to.include({ code: 'EINVAL' })
+    expect(await rejection(isFormat2())).to.include({ code: 'EINVAL' })
     await parent.protectSnapshot('s')
     expect(await isFormat2()).to.equal(false)
     await f.rbd.createNamespace('rbd', 'n')
-    expect(await rejectionOf(parent.at('s').clone('rbd/n/a'))).to.include({ code: 'EXDEV' })
+    expect(await rejection(parent.at('s').clone('rbd/n/a'))).to.include({ code: 'EXDEV' })
     await f.rados.mon.command('osd set-require-min-compat-client mimic')
     expect(await isFormat2()).to.equal(true)
     await f.rbd.config.set(pool, 'rbd_default_clone_format', 1)
@@ -169,8 +169,8 @@ describe('the rbd_* options of Ceph', () => {
     expect(await f.rbd.config.get(image, 'rbd_cache')).to.equal(undefined)
     await f.rbd.config.set(image, 'rbd_cache', true)
     expect(await listed()).to.include({ value: 'true', source: 'image' })
-    expect(await rejectionOf(f.rbd.config.set(image, 'rbd_default_order', 20))).to.include({ code: 'EINVAL' })
-    expect(await rejectionOf(f.rbd.config.get(image, 'rbd_none'))).to.be.instanceOf(TypeError)
+    expect(await rejection(f.rbd.config.set(image, 'rbd_default_order', 20))).to.include({ code: 'EINVAL' })
+    expect(await rejection(f.rbd.config.get(image, 'rbd_none'))).to.be.instanceOf(TypeError)
   })
 
   it('config.list() for a Ceph entity returns the value from the most specific config section', async () => {

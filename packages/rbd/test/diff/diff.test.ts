@@ -1,8 +1,8 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { openImageCtx } from '../../src/core/image-ctx.js'
 import { diffSince } from '../../src/diff/diff-iterate.js'
-import { rejectionOf } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'
 import { collect, fill } from '../support/transfer.js'
 import type { DiffOptions, Image } from '@cephwire/rbd'
@@ -83,7 +83,7 @@ describe('Image#diff() and Image#listExtents()', () => {
         if (offsets.push(offset) === 1) setImmediate(() => stop.abort('enough'))
       }
     }
-    expect(await rejectionOf(scan())).to.equal('enough')
+    expect(await rejection(scan())).to.equal('enough')
     expect(offsets).to.not.include(HUGE - OBJECT)
   })
 

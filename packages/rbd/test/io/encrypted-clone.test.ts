@@ -1,8 +1,8 @@
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { updateMap } from '../../src/cls/io.js'
 import { addUpdates } from '../../src/cls/rbd.js'
 import { objectMapOid, ObjectState } from '../../src/core/object-map.js'
-import { rejectionOf } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'
 import { fill } from '../support/transfer.js'
 import type { Image } from '@cephwire/rbd'
@@ -26,7 +26,7 @@ describe('a clone with its own encryption key', () => {
 
   async function expectRefusal(call: () => Promise<unknown>): Promise<void> {
     const before = await f.listObjects()
-    expect(await rejectionOf(call())).to.include({ code: 'ENOTSUP' })
+    expect(await rejection(call())).to.include({ code: 'ENOTSUP' })
     expect(await f.listObjects()).to.deep.equal(before)
   }
 

@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { rejectionOf } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'
 import type { CreateOptions, Image } from '@cephwire/rbd'
 
@@ -98,14 +98,14 @@ describe('writing to images', () => {
       await expectContent(clone, model)
       await expectContent(clone.at('s'), content)
       expect(await (await f.rbd.open('rbd/base')).listChildren()).to.deep.equal([])
-      expect(await rejectionOf(clone.flatten())).to.include({ code: 'EINVAL' })
+      expect(await rejection(clone.flatten())).to.include({ code: 'EINVAL' })
     })
 
     it(`shrinking and regrowing a clone (${subject}) zeroes the truncated range, and rollback() restores the original data`, async () => {
       const { clone, content } = await createClone(options)
       await clone.createSnapshot('s')
       const cut = OBJECT + 5000
-      expect(await rejectionOf(clone.resize(cut))).to.include({ code: 'EINVAL' })
+      expect(await rejection(clone.resize(cut))).to.include({ code: 'EINVAL' })
       await clone.resize(cut, { allowShrink: true })
       await clone.resize(SIZE + OBJECT)
       await expectContent(clone, Buffer.concat([content.subarray(0, cut)], SIZE + OBJECT))
@@ -152,7 +152,7 @@ describe('writing to images', () => {
     const image = await create()
     const real = f.cluster.objectClasses.get('rbd.object_map_update')!
     f.cluster.objectClasses.delete('rbd.object_map_update')
-    expect(await rejectionOf(image.write('x'))).to.include({ code: 'ENOTSUP' })
+    expect(await rejection(image.write('x'))).to.include({ code: 'ENOTSUP' })
     expect(await dataObjectsOf(image)).to.deep.equal([])
     f.cluster.objectClasses.set('rbd.object_map_update', real)
     await image.write('x')
@@ -168,18 +168,18 @@ describe('writing to images', () => {
 
   it('write() and discard() reject with EINVAL for a range beyond the end of the image', async () => {
     const image = await create()
-    expect(await rejectionOf(image.write('xx', { offset: SIZE - 1 }))).to.include({ code: 'EINVAL' })
-    expect(await rejectionOf(image.discard({ length: SIZE + 1 }))).to.include({ code: 'EINVAL' })
-    expect(await rejectionOf(image.discard({} as never))).to.be.instanceOf(TypeError)
+    expect(await rejection(image.write('xx', { offset: SIZE - 1 }))).to.include({ code: 'EINVAL' })
+    expect(await rejection(image.discard({ length: SIZE + 1 }))).to.include({ code: 'EINVAL' })
+    expect(await rejection(image.discard({} as never))).to.be.instanceOf(TypeError)
     expect(await dataObjectsOf(image)).to.deep.equal([])
   })
 
   it('write access fails with EROFS for a snapshot or for an image opened without `writable`', async () => {
     const image = await f.rbd.create('rbd/disk', SIZE)
-    const error = await rejectionOf(image.write('x'))
+    const error = await rejection(image.write('x'))
     expect(error).to.include({ code: 'EROFS' }).and.have.property('message').that.includes('{ writable: true }')
     await image.createSnapshot('s')
-    expect(await rejectionOf(f.rbd.open('rbd/disk@s', { writable: true }))).to.include({ code: 'EROFS' })
+    expect(await rejection(f.rbd.open('rbd/disk@s', { writable: true }))).to.include({ code: 'EROFS' })
   })
 
   it('createWriteStream() writes chunks of any size from the `start` offset, but not past the end of the image', async () => {
@@ -190,7 +190,7 @@ describe('writing to images', () => {
     await pipeline(Readable.from(chunks), image.createWriteStream({ start: 3 }))
     expect((await image.read({ offset: 3 })).equals(data)).to.equal(true)
     const beyond = pipeline(Readable.from(['abc']), image.createWriteStream({ start: image.size - 2 }))
-    expect(await rejectionOf(beyond)).to.include({ code: 'EINVAL' })
+    expect(await rejection(beyond)).to.include({ code: 'EINVAL' })
   })
 
   it('an aborted shrink leaves the image size unchanged and can be retried', async () => {
@@ -198,7 +198,7 @@ describe('writing to images', () => {
     await image.write(pattern(SIZE, 1))
     const stop = new AbortController()
     const options = { allowShrink: true, concurrency: 1, progress: () => stop.abort(new Error('enough')) }
-    expect(await rejectionOf(image.resize(10, { ...options, signal: stop.signal }))).to.equal(stop.signal.reason)
+    expect(await rejection(image.resize(10, { ...options, signal: stop.signal }))).to.equal(stop.signal.reason)
     await image.refresh()
     expect(image.size).to.equal(SIZE)
     await image.resize(10, { allowShrink: true })
@@ -228,7 +228,7 @@ describe('writing to images', () => {
     await clone.sparsify()
     expect(await dataObjectsOf(clone)).to.deep.equal([`${clone.objectPrefix}.${'0'.repeat(16)}`])
     await expectContent(clone, Buffer.concat([content.fill(0, 0, OBJECT)], SIZE + OBJECT))
-    expect(await rejectionOf(clone.sparsify({ sparseSize: 5000 }))).to.include({ code: 'EINVAL' })
+    expect(await rejection(clone.sparsify({ sparseSize: 5000 }))).to.include({ code: 'EINVAL' })
   })
 
   it('sparsify() truncates trailing zeros on the client if the OSD cannot sparsify, as in an erasure-coded pool', async () => {

@@ -1,6 +1,6 @@
+import { rejection } from '@cephwire/testing/async'
 import { stepTime } from '@cephwire/testing/time'
 import { expect } from 'chai'
-import { rejectionOf } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'
 import { collect, fill } from '../support/transfer.js'
 import type { Image } from '@cephwire/rbd'
@@ -41,7 +41,7 @@ describe('writes concurrent with in-flight operations', () => {
     await image.write(Buffer.alloc(SIZE, 1))
     const [osd] = f.cluster.osds
     osd!.faults = { silent: true }
-    await rejectionOf(image.discard({ length: SIZE, timeout: 20 }))
+    await rejection(image.discard({ length: SIZE, timeout: 20 }))
     const writing = image.write('later', { offset: SIZE - OBJECT })
     await osd!.stop()
     osd!.faults = {}
@@ -55,7 +55,7 @@ describe('writes concurrent with in-flight operations', () => {
     await image.createSnapshot('s')
     await image.write('first')
     await setFull(true)
-    await rejectionOf(image.rollback('s', { timeout: 1000 }))
+    await rejection(image.rollback('s', { timeout: 1000 }))
     const writing = image.write('later')
     // These round trips let the write get as far as it can.
     for (let i = 0; i < 3; i++) await image.refresh()
@@ -84,7 +84,7 @@ describe('writes concurrent with in-flight operations', () => {
     const clone = await f.rbd.open('rbd/clone', { writable: true })
     // The write first waits 30 s for a flatten that may be about to detach the parent.
     const restoreTime = stepTime(100)
-    expect(await rejectionOf(clone.writeZeroes({ length: 5 })).finally(restoreTime)).to.include({ code: 'ENOENT' })
+    expect(await rejection(clone.writeZeroes({ length: 5 })).finally(restoreTime)).to.include({ code: 'ENOENT' })
   })
 
   for (const first of ['read', 'write'] as const) {

@@ -2,7 +2,7 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { encode } from '@cephwire/codec'
 import { s32, versioned } from '@cephwire/codec/struct'
 import { LockLostError, RadosTimeoutError } from '@cephwire/rados'
-import { until } from '@cephwire/testing/ceph'
+import { rejection, until } from '@cephwire/testing/async'
 import { stepTime } from '@cephwire/testing/time'
 import { expect } from 'chai'
 import { setFeatures } from '../../src/cls/admin.js'
@@ -10,7 +10,6 @@ import { addUpdates } from '../../src/cls/rbd.js'
 import { bitsOf } from '../../src/core/header.js'
 import { callOn } from '../../src/image.js'
 import { notifyHeaderUpdate } from '../../src/lock/maintenance.js'
-import { rejectionOf } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'
 import type { CreateOptions, Image } from '@cephwire/rbd'
 import type { Client } from '../support/fixture.js'
@@ -71,7 +70,7 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
     expect(await lockersOf(header)).to.deep.equal([f.rados.mon.globalId])
     await Promise.all([image.write('again'), image.close(), image.close()])
     expect([await lockersOf(header), await f.pool.listWatchers(header)]).to.deep.equal([[], []])
-    expect(await rejectionOf(image.write('x'))).to.include({ code: 'EBADF' })
+    expect(await rejection(image.write('x'))).to.include({ code: 'EBADF' })
     expect(await textOf(await f.rbd.open('rbd/disk'))).to.equal('again')
   })
 
@@ -111,8 +110,8 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
     await image.write('first')
     await breakLock(other, header)
     suspend()
-    expect(await rejectionOf(image.write('later'))).to.be.instanceOf(LockLostError)
-    expect(await rejectionOf(image.read())).to.be.instanceOf(LockLostError)
+    expect(await rejection(image.write('later'))).to.be.instanceOf(LockLostError)
+    expect(await rejection(image.read())).to.be.instanceOf(LockLostError)
     expect(await textOf(await other.rbd.open('rbd/disk'))).to.equal('first')
     await image.close()
   })
@@ -125,7 +124,7 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
     osd!.faults = { silent: true }
     let onSubmit: () => void
     const submitted = new Promise<void>(resolve => subscribe('tracing:ceph:rados:op:end', (onSubmit = () => resolve())))
-    const writing = rejectionOf(image.write('later'))
+    const writing = rejection(image.write('later'))
     await submitted
     unsubscribe('tracing:ceph:rados:op:end', onSubmit!)
     suspend()
@@ -155,7 +154,7 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
     await image.write('first')
     const [osd] = f.cluster.osds
     osd!.faults = { silent: true }
-    expect(await rejectionOf(image.write('later', { timeout: 1 }))).to.include({ mayHaveExecuted: true })
+    expect(await rejection(image.write('later', { timeout: 1 }))).to.include({ mayHaveExecuted: true })
     const snapshot = image.createSnapshot('s', { quiesce: 'skip' })
     await osd!.stop()
     osd!.faults = {}
@@ -171,7 +170,7 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
     const [osd] = f.cluster.osds
     const add = f.cluster.objectClasses.get('rbd.snapshot_add')!
     f.cluster.objectClasses.set('rbd.snapshot_add', (...args) => ((osd!.faults = { silent: true }), add(...args)))
-    expect(await rejectionOf(image.createSnapshot('s', { quiesce: 'skip', timeout: 200 }))).to.be.instanceOf(
+    expect(await rejection(image.createSnapshot('s', { quiesce: 'skip', timeout: 200 }))).to.be.instanceOf(
       RadosTimeoutError
     )
     osd!.faults = {}
@@ -185,7 +184,7 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
     await breakLock(other, header)
     const second = await f.rbd.open('rbd/disk', { writable: true })
     await second.write('later')
-    expect(await rejectionOf(image.write('stale', { offset: 8 * KiB }))).to.include({ code: 'EBUSY' })
+    expect(await rejection(image.write('stale', { offset: 8 * KiB }))).to.include({ code: 'EBUSY' })
     await image.close()
     await second.write('third', { offset: 12 * KiB })
     expect(await second.checkObjectMap()).to.equal(true)
@@ -205,9 +204,9 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
         stopped = osd!.stop()
         return lock(...args)
       })
-      await rejectionOf(image.write('first'))
+      await rejection(image.write('first'))
       // The lock's own attempt to clean up has to time out, too.
-      await Promise.all([stopped, rejectionOf(client.pool.stat(header, { timeout: 500 }))])
+      await Promise.all([stopped, rejection(client.pool.stat(header, { timeout: 500 }))])
       await osd!.start()
       const isWatching = async (): Promise<boolean> =>
         image.refresh().then(
@@ -247,10 +246,10 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
   it('image.destroy() rejects in-flight calls with ECANCELED and releases the exclusive lock', async () => {
     const { image, header } = await create()
     await image.write('first')
-    const writing = rejectionOf(image.write('later'))
+    const writing = rejection(image.write('later'))
     await image.destroy()
     expect(await writing).to.include({ code: 'ECANCELED' })
-    expect(await rejectionOf(image.read())).to.include({ code: 'EBADF' })
+    expect(await rejection(image.read())).to.include({ code: 'EBADF' })
     await (await f.rbd.open('rbd/disk')).resize(128 * KiB)
     expect(await lockersOf(header)).to.deep.equal([])
   })
@@ -258,15 +257,15 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
   it('resize() rejects with the errno that the exclusive lock owner returns for the forwarded resize request', async () => {
     const { image, header, other } = await create()
     const ops = await ownLock(other, header, () => -28)
-    expect(await rejectionOf(image.resize(128 * KiB))).to.include({ code: 'ENOSPC' })
+    expect(await rejection(image.resize(128 * KiB))).to.include({ code: 'ENOSPC' })
     expect(ops).to.deep.equal([7])
   })
 
   it('resize() and write() reject with EROFS if the exclusive lock owner neither handles forwarded requests nor releases the lock', async () => {
     const { image, header, other } = await create()
     const ops = await ownLock(other, header, op => (op === 2 ? -30 : -95))
-    expect(await rejectionOf(image.resize(128 * KiB))).to.include({ code: 'EROFS' })
-    expect(await rejectionOf(image.write('x'))).to.include({ code: 'EROFS' })
+    expect(await rejection(image.resize(128 * KiB))).to.include({ code: 'EROFS' })
+    expect(await rejection(image.write('x'))).to.include({ code: 'EROFS' })
     expect(ops).to.deep.equal([7, 2, 2])
   })
 
@@ -274,7 +273,7 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
     restoreTime = stepTime()
     const { image, header, other } = await create()
     await ownLock(other, header, op => (op === 2 ? 0 : -95))
-    expect(await rejectionOf(image.resize(128 * KiB, { timeout: 1000 }))).to.include({ code: 'EBUSY' })
+    expect(await rejection(image.resize(128 * KiB, { timeout: 1000 }))).to.include({ code: 'EBUSY' })
   })
 
   it('a timeout does not blame an earlier lock owner after that owner has disabled the feature exclusive-lock', async () => {
@@ -287,7 +286,7 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
     await notifyHeaderUpdate({ pool: other.pool, header: image }, {})
     await written
     f.cluster.osds[0]!.faults = { silent: true }
-    const error = await rejectionOf(image.write('later', { timeout: 200 }))
+    const error = await rejection(image.write('later', { timeout: 200 }))
     f.cluster.osds[0]!.faults = {}
     expect(error).to.be.instanceOf(RadosTimeoutError).and.include({ mayHaveExecuted: true })
   })
@@ -296,7 +295,7 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
     const { image, header, other } = await create()
     await image.createSnapshot('s')
     await image.write('first')
-    expect(await rejectionOf((await other.rbd.open('rbd/disk')).rollback('s'))).to.include({ code: 'EROFS' })
+    expect(await rejection((await other.rbd.open('rbd/disk')).rollback('s'))).to.include({ code: 'EROFS' })
     expect(await lockersOf(header)).to.deep.equal([f.rados.mon.globalId])
   })
 
@@ -304,7 +303,7 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
     const { image, header, other } = await create()
     const plain = await f.rbd.create('rbd/plain', KiB, { features: [] })
     for (const oid of [header, `rbd_header.${plain.id}`]) await other.pool.lock(oid, 'rbd_lock', { duration: 0 })
-    expect(await rejectionOf(image.createSnapshot('s'))).to.include({ code: 'EROFS' })
+    expect(await rejection(image.createSnapshot('s'))).to.include({ code: 'EROFS' })
     await plain.createSnapshot('s')
     await plain.resize(2 * KiB)
   })
@@ -319,6 +318,6 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
     f.cluster.objectClasses.set('rbd.snapshot_get', (...args) => (checks++, real(...args)))
     expect([await textOf(snapshot), checks]).to.deep.equal(['first', 0])
     await image.removeSnapshot('s')
-    expect(await rejectionOf(snapshot.read())).to.include({ code: 'ENOENT' })
+    expect(await rejection(snapshot.read())).to.include({ code: 'ENOENT' })
   })
 })

@@ -1,8 +1,8 @@
 import { Errno } from '@cephwire/codec'
 import { isErrno } from '@cephwire/rados'
+import { rejection } from '@cephwire/testing/async'
 import { stepTime } from '@cephwire/testing/time'
 import { expect } from 'chai'
-import { rejectionOf } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'
 
 describe('Fencing between the handles of one client', () => {
@@ -16,7 +16,7 @@ describe('Fencing between the handles of one client', () => {
     const pool = await f.rados.openPool(name)
     for (const osd of f.cluster.osds) {
       osd.faults = { errno: Errno.EIO }
-      const error = await rejectionOf(pool.stat('missing'))
+      const error = await rejection(pool.stat('missing'))
       osd.faults = {}
       if (isErrno(error, 'EIO')) return osd
     }
@@ -34,7 +34,7 @@ describe('Fencing between the handles of one client', () => {
       await image.write('first')
       // Longer than destroy() waits.
       dataOsd.faults = { delay: 1600 }
-      await rejectionOf(image.write('later', { timeout: 100 }))
+      await rejection(image.write('later', { timeout: 100 }))
       dataOsd.faults = {}
       await image.destroy()
 

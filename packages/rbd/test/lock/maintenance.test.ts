@@ -4,13 +4,13 @@ import { encode, Errno } from '@cephwire/codec'
 import { s32, versioned } from '@cephwire/codec/struct'
 import { systemClock } from '@cephwire/internal'
 import { RadosTimeoutError } from '@cephwire/rados'
-import { until } from '@cephwire/testing/ceph'
+import { rejection, until } from '@cephwire/testing/async'
 import { scaleTimeout, stepTime } from '@cephwire/testing/time'
 import { expect } from 'chai'
 import { updateMap } from '../../src/cls/io.js'
 import * as cls from '../../src/cls/rbd.js'
 import { loadMapQuery, objectMapOid, ObjectState, stateOf } from '../../src/core/object-map.js'
-import { failOnce, rejectionOf } from '../support/failures.js'
+import { failOnce } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'
 import type { BulkOptions, Image } from '@cephwire/rbd'
 
@@ -75,13 +75,13 @@ describe('maintenance operations on an image that is in use', () => {
     await guest.flatten()
     await image.flatten()
     expect(image.parent).to.equal(undefined)
-    expect(await rejectionOf(image.flatten())).to.include({ code: 'EINVAL' })
+    expect(await rejection(image.flatten())).to.include({ code: 'EINVAL' })
   })
 
   it('a flatten() whose unlock fails still removes the clone from the children of its parent', async () => {
     const { image } = await createClone()
     failOnce(f.cluster, 'lock.unlock')
-    expect(await rejectionOf(image.flatten())).to.include({ code: 'EIO' })
+    expect(await rejection(image.flatten())).to.include({ code: 'EIO' })
     expect(await (await f.rbd.open('rbd/parent@s')).listChildren()).to.deep.equal([])
   })
 
@@ -150,13 +150,13 @@ describe('maintenance operations on an image that is in use', () => {
     const { guest } = await createClone()
     const second = await f.rbd.open('rbd/disk', { writable: true })
     await guest.acquireExclusiveLock()
-    expect(await rejectionOf(second.write('x'))).to.include({ code: 'EROFS' })
+    expect(await rejection(second.write('x'))).to.include({ code: 'EROFS' })
     await second.createSnapshot('a')
     await second.resize(2 * SIZE)
     await second.setMetadata('key', 'value')
     await second.removeSnapshot('a')
     await f.rbd.rename('rbd/disk', 'renamed')
-    expect(await rejectionOf(second.resize(0))).to.include({ code: 'EINVAL' })
+    expect(await rejection(second.resize(0))).to.include({ code: 'EINVAL' })
     expect([await guest.isExclusiveLockOwner(), await second.isExclusiveLockOwner()]).to.deep.equal([true, false])
     expect([guest.size, guest.snapshots, await guest.getMetadata('key', 'utf8')]).to.deep.equal([2 * SIZE, [], 'value'])
     await guest.releaseExclusiveLock()
@@ -167,7 +167,7 @@ describe('maintenance operations on an image that is in use', () => {
   it('acquireExclusiveLock() rejects with EINVAL for an image without the feature', async () => {
     await f.rbd.create('rbd/plain', KiB, { features: [] })
     const image = await f.rbd.open('rbd/plain', { writable: true })
-    expect(await rejectionOf(image.acquireExclusiveLock())).to.include({ code: 'EINVAL' })
+    expect(await rejection(image.acquireExclusiveLock())).to.include({ code: 'EINVAL' })
   })
 
   type Notify = (op: number, ...fields: Buffer[]) => Promise<unknown>
@@ -223,7 +223,7 @@ describe('maintenance operations on an image that is in use', () => {
         await reply(announced === undefined ? 0 : -Errno[code])
         announced ??= Promise.allSettled([notify(NOTIFY.acquiredLock, Buffer.alloc(16))])
       })
-      expect(await rejectionOf(call(image))).to.include({ code })
+      expect(await rejection(call(image))).to.include({ code })
     })
   }
 
@@ -275,7 +275,7 @@ describe('maintenance operations on an image that is in use', () => {
       flags: new Set(['hashpspool', 'full', 'selfmanaged_snaps'] as const)
     })
     await other.rados.listPools()
-    const error = await rejectionOf(guest.write('w', { offset: 8 * KiB, timeout: 200 }))
+    const error = await rejection(guest.write('w', { offset: 8 * KiB, timeout: 200 }))
     expect(error).to.include({ reason: 'pool-full' })
     await image.purgeSnapshots()
     expect(image.snapshots).to.deep.equal([])
@@ -286,7 +286,7 @@ describe('maintenance operations on an image that is in use', () => {
     const { image, guest } = await createClone()
     await cls.addUpdates(f.pool.writeOp(objectMapOid(image.id)), updateMap(0, 1, ObjectState.Exists)).run()
     await guest.acquireExclusiveLock()
-    expect(await rejectionOf(image.flatten()))
+    expect(await rejection(image.flatten()))
       .to.include({ code: 'EROFS' })
       .and.property('message')
       .include('stop that client')
@@ -299,7 +299,7 @@ describe('maintenance operations on an image that is in use', () => {
   it('an interrupted flatten() leaves no object marked as existing that it has not copied', async () => {
     const { image } = await createClone()
     failOnce(f.cluster, 'rbd.sparse_copyup')
-    await rejectionOf(image.flatten({ concurrency: 1 }))
+    await rejection(image.flatten({ concurrency: 1 }))
     const [map] = await cls.read(f.pool, objectMapOid(image.id), [loadMapQuery])
     expect(stateOf(map, 0)).to.equal(ObjectState.Pending)
   })
@@ -309,7 +309,7 @@ describe('maintenance operations on an image that is in use', () => {
     await (await f.rbd.open('rbd/parent')).removeSnapshot('s')
     failOnce(f.cluster, 'rbd.parent_detach')
     await guest.discard({ offset: 0, length: 4 * KiB })
-    await rejectionOf(guest.flatten())
+    await rejection(guest.flatten())
     await f.pool.remove(`${image.objectPrefix}.${'0'.repeat(16)}`)
     await f.rbd.remove('rbd/parent')
     const reading = textAt(image, 0)
@@ -326,7 +326,7 @@ describe('maintenance operations on an image that is in use', () => {
     await image.createSnapshot('a')
     f.cluster.state.osdmap.updatePool('rbd', { flags: new Set(['hashpspool', 'full', 'selfmanaged_snaps'] as const) })
     await Promise.all([other.rados.listPools(), f.rados.listPools()])
-    expect(await rejectionOf(guest.write('w', { offset: 8 * KiB, timeout: 200 }))).to.include({ reason: 'pool-full' })
+    expect(await rejection(guest.write('w', { offset: 8 * KiB, timeout: 200 }))).to.include({ reason: 'pool-full' })
     await image.removeSnapshot('a')
     expect(await image.listAllSnapshots()).to.deep.equal([])
   })
@@ -356,7 +356,7 @@ describe('maintenance operations on an image that is in use', () => {
     await image.createSnapshot('a')
     const diff = Buffer.concat(await image.exportDiff({ from: 'a' }).toArray())
     await guest.write('g')
-    expect(await rejectionOf(image.importDiff(Readable.from([diff])))).to.include({ code: 'ESTALE' })
+    expect(await rejection(image.importDiff(Readable.from([diff])))).to.include({ code: 'ESTALE' })
     expect(await guest.isExclusiveLockOwner()).to.equal(true)
   })
 
@@ -374,7 +374,7 @@ describe('maintenance operations on an image that is in use', () => {
     const progress = (): void => {
       others ??= Promise.allSettled([owner.write('w', { timeout: 0 }), guest.acquireExclusiveLock({ timeout: 0 })])
     }
-    const error = await rejectionOf(owner.flatten({ progress, concurrency: 1, timeout: scaleTimeout(300) }))
+    const error = await rejection(owner.flatten({ progress, concurrency: 1, timeout: scaleTimeout(300) }))
     expect(error).to.be.instanceOf(RadosTimeoutError).and.include({ reason: 'pool-full' })
     f.cluster.state.osdmap.updatePool(Number(dataPoolId), { flags: new Set(['hashpspool'] as const) })
     await others
@@ -390,7 +390,7 @@ describe('maintenance operations on an image that is in use', () => {
     const [osd] = f.cluster.osds
     osd!.faults = { silent: true }
     const waiting = image.write('later', { timeout: 0 })
-    const error = await rejectionOf(image.write('x', { offset: 8 * KiB }))
+    const error = await rejection(image.write('x', { offset: 8 * KiB }))
     expect(error)
       .to.be.instanceOf(RadosTimeoutError)
       .and.include({ hint: 'osd.0 has not replied', mayHaveExecuted: true })
@@ -422,7 +422,8 @@ describe('maintenance operations on an image that is in use', () => {
       image.at('a').rebuildObjectMap(),
       f.rbd.config.set({ image }, 'rbd_cache', false)
     ]
-    for (const error of await Promise.all(changes.map(rejectionOf))) expect(error).to.include({ code: 'EROFS' })
+    for (const error of await Promise.all(changes.map(call => rejection(call))))
+      expect(error).to.include({ code: 'EROFS' })
     expect([image.snapshot, image.at('a').snapshot?.name]).to.deep.equal([undefined, 'a'])
   })
 
@@ -448,12 +449,12 @@ describe('maintenance operations on an image that is in use', () => {
 
   it('deepCopy() takes the clone format, and a format 1 clone of a removed snapshot is EINVAL', async () => {
     const { image } = await createClone()
-    expect(await rejectionOf(image.deepCopy('rbd/copy', { cloneFormat: 1 }))).to.include({ code: 'EINVAL' })
+    expect(await rejection(image.deepCopy('rbd/copy', { cloneFormat: 1 }))).to.include({ code: 'EINVAL' })
     expect((await image.deepCopy('rbd/copy', { cloneFormat: 2 })).parent).to.deep.equal(image.parent)
     const parent = await f.rbd.open('rbd/parent')
     const removed = parent.at('s')
     await parent.removeSnapshot('s')
-    expect(await rejectionOf(removed.clone('rbd/late', { format: 1 }))).to.include({ code: 'EINVAL' })
-    expect(await rejectionOf(removed.clone('rbd/late', { format: 2 }))).to.include({ code: 'ENOENT' })
+    expect(await rejection(removed.clone('rbd/late', { format: 1 }))).to.include({ code: 'EINVAL' })
+    expect(await rejection(removed.clone('rbd/late', { format: 2 }))).to.include({ code: 'ENOENT' })
   })
 })

@@ -3,7 +3,7 @@
 */
 import { ignoreErrno } from '@cephwire/rados/internal'
 import { Rbd } from '@cephwire/rbd'
-import { until } from '@cephwire/testing/ceph'
+import { until } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { partsOf, viewsOf } from './client.js'
 import { DATA_POOL, DIRECTORIES, Generator } from './generator.js'

@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { PassThrough } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
 import { Channel, EndOfStream } from '@cephwire/internal'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { MAX_DESCRIPTORS } from '../../src/nbd/block-status.js'
 import { LINGER_TIMEOUT_MS } from '../../src/nbd/connection.js'
@@ -12,7 +13,6 @@ import { listerOf, MiB, useNbdServers } from '../support/nbd-fixture.js'
 import type { NbdClient, RequestFields } from '../support/nbd-client.js'
 
 const repeat = (count: number, request: RequestFields): RequestFields[] => Array.from({ length: count }, () => request)
-const failure = (promise: Promise<unknown>): Promise<unknown> => promise.catch((error: unknown) => error)
 
 describe('NBD requests', () => {
   const start = useNbdServers()
@@ -163,7 +163,7 @@ describe('NBD requests', () => {
       for (let at = 0; at < input.length; at += size) await setImmediate(stream.write(input.subarray(at, at + size)))
       stream.end()
       expect((await reading).map(String)).to.deep.equal(['abc', '', 'defgh'])
-      expect(await failure(channel.read(1))).to.be.instanceOf(EndOfStream)
+      expect(await rejection(channel.read(1))).to.be.instanceOf(EndOfStream)
     }
   })
 })
@@ -341,7 +341,7 @@ describe('NBD backpressure and shutdown', () => {
       client.send({ type: CMD.write, data: Buffer.of(1) })
       await device.untilCalls(1)
       const aborter = new AbortController()
-      const closed = failure(server.close({ signal: aborter.signal, timeout: 100 }))
+      const closed = rejection(server.close({ signal: aborter.signal, timeout: 100 }))
       if (isAborted) aborter.abort('reason')
       else await clock.advance(100)
       expect(await closed).to.equal(isAborted ? 'reason' : undefined)
@@ -357,7 +357,7 @@ describe('NBD backpressure and shutdown', () => {
     client.send({ type: CMD.read, length: 1 })
     await device.untilCalls(1)
     await server.destroy()
-    expect(await failure(aborted!)).to.have.property('name', 'AbortError')
+    expect(await rejection(aborted!)).to.have.property('name', 'AbortError')
     expect(await client.readToEnd()).to.have.length(0)
     expect(errors).to.deep.equal([])
   })

@@ -1,7 +1,8 @@
 import { BlocklistedError } from '@cephwire/rados'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { KiB, useFixture } from '../support/fixture.js'
-import { failOnce, rejectionOf } from '../support/failures.js'
+import { failOnce } from '../support/failures.js'
 import type { CreateOptions, Image } from '@cephwire/rbd'
 
 const OBJECT = 4 * KiB
@@ -24,16 +25,16 @@ describe('metadata, advisory locks, features and object maps', () => {
     await image.setMetadata('owner', Uint8Array.of(0, 255))
     expect(await image.getMetadata('owner')).to.deep.equal(Buffer.of(0, 255))
     await image.removeMetadata('owner')
-    expect(await rejectionOf(image.getMetadata('owner'))).to.include({ code: 'ENOENT' })
-    expect(await rejectionOf(image.removeMetadata('owner'))).to.include({ code: 'ENOENT' })
+    expect(await rejection(image.getMetadata('owner'))).to.include({ code: 'ENOENT' })
+    expect(await rejection(image.removeMetadata('owner'))).to.include({ code: 'ENOENT' })
   })
 
   it('setMetadata() rejects an invalid `conf_` configuration override, and rejects when called on a snapshot', async () => {
     const image = await create()
-    expect(await rejectionOf(image.setMetadata('conf_rbd_none', '1'))).to.include({ code: 'EINVAL' })
-    expect(await rejectionOf(image.setMetadata('conf_rbd_cache', 'maybe'))).to.include({ code: 'EINVAL' })
+    expect(await rejection(image.setMetadata('conf_rbd_none', '1'))).to.include({ code: 'EINVAL' })
+    expect(await rejection(image.setMetadata('conf_rbd_cache', 'maybe'))).to.include({ code: 'EINVAL' })
     await image.createSnapshot('s')
-    expect(await rejectionOf(image.at('s').setMetadata('key', 'value'))).to.include({ code: 'EROFS' })
+    expect(await rejection(image.at('s').setMetadata('key', 'value'))).to.include({ code: 'EROFS' })
     expect((await image.listMetadata()).size).to.equal(0)
   })
 
@@ -65,15 +66,15 @@ describe('metadata, advisory locks, features and object maps', () => {
     await other.rados.close()
     const { exclusive, lockers } = await image.listLockers()
     expect([exclusive, lockers.map(({ cookie }) => cookie)]).to.deep.equal([true, ['backup']])
-    expect(await rejectionOf(image.lock('mine'))).to.include({ code: 'EBUSY' })
-    expect(await rejectionOf(image.unlock('backup'))).to.include({ code: 'ENOENT' })
-    expect(await rejectionOf(image.setMetadata('key', 'value'))).to.include({ code: 'EROFS' })
+    expect(await rejection(image.lock('mine'))).to.include({ code: 'EBUSY' })
+    expect(await rejection(image.unlock('backup'))).to.include({ code: 'ENOENT' })
+    expect(await rejection(image.setMetadata('key', 'value'))).to.include({ code: 'EROFS' })
   })
 
   it('a shared image lock can have several holders only if they all use the same tag', async () => {
     const image = await create()
     for (const cookie of ['a', 'b']) await image.lock(cookie, { sharedTag: 'readers' })
-    expect(await rejectionOf(image.lock('c', { sharedTag: 'writers' }))).to.include({ code: 'EBUSY' })
+    expect(await rejection(image.lock('c', { sharedTag: 'writers' }))).to.include({ code: 'EBUSY' })
     await image.unlock('a')
     const { tag, lockers } = await image.listLockers()
     expect([tag, lockers.map(({ cookie }) => cookie)]).to.deep.equal(['readers', ['b']])
@@ -95,11 +96,11 @@ describe('metadata, advisory locks, features and object maps', () => {
   it('enableFeatures() and disableFeatures() reject feature changes that librbd does not allow', async () => {
     const image = await create({ features: ['layering'] })
     for (const features of [['object-map'], ['layering'], ['deep-flatten'], ['exclusive-lock', 'striping']] as const) {
-      expect(await rejectionOf(image.enableFeatures(features)), features.join()).to.include({ code: 'EINVAL' })
+      expect(await rejection(image.enableFeatures(features)), features.join()).to.include({ code: 'EINVAL' })
     }
-    expect(await rejectionOf(image.enableFeatures(['exclusive-lock', 'journaling']))).to.include({ code: 'ENOTSUP' })
-    expect(await rejectionOf(image.disableFeatures(['exclusive-lock']))).to.include({ code: 'EINVAL' })
-    expect(await rejectionOf(image.enableFeatures([]))).to.be.instanceOf(TypeError)
+    expect(await rejection(image.enableFeatures(['exclusive-lock', 'journaling']))).to.include({ code: 'ENOTSUP' })
+    expect(await rejection(image.disableFeatures(['exclusive-lock']))).to.include({ code: 'EINVAL' })
+    expect(await rejection(image.enableFeatures([]))).to.be.instanceOf(TypeError)
     await image.refresh()
     expect([...image.features]).to.deep.equal(['layering'])
   })
@@ -149,7 +150,7 @@ describe('metadata, advisory locks, features and object maps', () => {
     const image = await create()
     await image.createSnapshot('s')
     failOnce(f.cluster, 'rbd.set_features')
-    expect(await rejectionOf(image.disableFeatures(['object-map']))).to.include({ code: 'EIO' })
+    expect(await rejection(image.disableFeatures(['object-map']))).to.include({ code: 'EIO' })
     expect(await flagsOf(image.at('s'))).to.include('object map invalid')
     await image.disableFeatures(['fast-diff', 'exclusive-lock'])
     expect([...image.features]).to.deep.equal(['layering', 'deep-flatten'])
@@ -175,8 +176,8 @@ describe('metadata, advisory locks, features and object maps', () => {
     await f.rados.deletePool('data')
     const image = await f.rbd.open('rbd/disk')
     expect([image.dataPoolId, await flagsOf(image)]).to.deep.equal([dataPoolId, []])
-    expect(await rejectionOf(image.read())).to.include({ code: 'ENODEV' })
-    expect(await rejectionOf(image.listExtents().next())).to.include({ code: 'ENODEV' })
-    expect(await rejectionOf(f.rbd.open('rbd/disk', { writable: true }))).to.include({ code: 'ENODEV' })
+    expect(await rejection(image.read())).to.include({ code: 'ENODEV' })
+    expect(await rejection(image.listExtents().next())).to.include({ code: 'ENODEV' })
+    expect(await rejection(f.rbd.open('rbd/disk', { writable: true }))).to.include({ code: 'ENODEV' })
   })
 })

@@ -1,7 +1,8 @@
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { addSnapshotTo } from '../../src/cls/io.js'
 import { SnapshotKind, USER_NAMESPACE } from '../../src/cls/rbd.js'
-import { failOnce, rejectionOf } from '../support/failures.js'
+import { failOnce } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'
 import { collect, fill } from '../support/transfer.js'
 import type { Image } from '@cephwire/rbd'
@@ -18,7 +19,7 @@ describe('An interrupted snapshot', () => {
     const { method, input } = addSnapshotTo({ name: 'monday', id: snapid, namespace: USER_NAMESPACE })
     await pool.exec(`rbd_header.${image.id}`, 'rbd', method, input, { writes: true })
 
-    expect(await rejectionOf(image.createSnapshot('monday'))).to.include({ code: 'EEXIST' })
+    expect(await rejection(image.createSnapshot('monday'))).to.include({ code: 'EEXIST' })
     await writer.write('new')
     await writer.close()
     expect(await (await rbd.open('rbd/disk@monday')).read({ length: 3, encoding: 'utf8' })).to.equal('old')
@@ -32,7 +33,7 @@ describe('An interrupted snapshot', () => {
     },
     "before it marked HEAD's object map clean"(image) {
       failOnce(fixture.cluster, 'rbd.object_map_snap_add')
-      return rejectionOf(image.createSnapshot('tuesday'))
+      return rejection(image.createSnapshot('tuesday'))
     }
   }
   for (const [when, interrupt] of Object.entries(interruptions)) {
@@ -62,7 +63,7 @@ describe('An interrupted snapshot', () => {
 
     it(`retrying a createSnapshot() that was interrupted ${when} repairs the object maps`, async () => {
       const image = await prepare()
-      expect(await rejectionOf(image.createSnapshot('tuesday'))).to.include({ code: 'EEXIST' })
+      expect(await rejection(image.createSnapshot('tuesday'))).to.include({ code: 'EEXIST' })
       expect([await image.at('tuesday').checkObjectMap(), await image.checkObjectMap()]).to.deep.equal([true, true])
       expect(await changedObjects(image, 'tuesday')).to.deep.equal([2])
     })
@@ -87,7 +88,7 @@ describe('An interrupted snapshot', () => {
       namespace: { ...USER_NAMESPACE, kind: SnapshotKind.Mirror }
     })
     await fixture.pool.exec(`rbd_header.${image.id}`, 'rbd', method, input, { writes: true })
-    expect(await rejectionOf(image.removeSnapshot(id))).to.include({ code: 'ENOTSUP' })
+    expect(await rejection(image.removeSnapshot(id))).to.include({ code: 'ENOTSUP' })
     expect(await image.getInfo()).to.include({ snapshotCount: 1 })
   })
 
@@ -95,6 +96,6 @@ describe('An interrupted snapshot', () => {
     const image = await fixture.rbd.create('rbd/disk', 4 * KiB)
     await image.createSnapshot('monday')
     failOnce(fixture.cluster, 'rbd.object_map_save')
-    expect(await rejectionOf(image.createSnapshot('monday'))).to.include({ code: 'EEXIST' })
+    expect(await rejection(image.createSnapshot('monday'))).to.include({ code: 'EEXIST' })
   })
 })

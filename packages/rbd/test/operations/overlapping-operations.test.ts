@@ -1,4 +1,5 @@
 import { decode, encode, utimeFromMillis } from '@cephwire/codec'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { RecordState, setRecord, snapshotNamespace } from '../../src/cls/admin.js'
 import { addToTrash, call, TrashSource, TrashState } from '../../src/cls/lifecycle.js'
@@ -13,7 +14,6 @@ import { takeSnapshot } from '../../src/operations/create-snapshot.js'
 import { moveToTrash, removeImageById, removeTrashed } from '../../src/operations/remove.js'
 import { parseNewImageSpec } from '../../src/core/spec.js'
 import { getEntry, TRASH_OID } from '../../src/core/trash-entries.js'
-import { rejectionOf } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'
 import { collect, fill } from '../support/transfer.js'
 import type { Pool } from '@cephwire/rados'
@@ -92,7 +92,7 @@ describe('an operation that another client overtakes', () => {
     await theirs.trash.restore({ pool: 'rbd', id })
     const moved = await theirs.trash.move('rbd/a', { expiresAt })
     const removing = removeTrashed({ rados: f.rados, pool: f.pool, id, name: 'a' }, entry, {})
-    expect(await rejectionOf(removing)).to.include({ code: 'EBUSY' })
+    expect(await rejection(removing)).to.include({ code: 'EBUSY' })
     expect(await collect(f.rbd.trash.list('rbd'))).to.deep.equal([moved])
   })
 
@@ -109,7 +109,7 @@ describe('an operation that another client overtakes', () => {
       await fill(f.rbd, spec, [0, 12 * KiB, 1])
       const source = await openImageCtx(f.rados, { pool: f.pool.id, namespace: '', id, name: 'a' }, {})
       await (await theirs.open(spec)).resize(4 * KiB, { allowShrink: true })
-      expect(String(await rejectionOf(run(source)))).to.include('ESTALE: The image was shrunk to 4096 bytes')
+      expect(String(await rejection(run(source)))).to.include('ESTALE: The image was shrunk to 4096 bytes')
       expect(await collect(f.rbd.list('vms'))).to.deep.equal([])
     })
   }
@@ -122,7 +122,7 @@ describe('an operation that another client overtakes', () => {
     await call(f.pool, TRASH_OID, addToTrash({ id, entry }), {})
     await f.rbd.trash.purge('rbd')
     const removing = f.rbd.trash.remove({ pool: 'rbd', id }, { force: true })
-    expect(await rejectionOf(removing)).to.include({ code: 'EUCLEAN' })
+    expect(await rejection(removing)).to.include({ code: 'EUCLEAN' })
     await f.rbd.trash.move('rbd/a')
     await f.rbd.trash.restore({ pool: 'rbd', id })
     expect([(await f.rbd.open('rbd/a')).id, await collect(f.rbd.trash.list('rbd'))]).to.deep.equal([id, []])
@@ -145,7 +145,7 @@ describe('an operation that another client overtakes', () => {
       const group = await findGroup(f.rados, f.pool, 'vm', {})
       const pool = pausing(2, () => theirs.groups.removeSnapshot('rbd/vm', 's'))
       const creating = groupSnapshots.createGroupSnapshot({ ...group, pool }, 's', { quiesce: 'skip' })
-      const error = await rejectionOf(creating)
+      const error = await rejection(creating)
       expect(error).to.include({ code: 'ENOENT' })
       expect(String(error)).to.include('Another client has removed the group snapshot')
       await expectNoSnapshot()
@@ -176,7 +176,7 @@ describe('an operation that another client overtakes', () => {
         return outdated
       })
       await theirs.groups.removeSnapshot('rbd/vm', 's')
-      expect(await rejectionOf(f.rbd.groups.renameSnapshot('rbd/vm', 's', 't'))).to.include({ code: 'ENOENT' })
+      expect(await rejection(f.rbd.groups.renameSnapshot('rbd/vm', 's', 't'))).to.include({ code: 'ENOENT' })
       f.cluster.objectClasses.set('rbd.group_snap_list', list)
       await expectNoSnapshot()
     })

@@ -1,9 +1,10 @@
 import { Errno } from '@cephwire/codec'
 import { defined } from '@cephwire/codec/internal'
 import { CommandError } from '@cephwire/test-monitor'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { getEntry, restoreEntry } from '../../src/core/trash-entries.js'
-import { failOnce, rejectionOf } from '../support/failures.js'
+import { failOnce } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'
 import { collect, fill } from '../support/transfer.js'
 import type { Image } from '@cephwire/rbd'
@@ -29,11 +30,11 @@ describe('image removal that races with other operations', () => {
     it(`retrying an interrupted ${method} fails with ENOENT and keeps the image if it was renamed in the meantime`, async () => {
       const idObject = await f.pool.read('rbd_id.a')
       failOnce(f.cluster, 'rbd.dir_remove_image')
-      await rejectionOf(call())
+      await rejection(call())
       // This is the state one step earlier, in which the image has both its name and an entry in the trash.
       await f.pool.writeFull('rbd_id.a', idObject)
       await f.rbd.rename('rbd/a', 'b')
-      expect(await rejectionOf(call())).to.include({ code: 'ENOENT' })
+      expect(await rejection(call())).to.include({ code: 'ENOENT' })
       expect(await collect(f.rbd.trash.list('rbd'))).to.deep.equal([])
       await expectIntact('b')
     })
@@ -41,7 +42,7 @@ describe('image removal that races with other operations', () => {
 
   it('retrying an interrupted trash.move() stores the expiry time of the retry', async () => {
     failOnce(f.cluster, 'rbd.trash_state_set')
-    await rejectionOf(f.rbd.trash.move('rbd/a'))
+    await rejection(f.rbd.trash.move('rbd/a'))
     const expiresAt = new Date('2040-01-01')
     const moved = await f.rbd.trash.move('rbd/a', { expiresAt })
     expect(moved.defermentEndTime).to.deep.equal(expiresAt)
@@ -54,8 +55,8 @@ describe('image removal that races with other operations', () => {
     const { id } = await image.createSnapshot('s')
     await fill(f.rbd, image.spec, [1, 1, 8])
     failOnce(f.cluster, 'rbd.snapshot_remove')
-    await rejectionOf(image.removeSnapshot('s'))
-    expect(await rejectionOf(image.rollback(id))).to.include({ code: 'ENOENT' })
+    await rejection(image.removeSnapshot('s'))
+    expect(await rejection(image.rollback(id))).to.include({ code: 'ENOENT' })
     await expectIntact('a')
   })
 
@@ -67,7 +68,7 @@ describe('image removal that races with other operations', () => {
     const theirs = await (await f.connect()).rbd.open(plain.spec)
     let removing: Promise<void> | undefined
     const progress = (): void => void (removing ??= theirs.removeSnapshot('s'))
-    expect(await rejectionOf(plain.rollback('s', { concurrency: 1, progress }))).to.include({ code: 'ENOENT' })
+    expect(await rejection(plain.rollback('s', { concurrency: 1, progress }))).to.include({ code: 'ENOENT' })
     await removing
     expect((await plain.read()).includes(0)).to.equal(false)
   })
@@ -84,11 +85,11 @@ describe('image removal that races with other operations', () => {
       )
       throw new Error('The op is held back')
     })
-    await rejectionOf(clone.createSnapshot('late'))
+    await rejection(clone.createSnapshot('late'))
     await clone.flatten()
     expect(clone.at('late').parent).to.not.equal(undefined)
     await image.removeSnapshot('s')
-    expect(await rejectionOf(f.rbd.remove('rbd/a'))).to.include({ code: 'ENOTEMPTY' })
+    expect(await rejection(f.rbd.remove('rbd/a'))).to.include({ code: 'ENOTEMPTY' })
   })
 
   it('an image that is moved to the trash again just before its restore ends keeps its new trash entry', async () => {
@@ -116,8 +117,8 @@ describe('image removal that races with other operations', () => {
     const big = await f.rbd.create('rbd/big', 16 * KiB, { objectSize: 4 * KiB })
     await fill(f.rbd, big.spec, [0, 16 * KiB, 1])
     const options = { concurrency: 1, signal: aborter.signal, progress: (): void => aborter.abort() }
-    await rejectionOf(f.rbd.remove(big.spec, options))
-    expect(await rejectionOf(big.createSnapshot('s'))).to.include({ code: 'ENOENT' })
+    await rejection(f.rbd.remove(big.spec, options))
+    expect(await rejection(big.createSnapshot('s'))).to.include({ code: 'ENOENT' })
     await f.rbd.remove(big.spec)
   })
 
@@ -127,7 +128,7 @@ describe('image removal that races with other operations', () => {
     const idObject = await f.pool.read('rbd_id.a')
     await f.rbd.trash.move('rbd/a')
     await f.pool.writeFull('rbd_id.a', idObject)
-    expect(await rejectionOf(f.rbd.trash.purge('rbd'))).to.include({ code: 'EUCLEAN' })
+    expect(await rejection(f.rbd.trash.purge('rbd'))).to.include({ code: 'EUCLEAN' })
     await f.rbd.trash.restore({ pool: 'rbd', id: image.id })
     await expectIntact('a')
   })
@@ -138,7 +139,7 @@ describe('image removal that races with other operations', () => {
     f.cluster.objectClasses.set('rbd.snapshot_get', () => {
       throw new CommandError(-Errno.ENOENT, '')
     })
-    expect(await rejectionOf(f.rbd.remove('rbd/a'))).to.include({ code: 'EAGAIN' })
+    expect(await rejection(f.rbd.remove('rbd/a'))).to.include({ code: 'EAGAIN' })
     f.cluster.objectClasses.set('rbd.snapshot_get', original)
     await expectIntact('a')
   })

@@ -1,6 +1,6 @@
 import { itFollowsTheApiRules } from '@cephwire/testing/api-rules'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { rejectionOf } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'
 import type { CreateOptions, Image, Trash } from '@cephwire/rbd'
 
@@ -17,8 +17,7 @@ async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
 
 describe('removal, renaming and the trash', () => {
   const f = useFixture()
-  const codeOf = async (call: Promise<unknown>): Promise<unknown> =>
-    ((await rejectionOf(call)) as { code: string }).code
+  const codeOf = async (call: Promise<unknown>): Promise<unknown> => (await rejection(call)).code
   const names = async (): Promise<string[]> => (await all(f.rbd.list('rbd'))).map(({ name }) => name)
   const trashed = async (): Promise<string[]> =>
     (await all(f.rbd.trash.list('rbd'))).map(({ name, source }) => `${name} ${source}`).sort()
@@ -227,7 +226,7 @@ describe('removal, renaming and the trash', () => {
     const { id } = await create('a')
     const stop = new AbortController()
     const removing = f.rbd.remove('rbd/a', { concurrency: 1, signal: stop.signal, progress: () => stop.abort() })
-    expect(await rejectionOf(removing)).to.equal(stop.signal.reason)
+    expect(await rejection(removing)).to.equal(stop.signal.reason)
     expect([await names(), await trashed()]).to.deep.equal([['a'], ['a removing']])
     expect(await codeOf(f.rbd.trash.restore({ pool: 'rbd', id }))).to.equal('EINVAL')
     await f.rbd.remove('rbd/a')
@@ -340,11 +339,11 @@ describe('removal, renaming and the trash', () => {
     await create('later')
     for (const name of ['parent', 'clone', 'pinned']) await f.rbd.trash.move(`rbd/${name}`)
     await f.rbd.trash.move('rbd/later', { expiresAt: new Date(Date.now() + HOUR_MS) })
-    expect(await rejectionOf(f.rbd.trash.purge('rbd'))).to.include({
+    expect(await rejection(f.rbd.trash.purge('rbd'))).to.include({
       message: 'ENOTEMPTY: The image has snapshots (rbd/pinned)'
     })
     expect(await trashed()).to.deep.equal(['later user', 'pinned user'])
-    await rejectionOf(f.rbd.trash.purge('rbd', { expiredBefore: new Date(Date.now() + 2 * HOUR_MS) }))
+    await rejection(f.rbd.trash.purge('rbd', { expiredBefore: new Date(Date.now() + 2 * HOUR_MS) }))
     expect(await trashed()).to.deep.equal(['pinned user'])
   })
 
@@ -354,7 +353,7 @@ describe('removal, renaming and the trash', () => {
       if ('ace'.includes(name)) await image.createSnapshot('s')
       await f.rbd.trash.move(`rbd/${name}`)
     }
-    expect(await rejectionOf(f.rbd.trash.purge('rbd'))).to.include({ code: 'ENOTEMPTY' })
+    expect(await rejection(f.rbd.trash.purge('rbd'))).to.include({ code: 'ENOTEMPTY' })
     expect(await trashed()).to.deep.equal(['a user', 'c user', 'e user'])
   })
 

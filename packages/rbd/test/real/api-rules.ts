@@ -11,6 +11,7 @@ import { inspect } from 'node:util'
 import * as api from '@cephwire/rbd'
 import { serveNbd } from '@cephwire/rbd/nbd'
 import { itFollowsTheApiRules, itReadsArgumentsAtTheCall } from '@cephwire/testing/api-rules'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import type { Rados } from '@cephwire/rados'
 import type { Image, Rbd, RbdOpTrace } from '@cephwire/rbd'
@@ -22,12 +23,6 @@ const SIZE = 2 ** 20
 /** Returns a diff without data, to an image of size 0, that starts with the given snapshot records. */
 const emptyDiff = (snapshots = ''): Readable =>
   Readable.from([Buffer.from(`rbd diff v1\n${snapshots}s\0\0\0\0\0\0\0\0e`)])
-
-const rejectionOf = (promise: Promise<unknown>): Promise<unknown> =>
-  promise.then(
-    () => expect.fail('The call succeeded'),
-    (error: unknown) => error
-  )
 
 /** Declares the tests of the API conventions. They need the OSD class `rbd`, so they run on a real cluster with a pool `other`. */
 export function describeApiRules(fixture: () => { readonly cluster: Cluster; readonly rados: Rados }): void {
@@ -313,12 +308,12 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
     it('rbd.open(pool, name), image.read(offset, length) and image.export(path) are refused with a TypeError', async () => {
       const untyped = (object: object, method: string, ...args: unknown[]): Promise<unknown> =>
         (Reflect.get(object, method) as (...args: unknown[]) => Promise<unknown>).apply(object, args)
-      expect(String(await rejectionOf(untyped(rbd, 'open', 'other', 'web')))).to.include('expected an object')
-      expect(String(await rejectionOf(untyped(image, 'read', 0, 512)))).to.include('expected an object')
+      expect(String(await rejection(untyped(rbd, 'open', 'other', 'web')))).to.include('expected an object')
+      expect(String(await rejection(untyped(image, 'read', 0, 512)))).to.include('expected an object')
       for (const destination of ['web.img', pathToFileURL('web.img'), process.stdout]) {
         expect(() => untyped(image, 'export', destination)).to.throw(TypeError, 'image.export(): options')
       }
-      const surplus = await rejectionOf(untyped(api, 'mergeDiff', emptyDiff(), emptyDiff(), discard, 'out'))
+      const surplus = await rejection(untyped(api, 'mergeDiff', emptyDiff(), emptyDiff(), discard, 'out'))
       expect(String(surplus)).to.include('mergeDiff(): options: expected an object')
     })
 
@@ -332,7 +327,7 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
         expect(await rbd.open(spec)).to.include({ spec: 'other/api/web', id: image.id })
       }
       expect((await rbd.list(pool).next()).value).to.include({ name: 'base' })
-      expect(await rejectionOf(rbd.open(`${pool.id}/api/web`))).to.include({ code: 'ENOENT' })
+      expect(await rejection(rbd.open(`${pool.id}/api/web`))).to.include({ code: 'ENOENT' })
     })
 
     it('at(), diff() and open() accept a snapshot name or ID, and never treat a string as an ID', async () => {
@@ -353,10 +348,10 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
         { name: 'a' }
       ]
       for (const spec of ['web', 'a/b/c/d', 'other/', 'other/web@', undefined, null, 7, ...objects]) {
-        expect(await rejectionOf(rbd.open(spec as never)), JSON.stringify(spec)).to.be.instanceOf(TypeError)
+        expect(await rejection(rbd.open(spec as never)), JSON.stringify(spec)).to.be.instanceOf(TypeError)
       }
-      expect(await rejectionOf(rbd.create('other/new@s', SIZE))).to.be.instanceOf(TypeError)
-      expect(await rejectionOf(rbd.create('other/new', -1))).to.be.instanceOf(RangeError)
+      expect(await rejection(rbd.create('other/new@s', SIZE))).to.be.instanceOf(TypeError)
+      expect(await rejection(rbd.create('other/new', -1))).to.be.instanceOf(RangeError)
     })
 
     it('image.read() supports range, encoding and buffer options, and zero-fills holes in a caller-supplied buffer', async () => {
@@ -365,8 +360,8 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
       const into = Buffer.from('xxxxxxxxxx')
       expect((await image.read({ offset: 13, length: 4, into: into.subarray(2) })).buffer).to.equal(into.buffer)
       expect(into.toString()).to.equal('xxlo\0\0xxxx')
-      expect(await rejectionOf(image.read({ offset: 1.5 }))).to.be.instanceOf(RangeError)
-      expect(await rejectionOf(image.read({ into: [] as never }))).to.be.instanceOf(TypeError)
+      expect(await rejection(image.read({ offset: 1.5 }))).to.be.instanceOf(RangeError)
+      expect(await rejection(image.read({ into: [] as never }))).to.be.instanceOf(TypeError)
     })
 
     it('image.createReadStream() emits strings when given an encoding', async () => {
@@ -409,7 +404,7 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
       } finally {
         await rm(directory, { recursive: true })
       }
-      expect(await rejectionOf(image.exportTo(new URL('https://example.com/a')))).to.be.instanceOf(TypeError)
+      expect(await rejection(image.exportTo(new URL('https://example.com/a')))).to.be.instanceOf(TypeError)
     })
 
     it('createSnapshot() resolves to the same snapshot description that listSnapshots() returns', async () => {
@@ -493,7 +488,7 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
         await image.createSnapshot('traced')
         await image.export({ format: 2 }).toArray()
         for await (const { name } of rbd.list('other', { namespace: 'api' })) if (name === 'base') break
-        error = await rejectionOf(rbd.open('other/none'))
+        error = await rejection(rbd.open('other/none'))
       } finally {
         calls.start.unbindStore(current)
         unsubscribe('tracing:ceph:rbd:op:asyncEnd', onEnd)

@@ -6,6 +6,7 @@ import { encode } from '@cephwire/codec'
 import { record, u64 } from '@cephwire/codec/struct'
 import { connect, Pool, RadosClosedError } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
+import { rejection } from '@cephwire/testing/async'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import { describeApiRules } from './api-rules.js'
@@ -180,8 +181,8 @@ for (const release of releasesUnderTest()) {
         expect(normalizeInfo(ours)).to.deep.equal(normalizeInfo(expected))
         if (image.features.has('object-map')) await expectValidMaps(`rbd/${space}ours${i}`)
       }
-      expect(await rejectionOf(rbd.create('rbd/ours0', 1))).to.include({ code: 'EEXIST' })
-      expect(await rejectionOf(rbd.create('rbd/none/x', 1))).to.include({ code: 'ENOENT' })
+      expect(await rejection(rbd.create('rbd/ours0', 1))).to.include({ code: 'EEXIST' })
+      expect(await rejection(rbd.create('rbd/none/x', 1))).to.include({ code: 'ENOENT' })
       expect(await theirs('ls')).to.equal('ours0\nours1\nours3\ntheirs0\ntheirs1\ntheirs3\n')
     })
 
@@ -195,8 +196,8 @@ for (const release of releasesUnderTest()) {
       expect(await evaluate('image.size()')).to.equal(String(12 * 2 ** 20))
       expect(await evaluate(`image.write(b'third', 11 << 20)`)).to.equal('5')
       await image.createSnapshot('two')
-      expect(await rejectionOf(image.createSnapshot('two'))).to.include({ code: 'EEXIST' })
-      expect(await rejectionOf(image.resize(1))).to.include({ code: 'EINVAL' })
+      expect(await rejection(image.createSnapshot('two'))).to.include({ code: 'EEXIST' })
+      expect(await rejection(image.resize(1))).to.include({ code: 'EINVAL' })
       await end()
       expect(await image.at('one').read({ length: 10, encoding: 'utf8' })).to.equal('firstfirst')
       expect(await image.at('two').read({ length: 10, encoding: 'utf8' })).to.equal('secondseco')
@@ -226,7 +227,7 @@ for (const release of releasesUnderTest()) {
       expect(clone.parent).to.include({ id: parent.id, overlap: 8 * 2 ** 20 })
       expect(await theirs('children', 'busy@one')).to.equal('other/child\n')
       expect(await theirs('export', 'other/child', '-')).to.equal(await theirs('export', 'busy@one', '-'))
-      expect(await rejectionOf(parent.clone('other/x'))).to.include({ code: 'EINVAL' })
+      expect(await rejection(parent.clone('other/x'))).to.include({ code: 'EINVAL' })
     })
 
     it('RBD error messages identify the image or snapshot rather than the underlying RADOS object', async () => {
@@ -244,7 +245,7 @@ for (const release of releasesUnderTest()) {
         [() => image.at('s').createSnapshot('t'), 'EROFS', 'other/named@s'],
         [() => image.at('s').clone('other/taken'), 'EEXIST', 'other/taken']
       ] as const) {
-        const error = await rejectionOf(call())
+        const error = await rejection(call())
         expect(error, String(call)).to.include({ code })
         expect(error.message).to.match(new RegExp(`^${code}: .* \\(${spec}\\)$`))
         expect(error.stack).to.include(error.message)
@@ -308,9 +309,9 @@ for (const release of releasesUnderTest()) {
     it('clone() and protectSnapshot() reject with ENOSYS if the layering feature is disabled', async () => {
       const image = await rbd.create('rbd/flat', 1, { features: [] })
       await image.createSnapshot('s')
-      expect(await rejectionOf(image.protectSnapshot('s'))).to.include({ code: 'ENOSYS' })
+      expect(await rejection(image.protectSnapshot('s'))).to.include({ code: 'ENOSYS' })
       const cloning = image.at('s').clone('rbd/x', { features: ['layering'] })
-      expect(await rejectionOf(cloning)).to.include({ code: 'ENOSYS' })
+      expect(await rejection(cloning)).to.include({ code: 'ENOSYS' })
     })
 
     it('create() and other RBD calls reject invalid features, options and names', async () => {
@@ -323,25 +324,25 @@ for (const release of releasesUnderTest()) {
         [{ datapool: 'other' }, 'did you mean dataPool'],
         [{ objectSize: '4096' }, 'option objectSize']
       ] as const) {
-        expect((await rejectionOf(rbd.create('other/x', 1, options as CreateOptions))).message).to.include(message)
+        expect((await rejection(rbd.create('other/x', 1, options as CreateOptions))).message).to.include(message)
       }
-      expect((await rejectionOf(rbd.create('other/none/x', 1))).message).to.equal(
+      expect((await rejection(rbd.create('other/none/x', 1))).message).to.equal(
         'ENOENT: No such namespace: none (other/none/x)'
       )
       const image = await rbd.create('other/x', 1)
       for (const name of ['', 'a@b', 'a/b', undefined as never]) {
-        expect(await rejectionOf(image.createSnapshot(name))).to.be.instanceOf(TypeError)
-        expect(await rejectionOf(rbd.create({ pool: 'other', name }, 1))).to.be.instanceOf(TypeError)
+        expect(await rejection(image.createSnapshot(name))).to.be.instanceOf(TypeError)
+        expect(await rejection(rbd.create({ pool: 'other', name }, 1))).to.be.instanceOf(TypeError)
       }
-      expect((await rejectionOf(image.resize(2, { shrink: true } as never))).message).to.include('option shrink')
-      expect((await rejectionOf(rbd.open('other/x', { snap: 's' } as never))).message).to.include('option snap')
+      expect((await rejection(image.resize(2, { shrink: true } as never))).message).to.include('option shrink')
+      expect((await rejection(rbd.open('other/x', { snap: 's' } as never))).message).to.include('option snap')
       expect(() => rbd.list('other', { ns: 's' } as never)).to.throw(TypeError, 'option ns')
     })
 
     it("resize() fails instead of creating an empty object map if the image's object map is missing", async () => {
       const image = await rbd.create('rbd/unmapped', 2 ** 20)
       await (await rados!.openPool('rbd')).remove(`rbd_object_map.${image.id}`)
-      expect((await rejectionOf(image.resize(2 ** 24))).message).to.include('rbd object-map rebuild')
+      expect((await rejection(image.resize(2 ** 24))).message).to.include('rbd object-map rebuild')
       const empty = await rbd.create('rbd/empty', 0)
       await empty.resize(2 ** 24)
       expect(empty.size).to.equal(2 ** 24)
@@ -352,9 +353,9 @@ for (const release of releasesUnderTest()) {
       await cluster.ask('osd pool create coded 1 1 erasure')
       try {
         const create = (dataPool: string): Promise<unknown> => rbd.create('rbd/refused', 1, { dataPool })
-        expect((await rejectionOf(create('coded'))).message).to.include('allow_ec_overwrites')
+        expect((await rejection(create('coded'))).message).to.include('allow_ec_overwrites')
         await (await rados!.createPool('snapped')).createSnapshot('s')
-        expect((await rejectionOf(create('snapped'))).message).to.include('pool snapshots')
+        expect((await rejection(create('snapped'))).message).to.include('pool snapshots')
       } finally {
         // rbd looks for clones in all pools, and would wait for this one.
         await cluster.ask('osd pool rm coded coded --yes-i-really-really-mean-it')
@@ -376,7 +377,7 @@ for (const release of releasesUnderTest()) {
         const image = await rbd.open('rbd/tenant/copy')
         expect(await image.read({ length: 4096 })).to.have.lengthOf(4096)
         await Promise.all([image.getInfo(), image.listMetadata(), image.listWatchers(), image.exportDiff().toArray()])
-        expect(await rejectionOf(image.resize(8192))).to.include({ code: 'EPERM' })
+        expect(await rejection(image.resize(8192))).to.include({ code: 'EPERM' })
       })
     })
 
@@ -432,15 +433,15 @@ for (const release of releasesUnderTest()) {
       const image = await rbd.create('rbd/failing', 4096)
       const hooks = await withQuiesceClient(cluster, 'failing', { result: -5 }, async () => {
         await image.createSnapshot('skipped', { quiesce: 'skip' })
-        expect(await rejectionOf(image.createSnapshot('skipped'))).to.include({ code: 'EEXIST' })
-        expect(await rejectionOf(image.createSnapshot('failed'))).to.include({ code: 'EIO' })
+        expect(await rejection(image.createSnapshot('skipped'))).to.include({ code: 'EEXIST' })
+        expect(await rejection(image.createSnapshot('failed'))).to.include({ code: 'EIO' })
         expect(await cluster.rbd(['snap', 'create', 'failing@failed'])).to.include({ code: 5 })
         await image.createSnapshot('ignored', { quiesce: 'ignore-error' })
       })
       expect(hooks.filter(hook => hook === 'quiesce')).to.have.lengthOf(3)
       expect((await image.listSnapshots()).map(({ name }) => name)).to.deep.equal(['skipped', 'ignored'])
       expect(await contentAt('failing', 'skipped')).to.equal('stale')
-      expect(await rejectionOf(image.createSnapshot('s', { quiesce: 'no' as never }))).to.be.instanceOf(TypeError)
+      expect(await rejection(image.createSnapshot('s', { quiesce: 'no' as never }))).to.be.instanceOf(TypeError)
     })
 
     it('createSnapshot() keeps clients quiesced even if a quiesce hook and acquiring the exclusive lock are both slow', async () => {
@@ -514,14 +515,14 @@ for (const release of releasesUnderTest()) {
       const owner = await rbd.open('rbd/cut', { writable: true })
       await owner.write('first')
       beforeNext('read', () => Promise.reject(new Error('cut off')))
-      await rejectionOf(owner.createSnapshot('s'))
+      await rejection(owner.createSnapshot('s'))
       await owner.close()
       await evaluate(`image.write(b'later', 0)`)
       await end()
       await image.refresh()
       expect(await image.at('s').read({ length: 5, encoding: 'utf8' })).to.equal('first')
       expect((await theirs('export', 'cut@s', '-')).slice(0, 5)).to.equal('first')
-      expect(await rejectionOf(image.createSnapshot('s'))).to.include({ code: 'EEXIST' })
+      expect(await rejection(image.createSnapshot('s'))).to.include({ code: 'EEXIST' })
       await expectValidMaps('cut@s')
       await expectValidMaps('cut')
     })
@@ -532,7 +533,7 @@ for (const release of releasesUnderTest()) {
       await image.resize(2 ** 24)
       await expectValidMaps('turned')
       beforeNext('lock', () => script('feature enable turned journaling'))
-      expect(await rejectionOf(image.resize(2 ** 25))).to.include({ code: 'ENOTSUP' })
+      expect(await rejection(image.resize(2 ** 25))).to.include({ code: 'ENOTSUP' })
     })
 
     describeWrites(() => ({ cluster, rados: rados! }))
@@ -542,7 +543,7 @@ for (const release of releasesUnderTest()) {
       before(() => script('mirror pool enable rbd image', 'mirror pool peer add rbd client.mirror@far'))
 
       async function expectRefusal(work: Promise<unknown>, reason: string): Promise<void> {
-        const error = await rejectionOf(work)
+        const error = await rejection(work)
         expect(error).to.include({ code: 'ENOTSUP' })
         expect(error.message).to.include(reason)
       }
@@ -565,7 +566,7 @@ for (const release of releasesUnderTest()) {
         await expectRefusal(image.protectSnapshot('s'), reason)
         await expectRefusal(image.at('s').clone(`rbd/${name}-clone`), reason)
         expect(await pool.stat(header)).to.include({ version })
-        expect(await rejectionOf(rbd.open(`rbd/${name}-clone`))).to.include({ code: 'ENOENT' })
+        expect(await rejection(rbd.open(`rbd/${name}-clone`))).to.include({ code: 'ENOENT' })
         return image.id
       }
 
@@ -615,15 +616,9 @@ for (const release of releasesUnderTest()) {
       it('a format 1 image is listed and its name cannot be reused, but opening it fails with ENOTSUP', async () => {
         await script('create old -s 1M --image-format 1')
         await expectRefusal(rbd.open('rbd/old'), 'format 1')
-        expect(await rejectionOf(rbd.create('rbd/old', 1))).to.include({ code: 'EEXIST' })
+        expect(await rejection(rbd.create('rbd/old', 1))).to.include({ code: 'EEXIST' })
         expect((await rbd.list('rbd').next()).value).to.deep.equal({ name: 'old', id: '' })
       })
     })
   })
 }
-
-const rejectionOf = (promise: Promise<unknown>): Promise<Error> =>
-  promise.then(
-    () => expect.fail('Expected a rejection'),
-    (error: unknown) => error as Error
-  )

@@ -4,9 +4,9 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { connect } from '@cephwire/rados'
 import { mergeDiff, Rbd } from '@cephwire/rbd'
+import { rejection } from '@cephwire/testing/async'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
-import { rejectionOf } from '../support/failures.js'
 import { collect } from '../support/transfer.js'
 import type { Rados } from '@cephwire/rados'
 import type { Cluster } from '@cephwire/testing/ceph'
@@ -125,7 +125,7 @@ for (const release of releasesUnderTest()) {
       const restored = await rbd.create('rbd/restored', 0, { objectSize: OBJECT })
       await restored.importDiff(a)
       await librbd("with rbd.Image(io, 'restored') as image: image.write(b'x', 2 * OBJECT)\nprint('null')")
-      expect(await rejectionOf(restored.importDiff(b))).to.include({ code: 'ESTALE' })
+      expect(await rejection(restored.importDiff(b))).to.include({ code: 'ESTALE' })
       await theirs('snap rollback restored@a')
       await restored.importDiff(b)
       const histories = await librbd<History[]>(historiesOf(['disk', 'restored']))

@@ -3,9 +3,10 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { PassThrough } from 'node:stream'
 import { mergeDiff } from '@cephwire/rbd'
+import { rejection } from '@cephwire/testing/async'
 import { sampled, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
-import { failOnce, rejectionOf } from '../support/failures.js'
+import { failOnce } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'
 import { diffOf, fill, historyOf, streamOf, useDirectory } from '../support/transfer.js'
 import type { Image } from '@cephwire/rbd'
@@ -106,7 +107,7 @@ describe('Image#importDiff()', () => {
     async function* interrupted(): AsyncGenerator<Buffer> {
       yield diff.subarray(0, -1)
       writing = other.write('other')
-      expect(await rejectionOf(other.write('other', { timeout: 300 }))).to.be.an('error')
+      expect(await rejection(other.write('other', { timeout: 300 }))).to.be.an('error')
       yield diff.subarray(-1)
     }
     await target.importDiff(interrupted())
@@ -121,7 +122,7 @@ describe('Image#importDiff()', () => {
     await clone.createSnapshot('x')
     const shrink = assemble('f', text('x'), 't', text('y'), 's', OBJECT, 'e')
     failOnce(f.cluster, 'rbd.set_size')
-    await rejectionOf(clone.importDiff(streamOf(shrink)))
+    await rejection(clone.importDiff(streamOf(shrink)))
     await clone.importDiff(streamOf(shrink))
     expect(await clone.at('y').read()).to.deep.equal(Buffer.alloc(OBJECT, 9))
   })
@@ -137,7 +138,7 @@ describe('Image#importDiff()', () => {
       Buffer.from('e')
     ]
     failOnce(f.cluster, 'rbd.set_size')
-    await rejectionOf(large.importDiff(Readable.from(shrink)))
+    await rejection(large.importDiff(Readable.from(shrink)))
     await large.importDiff(Readable.from(shrink))
     expect(await large.at('y').read({ offset: size - 2 })).to.deep.equal(Buffer.of(1, 1))
   })
@@ -152,9 +153,9 @@ describe('Image#importDiff()', () => {
 
   it('importDiff() fails with a specific errno for each kind of unsuitable target image', async () => {
     const empty = await f.rbd.create('vms/empty', 0)
-    expect(await rejectionOf(empty.importDiff(streamOf(diff)))).to.include({ code: 'EINVAL' })
-    expect(await rejectionOf(source.importDiff(streamOf(diff)))).to.include({ code: 'EEXIST' })
-    expect(await rejectionOf(target.at('a').importDiff(streamOf(diff)))).to.include({ code: 'EROFS' })
+    expect(await rejection(empty.importDiff(streamOf(diff)))).to.include({ code: 'EINVAL' })
+    expect(await rejection(source.importDiff(streamOf(diff)))).to.include({ code: 'EEXIST' })
+    expect(await rejection(target.at('a').importDiff(streamOf(diff)))).to.include({ code: 'EROFS' })
   })
 
   for (const [what, change] of Object.entries<() => Promise<void>>({
@@ -166,7 +167,7 @@ describe('Image#importDiff()', () => {
     it(`importDiff() fails with ESTALE after ${what} on the target image, until the image is rolled back`, async () => {
       await change()
       const before = await historyOf(target)
-      expect(await rejectionOf(target.importDiff(streamOf(diff)))).to.include({ code: 'ESTALE' })
+      expect(await rejection(target.importDiff(streamOf(diff)))).to.include({ code: 'ESTALE' })
       expect(await historyOf(target)).to.deep.equal(before)
       await target.rollback('a')
       await target.importDiff(streamOf(diff))
@@ -184,13 +185,13 @@ describe('Image#importDiff()', () => {
 
   it('importDiff() of a full diff (no start snapshot) fails with ESTALE if the target image holds data that is not in the diff', async () => {
     await fill(f.rbd, target.spec, [5 * OBJECT, 1, 9])
-    expect(await rejectionOf(target.importDiff(streamOf(await diffOf(source))))).to.include({ code: 'ESTALE' })
+    expect(await rejection(target.importDiff(streamOf(await diffOf(source))))).to.include({ code: 'ESTALE' })
   })
 
   it('importDiff() of a full diff (no start snapshot) fails with ESTALE if the target is a clone whose inherited data is not in the diff', async () => {
     const clone = await source.at('a').clone('vms/clone', { format: 2 })
     const other = assemble('t', text('c'), 's', clone.size, 'w', 0, 1, 'x', 'e')
-    expect(await rejectionOf(clone.importDiff(streamOf(other)))).to.include({ code: 'ESTALE' })
+    expect(await rejection(clone.importDiff(streamOf(other)))).to.include({ code: 'ESTALE' })
   })
 
   it('importDiff() fails with EBADMSG on a truncated diff and can be retried with the complete diff', async () => {
@@ -219,7 +220,7 @@ describe('Image#importDiff()', () => {
       .fill(0, 9, 11)
       .fill('d', 6 * OBJECT, 6 * OBJECT + 1)
     for (const length of sampled([...short.keys()], 3)) {
-      const error = await rejectionOf(target.importDiff(streamOf(short.subarray(0, length))))
+      const error = await rejection(target.importDiff(streamOf(short.subarray(0, length))))
       expect(error, `${length} bytes`).to.include({ code: 'EBADMSG' })
     }
     expect(await target.listSnapshots()).to.have.lengthOf(1)
@@ -232,7 +233,7 @@ describe('Image#importDiff()', () => {
     const size = sized(40, 80) * MiB
     const large = assemble('t', text('s'), 's', size, 'w', 0, size, Buffer.alloc(size, 'data'), 'e')
     const image = await f.rbd.create('vms/large', 0)
-    await rejectionOf(image.importDiff(streamOf(large.subarray(0, size - 3 * MiB), MiB)))
+    await rejection(image.importDiff(streamOf(large.subarray(0, size - 3 * MiB), MiB)))
     // Another client writes after the resumed import has compared that place, but before it has the lock.
     const other = await (await f.connect()).rbd.open(image.spec, { writable: true })
     async function* withStrayWrite(): AsyncGenerator<Buffer> {
@@ -240,7 +241,7 @@ describe('Image#importDiff()', () => {
       await other.write('stray')
       yield large.subarray(30 * MiB)
     }
-    expect(await rejectionOf(image.importDiff(withStrayWrite()))).to.include({ code: 'ESTALE' })
+    expect(await rejection(image.importDiff(withStrayWrite()))).to.include({ code: 'ESTALE' })
     await other.write('datad')
     await other.close()
     await image.importDiff(streamOf(large, MiB))
@@ -262,7 +263,7 @@ describe('Image#importDiff()', () => {
     'a truncated write record': ['EBADMSG', assemble(...start, 'w', 0, 5 * OBJECT, 'e')]
   })) {
     it(`importDiff() fails with ${code} and creates no snapshot for a diff with ${what}`, async () => {
-      expect(await rejectionOf(target.importDiff(streamOf(damaged)))).to.include({ code })
+      expect(await rejection(target.importDiff(streamOf(damaged)))).to.include({ code })
       expect(await target.listSnapshots()).to.have.lengthOf(1)
     })
   }
@@ -285,7 +286,7 @@ describe('Image#importDiff()', () => {
     const progress = (done: number): void => {
       if (done === 1) setImmediate(() => stop.abort('enough'))
     }
-    expect(await rejectionOf(target.importDiff(stalled, { signal: stop.signal, progress }))).to.equal('enough')
+    expect(await rejection(target.importDiff(stalled, { signal: stop.signal, progress }))).to.equal('enough')
     expect(stalled.destroyed).to.equal(true)
     await target.importDiff(streamOf(diff))
     await expectRestored()
@@ -339,7 +340,7 @@ describe('mergeDiff()', () => {
 
   it('mergeDiff() rejects a diff to HEAD that is followed by a diff from an empty image', async () => {
     const full = assemble('s', 20, 'e')
-    expect(await rejectionOf(merge(full, full))).to.include({ code: 'EINVAL' })
+    expect(await rejection(merge(full, full))).to.include({ code: 'EINVAL' })
   })
 
   it('mergeDiff() rejects non-consecutive or malformed diffs and leaves no output file behind', async () => {
@@ -349,7 +350,7 @@ describe('mergeDiff()', () => {
       ['ENOTSUP', second('s', 20, 'z', 5, 1, 'z', 0, 1)],
       ['EBADMSG', second('s', 20).subarray(0, -1)]
     ] as const) {
-      expect(await rejectionOf(mergeDiff(pathOf('first'), streamOf(other), pathOf('merged')))).to.include({ code })
+      expect(await rejection(mergeDiff(pathOf('first'), streamOf(other), pathOf('merged')))).to.include({ code })
     }
     expect(await readdir(pathOf())).to.deep.equal(['first'])
     await mergeDiff(pathOf('first'), streamOf(second('s', 0)), pathOf('merged'))

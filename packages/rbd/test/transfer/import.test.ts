@@ -3,8 +3,9 @@ import { writeFile } from 'node:fs/promises'
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { systemClock } from '@cephwire/internal'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { failOnce, rejectionOf } from '../support/failures.js'
+import { failOnce } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'
 import { collect, fill, historyOf, streamOf, useDirectory } from '../support/transfer.js'
 import type { Image } from '@cephwire/rbd'
@@ -49,8 +50,8 @@ describe('Imports and copies', () => {
   it('rbd.import() rejects a stream already consumed by a failed import instead of creating an empty image', async () => {
     await f.rbd.create('rbd/taken', 0)
     for (const source of [streamOf(Buffer.from('data')), Readable.toWeb(streamOf(Buffer.from('data')))]) {
-      expect(await rejectionOf(f.rbd.import('rbd/taken', source))).to.include({ code: 'EEXIST' })
-      expect(await rejectionOf(f.rbd.import('rbd/free', source))).to.include({ code: 'ERR_INVALID_ARG_VALUE' })
+      expect(await rejection(f.rbd.import('rbd/taken', source))).to.include({ code: 'EEXIST' })
+      expect(await rejection(f.rbd.import('rbd/free', source))).to.include({ code: 'ERR_INVALID_ARG_VALUE' })
     }
   })
 
@@ -87,8 +88,8 @@ describe('Imports and copies', () => {
     const source = await f.rbd.create('rbd/source', OBJECT)
     await source.exportDiffTo(pathOf('misplaced.diff'))
     const bytes = await buffer(source.export({ format: 2 }))
-    expect(String(await rejectionOf(f.rbd.import('vms/a', pathOf('misplaced.diff'))))).to.match(/EINVAL.*importDiff/)
-    expect(String(await rejectionOf(f.rbd.import('vms/a', streamOf(bytes))))).to.match(/EINVAL.*has export format 2/)
+    expect(String(await rejection(f.rbd.import('vms/a', pathOf('misplaced.diff'))))).to.match(/EINVAL.*importDiff/)
+    expect(String(await rejection(f.rbd.import('vms/a', streamOf(bytes))))).to.match(/EINVAL.*has export format 2/)
     expect(await leftovers()).to.deep.equal([])
     const raw = await f.rbd.import('vms/a', streamOf(bytes), { format: 1 })
     expect(await raw.read()).to.deep.equal(bytes)
@@ -106,10 +107,10 @@ describe('Imports and copies', () => {
   it('a failed or aborted rbd.import() leaves no image behind', async () => {
     const bytes = await buffer((await plain()).export({ format: 2 }))
     const truncated = f.rbd.import('vms/a', streamOf(bytes.subarray(0, -1)), { format: 2 })
-    expect(await rejectionOf(truncated)).to.include({ code: 'EBADMSG' })
-    expect(await rejectionOf(f.rbd.import('vms/b', createReadStream(pathOf('none'))))).to.include({ code: 'ENOENT' })
-    expect(await rejectionOf(f.rbd.import('vms/c', pathOf()))).to.include({ code: 'EISDIR' })
-    expect(await rejectionOf(f.rbd.import('vms/d', Readable.from(['text'])))).to.be.instanceOf(TypeError)
+    expect(await rejection(truncated)).to.include({ code: 'EBADMSG' })
+    expect(await rejection(f.rbd.import('vms/b', createReadStream(pathOf('none'))))).to.include({ code: 'ENOENT' })
+    expect(await rejection(f.rbd.import('vms/c', pathOf()))).to.include({ code: 'EISDIR' })
+    expect(await rejection(f.rbd.import('vms/d', Readable.from(['text'])))).to.be.instanceOf(TypeError)
     const stop = new AbortController()
     const options = {
       format: 2,
@@ -118,7 +119,7 @@ describe('Imports and copies', () => {
         if (done > 0.5) stop.abort('enough')
       }
     } as const
-    expect(await rejectionOf(f.rbd.import('vms/e', streamOf(bytes), options))).to.equal('enough')
+    expect(await rejection(f.rbd.import('vms/e', streamOf(bytes), options))).to.equal('enough')
     expect([await collect(f.rbd.list('vms')), await leftovers()]).to.deep.equal([[], []])
   })
 
@@ -128,7 +129,7 @@ describe('Imports and copies', () => {
     const bytes = await buffer(source.export({ format: 2 }))
     bytes.writeBigUInt64LE(2n ** 50n, bytes.indexOf('s\x08\0') + 9)
     const failing = f.rbd.import('vms/huge', streamOf(Buffer.concat([bytes, Buffer.from('x')])), { format: 2 })
-    expect(await rejectionOf(failing)).to.include({ code: 'EINVAL' })
+    expect(await rejection(failing)).to.include({ code: 'EINVAL' })
     expect([await collect(f.rbd.list('vms')), await leftovers()]).to.deep.equal([[], []])
   })
 
@@ -141,7 +142,7 @@ describe('Imports and copies', () => {
     systemClock.setTimer = (millis, callback) =>
       setTimer(stop.signal.aborted && millis === 10_000 ? 0 : millis, callback)
     try {
-      await rejectionOf(f.rbd.import('vms/a', streamOf(bytes.subarray(0, -1)), { format: 2, signal: stop.signal }))
+      await rejection(f.rbd.import('vms/a', streamOf(bytes.subarray(0, -1)), { format: 2, signal: stop.signal }))
     } finally {
       systemClock.setTimer = setTimer
     }
@@ -153,8 +154,8 @@ describe('Imports and copies', () => {
   it('rbd.import() and image.copy() fail with EEXIST instead of overwriting an existing image', async () => {
     const source = await plain()
     const before = await historyOf(source)
-    expect(await rejectionOf(f.rbd.import(source.spec, streamOf(Buffer.from('x'))))).to.include({ code: 'EEXIST' })
-    expect(await rejectionOf(source.copy(source.spec))).to.include({ code: 'EEXIST' })
+    expect(await rejection(f.rbd.import(source.spec, streamOf(Buffer.from('x'))))).to.include({ code: 'EEXIST' })
+    expect(await rejection(source.copy(source.spec))).to.include({ code: 'EEXIST' })
     expect(await historyOf(source)).to.deep.equal(before)
   })
 
@@ -202,7 +203,7 @@ describe('Imports and copies', () => {
     await (await f.rbd.open('rbd/parent')).removeSnapshot('base')
     const copy = await source.deepCopy('vms/copy')
     expect([await historyOf(copy), copy.parent]).to.deep.equal([history, undefined])
-    expect(String(await rejectionOf(source.deepCopy('vms/clone', { flatten: false })))).to.match(
+    expect(String(await rejection(source.deepCopy('vms/clone', { flatten: false })))).to.match(
       /ENOENT.*flatten the copy/
     )
   })
@@ -210,7 +211,7 @@ describe('Imports and copies', () => {
   it('a failed image.deepCopy() leaves neither the new image nor a child record in the parent behind', async () => {
     const source = await clone()
     failOnce(f.cluster, 'rbd.set_protection_status')
-    expect(await rejectionOf(source.deepCopy('vms/copy'))).to.include({ code: 'EIO' })
+    expect(await rejection(source.deepCopy('vms/copy'))).to.include({ code: 'EIO' })
     expect(await leftovers()).to.deep.equal([])
     expect(await (await f.rbd.open('rbd/parent@base')).listChildren()).to.have.lengthOf(1)
   })

@@ -4,7 +4,7 @@
 */
 import { setImmediate, setTimeout } from 'node:timers/promises'
 import { createRandom } from '@cephwire/codec/internal/testing'
-import { until } from '@cephwire/testing/ceph'
+import { until } from '@cephwire/testing/async'
 import { SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import type { Random } from '@cephwire/codec/internal/testing'

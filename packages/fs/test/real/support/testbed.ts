@@ -135,13 +135,3 @@ export class Testbed {
     }
   }
 }
-
-/** Returns the error of a call, and throws if the call succeeds. */
-export async function errorOf(call: Promise<unknown>): Promise<NodeJS.ErrnoException> {
-  try {
-    await call
-  } catch (error) {
-    return error as NodeJS.ErrnoException
-  }
-  throw new Error('The call has succeeded')
-}

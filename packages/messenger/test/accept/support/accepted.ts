@@ -2,10 +2,11 @@ import { EntityType } from '@cephwire/codec'
 import { ConMode } from '@cephwire/messenger'
 import { accept } from '@cephwire/messenger/accept'
 import { createFakeClock, transportPair } from '@cephwire/messenger/testing'
+import { rejection } from '@cephwire/testing/async'
 import type { Connection } from '@cephwire/messenger'
 import type { AcceptInit, ServerAuthenticator } from '@cephwire/messenger/accept'
 import type { FakeClock } from '@cephwire/messenger/testing'
-import { checkErrorText, failure } from '../../support/attack.js'
+import { checkErrorText } from '../../support/attack.js'
 import { secrets } from '../../support/authenticators.js'
 import { ascii } from '../../support/bytes.js'
 import { ScriptedClient, clientAddr, monAddr, monAddrV1 } from './scripted-client.js'
@@ -66,7 +67,7 @@ export async function attackServer(
   await client.upTo(phase)
   const connection = phase === 'ready' ? await accepting : undefined
   await misbehave(client)
-  const error = connection === undefined ? await failure(accepting) : (await connection.closed)!
+  const error = connection === undefined ? await rejection(accepting) : (await connection.closed)!
   await client.rest()
   checkErrorText(error)
   if (clock.sleepers > 0) throw new Error('The handshake timer was not cleared')

@@ -30,11 +30,6 @@ export async function cephWithRetry(cluster: Cluster, ...args: string[]): Promis
   }
 }
 
-/** Polls until the condition holds. The test's timeout bounds the wait. */
-export async function waitUntil(condition: () => Promise<boolean>): Promise<void> {
-  while (!(await condition())) await new Promise(resolve => setTimeout(resolve, 200))
-}
-
 /** Starts an MDS daemon, which takes a rank or becomes a standby. */
 export async function startMds(cluster: Cluster, name: string): Promise<ChildProcess> {
   const root = rootOf(cluster)
