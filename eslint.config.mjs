@@ -261,6 +261,11 @@ export default defineConfig(
     }
   },
   {
+    // The type of the table covers its functions, which the rule does not see inside a tuple.
+    files: ['packages/mon-client/test/support/requests.ts'],
+    rules: { '@typescript-eslint/explicit-module-boundary-types': 'off' }
+  },
+  {
     // These tables of faults cover objects, images and files.
     files: ['packages/fs/test/{fault-cost,stuck}.test.ts'],
     rules: { '@nx/enforce-module-boundaries': boundaries([...testLayers, 'rbd']) }

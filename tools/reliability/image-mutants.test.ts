@@ -37,7 +37,7 @@ const mutants: readonly ImageMutant[] = [
   mutant(
     'a write has no snapshot context',
     'io/object-writer.ts',
-    ['image.data.with({ snapContext, beforeSend })', 'image.data.with({ beforeSend })'],
+    ['{ snapContext, beforeSend,', '{ beforeSend,'],
     new RegExp(`${WRONG_BYTE.source}|${WRONG_MAP.source}|torn`)
   ),
   mutant(

@@ -150,7 +150,6 @@ describe('the API conventions in @cephwire/mon-client', () => {
       splitCephArgs: plain(({ splitCephArgs }) => splitCephArgs('--id a')),
       connectToMds: { exempt: 'it is tested as a member of MonClient' },
       getOsdMapEpochInBackground: { exempt: 'only the objecter calls it, with fixed options' },
-      nextOsdMap: { exempt: 'it caches by the identity of its arguments' },
       unsupportedOptionError: { exempt: 'it returns an error' }
     }
   })

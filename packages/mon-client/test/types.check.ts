@@ -32,6 +32,7 @@ export async function check(client: MonClient): Promise<void> {
     limits: { maxFrontBytes: undefined }
   })
   const { health, mon_status: monStatus } = await client.ping('a')
+  health.mutes[0]?.code satisfies string | undefined
   monStatus.quorum satisfies number[]
   // @ts-expect-error no such status
   'HEALTH_OKAY' satisfies typeof health.status

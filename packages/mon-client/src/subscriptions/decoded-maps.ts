@@ -1,9 +1,7 @@
 import { decode, toJson } from '@cephwire/codec'
 import { forStringify } from '@cephwire/codec/internal'
 import {
-  applyIncremental,
   decodeOsdMap,
-  decodeOsdMapIncremental,
   diffOsdMaps,
   fsMapCodec,
   fsMapUserCodec,
@@ -11,6 +9,7 @@ import {
   mgrMapCodec,
   serviceMapCodec
 } from '@cephwire/maps'
+import { nextOsdMap } from '@cephwire/maps/internal'
 import { LatestBuffer, OsdMapBuffer } from './buffers.js'
 import type { Codec } from '@cephwire/codec'
 import type { OsdMap, OsdMapDiff } from '@cephwire/maps'
@@ -66,21 +65,6 @@ export class LazyMap<T> implements MapUpdate<T> {
   toJSON(): Omit<MapUpdate<T>, 'bytes'> {
     return { epoch: this.epoch, map: this.map }
   }
-}
-
-/**
- * Cache of applied incrementals, keyed by their bytes. The base map is held weakly, so an old map does not retain its
- * successors.
- */
-const nextMaps = new WeakMap<Uint8Array, { readonly before: WeakRef<OsdMap>; readonly map: OsdMap }>()
-
-/** Applies an incremental, or returns the cached result if another watcher has already applied it to the same map. */
-export function nextOsdMap(before: OsdMap, bytes: Uint8Array): OsdMap {
-  const known = nextMaps.get(bytes)
-  if (known?.before.deref() === before) return known.map
-  const map = applyIncremental(before, decodeOsdMapIncremental(bytes))
-  nextMaps.set(bytes, { before: new WeakRef(before), map })
-  return map
 }
 
 /** An update of `watch.osdmap()`: the current osdmap and the changes that led to it. */

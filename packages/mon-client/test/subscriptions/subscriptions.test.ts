@@ -386,7 +386,7 @@ describe('Subscriptions', () => {
     })
 
     it('a cluster reset also resubscribes subscriptions that had already received an update', async () => {
-      const [one, two] = [newest('fsmap'), newest('osdmap', {}, feedOf({ type: 52 }))]
+      const [one, two] = [newest('fsmap'), newest('mgrmap', {}, feedOf({ type: 52 }))]
       handle(20)
       subscriptions.handle(map(20, 52))
       nextSession()
@@ -395,7 +395,7 @@ describe('Subscriptions', () => {
       subscriptions.requestNewestVersions()
       session.sent = []
       handle(10)
-      expect(session.sent).to.deep.equal(['osdmap 0'])
+      expect(session.sent).to.deep.equal(['mgrmap 0'])
       subscriptions.handle(map(21, 52))
       expect([await value(one), await value(two)]).to.deep.equal([10, 21])
     })

@@ -9,9 +9,10 @@
 */
 import { abortable, systemClock } from '@cephwire/internal'
 import { decodeOsdMap } from '@cephwire/maps'
+import { nextOsdMap } from '@cephwire/maps/internal'
 import { FrameTooLargeError } from '@cephwire/messenger'
 import { MonClientClosedError } from '@cephwire/mon-client'
-import { getOsdMapEpochInBackground, nextOsdMap } from '@cephwire/mon-client/internal'
+import { getOsdMapEpochInBackground } from '@cephwire/mon-client/internal'
 import { RadosClosedError } from '../errors.js'
 import type { OsdMap } from '@cephwire/maps'
 import type { MOSDMap } from '@cephwire/messages'
