@@ -127,7 +127,7 @@ class ReportPrinter {
       return ts.isVariableDeclaration(node) ? `const ${text}` : text
     })
     const source = statements.map(text => `${isExported ? 'export' : 'declare'} ${text}`).join('\n')
-    const file = ts.createSourceFile('report.d.ts', source, ts.ScriptTarget.Latest)
+    const file = ts.createSourceFile('report.d.ts', source, ts.ScriptTarget.Latest, true)
     const visit = (node: ts.Node): void => {
       if (node.kind === ts.SyntaxKind.AnyKeyword) this.#problems.add(`the signature of ${name} has any`)
       if (ts.isTupleTypeNode(node) && node.elements.length < 4) ts.setEmitFlags(node, ts.EmitFlags.SingleLine)
