@@ -1,7 +1,7 @@
 /** Types of the JSON forms of the maps, which mirror the output of `ceph … dump --format json`. */
 export type { MonMapJson } from './monmap.js'
 export type { ServiceDaemonJson, ServiceJson } from './servicemap.js'
-export type { FilesystemJson, MirrorInfoJson } from './fsmap/fsmap.js'
+export type { FilesystemJson, FsMapJson, MirrorInfoJson } from './fsmap/fsmap.js'
 export type { MdsInfoJson } from './fsmap/mds-info.js'
 export type { MdsMapJson } from './fsmap/mdsmap.js'
 export type { PgMapDigestJson, PurgedSnapsJson } from './pgmap/digest.js'

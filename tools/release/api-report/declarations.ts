@@ -164,9 +164,9 @@ class ReportPrinter {
 
 /** Returns whether a node is the type that the compiler has inferred for the fields of a wire table. */
 const isWireShape = (node: ts.Node): boolean =>
-  ts.isIntersectionTypeNode(node)
-    ? node.types.some(isWireShape)
-    : ts.isImportTypeNode(node) && node.qualifier?.getText() === 'Flat'
+  ts.isImportTypeNode(node)
+    ? node.qualifier?.getText() === 'Flat'
+    : (ts.isIntersectionTypeNode(node) || ts.isTypeLiteralNode(node)) && node.getText().includes('.Flat<')
 
 const renamed = (from: string, to: string): string => (from === to ? to : `${from} as ${to}`)
 

@@ -10,7 +10,7 @@ import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tes
 import { expect } from 'chai'
 import { ceph, cephJson, commandOf, innerDir, stored } from '../support/real.js'
 import type { ChildProcess } from 'node:child_process'
-import type { FsMapJson } from '@cephwire/maps/internal'
+import type { FsMapJson } from '@cephwire/maps/json'
 import type { Cluster } from '@cephwire/testing/ceph'
 
 const PEER = '5b3f1a2c-0000-4000-8000-00000000000a'
