@@ -49,7 +49,7 @@ export function thrown<E extends Error = NodeJS.ErrnoException>(run: () => unkno
   throw new Error('Expected an error')
 }
 
-function checked<E>(error: unknown, type: Class<E> | ErrorConstructor = Error): E {
-  if (error instanceof type) return error as E
+function checked<E>(error: unknown, type: Class<E> | undefined): E {
+  if (type === undefined || error instanceof type) return error as E
   throw new Error(`Expected an instance of ${type.name}`, { cause: error })
 }

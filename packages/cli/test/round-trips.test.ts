@@ -151,7 +151,7 @@ describe('the number of sequential round trips', () => {
       removeSnapshot: 20,
       rollback: 21,
       clone: 12,
-      flatten: 43,
+      flatten: 47,
       purgeSnapshots: 32,
       remove: 35
     })

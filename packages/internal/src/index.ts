@@ -34,6 +34,7 @@ export {
   wrongOption
 } from './options.js'
 export type { OptionKind, OptionKinds, WrongOption } from './options.js'
+export { Multiset } from './multiset.js'
 export { PendingMap } from './pending-map.js'
 export { ProcessHold } from './process-hold.js'
 export { Queue } from './queue.js'

@@ -12,6 +12,7 @@ import * as wire from '@cephwire/messages/internal/mds'
 import { CephFsError, hasCode } from '../core/errors.js'
 import { RankHints } from './rank-hints.js'
 import { decodeReply } from './reply.js'
+import { RequestThrottle } from './request-throttle.js'
 import {
   encodeRequest,
   explainRefusal,
@@ -52,10 +53,11 @@ export const nextTid = (): bigint => ++lastTid
 /** Sends requests to the ranks, and follows forwards and failovers. */
 export class MdsClient {
   readonly #host: MdsClientHost
-  /** Pending requests, oldest first. As in libcephfs there is no limit, so that a stuck file holds up no other. */
+  /** Requests that have passed the throttle, oldest first. */
   readonly #requests = new Map<bigint, Request>()
   /** Tids of the changes among them, oldest first. */
   readonly #changes = new Fifo<bigint>()
+  readonly #throttle = new RequestThrottle()
   /** Requests that wait for the end of this turn of the event loop, by batch key. */
   readonly #batches = new Map<string, Request>()
   /** Latest unsafe change of each inode. */
@@ -119,7 +121,8 @@ export class MdsClient {
       reply: undefined,
       isUnsafe: false,
       dependents: [],
-      dequeue: undefined
+      dequeue: undefined,
+      leaveThrottle: undefined
     }
   }
 
@@ -134,9 +137,17 @@ export class MdsClient {
 
   #start(request: Request): void {
     this.#host.ranks.use()
-    this.#requests.set(request.tid, request)
-    if (isChange(request)) request.dequeue = this.#changes.push(request.tid)
-    this.#send(request)
+    this.#throttle.add(request)
+    this.#admit()
+  }
+
+  /** Sends throttled requests while the throttle has capacity. */
+  #admit(): void {
+    for (let request = this.#throttle.next(); request !== undefined; request = this.#throttle.next()) {
+      this.#requests.set(request.tid, request)
+      if (isChange(request)) request.dequeue = this.#changes.push(request.tid)
+      this.#send(request)
+    }
     this.#watchForStalls()
   }
 
@@ -148,6 +159,8 @@ export class MdsClient {
     const session = ranks.sessionOf(request.rank)
     if (session?.isLive !== true && ranks.isStopping(request.rank)) this.#scheduleRedirect()
     if (session === undefined || (session.mode === 'recover' && !isPendingChange(request))) return
+    // Here a request can still be dropped, while the connection would deliver it long after its call has ended.
+    if (request.attempts === 0 && session.needsDrain) return
     const oldestClientTid = this.#oldestChange(request.tid)
     const message = encodeRequest(request, identity, { oldestClientTid, mdsmapEpoch: ranks.map.epoch })
     if (isChange(request)) {
@@ -258,6 +271,9 @@ export class MdsClient {
     this.#forgetAttempt(request)
     this.#requests.delete(request.tid)
     request.dequeue?.()
+    this.#throttle.remove(request)
+    // After a timeout or an abort the stall timer admits the next requests, whose calls may be about to end as well.
+    if (request.waiters.size > 0) this.#admit()
   }
 
   #forgetAttempt(request: Request): void {
@@ -268,22 +284,25 @@ export class MdsClient {
     request.dependents = []
   }
 
-  /** Removes a call from a request. A change in flight stays without its payload, since others may depend on its safe reply. */
+  /** Removes a call from a request. A change in flight stays without its slot and payload, since others may depend on its safe reply. */
   #giveUp(request: Request, waiter: Waiter<RankReply>): void {
     request.waiters.delete(waiter)
     if (request.waiters.size > 0) return
+    this.#throttle.remove(request)
     if (request.session === undefined || !isChange(request)) this.#remove(request)
     else request.spec = { ...request.spec, data: undefined, claim: undefined }
   }
 
+  /** While requests are pending, regularly asks for journal flushes, and sends the requests that no longer have to wait. */
   #watchForStalls(): void {
-    if (this.#cancelStallTimer !== undefined || this.#requests.size === 0) return
+    if (this.#cancelStallTimer !== undefined || (this.#requests.size === 0 && !this.#throttle.hasWaiters)) return
     const newest = lastTid
     this.#cancelStallTimer = setTimer(this.#host.clock, STALL_MS, () => {
       this.#cancelStallTimer = undefined
       const [first] = this.#requests.keys()
       if (first !== undefined && first <= newest) this.#host.ranks.flushJournals()
-      this.#watchForStalls()
+      this.resume()
+      this.#admit()
     })
   }
 

@@ -59,6 +59,7 @@ export interface Request {
   dependents: Request[]
   /** Removes a change from the queue of pending changes. */
   dequeue: (() => void) | undefined
+  leaveThrottle: (() => void) | undefined
 }
 
 export interface RankReply extends Reply {

@@ -22,10 +22,13 @@ import type { Lease } from './reply.js'
 
 const { CephfsFeature, SessionOp } = wire
 
+/** Size of the unacknowledged messages from which a session applies backpressure. */
+const HIGH_WATER_MARK_BYTES = 1024 * 1024
+
 /** The part of a LosslessSession that a session uses. */
 export type MdsConnection = Pick<
   LosslessSession,
-  'send' | 'close' | 'destroy' | 'isResumable' | 'lastError' | typeof Symbol.asyncIterator
+  'send' | 'close' | 'destroy' | 'isResumable' | 'lastError' | 'unacknowledgedBytes' | typeof Symbol.asyncIterator
 >
 
 /** Connects to an MDS, and retries until the signal is aborted. */
@@ -199,6 +202,11 @@ export class Session {
   /** Whether the session survives a connection fault. Otherwise a `recover` session closes it. */
   get isResumable(): boolean {
     return this.#connection?.isResumable === true
+  }
+
+  /** Whether the MDS has yet to read so many messages that new requests should wait. */
+  get needsDrain(): boolean {
+    return (this.#connection?.unacknowledgedBytes ?? 0) >= HIGH_WATER_MARK_BYTES
   }
 
   /** Lower bound of the push seq that the MDS has for this session. */

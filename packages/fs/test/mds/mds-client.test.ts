@@ -166,7 +166,41 @@ describe('requests', () => {
     expect(creates.map(({ path }) => path)).to.deep.equal(['x', 'y', 'z'].map(path => ({ ino: 5n, path })))
   })
 
-  it('a request is answered while 1,100 earlier requests wait for the MDS', async () => {
+  it('requests for at most 1,024 paths are in flight, and the others follow', async () => {
+    const scene = await start()
+    scene.mds.autoReply.requests = false
+    for (let i = 0; i < 1025; i++) track(scene.fs.access(`/${i}`))
+    await scene.settle()
+    expect(scene.mds.requests).to.have.length(1024)
+    scene.mds.reply({ inode: directory() })
+    await scene.settle()
+    expect(scene.mds.requests).to.have.length(1025)
+  })
+
+  it('an abort frees the slots of its calls, and sends none of its waiting requests', async () => {
+    const scene = await start()
+    const stop = new AbortController()
+    scene.mds.autoReply.requests = false
+    for (let i = 0; i < 1100; i++) track(scene.fs.lstat(`/${i}`, { signal: stop.signal }))
+    track(scene.fs.lstat('/other'))
+    await scene.settle()
+    stop.abort()
+    await scene.settle(200)
+    expect(scene.mds.requests.slice(1024).map(({ path }) => path.path)).to.deep.equal(['other'])
+  })
+
+  it('requests wait while the MDS reads no messages, and those that time out meanwhile are never sent', async () => {
+    const scene = await start()
+    scene.mds.unacknowledgedBytes = 2 ** 20
+    track(scene.fs.lstat('/ended', { timeout: 100 }))
+    track(scene.fs.lstat('/other'))
+    await scene.settle(1000)
+    scene.mds.unacknowledgedBytes = 0
+    await scene.settle(200)
+    expect(scene.mds.requests.map(({ path }) => path.path)).to.deep.equal(['other'])
+  })
+
+  it('a request is answered while 1,100 earlier requests wait for one file', async () => {
     const scene = await start()
     scene.mds.autoReply.requests = false
     for (let i = 0; i < 1100; i++) track(scene.fs.access('/'))

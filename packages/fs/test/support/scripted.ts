@@ -111,6 +111,7 @@ function defaultReply({ op, path }: Request): ReplyInit {
 export class ScriptedMds implements MdsConnection {
   lastError: Error | undefined
   isResumable = true
+  unacknowledgedBytes = 0
   isDestroyed = false
   /** Kinds of messages that get their default reply. */
   readonly autoReply = { sessions: true, requests: true, flushes: true }

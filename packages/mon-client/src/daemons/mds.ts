@@ -101,7 +101,7 @@ function openSession(context: MdsContext, daemon: Daemon, options: ConnectToMdsO
         progress.failed(error)
         options.onFault?.(error)
       },
-      // As in libcephfs, any number of requests may be in flight.
+      // The caller applies backpressure, but after a failover it has to resend all its requests at once.
       maxUnacknowledgedMessages: Number.MAX_SAFE_INTEGER,
       maxUnacknowledgedBytes: Number.MAX_SAFE_INTEGER,
       clock: context.clock,

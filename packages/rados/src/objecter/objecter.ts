@@ -62,7 +62,7 @@ import { PendingWrites } from './pending-writes.js'
 import { Stalls } from './stalls.js'
 import { calcTarget, failsAllIo, retainTarget } from './target.js'
 import { Throttle } from './throttle.js'
-import { lengthOf, PendingProbes, PROBE_BYTES, probeFor } from './whole-reads.js'
+import { lengthOf, PendingProbes, PROBE_BYTES, probeBudget, probeFor } from './whole-reads.js'
 import type { OsdMap } from '@cephwire/maps'
 import type { MOSDOpReply } from '@cephwire/messages'
 import type { OutgoingMessage } from '@cephwire/messenger'
@@ -185,7 +185,8 @@ export class Objecter {
       const isOrderedWrite = request.writes && !isKeepalive
       if (isOrderedWrite) this.#skipProbes(request)
       const probe = probeFor(request)
-      const op = new Op(request, bytes + outputBytes(probe ?? request.steps), resolve, reject)
+      const budget = probe === undefined ? bytes + outputBytes(request.steps) : probeBudget(this.limits)
+      const op = new Op(request, budget, resolve, reject)
       op.probe = probe
       op.throttle = this.#throttleFor(request)
       const { cleanups } = op

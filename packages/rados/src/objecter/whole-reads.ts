@@ -13,6 +13,7 @@ import { decode } from '../steps/step.js'
 import { isSameObject } from './op.js'
 import type { Step } from '../steps.js'
 import type { Op, Request } from './op.js'
+import type { ThrottleLimits } from './throttle.js'
 
 /** Number of bytes that a probe reads. The default throttle has capacity for 1,024 of them. */
 export const PROBE_BYTES: number = 96 * 1024
@@ -29,6 +30,13 @@ export function probeFor({ steps, writes, isKeepalive = false }: Request): reado
   if (readsFrom === undefined || flags !== 0) return undefined
   return readsFrom === 0 ? PROBE_FROM_START : probeFrom(readsFrom)
 }
+
+/**
+ * Returns the bytes that a probe takes from the throttle. It takes none if the limit on ops already keeps all probes within the
+ * limit on bytes, as by default. The probes of a stuck PG then leave capacity for a large op.
+ */
+export const probeBudget = ({ maxInflightOps, maxInflightBytes }: ThrottleLimits): number =>
+  maxInflightOps > 0 && maxInflightOps * PROBE_BYTES <= maxInflightBytes ? 0 : PROBE_BYTES
 
 /**
  * Returns the length of a whole read, given the outputs of its probe.

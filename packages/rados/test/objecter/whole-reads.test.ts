@@ -34,6 +34,14 @@ describe('reads without a length', () => {
     })
   }
 
+  it('400 stuck whole reads leave capacity for a read of 64 MiB', async () => {
+    s.primary.faults = { silent: true }
+    void Promise.allSettled([times(400, () => s.pool.read('a'))])
+    await s.time.advance(ROUND_TRIP_MS)
+    s.primary.faults = {}
+    expect(await s.time.measure(s.pool.read('a', { length: 64 * 2 ** 20 }))).to.be.below(2 * ROUND_TRIP_MS)
+  })
+
   for (const delay of [0, 15, 25]) {
     it(`a whole read does not see a write that is called ${delay} ms later, and does not delay it`, async () => {
       const read = s.pool.read('large')

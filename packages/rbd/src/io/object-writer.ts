@@ -95,7 +95,7 @@ export class ObjectWriter {
   readonly #data: Pool
   readonly #map: HeadMap
   readonly #track: TrackWrite
-  /** Options of a change without copy-up. A copy-up that has begun is completed, since the object map already shows it. */
+  /** Options of a change that can still be dropped. Once the object map shows a change, it is completed. */
   readonly #changeOptions: OpOptions
 
   /** @param abandoned drops the changes that have not been sent, which then reject with its reason */
@@ -275,7 +275,7 @@ export class ObjectWriter {
 
     const needsNoCopyUp = !this.isBacked(object) || copiedUp.has(object)
     if (needsNoCopyUp) {
-      const sent = addSteps(op).run(this.#changeOptions)
+      const sent = addSteps(op).run(marked === undefined ? this.#changeOptions : UNLIMITED)
       startNext()
       await (allowsMissing === true ? ignoreErrno('ENOENT', sent) : sent)
       return

@@ -266,8 +266,8 @@ export class ExclusiveLock implements LocalOwner {
   /** Runs `work` with the context of the current header, and again if another client changes the header meanwhile. */
   async #withContext(caller: WriteCaller, work: (context: WriteContext) => Promise<unknown>): Promise<void> {
     for (;;) {
-      while (!this.#isPrepared() && caller.abandoned?.aborted !== true) await this.#prepare(caller)
       caller.abandoned?.throwIfAborted()
+      while (!this.#isPrepared()) await this.#prepare(caller).finally(() => caller.abandoned?.throwIfAborted())
       const context = this.#context!
       try {
         await work(context)

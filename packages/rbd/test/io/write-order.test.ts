@@ -36,6 +36,19 @@ describe('writes concurrent with in-flight operations', () => {
     expect(await textAt(image, OBJECT)).to.equal('\0'.repeat(5))
   })
 
+  it('a timed-out write is dropped if it is unsent, unless it has marked its object in the object map', async () => {
+    const image = await create()
+    await image.write('first')
+    await setFull(true)
+    const restoreTime = stepTime()
+    await Promise.all([0, OBJECT].map(offset => rejection(image.write('later', { offset, timeout: 100 })))).finally(
+      restoreTime
+    )
+    await setFull(false)
+    await image.flush()
+    expect([await textAt(image, 0), await textAt(image, OBJECT)]).to.deep.equal(['first', 'later'])
+  })
+
   it('a timed-out discard does not erase the data of a later write', async () => {
     const image = await create()
     await image.write(Buffer.alloc(SIZE, 1))

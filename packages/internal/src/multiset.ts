@@ -2,6 +2,11 @@
 export class Multiset {
   readonly #counts = new Map<string, number>()
 
+  /** Number of distinct strings. */
+  get size(): number {
+    return this.#counts.size
+  }
+
   count(key: string): number {
     return this.#counts.get(key) ?? 0
   }
