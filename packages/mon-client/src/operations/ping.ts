@@ -3,6 +3,7 @@ import { parseEntityAddr } from '@cephwire/codec'
 import { decodeFront, encodeMessage, MPing } from '@cephwire/messages'
 import { withTimeout } from '../abort.js'
 import { FsidMismatchError, MonSessionError, TargetError } from '../errors.js'
+import { isConnectionDrop } from '../session/hunt.js'
 import { connectToMonitor, exchange } from '../session/mon-connection.js'
 import { addrFor } from '../session/targets.js'
 import type { EntityAddr } from '@cephwire/codec'
@@ -34,9 +35,15 @@ export function pingAll(
   signal: AbortSignal
 ): readonly Promise<PingReply>[] {
   return monmaps.addresses.map(target =>
-    withTimeout(`ping of mon.${target.name}`, { timeout, signal }, clock, signal =>
-      pingAddress(target, sessionInit, signal, keeper.tickets)
-    )
+    withTimeout(`ping of mon.${target.name}`, { timeout, signal }, clock, async signal => {
+      try {
+        return await pingAddress(target, sessionInit, signal, keeper.tickets)
+      } catch (error) {
+        // A monitor outside the quorum drops its clients at every tick, which may be before it has replied.
+        if (!isConnectionDrop(error)) throw error
+        return pingAddress(target, sessionInit, signal, keeper.tickets)
+      }
+    })
   )
 }
 
