@@ -2,7 +2,8 @@
   Calls on whole files and trees: copyFile(), cp() and rm(), with the rules and the error codes of Node
 */
 import { posix } from 'node:path'
-import { forEachConcurrent, SpaceLock, temporaryName } from '@cephwire/internal'
+import { forEachConcurrent } from '@cephwire/internal'
+import { SpaceLock, temporaryName } from '@cephwire/internal/tasks'
 import { Cap, MdsOp } from '@cephwire/messages/internal/mds'
 import { checkWritable, setAttributes } from './client/attributes.js'
 import { checkListable, mkdir, mkdirRecursive, removeEntry, rename, symlink, unlink } from './client/entries.js'

@@ -15,7 +15,8 @@
   Every change of state ends in #check(), which decides what to tell the MDS.
 */
 import { Errno } from '@cephwire/codec'
-import { linuxErrno, RwLock } from '@cephwire/internal'
+import { linuxErrno } from '@cephwire/internal'
+import { RwLock } from '@cephwire/internal/tasks'
 import { Cap, CAP_FLAG_AUTH, CapOp } from '@cephwire/messages/internal/mds'
 import { CephFsError, hasCode } from '../core/errors.js'
 import { HeldCap } from '../mds/held-cap.js'

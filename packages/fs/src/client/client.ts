@@ -8,7 +8,8 @@
   blocklists the client before another client gets the file.
 */
 import { hostname } from 'node:os'
-import { closeOrDestroy, ControllerPool, setTimer } from '@cephwire/internal'
+import { closeOrDestroy, setTimer } from '@cephwire/internal'
+import { ControllerPool } from '@cephwire/internal/tasks'
 import { encode, Errno } from '@cephwire/codec'
 import { getattrArgs, MdsOp, openArgs } from '@cephwire/messages/internal/mds'
 import { BlocklistedError, RadosClosedError, RadosError, RadosTimeoutError } from '@cephwire/rados'

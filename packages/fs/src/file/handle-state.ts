@@ -1,6 +1,6 @@
 import { finished } from 'node:stream/promises'
 import { Errno } from '@cephwire/codec'
-import { RwLock } from '@cephwire/internal'
+import { RwLock } from '@cephwire/internal/tasks'
 import { CephFsError } from '../core/errors.js'
 import { WriteStream } from './streams.js'
 import type { ChunkWriter } from '@cephwire/internal/streams'

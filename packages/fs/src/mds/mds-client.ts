@@ -7,7 +7,8 @@
   request is resent with its tid, and the MDS does not repeat a change that it finds in its journal.
 */
 import { CodecError, encode, Errno, utimeFromMillis } from '@cephwire/codec'
-import { Fifo, setTimer } from '@cephwire/internal'
+import { setTimer } from '@cephwire/internal'
+import { Fifo } from '@cephwire/internal/tasks'
 import * as wire from '@cephwire/messages/internal/mds'
 import { CephFsError, hasCode } from '../core/errors.js'
 import { RankHints } from './rank-hints.js'

@@ -4,7 +4,7 @@
   libcephfs has a thread for each request, and needs no limit. In Node, one `Promise.all()` over a large tree would fill the memory
   of the MDS, and stall its other clients. The limit counts paths, so a stuck file takes one slot, however many calls wait for it.
 */
-import { Fifo, Multiset } from '@cephwire/internal'
+import { Fifo, Multiset } from '@cephwire/internal/tasks'
 import type { Request } from './request.js'
 
 /** Maximum number of paths with requests in flight. */

@@ -7,7 +7,8 @@
 */
 import { posix } from 'node:path'
 import { encode } from '@cephwire/codec'
-import { forEachConcurrent, temporaryName, withoutZeroBlocks } from '@cephwire/internal'
+import { forEachConcurrent, withoutZeroBlocks } from '@cephwire/internal'
+import { temporaryName } from '@cephwire/internal/tasks'
 import { MdsOp, mkdirArgs, mknodArgs, xattrMapCodec } from '@cephwire/messages/internal/mds'
 import { ACCESS_ACL, DEFAULT_ACL } from '../client/acl.js'
 import { changeXattr, sendSetattr, setAttributes, xattrMask } from '../client/attributes.js'

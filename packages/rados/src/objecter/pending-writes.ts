@@ -4,7 +4,7 @@
   An OSD delays a write while it scrubs or recovers the object, but serves reads meanwhile, and a replica has not seen the
   write at all. So a read that follows an in-flight write goes to the primary, with the RWORDERED flag.
 */
-import { Multiset } from '@cephwire/internal'
+import { Multiset } from '@cephwire/internal/tasks'
 import { OsdFlag } from '@cephwire/messages/internal/osd-ops'
 import type { Request } from './op.js'
 

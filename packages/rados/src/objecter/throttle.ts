@@ -1,4 +1,4 @@
-import { Fifo } from '@cephwire/internal'
+import { Fifo } from '@cephwire/internal/tasks'
 
 /** Limits of the client's op throttle. */
 export interface ThrottleLimits {

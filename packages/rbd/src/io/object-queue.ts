@@ -1,4 +1,4 @@
-import { RwLock } from '@cephwire/internal'
+import { RwLock } from '@cephwire/internal/tasks'
 
 /** Orders the modifications of each data object. Modifications of different objects run concurrently. */
 export class ObjectQueue {

@@ -8,7 +8,8 @@
   The owner hands the lock over on request, and runs the operations that other clients forward to it.
 */
 import { isErrno, PoolFullError, RadosClosedError, RadosError, RadosTimeoutError } from '@cephwire/rados'
-import { raceSignal, RwLock, settleAll } from '@cephwire/internal'
+import { raceSignal, settleAll } from '@cephwire/internal'
+import { RwLock } from '@cephwire/internal/tasks'
 import { encode, Errno } from '@cephwire/codec'
 import { bindPool, withView } from '@cephwire/rados/internal'
 import { setModifyTimestamp } from '../cls/io.js'

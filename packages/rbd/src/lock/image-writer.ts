@@ -4,7 +4,8 @@
   A request is split by object. It completes when the OSDs have stored all its parts, so there is no cache to flush.
 */
 import { Writable } from 'node:stream'
-import { ControllerPool, destroyOnAbort, settleAll } from '@cephwire/internal'
+import { destroyOnAbort, settleAll } from '@cephwire/internal'
+import { ControllerPool } from '@cephwire/internal/tasks'
 import { ChunkWriter } from '@cephwire/internal/streams'
 import { countObjects, periodOf, toObjects } from '@cephwire/rados/internal'
 import { forEachObject } from '../core/bulk.js'

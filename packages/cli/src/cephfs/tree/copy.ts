@@ -7,7 +7,8 @@
   two names that are equal in the destination, the second is refused.
 */
 import { Errno } from '@cephwire/codec'
-import { forEachConcurrent, SpaceLock } from '@cephwire/internal'
+import { forEachConcurrent } from '@cephwire/internal'
+import { SpaceLock } from '@cephwire/internal/tasks'
 import { ToolError } from '../../tool/error.js'
 import { Attributes, isAllowed, plainMode, S_IRWXU } from './attributes.js'
 import { changedError, childPath, ifExists, joinPath, notDirectoryError, typeOf } from './file-system.js'

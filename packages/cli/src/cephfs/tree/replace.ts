@@ -3,7 +3,8 @@
 */
 import { CephError } from '@cephwire/codec'
 import { isError } from '@cephwire/codec/internal'
-import { forEachConcurrent, temporaryName, toBuffer, withoutZeroBlocks } from '@cephwire/internal'
+import { forEachConcurrent, toBuffer, withoutZeroBlocks } from '@cephwire/internal'
+import { temporaryName } from '@cephwire/internal/tasks'
 import { joinPath } from './file-system.js'
 import type { Extent, FileSystem, NewFile, Times } from './file-system.js'
 

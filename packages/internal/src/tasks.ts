@@ -1,0 +1,8 @@
+/// <reference types="node" preserve="true" />
+// Queues and locks for concurrent tasks. A separate entry point, so that a monitor client does not load it.
+export { ControllerPool } from './controller-pool.js'
+export { Fifo } from './fifo.js'
+export { Multiset } from './multiset.js'
+export { SpaceLock, temporaryName } from './replacement.js'
+export type { SpaceOptions } from './replacement.js'
+export { RwLock } from './rw-lock.js'
