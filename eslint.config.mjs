@@ -279,7 +279,8 @@ export default defineConfig(
         'error',
         {
           ignoredFiles: ['{projectRoot}/test/**/*', '{projectRoot}/eslint.config.*'],
-          ignoredDependencies: ['@cephwire/build', '@cephwire/testing']
+          // nx does not read the .cjs file that loads buffer-layout.
+          ignoredDependencies: ['@cephwire/build', '@cephwire/testing', 'buffer-layout']
         }
       ]
     }
