@@ -29,10 +29,9 @@ export async function until(
 type Class<E> = abstract new (...args: never[]) => E
 
 /** Returns the error with which a promise rejects. Fails if it resolves, or if the error is no instance of `type`. */
-export function rejection<E extends Error = NodeJS.ErrnoException>(
-  promise: Promise<unknown>,
-  type?: Class<E>
-): Promise<NoInfer<E>> {
+export function rejection(promise: Promise<unknown>): Promise<NodeJS.ErrnoException>
+export function rejection<E extends Error>(promise: Promise<unknown>, type: Class<E>): Promise<E>
+export function rejection(promise: Promise<unknown>, type?: Class<Error>): Promise<Error> {
   return promise.then(
     () => Promise.reject(new Error('Expected a rejection')),
     (error: unknown) => checked(error, type)
@@ -40,7 +39,9 @@ export function rejection<E extends Error = NodeJS.ErrnoException>(
 }
 
 /** Returns the error that a function throws. Fails if it returns, or if the error is no instance of `type`. */
-export function thrown<E extends Error = NodeJS.ErrnoException>(run: () => unknown, type?: Class<E>): NoInfer<E> {
+export function thrown(run: () => unknown): NodeJS.ErrnoException
+export function thrown<E extends Error>(run: () => unknown, type: Class<E>): E
+export function thrown(run: () => unknown, type?: Class<Error>): Error {
   try {
     run()
   } catch (error) {
