@@ -111,6 +111,11 @@ export class Liveness {
     this.#due = Math.min(this.#due, now + PROBE_DELAY_MS)
   }
 
+  /** Forgets the messages that were sent. Only waiting calls then have a silent monitor probed. */
+  expectNothing(): void {
+    this.#expectsActivity = false
+  }
+
   /** Records that a message has arrived. */
   received(now: number): void {
     this.#expectsActivity = false

@@ -88,6 +88,15 @@ describe('The availability of a client', () => {
     await run(client.connectTo('osd.0').then(connection => connection.destroy()))
   })
 
+  it('a new client without calls stays with a monitor that is frozen for a few seconds', async () => {
+    world = await SmallWorld.start(3)
+    client = await run(world.connect())
+    const { monitor } = client.session!
+    freezeMonitor()
+    await world.clock.advance(5000)
+    expect(client.session).to.include({ monitor })
+  })
+
   it('a connect timeout on a slow link blames the slowness, and neither the quorum nor the MTU', async () => {
     world = await SmallWorld.start(1, {}, [400, 400])
     const { message } = await run(rejection(world.connect({ connectTimeout: 4000 }), MonHuntError))
