@@ -341,10 +341,10 @@ describe('NBD backpressure and shutdown', () => {
       client.send({ type: CMD.write, data: Buffer.of(1) })
       await device.untilCalls(1)
       const aborter = new AbortController()
-      const closed = rejection(server.close({ signal: aborter.signal, timeout: 100 }))
+      const closed = server.close({ signal: aborter.signal, timeout: 100 })
       if (isAborted) aborter.abort('reason')
       else await clock.advance(100)
-      expect(await closed).to.equal(isAborted ? 'reason' : undefined)
+      expect(await (isAborted ? rejection(closed) : closed)).to.equal(isAborted ? 'reason' : undefined)
       expect(await client.readToEnd()).to.have.length(0)
     }
   })
