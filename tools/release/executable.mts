@@ -20,7 +20,7 @@ const { runInThisContext } = require('node:vm')
 globalThis[Symbol.for('cephwire.version')] = ${JSON.stringify(version)}
 const [files, modules] = [new Map(), new Map()]
 function load(id) {
-  if (!id.startsWith('../build/bundle/')) return require(id)
+  if (!id.startsWith('./')) return require(id)
   if (!modules.has(id)) {
     const [file, chunk] = id.slice(2).split('#')
     if (!files.has(file)) {
