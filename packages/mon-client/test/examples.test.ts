@@ -24,7 +24,7 @@ describe('with a cluster', () => {
       const short = new AbortController()
       // In many steps, so that the time for which the process is preempted does not count.
       let steps = 100
-      const step = (): void => (steps-- > 0 ? void setTimeout(step, 5) : short.abort())
+      const step = (): void => (steps-- > 0 ? void setTimeout(step, 5).unref() : short.abort())
       step()
       return short.signal
     }
