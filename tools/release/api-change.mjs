@@ -66,6 +66,12 @@ function loadReports(released) {
 }
 
 /**
+ * Returns the name of a member. The checker numbers a symbol that serves as a key, differently in each version.
+ * @param {ts.Symbol} member
+ */
+const nameOf = ({ name }) => name.replace(/@\d+$/, '')
+
+/**
  * Returns the paths of the exports and members that the current reports lack, such as `OsdMap.poolMax`.
  * @param {Map<string, string>} released reports by entry point
  */
@@ -121,7 +127,7 @@ function removedMembers(released) {
     for (const symbol of old) {
       const declaration = symbol.declarations?.[0]
       if (declaration !== undefined && program.isSourceFileDefaultLibrary(declaration.getSourceFile())) continue
-      const kept = current.filter(({ name }) => name === symbol.name)
+      const kept = current.filter(each => nameOf(each) === nameOf(symbol))
       if (kept.length === 0) removed.push(path + symbol.name)
       if (kept.length === 0 || compared.has(declaration)) continue
       compared.add(declaration)
