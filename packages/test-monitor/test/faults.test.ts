@@ -243,6 +243,22 @@ describe('Fault injection in a monitor', () => {
     await slow.destroy()
   })
 
+  it('a delayed command is not executed if its client has disconnected', async () => {
+    const clock = createFakeClock()
+    const slow = await createTestMonitor({ clock })
+    const client = await TestClient.connect(slow)
+    const [accepted] = slow.monitor('a').connections
+    slow.monitor('a').faults.set({ delay: 1000 })
+    const lost = rejection(client.command({ prefix: 'config-key set', key: 'late', val: '1' }))
+    await client.connection.keepalive2()
+    await client.close()
+    await lost
+    await clock.advance(1000)
+    await accepted!.ended
+    await slow.destroy()
+    expect(slow.state.configKey.get('late')).to.equal(undefined)
+  })
+
   it('a client cannot reconnect with a ticket that is older than authTicketTtl', async () => {
     const clock = createFakeClock()
     const short = await createTestMonitor({ clock, authTicketTtl: 1000 })

@@ -99,8 +99,8 @@ export class SimCluster {
 
   /**
    * Returns whether the faults since a request was issued could make librados, too, leave a session whose bytes arrive later.
-   * Packet loss alone cannot, because a reset discards the bytes, and neither can a stall within the keepalive timeout, or a hang.
-   * An overload holds requests, but is itself no reason to leave.
+   * Packet loss alone cannot, because a reset discards the bytes, and neither can a stall within the keepalive timeout, a hang
+   * or an overload.
    */
   excusesLateBytes(issuedAt: number): boolean {
     const { keepalive, latency } = this.#init.setup
@@ -108,8 +108,7 @@ export class SimCluster {
       ({ fault, until }) => fault.kind !== 'hang' && fault.kind !== 'overload' && until >= issuedAt - keepalive.timeout
     )
     const faults = recent.map(({ fault }) => (fault.kind === 'network' ? fault.fault : fault.kind))
-    const isOverloaded = this.#history.some(({ fault }) => fault.kind === 'overload')
-    if (!isOverloaded && !faults.some(fault => HOLDING.includes(fault))) return false
+    if (!faults.some(fault => HOLDING.includes(fault))) return false
     const silence = recent.reduce((sum, { since, until }) => sum + until - since + 2 * latency[1], 0)
     return recent.some(({ fault }) => fault.kind !== 'network') || silence >= keepalive.timeout - keepalive.interval
   }

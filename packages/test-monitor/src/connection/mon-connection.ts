@@ -190,7 +190,11 @@ export class MonConnection {
   async #handleMessage(session: MonSession, message: Message): Promise<boolean> {
     const { delay } = this.faults.current
     const { clock } = this.monitor.cluster.state.time
-    if (delay !== undefined) await clock.sleep(delay, { signal: session.ended })
+    if (delay !== undefined) {
+      await clock.sleep(delay, { signal: session.ended })
+      // Ceph's messenger discards the backlog of a closed connection (DispatchQueue::discard_queue).
+      if (session.connection.state === 'closed') return false
+    }
     const result = dispatch(session, message)
     if (result === 'wait' && this.#waitlist.length < MAX_WAITLISTED_MESSAGES) {
       this.#waitlist.push(message)

@@ -23,7 +23,7 @@ export interface Faults {
   readonly seqGap?: number | undefined
   /** Sends every message with the sequence number of the previous message. */
   readonly repeatSeq?: boolean | undefined
-  /** Delay in milliseconds before the monitor processes each request. */
+  /** Delay in milliseconds before the monitor processes each request. A disconnect discards the delayed requests. */
   readonly delay?: number | undefined
   /** Message types (see MessageType) that the monitor drops without a reply. */
   readonly silentTypes?: readonly number[] | undefined
