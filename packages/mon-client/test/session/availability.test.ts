@@ -1,6 +1,11 @@
+import { ServiceId } from '@cephwire/auth'
+import { encodeMessage, MMgrConfigure, MMgrOpen } from '@cephwire/messages'
 import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { MonHuntError, MonTimeoutError } from '../../src/errors.js'
+import { MonCommandError, MonHuntError, MonTimeoutError } from '../../src/errors.js'
+import { setActiveMgr } from '../daemons/support/active-mgr.js'
+import { fakeDaemons } from '../daemons/support/fake-daemon.js'
+import { FILESYSTEM } from '../support/filesystem.js'
 import { prepareCluster, requests } from '../support/requests.js'
 import { SmallWorld } from '../support/small-world.js'
 import type { MonClient } from '@cephwire/mon-client'
@@ -27,11 +32,15 @@ describe('The availability of a client', () => {
       'command() that reads': () => client.command({ prefix: 'fsid' }),
       'command() for the manager': () => client.command('pg stat'),
       "tell('mon')": () => client.tell('mon', 'version'),
+      // A test OSD answers every command with an error.
+      "tell('osd.0')": () => rejection(client.tell('osd.0', 'version'), MonCommandError),
+      'tell() to a PG': () => rejection(client.tell('1.0', 'query'), MonCommandError),
       "listTellTargets('mds.*')": () => client.listTellTargets('mds.*'),
       "listTellTargets('mgr.*')": () => client.listTellTargets('mgr.*'),
       "connectTo('mon')": async () => (await client.connectTo('mon')).destroy(),
       "connectTo('mgr')": async () => (await client.connectTo('mgr')).destroy(),
       "connectTo('osd.0')": async () => (await client.connectTo('osd.0')).destroy(),
+      'watch.monmap()': () => client.watch.monmap().next(),
       'watch.osdmap()': () => client.watch.osdmap().next(),
       'watch.mgrmap()': () => client.watch.mgrmap().next(),
       'watch.fsmap()': () => client.watch.fsmap().next(),
@@ -43,24 +52,65 @@ describe('The availability of a client', () => {
       'watch.log()': () => client.watch.log('debug', { start: 1 }).next(),
       'watch.raw()': () => client.watch.raw('mgrmap').next()
     }
+    const callsToFakeDaemons: typeof calls = {
+      "tell('mgr')": () => client.tell('mgr', 'version'),
+      "tell('mds.0')": () => client.tell('mds.0', 'version'),
+      "connectTo('mds.0')": async () => (await client.connectTo('mds.0')).destroy(),
+      'registerService()': async () => (await client.registerService({ service: 'gw', daemon: 'a' })).waitUntilReady(),
+      'watch.mdsmap()': () => client.watch.mdsmap().next()
+    }
+    const startDaemon = fakeDaemons()
 
-    beforeEach(async () => {
+    async function connectToTestCluster(): Promise<void> {
       world = await SmallWorld.start(3, { managers: 1, osds: 1 })
       await run(world.connect().then(prepareCluster))
       client = await run(world.connect())
-      await world.clock.advance(62_000)
-    })
+    }
 
-    for (const [name, call] of Object.entries(calls)) {
-      it(`${name} at a frozen monitor is answered within 2 s`, async () => {
-        freezeMonitor()
-        const started = world.clock.now()
-        await run(call())
-        expect(world.clock.now() - started).to.be.below(2000)
+    /** The test cluster has no MDS, and its manager serves only cluster commands. */
+    async function connectToFakeDaemons(): Promise<void> {
+      world = await SmallWorld.start(3, { auth: 'none' })
+      const inWorld = { listen: world.network.listen, clock: world.clock }
+      const mgr = await startDaemon({
+        ...inWorld,
+        type: ServiceId.Mgr,
+        respond({ type }) {
+          if (type !== MMgrOpen.type) return {}
+          mgr.connections.at(-1)!.send(encodeMessage(MMgrConfigure, { statsPeriod: 5, statsThreshold: 5 }))
+          return 'silence'
+        }
       })
+      setActiveMgr(world.cluster, mgr.addr, 1n)
+      const { addr } = await startDaemon({ ...inWorld, type: ServiceId.Mds })
+      const { fscid, mdsMap } = FILESYSTEM
+      const mdsInfo = new Map(Array.from(mdsMap.mdsInfo, ([gid, info]) => [gid, { ...info, addrs: [addr] }]))
+      const filesystems = new Map([[fscid, { ...FILESYSTEM, mdsMap: { ...mdsMap, mdsInfo } }]])
+      world.cluster.state.fsmap.update({ filesystems, legacyClientFscid: fscid })
+      client = await run(
+        world.connect({ key: undefined, config: { no_config_file: 'true', auth_client_required: 'none' } })
+      )
+    }
+
+    const idle = (): Promise<void> => world.clock.advance(62_000)
+
+    for (const [name, call] of Object.entries({ ...calls, ...callsToFakeDaemons })) {
+      // A call that finds its map in the client's cache takes another path.
+      for (const hasMaps of [false, true]) {
+        it(`${name} at a frozen monitor is answered within 2 s${hasMaps ? ' while the maps are watched' : ''}`, async () => {
+          await (name in calls ? connectToTestCluster() : connectToFakeDaemons())
+          if (hasMaps)
+            for (const map of ['osdmap', 'mgrmap', 'fsmap'] as const) await run<unknown>(client.watch[map]().next())
+          await idle()
+          freezeMonitor()
+          const started = world.clock.now()
+          await run(call())
+          expect(world.clock.now() - started).to.be.below(2000)
+        })
+      }
     }
 
     it('waitForMap() fails over within 2 s if the monitor freezes during the wait', async () => {
+      await connectToTestCluster().then(idle)
       const reached = client.waitForMap('monmap', client.monmap.epoch + 1)
       await world.clock.advance(3000)
       freezeMonitor()
@@ -69,6 +119,7 @@ describe('The availability of a client', () => {
     })
 
     it('calls that each give up after 300 ms start the failover too', async () => {
+      await connectToTestCluster().then(idle)
       freezeMonitor()
       await run(rejection(client.statfs({ timeout: 300 }), MonTimeoutError))
       await world.clock.advance(1700)

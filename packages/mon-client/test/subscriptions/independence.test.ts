@@ -1,16 +1,11 @@
-import { readFileSync } from 'node:fs'
 import { AuthMethodRejectedError } from '@cephwire/auth'
-import { decode } from '@cephwire/codec'
-import { fsMapCodec } from '@cephwire/maps'
 import { ClogType, decodeFront, MOSDMap } from '@cephwire/messages'
 import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
+import { FILESYSTEM } from '../support/filesystem.js'
 import { NOTHING, SmallWorld } from '../support/small-world.js'
 import type { KVUpdate, MonClient, MonClientOptions, WatchIterator } from '@cephwire/mon-client'
 import type { TestCluster, TestClusterOptions } from '@cephwire/test-monitor'
-
-const vector = readFileSync(new URL('../../../maps/test/vectors/fsmap-20.2.4.hex', import.meta.url), 'latin1')
-const [FILESYSTEM] = decode(fsMapCodec, Buffer.from(vector.replace(/^#.*|\s/gm, ''), 'hex')).filesystems.values()
 
 describe('Independent watchers of one client', () => {
   let world: SmallWorld
@@ -191,8 +186,8 @@ describe('Independent watchers of one client', () => {
   describe('mdsmap watchers', () => {
     /** Creates or changes a file system in a new epoch. */
     const change = (fscid: number): void => {
-      const mdsMap = { ...FILESYSTEM!.mdsMap, fsName: `fs${fscid}`, epoch: state.fsmap.epoch + 1 }
-      const filesystems = new Map(state.fsmap.map.filesystems).set(fscid, { ...FILESYSTEM!, fscid, mdsMap })
+      const mdsMap = { ...FILESYSTEM.mdsMap, fsName: `fs${fscid}`, epoch: state.fsmap.epoch + 1 }
+      const filesystems = new Map(state.fsmap.map.filesystems).set(fscid, { ...FILESYSTEM, fscid, mdsMap })
       state.fsmap.update({ filesystems })
     }
     const names = (fscid?: number): string[] =>

@@ -4,11 +4,12 @@ import { AuthMethod } from '@cephwire/auth'
 import { encodeMessage, MCommandReply, MMgrCommand, MMgrCommandReply } from '@cephwire/messages'
 import { socketTransport } from '@cephwire/messenger'
 import { accept, remoteAddr } from '@cephwire/messenger/accept'
-import type { AddressInfo, Server, Socket } from 'node:net'
+import type { AddressInfo } from 'node:net'
 import type { ServiceId } from '@cephwire/auth'
 import type { EntityAddr } from '@cephwire/codec'
-import type { Connection, Message } from '@cephwire/messenger'
+import type { Clock, Connection, Message, Transport } from '@cephwire/messenger'
 import type { ServerAuthenticator } from '@cephwire/messenger/accept'
+import type { Listen, ListeningPort } from '@cephwire/test-monitor'
 
 /** Creates an authenticator that accepts any client that uses auth method `none` in crc mode. */
 const acceptAll = (): ServerAuthenticator => ({
@@ -19,9 +20,19 @@ const acceptAll = (): ServerAuthenticator => ({
   more: () => ({ kind: 'bad_method', result: -95, allowedMethods: [1], allowedModes: [1] })
 })
 
+const listenTcp: Listen = async (at, onTransport) => {
+  const server = createServer(socket => onTransport(socketTransport(socket, remoteAddr(socket, 'any'))))
+  await once(server.listen(at), 'listening')
+  const { port } = server.address() as AddressInfo
+  return { port, close: () => new Promise(resolve => server.close(() => resolve())) }
+}
+
 export interface FakeDaemonInit {
   readonly type: ServiceId
   readonly protocol?: 'msgr2' | 'msgr1'
+  /** Default: TCP. */
+  readonly listen?: Listen
+  readonly clock?: Clock
   /** Creates the authenticator for each connection. Default: accepts any client. */
   readonly authenticator?: () => ServerAuthenticator
   /**
@@ -43,31 +54,30 @@ export class FakeDaemon {
   readonly messages: Message[] = []
   /** Connections that have completed the handshake. */
   readonly connections: Connection[] = []
-  readonly #server: Server
-  readonly #sockets = new Set<Socket>()
+  readonly #port: ListeningPort
+  readonly #transports = new Set<Transport>()
   readonly #init: FakeDaemonInit
 
-  private constructor(server: Server, init: FakeDaemonInit) {
-    const { port } = server.address() as AddressInfo
+  private constructor(listening: ListeningPort, init: FakeDaemonInit) {
+    const { port } = listening
     this.addr = { type: init.protocol === 'msgr1' ? 'legacy' : 'msgr2', nonce: port, host: '127.0.0.1', port }
-    this.#server = server
+    this.#port = listening
     this.#init = init
-    server.on('connection', socket => void this.#serve(socket))
   }
 
   static async start(init: FakeDaemonInit): Promise<FakeDaemon> {
-    const server = createServer()
-    server.listen(0, '127.0.0.1')
-    await once(server, 'listening')
-    return new FakeDaemon(server, init)
+    const { listen = listenTcp } = init
+    const port = await listen({ host: '127.0.0.1', port: 0 }, transport => void daemon.#serve(transport))
+    const daemon: FakeDaemon = new FakeDaemon(port, init)
+    return daemon
   }
 
-  async #serve(socket: Socket): Promise<void> {
-    this.#sockets.add(socket)
-    socket.on('close', () => this.#sockets.delete(socket))
-    const { type, protocol = 'msgr2', authenticator = acceptAll } = this.#init
+  async #serve(transport: Transport): Promise<void> {
+    this.#transports.add(transport)
+    const { type, protocol = 'msgr2', authenticator = acceptAll, clock } = this.#init
     try {
-      const connection = await accept(socketTransport(socket, remoteAddr(socket, 'any')), {
+      const connection = await accept(transport, {
+        clock,
         protocol,
         addrs: [this.addr],
         name: { type, num: 0n },
@@ -98,10 +108,8 @@ export class FakeDaemon {
 
   /** Closes all sockets and stops listening. Idempotent. */
   async stop(): Promise<void> {
-    for (const socket of this.#sockets) socket.destroy()
-    if (!this.#server.listening) return
-    this.#server.close()
-    await once(this.#server, 'close')
+    for (const transport of this.#transports) transport.destroy()
+    await this.#port.close()
   }
 }
 
