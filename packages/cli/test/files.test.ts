@@ -1,5 +1,6 @@
 import { open } from 'node:fs/promises'
 import { userInfo } from 'node:os'
+import { rejection } from '@cephwire/testing/async'
 import { describeWith, asPlatform, itWith } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import { parseFlags } from '../src/argparse/flags.js'
@@ -19,7 +20,7 @@ async function* cutOff(): AsyncGenerator<Uint8Array> {
 }
 
 const failureOf = (stdin: Input, signal?: AbortSignal): Promise<unknown> =>
-  readInput('-', { ...fakeIo(signal === undefined ? {} : { signal }), stdin }).catch((error: unknown) => error)
+  rejection(readInput('-', { ...fakeIo(signal === undefined ? {} : { signal }), stdin }))
 
 describe('input from stdin', () => {
   it('readInput() rejects stdin that exceeds 64 MiB', async () => {

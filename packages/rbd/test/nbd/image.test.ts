@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { encode } from '@cephwire/codec'
 import { u64 } from '@cephwire/codec/struct'
 import { serveNbd } from '@cephwire/rbd/nbd'
+import { rejection } from '@cephwire/testing/async'
 import { itWith } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import { useFixture } from '../support/fixture.js'
@@ -27,7 +28,7 @@ describe('serveNbd() on the test cluster', () => {
   }
 
   const failureOf = (options: object, served: unknown = image): Promise<unknown> =>
-    serve(served as Image, options).catch((error: unknown) => error)
+    rejection(serve(served as Image, options))
 
   beforeEach(async () => {
     directory = await mkdtemp(join(tmpdir(), 'cephwire-nbd-'))
