@@ -157,6 +157,23 @@ describe('The availability of a client', () => {
     client = await run(world.connect({ connectTimeout: 20_000 }))
   })
 
+  it('a timeout during a hunt names the state of a monitor that drops the first ping', async () => {
+    world = await SmallWorld.start(1)
+    const dials = ['session', 'hunt', 'first ping']
+    const dial: typeof world.network.dial = async (addr, options) => {
+      const purpose = dials.shift()
+      if (purpose === 'hunt') await world.clock.sleep(60_000, options)
+      const transport = await world.network.dial(addr, options)
+      if (purpose === 'first ping') world.network.reset()
+      return transport
+    }
+    client = await run(world.connect({ dial, msMode: 'legacy', hunting: { interval: 60_000 } }))
+    world.cluster.monitor('a').leaveQuorum()
+    world.network.reset()
+    const { hint } = await run(rejection(client.statfs({ timeout: 4000 }), MonTimeoutError))
+    expect(hint).to.equal('the monitors have no quorum: mon.a is probing')
+  })
+
   for (const [count, near] of [
     [3, ['a']],
     [5, ['a', 'b']]
