@@ -195,6 +195,28 @@ describe('The availability of a client', () => {
     })
   }
 
+  it('after each reset, the client returns to its monitor within a second if the others are unreachable', async () => {
+    world = await SmallWorld.start(3)
+    client = await run(world.connect())
+    const others = world.cluster.monitors.filter(({ name }) => name !== client.session!.monitor)
+    for (const to of others.flatMap(({ bindAddrs }) => bindAddrs)) world.network.fault('partition', { to })
+    for (let resets = 0; resets < 4; resets++) {
+      await world.clock.advance(4000)
+      world.network.reset()
+      await run(client.statfs({ timeout: 1000 }))
+    }
+  })
+
+  it('the client does not return to its lost monitor while the handshake with another one is slow', async () => {
+    world = await SmallWorld.start(3)
+    client = await run(world.connect())
+    const { monitor } = client.session!
+    for (const other of world.cluster.monitors) if (other.name !== monitor) other.faults.set({ delay: 1500 })
+    world.network.reset()
+    await world.clock.advance(4000)
+    expect(client.session!.monitor).not.to.equal(monitor)
+  })
+
   it('a watcher that loses its connection while the key is rejected resumes once it is accepted again', async () => {
     world = await SmallWorld.start(1)
     client = await run(world.connect())

@@ -195,7 +195,7 @@ describe('SessionKeeper', () => {
     opened.length = 0
     await clock.advance(50)
     expect(opened.map(({ name }) => name)).not.to.include(first)
-    await clock.advance(4500)
+    await clock.advance(750)
     expect(opened.map(({ name }) => name)).to.have.members(['a', 'b', 'z'])
     expect(opened.at(-1)!.name).to.equal(first)
   })
