@@ -14,7 +14,8 @@ const OLDEST_RELEASE = 16
 export function checkVersions({ versions }: Pick<QueryResults, 'versions'>): Check {
   if (!('value' in versions)) return skipped('versions', 'The query failed or was denied')
   const { overall, ...services } = fields(versions.value)
-  const all = Object.keys(fields(overall))
+  // A registered service need not report a version.
+  const all = Object.keys(fields(overall)).filter(version => version !== 'unknown')
   const unsupported = all.map(short).filter(version => Number.parseInt(version) < OLDEST_RELEASE)
   if (unsupported.length > 0) {
     return warning('versions', {

@@ -21,9 +21,20 @@ const ADDRESSING_FLAGS: readonly Flag[] = ['namespace', 'objectLocator', 'all', 
 /** Subcommands that neither copy nor change any object, so that a wider scope than intended does no harm. */
 const WITHOUT_OBJECT_DATA = /^(lspools|df|ls|lssnap|mksnap|list-inconsistent-\w+)$/
 
+/** Flags that restrict a transfer or a benchmark, or name its destination. */
+const TRANSFER_FLAGS: readonly Flag[] = [
+  ...(['offset', 'runName', 'dryRun', 'noOverwrite'] as const),
+  ...(['targetPool', 'targetNamespace', 'targetLocator'] as const)
+]
+
+/** Subcommands that only print metadata. */
+const REPORTS = /^(lspools|df|ls|lssnap|stat2?|list[\w-]+)$/
+
 /** Returns whether a subcommand accepts a flag that it does not use. */
 export function ignoresFlag(name: string, flag: Flag): boolean {
-  return HARMLESS_FLAGS.includes(flag) || (ADDRESSING_FLAGS.includes(flag) && WITHOUT_OBJECT_DATA.test(name))
+  if (ADDRESSING_FLAGS.includes(flag)) return WITHOUT_OBJECT_DATA.test(name)
+  if (TRANSFER_FLAGS.includes(flag)) return REPORTS.test(name)
+  return HARMLESS_FLAGS.includes(flag)
 }
 
 /** Removes the flags that a subcommand ignores, so that they cannot have an effect. */

@@ -36,6 +36,12 @@ describe('cephwire doctor: checks of command replies', () => {
     expect(check).to.include({ problem: 'clock-skew', summary: 'clock skew detected on mon.c' })
   })
 
+  it('`cephwire doctor` does not take a service without a version for an incomplete upgrade', () => {
+    const reef = 'ceph version 18.2.7 (6b0e988052ec84cf2d4a54ff9bbbc5e720b621ad) reef (stable)'
+    const versions = replied({ mon: { [reef]: 3 }, gateway: { unknown: 1 }, overall: { [reef]: 3, unknown: 1 } })
+    expect(checkVersions({ versions })).to.include({ result: 'ok', summary: '18.2.7 reef' })
+  })
+
   it('`cephwire doctor` warns when daemons run mixed Ceph versions', () => {
     const pacific = 'ceph version 16.2.15 (618f440892089921c3e944a991122ddc44e60516) pacific (stable)'
     const reef = 'ceph version 18.2.7 (6b0e988052ec84cf2d4a54ff9bbbc5e720b621ad) reef (stable)'

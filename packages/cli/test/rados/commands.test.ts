@@ -54,6 +54,7 @@ describe('cephwire rados', () => {
     await printed(`lock break guarded guard ${holder} --lock-tag tag --lock-cookie c`)
     expect(await printed('lock info guarded guard')).not.to.include(holder)
     expect(await printed('lspools -N other --format json')).to.equal(await printed('lspools'))
+    expect(await printed('stat guarded --offset 1 --run-name x')).to.equal(await printed('stat guarded'))
     await printed('rm guarded -t 4')
   })
 

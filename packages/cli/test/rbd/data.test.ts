@@ -70,6 +70,12 @@ describe('cephwire rbd import, import-diff, merge-diff and copy', () => {
     expect(await succeed('export merged@b -')).to.equal('friday!')
   })
 
+  it('`rbd import` accepts --new-format, which OpenStack passes', async () => {
+    const result = await rbd('import --no-progress - volume --new-format', 'data')
+    expect(result).to.include({ code: 0, stderr: 'rbd: --new-format is deprecated, use --image-format 2\n' })
+    expect(await succeed('export volume -')).to.equal('data')
+  })
+
   it('`rbd import` rejects a diff unless --export-format 1 is given', async () => {
     const { code, stderr } = await rbd('import - misplaced', 'rbd diff v1\ne')
     expect(code).to.equal(22)

@@ -34,6 +34,7 @@ export const dataCommands: Commands = {
       ...destinationFlags,
       ...layoutFlags,
       'imageFormat',
+      'newFormat',
       'exportFormat',
       'sparseSize',
       'noProgress'
