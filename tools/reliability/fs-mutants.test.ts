@@ -13,7 +13,14 @@ interface FsMutant extends Mutant {
 }
 
 const mutant = (what: string, file: string, [code, instead]: readonly [string, string], finding: RegExp): FsMutant => {
-  return { what, file: `fs/src/${file}`, code, instead, finding, tests: ['test/real/fs.test.ts', 'in a calm cluster'] }
+  return {
+    what,
+    file: `fs/src/${file}`,
+    code,
+    instead,
+    finding,
+    tests: ['test/real/model/scenarios.test.ts', 'in a calm cluster']
+  }
 }
 
 const mutants: readonly FsMutant[] = [

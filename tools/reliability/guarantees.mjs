@@ -104,7 +104,9 @@ export const guarantees = {
   layers: [of('tools', ['reliability/boundaries.test.ts'])],
   'image-model': [of('rbd', ['test/model/model.test.ts', 'test/real/model.test.ts'])],
   'image-mutants': [of('tools', ['reliability/image-mutants.test.ts'])],
-  'file-model': [of('fs', ['test/real/fs.test.ts'], 'the model of')],
+  'file-model': [of('fs', ['test/real/model/*.test.ts'])],
   'file-mutants': [of('tools', ['reliability/fs-mutants.test.ts'])],
-  'node-fs-parity': [of('fs', ['test/real/fs.test.ts'], 'random calls have|random sequences on')]
+  'node-fs-parity': [
+    of('fs', ['test/real/node-fs.test.ts', 'test/real/handles.test.ts'], 'random calls have|random sequences on')
+  ]
 }

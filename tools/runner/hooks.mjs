@@ -2,12 +2,13 @@ import { realpathSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { performance } from 'node:perf_hooks'
 import { setTimeout } from 'node:timers/promises'
+import { fixtureCleanups } from '@cephwire/testing/fixture-cleanups.mjs'
 import { config } from 'chai'
 import './load-test-files.mjs'
 import { describeHandle, openHandles, openTimers } from './open-handles.mjs'
 
 /**
- * Root hooks that fail a suite for unhandled rejections, Node's leak warnings, and leaked sockets, servers, child
+ * Root hooks that stop the fixtures, and fail a suite for unhandled rejections, Node's leak warnings, and leaked sockets, servers, child
  * processes and timers. The check runs after the suite's own `after` hooks, because a failing `afterEach` would abort
  * the whole run. Mocha itself reports uncaught exceptions.
  */
@@ -93,7 +94,8 @@ export const mochaHooks = {
       await setTimeout(0)
       const found = unreported.splice(0)
       if (found.length > 0) throw Object.assign(new Error(found.join('\n')), { stack: '' })
-      await assertNoLeaks(this.runnable(), known)
+      // The handles of a fixture outlive the suite, so leaks are found only once it has stopped.
+      if (fixtureCleanups.length === 0) await assertNoLeaks(this.runnable(), known)
     }
     for (const suite of root.suites) suite.afterAll('leaves nothing behind', check)
     root.afterAll('leaves nothing behind', check)
@@ -101,6 +103,10 @@ export const mochaHooks = {
     // mode mocha terminates its workers itself.
     if (process.env.MOCHA_WORKER_ID !== undefined) return
     root.afterAll('ends', () => void setTimeout(GRACE_PERIOD_MS, undefined, { ref: false }).then(() => process.exit()))
+  },
+
+  async afterAll() {
+    for (const cleanup of fixtureCleanups.splice(0)) await cleanup()
   },
 
   beforeEach() {

@@ -1,6 +1,6 @@
 /** Divides the test files into jobs, each of which is one mocha process. */
-import { readdirSync } from 'node:fs'
-import { basename, join, sep } from 'node:path'
+import { existsSync, readdirSync } from 'node:fs'
+import { basename, dirname, join, sep } from 'node:path'
 import { root } from '@cephwire/build/workspace.mjs'
 
 /**
@@ -16,7 +16,7 @@ import { root } from '@cephwire/build/workspace.mjs'
 
 /** The jobs that take longest, by name. They start first, so that the run does not end with one of them alone. */
 const SLOWEST = [
-  'fs/real/fs',
+  'fs/real',
   'cli/real/compare/compare',
   'mon-client/real/resend',
   'mon-client',
@@ -59,26 +59,36 @@ export function testFilesOf(directory, folder = 'test') {
 }
 
 /**
- * Returns a job that runs one file.
+ * Returns a job for each file. The files below a folder with a `fixture.ts` share its cluster, so they are one job.
  * @param {string} directory
- * @param {string} file
- * @returns {Job}
+ * @param {string[]} files
+ * @returns {Job[]}
  */
-export function fileJob(directory, file) {
+export function clusterJobs(directory, files) {
   const row = basename(directory)
-  return { row, name: `${row}${file.replace(/^\w+|\.test\.ts$/g, '')}`, directory, files: [file] }
+  const shared = files
+    .map(file => dirname(file))
+    .filter(folder => existsSync(join(root, directory, folder, 'fixture.ts')))
+  /** @param {string} file */
+  const groupOf = file => shared.find(folder => file.startsWith(`${folder}/`)) ?? file
+  return [...new Set(files.map(groupOf))].map(group => ({
+    row,
+    name: `${row}${group.replace(/^test|\.test\.ts$/g, '')}`,
+    directory,
+    files: files.filter(file => groupOf(file) === group)
+  }))
 }
 
 /**
- * Returns the jobs of a package: one for each file for which `runsAlone` is true, and one for all other files.
+ * Returns the jobs of a package: those of the files that start a cluster, and one for all other files.
  * @param {string} directory
  * @param {string[]} files
- * @param {(file: string) => boolean} runsAlone
+ * @param {(file: string) => boolean} startsCluster
  * @returns {Job[]}
  */
-export function packageJobs(directory, files, runsAlone) {
+export function packageJobs(directory, files, startsCluster) {
   const row = basename(directory)
-  const others = files.filter(file => !runsAlone(file))
-  const jobs = files.filter(runsAlone).map(file => fileJob(directory, file))
+  const others = files.filter(file => !startsCluster(file))
+  const jobs = clusterJobs(directory, files.filter(startsCluster))
   return others.length === 0 ? jobs : [{ row, name: row, directory, files: others }, ...jobs]
 }

@@ -1,12 +1,12 @@
 import { createRequire } from 'node:module'
-import { importTests } from './suite-parts.mjs'
+import { pathToFileURL } from 'node:url'
 
 /**
  * Makes mocha import TypeScript test files directly. By default it tries `require()` first, which fails, and then
  * reports that failure instead of the file's real error. Mocha awaits the promise that `require()` returns here.
  */
 createRequire(import.meta.url).extensions['.ts'] = (module, file) => {
-  module.exports = importTests(file).catch(error => {
+  module.exports = import(pathToFileURL(file).href).catch(error => {
     throw named(error, file)
   })
 }

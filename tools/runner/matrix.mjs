@@ -1,7 +1,7 @@
 /** `npm run test:matrix`: runs the tests with real Ceph on each release, and installs missing releases. */
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
-import { fileJob, isReal, testFilesOf } from './jobs.mjs'
+import { clusterJobs, isReal, testFilesOf } from './jobs.mjs'
 import { parseCommandLine, runJobs } from './run.mjs'
 import { root } from '@cephwire/build/workspace.mjs'
 
@@ -34,7 +34,7 @@ for (const release of releases) {
 
 /** @param {string} name */
 const filesOf = name => (values.short ? (SHORT[name] ?? []) : testFilesOf(`packages/${name}`).filter(isReal))
-const jobs = PACKAGES.flatMap(name => filesOf(name).map(file => fileJob(`packages/${name}`, file)))
+const jobs = PACKAGES.flatMap(name => clusterJobs(`packages/${name}`, filesOf(name)))
 // Some files test one release only.
 /** @param {string} release */
 const onRelease = release =>

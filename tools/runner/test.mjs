@@ -27,9 +27,9 @@ if (values.full) {
 }
 
 // A file that will start no cluster is not worth a process.
-const runsAlone = hasProgram('ceph') && !onlySkipped ? isReal : () => false
+const startsCluster = hasProgram('ceph') && !onlySkipped ? isReal : () => false
 const pruning = { flags: ['--require', join(import.meta.dirname, 'only-skipped.mjs')], mayBeEmpty: true }
 const jobs = packages
-  .flatMap(({ directory }) => packageJobs(directory, testFilesOf(directory), runsAlone))
+  .flatMap(({ directory }) => packageJobs(directory, testFilesOf(directory), startsCluster))
   .map(job => (onlySkipped ? { ...job, ...pruning } : job))
 await runJobs(jobs, values)

@@ -40,17 +40,28 @@ describe('a job of the test runner', function () {
     })
   }
 
-  it('a part of a suite runs alone, with the hooks of the file that imports it', async () => {
-    const host = `import { part } from './part.js'
-      describe('host', () => {
-        let isReady = false
-        before(() => { isReady = true })
-        describe('other', () => { it('fails', () => { throw new Error() }) })
-        part(() => { if (!isReady) throw new Error() })
-      })`
-    writeFileSync(join(directory, 'host.test.ts'), host)
-    const result = await run({ 'part.ts': "export const part = (test: () => void) => it('passes', test)" })
-    expect(result).to.deep.include({ passed: 1, failures: [], skipped: [] })
+  /** Returns two test files that share a server. `more` runs in the test of the first. */
+  const filesWithFixture = (more = ''): Record<string, string> => ({
+    'a.test.ts': `import { createServer } from 'node:net'
+      import { fixture } from '${new URL('../testing/fixture.ts', import.meta.url).href}'
+      let starts = 0
+      export const shared = fixture(async (_, defer) => {
+        if (++starts > 1) throw new Error('started twice')
+        const server = createServer().listen(0, '127.0.0.1')
+        defer(() => server.close())
+      })
+      describe('a', () => { it('uses it', async () => { await shared(); ${more} }) })`,
+    'b.test.ts': `import { shared } from './a.test.js'
+      describe('b', () => { it('uses it', () => shared()) })`
+  })
+
+  it('a fixture of two files starts once, and stops after the last test', async () => {
+    expect(await run(filesWithFixture())).to.deep.include({ passed: 2, failures: [], skipped: [] })
+  })
+
+  it('a leak beside a fixture fails the job', async () => {
+    const { failures } = await run(filesWithFixture('setInterval(() => {}, 1000)'))
+    expect(failures.map(({ error }) => error.split('\n')[0])).to.deep.equal(['Error: left open: 1 timer'])
   })
 
   it('a job records the title, the file and the message of each failing test', async () => {

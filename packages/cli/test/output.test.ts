@@ -7,7 +7,7 @@ import { brokenOutput, fakeIo } from './support/io.js'
 import type { TestCluster } from '@cephwire/test-monitor'
 
 /**
- * Command lines, each with its exit code on EPIPE and its stdin. test/real/rbd.test.ts compares with Ceph's programs.
+ * Command lines, each with its exit code on EPIPE and its stdin. test/real/rbd compares with Ceph's programs.
  */
 const commands: readonly (readonly [line: string, exitCode: number, stdin?: string | Buffer])[] = [
   ['-c CONF fsid', 0],

@@ -69,7 +69,7 @@ export class Testbed {
   }
 
   async stop(): Promise<void> {
-    for (const stop of this.#stops) await stop()
+    for (const stop of this.#stops.splice(0)) await stop()
   }
 
   /** Registers a function that runs after the current test, before those that were registered earlier. */

@@ -1,0 +1,90 @@
+/*
+  Commands during a stall of the cluster. In the long run it lasts three times as long as their default timeout.
+*/
+import { execFileSync, spawn } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
+import { setTimeout } from 'node:timers/promises'
+import { run } from '@cephwire/cli'
+import { until } from '@cephwire/testing/async'
+import { describeWithCeph, releasesUnderTest } from '@cephwire/testing/ceph'
+import { IS_FULL_SIZE, sized } from '@cephwire/testing/sweep'
+import { expect } from 'chai'
+import { temporaryDirectory } from '../../support/files.js'
+import { fakeIo } from '../../support/io.js'
+import { readTree, writeTree } from '../../support/trees.js'
+import { programs, sharedCluster } from './fixture.js'
+import type { Cluster } from '@cephwire/testing/ceph'
+
+const main = new URL('../../../src/main.ts', import.meta.url).pathname
+const PAUSE_MS = sized(0, 90_000)
+
+/** A command that is running. */
+interface Running {
+  readonly exitCode: Promise<unknown>
+  readonly stderr: () => string
+}
+
+for (const release of releasesUnderTest()) {
+  describeWithCeph(`a paused cluster (${release})`, { release, programs, needs: ['sftp', 'GNU tar'] }, () => {
+    let cluster: Cluster
+    let sessions: () => Promise<unknown>
+    const local = temporaryDirectory()
+
+    before(async () => ({ cluster, sessions } = await sharedCluster(release)))
+    afterEach(async () => expect(await sessions(), 'sessions left behind').to.deep.equal([]))
+
+    function start(line: string): Running {
+      const io = fakeIo()
+      return {
+        exitCode: run(['-c', cluster.conf, 'cephfs', ...line.split(' ')], io),
+        stderr: () => io.stderr.text()
+      }
+    }
+
+    function startSftp(command: string): Running {
+      const node = `${process.execPath} --conditions=@cephwire/source --import @cephwire/tools/typescript`
+      const child = spawn('sftp', ['-q', '-b', '-', '-D', `${node} ${main} -c ${cluster.conf} cephfs sftp-server`])
+      let stderr = ''
+      child.stderr.on('data', text => (stderr += String(text)))
+      child.stdout.resume()
+      child.stdin.end(`${command}\n`)
+      return { exitCode: once(child, 'close').then(([code]: unknown[]) => code), stderr: () => stderr }
+    }
+
+    it('put -r, import and an SFTP upload each say once why they wait, and end with the right bytes', async () => {
+      const files = Array.from({ length: sized(20, 600) }, (_, i) => [`f${i}`, `file ${i}`] as const)
+      writeTree(local('tree'), Object.fromEntries(files))
+      writeFileSync(local('tree/large'), randomBytes(sized(1, 8) * 2 ** 20).toString('hex'))
+      execFileSync('tar', ['-cf', local('tree.tar'), '-C', local('tree'), '.'])
+      const startAll = (prefix: string): Running[] => [
+        startSftp(`put -r ${local('tree')} /${prefix}-sftp`),
+        start(`put -r ${local('tree')} /${prefix}-put`),
+        start(`import ${local('tree.tar')} /${prefix}-import`)
+      ]
+      // The pause hits these in the middle of their work, unless they win the race.
+      const early = IS_FULL_SIZE ? startAll('early') : []
+      if (IS_FULL_SIZE)
+        await until('the import has begun', async () => (await start('ls /early-import').exitCode) === 0)
+      await cluster.ask('osd pause')
+      const commands = startAll('late')
+      try {
+        const haveReported = (): Promise<boolean> => Promise.resolve(commands.every(({ stderr }) => stderr() !== ''))
+        await Promise.all([setTimeout(PAUSE_MS), until('all commands have reported the pause', haveReported)])
+      } finally {
+        await cluster.ask('osd unpause')
+      }
+      for (const { exitCode, stderr } of commands) {
+        expect(await exitCode, stderr()).to.equal(0)
+        expect(stderr(), stderr()).to.match(/^cephfs: waiting: .* paused: run ceph osd unpause\r?\n$/)
+      }
+      for (const { exitCode, stderr } of early) expect(await exitCode, stderr()).to.equal(0)
+      const prefixes = IS_FULL_SIZE ? ['early', 'late'] : ['late']
+      for (const name of prefixes.flatMap(prefix => ['sftp', 'put', 'import'].map(each => `${prefix}-${each}`))) {
+        expect(await start(`get -r /${name} ${local(name)}`).exitCode).to.equal(0)
+        expect(readTree(local(name)), name).to.deep.equal(readTree(local('tree')))
+      }
+    })
+  })
+}

@@ -1,0 +1,20 @@
+import { fixtureCleanups } from './fixture-cleanups.mjs'
+
+const defer = (cleanup: () => unknown): void => void fixtureCleanups.unshift(cleanup)
+
+/**
+ * Declares a resource that several test files share, such as a cluster. `start` runs at the first use of each key, such
+ * as a release. The functions that it passes to `defer` run after the last test of the process, in reverse order.
+ */
+export function fixture<Key, Value>(
+  start: (key: Key, defer: (cleanup: () => unknown) => void) => Promise<Value>
+): (key: Key) => Promise<Value> {
+  const started = new Map<Key, Promise<Value>>()
+  return key => {
+    if (!started.has(key)) {
+      defer(() => started.delete(key))
+      started.set(key, start(key, defer))
+    }
+    return started.get(key)!
+  }
+}
