@@ -29,8 +29,15 @@ export async function embeddedStage(): Promise<Stage> {
   const cluster = await createTestCluster({ monitors: 3, osds: 3, managers: 1, sampleData: true })
   return {
     title: 'Cephwire demo on an in-process cluster, with cephx and encrypted connections',
-    // CEPH_CONF and CEPH_ARGS may name another cluster.
-    options: { monHost: cluster.monHost, fsid: cluster.fsid, key: cluster.adminKey, msMode: 'secure', env: {} },
+    options: {
+      monHost: cluster.monHost,
+      fsid: cluster.fsid,
+      key: cluster.adminKey,
+      msMode: 'secure',
+      // The environment and the host's ceph.conf may name another cluster.
+      env: {},
+      config: { no_config_file: 'true' }
+    },
     writable: true,
     changeMonMap: async () => {
       await cluster.addMonitor('d')
