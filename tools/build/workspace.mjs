@@ -49,6 +49,9 @@ export function selectPackages(names) {
   return names.length === 0 ? packages : [...new Set(selected)]
 }
 
+/** Flags with which Node runs the TypeScript sources. */
+export const FROM_SOURCE = ['--conditions=@cephwire/source', '--import=@cephwire/tools/typescript']
+
 /** Mocha arguments that exclude the tests which start real Ceph daemons. */
 export const WITHOUT_REAL_CEPH = ['--ignore', '**/real/**', '--ignore', '**/*real.test.ts']
 

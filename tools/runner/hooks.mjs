@@ -1,5 +1,4 @@
-import { realpathSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import './environment.mjs'
 import { performance } from 'node:perf_hooks'
 import { setTimeout } from 'node:timers/promises'
 import { fixtureCleanups } from '@cephwire/testing/fixture-cleanups.mjs'
@@ -12,14 +11,6 @@ import { describeHandle, openHandles, openTimers } from './open-handles.mjs'
  * processes and timers. The check runs after the suite's own `after` hooks, because a failing `afterEach` would abort
  * the whole run. Mocha itself reports uncaught exceptions.
  */
-
-// nx sets FORCE_COLOR, which would add escape sequences to the output of child processes that tests compare.
-delete process.env.FORCE_COLOR
-// The program would send its connections to the test clusters through a developer's proxy.
-delete process.env.ALL_PROXY
-delete process.env.all_proxy
-// Tests compare paths, and the temporary directory has an alias: /var is a link on macOS, RUNNER~1 a short name on Windows.
-process.env[process.platform === 'win32' ? 'TEMP' : 'TMPDIR'] = realpathSync.native(tmpdir())
 
 // Mocha removes the stack trace limit, which slows tests that create millions of errors. Restore Node's default.
 Error.stackTraceLimit = 10

@@ -6,7 +6,7 @@ import { availableParallelism, cpus } from 'node:os'
 import { basename, join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { node, root } from '@cephwire/build/workspace.mjs'
+import { FROM_SOURCE, node, root } from '@cephwire/build/workspace.mjs'
 import { bySlowness, isReal } from './jobs.mjs'
 import { summarize } from './summary.mjs'
 /** @import { Job } from './jobs.mjs' */
@@ -24,7 +24,6 @@ const MIN_PROGRESS_INTERVAL_MS = 30_000
 const RUN_OPTIONS = /** @type {const} */ ({ verbose: { type: 'boolean' }, strict: { type: 'boolean' } })
 
 const CACHE = join(root, 'node_modules/.cache')
-const FROM_SOURCE = ['--conditions=@cephwire/source', '--import=@cephwire/tools/typescript']
 /** Starts mocha without its launcher, which is a process of its own that only passes on the flags of `.mocharc.cjs`. */
 const MOCHA = [...FROM_SOURCE, join(root, 'node_modules/mocha/lib/cli/cli.js')]
 

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { expect } from 'chai'
@@ -87,6 +87,20 @@ describe('a job of the test runner', function () {
       "import { tmpdir } from 'node:os'\ndescribe('a', () => { it('b', () => { throw new Error(tmpdir()) }) })"
     const { failures } = await run({ 'a.test.ts': text }, { TMPDIR: link })
     expect(failures[0]!.error.split('\n')[0]).to.equal(`Error: ${directory}`)
+  })
+
+  it("a test sees neither the variables of the shell nor the user's ceph.conf", async () => {
+    mkdirSync(join(directory, '.ceph'))
+    writeFileSync(join(directory, '.ceph/ceph.conf'), '[global]\nmon_host = 192.0.2.1\n')
+    const text = `import { deepEqual, throws } from 'node:assert'
+      import { openSync } from 'node:fs'
+      describe('a', () => { it('b', () => {
+        deepEqual(Object.keys(process.env).filter(name => process.env[name] === 'of the user'), [])
+        throws(() => openSync(process.env.HOME + '/.ceph/ceph.conf'), { code: 'ENOENT' })
+      }) })`
+    const names = ['CEPH_CONF', 'CEPH_ARGS', 'CEPH_KEYRING', 'ALL_PROXY', 'no_proxy', 'NO_COLOR', 'NODE_ENV', 'TZ']
+    const env = { ...Object.fromEntries(names.map(name => [name, 'of the user'])), HOME: directory }
+    expect(await run({ 'a.test.ts': text }, env)).to.deep.include({ passed: 1, failures: [] })
   })
 
   it('a job counts tests without a body, empty suites and empty files as skipped', async () => {
