@@ -66,6 +66,7 @@ describe('the start-up of cephwire', () => {
       '@opentelemetry/api',
       'binary-parser',
       'buffer-layout',
+      'content-type',
       'fast-string-truncated-width',
       'ip-address',
       'smart-buffer',

@@ -1,10 +1,26 @@
-import { readFileSync, readdirSync } from 'node:fs'
+import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** Returns the directories of the third-party packages among `modules`. */
+/** The comment with which a bundler begins the code of a package that pnpm has installed. */
+const EMBEDDED = /^\/\/.*\/\.pnpm\/@?[^@/]+@(?<version>[^/_]+)[^/]*\/node_modules\/(?<name>(?:@[^/]+\/)?[^/]+)/gm
+
+/** Returns the directories of the third-party packages among `modules`, and of the packages that these embed. */
 function packagesOf(root: string, modules: readonly string[]): readonly string[] {
-  const paths = modules.map(module => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(module)?.[0])
-  return [...new Set(paths.filter(path => path !== undefined))].sort().map(path => join(root, path))
+  const paths = modules.flatMap(module => {
+    const path = /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(module)?.[0]
+    return path === undefined ? [] : [path, ...embeddedIn(root, module)]
+  })
+  return [...new Set(paths)].sort().map(path => join(root, path))
+}
+
+/** Returns the paths of the packages that a bundled module contains. Each has to be installed, for its licence. */
+function embeddedIn(root: string, module: string): readonly string[] {
+  return [...readFileSync(join(root, module), 'utf8').matchAll(EMBEDDED)].map(({ groups }) => {
+    const { name, version } = groups as Record<'name' | 'version', string>
+    const path = `node_modules/${name}`
+    if (existsSync(join(root, path)) && manifestOf(join(root, path)).version === version) return path
+    throw new Error(`${module} embeds ${name}. To get its licence, run: npm install --save-dev ${name}@${version}`)
+  })
 }
 
 /** Returns the licence texts and notices of the third-party packages among `modules`. */
