@@ -1,7 +1,7 @@
 /**
  * Runs the demo and the command line from the packed packages, installed in an empty directory as a user would.
  *
- * `packed-demo.mjs DIRECTORY` only prepares DIRECTORY. It can then be copied to another operating system, where
+ * `npm run demo:packed -- DIRECTORY` only prepares DIRECTORY. It can then be copied to another operating system, where
  * `npm install && npm start` runs the same steps.
  */
 import { execSync } from 'node:child_process'
@@ -23,7 +23,8 @@ try {
   mkdirSync(directory, { recursive: true })
   const packages = workspacePackages().filter(manifest => !manifest.private)
   const workspaces = packages.map(({ name }) => `--workspace=${name}`).join(' ')
-  npm(`pack --silent --pack-destination "${directory}" ${workspaces}`, root)
+  // The packages have just been built.
+  npm(`pack --silent --ignore-scripts --pack-destination "${directory}" ${workspaces}`, root)
   const tarballs = readdirSync(directory)
   const dependencies = packages.map(({ name, version }) => {
     const tarball = `${name.replace('@', '').replace('/', '-')}-${version}.tgz`

@@ -145,7 +145,8 @@ function report(title, { ok, output }) {
 try {
   mkdirSync(tarballs)
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text)
-  for (const name of PACKAGES) must(['npm', 'pack', '--pack-destination', tarballs], join(root, 'packages', name))
+  for (const name of PACKAGES)
+    must(['npm', 'pack', '--ignore-scripts', '--pack-destination', tarballs], join(root, 'packages', name))
   const packed = readdirSync(tarballs).map(name => join(tarballs, name))
   const programs = Object.entries(PROGRAMS).flatMap(([name, program]) => (isSelected(name) ? program : []))
   must(['npm', 'install', '--no-audit', '--no-fund', '--foreground-scripts', ...packed, ...programs], folder)

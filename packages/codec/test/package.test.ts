@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process'
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { bundleLibrary } from '@cephwire/build/bundle'
 import { describeWith, npmCommand } from '@cephwire/testing/needs'
@@ -25,8 +25,11 @@ describeWith('the npm tarball', ['tar'], () => {
     execFileSync(command, args, { cwd, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] })
 
   before(async () => {
-    if (!existsSync(join(root, 'dist/index.js'))) await bundleLibrary(root)
     folder = mkdtempSync(join(tmpdir(), 'cephwire-codec-'))
+    // A copy is packed, so that the clone is not left with a build that lacks its types.
+    const copy = join(folder, 'copy')
+    cpSync(root, copy, { recursive: true, filter: path => basename(path) !== 'out-tsc' })
+    await bundleLibrary(root, join(copy, 'dist'))
     // npm's default cache is in the home directory, which may not be writable.
     run(
       ...npmCommand(
@@ -38,7 +41,7 @@ describeWith('the npm tarball', ['tar'], () => {
         '--pack-destination',
         folder
       ),
-      root
+      copy
     )
     const tarball = readdirSync(folder).find(name => name.endsWith('.tgz'))!
     run('tar', ['-xzf', tarball])
