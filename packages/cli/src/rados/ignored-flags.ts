@@ -11,8 +11,8 @@ type Flag = keyof RadosFlags
 const HARMLESS_FLAGS: readonly Flag[] = [
   ...(['format', 'prettyFormat', 'output', 'showTime'] as const),
   ...(['lockTag', 'lockCookie', 'lockDescription', 'lockDuration', 'lockType'] as const),
-  ...(['blockSize', 'objectSize', 'concurrentIos', 'noCleanup', 'noVerify', 'noHints', 'reuseBench'] as const),
-  ...(['default', 'forceFull', 'yesIReallyMeanIt', 'yesIReallyReallyMeanIt'] as const)
+  ...(['blockSize', 'objectSize', 'concurrentIos', 'noVerify', 'noHints', 'reuseBench'] as const),
+  ...(['forceFull', 'yesIReallyMeanIt', 'yesIReallyReallyMeanIt'] as const)
 ]
 
 /** Flags that wrappers add to each call to address their objects. */
@@ -20,6 +20,9 @@ const ADDRESSING_FLAGS: readonly Flag[] = ['namespace', 'objectLocator', 'all', 
 
 /** Subcommands that neither copy nor change any object, so that a wider scope than intended does no harm. */
 const WITHOUT_OBJECT_DATA = /^(lspools|df|ls|lssnap|mksnap|list-inconsistent-\w+)$/
+
+/** Subcommands that cover all namespaces of a pool, which `--default` would seem to restrict. */
+const ALL_NAMESPACES = /^(purge|cppool|export|import|rmsnap)$/
 
 /** Flags that restrict a transfer or a benchmark, or name its destination. */
 const TRANSFER_FLAGS: readonly Flag[] = [
@@ -32,6 +35,8 @@ const REPORTS = /^(lspools|df|ls|lssnap|stat2?|list[\w-]+)$/
 
 /** Returns whether a subcommand accepts a flag that it does not use. */
 export function ignoresFlag(name: string, flag: Flag): boolean {
+  if (flag === 'default') return !ALL_NAMESPACES.test(name)
+  if (flag === 'noCleanup') return name !== 'cleanup'
   if (ADDRESSING_FLAGS.includes(flag)) return WITHOUT_OBJECT_DATA.test(name)
   if (TRANSFER_FLAGS.includes(flag)) return REPORTS.test(name)
   return HARMLESS_FLAGS.includes(flag)
