@@ -79,11 +79,14 @@ export class CapReporter {
       cap.stopWriting()
       file.wantedMaxSize = 0
     }
+    // close() does not wait for this flush. Its caller may block the event loop, and could then not answer a revoke.
+    const isClosed = handles.all === 0 && !isWriting && dirty.isStored && (isLast || dirty.isFlushing)
+    if (isClosed) cap.issued &= Cap.Pin
     const wantsWrite = hasWriters || (dirty.hasUnsent && !isLast)
     const demand = {
       // Otherwise Fw is kept until the flush is acknowledged: a flush that is sent again must not undo a truncation.
       used: file.usedBits | (!dirty.isClean && !isLast ? Cap.FileWr : 0),
-      wanted: Cap.FileShared | bitsOf({ reads: handles.reads > 0, writes: wantsWrite }),
+      wanted: isClosed ? 0 : Cap.FileShared | bitsOf({ reads: handles.reads > 0, writes: wantsWrite }),
       maxSize: hasWriters ? file.wantedMaxSize : 0
     }
     if (flushes) this.#sendFlush(cap, demand, isLast)

@@ -18,6 +18,8 @@ export class DirtyState {
   /** Time of the latest unflushed write. */
   mtime = NO_TIME
   #completed = 0
+  /** Number of writes that sync() and close() wait for. */
+  #awaited = 0
   /** Number of writes whose flush must not be deferred. */
   #due = 0
   #sent = 0
@@ -27,6 +29,11 @@ export class DirtyState {
 
   get isClean(): boolean {
     return this.#acknowledged === this.#completed
+  }
+
+  /** Whether the MDS has the size and the mtime of all completed writes. A closing flush may still be outstanding. */
+  get isStored(): boolean {
+    return this.#acknowledged >= this.#awaited
   }
 
   /** Whether a write has completed since the last flush was sent. */
@@ -51,14 +58,15 @@ export class DirtyState {
   }
 
   /** Requires another flush, even if nothing has been written. */
-  markDirty(): void {
+  markDirty({ isAwaited = true } = {}): void {
     this.#completed++
+    if (isAwaited) this.#awaited = this.#completed
   }
 
   /** Requests a flush of the completed writes. Returns a function that tells whether the MDS has acknowledged them. */
   requestFlush(): () => boolean {
     this.#due = this.#completed
-    const target = this.#due
+    const target = this.#awaited
     return () => this.#acknowledged >= target
   }
 
@@ -70,7 +78,7 @@ export class DirtyState {
   acknowledge(tid: bigint): void {
     this.#acknowledged = Math.max(this.#acknowledged, this.#inFlight.get(tid) ?? 0)
     this.#inFlight.delete(tid)
-    if (!this.isClean) return
+    if (!this.isStored) return
     this.end = 0
     this.mtime = NO_TIME
   }

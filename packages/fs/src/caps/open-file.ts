@@ -92,11 +92,11 @@ export class OpenFile {
 
   /** Counts a handle that is opened (1) or closed (-1). */
   countHandle({ reads, writes }: Access, delta: 1 | -1): void {
-    const { handles, dirty } = this.state
+    const { handles, dirty, isStriped } = this.state
     handles.all += delta
     if (reads) handles.reads += delta
     if (writes) handles.writes += delta
-    if (writes && handles.writes === 0 && this.#needsClosingFlush()) dirty.markDirty()
+    if (writes && handles.writes === 0 && this.#needsClosingFlush()) dirty.markDirty({ isAwaited: isStriped })
     // An opened handle is followed by the cap of its reply.
     if (delta < 0) this.#check()
   }
@@ -104,6 +104,7 @@ export class OpenFile {
   /**
    * Returns whether the last writer ends with a flush even if nothing is unflushed. Its acknowledgement says that the journal has no
    * max size for this client any more. A mere release can be lost with the MDS, whose successor would then probe each object.
+   * Unless the file is striped, that costs only time, so no call waits for this flush.
    */
   #needsClosingFlush(): boolean {
     if (this.#gone !== undefined || this.#isReadOnlyFor('write')) return false

@@ -5,7 +5,8 @@
   against their recursive statistics. The statistics lag by up to 30 s, so the client credits what it has freed itself.
 
   libcephfs uses the last statistics that it has got. So does this client while a rank is late with new ones: the directories
-  above a pinned root are at another rank, whose faults must not stop the client.
+  above a pinned root are at another rank, whose faults must not stop the client. Old figures may allow a change, but only
+  fresh ones refuse it.
 */
 import { encode } from '@cephwire/codec'
 import { setTimer } from '@cephwire/internal'
@@ -85,14 +86,13 @@ export class Quotas {
    * @returns the part of the amount that is paid from credits; undefined if a quota would be exceeded
    */
   async charge(call: Call, realms: Realms, resource: Resource, amount: number): Promise<number | undefined> {
-    const fetch = async (since: number): Promise<Account[]> =>
-      (await this.#getAll(call, realms, since)).map(quota => quota[resource]).filter(({ max }) => max > 0)
-    const fits = (account: Account): boolean => usageOf(account) + amount <= account.max
-    const now = this.#clock.now()
-    let accounts = await fetch(now - MAX_AGE_MS)
-    // The quota may just have been raised.
-    if (!accounts.every(fits)) accounts = await fetch(now)
-    if (!accounts.every(fits)) return undefined
+    const quotas = await this.#getAll(call, realms, this.#clock.now() - MAX_AGE_MS)
+    const isExceeded = ({ [resource]: account }: RealmQuota): boolean =>
+      account.max > 0 && usageOf(account) + amount > account.max
+    // The quota may have been raised since.
+    await Promise.all(quotas.filter(isExceeded).map(quota => this.#fetch(call, quota)))
+    if (quotas.some(isExceeded)) return undefined
+    const accounts = quotas.map(quota => quota[resource]).filter(({ max }) => max > 0)
     const paid = accounts.length === 0 ? 0 : Math.min(amount, ...accounts.map(({ credit }) => credit))
     for (const account of accounts) account.credit -= paid
     return paid

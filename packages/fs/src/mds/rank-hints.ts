@@ -4,7 +4,7 @@
   A wrong rank forwards the request, which loads that rank, and makes the call depend on it. The entries of a pinned directory
   are at its rank, while its own inode stays with its parent's entries. So there are hints for inodes, and for directories.
 */
-import { CAP_FLAG_AUTH, INO_ROOT, MdsOp } from '@cephwire/messages/internal/mds'
+import { CAP_FLAG_AUTH, MdsOp } from '@cephwire/messages/internal/mds'
 import type { InodeStat } from '@cephwire/messages/internal/mds'
 import type { RequestSpec } from './request.js'
 
@@ -40,11 +40,7 @@ export class RankHints {
   learn(spec: RequestSpec, rank: number, inode: InodeStat | undefined): void {
     if (inode !== undefined && (inode.cap.flags & CAP_FLAG_AUTH) !== 0) this.#set(inode.ino, rank)
     const directory = directoryOf(spec)
-    if (directory === undefined) return
-    this.#set(directory, rank)
-    // Unknown directories below the start of the path are likely to be at the same rank, unless that is the whole file system.
-    const { ino } = spec.path
-    if (ino !== INO_ROOT && !this.#ranks.has(entriesKey(ino))) this.#set(entriesKey(ino), rank)
+    if (directory !== undefined) this.#set(directory, rank)
   }
 
   #get(key: Key): number | undefined {

@@ -63,6 +63,22 @@ describe('caps', () => {
     expect([closing.state, scene.mds.releases.length]).to.deep.equal(['resolved', 1])
   })
 
+  it('close() of a large synced file gives all its bits back with a flush, and does not wait for the MDS', async () => {
+    const { scene, handle } = await open()
+    scene.mds.caps(CapOp.Grant, { caps: READ_WRITE, maxSize: BigInt(16 * MiB) })
+    await scene.settle()
+    await handle.write('x', 8 * MiB)
+    await handle.sync()
+    scene.mds.autoReply.flushes = false
+    const closing = track(handle.close())
+    await scene.settle()
+    const { caps, wanted } = scene.mds.flushes[1]!
+    expect([closing.state, caps & ~Cap.Pin, wanted]).to.deep.equal(['resolved', 0, 0])
+    scene.mds.ackFlush()
+    await scene.settle()
+    expect(scene.mds.releases).to.have.length(1)
+  })
+
   it('the flush of close() releases the exclusive caps, and requests another journal flush after a second', async () => {
     const { scene, handle } = await open()
     const { mds } = scene

@@ -106,7 +106,7 @@ describe('quotas', () => {
     expect(await rejection(handle.write('x', 2 ** 40))).to.include({ code: 'EFBIG' })
   })
 
-  it('writes use the last known quota while its rank does not reply, and the new one once it has', async () => {
+  it('while a rank is late, a write within the last known quota succeeds, and a larger one waits for the new quota', async () => {
     const { scene, handle } = await open({ rbytes: 4n })
     await handle.write('x', 4)
     await scene.settle(2000)
@@ -115,11 +115,13 @@ describe('quotas', () => {
     await scene.settle()
     await scene.settle(1000)
     await write
-    expect(await rejection(handle.write('x', 200))).to.include({ code: 'EDQUOT' })
+    const larger = handle.write('x', 200)
+    await scene.settle()
+    await scene.settle(2000)
     scene.mds.autoReply.requests = true
     scene.mds.override = () => undefined
     scene.mds.reply({ inode: directory() })
     await scene.settle()
-    await handle.write('x', 200)
+    expect(await larger).to.include({ bytesWritten: 1 })
   })
 })
