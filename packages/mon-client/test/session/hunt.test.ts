@@ -88,6 +88,33 @@ describe('hunt()', () => {
     expect(h.clock.sleepers).to.equal(0)
   })
 
+  for (const [phase, isTried] of [
+    ['BANNER_CONNECTING', true],
+    ['CONNECTING_WAIT_BANNER_AND_IDENTIFY', true],
+    ['HELLO_CONNECTING', false]
+  ] as const) {
+    it(`hunt() ${isTried ? 'tries' : 'leaves out'} the lost monitor after 750 ms if the others are silent in ${phase}`, async () => {
+      const h = new Hunt(() => abc, silent, {
+        avoid: [abc[0]!.addr],
+        open: ({ name }, _signal, onPhase) => {
+          onPhase(phase)
+          return name === 'a' ? Promise.resolve(name) : silent()
+        }
+      })
+      await h.clock.advance(750)
+      expect(h.outcome).to.equal(isTried ? 'a' : undefined)
+    })
+  }
+
+  it('hunt() tries the lost monitor once the others have hung up, and retries them beside it', async () => {
+    const open = (name: string, _signal: AbortSignal, round: number): Promise<string> =>
+      name === 'a' ? silent() : round === 0 ? Promise.reject(broken()) : Promise.resolve(name)
+    const h = new Hunt(() => abc, open, { avoid: [abc[0]!.addr] })
+    await h.clock.advance(500)
+    expect(h.opened[2]).to.equal('a@0')
+    expect(h.outcome).to.be.oneOf(['b', 'c'])
+  })
+
   it('hunt() tries all monitors at once with parallel: 0 and a single monitor with parallel: 1', async () => {
     const all = new Hunt(() => abcde, silent, { options: options({ parallel: 0 }) })
     const one = new Hunt(() => abcde, silent, { options: options({ parallel: 1 }) })
