@@ -23,6 +23,7 @@ import type { MsMode } from '../options.js'
 import type { WaitOptions } from '../call-options.js'
 import type { CommonSessionInit, MonSessionInit } from '../session/mon-connection.js'
 import type { Daemon } from './locate.js'
+import type { TellProgress } from './progress.js'
 
 export type DaemonContext = Pick<
   ClientContext,
@@ -94,12 +95,13 @@ export class Daemons implements TellOwner {
     daemon: Daemon,
     options: DaemonConnectOptions,
     signal: AbortSignal,
-    session = this.#context.sessionInit
+    { session = this.#context.sessionInit, progress }: { session?: DaemonSessionInit; progress?: TellProgress } = {}
   ): Promise<Connection> {
     return withTicket(
       daemon,
       rejected => this.credentials(daemon.service, rejected, signal),
-      credentials => this.#dial(daemon, session, credentials, signal, options)
+      credentials => this.#dial(daemon, session, credentials, signal, options),
+      progress
     )
   }
 
@@ -132,20 +134,29 @@ export class Daemons implements TellOwner {
 /**
  * Connects to a daemon, and retries once with a new ticket. A daemon that was down may lack the rotating secret for an old
  * ticket, and a ticket can expire during the dial.
+ *
+ * @param progress records whether the call waits for the monitors or for the daemon
  */
 export async function withTicket(
   { service }: Daemon,
   authorize: (rejected: Ticket | undefined) => Promise<DaemonCredentials>,
-  connect: (credentials: DaemonCredentials) => Promise<Connection>
+  connect: (credentials: DaemonCredentials) => Promise<Connection>,
+  progress: Partial<Pick<TellProgress, 'stage'>> = {}
 ): Promise<Connection> {
-  const credentials = await authorize(undefined)
+  async function getCredentials(rejected?: Ticket): Promise<DaemonCredentials> {
+    progress.stage = 'authorizing'
+    const credentials = await authorize(rejected)
+    progress.stage = 'connecting'
+    return credentials
+  }
+  const credentials = await getCredentials()
   try {
     return await connect(credentials)
   } catch (error) {
     const ticket = credentials.tickets?.get(service)
     if (ticket === undefined || !(error instanceof AuthMethodRejectedError || error instanceof TicketExpiredError))
       throw error
-    return await connect(await authorize(ticket))
+    return await connect(await getCredentials(ticket))
   }
 }
 

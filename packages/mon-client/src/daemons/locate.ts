@@ -180,7 +180,6 @@ export class ActiveMgr {
     progress.stage = 'locating'
     const daemon = await this.locate(signal)
     progress.daemon = daemon.name
-    progress.stage = 'connecting'
     const replaced = (signal: AbortSignal): Promise<void> => this.replaced(signal)
     await untilReplaced(daemon, replaced, signal, signal => run(daemon, signal))
   }

@@ -116,7 +116,10 @@ class MgrSession {
   async #connect(mgr: ActiveMgr, signal: AbortSignal): Promise<void> {
     await mgr.whileActive(this.#progress, signal, async (daemon, signal) => {
       const init = withFreshNonce(this.#context.sessionInit)
-      const connection = await daemonsOf(this.#context).connectAsClient(daemon, forCommands(init), signal, init)
+      const connection = await daemonsOf(this.#context).connectAsClient(daemon, forCommands(init), signal, {
+        session: init,
+        progress: this.#progress
+      })
       this.#progress.stage = 'sent'
       const lost = await destroyOnAbort(signal, connection, () => this.#runSession(connection)).catch(
         (error: unknown) => error

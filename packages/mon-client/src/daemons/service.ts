@@ -205,7 +205,9 @@ class Registration implements RegisteredService {
   async #register(mgr: ActiveMgr, signal: AbortSignal): Promise<void> {
     this.#mgr = mgr
     await mgr.whileActive(this.#progress, signal, async (daemon, signal) => {
-      const connection = await daemonsOf(this.#context).connectAsClient(daemon, {}, signal)
+      const connection = await daemonsOf(this.#context).connectAsClient(daemon, {}, signal, {
+        progress: this.#progress
+      })
       await destroyOnAbort(signal, connection, () => this.#runSession(connection))
       await connection.close()
     })

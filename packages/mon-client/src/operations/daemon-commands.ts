@@ -183,15 +183,10 @@ export async function connectTo(context: TellContext, to: string, options: Conne
           : await locateIn(context, target, signal)
     if (target.type === 'mds') throwIfSessionOpen(context, daemon)
     progress.daemon = daemon.name
-    progress.stage = 'connecting'
     // The service registration uses the client's address, and a second connection from that address would evict it.
     const own = target.type === 'mgr' && context.service !== undefined
-    return daemons.connectAsClient(
-      daemon,
-      options,
-      signal,
-      own ? withFreshNonce(context.sessionInit) : context.sessionInit
-    )
+    const session = own ? withFreshNonce(context.sessionInit) : context.sessionInit
+    return daemons.connectAsClient(daemon, options, signal, { session, progress })
   }
   return context.calls.withTimeout(operation, options, run, () => progress.timeoutDetails(explain))
 }

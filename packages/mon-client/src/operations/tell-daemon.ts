@@ -87,14 +87,9 @@ async function sendCommand(
 ): Promise<CommandReply> {
   const connection = await withTicket(
     daemon,
-    rejected => {
-      progress.stage = 'authorizing'
-      return owner.credentials(daemon.service, rejected, signal)
-    },
-    credentials => {
-      progress.stage = 'connecting'
-      return owner.connect(daemon, credentials, signal)
-    }
+    rejected => owner.credentials(daemon.service, rejected, signal),
+    credentials => owner.connect(daemon, credentials, signal),
+    progress
   )
   progress.stage = 'sent'
   progress.mayHaveExecuted = true

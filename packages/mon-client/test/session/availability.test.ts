@@ -217,6 +217,18 @@ describe('The availability of a client', () => {
     expect(client.session!.monitor).not.to.equal(monitor)
   })
 
+  it('a manager command that gets no ticket because the key was revoked reports EACCES, and does not blame the manager', async () => {
+    world = await SmallWorld.start(1, { managers: 1 })
+    client = await run(world.connect())
+    await run(client.mgrCommand('pg stat'))
+    const { auth } = world.cluster.state
+    auth.set('client.admin', { key: auth.generateKey() })
+    world.network.reset()
+    await world.clock.advance(2 * 3_600_000)
+    const error = await run(rejection(client.mgrCommand('pg stat')))
+    expect(error).to.include({ code: 'EACCES' })
+  })
+
   it('a watcher that loses its connection while the key is rejected resumes once it is accepted again', async () => {
     world = await SmallWorld.start(1)
     client = await run(world.connect())
