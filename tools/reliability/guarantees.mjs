@@ -53,10 +53,7 @@ export const guarantees = {
     of('mon-client', ['test/real/frozen-monitor.test.ts'], 'reason no-quorum'),
     of('mon-client', ['test/real/faults.test.ts'], 'the only monitor restarts')
   ],
-  'dropped-requests': [
-    of('mon-client', ['test/real/faults.test.ts'], 'has dropped them'),
-    of('mon-client', ['test/real/timeout-causes.test.ts'], 'reason stalled')
-  ],
+  elections: [of('mon-client', ['test/real/elections.test.ts'])],
   'large-cluster': [of('mon-client', ['test/real/large-cluster.test.ts'])],
   'flat-memory': [of('mon-client', ['test/leaks.test.ts'], 'Memory leaks of a client')],
   'continuous-updates': [

@@ -65,36 +65,12 @@ const mechanisms: readonly (Mutant & { readonly fault: string })[] = [
     tests: ['test/session/late-changes.test.ts', 'replies during the hunt']
   },
   {
-    what: 'retransmission of reads',
-    fault: 'A monitor drops the requests that waited during an election, and keeps the session.',
-    file: 'mon-client/src/requests/timers.ts',
-    code: 'if (readOnly !== true) return',
-    instead: 'return',
-    tests: ['test/requests/requests.test.ts', 'retransmitted five seconds into']
-  },
-  {
-    what: 'early retransmission of a shared request',
-    fault: 'A new command would wait for the backoff of a dropped get_command_descriptions.',
-    file: 'mon-client/src/requests/timers.ts',
-    code: 'Math.min(pending.retransmitAt, due)',
-    instead: 'pending.retransmitAt',
-    tests: ['test/operations/command-router.test.ts', 'immediately retransmit']
-  },
-  {
-    what: 'retransmission without backoff',
-    fault: 'A watcher has no deadline, so the backoff would delay it without bound.',
-    file: 'mon-client/src/requests/timers.ts',
-    code: 'skipsBackoff === true ? 1 :',
-    instead: 'false ? 1 :',
-    tests: ['test/requests/requests.test.ts', 'with skipsBackoff']
-  },
-  {
-    what: 'resending subscriptions after a loss',
-    fault: 'A monitor that has dropped a request has dropped the subscriptions beside it too.',
-    file: 'mon-client/src/requests/requests.ts',
-    code: 'if (pending.sessionAttempts > 1)',
-    instead: 'if (false)',
-    tests: ['test/requests/requests.test.ts', 'triggers onMessageLoss']
+    what: 'a maximum age of a shared request',
+    fault: 'A get_command_descriptions without a reply would block all later commands.',
+    file: 'mon-client/src/operations/command-router.ts',
+    code: 'clock.now() + MAX_SHARED_AGE_MS',
+    instead: 'Infinity',
+    tests: ['test/operations/command-router.test.ts', 'is never answered']
   },
   {
     what: 'poison request isolation',
@@ -168,14 +144,6 @@ const mechanisms: readonly (Mutant & { readonly fault: string })[] = [
     code: ' || this.#waitingCalls > 0',
     instead: '',
     tests: ['test/session/availability.test.ts', 'freezes during the wait']
-  },
-  {
-    what: 'postponing a retransmission',
-    fault: 'An overloaded monitor would execute each read several times.',
-    file: 'mon-client/src/requests/timers.ts',
-    code: 'pending.tid > lowestAnswered',
-    instead: 'false',
-    tests: ['test/requests/requests.test.ts', 'while earlier requests are answered']
   },
   {
     what: 'quick retries of a dropped connection',

@@ -29,7 +29,7 @@ export interface ClientContext {
     SessionKeeper,
     'session' | 'monitor' | 'globalId' | 'tickets' | 'hasTickets' | 'send' | 'probeDuring' | 'untilResponsive'
   >
-  readonly requests: Pick<Requests, 'run' | 'waitFor' | 'retransmitEarly' | 'fork'>
+  readonly requests: Pick<Requests, 'run' | 'waitFor' | 'fork'>
   readonly explainer: TimeoutExplainer
   readonly subscriptions: Pick<Subscriptions, 'open' | 'have' | 'resets'>
   readonly capsCheck: Pick<CapsCheck, 'checkNow'>

@@ -164,7 +164,7 @@ describe('connect() in a realm with its own Error class, as under Jest', () => {
   it('connect() tolerates a missing ceph.conf when the global Error class is replaced', async () => {
     const cluster = await createTestCluster({ monitors: 1 })
     globalThis.Error = class extends own {} as ErrorConstructor
-    const client = await connect({ monHost: cluster.monHost, key: cluster.adminKey, cluster: 'nosuch' })
+    const client = await connect({ monHost: cluster.monHost, key: cluster.adminKey, cluster: 'nosuch', env: {} })
     expect(client.config.confFile).to.equal(undefined)
     await client.close()
     await cluster.destroy()

@@ -3,17 +3,19 @@ import { matchBuiltinSignature } from '@cephwire/commands/internal'
 import * as argparse from '@cephwire/commands/argparse'
 import { Waiters } from '../abort.js'
 import { deferred } from '../deferred.js'
+import { MonTimeoutError } from '../errors.js'
 import { commandRequest, isCommandLine, prepareCommand } from './command.js'
 import { loadDaemons } from './tell.js'
 import type { CommandInput, ResolvedCommand } from '@cephwire/commands/argparse'
 import type { TellContext } from './daemon-commands.js'
 import type { CommandOptions, CommandReply, MonCommand } from './command.js'
 import type { CommandTrace } from './command-trace.js'
-import type { Request } from '../requests/request.js'
 
 const DESCRIBE: MonCommand = 'get_command_descriptions'
 /** Matches a command line that starts with the word `ceph`, as when it was pasted from a shell. */
 const LEADING_CEPH = /^\s*ceph(\s|$)/
+/** Maximum age of a request for the command descriptions that a new command shares. */
+const MAX_SHARED_AGE_MS = 5000
 
 /**
  * Validates commands and sends them to the monitors or to the manager, in the order of the calls.
@@ -28,8 +30,10 @@ export class CommandRouter {
   #describe: ((given: CommandInput) => ResolvedCommand) | undefined
   /** The session for which those descriptions are valid; undefined if the fetch has failed. */
   #cachedFor: object | undefined
-  /** The request for the command descriptions that all waiting commands share; undefined once its reply has been parsed. */
-  #fetching: Request<CommandReply> | undefined
+  /** Aborts the pending requests for the command descriptions, oldest first. The first reply serves all waiting commands. */
+  readonly #fetches: AbortController[] = []
+  /** Clock time until which a new command shares the latest of those requests. */
+  #sharedUntil = -Infinity
   readonly #fetched = new Waiters()
   /**
    * Number of commands that are waiting for the cluster's command descriptions. Later commands queue behind them to
@@ -113,32 +117,45 @@ export class CommandRouter {
    * Waits until the command descriptions have been fetched again, subject to the command's timeout and signal. Waiting
    * commands resume in the order of the calls.
    */
-  #untilFetched(options: CommandOptions): Promise<void> {
-    const { requests, monmaps } = this.#context
-    const { fsid } = monmaps.monmap
-    // The shared request has no timeout or signal, so that one caller that gives up does not fail the others.
-    if (this.#fetching === undefined)
-      void this.#fetch({ ...commandRequest(fsid, DESCRIBE), timeout: 0, background: true })
-    else requests.retransmitEarly(this.#fetching, options.timeout)
-    return requests.waitFor(commandRequest(fsid, DESCRIBE, options), signal => this.#fetched.next(signal))
+  async #untilFetched(options: CommandOptions): Promise<void> {
+    const { requests, monmaps, clock } = this.#context
+    // A request that is old, or that a command has waited for in vain, may never be answered.
+    if (clock.now() >= this.#sharedUntil) void this.#fetch()
+    const shared = this.#fetches.at(-1)
+    try {
+      await requests.waitFor(commandRequest(monmaps.monmap.fsid, DESCRIBE, options), signal =>
+        this.#fetched.next(signal)
+      )
+    } catch (error) {
+      if (error instanceof MonTimeoutError && shared === this.#fetches.at(-1)) this.#sharedUntil = -Infinity
+      throw error
+    }
   }
 
-  async #fetch(request: Request<CommandReply>): Promise<void> {
-    const { requests, keeper } = this.#context
-    this.#fetching = request
+  async #fetch(): Promise<void> {
+    const { requests, monmaps, keeper, clock } = this.#context
+    const controller = new AbortController()
+    const { signal } = controller
+    // The oldest request stays, since a slow monitor answers it first.
+    for (const replaced of this.#fetches.splice(1, Infinity, controller)) replaced.abort()
+    this.#sharedUntil = clock.now() + MAX_SHARED_AGE_MS
     try {
-      const { output } = await requests.run(request)
+      // The request has no timeout, so that one caller that gives up does not fail the others.
+      const request = commandRequest(monmaps.monmap.fsid, DESCRIBE, { signal, timeout: 0 })
+      const { output } = await requests.run({ ...request, background: true })
       const { resolveCommand, parseDescriptions } = await deferred(argparse)
       const descriptions = parseDescriptions(output)
       this.#describe = given => resolveCommand(given, descriptions)
       this.#cachedFor = keeper.session
     } catch (error) {
+      if (signal.aborted) return
       this.#cachedFor = undefined
       this.#describe = () => {
         throw error
       }
     }
-    this.#fetching = undefined
+    for (const other of this.#fetches.splice(0)) if (other !== controller) other.abort()
+    this.#sharedUntil = -Infinity
     this.#fetched.wake()
   }
 }

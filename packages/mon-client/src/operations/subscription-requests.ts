@@ -44,8 +44,7 @@ export function createDedicatedSessions(client: Client, openSession = openMonSes
         return version
       }
       const request = commandRequest(client.monmaps.monmap.fsid, command, { signal, timeout: 0 })
-      // The request has no deadline, so a backoff would delay the watcher without bound after a monitor has dropped it.
-      const handling = { readOnly: true, skipsBackoff: true, timeoutHints: undefined, background: true }
+      const handling = { readOnly: true, timeoutHints: undefined, background: true }
       return client.requests.run({ ...request, ...handling, decode })
     },
     async open(signal) {

@@ -15,10 +15,8 @@ export interface Request<T> extends RequestOptions {
   readonly inputBytes?: number
   /** Message type of the reply. */
   readonly replyType: number
-  /** Whether the request changes nothing in the cluster, so that it is safe to retransmit. */
+  /** Whether the request changes nothing in the cluster, so that a late copy does no harm. */
   readonly readOnly?: boolean
-  /** Whether a read-only request is retransmitted at a constant interval. Default: the interval doubles each time. */
-  readonly skipsBackoff?: boolean
   /**
    * Possible causes of a timeout, to report in the MonTimeoutError. If undefined, the client does not ping the monitor
    * to diagnose a timeout.
@@ -51,14 +49,10 @@ export interface PendingRequest {
   expireAt: number
   /** Time at which the monitor is pinged to diagnose why the reply has not arrived. */
   pingAt: number
-  /** Time of the next retransmission on the same session. */
-  retransmitAt: number
-  /** Time of the last transmission on the current session; undefined if there was none. */
+  /** Time of the transmission on the current session; undefined if there was none. */
   sentAt: number | undefined
   /** Number of transmissions on all sessions. */
   attempts: number
-  /** Number of transmissions on the current session. */
-  sessionAttempts: number
   /** Number of sessions that ended shortly after this request was sent, while it was the only request in flight. */
   sessionsEnded: number
 }

@@ -1,36 +1,38 @@
 import { setDeadline } from '@cephwire/internal'
+import type { PendingMap } from '@cephwire/internal'
 import type { Clock } from '@cephwire/messenger'
 import type { PendingRequest } from './request.js'
 
 /** Time before a request's deadline at which the monitor is pinged to diagnose the timeout. */
 export const PING_LEAD_MS = 1000
-/** Initial delay before a read-only request without a reply is retransmitted on the same session. */
-const RETRANSMIT_MS = 5000
-/** Delay from the last transmission to the next, once another call has started waiting for the same reply. */
-const EARLY_RETRANSMIT_MS = 1000
 
 /** Returns the time from the start of a call to the ping that diagnoses its timeout. */
 export const pingDelay = (timeout: number): number => timeout - Math.min(PING_LEAD_MS, timeout / 2)
+
+type RequestTable = Pick<PendingMap<bigint, PendingRequest>, 'get' | 'values'>
 
 interface TimerActions {
   /** Fails the request, which removes it from the table. */
   expire(pending: PendingRequest): void
   ping(): void
-  retransmit(pending: PendingRequest): void
 }
 
-/** The deadlines, pings and retransmissions of all pending requests, on a single timer. */
+/**
+ * The deadlines and pings of all pending requests, on a single timer. Most requests end long before either, so the table
+ * is sorted only when a new request becomes due.
+ */
 export class RequestTimers {
-  readonly #table: { values(): Iterable<PendingRequest> }
+  readonly #table: RequestTable
   readonly #clock: Clock
   readonly #actions: TimerActions
+  /** Due times, the earliest last. They refer to requests by tid, so that they retain none that has ended. */
+  #sorted: { readonly time: number; readonly tid: bigint }[] = []
+  /** Earliest due time of the requests that were registered since the last sort. */
+  #unsortedDue = Infinity
   #due = Infinity
   #cancel = (): void => undefined
-  /** Lowest tid that has had a reply since the last sweep. */
-  #lowestAnswered: bigint | undefined
-  #lastReplyAt = 0
 
-  constructor(table: { values(): Iterable<PendingRequest> }, clock: Clock, actions: TimerActions) {
+  constructor(table: RequestTable, clock: Clock, actions: TimerActions) {
     this.#table = table
     this.#clock = clock
     this.#actions = actions
@@ -42,29 +44,8 @@ export class RequestTimers {
     if (timeout === 0) return
     pending.expireAt = started + timeout
     if (request.timeoutHints !== undefined) pending.pingAt = started + pingDelay(timeout)
-    this.#schedule(Math.min(pending.pingAt, pending.expireAt))
-  }
-
-  /** Schedules the retransmission of a read. A monitor may drop a request during an election, and keep the session. */
-  sent(pending: PendingRequest, now: number): void {
-    const { readOnly, skipsBackoff } = pending.request
-    if (readOnly !== true) return
-    pending.retransmitAt = now + RETRANSMIT_MS * (skipsBackoff === true ? 1 : 2 ** (pending.sessionAttempts - 1))
-    this.#schedule(pending.retransmitAt)
-  }
-
-  /** Records a reply, also one whose call has ended. The monitor has had to work on that request all the same. */
-  answered(tid: bigint): void {
-    if (tid <= (this.#lowestAnswered ?? tid)) this.#lowestAnswered = tid
-    this.#lastReplyAt = this.#clock.now()
-  }
-
-  /** Brings a retransmission forward, so that a call with the given timeout does not wait for the accumulated backoff. */
-  retransmitEarly(pending: PendingRequest, timeout: number): void {
-    if (pending.sentAt === undefined) return
-    const due = pending.sentAt + Math.min(EARLY_RETRANSMIT_MS, timeout / 2 || Infinity)
-    pending.retransmitAt = Math.min(pending.retransmitAt, due)
-    this.#schedule(pending.retransmitAt)
+    this.#unsortedDue = Math.min(this.#unsortedDue, pending.pingAt, pending.expireAt)
+    this.#schedule(this.#unsortedDue)
   }
 
   stop(): void {
@@ -79,31 +60,32 @@ export class RequestTimers {
     this.#cancel = setDeadline(this.#clock, time - this.#clock.now(), this.#sweep)
   }
 
-  /** Each due time is moved before its action, or a dying connection would make the sweep loop. */
+  /** Each due time is removed before its action, or a dying connection would make the sweep loop. */
   readonly #sweep = (now: number): void => {
     this.#due = Infinity
-    const lowestAnswered = this.#lowestAnswered ?? Infinity
-    this.#lowestAnswered = undefined
-    let next = Infinity
-    for (const pending of this.#table.values()) {
-      if (now >= pending.expireAt) {
-        this.#actions.expire(pending)
-        continue
-      }
-      if (now >= pending.pingAt) {
-        pending.pingAt = Infinity
-        this.#actions.ping()
-      }
-      // A monitor that is still answering earlier requests has not come to this one, and a copy would only add to its load.
-      if (pending.tid > lowestAnswered && this.#lastReplyAt > (pending.sentAt ?? Infinity)) {
-        pending.retransmitAt = Math.max(pending.retransmitAt, this.#lastReplyAt + RETRANSMIT_MS)
-      }
-      if (now >= pending.retransmitAt) {
-        pending.retransmitAt = Infinity
-        this.#actions.retransmit(pending)
-      }
-      next = Math.min(next, pending.expireAt, pending.pingAt, pending.retransmitAt)
+    if (now >= this.#unsortedDue) this.#sort()
+    while (this.#sorted.length > 0) {
+      const { time, tid } = this.#sorted.at(-1)!
+      const pending = this.#table.get(tid)
+      if (pending !== undefined && time > now) break
+      this.#sorted.pop()
+      if (pending !== undefined) this.#handleDue(pending, now)
     }
-    this.#schedule(next)
+    this.#schedule(Math.min(this.#sorted.at(-1)?.time ?? Infinity, this.#unsortedDue))
+  }
+
+  #handleDue(pending: PendingRequest, now: number): void {
+    if (now >= pending.expireAt) return this.#actions.expire(pending)
+    pending.pingAt = Infinity
+    this.#actions.ping()
+  }
+
+  #sort(): void {
+    this.#unsortedDue = Infinity
+    this.#sorted = [...this.#table.values()]
+      .flatMap(({ tid, pingAt, expireAt }) => [pingAt, expireAt].map(time => ({ time, tid })))
+      .filter(({ time }) => time < Infinity)
+      .sort((a, b) => a.time - b.time)
+      .reverse()
   }
 }

@@ -44,7 +44,6 @@ export class SharedSubscription {
   #cached: Update<unknown> | undefined
   /** The subscription as it is registered at the monitor; undefined if there is none. */
   #active: MonSubscribeItem | undefined
-  #hasReply = false
   /**
    * Whether the client has a version from an earlier session that the current monitor has not yet been seen to have.
    */
@@ -80,7 +79,6 @@ export class SharedSubscription {
     if (needed.start > (this.#cached?.version ?? 0n) + 1n) this.#cached = undefined
     if (this.#active?.start === needed.start && this.#active.flags === needed.flags) return undefined
     this.#active = needed
-    this.#hasReply = false
     return needed
   }
 
@@ -137,7 +135,6 @@ export class SharedSubscription {
       this.#unconfirmed = false
       if (this.feed.isSnapshot) this.#cached = update
     }
-    this.#hasReply = true
     this.#resetCheckStart = undefined
     const active = this.#active
     if (active === undefined || active.start > version) return
@@ -145,8 +142,8 @@ export class SharedSubscription {
   }
 
   /** Makes the next takeRequest() repeat the subscription. */
-  resend({ onlyWithoutReply = false } = {}): void {
-    if (this.watchers.size > 0 && !(onlyWithoutReply && this.#hasReply)) this.#active = undefined
+  resend(): void {
+    if (this.watchers.size > 0) this.#active = undefined
   }
 
   sessionEnded(): void {

@@ -273,17 +273,8 @@ export class Subscriptions {
     }
   }
 
-  /**
-   * Resends the MMonSubscribe and MMonGetMap requests that have had no reply. Called after the monitor has dropped a
-   * message.
-   */
-  resendUnacknowledged(): void {
-    this.#resend({ onlyWithoutReply: true })
-    this.#resendBarrier()
-  }
-
-  #resend(options?: { readonly onlyWithoutReply: boolean }): void {
-    for (const subscription of this.#shared.values()) subscription.resend(options)
+  #resend(): void {
+    for (const subscription of this.#shared.values()) subscription.resend()
     this.#sync()
   }
 

@@ -132,28 +132,30 @@ describe('MonClient#command()', () => {
     expect((await patient).text()).to.equal('done')
   })
 
-  it('a new command makes the client immediately retransmit an unanswered get_command_descriptions request', async () => {
+  it('a get_command_descriptions request that is never answered does not block a later command', async () => {
     const first = fake.client.command('osd pool create a 8', { timeout: 0 })
     await fake.clock.advance(8000)
-    expect(sent()).to.deep.equal([DESCRIBE, DESCRIBE])
+    expect(sent()).to.deep.equal([DESCRIBE])
     const second = fake.client.command('fsid', { timeout: 2000 })
     await fake.clock.advance(1)
-    expect(sent()).to.deep.equal([DESCRIBE, DESCRIBE, DESCRIBE])
+    expect(sent()).to.deep.equal([DESCRIBE, DESCRIBE])
     await reply(JSON.stringify({ cmd1: { sig: create, help: '', flags: 0 } }))
-    for (const { tid = 0n } of fake.sent(MMonCommand.type).slice(3)) await fake.receive(ack(tid))
+    for (const { tid = 0n } of fake.sent(MMonCommand.type).slice(2)) await fake.receive(ack(tid))
     await Promise.all([first, second])
   })
 
-  it('queued commands make the client retransmit get_command_descriptions once, after half of their timeout', async () => {
-    fake.client.command('osd pool create a 8', { timeout: 0 }).catch(() => undefined)
-    await fake.clock.advance(10)
-    for (let i = 0; i < 10; i++) fake.client.command('fsid', { timeout: 500 }).catch(() => undefined)
-    await fake.clock.advance(239)
-    expect(sent()).to.deep.equal([DESCRIBE])
-    await fake.clock.advance(1)
-    expect(sent()).to.deep.equal([DESCRIBE, DESCRIBE])
-    await fake.clock.advance(5000)
-    expect(sent()).to.deep.equal([DESCRIBE, DESCRIBE])
+  it('a command after a timeout requests the descriptions again, and takes a late reply to the first request', async () => {
+    for (let i = 0; i < 3; i++) {
+      const late = rejection(fake.client.command('osd pool create a 8', { timeout: 100 }), MonTimeoutError)
+      await fake.clock.advance(100)
+      await late
+    }
+    const last = fake.client.command('osd pool create a 8')
+    expect(sent()).to.deep.equal([DESCRIBE, DESCRIBE, DESCRIBE, DESCRIBE])
+    const descriptions = JSON.stringify({ cmd1: { sig: create, help: '', flags: 0 } })
+    await fake.receive({ ...ack(fake.sent(MMonCommand.type)[0]!.tid!), data: Buffer.from(descriptions) })
+    await reply('done')
+    expect((await last).text()).to.equal('done')
   })
 
   it('100 commands that are issued without a session share one get_command_descriptions request', async () => {

@@ -71,23 +71,6 @@ for (const release of releasesUnderTest()) {
       expect(millis).to.be.lessThan(scaleTimeout(5000))
     })
 
-    it('the client resends a request and a subscription on the same session when the monitor has dropped them', async () => {
-      const { globalId } = client
-      const lose = (value: boolean): Promise<unknown> =>
-        cluster.monitors[0]!.admin('config set', { var: 'ms_blackhole_client', val: [String(value)] })
-      await lose(true)
-      const result = client.command('fsid')
-      // Subscriptions are not acknowledged, so the client resends them whenever it detects a lost request.
-      const health = client.watch.health().next()
-      await new Promise(resolve => setTimeout(resolve, 1000))
-      await lose(false)
-      const began = performance.now()
-      expect((await result).text().trim()).to.equal(cluster.fsid)
-      expect(performance.now() - began).to.be.lessThan(scaleTimeout(6000))
-      expect(client.globalId).to.equal(globalId)
-      expect((await health).done).to.equal(false)
-    })
-
     it("log() writes 300 lines without duplicates although the monitor's log summary keeps only 50", async () => {
       const written: string[] = []
       const reading = (async () => {

@@ -148,9 +148,12 @@ export class SimCluster {
         })
         break
       case 'hang':
-        this.#with(fault.monitor, ({ faults }) => {
-          faults.set({ silentTypes: [MMonCommand.type, MMonGetMap.type] })
-          this.#until(fault.millis, () => faults.set({ silentTypes: undefined }))
+        this.#with(fault.monitor, monitor => {
+          monitor.faults.set({ silentTypes: [MMonCommand.type, MMonGetMap.type] })
+          this.#until(fault.millis, () => {
+            monitor.faults.set({ silentTypes: undefined })
+            dropConnections(monitor)
+          })
         })
         break
       case 'overload':
@@ -163,7 +166,10 @@ export class SimCluster {
         this.#with(fault.monitor, monitor => {
           monitor.faults.set(fault.faults)
           const none = Object.fromEntries(Object.keys(fault.faults).map(name => [name, undefined]))
-          this.#until(fault.millis, () => monitor.faults.set(none))
+          this.#until(fault.millis, () => {
+            monitor.faults.set(none)
+            if (fault.faults.silentCommands !== undefined) dropConnections(monitor)
+          })
         })
         break
       case 'leave':
@@ -260,4 +266,9 @@ export class SimCluster {
     if (name === undefined) use({})
     else this.#with(name, ({ bindAddrs }) => bindAddrs.forEach(({ host, port }) => use({ to: { host, port } })))
   }
+}
+
+/** Ends a fault that has discarded requests. A real monitor loses a request only with its connection. */
+function dropConnections({ connections }: TestMonitor): void {
+  for (const connection of connections) connection.drop()
 }

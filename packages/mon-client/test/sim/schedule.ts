@@ -82,7 +82,7 @@ export type Fault =
     }
   /** The monitor sends nothing on its existing connections, and drops them at the end. */
   | { readonly kind: 'mute'; readonly monitor: string; readonly millis: number }
-  /** The monitor acks keepalives, but drops commands and the probes for a hung monitor. */
+  /** The monitor acks keepalives, but drops commands and the probes for a hung monitor. It drops its connections at the end. */
   | { readonly kind: 'hang'; readonly monitor: string; readonly millis: number }
   /** The monitor needs `delay` milliseconds for each message, and so falls behind. */
   | { readonly kind: 'overload'; readonly monitor: string; readonly delay: number; readonly millis: number }

@@ -33,7 +33,7 @@ const SESSION_SLACK_MS = 1000
 const PENDING_LIMIT_MS = 60_000
 /** Time within which every watcher must receive an update once all faults are healed. */
 const UPDATE_LIMIT_MS = 10_000
-/** Time in which a log watcher begins, if a monitor has dropped its first request: one retransmission and its reply. */
+/** Time in which a log watcher begins, if its own session has to be opened again. */
 const LOG_START_LIMIT_MS = 6000
 
 const PLAIN = { work: 0, resend: true, input: 0, output: 0 } as const
