@@ -1,10 +1,10 @@
-/** Runs jobs in parallel and prints their summary. */
+/** Runs jobs in a fixed pool of processes, and prints their summary. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { availableParallelism, cpus } from 'node:os'
+import { availableParallelism } from 'node:os'
 import { basename, join } from 'node:path'
-import { setTimeout } from 'node:timers/promises'
+import { clearInterval, setInterval } from 'node:timers'
 import { parseArgs } from 'node:util'
 import { FROM_SOURCE, node, root } from '@cephwire/build/workspace.mjs'
 import { bySlowness, isReal } from './jobs.mjs'
@@ -12,12 +12,10 @@ import { summarize } from './summary.mjs'
 /** @import { Job } from './jobs.mjs' */
 /** @import { Result } from './summary.mjs' */
 
-const CORES = availableParallelism()
-/** Maximum number of processes. Most of those with a cluster wait for it most of the time. */
-const MAX_PROCESSES = Math.min(5 * CORES, 20)
-/** Share of idle CPU time above which another process starts. */
-const MIN_IDLE_SHARE = 0.1
-const POLL_INTERVAL_MS = 300
+/** Size of the pool, in processes per core. Jobs with a cluster wait for it most of the time. */
+const PROCESSES_PER_CORE = { withClusters: 3, withoutClusters: 2 }
+const MAX_PROCESSES = 20
+const PROGRESS_TICK_MS = 1000
 /** Interval between lines of progress if the output is not a terminal. It grows with the time that has passed. */
 const MIN_PROGRESS_INTERVAL_MS = 30_000
 
@@ -62,26 +60,23 @@ export async function runJobs(jobs, { verbose = false, strict = false } = {}) {
 
   const progress = new Progress(jobs.length)
   const results = new Map()
-  const running = new Map()
-  const queue = jobs.toSorted(bySlowness)
-  /** @param {Job} job */
-  const start = async job => {
-    const result = await runJob(withBundles(job, imports), join(directory, `${jobs.indexOf(job)}.json`))
-    running.delete(job)
-    results.set(job, result)
-    if (verbose) progress.print(`# ${job.name}: ${Math.round(result.seconds)} s\n${result.output}`)
-    else for (const { title } of result.failures) progress.print(`✖ ${job.row}: ${title}`)
-  }
-  // Each core gets one job, or two with a cluster. Further jobs start one at a time while the CPUs have time to spare.
-  for (let idle = 0; queue.length > 0 || running.size > 0; idle = await measureIdleShare()) {
-    const load = () => [...running.keys()].reduce((total, job) => total + (isReal(job.name) ? 0.5 : 1), 0)
-    for (let spare = idle > MIN_IDLE_SHARE; queue.length > 0 && running.size < MAX_PROCESSES; spare = false) {
-      if (load() >= CORES && !spare) break
-      const job = /** @type {Job} */ (queue.shift())
-      running.set(job, start(job))
+  const running = new Set()
+  // The workers share this iterator, so each job is taken once.
+  const queue = jobs.toSorted(bySlowness).values()
+  const work = async () => {
+    for (const job of queue) {
+      running.add(job)
+      const result = await runJob(withBundles(job, imports), join(directory, `${jobs.indexOf(job)}.json`))
+      running.delete(job)
+      results.set(job, result)
+      if (verbose) progress.print(`# ${job.name}: ${Math.round(result.seconds)} s\n${result.output}`)
+      else for (const { title } of result.failures) progress.print(`✖ ${job.row}: ${title}`)
     }
-    progress.update([...results.values()], [...running.keys()])
   }
+  const perCore = PROCESSES_PER_CORE[jobs.some(({ name }) => isReal(name)) ? 'withClusters' : 'withoutClusters']
+  const ticker = setInterval(() => progress.update([...results.values()], [...running]), PROGRESS_TICK_MS)
+  await Promise.all(Array.from({ length: Math.min(perCore * availableParallelism(), MAX_PROCESSES) }, work))
+  clearInterval(ticker)
 
   const inOrder = jobs.map(job => results.get(job))
   const { lines, failed } = summarize(inOrder, { strict })
@@ -146,14 +141,6 @@ export async function runJob({ row, name, directory, files, flags = [], env, may
   }
   const skips = mayBeEmpty && passed === 0 ? skipped.filter(({ reason }) => reason !== 'has no test') : skipped
   return { row, passed, failures, skipped: skips, output, seconds: (performance.now() - started) / 1000 }
-}
-
-/** Waits for one polling interval, and returns the share of it for which the machine's CPUs were idle. */
-async function measureIdleShare() {
-  const idleMs = () => cpus().reduce((total, { times }) => total + times.idle, 0) / cpus().length
-  const before = idleMs()
-  await setTimeout(POLL_INTERVAL_MS)
-  return (idleMs() - before) / POLL_INTERVAL_MS
 }
 
 /** Progress of a run: one line that a terminal updates in place, otherwise a new line now and then. */
