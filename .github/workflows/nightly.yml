@@ -35,3 +35,34 @@ jobs:
       - run: tools/testing/kernel/install.sh 6.1
       - run: node tools/testing/needs/corpus.mjs
       - run: npm run ${{ matrix.script }}
+
+  clients:
+    name: npm run ${{ matrix.script }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    strategy:
+      fail-fast: false
+      matrix:
+        script: ['test:sftp', 'test:bastion']
+    # sshfs needs /dev/fuse, and the bastion a network namespace.
+    container:
+      image: node:20-bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: tools/testing/ceph/install.sh pacific
+      - run: apt-get install -y --no-install-recommends openssh-server openssh-client iproute2 restic sshfs
+      - name: Install rclone, which in Debian lacks --sftp-ssh
+        if: matrix.script == 'test:sftp'
+        run: |
+          curl -fsSL -o /tmp/rclone.deb https://downloads.rclone.org/rclone-current-linux-amd64.deb
+          dpkg -i /tmp/rclone.deb
+      - run: npm run ${{ matrix.script }}
+
+  audit:
+    runs-on: ubuntu-latest
+    timeout-minutes: 5
+    steps:
+      - uses: actions/checkout@v5
+      - run: npm audit

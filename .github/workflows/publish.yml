@@ -27,6 +27,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0
+          persist-credentials: false
       # The release check has judged the tagged sources, so nothing else may be published.
       - run: git describe --exact-match HEAD
       - uses: actions/setup-node@v5
@@ -34,12 +35,12 @@ jobs:
           node-version: 24
           package-manager-cache: false
       - run: npm run build
+      - run: npm run executable
       - run: npx nx release publish
       - name: Attach the executable to the release of cephwire
         run: |
           tag=$(git tag --points-at HEAD --list 'cephwire@*')
           [ -n "$tag" ] || exit 0
-          npm run executable
           gh release create "$tag" --title "$tag" --notes 'See packages/cephwire/CHANGELOG.md.' dist/*
         env:
           GH_TOKEN: ${{ github.token }}
@@ -55,6 +56,8 @@ jobs:
       id-token: write
     steps:
       - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
       - uses: actions/setup-node@v5
         with:
           node-version: 24

@@ -1,6 +1,7 @@
 /*
   The harness of the runs that test the published program with other real programs, such as ssh and sshfs
 */
+import '../runner/environment.mjs'
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
