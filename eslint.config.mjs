@@ -68,7 +68,7 @@ export const folders = {
   ],
   'packages/cli/src/cephfs': ['tree'],
   'packages/cli/src/rbd': ['actions', 'table'],
-  'packages/codec/src': ['struct', 'types', 'testing'],
+  'packages/codec/src': ['struct', 'types'],
   'packages/commands/src': ['generated', 'results', 'argparse'],
   'packages/fs/src': ['core', 'mds', 'caps', 'client', 'file', 'sftp', 'tar'],
   'packages/maps/src': ['crush', 'fsmap', 'pgmap', 'osdmap'],
@@ -269,6 +269,10 @@ export default defineConfig(
     // These tables of faults cover objects, images and files.
     files: ['packages/fs/test/{fault-cost,stuck}.test.ts'],
     rules: { '@nx/enforce-module-boundaries': boundaries([...testLayers, 'rbd']) }
+  },
+  {
+    files: ['packages/fs/test/support/mds-side.ts'],
+    rules: { '@nx/enforce-module-boundaries': 'off' }
   },
   {
     files: ['packages/*/package.json'],

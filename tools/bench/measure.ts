@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process'
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
@@ -28,10 +28,8 @@ export function makeDirectory(checkout: string): string {
   const directory = mkdtempSync(join(tmpdir(), 'cephwire-bench-'))
   process.once('exit', () => rmSync(directory, { recursive: true, force: true }))
   symlinkSync(resolve(checkout, 'node_modules'), join(directory, 'node_modules'))
-  // Each checkout has the programs for its own API. Older ones keep them in the second place.
-  const programs = ['tools/bench/programs', 'tools/programs/bench']
-    .map(path => resolve(checkout, path))
-    .find(existsSync)!
+  // Each checkout has the programs for its own API.
+  const programs = resolve(checkout, 'tools/bench/programs')
   for (const name of readdirSync(programs).map(file => basename(file, '.mts'))) {
     writeFileSync(join(directory, `${name}.mjs`), strip(readFileSync(join(programs, `${name}.mts`), 'utf8')))
   }

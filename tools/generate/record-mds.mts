@@ -9,7 +9,7 @@ import * as mds from '@cephwire/messages/internal/mds'
 import { connect } from '@cephwire/mon-client'
 import { until } from '@cephwire/testing/async'
 import { cephReleases, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
-import type { MessageCodec } from '@cephwire/messages'
+import type { MessageCodec, MessageValue } from '@cephwire/messages'
 import type { Connection, Message } from '@cephwire/messenger'
 import type { FileSystem } from '@cephwire/testing/ceph'
 
@@ -52,7 +52,10 @@ class Session {
   }
 
   /** Sends a request, waits for its safe reply or a forward, and returns the inode of the reply. */
-  async request(fields: Partial<mds.MClientRequest>, data = ''): Promise<mds.InodeStat | undefined> {
+  async request(
+    fields: Partial<MessageValue<typeof mds.clientRequest>>,
+    data = ''
+  ): Promise<mds.InodeStat | undefined> {
     const tid = ++lastTid
     const head = { oldestClientTid: tid, mdsmapEpoch: 0, flags: 0, numRetry: 0, numFwd: 0, op: MdsOp.Getattr }
     const rest = { callerUid: 1000, callerGid: 100, args: NO_BYTES, path: NO_PATH, path2: NO_PATH, gidList: [] }

@@ -11,8 +11,7 @@
 import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { Keyring, authNone, cephx, parseAuthEntity } from '@cephwire/auth'
-import { CEPH_FEATURES_ALL, CephFeature, decode, formatEntityAddr, parseEntityAddr } from '@cephwire/codec'
-import { createRandom, toHex } from '@cephwire/codec/internal/testing'
+import { CEPH_FEATURES_ALL, CephFeature, decode, formatEntityAddr, parseEntityAddr, toHex } from '@cephwire/codec'
 import { monMapCodec } from '@cephwire/maps'
 import {
   decodeFront,
@@ -26,6 +25,7 @@ import {
 } from '@cephwire/messages'
 import { ConMode, connect, conModeName, dialTcp } from '@cephwire/messenger'
 import { createFakeClock, formatTranscript } from '@cephwire/messenger/testing'
+import { createRandom } from '@cephwire/testing/random'
 import { annotateV1, annotateV2, mergeByCompletion } from './transcript-frames.mjs'
 import type { MonAuthenticator } from '@cephwire/auth'
 import type { AuthSecrets, Connection, TransportDial, Message } from '@cephwire/messenger'

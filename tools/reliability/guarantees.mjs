@@ -20,7 +20,7 @@ export const guarantees = {
   'simulated-faults': [of('mon-client', ['test/sim/sim.test.ts', 'test/wall-clock.test.ts'])],
   'socket-failures': [of('mon-client', ['test/real/resend.test.ts'], 'resend: true')],
   'at-most-once': [of('mon-client', ['test/real/resend.test.ts'], 'resend: false')],
-  'cut-at-every-byte': [of('mon-client', ['test/breaks.test.ts'])],
+  'cut-at-every-byte': [of('mon-client', ['test/connection-cuts.test.ts'])],
   'arbitrary-chunking': [of('messenger', ['test/transcripts.test.ts'])],
   'fuzzed-decoders': [
     of('codec', ['test/properties.test.ts']),
@@ -80,7 +80,7 @@ export const guarantees = {
     of('cli', ['test/bad-input.test.ts'])
   ],
   'clean-shutdown': [
-    of('mon-client', ['test/closes.test.ts']),
+    of('mon-client', ['test/clean-shutdown.test.ts']),
     of('mon-client', ['test/leaks.test.ts'], 'A process whose clients')
   ],
   'names-and-routes': [

@@ -3,7 +3,7 @@
 import type { Reclaim, Ticket, TicketStore } from './cephx/ticket.js'
 
 /** The members that the published type of TicketStore omits. Its source documents them. */
-export interface TicketStoreMutators {
+interface TicketStoreMutators {
   add(tickets: Iterable<Ticket>): void
   authenticated(globalId: bigint, tickets: Iterable<Ticket>): void
   forgetServices(): void
@@ -31,4 +31,3 @@ export {
   cephxTicketBlobCodec,
   entityAuthCodec
 } from './cephx/structs.js'
-export type { CephxAuthorize } from './cephx/structs.js'

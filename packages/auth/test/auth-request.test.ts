@@ -1,7 +1,6 @@
 import { thrown } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { EntityType, encode, authEntityCodec } from '@cephwire/codec'
-import { toHex } from '@cephwire/codec/internal/testing'
+import { authEntityCodec, encode, EntityType, toHex } from '@cephwire/codec'
 import { AuthError, formatAuthEntity, parseAuthEntity } from '@cephwire/auth'
 
 describe('parseAuthEntity()', () => {

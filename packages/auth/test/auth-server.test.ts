@@ -1,6 +1,6 @@
+import { everyTruncation } from '@cephwire/testing/encoding'
 import { expect } from 'chai'
-import { Reader, Writer, encode } from '@cephwire/codec'
-import { everyTruncation, toHex } from '@cephwire/codec/internal/testing'
+import { encode, Reader, toHex, Writer } from '@cephwire/codec'
 import { AuthMethod, CryptoKey, CryptoKeyType, ServiceId, TicketStore, cephx, parseAuthEntity } from '@cephwire/auth'
 import { cephxServerChallengeCodec, cephxTicketBlobCodec } from '@cephwire/auth/internal'
 import { calcClientServerChallenge } from '../src/cephx/encryption.js'

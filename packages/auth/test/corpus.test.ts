@@ -3,7 +3,6 @@ import { join } from 'node:path'
 import { describeWithCorpus } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import { decode, authEntityCodec } from '@cephwire/codec'
-import { acceptedTruncations, checkRoundTrip } from '@cephwire/codec/internal/testing'
 import {
   authCapsInfoCodec,
   authTicketCodec,
@@ -22,6 +21,7 @@ import {
   cryptoKeyCodec,
   entityAuthCodec
 } from '@cephwire/auth/internal'
+import { acceptedTruncations, checkRoundTrip } from './support/round-trip.js'
 import type { Codec } from '@cephwire/codec'
 
 /** Erases the value type of a codec, so that different codecs fit into one table. */

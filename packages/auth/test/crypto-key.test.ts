@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import { CodecError, decode, encode } from '@cephwire/codec'
-import { acceptedTruncations, fromHex, toHex } from '@cephwire/codec/internal/testing'
+import { CodecError, decode, encode, fromHex, toHex } from '@cephwire/codec'
 import { AuthError, CryptoKey, CryptoKeyType, Keyring } from '@cephwire/auth'
 import { cryptoKeyCodec } from '@cephwire/auth/internal'
+import { acceptedTruncations } from './support/round-trip.js'
 
 const SECRET = 'f5d3c4b2a1908776655443322110ffee'
 const ENCODED = `0100 27b5026b 94ede40e 1000 ${SECRET}`

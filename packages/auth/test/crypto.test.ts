@@ -1,6 +1,6 @@
 import { createCipheriv } from 'node:crypto'
+import { fromHex, toHex } from '@cephwire/codec'
 import { expect } from 'chai'
-import { fromHex, toHex } from '@cephwire/codec/internal/testing'
 import { CryptoKey, CryptoKeyType } from '@cephwire/auth'
 import { systemRandom } from '../src/crypto.js'
 

@@ -2,7 +2,6 @@ import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { CEPH_FEATURES_ALL, CephFeature, crc32c } from '@cephwire/codec'
 import { AuthRefusedError, FrameIntegrityError } from '@cephwire/messenger'
-import { PREAMBLE_BYTES } from '@cephwire/messenger/internal'
 import {
   AuthMethod,
   AuthMethodRejectedError,
@@ -32,6 +31,8 @@ import {
   renew
 } from './support/pair.js'
 import type { ConnectedPair, Mon } from './support/pair.js'
+
+const PREAMBLE_BYTES = 32
 
 async function close({ client, mon }: ConnectedPair): Promise<void> {
   await client.close()

@@ -1,5 +1,5 @@
+import { toHex } from '@cephwire/codec'
 import { expect } from 'chai'
-import { toHex } from '@cephwire/codec/internal/testing'
 import {
   AuthError,
   AuthMethodRejectedError,

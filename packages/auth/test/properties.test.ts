@@ -1,7 +1,7 @@
+import { createRandom } from '@cephwire/testing/random'
 import { SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { CephError, Reader } from '@cephwire/codec'
-import { createRandom } from '@cephwire/codec/internal/testing'
 import fc from 'fast-check'
 import * as auth from '@cephwire/auth'
 import * as codecs from '@cephwire/auth/internal'

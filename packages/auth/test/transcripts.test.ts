@@ -1,6 +1,5 @@
 import { expect } from 'chai'
-import { EntityType } from '@cephwire/codec'
-import { toHex } from '@cephwire/codec/internal/testing'
+import { EntityType, toHex } from '@cephwire/codec'
 import { ConnectionFaultError } from '@cephwire/messenger'
 import { accept } from '@cephwire/messenger/accept'
 import { createFakeClock, transportPair } from '@cephwire/messenger/testing'

@@ -104,7 +104,7 @@ function serializable(value: unknown): unknown {
  * @param toJson Returns the JSON form of a value. To avoid infinite recursion, it must not call the value's own
  *   `toJSON()`. This package's `toJson()` calls that method on every object except a Map.
  */
-export function printable<T extends object>(toJson: (value: T) => unknown): <V extends T>(value: V) => V {
+export function jsonDecorator<T extends object>(toJson: (value: T) => unknown): <V extends T>(value: V) => V {
   const toJSON = {
     configurable: true,
     writable: true,
@@ -122,17 +122,17 @@ function shallowCopy<T extends object>(value: T): T {
   return (Array.isArray(value) ? value.slice() : { ...value }) as T
 }
 
-/** Wraps a codec so that decoded values have a `toJSON()` method. See {@link printable}. */
+/** Wraps a codec so that decoded values have a `toJSON()` method. See {@link jsonDecorator}. */
 export function withJson<T extends object>(toJson: (value: NoInfer<T>) => unknown, codec: Codec<T>): Codec<T> {
-  const addToJson = printable(toJson)
+  const addToJson = jsonDecorator(toJson)
   return { encode: codec.encode, decode: r => addToJson(codec.decode(r)) }
 }
 
 /**
  * Adds a `toJSON()` method to a JSON object that may contain bigints, so that `JSON.stringify()` accepts it. See {@link
- * printable}.
+ * jsonDecorator}.
  */
-export const dumped: <T extends object>(json: T) => T = printable(json => json)
+export const dumped: <T extends object>(json: T) => T = jsonDecorator(json => json)
 
 /**
  * Converts the bigints in the result of a `toJSON(key)` method, if the caller is `JSON.stringify()`. The caller is

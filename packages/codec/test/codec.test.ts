@@ -1,6 +1,13 @@
 import { expect } from 'chai'
-import { CEPH_FEATURES_ALL, LimitError, TrailingBytesError, TruncatedError, decode, encode } from '@cephwire/codec'
-import { fromHex } from '@cephwire/codec/internal/testing'
+import {
+  CEPH_FEATURES_ALL,
+  decode,
+  encode,
+  fromHex,
+  LimitError,
+  TrailingBytesError,
+  TruncatedError
+} from '@cephwire/codec'
 import type { Codec, Features } from '@cephwire/codec'
 
 const u16Codec: Codec<number> = { encode: (w, value) => void w.u16(value), decode: r => r.u16() }

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { createRandom } from '@cephwire/codec/internal/testing'
+import { createRandom } from '@cephwire/testing/random'
 import { expect } from 'chai'
 import { crc32cPortable } from '../src/crc32c.js'
 import { compileCrc32c } from '../src/crc32c-wasm.js'

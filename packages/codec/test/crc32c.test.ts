@@ -1,6 +1,7 @@
+import { everySplit } from '@cephwire/testing/encoding'
+import { createRandom } from '@cephwire/testing/random'
 import { expect } from 'chai'
 import { crc32c } from '@cephwire/codec'
-import { createRandom, everySplit } from '@cephwire/codec/internal/testing'
 import { crc32cPortable } from '../src/crc32c.js'
 
 const ascii = (text: string): Uint8Array => new TextEncoder().encode(text)

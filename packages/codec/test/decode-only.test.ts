@@ -1,10 +1,9 @@
 import { SEED } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import fc from 'fast-check'
-import { TruncatedError } from '@cephwire/codec'
+import { fromHex, TruncatedError } from '@cephwire/codec'
 import { packed } from '@cephwire/codec/packed'
 import { createParser } from '@cephwire/codec/decode-only'
-import { fromHex } from '@cephwire/codec/internal/testing'
 import type { PackedFields, PackedKind } from '@cephwire/codec/decode-only'
 
 describe('createParser()', () => {

@@ -1,6 +1,6 @@
 import { decode, stringifyJson, toJson } from '@cephwire/codec'
-import { dumped, dumpInt, dumpUnsigned, fieldsToJson, printable, withJson } from '@cephwire/codec/internal'
-import { parseJson } from '@cephwire/codec/internal/testing'
+import { dumped, dumpInt, dumpUnsigned, fieldsToJson, jsonDecorator, withJson } from '@cephwire/codec/internal'
+import { parseJson } from '@cephwire/testing/encoding'
 import { expect } from 'chai'
 import type { Codec } from '@cephwire/codec'
 
@@ -47,34 +47,34 @@ describe('stringifyJson()', () => {
   }
 })
 
-describe('printable()', () => {
-  const addToJson = printable<{ readonly pools: ReadonlyMap<bigint, bigint> }>(fieldsToJson)
+describe('jsonDecorator()', () => {
+  const addToJson = jsonDecorator<{ readonly pools: ReadonlyMap<bigint, bigint> }>(fieldsToJson)
   const pools = new Map([
     [1n, MAX],
     [2n, 3n]
   ])
   const value = addToJson({ pools })
 
-  it('printable() lets JSON.stringify() serialize Maps and bigints, with unsafe integers as strings', () => {
+  it('jsonDecorator() lets JSON.stringify() serialize Maps and bigints, with unsafe integers as strings', () => {
     expect(JSON.stringify({ value })).to.equal('{"value":{"pools":{"1":"18446744073709551615","2":3}}}')
-    const map = printable<ReadonlyMap<bigint, bigint>>(toJson)(new Map([[1n, MAX]]))
+    const map = jsonDecorator<ReadonlyMap<bigint, bigint>>(toJson)(new Map([[1n, MAX]]))
     expect(JSON.stringify([map])).to.equal('[{"1":"18446744073709551615"}]')
   })
 
-  it('stringifyJson() prints bigints in full even if printable() has added a toJSON() method to the object', () => {
-    const print = printable<{ readonly gid: bigint }>(({ gid }) => ({ gid }))
+  it('stringifyJson() prints bigints in full even if jsonDecorator() has added a toJSON() method to the object', () => {
+    const print = jsonDecorator<{ readonly gid: bigint }>(({ gid }) => ({ gid }))
     expect(stringifyJson({ in: [print({ gid: MAX })] })).to.equal('{"in":[{"gid":18446744073709551615}]}')
     expect(stringifyJson(dumped({ gid: MAX }))).to.equal('{"gid":18446744073709551615}')
   })
 
-  it('printable() adds a non-enumerable toJSON() that a spread copy does not inherit', () => {
+  it('jsonDecorator() adds a non-enumerable toJSON() that a spread copy does not inherit', () => {
     expect(value).to.deep.equal({ pools })
     expect(Object.keys({ ...value })).to.deep.equal(['pools'])
     expect('toJSON' in { ...value }).to.equal(false)
   })
 
-  it('JSON.stringify() serializes nested objects that each have a toJSON() method from printable()', () => {
-    const outer = printable<{ readonly inner: object }>(({ inner }) => ({ inner }))
+  it('JSON.stringify() serializes nested objects that each have a toJSON() method from jsonDecorator()', () => {
+    const outer = jsonDecorator<{ readonly inner: object }>(({ inner }) => ({ inner }))
     expect(JSON.stringify(outer({ inner: dumped({ gid: MAX }) }))).to.equal('{"inner":{"gid":"18446744073709551615"}}')
   })
 

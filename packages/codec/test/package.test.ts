@@ -14,8 +14,9 @@ const require = createRequire(import.meta.url)
 
 /** Script that relies on `instanceof CodecError` across two entry points of the package. */
 const acrossEntryPoints = `
-const { entityNameCodec } = require('@cephwire/codec')
-console.log(require('@cephwire/codec/internal/testing').acceptedTruncations(entityNameCodec, new Uint8Array(9)).length)
+const { CodecError, encode } = require('@cephwire/codec')
+const { record, u8 } = require('@cephwire/codec/struct')
+try { encode(record({ a: u8 }), null) } catch (error) { console.log(error instanceof CodecError) }
 `
 
 describeWith('the npm tarball', ['tar'], () => {
@@ -83,7 +84,7 @@ describeWith('the npm tarball', ['tar'], () => {
 
   it('all entry points of the npm tarball share the same error classes', () => {
     const flags = ['--no-warnings', '--input-type=commonjs', '-e']
-    expect(run(process.execPath, [...flags, acrossEntryPoints])).to.equal('0\n')
+    expect(run(process.execPath, [...flags, acrossEntryPoints])).to.equal('true\n')
   })
 
   it('the npm tarball contains the expected files, and no tests or .tsbuildinfo', () => {

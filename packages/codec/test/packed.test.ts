@@ -1,8 +1,7 @@
 import { expect } from 'chai'
-import { CodecError, TruncatedError, Writer, decode, encode } from '@cephwire/codec'
+import { CodecError, decode, encode, fromHex, TruncatedError, Writer } from '@cephwire/codec'
 import { createParser } from '@cephwire/codec/decode-only'
 import { packed } from '@cephwire/codec/packed'
-import { fromHex } from '@cephwire/codec/internal/testing'
 
 const everything = packed({
   a: 'u8',

@@ -1,3 +1,4 @@
+import { createRandom } from '@cephwire/testing/random'
 import { SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import fc from 'fast-check'
@@ -13,7 +14,6 @@ import {
   uuidCodec
 } from '@cephwire/codec'
 import { packed } from '@cephwire/codec/packed'
-import { createRandom } from '@cephwire/codec/internal/testing'
 import type { Codec } from '@cephwire/codec'
 
 /** Number of random inputs per decoder. */

@@ -1,7 +1,6 @@
 import { thrown } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { CodecError, LimitError, Reader, TrailingBytesError, TruncatedError } from '@cephwire/codec'
-import { fromHex } from '@cephwire/codec/internal/testing'
+import { CodecError, fromHex, LimitError, Reader, TrailingBytesError, TruncatedError } from '@cephwire/codec'
 import { defaultReaderLimits } from '../src/limits.js'
 
 const reader = (hex: string): Reader => new Reader(fromHex(hex))

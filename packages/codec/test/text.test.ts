@@ -1,7 +1,7 @@
+import { createRandom } from '@cephwire/testing/random'
 import { expect } from 'chai'
-import { CodecError, Reader, Writer } from '@cephwire/codec'
+import { CodecError, fromHex, Reader, toHex, Writer } from '@cephwire/codec'
 import { compareUtf8 } from '@cephwire/codec/internal'
-import { createRandom, fromHex, toHex } from '@cephwire/codec/internal/testing'
 
 const withLength = (bytes: Uint8Array): Uint8Array => new Writer().blob(bytes).finish()
 const string = (bytes: Uint8Array): string => new Reader(withLength(bytes)).string()

@@ -1,7 +1,7 @@
 /* Compile-time tests of the public types. This file is never executed. */
 import { CodecError, EntityType, Reader, Writer, decode, encode, entityAddrvecCodec } from '@cephwire/codec'
 import { packed } from '@cephwire/codec/packed'
-import { createRandom } from '@cephwire/codec/internal/testing'
+import { createRandom } from '@cephwire/testing/random'
 import type {
   CephError,
   Codec,

@@ -14,7 +14,6 @@ import {
   union,
   versioned
 } from '@cephwire/codec/struct'
-import { bundleForBrowser } from '@cephwire/testing/examples'
 import { expect } from 'chai'
 
 /** Bypasses type checking, to pass a value as a JavaScript caller could. */
@@ -67,12 +66,5 @@ describe('the arguments of decode() and explain()', () => {
       expect(() => run(blob, bytes, untyped(true))).to.throw(TypeError, '{ strict: true }')
       expect(() => run(blob, bytes, untyped({ stict: true }))).to.throw(TypeError, 'Unknown option "stict"')
     }
-  })
-})
-
-describe('the entry point ./testing', () => {
-  it('@cephwire/codec/internal/testing can be bundled for a browser', async () => {
-    const script = await bundleForBrowser(new URL('../src/testing/index.ts', import.meta.url))
-    expect(script).to.include('hexDump')
   })
 })

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { fromHex } from '@cephwire/codec/internal/testing'
+import { fromHex } from '@cephwire/codec'
 
 /** Reads the test vector test/vectors/NAME.hex. */
 export function vector(name: string): Uint8Array {

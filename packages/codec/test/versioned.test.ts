@@ -1,6 +1,14 @@
 import { expect } from 'chai'
-import { CodecError, IncompatibleVersionError, Reader, TruncatedError, Writer, decode, encode } from '@cephwire/codec'
-import { fromHex } from '@cephwire/codec/internal/testing'
+import {
+  CodecError,
+  decode,
+  encode,
+  fromHex,
+  IncompatibleVersionError,
+  Reader,
+  TruncatedError,
+  Writer
+} from '@cephwire/codec'
 import type { Codec } from '@cephwire/codec'
 
 const reader = (hex: string): Reader => new Reader(fromHex(hex))

@@ -1,6 +1,6 @@
+import { createRandom } from '@cephwire/testing/random'
 import { expect } from 'chai'
-import { CodecError, Reader, Writer } from '@cephwire/codec'
-import { createRandom, fromHex, toHex } from '@cephwire/codec/internal/testing'
+import { CodecError, fromHex, Reader, toHex, Writer } from '@cephwire/codec'
 
 const written = (act: (w: Writer) => void): string => {
   const w = new Writer()

@@ -15,11 +15,10 @@ export {
   systemClock,
   withDeadline
 } from './clock.js'
-export type { Clock, SystemClockOptions } from './clock.js'
+export type { Clock } from './clock.js'
 export { forEachConcurrent, mapConcurrent, settleAll } from './concurrency.js'
 export { copyData, copyOptions, withDefaults } from './copy.js'
 export { argumentError, invalidType, invalidValue, outOfRange } from './errors.js'
-export type { ArgumentErrorCode } from './errors.js'
 export { formatMode } from './file-mode.js'
 export { homeDirectory, hostErrnos, linuxErrno, programDataDirectory } from './host.js'
 export {

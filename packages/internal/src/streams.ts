@@ -3,6 +3,5 @@
 export { ByteReader } from './byte-reader.js'
 export type { NextChunk } from './byte-reader.js'
 export { ChunkWriter, PREMATURE_CLOSE } from './chunk-writer.js'
-export type { ChunkWriterInit } from './chunk-writer.js'
 export { ReadAhead } from './read-ahead.js'
 export type { ReadAheadInit } from './read-ahead.js'

@@ -3,7 +3,7 @@ import { abortable } from './clock.js'
 import type { Clock } from './clock.js'
 
 /** A clock for tests whose time changes only through `advance()`. */
-export interface FakeClock extends Clock {
+interface FakeClock extends Clock {
   /**
    * Advances time by `millis` milliseconds and fires the due timers in order. Microtasks that one timer triggers run
    * before the next timer fires.
@@ -18,7 +18,7 @@ export interface FakeClock extends Clock {
  *
  * It tracks only promises and its own timers; it does not wait for real sockets, files or timers.
  */
-export interface VirtualClock extends FakeClock {
+interface VirtualClock extends FakeClock {
   /**
    * Advances time until `promise` settles, and settles with the same result.
    * @param limit maximum virtual time in milliseconds. Default: unlimited

@@ -1,7 +1,7 @@
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { createRandom } from '@cephwire/codec/internal/testing'
 import { PendingMap } from '@cephwire/internal'
+import { createRandom } from '@cephwire/testing/random'
 import { expect } from 'chai'
 
 setFlagsFromString('--expose-gc')

@@ -3,7 +3,6 @@ import { dumpUnsigned, sortedByNumber, printed } from '@cephwire/codec/internal'
 import { like, map, struct, u32, u64 } from '@cephwire/codec/struct'
 import { cephReleaseName } from './releases.js'
 import type { Features } from '@cephwire/codec'
-import type { Value } from '@cephwire/codec/struct'
 
 /**
  * Client features that each release added as a requirement, oldest first: `ceph_release_features()` in
@@ -63,6 +62,5 @@ export const featureMapCodec = printed(
     }
   )
 )
-export type FeatureMap = Value<typeof featureMapCodec>
 /** Converts a FeatureMap to JSON as `ceph features -f json` prints it. */
 export const featureMapToJson = featureMapCodec.json

@@ -38,7 +38,6 @@ export const healthCheckCodec = printed(
     }
   })
 )
-export type HealthCheck = Value<typeof healthCheckCodec>
 
 const checkMap = struct(
   { v: 1, compat: 1 },
@@ -47,7 +46,6 @@ const checkMap = struct(
 
 /** Codec for `health_check_map_t`: the failing health checks that one cluster component reports. */
 export const healthCheckMapCodec = printed(like(checkMap, { json: value => checkMap.json(value).checks }))
-export type HealthCheckMap = Value<typeof healthCheckMapCodec>
 
 /** Codec for `health_mute_t`: a health check that an operator has muted. */
 export const healthMuteCodec = printed(

@@ -2,22 +2,13 @@
 export { parseCephRelease } from './releases.js'
 export { monFeatureCodec, monInfoCodec } from './monmap.js'
 export { featureMapCodec, featureMapToJson } from './feature-map.js'
-export type { FeatureMap } from './feature-map.js'
-export {
-  healthCheckCodec,
-  healthCheckMapCodec,
-  healthCheckMapToJson,
-  healthMuteCodec,
-  healthMutesCodec
-} from './health.js'
-export type { HealthCheck, HealthCheckMap } from './health.js'
+export { healthCheckCodec, healthCheckMapCodec, healthCheckMapToJson, healthMuteCodec } from './health.js'
 export { mgrModuleInfoCodec, mgrModuleOptionCodec, mgrStandbyInfoCodec } from './mgrmap.js'
-export type { MgrMapJson, MgrStandbyInfo } from './mgrmap.js'
+export type { MgrStandbyInfo } from './mgrmap.js'
 export { serviceCodec, serviceDaemonCodec } from './servicemap.js'
-export type { Service, ServiceDaemon, ServiceMapJson } from './servicemap.js'
+export type { ServiceDaemon } from './servicemap.js'
 export { compatSetCodec } from './fsmap/compat-set.js'
 export { filesystemCodec, mirrorInfoCodec } from './fsmap/fsmap.js'
-export type { MirrorInfo } from './fsmap/fsmap.js'
 export { mdsInfoCodec, mdsInfoToJson } from './fsmap/mds-info.js'
 export { pgMapDigestCodec, pgMapDigestToJson } from './pgmap/digest.js'
 export { osdStatCodec } from './pgmap/osd-stat.js'
@@ -29,7 +20,6 @@ export {
   storeStatfsCodec
 } from './pgmap/pool-stat.js'
 export { osdInfoCodec, osdXinfoCodec } from './osdmap/osd.js'
-export type { OsdXinfo } from './osdmap/osd.js'
 export { encodingFeatures } from './osdmap/versions.js'
 export { formatPgPool } from './osdmap/osdmap-text.js'
 export { osdMapDistance, stableMod } from './osdmap/placement.js'

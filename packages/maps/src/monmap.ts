@@ -16,7 +16,7 @@ import {
   compareUtf8,
   defined,
   immutable,
-  printable,
+  jsonDecorator,
   printed,
   sortedByKey,
   toBytes
@@ -43,7 +43,7 @@ import type { Irregular, Step, Value, WireType } from '@cephwire/codec/struct'
 import type { MonInfo } from './mon-info.js'
 
 export { MonFeature, monFeatureCodec, monFeatureNames, monInfoCodec } from './mon-info.js'
-export type { MonFeatures, MonInfo } from './mon-info.js'
+export type { MonInfo } from './mon-info.js'
 
 type MonInfos = ReadonlyMap<string, MonInfo>
 
@@ -298,7 +298,7 @@ export type MonMapInit = Pick<MonMap, 'fsid'> &
     readonly mons: readonly MonInfo[]
   }
 
-const printableMonMap = printable<MonMap>(monMapToJson)
+const printableMonMap = jsonDecorator<MonMap>(monMapToJson)
 
 /** Creates a monmap from monitors in rank order. Omitted fields default to empty or 0. */
 export function createMonMap(init: MonMapInit): MonMap {

@@ -52,7 +52,6 @@ export const serviceCodec = printed(
     }
   })
 )
-export type Service = Value<typeof serviceCodec>
 
 /**
  * Codec for the ServiceMap, which lists external daemons, such as radosgw, that have registered with the manager.

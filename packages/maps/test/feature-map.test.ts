@@ -1,11 +1,11 @@
-import { CEPH_FEATURES_ALL, EntityType, encode } from '@cephwire/codec'
-import { checkRoundTrip, fromHex, toHex } from '@cephwire/codec/internal/testing'
+import { CEPH_FEATURES_ALL, encode, EntityType, fromHex, toHex } from '@cephwire/codec'
 import { cephReleaseName } from '@cephwire/maps'
 import { featureMapCodec, featureMapToJson } from '@cephwire/maps/internal'
 import { expect } from 'chai'
 import { cephReleaseFromFeatures } from '../src/feature-map.js'
 import { describeCorpus, erase } from './support/corpus.js'
 import { expectBoundedDecode, itHandlesCorruption } from './support/hostile.js'
+import { checkRoundTrip } from './support/round-trip.js'
 
 /**
  * Feature bits of Pacific, Reef and Tentacle clients, with the release name that `ceph features` of Reef (Tentacle for

@@ -1,16 +1,11 @@
-import { decode, encode } from '@cephwire/codec'
-import { checkRoundTrip, fromHex, toHex } from '@cephwire/codec/internal/testing'
+import { decode, encode, fromHex, toHex } from '@cephwire/codec'
 import { HealthStatus, healthStatusName } from '@cephwire/maps'
-import {
-  healthCheckCodec,
-  healthCheckMapCodec,
-  healthCheckMapToJson,
-  healthMuteCodec,
-  healthMutesCodec
-} from '@cephwire/maps/internal'
+import { healthCheckCodec, healthCheckMapCodec, healthCheckMapToJson, healthMuteCodec } from '@cephwire/maps/internal'
 import { expect } from 'chai'
+import { healthMutesCodec } from '../src/health.js'
 import { describeCorpus, erase } from './support/corpus.js'
 import { expectBoundedDecode, itHandlesCorruption } from './support/hostile.js'
+import { checkRoundTrip } from './support/round-trip.js'
 import { readText, readVector, releases } from './support/vectors.js'
 
 const CHECK = '01 03000000 6f6e65 02000000 01000000 61 01000000 62 0500000000000000'

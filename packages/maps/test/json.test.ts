@@ -1,7 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { CEPH_FEATURES_ALL, CephFeature, decode, encode, stringifyJson, toJson } from '@cephwire/codec'
-import { parseJson } from '@cephwire/codec/internal/testing'
 import * as maps from '@cephwire/maps'
 import {
   compatSetCodec,
@@ -17,6 +16,7 @@ import {
   pgPoolCodec,
   poolStatCodec
 } from '@cephwire/maps/internal'
+import { parseJson } from '@cephwire/testing/encoding'
 import { findCorpus, itWith } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import { dumpBytes, readChain } from './osdmap/support.js'

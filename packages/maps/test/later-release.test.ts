@@ -1,8 +1,9 @@
-import { decode, encode, stringifyJson, toJson } from '@cephwire/codec'
-import { laterRelease } from '@cephwire/codec/internal/testing'
+import { decode, encode, Reader, stringifyJson, toJson } from '@cephwire/codec'
 import * as maps from '@cephwire/maps'
-import { healthMutesCodec, pgMapDigestCodec, poolStatCodec } from '@cephwire/maps/internal'
+import { pgMapDigestCodec, poolStatCodec } from '@cephwire/maps/internal'
+import { laterRelease } from '@cephwire/testing/encoding'
 import { expect } from 'chai'
+import { healthMutesCodec } from '../src/health.js'
 import { dumpBytes, readChain, withCrc } from './osdmap/support.js'
 import { erase } from './support/corpus.js'
 import { readVector } from './support/vectors.js'
@@ -25,18 +26,21 @@ function newest(map: maps.OsdMap): Uint8Array {
   return encode(maps.osdMapCodec, { ...map, allowCrimson: true, encoding: undefined })
 }
 
-const later = (bytes: Uint8Array): Uint8Array => withCrc(laterRelease(bytes, bytes => decode(maps.osdMapCodec, bytes)))
+const later = (bytes: Uint8Array): Uint8Array =>
+  withCrc(laterRelease(Reader, bytes, bytes => decode(maps.osdMapCodec, bytes)))
 const laterInc = (inc: maps.OsdMapIncremental): Uint8Array =>
   withCrc(
-    laterRelease(encode(maps.osdMapIncrementalCodec, { ...inc, mutateAllowCrimson: 1, encoding: undefined }), bytes =>
-      decode(maps.osdMapIncrementalCodec, bytes)
+    laterRelease(
+      Reader,
+      encode(maps.osdMapIncrementalCodec, { ...inc, mutateAllowCrimson: 1, encoding: undefined }),
+      bytes => decode(maps.osdMapIncrementalCodec, bytes)
     )
   )
 
 describe('forward compatibility with a future Ceph release', () => {
   for (const [name, codec, bytes] of vectors) {
     it(`${name} from a future release decodes, prints and re-encodes with its known fields intact`, () => {
-      const grown = laterRelease(bytes, bytes => decode(codec, bytes))
+      const grown = laterRelease(Reader, bytes, bytes => decode(codec, bytes))
       expect(grown.length).to.be.greaterThan(bytes.length)
       const map = decode(codec, grown)
       const printed = stringifyJson(toJson(decode(codec, bytes)))

@@ -4,16 +4,19 @@ import {
   CodecError,
   decode,
   encode,
+  fromHex,
   LimitError,
   stringifyJson,
+  toHex,
   Writer
 } from '@cephwire/codec'
-import { checkRoundTrip, fromHex, parseJson, toHex } from '@cephwire/codec/internal/testing'
 import { mgrMapCodec, MgrMapFlag, mgrMapToJson, mgrOptionLevelName, mgrOptionTypeName } from '@cephwire/maps'
 import { mgrModuleInfoCodec, mgrStandbyInfoCodec } from '@cephwire/maps/internal'
+import { parseJson } from '@cephwire/testing/encoding'
 import { expect } from 'chai'
 import { describeCorpus, erase } from './support/corpus.js'
 import { LARGE_INPUT_BYTES, expectBoundedDecode, itHandlesCorruption } from './support/hostile.js'
+import { checkRoundTrip } from './support/round-trip.js'
 import { readText, readVector, releases } from './support/vectors.js'
 import type { MgrMap } from '@cephwire/maps'
 

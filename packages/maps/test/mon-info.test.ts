@@ -1,8 +1,8 @@
-import { CEPH_FEATURES_ALL, CephFeature, decode, encode } from '@cephwire/codec'
-import { checkRoundTrip, fromHex, toHex } from '@cephwire/codec/internal/testing'
+import { CEPH_FEATURES_ALL, CephFeature, decode, encode, fromHex, toHex } from '@cephwire/codec'
 import { MonFeature, monFeatureNames } from '@cephwire/maps'
 import { monFeatureCodec, monInfoCodec } from '@cephwire/maps/internal'
 import { expect } from 'chai'
+import { checkRoundTrip } from './support/round-trip.js'
 import type { MonInfo } from '@cephwire/maps'
 
 describe('monFeatureCodec', () => {

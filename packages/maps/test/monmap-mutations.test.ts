@@ -1,5 +1,13 @@
-import { CodecError, decode, encode, IncompatibleVersionError, LimitError, TruncatedError } from '@cephwire/codec'
-import { fromHex, toHex } from '@cephwire/codec/internal/testing'
+import {
+  CodecError,
+  decode,
+  encode,
+  fromHex,
+  IncompatibleVersionError,
+  LimitError,
+  toHex,
+  TruncatedError
+} from '@cephwire/codec'
 import { createMonMap, formatMonMap, monMapCodec } from '@cephwire/maps'
 import { expect } from 'chai'
 import { expectBoundedDecode } from './support/hostile.js'

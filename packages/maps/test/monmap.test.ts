@@ -1,10 +1,10 @@
-import { CEPH_FEATURES_ALL, CephFeature, decode, encode } from '@cephwire/codec'
-import { acceptedTruncations, checkRoundTrip, fromHex, toHex } from '@cephwire/codec/internal/testing'
+import { CEPH_FEATURES_ALL, CephFeature, decode, encode, fromHex, toHex } from '@cephwire/codec'
 import { createMonMap, ElectionStrategy, formatMonMap, monMapCodec, monMapToJson, monsByRank } from '@cephwire/maps'
 import { monFeatureCodec, monInfoCodec } from '@cephwire/maps/internal'
 import { expect } from 'chai'
 import { describeCorpus, erase } from './support/corpus.js'
 import { itHandlesCorruption } from './support/hostile.js'
+import { acceptedTruncations, checkRoundTrip } from './support/round-trip.js'
 import { monmapV9, readText, readVector, releases } from './support/vectors.js'
 import type { MonInfo } from '@cephwire/maps'
 

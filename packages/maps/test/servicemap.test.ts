@@ -5,16 +5,19 @@ import {
   decode,
   encode,
   entityAddrCodec,
+  fromHex,
   stringifyJson,
+  toHex,
   Writer
 } from '@cephwire/codec'
 import { BLANK_ADDR } from '@cephwire/codec/internal'
-import { checkRoundTrip, fromHex, parseJson, toHex } from '@cephwire/codec/internal/testing'
 import { serviceMapCodec, serviceMapToJson } from '@cephwire/maps'
 import { serviceCodec, serviceDaemonCodec } from '@cephwire/maps/internal'
+import { parseJson } from '@cephwire/testing/encoding'
 import { expect } from 'chai'
 import { describeCorpus, erase } from './support/corpus.js'
 import { LARGE_INPUT_BYTES, expectBoundedDecode, itHandlesCorruption } from './support/hostile.js'
+import { checkRoundTrip } from './support/round-trip.js'
 import { readText, readVector, releases } from './support/vectors.js'
 import type { ServiceMap } from '@cephwire/maps'
 

@@ -2,50 +2,43 @@
   Messages between CephFS clients and metadata servers. This file is the entry point `@cephwire/messages/internal/mds`, which is
   separate so that programs that do not use CephFS do not load these tables.
 */
-import { clientCapRelease, clientCaps, clientLease, clientQuota } from './mds/caps.js'
-import { clientReply } from './mds/reply.js'
-import { clientRequest, clientRequestForward } from './mds/request.js'
-import { clientReconnect, clientSession } from './mds/session.js'
-import { clientSnap } from './mds/snap.js'
-import { createDecoder } from './message.js'
-import type { Optional, ReaderLimits } from '@cephwire/codec'
-import type { DecodedOf, EncodedMessage } from './message.js'
-
-export * from './mds/caps.js'
-export * from './mds/inode.js'
-export * from './mds/reply.js'
-export * from './mds/request.js'
-export * from './mds/session.js'
-export * from './mds/snap.js'
-
-/** The codecs of all supported messages between a client and an MDS. */
-export const mdsMessageCodecs = [
-  clientSession,
-  clientReconnect,
-  clientRequest,
-  clientRequestForward,
-  clientReply,
+export {
+  Cap,
+  CapOp,
+  CapsFlag,
+  clientCapRelease,
   clientCaps,
   clientLease,
-  clientSnap,
-  clientCapRelease,
-  clientQuota
-] as const
-
-/** A decoded message between a client and an MDS, discriminated by `name`. */
-export type DecodedMdsMessage = DecodedOf<(typeof mdsMessageCodecs)[number]>
-
-const decodeByType = createDecoder(mdsMessageCodecs)
-
-/**
- * Decodes a message between a client and an MDS, as `decodeMessage()` decodes the other messages. Returns undefined for
- * any other type.
- * @throws IncompatibleVersionError if `header.compat_version` is newer than the codec
- * @throws CodecError if the front is malformed
- */
-export function decodeMdsMessage(
-  message: EncodedMessage,
-  limits?: Optional<ReaderLimits>
-): DecodedMdsMessage | undefined {
-  return decodeByType(message, limits)
-}
+  clientQuota,
+  EMPTY_CLIENT_CAPS,
+  LeaseAction,
+  STAT_RSTAT
+} from './mds/caps.js'
+export type { CapItem, MClientCaps, MClientLease } from './mds/caps.js'
+export { CAP_FLAG_AUTH, INLINE_NONE, INO_ROOT, xattrMapCodec } from './mds/inode.js'
+export type { InodeStat } from './mds/inode.js'
+export { decodeMdsMessage } from './mds/registry.js'
+export type { DecodedMdsMessage } from './mds/registry.js'
+export { decodeReplyTrace, getvxattrReplyCodec, ReaddirFlag, readdirReplyCodec } from './mds/reply.js'
+export type { MClientReply, ReaddirEntry, ReaddirReply } from './mds/reply.js'
+export {
+  clientRequest,
+  getattrArgs,
+  MDS_OP_WRITE,
+  MdsOp,
+  mkdirArgs,
+  mknodArgs,
+  openArgs,
+  OpenFlag,
+  readdirArgs,
+  setattrArgs,
+  setxattrArgs,
+  snapPayloadCodec,
+  SetattrMask,
+  XattrFlag
+} from './mds/request.js'
+export type { Filepath, MClientRequestForward } from './mds/request.js'
+export { CephfsFeature, clientReconnect, clientSession, reconnectDataCodec, SessionOp } from './mds/session.js'
+export type { MClientSession, ReconnectData } from './mds/session.js'
+export { clientSnap, snapTraceCodec } from './mds/snap.js'
+export type { SnapRealmInfo } from './mds/snap.js'

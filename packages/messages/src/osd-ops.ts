@@ -8,7 +8,6 @@ import { entityAddrCodec, entityNameCodec, utimeCodec } from '@cephwire/codec'
 import { blob, bool, byteString, list, map, record, s32, set, u32, u64, u8, versioned } from '@cephwire/codec/struct'
 import { hobjectCodec } from './hobject.js'
 import { objectLocatorCodec } from './osd.js'
-import type { Value } from '@cephwire/codec/struct'
 
 export * from './hobject.js'
 export * from './scrub.js'
@@ -267,4 +266,3 @@ export const listSnapsOutput = versioned(
     seq: u64
   }
 )
-export type ListSnaps = Value<typeof listSnapsOutput>

@@ -26,13 +26,6 @@ export const messageCodecs: readonly KnownMessageCodec[] = [session, commands, c
 /** A decoded message of any supported type, discriminated by `name`. */
 export type DecodedMessage = DecodedOf<KnownMessageCodec>
 
-const byType: ReadonlyMap<number, KnownMessageCodec> = new Map(messageCodecs.map(codec => [codec.type, codec]))
-
-/** Returns the codec for a message type number, or undefined if the type is not supported. */
-export function messageCodec(type: number): KnownMessageCodec | undefined {
-  return byType.get(type)
-}
-
 const decodeByType = createDecoder(messageCodecs)
 
 /**

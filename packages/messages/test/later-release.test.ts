@@ -1,5 +1,6 @@
-import { fromHex, laterRelease } from '@cephwire/codec/internal/testing'
+import { fromHex, Reader } from '@cephwire/codec'
 import { decodeFront, messageCodecs } from '@cephwire/messages'
+import { laterRelease } from '@cephwire/testing/encoding'
 import { expect } from 'chai'
 import { samples } from './samples/index.js'
 import type { MessageCodec } from '@cephwire/messages'
@@ -35,7 +36,7 @@ describe('Messages from a future Ceph release', () => {
     it(`${codec.name} decodes the known fields of a future version and skips the rest`, () => {
       const { headVersion: version, compatVersion } = codec
       const read = (front: Uint8Array): unknown => decodeFront(codec, { version, compatVersion, front })
-      const later = Uint8Array.from([...laterRelease(fromHex(front), read), 0xfe, 0xed])
+      const later = Uint8Array.from([...laterRelease(Reader, fromHex(front), read), 0xfe, 0xed])
       expect(plain(decodeFront(codec, { version: version + 1, compatVersion, front: later }))).to.deep.equal(
         plain(value)
       )

@@ -1,11 +1,28 @@
 import { readFileSync } from 'node:fs'
-import { CodecError, decode, encode, IncompatibleVersionError, LimitError, Writer } from '@cephwire/codec'
-import { fromHex, laterRelease, toHex } from '@cephwire/codec/internal/testing'
+import {
+  CodecError,
+  decode,
+  encode,
+  fromHex,
+  IncompatibleVersionError,
+  LimitError,
+  Reader,
+  toHex,
+  Writer
+} from '@cephwire/codec'
 import { decodeFront, encodeMessage, MessageType } from '@cephwire/messages'
 import * as mds from '@cephwire/messages/internal/mds'
 import { NO_SNAP } from '@cephwire/messages/internal/osd-ops'
+import { laterRelease } from '@cephwire/testing/encoding'
 import { expect } from 'chai'
+import { inodeStatCodec } from '../src/mds/inode.js'
+import { mdsMessageCodecs } from '../src/mds/registry.js'
+import { clientReply, encodeReplyTrace } from '../src/mds/reply.js'
+import { clientRequestForward } from '../src/mds/request.js'
+import { SnapOp } from '../src/mds/snap.js'
 import type { EncodedMessage, MessageCodec } from '@cephwire/messages'
+import type { ReplyTrace } from '../src/mds/reply.js'
+import type { MClientRequest } from '../src/mds/request.js'
 
 const { Cap, CapOp, MdsOp } = mds
 /** Time that tools/generate/record-mds.mts sends in its requests. */
@@ -16,7 +33,7 @@ function readVectors(release: string): EncodedMessage[] {
   const lines = text.split('\n').filter(line => line !== '' && !line.startsWith('#'))
   return lines.map(line => {
     const [name, version, compatVersion, hex] = line.split(' ')
-    const { type } = mds.mdsMessageCodecs.find(codec => codec.name === name)!
+    const { type } = mdsMessageCodecs.find(codec => codec.name === name)!
     return { type, version: Number(version), compatVersion: Number(compatVersion), front: fromHex(hex!) }
   })
 }
@@ -35,9 +52,9 @@ for (const release of ['16.2.15', '18.2.7', '20.2.4']) {
     const messages = readVectors(release)
     const all = <T>(codec: MessageCodec<T>): T[] =>
       messages.filter(({ type }) => type === codec.type).map(message => decodeFront(codec, message))
-    const replies = (op: number): mds.MClientReply[] => all(mds.clientReply).filter(reply => reply.op === op)
+    const replies = (op: number): mds.MClientReply[] => all(clientReply).filter(reply => reply.op === op)
     const capsOf = (op: number): mds.MClientCaps[] => all(mds.clientCaps).filter(caps => caps.op === op)
-    const created = (): mds.ReplyTrace => mds.decodeReplyTrace(replies(MdsOp.Create)[0]!)
+    const created = (): ReplyTrace => mds.decodeReplyTrace(replies(MdsOp.Create)[0]!)
     const directory = (): mds.InodeStat =>
       mds.decodeReplyTrace(replies(MdsOp.Getattr).find(({ result }) => result === 0)!).target!
 
@@ -115,7 +132,7 @@ for (const release of ['16.2.15', '18.2.7', '20.2.4']) {
     })
 
     it('a new quota splits the realm, and MClientSnap names the inodes that move', () => {
-      const split = all(mds.clientSnap).find(({ op }) => op === mds.SnapOp.Split)!
+      const split = all(mds.clientSnap).find(({ op }) => op === SnapOp.Split)!
       expect(split.split).to.equal(directory().ino)
       expect(split.splitInos).to.include(created().target!.ino)
     })
@@ -133,18 +150,18 @@ for (const release of ['16.2.15', '18.2.7', '20.2.4']) {
       expect(exported).to.nested.include({ 'peer.mds': 1, 'peer.capId': imported.capId, size: 0n })
       expect(imported).to.nested.include({ 'peer.mds': 0, 'peer.capId': exported.capId, size: 1234n })
       expect(imported.btime).to.deep.equal(STAMP)
-      expect(all(mds.clientRequestForward)).to.deep.equal([{ destMds: 1, numFwd: 1, clientMustResend: true }])
+      expect(all(clientRequestForward)).to.deep.equal([{ destMds: 1, numFwd: 1, clientMustResend: true }])
     })
 
     it('each message and trace decodes to the same value after it is encoded again', () => {
       for (const message of messages) {
         const { value } = mds.decodeMdsMessage(message)!
-        const codec = mds.mdsMessageCodecs.find(({ type }) => type === message.type) as MessageCodec<unknown>
+        const codec = mdsMessageCodecs.find(({ type }) => type === message.type) as MessageCodec<unknown>
         expect(decodeFront(codec, encodeMessage(codec, value))).to.deep.equal(value)
       }
-      for (const reply of all(mds.clientReply)) {
+      for (const reply of all(clientReply)) {
         const trace = mds.decodeReplyTrace(reply)
-        expect(mds.decodeReplyTrace(mds.encodeReplyTrace(trace))).to.deep.equal(trace)
+        expect(mds.decodeReplyTrace(encodeReplyTrace(trace))).to.deep.equal(trace)
         expect(toHex(encode(mds.snapTraceCodec, decode(mds.snapTraceCodec, reply.snapTrace)))).to.equal(
           toHex(reply.snapTrace)
         )
@@ -162,7 +179,7 @@ for (const release of ['16.2.15', '18.2.7', '20.2.4']) {
       }
       const reply = replies(MdsOp.Create)[0]!
       const read = (trace: Uint8Array): unknown => mds.decodeReplyTrace({ ...reply, trace })
-      const later = laterRelease(reply.trace, read)
+      const later = laterRelease(Reader, reply.trace, read)
       expect(later.length).to.be.greaterThan(reply.trace.length)
       expect(read(later)).to.deep.equal(read(reply.trace))
     })
@@ -212,7 +229,7 @@ describe('Messages of CephFS, written by hand', () => {
     })
   }
 
-  const request: mds.MClientRequest = {
+  const request: MClientRequest = {
     oldestClientTid: 1n,
     mdsmapEpoch: 2,
     flags: 0,
@@ -274,7 +291,7 @@ describe('Malformed messages of an MDS', () => {
 
   it('a message that ends within its known fields throws CodecError', () => {
     for (const message of longest) {
-      const codec = mds.mdsMessageCodecs.find(({ type }) => type === message.type) as MessageCodec<unknown>
+      const codec = mdsMessageCodecs.find(({ type }) => type === message.type) as MessageCodec<unknown>
       const known = encodeMessage(codec, decodeFront(codec, message)).front.length
       for (let length = 0; length < known; length++) {
         const cut = { ...message, front: message.front.subarray(0, length) }
@@ -285,7 +302,7 @@ describe('Malformed messages of an MDS', () => {
 
   it('a message with 0xff in any four bytes decodes or throws CodecError', () => {
     const listing = messages.find(
-      m => m.type === MessageType.ClientReply && decodeFront(mds.clientReply, m).op === MdsOp.Readdir
+      m => m.type === MessageType.ClientReply && decodeFront(clientReply, m).op === MdsOp.Readdir
     )!
     let rejected = 0
     for (const message of new Set([...longest, listing])) {
@@ -302,7 +319,7 @@ describe('Malformed messages of an MDS', () => {
   })
 
   it('an error in a trace names the field', () => {
-    const { trace, ...flags } = mds.encodeReplyTrace({ target: mds.inodeStatCodec.zero })
+    const { trace, ...flags } = encodeReplyTrace({ target: inodeStatCodec.zero })
     expect(() => mds.decodeReplyTrace({ ...flags, trace: trace.subarray(0, -1) })).to.throw(
       CodecError,
       'MClientReply.trace.target'

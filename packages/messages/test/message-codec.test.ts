@@ -1,5 +1,4 @@
-import { IncompatibleVersionError, TruncatedError } from '@cephwire/codec'
-import { fromHex, toHex } from '@cephwire/codec/internal/testing'
+import { fromHex, IncompatibleVersionError, toHex, TruncatedError } from '@cephwire/codec'
 import { decodeFront, encodeMessage, MMonGetVersion, MMonMap } from '@cephwire/messages'
 import { expect } from 'chai'
 

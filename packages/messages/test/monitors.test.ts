@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { encode } from '@cephwire/codec'
-import { fromHex, toHex } from '@cephwire/codec/internal/testing'
+import { encode, fromHex, toHex } from '@cephwire/codec'
 import { decodeFront, messageCodecs } from '@cephwire/messages'
 import { expect } from 'chai'
 import type { MessageCodec } from '@cephwire/messages'

@@ -1,5 +1,5 @@
+import { fromHex, toHex } from '@cephwire/codec'
 import { u32 } from '@cephwire/codec/struct'
-import { fromHex, toHex } from '@cephwire/codec/internal/testing'
 import { decodeFront, encodeMessage, MessageType } from '@cephwire/messages'
 import { expect } from 'chai'
 import { message } from '../src/message.js'

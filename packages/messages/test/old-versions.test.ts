@@ -1,4 +1,4 @@
-import { fromHex, toHex } from '@cephwire/codec/internal/testing'
+import { fromHex, toHex } from '@cephwire/codec'
 import {
   decodeFront,
   encodeMessage,

@@ -1,6 +1,6 @@
-import { CodecError } from '@cephwire/codec'
-import { createRandom, fromHex } from '@cephwire/codec/internal/testing'
+import { CodecError, fromHex } from '@cephwire/codec'
 import { decodeFront } from '@cephwire/messages'
+import { createRandom } from '@cephwire/testing/random'
 import { SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { samples } from './samples/index.js'

@@ -1,19 +1,7 @@
-import { CodecError } from '@cephwire/codec'
-import { fromHex } from '@cephwire/codec/internal/testing'
-import { decodeMessage, messageCodecs, messageTypeName, MMonSubscribe } from '@cephwire/messages'
-import { messageCodec } from '@cephwire/messages/internal'
+import { CodecError, fromHex } from '@cephwire/codec'
+import { decodeMessage, messageCodecs, messageTypeName } from '@cephwire/messages'
 import { expect } from 'chai'
 import { samples } from './samples/index.js'
-
-describe('messageCodec()', () => {
-  it('messageCodec() returns the codec for a message type', () => {
-    expect(messageCodec(15)).to.equal(MMonSubscribe)
-  })
-
-  it('messageCodec() returns undefined for an unsupported type', () => {
-    expect([0, 3, 999, 0xffff].map(messageCodec)).to.deep.equal([undefined, undefined, undefined, undefined])
-  })
-})
 
 describe('messageCodecs', () => {
   it('the name of every codec matches messageTypeName() of its type', () => {

@@ -1,7 +1,7 @@
-import { CodecError } from '@cephwire/codec'
-import { everyTruncation, fromHex, toHex } from '@cephwire/codec/internal/testing'
+import { CodecError, fromHex, toHex } from '@cephwire/codec'
 import { decodeFront, encodeMessage, messageCodecs } from '@cephwire/messages'
 import { sharedMutable } from '@cephwire/testing/api-rules'
+import { everyTruncation } from '@cephwire/testing/encoding'
 import { expect } from 'chai'
 import { samples } from './samples/index.js'
 

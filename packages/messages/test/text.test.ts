@@ -1,5 +1,4 @@
-import { CodecError } from '@cephwire/codec'
-import { fromHex } from '@cephwire/codec/internal/testing'
+import { CodecError, fromHex } from '@cephwire/codec'
 import {
   decodeFront,
   MAuth,

@@ -1,6 +1,7 @@
+import { toHex } from '@cephwire/codec'
+import { createRandom } from '@cephwire/testing/random'
 import { seeds, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
-import { createRandom, toHex } from '@cephwire/codec/internal/testing'
 import { ConnectionFaultError } from '@cephwire/messenger'
 import { formatTranscript, parseTranscript } from '@cephwire/messenger/testing'
 import type { Transcript } from '@cephwire/messenger/testing'

@@ -18,16 +18,14 @@ export const unsupportedOptionError = (options: CephOptions, name: string, advic
   options.refusal(name, advice)
 
 export { inheritOptions } from './connect.js'
-export type { ConnectToMdsOptions, MdsTarget } from './daemons/mds.js'
 export { monClientOptionKinds } from './options.js'
 export type { AuthMethodName } from './config/resolve-config.js'
 export { loadOptionTable } from './config/option-names.js'
-export type { OptionRow, OptionTable } from './config/option-table.js'
+export type { OptionRow } from './config/option-table.js'
 export { CephConf, parseCephConf } from './config/ceph-conf.js'
 export { parseCephArgs, splitCephArgs } from './config/ceph-args.js'
-export type { CephArgsOptions, ConfigOverride, ParsedCephArgs } from './config/ceph-args.js'
+export type { ConfigOverride } from './config/ceph-args.js'
 export { resolveMonitors } from './config/resolve-monitors.js'
-export type { ResolvedMonitors } from './config/mon-host.js'
 export type { DnsSrvOptions } from './config/resolve-monitors.js'
 export { loadCredentials } from './config/credentials.js'
 export type { Credentials } from './config/credentials.js'

@@ -1,7 +1,7 @@
 import { getHeapStatistics } from 'node:v8'
+import { crc32c, Writer } from '@cephwire/codec'
 import { MessengerError } from '@cephwire/messenger'
 import { encodeBanner } from '@cephwire/messenger/frames'
-import { encodePreamble } from '@cephwire/messenger/internal'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { connect, MonHuntError } from '@cephwire/mon-client'
 import { rejection } from '@cephwire/testing/async'
@@ -15,7 +15,10 @@ const KEY = 'AQDjuAJrD1s3MxAADSnFKqHL0TfhVv6KvUjAZQ=='
 const HELLO = 1
 
 /** Returns the preamble of a HELLO frame that declares the given length. */
-const preamble = (length: number): Uint8Array => encodePreamble(HELLO, [length])
+function preamble(length: number): Uint8Array {
+  const fields = new Writer().u8(HELLO).u8(1).u32(length).u16(8).bytes(new Uint8Array(20)).finish()
+  return new Writer().bytes(fields).u32(crc32c(0, fields)).finish()
+}
 
 /**
  * Size limit for frames before authentication. `unfinished` has this size but lacks its last byte; `endless` exceeds

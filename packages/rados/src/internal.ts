@@ -31,16 +31,6 @@ export interface InternalPoolView extends PoolView {
 
 export const withView = (pool: Pool, view: InternalPoolView): Pool => pool.with(view)
 
-export {
-  countObjects,
-  NEVER_TRUNCATED,
-  objectSizeAt,
-  objectTruncation,
-  periodOf,
-  toImage,
-  toObjects
-} from './layout.js'
-export type { ObjectExtent } from './layout.js'
-export type { Truncation } from './layout.js'
+export { countObjects, objectTruncation, periodOf, toImage, toObjects } from './layout.js'
 export { ignoreErrno } from './errors.js'
 export { MonCommandError } from '@cephwire/mon-client'

@@ -1,5 +1,4 @@
-import { decode, encode, EntityType } from '@cephwire/codec'
-import { laterRelease } from '@cephwire/codec/internal/testing'
+import { decode, encode, EntityType, Reader } from '@cephwire/codec'
 import {
   decodeOsdMap,
   decodeOsdMapIncremental,
@@ -10,11 +9,11 @@ import {
   osdMapIncrementalCodec,
   serviceMapCodec
 } from '@cephwire/maps'
-import { decodeFront, MOSDMap, MStatfsReply } from '@cephwire/messages'
-import { messageCodec } from '@cephwire/messages/internal'
+import { decodeFront, messageCodecs, MOSDMap, MStatfsReply } from '@cephwire/messages'
 import { statOutput } from '@cephwire/messages/internal/osd-ops'
 import { connect } from '@cephwire/rados'
 import { createTestMonitor } from '@cephwire/test-monitor'
+import { laterRelease } from '@cephwire/testing/encoding'
 import { expect } from 'chai'
 import { stat } from '../src/steps.js'
 import type { Codec } from '@cephwire/codec'
@@ -40,12 +39,12 @@ function laterMaps<T>(
   maps: ReadonlyMap<number, Uint8Array>,
   read: (bytes: Uint8Array) => T
 ): Map<number, Uint8Array> {
-  return new Map(Array.from(maps, ([epoch, bytes]) => [epoch, encode(codec, read(laterRelease(bytes, read)))]))
+  return new Map(Array.from(maps, ([epoch, bytes]) => [epoch, encode(codec, read(laterRelease(Reader, bytes, read)))]))
 }
 
 /** Re-encodes a message as a later Ceph release would send it, with higher versions and appended fields. */
 function later<T extends EncodedMessage>(message: T): T {
-  const codec = messageCodec(message.type) as MessageCodec<object>
+  const codec = messageCodecs.find(({ type }) => type === message.type) as MessageCodec<object>
   let { front } = message
   if (message.type === MOSDMap.type) {
     const value = decodeFront(MOSDMap, message)
@@ -64,7 +63,7 @@ function later<T extends EncodedMessage>(message: T): T {
     })
     return [value, maps]
   }
-  front = Uint8Array.from([...laterRelease(front, read), 0xfe, 0xed])
+  front = Uint8Array.from([...laterRelease(Reader, front, read), 0xfe, 0xed])
   return { ...message, version: message.version + 1, front }
 }
 
@@ -89,7 +88,7 @@ describe('A cluster of a future Ceph release', () => {
         send.call(this, message)
         return
       }
-      const { name } = messageCodec(message.type)!
+      const { name } = messageCodecs.find(({ type }) => type === message.type)!
       sent.set(name, (sent.get(name) ?? 0) + 1)
       send.call(this, later(message as EncodedMessage))
     }

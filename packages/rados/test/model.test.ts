@@ -1,6 +1,6 @@
 import { connect } from '@cephwire/rados'
-import { createRandom } from '@cephwire/codec/internal/testing'
 import { createTestMonitor } from '@cephwire/test-monitor'
+import { createRandom } from '@cephwire/testing/random'
 import { SEED, sized } from '@cephwire/testing/sweep'
 import { runModel } from './support/model.js'
 

@@ -40,20 +40,17 @@ function cephxStruct<F extends Fields>(
 }
 
 export const cephxServerChallengeCodec = cephxStruct(1, { serverChallenge: u64 })
-export type CephxServerChallenge = Value<typeof cephxServerChallengeCodec>
 
 export const cephxRequestHeaderCodec = record({
   /** The request type: a value of `CephxRequestType`. */
   requestType: u16
 })
-export type CephxRequestHeader = Value<typeof cephxRequestHeaderCodec>
 
 export const cephxResponseHeaderCodec = record({
   requestType: u16,
   /** 0 on success, or a negative errno. */
   status: s32
 })
-export type CephxResponseHeader = Value<typeof cephxResponseHeaderCodec>
 
 /** Maximum size of a ticket blob. The blob contains the caps, which are long for a client of many file systems. */
 const MAX_TICKET_BLOB_BYTES = 65_536
@@ -101,7 +98,6 @@ export const cephxServiceTicketRequestCodec = cephxStruct(1, {
   /** Bitmask of the requested services' ServiceId values. */
   keys: u32
 })
-export type CephxServiceTicketRequest = Value<typeof cephxServiceTicketRequestCodec>
 
 /** Codec of the client-readable part of a ticket: its session key and validity. */
 export const cephxServiceTicketCodec = cephxStruct(1, {
@@ -110,7 +106,6 @@ export const cephxServiceTicketCodec = cephxStruct(1, {
   /** Lifetime of the ticket, as a duration. */
   validity: utimeCodec
 })
-export type CephxServiceTicket = Value<typeof cephxServiceTicketCodec>
 
 const MAX_TICKETS = 32
 
@@ -153,7 +148,6 @@ export const authCapsInfoCodec = cephxStruct(1, {
   /** The encoded caps string, such as `allow *`. */
   caps: blob
 })
-export type AuthCapsInfo = Value<typeof authCapsInfoCodec>
 
 export const authTicketCodec = cephxStruct(2, {
   name: authEntityCodec,
@@ -179,7 +173,6 @@ export const entityAuthCodec = cephxStruct(
   },
   (_features, { pendingKey }) => ({ structV: pendingKey === undefined ? 2 : 3 })
 )
-export type EntityAuth = Value<typeof entityAuthCodec>
 
 /** Codec of the plaintext of a ticket blob, which only the service can decrypt: the AuthTicket and the session key. */
 export const cephxServiceTicketInfoCodec = cephxStruct(1, { ticket: authTicketCodec, sessionKey: cryptoKeyCodec })
@@ -197,7 +190,6 @@ export const authorizerCodec = record({
 })
 
 export const cephxAuthorizeChallengeCodec = cephxStruct(1, { serverChallenge: u64 })
-export type CephxAuthorizeChallenge = Value<typeof cephxAuthorizeChallengeCodec>
 
 export interface CephxAuthorize {
   readonly authorizerNonce: bigint
@@ -228,4 +220,3 @@ export const cephxAuthorizeReplyCodec = cephxStruct(
   },
   (_features, { connectionSecret }) => ({ structV: connectionSecret.length === 0 ? 1 : 2 })
 )
-export type CephxAuthorizeReply = Value<typeof cephxAuthorizeReplyCodec>

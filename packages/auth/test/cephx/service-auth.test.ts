@@ -1,7 +1,7 @@
 import { thrown } from '@cephwire/testing/async'
+import { everyTruncation } from '@cephwire/testing/encoding'
 import { expect } from 'chai'
-import { CephError } from '@cephwire/codec'
-import { everyTruncation, toHex } from '@cephwire/codec/internal/testing'
+import { CephError, toHex } from '@cephwire/codec'
 import {
   AuthError,
   AuthMethod,

@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto'
 import { readFileSync, readdirSync } from 'node:fs'
-import { parseEntityAddr, parseEntityAddrvec } from '@cephwire/codec'
-import { fromHex } from '@cephwire/codec/internal/testing'
+import { fromHex, parseEntityAddr, parseEntityAddrvec } from '@cephwire/codec'
 import { parseKey } from '@cephwire/auth'
 import type { EntityAddr, EntityAddrvec } from '@cephwire/codec'
 import type { OutgoingMessage } from '@cephwire/messenger'

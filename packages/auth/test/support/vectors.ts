@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { decode } from '@cephwire/codec'
-import { fromHex } from '@cephwire/codec/internal/testing'
+import { decode, fromHex } from '@cephwire/codec'
 import { cryptoKeyCodec } from '@cephwire/auth/internal'
 import type { CryptoKey, RandomBytes } from '@cephwire/auth'
 

@@ -9,7 +9,7 @@ import type { Io } from '../io.js'
 import type { PoolContext } from './context.js'
 
 /** Pattern of printable ASCII text. An omap key that does not match is printed as a hex dump. */
-const printable = /^[ -~]*$/
+const PRINTABLE_ASCII = /^[ -~]*$/
 
 /** Runs `rados listomapkeys OBJECT`, which prints one omap key per line. */
 export async function listKeys({ pool, args: [oid = ''], io, op }: PoolContext): Promise<void> {
@@ -24,7 +24,7 @@ export async function listValues({ pool, args: [oid = ''], io, op }: PoolContext
   const listed = (async () => {
     for await (const [key, value] of pool.listOmap(oid, op)) {
       const bytes = encodeByteString(key)
-      const named = printable.test(key) ? key : `key (${bytes.length} bytes):\n${hexdump(bytes)}`
+      const named = PRINTABLE_ASCII.test(key) ? key : `key (${bytes.length} bytes):\n${hexdump(bytes)}`
       await print(io, `${named}\n${dumped('value', value)}`)
     }
   })()

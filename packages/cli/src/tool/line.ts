@@ -46,10 +46,7 @@ export type ToolFlags<ValueFlags, BooleanFlags> = { readonly [Name in keyof Valu
 
 export interface ToolLine<Flags> {
   readonly flags: Flags
-  /**
-   * Parsed a tool command line without the tool's own flags: the connection settings, the subcommand and its
-   * arguments.
-   */
+  /** The rest of the command line: the connection settings, the subcommand and its arguments. */
   readonly line: CommandLine
 }
 

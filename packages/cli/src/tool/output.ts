@@ -10,7 +10,7 @@ export async function print(io: Io, output: string | Uint8Array): Promise<void> 
 
 /** Prints cluster output on stdout, and returns false if the reader has closed the pipe. */
 export function printUnlessClosed({ stdout }: Io, output: string | Uint8Array): Promise<boolean> {
-  return writeUnlessClosed(stdout, printable(stdout, output))
+  return writeUnlessClosed(stdout, encodeFor(stdout, output))
 }
 
 /**
@@ -18,10 +18,10 @@ export function printUnlessClosed({ stdout }: Io, output: string | Uint8Array): 
  * @throws OutputError if the write fails for any reason, including EPIPE
  */
 export function printData({ stdout }: Io, output: string | Uint8Array): Promise<void> {
-  return writeData(stdout, printable(stdout, output))
+  return writeData(stdout, encodeFor(stdout, output))
 }
 
-const printable = (stdout: Output, output: string | Uint8Array): string | Uint8Array =>
+const encodeFor = (stdout: Output, output: string | Uint8Array): string | Uint8Array =>
   stdout.isTTY === true ? forTerminal(stdout, output) : bytesOf(output)
 
 /** Encodes output as bytes, preserving object names that are not valid UTF-8. */

@@ -10,8 +10,15 @@ import {
   cryptoKeyCodec,
   entityAuthCodec
 } from '@cephwire/auth/internal'
-import { TrailingBytesError, decode, encode, entityAddrvecCodec, parseEntityAddrvec, pgIdCodec } from '@cephwire/codec'
-import { fromHex } from '@cephwire/codec/internal/testing'
+import {
+  decode,
+  encode,
+  entityAddrvecCodec,
+  fromHex,
+  parseEntityAddrvec,
+  pgIdCodec,
+  TrailingBytesError
+} from '@cephwire/codec'
 import * as maps from '@cephwire/maps'
 import { filesystemCodec, objectStatCollectionCodec, poolStatCodec } from '@cephwire/maps/internal'
 import { MMonCommand, MOSDBackoff, MOSDOp, MOSDOpReply, objectLocatorCodec } from '@cephwire/messages'

@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { decode, encode } from '@cephwire/codec'
-import { fromHex } from '@cephwire/codec/internal/testing'
+import { decode, encode, fromHex } from '@cephwire/codec'
 import * as maps from '@cephwire/maps'
 import {
   compatSetCodec,

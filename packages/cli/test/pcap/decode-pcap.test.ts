@@ -1,7 +1,7 @@
 import { readFileSync, readdirSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import { run } from '@cephwire/cli'
-import { createRandom } from '@cephwire/codec/internal/testing'
+import { createRandom } from '@cephwire/testing/random'
 import { expect } from 'chai'
 import { banner, commandFrame, connection, statusSession } from '../support/conversation.js'
 import { temporaryDirectory } from '../support/files.js'

@@ -1,4 +1,4 @@
-import { createRandom } from '@cephwire/codec/internal/testing'
+import { createRandom } from '@cephwire/testing/random'
 import { expect } from 'chai'
 import { TcpStream } from '../../src/pcap/stream.js'
 import type { Chunk } from '../../src/pcap/stream.js'

@@ -37,8 +37,3 @@ export function problemOf({ checks }: Diagnosis, name: string): PrintedCheck {
   expect(found.map(({ check }) => check)).to.deep.equal([name])
   return found[0]!
 }
-
-/** Asserts that the advice of a check contains a line. */
-export function expectAdvice({ advice = [] }: PrintedCheck, line: string): void {
-  expect(advice).to.include(line)
-}

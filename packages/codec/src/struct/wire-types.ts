@@ -8,7 +8,7 @@ import { immutable, sharedDefault } from './defaults.js'
 import { toBase64 } from '../bytes.js'
 import { checkReader, checkWriter } from '../check-cursor.js'
 import { checkObject } from '../check.js'
-import { dumped, dumpInt, dumpUnsigned, printable } from '../json.js'
+import { dumped, dumpInt, dumpUnsigned, jsonDecorator } from '../json.js'
 import { compareUtf8 } from '../std-order.js'
 import { checkWireType } from './check-declaration.js'
 import type { Codec, Decode } from '../codec.js'
@@ -395,11 +395,11 @@ export function convert<A, B, J>(type: WireType<A, J>, read: (value: A) => B, wr
 
 /**
  * Wraps a codec so that `JSON.stringify()` accepts its decoded values and their JSON form, even if they contain
- * bigints. Both get a `toJSON()` method, as with {@link printable}.
+ * bigints. Both get a `toJSON()` method, as with {@link jsonDecorator}.
  */
 export function printed<T extends object, J extends object>(type: WireType<T, J>): WireType<T, J> {
   const json = (value: T): J => dumped(type.json(value))
-  const addToJson = printable(json)
+  const addToJson = jsonDecorator(json)
   return { ...type, decode: r => addToJson(type.decode(r)), json }
 }
 

@@ -56,6 +56,6 @@ const MAX_QUOTED_LENGTH = 64
 
 function invalidName(text: string, reason: string): CodecError {
   const quoted = text.length > MAX_QUOTED_LENGTH ? `${text.slice(0, MAX_QUOTED_LENGTH)}…` : text
-  const printable = quoted.replace(/[\p{C}\u2028\u2029]/gu, c => `\\u{${c.codePointAt(0)!.toString(16)}}`)
-  return new CodecError(`Not an entity name: "${printable}": ${reason}`)
+  const escaped = quoted.replace(/[\p{C}\u2028\u2029]/gu, c => `\\u{${c.codePointAt(0)!.toString(16)}}`)
+  return new CodecError(`Not an entity name: "${escaped}": ${reason}`)
 }

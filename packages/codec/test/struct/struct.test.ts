@@ -1,4 +1,13 @@
-import { CodecError, decode, encode, IncompatibleVersionError, LimitError, TruncatedError } from '@cephwire/codec'
+import {
+  CodecError,
+  decode,
+  encode,
+  fromHex,
+  IncompatibleVersionError,
+  LimitError,
+  toHex,
+  TruncatedError
+} from '@cephwire/codec'
 import { defined, pick, printed } from '@cephwire/codec/internal'
 import {
   before,
@@ -28,7 +37,6 @@ import {
   unused,
   versioned
 } from '@cephwire/codec/struct'
-import { fromHex, toHex } from '@cephwire/codec/internal/testing'
 import { expect } from 'chai'
 import type { Codec } from '@cephwire/codec'
 import type { Irregular, Json, Value } from '@cephwire/codec/struct'

@@ -3,16 +3,17 @@ import {
   CEPH_FEATURES_ALL,
   CephFeature,
   CodecError,
-  TruncatedError,
   decode,
   encode,
   entityAddrCodec,
   formatEntityAddr,
   parseEntityAddr,
-  sameEntityAddr
+  sameEntityAddr,
+  toHex,
+  TruncatedError
 } from '@cephwire/codec'
 import { BLANK_ADDR } from '@cephwire/codec/internal'
-import { acceptedTruncations, checkRoundTrip, toHex } from '@cephwire/codec/internal/testing'
+import { acceptedTruncations, checkRoundTrip } from '../support/round-trip.js'
 import { vector } from '../vectors.js'
 import type { EntityAddr } from '@cephwire/codec'
 

@@ -1,19 +1,20 @@
 import { expect } from 'chai'
 import {
   CodecError,
-  LimitError,
-  TruncatedError,
   decode,
   encode,
   entityAddrCodec,
   entityAddrvecCodec,
   formatEntityAddrvec,
+  fromHex,
   legacyAddr,
+  LimitError,
   msgr2Addr,
-  parseEntityAddrvec
+  parseEntityAddrvec,
+  TruncatedError
 } from '@cephwire/codec'
 import { BLANK_ADDR } from '@cephwire/codec/internal'
-import { acceptedTruncations, checkRoundTrip, fromHex } from '@cephwire/codec/internal/testing'
+import { acceptedTruncations, checkRoundTrip } from '../support/round-trip.js'
 import { vector } from '../vectors.js'
 import type { EntityAddr } from '@cephwire/codec'
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { CodecError, EntityType, entityNameCodec, formatEntityName, parseEntityName } from '@cephwire/codec'
-import { acceptedTruncations, checkRoundTrip } from '@cephwire/codec/internal/testing'
+import { acceptedTruncations, checkRoundTrip } from '../support/round-trip.js'
 import { vector } from '../vectors.js'
 
 describe('entity_name_t', () => {

@@ -1,7 +1,7 @@
-import { CodecError, decode } from '@cephwire/codec'
-import { checkRoundTrip, fromHex } from '@cephwire/codec/internal/testing'
+import { CodecError, decode, fromHex } from '@cephwire/codec'
 import { formatPgId, parsePgId, pgIdCodec } from '@cephwire/codec'
 import { expect } from 'chai'
+import { checkRoundTrip } from '../support/round-trip.js'
 
 describe('pgIdCodec', () => {
   it('pgIdCodec round-trips a pg_t', () => {

@@ -1,7 +1,7 @@
+import { createRandom } from '@cephwire/testing/random'
 import { expect } from 'chai'
 import { parseEntityAddr, decode, encode, entityAddrCodec } from '@cephwire/codec'
 import { formatSockaddr } from '@cephwire/codec/internal'
-import { createRandom } from '@cephwire/codec/internal/testing'
 
 describe('sockaddr', () => {
   it('formatSockaddr() prints IP address and port, with IPv6 in brackets', () => {

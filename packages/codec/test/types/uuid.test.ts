@@ -1,7 +1,6 @@
 import { expect } from 'chai'
-import { CodecError, decode, encode, parseUuid, uuidCodec } from '@cephwire/codec'
+import { CodecError, decode, encode, fromHex, parseUuid, uuidCodec } from '@cephwire/codec'
 import { NIL_UUID } from '@cephwire/codec/internal'
-import { fromHex } from '@cephwire/codec/internal/testing'
 
 const text = '01234567-89ab-cdef-0123-456789abcdef'
 

@@ -4,12 +4,12 @@
 */
 import { createReadStream } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
-import { createRandom } from '@cephwire/codec/internal/testing'
 import { connect, constants } from '@cephwire/fs'
 import { exportTar, importTar } from '@cephwire/fs/tar'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { describeWith } from '@cephwire/testing/needs'
 import { kernelNeeds, kernelsUnderTest, startKernel } from '@cephwire/testing/kernel'
+import { createRandom } from '@cephwire/testing/random'
 import { SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { kernelSide, ourSide } from './sides.js'

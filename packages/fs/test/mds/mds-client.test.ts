@@ -1,8 +1,9 @@
 import { decode, Errno } from '@cephwire/codec'
 import { MdsState } from '@cephwire/maps'
 import { encodeMessage } from '@cephwire/messages'
-import { clientRequestForward, MdsOp, readdirArgs, SessionOp } from '@cephwire/messages/internal/mds'
+import { MdsOp, readdirArgs, SessionOp } from '@cephwire/messages/internal/mds'
 import { expect } from 'chai'
+import { clientRequestForward } from '../support/mds-side.js'
 import { directory, file, mapOf, pageOf, track, useScenes } from '../support/scripted.js'
 import type { Outcome, Scene } from '../support/scripted.js'
 

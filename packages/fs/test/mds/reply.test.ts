@@ -4,12 +4,13 @@ import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { MdsProtocolError } from '../../src/core/errors.js'
 import { snapContextOf } from '../../src/mds/reply.js'
+import { clientReply, clientRequestForward, encodeReplyTrace } from '../support/mds-side.js'
 import { directory, file, pageOf, realm, track, useScenes } from '../support/scripted.js'
 import type { ReplyInit, ScriptedMds } from '../support/scripted.js'
 
 const { CapOp, MdsOp } = wire
 const layout = { stripeUnit: 0, stripeCount: 1, objectSize: 0, poolId: 2 }
-const trace = wire.encodeReplyTrace({ target: directory() })
+const trace = encodeReplyTrace({ target: directory() })
 
 const replyWith = (fields: ReplyInit) => (mds: ScriptedMds) => mds.reply(fields)
 
@@ -26,10 +27,10 @@ const malformed: Readonly<Record<string, (mds: ScriptedMds) => void>> = {
   'a grant with a stripe unit of 0': mds => mds.caps(CapOp.Grant, { layout }),
   'a forward that does not count': mds => {
     const forward = { destMds: 0, numFwd: 0, clientMustResend: true }
-    mds.push({ ...encodeMessage(wire.clientRequestForward, forward), tid: mds.requests.at(-1)!.tid })
+    mds.push({ ...encodeMessage(clientRequestForward, forward), tid: mds.requests.at(-1)!.tid })
   },
   ...Object.fromEntries(
-    [wire.clientSession, wire.clientReply, wire.clientCaps, wire.clientLease, wire.clientSnap].map(({ name, type }) => [
+    [wire.clientSession, clientReply, wire.clientCaps, wire.clientLease, wire.clientSnap].map(({ name, type }) => [
       `a cut ${name}`,
       (mds: ScriptedMds) => mds.push({ type, version: 10, compatVersion: 1, front: new Uint8Array(3) })
     ])

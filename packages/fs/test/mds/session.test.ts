@@ -1,18 +1,11 @@
 import { MdsState } from '@cephwire/maps'
 import { encodeMessage } from '@cephwire/messages'
-import {
-  CephfsFeature,
-  CapOp,
-  clientLease,
-  clientRequestForward,
-  LeaseAction,
-  MdsOp,
-  SessionOp
-} from '@cephwire/messages/internal/mds'
+import { CephfsFeature, CapOp, clientLease, LeaseAction, MdsOp, SessionOp } from '@cephwire/messages/internal/mds'
 import { SessionResetError } from '@cephwire/messenger'
 import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { IDLE_TIMEOUT_MS } from '../../src/mds/ranks.js'
+import { clientRequestForward } from '../support/mds-side.js'
 import { mapOf, track, useScenes } from '../support/scripted.js'
 import type { Scene } from '../support/scripted.js'
 

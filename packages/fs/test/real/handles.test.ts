@@ -7,16 +7,16 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { finished } from 'node:stream/promises'
 import { setTimeout } from 'node:timers/promises'
-import { createRandom } from '@cephwire/codec/internal/testing'
 import { forEachConcurrent } from '@cephwire/internal'
+import { createRandom } from '@cephwire/testing/random'
 import { SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { describeWithTestbed } from './fixture.js'
 import type { EventEmitter } from 'node:events'
 import type { WriteStream } from 'node:fs'
 import type { Readable, Writable } from 'node:stream'
-import type { Random } from '@cephwire/codec/internal/testing'
 import type { CallOptions, CephFs, FileHandle } from '@cephwire/fs'
+import type { Random } from '@cephwire/testing/random'
 
 const SEQUENCES = sized(16, 1000)
 const SEEDS = Array.from({ length: SEQUENCES }, (_, i) => SEED * 1_000_000 + i)

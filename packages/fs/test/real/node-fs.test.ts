@@ -6,12 +6,12 @@ import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { Errno } from '@cephwire/codec'
-import { createRandom } from '@cephwire/codec/internal/testing'
+import { createRandom } from '@cephwire/testing/random'
 import { SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { describeWithTestbed } from './fixture.js'
 import type { Stats } from 'node:fs'
-import type { Random } from '@cephwire/codec/internal/testing'
+import type { Random } from '@cephwire/testing/random'
 
 /** The type that both implementations have for these calls. */
 type Fs = typeof local

@@ -1,7 +1,7 @@
 import { PassThrough } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
-import { createRandom } from '@cephwire/codec/internal/testing'
 import { rejection } from '@cephwire/testing/async'
+import { createRandom } from '@cephwire/testing/random'
 import { SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { MAX_HANDLES } from '../../src/sftp/handles.js'

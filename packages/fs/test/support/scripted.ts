@@ -3,27 +3,23 @@
 */
 import { decode, encode } from '@cephwire/codec'
 import { abortable, Queue, systemClock } from '@cephwire/internal'
-import { createFakeClock } from '@cephwire/internal/testing'
 import { MdsState } from '@cephwire/maps'
 import { encodeMessage } from '@cephwire/messages'
 import * as wire from '@cephwire/messages/internal/mds'
 import { NO_SNAP } from '@cephwire/messages/internal/osd-ops'
+import { createFakeClock } from '@cephwire/messenger/testing'
 import { CephFs } from '../../src/cephfs.js'
 import { Client } from '../../src/client/client.js'
 import { Stalls } from '../../src/client/stalls.js'
+import { clientReply, encodeReplyTrace, inodeStatCodec, SnapOp } from './mds-side.js'
 import type { MdsMap } from '@cephwire/maps'
-import type {
-  InodeStat,
-  MClientCaps,
-  MClientReply,
-  MClientRequest,
-  SnapRealmInfo
-} from '@cephwire/messages/internal/mds'
+import type { InodeStat, MClientCaps, MClientReply, SnapRealmInfo } from '@cephwire/messages/internal/mds'
 import type { Message, OutgoingMessage } from '@cephwire/messenger'
 import type { Rados } from '@cephwire/rados'
 import type { InternalPoolView } from '@cephwire/rados/internal'
 import type { StallListener } from '../../src/client/stalls.js'
 import type { MdsConnection } from '../../src/mds/session.js'
+import type { MClientRequest } from './mds-side.js'
 
 const { Cap, CapOp, MdsOp, SessionOp } = wire
 const NO_BYTES = new Uint8Array(0)
@@ -34,7 +30,7 @@ export const FILE_INO = 0x100n
 const CAP_ID = 7n
 
 const base: InodeStat = {
-  ...wire.inodeStatCodec.zero,
+  ...inodeStatCodec.zero,
   snapid: NO_SNAP,
   nlink: 1,
   uid: 1000,
@@ -173,9 +169,9 @@ export class ScriptedMds implements MdsConnection {
   /** Replies to a request, by default the latest. */
   reply({ inode, realms = [realm()], ...fields }: ReplyInit = {}, { op, tid } = this.requests.at(-1)!): void {
     const snapTrace = encode(wire.snapTraceCodec, inode === undefined ? [] : realms)
-    const trace = wire.encodeReplyTrace({ target: inode })
+    const trace = encodeReplyTrace({ target: inode })
     const reply = { op, result: 0, mdsmapEpoch: 1, safe: true, extra: NO_BYTES, snapTrace, ...trace, ...fields }
-    this.push({ ...encodeMessage(wire.clientReply, reply), tid })
+    this.push({ ...encodeMessage(clientReply, reply), tid })
   }
 
   /** Sends a cap message about the default file. */
@@ -199,7 +195,7 @@ export class ScriptedMds implements MdsConnection {
   }
 
   snap(): void {
-    const message = { op: wire.SnapOp.Update, split: 0n, splitInos: [], splitRealms: [], snapTrace: NO_BYTES }
+    const message = { op: SnapOp.Update, split: 0n, splitInos: [], splitRealms: [], snapTrace: NO_BYTES }
     this.push(encodeMessage(wire.clientSnap, message))
   }
 

@@ -4,7 +4,7 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import * as fs from 'node:fs'
 import { dirname } from 'node:path'
-import type { Random } from '@cephwire/codec/internal/testing'
+import type { Random } from '@cephwire/testing/random'
 
 /** Scripts that create the archive `$A` of the current directory. */
 export const CREATORS: readonly string[] = [

@@ -7,15 +7,15 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { encodeByteString } from '@cephwire/codec/internal'
-import { createRandom } from '@cephwire/codec/internal/testing'
 import { describeWith } from '@cephwire/testing/needs'
+import { createRandom } from '@cephwire/testing/random'
 import { sampled, SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { ArchiveError } from '../../src/tar/format.js'
 import { TarReader } from '../../src/tar/reader.js'
 import { createArchive, createTree, CREATORS } from '../support/tar-programs.js'
 import { memberOf, withChecksum } from '../support/tar.js'
-import type { Random } from '@cephwire/codec/internal/testing'
+import type { Random } from '@cephwire/testing/random'
 
 const ARCHIVES = sized(150, 100_000)
 const BATCH = 500

@@ -51,7 +51,6 @@ export const mirrorInfoCodec = printed(
     }
   )
 )
-export interface MirrorInfo extends Value<typeof mirrorInfoCodec> {}
 export interface MirrorInfoJson extends Json<typeof mirrorInfoCodec> {}
 
 const filesystem = struct(

@@ -1,5 +1,4 @@
-import { CodecError, decode, encode, LimitError, TruncatedError, Writer } from '@cephwire/codec'
-import { fromHex } from '@cephwire/codec/internal/testing'
+import { CodecError, decode, encode, fromHex, LimitError, TruncatedError, Writer } from '@cephwire/codec'
 import { CrushBucketAlg, crushMapCodec, crushMapToJson } from '@cephwire/maps'
 import { expect } from 'chai'
 import { LARGE_INPUT_BYTES, expectBoundedDecode } from '../support/hostile.js'

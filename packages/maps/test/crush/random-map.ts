@@ -1,6 +1,5 @@
-import { createRandom } from '@cephwire/codec/internal/testing'
 import { CrushBucketAlg, CrushRuleOp, CrushRuleType } from '@cephwire/maps'
-import type { Random } from '@cephwire/codec/internal/testing'
+import { createRandom } from '@cephwire/testing/random'
 import type {
   CrushBucket,
   CrushBucketWeights,
@@ -9,6 +8,7 @@ import type {
   CrushRule,
   CrushRuleStep
 } from '@cephwire/maps'
+import type { Random } from '@cephwire/testing/random'
 
 const ONE = 0x10000
 const algs = Object.values(CrushBucketAlg)

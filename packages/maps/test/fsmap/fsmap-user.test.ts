@@ -1,9 +1,9 @@
-import { CodecError, decode, encode } from '@cephwire/codec'
-import { checkRoundTrip, fromHex, toHex } from '@cephwire/codec/internal/testing'
+import { CodecError, decode, encode, fromHex, toHex } from '@cephwire/codec'
 import { fsMapUserCodec } from '@cephwire/maps'
 import { compatSetCodec } from '@cephwire/maps/internal'
 import { expect } from 'chai'
 import { itHandlesCorruption } from '../support/hostile.js'
+import { checkRoundTrip } from '../support/round-trip.js'
 
 /** FSMapUser captured from an MFSMapUser message of Ceph 16.2.15. */
 const vector = fromHex(`

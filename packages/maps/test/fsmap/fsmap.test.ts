@@ -1,18 +1,20 @@
 import {
   CEPH_FEATURES_ALL,
   CodecError,
-  IncompatibleVersionError,
-  LimitError,
   decode,
   encode,
-  stringifyJson
+  IncompatibleVersionError,
+  LimitError,
+  stringifyJson,
+  toHex
 } from '@cephwire/codec'
-import { checkRoundTrip, parseJson, toHex } from '@cephwire/codec/internal/testing'
 import { fsMapCodec, fsMapToJson } from '@cephwire/maps'
 import { filesystemCodec, mirrorInfoCodec } from '@cephwire/maps/internal'
+import { parseJson } from '@cephwire/testing/encoding'
 import { expect } from 'chai'
 import { describeCorpus, erase } from '../support/corpus.js'
 import { LARGE_INPUT_BYTES, expectBoundedDecode, itHandlesCorruption } from '../support/hostile.js'
+import { checkRoundTrip } from '../support/round-trip.js'
 import { readText, readVector, releases } from '../support/vectors.js'
 import { peers } from './peers.js'
 import type { FsMap, MdsInfo } from '@cephwire/maps'

@@ -1,10 +1,10 @@
-import { CEPH_FEATURES_ALL, decode, encode } from '@cephwire/codec'
-import { checkRoundTrip, fromHex, toHex } from '@cephwire/codec/internal/testing'
+import { CEPH_FEATURES_ALL, decode, encode, fromHex, toHex } from '@cephwire/codec'
 import { MdsMapFlag, MdsState, mdsMapCodec, mdsMapToJson, mdsStateName, cephFsFeatureNames } from '@cephwire/maps'
 import { mdsInfoCodec } from '@cephwire/maps/internal'
 import { expect } from 'chai'
 import { describeCorpus, erase } from '../support/corpus.js'
 import { expectBoundedDecode, itHandlesCorruption } from '../support/hostile.js'
+import { checkRoundTrip } from '../support/round-trip.js'
 import { readVector, releases } from '../support/vectors.js'
 import { beforeMsgAddr2, peers } from './peers.js'
 

@@ -1,5 +1,4 @@
 import { CodecError, crc32c, encode, pgIdCodec, TruncatedError } from '@cephwire/codec'
-import { createRandom } from '@cephwire/codec/internal/testing'
 import {
   applyIncremental,
   createOsdMapIncremental,
@@ -12,6 +11,7 @@ import {
   osdMapToJson
 } from '@cephwire/maps'
 import { osdInfoCodec, osdXinfoCodec } from '@cephwire/maps/internal'
+import { createRandom } from '@cephwire/testing/random'
 import { expect } from 'chai'
 import { itHandlesCorruption } from '../support/hostile.js'
 import { chainAt, dumpBytes, readChain } from './support.js'

@@ -5,10 +5,11 @@ import {
   decode,
   encode,
   entityAddrCodec,
+  fromHex,
   IncompatibleVersionError,
+  toHex,
   TruncatedError
 } from '@cephwire/codec'
-import { acceptedTruncations, checkRoundTrip, fromHex, toHex } from '@cephwire/codec/internal/testing'
 import {
   createOsdMap,
   createPgPool,
@@ -24,6 +25,7 @@ import {
 } from '@cephwire/maps'
 import { osdInfoCodec, osdXinfoCodec } from '@cephwire/maps/internal'
 import { expect } from 'chai'
+import { acceptedTruncations, checkRoundTrip } from '../support/round-trip.js'
 import { dumpBytes, readChain, releases } from './support.js'
 import type { EntityAddr } from '@cephwire/codec'
 import type { OsdMap } from '@cephwire/maps'

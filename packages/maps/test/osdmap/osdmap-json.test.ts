@@ -1,6 +1,6 @@
 import { stringifyJson } from '@cephwire/codec'
-import { parseJson } from '@cephwire/codec/internal/testing'
 import { createOsdMap, createPgPool, decodeOsdMap, osdMapToJson } from '@cephwire/maps'
+import { parseJson } from '@cephwire/testing/encoding'
 import { expect } from 'chai'
 import { dumpBytes, readText, releases } from './support.js'
 import type { OsdMap } from '@cephwire/maps'

@@ -1,6 +1,6 @@
 import { inspect } from 'node:util'
 import { Reader, Writer } from '@cephwire/codec'
-import { createRandom } from '@cephwire/codec/internal/testing'
+import { createRandom } from '@cephwire/testing/random'
 import { expect } from 'chai'
 import { PagedMap, PagedVector, readPages } from '../../src/osdmap/paged.js'
 

@@ -1,7 +1,7 @@
-import { encode } from '@cephwire/codec'
-import { checkRoundTrip, toHex } from '@cephwire/codec/internal/testing'
+import { encode, toHex } from '@cephwire/codec'
 import { decodeOsdMap, decodeOsdMapIncremental, osdMapCodec, osdMapIncrementalCodec } from '@cephwire/maps'
 import { expect } from 'chai'
+import { checkRoundTrip } from '../support/round-trip.js'
 import { readPeers, releases } from './support.js'
 
 const peers = ['current', 'pre-Nautilus', 'pre-Luminous', 'Hammer']

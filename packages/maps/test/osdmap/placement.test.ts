@@ -1,5 +1,4 @@
 import { parsePgId } from '@cephwire/codec'
-import { createRandom } from '@cephwire/codec/internal/testing'
 import {
   applyIncremental,
   CRUSH_ITEM_NONE,
@@ -11,6 +10,7 @@ import {
   PoolFlag,
   PoolType
 } from '@cephwire/maps'
+import { createRandom } from '@cephwire/testing/random'
 import { expect } from 'chai'
 import { randomPlacement } from './random-placement.js'
 import { readText } from './support.js'

@@ -1,9 +1,9 @@
 import { encode } from '@cephwire/codec'
-import { createRandom } from '@cephwire/codec/internal/testing'
 import { createOsdMap, createPgPool, crushMapCodec, OSD_IN, OsdState, PoolFlag, PoolType } from '@cephwire/maps'
+import { createRandom } from '@cephwire/testing/random'
 import { randomMap, weightsOf } from '../crush/random-map.js'
-import type { Random } from '@cephwire/codec/internal/testing'
 import type { OsdMap, PgPool } from '@cephwire/maps'
+import type { Random } from '@cephwire/testing/random'
 
 const ruleOf = { firstn: 0, indep: 1 }
 

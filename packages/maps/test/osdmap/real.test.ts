@@ -2,8 +2,7 @@ import { execFile } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { formatPgId, parsePgId, stringifyJson } from '@cephwire/codec'
-import { checkRoundTrip, fromHex, parseJson } from '@cephwire/codec/internal/testing'
+import { formatPgId, fromHex, parsePgId, stringifyJson } from '@cephwire/codec'
 import {
   decodeOsdMap,
   diffOsdMaps,
@@ -13,9 +12,11 @@ import {
   osdMapToJson
 } from '@cephwire/maps'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
+import { parseJson } from '@cephwire/testing/encoding'
 import { sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { commandOf, innerDir } from '../support/real.js'
+import { checkRoundTrip } from '../support/round-trip.js'
 import { nextMap } from './support.js'
 import type { OsdMapJson } from '@cephwire/maps/json'
 import type { Cluster } from '@cephwire/testing/ceph'

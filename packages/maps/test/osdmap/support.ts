@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { CephFeature, crc32c, encode } from '@cephwire/codec'
-import { fromHex } from '@cephwire/codec/internal/testing'
+import { CephFeature, crc32c, encode, fromHex } from '@cephwire/codec'
 import { applyIncremental, decodeOsdMap, decodeOsdMapIncremental, osdMapCodec } from '@cephwire/maps'
 import { expect } from 'chai'
 import type { Features } from '@cephwire/codec'

@@ -1,10 +1,21 @@
-import { CEPH_FEATURES_ALL, CephFeature, CodecError, LimitError, decode, encode, stringifyJson } from '@cephwire/codec'
-import { checkRoundTrip, fromHex, parseJson, toHex } from '@cephwire/codec/internal/testing'
+import {
+  CEPH_FEATURES_ALL,
+  CephFeature,
+  CodecError,
+  decode,
+  encode,
+  fromHex,
+  LimitError,
+  stringifyJson,
+  toHex
+} from '@cephwire/codec'
 import { PgState, pgStateName } from '@cephwire/maps'
 import { osdStatCodec, pgMapDigestCodec, pgMapDigestToJson } from '@cephwire/maps/internal'
+import { parseJson } from '@cephwire/testing/encoding'
 import { expect } from 'chai'
 import { describeCorpus, erase } from '../support/corpus.js'
 import { LARGE_INPUT_BYTES, expectBoundedDecode, itHandlesCorruption } from '../support/hostile.js'
+import { checkRoundTrip } from '../support/round-trip.js'
 import { readText, readVector, releases } from '../support/vectors.js'
 import type { OsdStat } from '@cephwire/maps'
 import type { PgMapDigestJson } from '@cephwire/maps/json'

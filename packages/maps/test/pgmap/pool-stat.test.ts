@@ -1,8 +1,9 @@
-import { CEPH_FEATURES_ALL, CephFeature, CodecError, decode, encode } from '@cephwire/codec'
-import { checkRoundTrip, fromHex, parseJson, toHex } from '@cephwire/codec/internal/testing'
+import { CEPH_FEATURES_ALL, CephFeature, CodecError, decode, encode, fromHex, toHex } from '@cephwire/codec'
 import { objectStatCollectionCodec, objectStatSumCodec, poolStatCodec, poolStatToJson } from '@cephwire/maps/internal'
+import { parseJson } from '@cephwire/testing/encoding'
 import { expect } from 'chai'
 import { LARGE_INPUT_BYTES, expectBoundedDecode, itHandlesCorruption } from '../support/hostile.js'
+import { checkRoundTrip } from '../support/round-trip.js'
 import { readText, readVector, releases } from '../support/vectors.js'
 
 const withoutOsdenc = CEPH_FEATURES_ALL & ~CephFeature.OSDENC

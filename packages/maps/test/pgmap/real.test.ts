@@ -1,17 +1,17 @@
 import { stringifyJson } from '@cephwire/codec'
-import { checkRoundTrip } from '@cephwire/codec/internal/testing'
 import {
   healthCheckMapCodec,
   healthCheckMapToJson,
   healthMuteCodec,
-  healthMutesCodec,
   pgMapDigestCodec,
   pgMapDigestToJson
 } from '@cephwire/maps/internal'
 import { until } from '@cephwire/testing/async'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
+import { healthMutesCodec } from '../../src/health.js'
 import { cephJson, lastReports, stored } from '../support/real.js'
+import { checkRoundTrip } from '../support/round-trip.js'
 import type { Json } from '@cephwire/codec/struct'
 import type { healthCheckCodec } from '@cephwire/maps/internal'
 import type { PgMapDigestJson } from '@cephwire/maps/json'

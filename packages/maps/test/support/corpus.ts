@@ -1,7 +1,6 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { CEPH_FEATURES_ALL, decode, encode } from '@cephwire/codec'
-import { toHex } from '@cephwire/codec/internal/testing'
+import { CEPH_FEATURES_ALL, decode, encode, toHex } from '@cephwire/codec'
 import { describeWithCorpus } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import { itHandlesCorruption } from './hostile.js'

@@ -1,11 +1,12 @@
 import { getHeapStatistics } from 'node:v8'
 import { CEPH_FEATURES_ALL, CodecError, decode, encode } from '@cephwire/codec'
-import { acceptedTruncations, createRandom } from '@cephwire/codec/internal/testing'
+import { createRandom } from '@cephwire/testing/random'
 import { ownTime, slowness } from '@cephwire/testing/time'
 import { IS_FULL_SIZE, SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
+import { acceptedTruncations } from './round-trip.js'
 import type { Codec } from '@cephwire/codec'
-import type { Random } from '@cephwire/codec/internal/testing'
+import type { Random } from '@cephwire/testing/random'
 
 /** Number of random mutations per type. */
 const MUTATIONS = sized(150, 10_000)

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { Reader } from '@cephwire/codec'
-import { parseJson } from '@cephwire/codec/internal/testing'
+import { parseJson } from '@cephwire/testing/encoding'
 import type { Cluster } from '@cephwire/testing/ceph'
 
 const runFile = promisify(execFile)

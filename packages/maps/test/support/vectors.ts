@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { fromHex } from '@cephwire/codec/internal/testing'
+import { fromHex } from '@cephwire/codec'
 
 export function readText(name: string): string {
   return readFileSync(new URL(`../vectors/${name}`, import.meta.url), 'utf8')

@@ -188,7 +188,6 @@ export const clientCapRelease = message(
   { caps: list(capItem, { max: 1_048_576, noun: 'caps' }), osdEpochBarrier: since(2, u32) },
   { head: 2 }
 )
-export type MClientCapRelease = MessageValue<typeof clientCapRelease>
 
 /** Actions of MClientLease (`CEPH_MDS_LEASE_*`). */
 export const LeaseAction = { Revoke: 1, Release: 2, Renew: 3, RevokeAck: 4 } as const
@@ -216,4 +215,3 @@ export const clientQuota = message('MClientQuota', {
   rsubdirs: s64,
   quota: quotaInfoCodec
 })
-export type MClientQuota = MessageValue<typeof clientQuota>

@@ -42,7 +42,6 @@ export const fileLayoutCodec = record({
   objectSize: u32,
   poolId: padded(new Array<number>(12).fill(0), s32)
 })
-export type FileLayout = Value<typeof fileLayoutCodec>
 
 /** Codec for `quota_info_t`. 0 means no limit. */
 export const quotaInfoCodec = versioned({ v: 1, compat: 1 }, { maxBytes: s64, maxFiles: s64 })

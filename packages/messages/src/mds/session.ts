@@ -94,7 +94,6 @@ export type MClientSession = MessageValue<typeof clientSession>
  * {@link reconnectDataCodec}.
  */
 export const clientReconnect = message('MClientReconnect', {}, { head: 5, compat: 4 })
-export type MClientReconnect = Record<string, never>
 
 /** `cap_reconnect_t`: a cap that the client held before the failover. */
 const capReconnect = versioned(

@@ -21,7 +21,6 @@ export const helloCodec = record({
   /** The receiver's address as seen by the sender. */
   peerAddr: entityAddrCodec
 })
-export type Hello = Value<typeof helloCodec>
 
 const payload = named('auth_payload', blob)
 
@@ -32,7 +31,6 @@ export const authRequestCodec = record({
   preferredModes: list(u32),
   payload
 })
-export type AuthRequest = Value<typeof authRequestCodec>
 
 export const authBadMethodCodec: Codec<AuthBadMethod> = record({
   method: u32,
@@ -50,7 +48,6 @@ export const authDoneCodec = record({
   conMode: u32,
   payload
 })
-export type AuthDone = Value<typeof authDoneCodec>
 
 /** Codec of AUTH_SIGNATURE: an HMAC-SHA256 of the preceding handshake bytes. */
 export const authSignatureCodec: Codec<Bytes> = singleField('signature', rest)
@@ -92,7 +89,6 @@ export const sessionReconnectCodec = record({
   connectSeq: u64,
   msgSeq: u64
 })
-export type SessionReconnect = Value<typeof sessionReconnectCodec>
 
 /** Codec of SESSION_RESET: true for a full reset, in which the peer has discarded all session state. */
 export const sessionResetCodec: Codec<boolean> = singleField('full', bool)

@@ -7,8 +7,7 @@
     > label                    from the client; `<` from the server
       hex digits               any number of lines
 */
-import { CodecError } from '@cephwire/codec'
-import { fromHex, toHex } from '@cephwire/codec/internal/testing'
+import { CodecError, fromHex, toHex } from '@cephwire/codec'
 
 /** The wire bytes of one frame or banner. Entries are ordered by the time at which they were complete. */
 export interface TranscriptEntry {

@@ -1,6 +1,6 @@
+import { createRandom } from '@cephwire/testing/random'
 import { expect } from 'chai'
-import { CEPH_FEATURES_ALL, decode, encode, parseEntityAddr } from '@cephwire/codec'
-import { acceptedTruncations, checkRoundTrip, createRandom, fromHex } from '@cephwire/codec/internal/testing'
+import { CEPH_FEATURES_ALL, decode, encode, fromHex, parseEntityAddr } from '@cephwire/codec'
 import {
   authBadMethodCodec,
   authDoneCodec,
@@ -21,6 +21,7 @@ import { CodecError } from '@cephwire/codec'
 import type { Codec } from '@cephwire/codec'
 import { ascii } from '../support/bytes.js'
 import { readTranscript } from '../support/replay.js'
+import { acceptedTruncations, checkRoundTrip } from '../support/round-trip.js'
 import { vector } from '../support/vectors.js'
 
 const body = (frame: Uint8Array): Uint8Array => frame.subarray(32, -4)

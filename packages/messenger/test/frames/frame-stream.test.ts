@@ -1,5 +1,5 @@
+import { everySplit, everyTruncation } from '@cephwire/testing/encoding'
 import { expect } from 'chai'
-import { everySplit, everyTruncation } from '@cephwire/codec/internal/testing'
 import { FrameTooLargeError, Tag } from '@cephwire/messenger'
 import { FrameDecoder, crcOpen, crcSeal, encodeMessageV2, secureOpen, secureSeal } from '@cephwire/messenger/frames'
 import type { Frame, Open, Seal } from '@cephwire/messenger/frames'

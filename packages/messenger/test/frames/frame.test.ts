@@ -1,12 +1,11 @@
+import { createRandom } from '@cephwire/testing/random'
 import { expect } from 'chai'
 import { createParser } from '@cephwire/codec/decode-only'
-import { createRandom } from '@cephwire/codec/internal/testing'
 import { FrameIntegrityError, FrameTooLargeError, Tag } from '@cephwire/messenger'
 import { MalformedFrameError, UnexpectedFrameError } from '../../src/errors.js'
-import { PREAMBLE_BYTES, encodePreamble } from '@cephwire/messenger/internal'
 import { flipBit, limits, context } from '../support/bytes.js'
 import { vector } from '../support/vectors.js'
-import { checkPreamble, decodePreamble } from '../../src/frames/frame.js'
+import { checkPreamble, decodePreamble, encodePreamble, PREAMBLE_BYTES } from '../../src/frames/frame.js'
 
 /** Independent decoder of the preamble, built with a different codec library. */
 const parser = createParser({

@@ -1,6 +1,6 @@
+import { createRandom } from '@cephwire/testing/random'
 import { expect } from 'chai'
 import { TruncatedError } from '@cephwire/codec'
-import { createRandom } from '@cephwire/codec/internal/testing'
 import { decodeMessageV2, encodeMessageV2 } from '@cephwire/messenger/frames'
 import { MESSAGE_HEADER_BYTES } from '../../src/frames/message.js'
 import { concat, pattern } from '../support/bytes.js'

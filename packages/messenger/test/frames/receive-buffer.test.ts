@@ -1,5 +1,5 @@
+import { createRandom } from '@cephwire/testing/random'
 import { expect } from 'chai'
-import { createRandom } from '@cephwire/codec/internal/testing'
 import { releaseBuffer } from '@cephwire/internal'
 import { ReceiveBuffer, SocketReads } from '../../src/frames/receive-buffer.js'
 import { concat, pattern } from '../support/bytes.js'

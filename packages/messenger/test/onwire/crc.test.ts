@@ -1,6 +1,6 @@
+import { createRandom } from '@cephwire/testing/random'
 import { expect } from 'chai'
 import { crc32c } from '@cephwire/codec'
-import { createRandom } from '@cephwire/codec/internal/testing'
 import { FrameIntegrityError, Tag } from '@cephwire/messenger'
 import { crcOpen, crcSeal } from '@cephwire/messenger/frames'
 import type { Open } from '@cephwire/messenger/frames'

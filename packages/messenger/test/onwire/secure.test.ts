@@ -1,6 +1,7 @@
 import { createCipheriv } from 'node:crypto'
+import { fromHex, toHex } from '@cephwire/codec'
+import { createRandom } from '@cephwire/testing/random'
 import { expect } from 'chai'
-import { createRandom, fromHex, toHex } from '@cephwire/codec/internal/testing'
 import { FrameIntegrityError, Tag } from '@cephwire/messenger'
 import { crcSeal, describeFrame, secureOpen, secureSeal } from '@cephwire/messenger/frames'
 import { NonceExhaustedError } from '../../src/onwire/secure.js'

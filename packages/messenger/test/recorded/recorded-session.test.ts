@@ -1,7 +1,7 @@
-import { createRandom } from '@cephwire/codec/internal/testing'
 import { crcSeal, encodeBanner, encodeMessageV2 } from '@cephwire/messenger/frames'
 import { RecordedSession } from '@cephwire/messenger/recorded'
 import { Tag } from '@cephwire/messenger'
+import { createRandom } from '@cephwire/testing/random'
 import { expect } from 'chai'
 import { FLAG_COMPRESSED, preambleCrc } from '../../src/frames/frame.js'
 import { encodeMessageV1 } from '../../src/v1/message.js'

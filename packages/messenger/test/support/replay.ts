@@ -1,6 +1,5 @@
 import { readFileSync, readdirSync } from 'node:fs'
-import { decode, parseEntityAddr } from '@cephwire/codec'
-import { fromHex, toHex } from '@cephwire/codec/internal/testing'
+import { decode, fromHex, parseEntityAddr, toHex } from '@cephwire/codec'
 import { ConMode, connect } from '@cephwire/messenger'
 import { authDoneCodec, authRequestCodec, decodeMessageV2, secureOpen } from '@cephwire/messenger/frames'
 import { authMoreCodec } from '../../src/frames/control.js'

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { fromHex } from '@cephwire/codec/internal/testing'
+import { fromHex } from '@cephwire/codec'
 
 /** Frame test vectors by name. They were written from the protocol spec, independently of the encoder under test. */
 const rows: ReadonlyMap<string, Uint8Array> = new Map(

@@ -1,4 +1,4 @@
-import { fromHex, toHex } from '@cephwire/codec/internal/testing'
+import { fromHex, toHex } from '@cephwire/codec'
 import { expect } from 'chai'
 import { encodeMessageV1, messageSignature } from '../../src/v1/message.js'
 

@@ -8,7 +8,7 @@ import {
 } from '@cephwire/auth'
 import { entityTypeName, formatEntityAddrvec } from '@cephwire/codec'
 import { connect, MessengerError, SessionResetError } from '@cephwire/messenger'
-import { ConfigError, printable } from '../errors.js'
+import { ConfigError, sanitize } from '../errors.js'
 import { commonInit, conModesFor, withFreshNonce, withOverrides } from '../session/mon-connection.js'
 import { addrFor } from '../session/targets.js'
 import { DaemonMaps } from './maps.js'
@@ -252,7 +252,7 @@ export async function connectToDaemon(
   const { service } = daemon
   const addr = addrFor(daemon.addrs, msMode)
   if (addr === undefined) {
-    const found = daemon.addrs.length === 0 ? 'no address' : printable(formatEntityAddrvec(daemon.addrs), 1024)
+    const found = daemon.addrs.length === 0 ? 'no address' : sanitize(formatEntityAddrvec(daemon.addrs), 1024)
     const advice = msMode === 'legacy' && daemon.addrs.length > 0 ? ': select a msgr2 mode, such as prefer-crc' : ''
     throw new ConfigError(`${daemon.name} has ${found}, which mode ${msMode} cannot use${advice}`, { option })
   }

@@ -3,7 +3,7 @@ import { parsePgId } from '@cephwire/codec'
 import { osdMapPgToOsds, OsdState } from '@cephwire/maps'
 import { onAbort } from '@cephwire/internal'
 import { Waiters } from '../abort.js'
-import { MonClientClosedError, MonSessionError, printable, TargetError } from '../errors.js'
+import { MonClientClosedError, MonSessionError, sanitize, TargetError } from '../errors.js'
 import type { TellProgress } from './progress.js'
 import type { EntityAddrvec } from '@cephwire/codec'
 import type { Filesystem, FsMap, MdsInfo, MgrMap, OsdMap } from '@cephwire/maps'
@@ -54,7 +54,7 @@ export function activeMgrIn(map: MgrMap, name = ''): Daemon | undefined {
   if (name !== '' && name !== map.activeName) {
     throw new TargetError('ENXIO', `mgr.${name}`, `mgr.${name} is not the active manager, mgr.${map.activeName} is`)
   }
-  return { name: printable(`mgr.${map.activeName}`, 128), service: ServiceId.Mgr, addrs: map.activeAddrs }
+  return { name: sanitize(`mgr.${map.activeName}`, 128), service: ServiceId.Mgr, addrs: map.activeAddrs }
 }
 
 /** Yields every MDS in an fsmap: the standbys, then the daemons assigned to a file system. */
@@ -76,7 +76,7 @@ export function mdsIn(map: FsMap, spec: string): Daemon {
   if (info.laggySince.sec !== 0 || info.laggySince.nsec !== 0) {
     throw new TargetError('ENOENT', `mds.${spec}`, `mds.${info.name} is laggy`)
   }
-  return { name: printable(`mds.${info.name}`, 128), service: ServiceId.Mds, addrs: info.addrs }
+  return { name: sanitize(`mds.${info.name}`, 128), service: ServiceId.Mds, addrs: info.addrs }
 }
 
 function byRole(map: FsMap, spec: string): MdsInfo | undefined {

@@ -8,7 +8,7 @@ import { ServiceId, TicketStore } from '@cephwire/auth'
 import { formatEntityAddrvec } from '@cephwire/codec'
 import { onAbort } from '@cephwire/internal'
 import { openLosslessSession } from '@cephwire/messenger'
-import { invalidArgument, MonSessionError, printable, TargetError } from '../errors.js'
+import { invalidArgument, MonSessionError, sanitize, TargetError } from '../errors.js'
 import { openConnection, withFreshNonce } from '../session/mon-connection.js'
 import { daemonsOf } from './connection.js'
 import { TellProgress } from './progress.js'
@@ -83,7 +83,7 @@ function toDaemon(mds: MdsTarget): Daemon {
   if (typeof name !== 'string' || !Array.isArray(addrs)) {
     throw invalidArgument('mds', 'The mds must be an entry of mdsInfo in an mdsmap, with a name and addrs')
   }
-  return { name: printable(`mds.${name}`, 128), service: ServiceId.Mds, addrs: mds.addrs }
+  return { name: sanitize(`mds.${name}`, 128), service: ServiceId.Mds, addrs: mds.addrs }
 }
 
 function openSession(context: MdsContext, daemon: Daemon, options: ConnectToMdsOptions): Promise<LosslessSession> {

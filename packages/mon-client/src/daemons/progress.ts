@@ -1,6 +1,6 @@
 import { isError } from '@cephwire/codec/internal'
 import { isWrongPeer } from '@cephwire/messenger/internal'
-import { isRetryable as isTransient, printable, TargetError } from '../errors.js'
+import { isRetryable as isTransient, sanitize, TargetError } from '../errors.js'
 import type { MonTimeoutInit } from '../errors.js'
 import type { TimeoutCause } from '../requests/timeout-cause.js'
 
@@ -44,7 +44,7 @@ export class TellProgress {
       return { reason: 'slow', hint: `${this.daemon} is connected but has not replied: it may need more time` }
     }
     const cause = isError(this.#lastError) ? this.#lastError : undefined
-    const why = cause === undefined ? '' : `: ${printable(cause.message, 1024)}`
+    const why = cause === undefined ? '' : `: ${sanitize(cause.message, 1024)}`
     const problem = this.stage === 'lost' ? 'sent no valid reply' : 'cannot be reached'
     return { reason: 'unreachable', hint: `${this.daemon} ${problem}${why}`, ...(cause && { cause }) }
   }

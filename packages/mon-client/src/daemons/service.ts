@@ -4,7 +4,7 @@ import { Errno } from '@cephwire/codec'
 import { decodeFront, encodeMessage, MMgrClose, MMgrConfigure, MMgrOpen, MMgrReport } from '@cephwire/messages'
 import { destroyOnAbort, Waiters, withTimeout } from '../abort.js'
 import { checkCall, checkString, waitOptions } from '../call-options.js'
-import { invalidArgument, MonClientClosedError, MonCommandError, printable } from '../errors.js'
+import { invalidArgument, MonClientClosedError, MonCommandError, sanitize } from '../errors.js'
 import { daemonsOf } from './connection.js'
 import { untilReplaced, withActiveMgr } from './locate.js'
 import { NO_MGR, TellProgress } from './progress.js'
@@ -86,7 +86,7 @@ export function registerService(context: ServiceContext, init: ServiceInit): Reg
   checkStrings(metadata, 'metadata')
   checkStrings(status, 'status')
   if (service === '' || daemon === '' || RESERVED_SERVICES.has(service)) {
-    const message = `Invalid service name: ${JSON.stringify(printable(`${service}.${daemon}`, 128))}`
+    const message = `Invalid service name: ${JSON.stringify(sanitize(`${service}.${daemon}`, 128))}`
     throw invalidArgument(
       'service',
       `${message}, expected non-empty service and daemon names, and a service other than ${[...RESERVED_SERVICES].join(', ')}`

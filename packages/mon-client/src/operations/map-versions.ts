@@ -1,5 +1,5 @@
 import { decodeFront, encodeMessage, MMonGetVersion, MMonGetVersionReply } from '@cephwire/messages'
-import { MonSessionError, outOfRange, printable } from '../errors.js'
+import { MonSessionError, outOfRange, sanitize } from '../errors.js'
 import { LatestBuffer } from '../subscriptions/buffers.js'
 import { capsOf, needsCaps } from '../subscriptions/caps.js'
 import { feedFor } from '../subscriptions/raw.js'
@@ -25,7 +25,7 @@ export interface MapVersions {
 export function versionRequest(map: VersionedMap): BareRequest<MapVersions> {
   const isKnown = VERSIONED_MAPS.includes(map)
   return {
-    operation: `version of ${isKnown ? map : printable(map, 128)}`,
+    operation: `version of ${isKnown ? map : sanitize(map, 128)}`,
     encode: tid => encodeGetVersion(map, tid),
     replyType: MMonGetVersionReply.type,
     readOnly: true,

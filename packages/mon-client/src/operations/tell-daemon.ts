@@ -5,7 +5,7 @@ import { FrameIntegrityError } from '@cephwire/messenger'
 import { withTicket } from '../daemons/connection.js'
 import { untilReplaced } from '../daemons/locate.js'
 import { isRetryable } from '../daemons/progress.js'
-import { MonOutcomeUnknownError, MonSessionError, printable, TargetError } from '../errors.js'
+import { MonOutcomeUnknownError, MonSessionError, sanitize, TargetError } from '../errors.js'
 import { exchange } from '../session/mon-connection.js'
 import { commandReplyOf } from './command.js'
 import type { Clock, Message, OutgoingMessage } from '@cephwire/messenger'
@@ -118,6 +118,6 @@ function replyOf(message: Message, { name, service }: Daemon, { prefix, line, js
   const reply = decodeFront(message.type === MCommandReply.type ? MCommandReply : MMgrCommandReply, message)
   // The OSD is no longer the PG's primary: see Objecter::handle_command_reply.
   if (reply.r === -Errno.EAGAIN && service === ServiceId.Osd)
-    throw new MonSessionError(`${name} returned EAGAIN: ${printable(reply.rs, 1024)}`)
+    throw new MonSessionError(`${name} returned EAGAIN: ${sanitize(reply.rs, 1024)}`)
   return commandReplyOf(reply, message.data, { prefix, line, json })
 }

@@ -1,6 +1,6 @@
 import { readOptions } from '@cephwire/internal'
 import { toJson } from '@cephwire/codec'
-import { printable } from '@cephwire/codec/internal'
+import { jsonDecorator } from '@cephwire/codec/internal'
 import { checkString } from '../call-options.js'
 import { deferred } from '../deferred.js'
 import { outOfRange } from '../errors.js'
@@ -129,7 +129,7 @@ const optionKinds = {
   raw: { ...watchOptions, type: 'size' } satisfies OptionKinds<RawWatchOptions>
 } as const satisfies Record<keyof MonWatch, object>
 
-const printableConfig = printable<ReadonlyMap<string, string>>(toJson)
+const printableConfig = jsonDecorator<ReadonlyMap<string, string>>(toJson)
 
 export function createWatch(subscriptions: Subscriptions, hold?: ProcessHold): MonWatch {
   /** Validates the options of a method, and adds the hold on the process unless the watcher is in the background. */

@@ -1,4 +1,4 @@
-import { fieldsToJson, printable } from '@cephwire/codec/internal'
+import { fieldsToJson, jsonDecorator } from '@cephwire/codec/internal'
 import { toBuffer } from '@cephwire/internal'
 import { decodeFront, MKVData } from '@cephwire/messages'
 import type { Feed, Update, WatchBuffer } from './watcher.js'
@@ -13,7 +13,7 @@ export interface KVUpdate {
   readonly data: ReadonlyMap<string, Buffer | undefined>
 }
 
-const printableUpdate = printable<KVUpdate>(fieldsToJson)
+const printableUpdate = jsonDecorator<KVUpdate>(fieldsToJson)
 
 export const kvFeed: Feed<KVUpdate> = {
   type: MKVData.type,

@@ -1,4 +1,4 @@
-import { fieldsToJson, printable } from '@cephwire/codec/internal'
+import { fieldsToJson, jsonDecorator } from '@cephwire/codec/internal'
 import { ClogType, decodeFront, MLog } from '@cephwire/messages'
 import { invalidArgument } from '../errors.js'
 import { Backlog } from '../reader.js'
@@ -53,7 +53,7 @@ export interface WatchedLogEntry extends LogEntry {
   readonly lost: number
 }
 
-const printableEntry = printable<WatchedLogEntry>(fieldsToJson)
+const printableEntry = jsonDecorator<WatchedLogEntry>(fieldsToJson)
 
 export const logFeed: Feed<readonly LogEntry[]> = {
   type: MLog.type,

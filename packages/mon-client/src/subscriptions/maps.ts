@@ -1,5 +1,5 @@
 import { CodecError, Reader, utimeCodec, utimeToMillis, uuidCodec } from '@cephwire/codec'
-import { printable } from '@cephwire/codec/internal'
+import { jsonDecorator } from '@cephwire/codec/internal'
 import { toBuffer } from '@cephwire/internal'
 import {
   decodeFront,
@@ -86,7 +86,7 @@ function afterStructHeader(bytes: Uint8Array): Reader {
 const epochOf = (bytes: Uint8Array): number => afterStructHeader(bytes).field('epoch', r => r.u32())
 
 /** Adds a JSON form to a monmap update, without the redundant encoded bytes. */
-const printableUpdate = printable<MonMapUpdate>(({ epoch, map }) => ({ epoch, map }))
+const printableUpdate = jsonDecorator<MonMapUpdate>(({ epoch, map }) => ({ epoch, map }))
 
 export const monMapFeed: Feed<MonMapUpdate> = {
   type: MMonMap.type,

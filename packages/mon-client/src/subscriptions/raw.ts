@@ -1,4 +1,4 @@
-import { fieldsToJson, printable } from '@cephwire/codec/internal'
+import { fieldsToJson, jsonDecorator } from '@cephwire/codec/internal'
 import { invalidArgument } from '../errors.js'
 import { Backlog } from '../reader.js'
 import { kvFeed } from './kv.js'
@@ -55,7 +55,7 @@ export function rawFeedFor(name: string, type: number | undefined): Feed<unknown
   return name === 'osdmap' ? { ...feed, dedicated: true } : feed
 }
 
-const printableUpdate = printable<RawUpdate>(fieldsToJson)
+const printableUpdate = jsonDecorator<RawUpdate>(fieldsToJson)
 
 /** Maximum number of messages that are buffered for a slow consumer (docs/limits.md). */
 const MAX_WAITING = 1000

@@ -9,9 +9,9 @@ import { rejection, until } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { fakeDaemons } from './support/fake-daemon.js'
 import type { MonClient } from '@cephwire/mon-client'
-import type { MdsTarget } from '@cephwire/mon-client/internal'
 import type { TestCluster } from '@cephwire/test-monitor'
 import type { FakeDaemon } from './support/fake-daemon.js'
+import type { MdsTarget } from '../../src/daemons/mds.js'
 
 describe('MonClient#connectToMds()', () => {
   const start = fakeDaemons()

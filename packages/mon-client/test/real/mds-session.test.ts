@@ -9,8 +9,8 @@ import { scaleTimeout } from '@cephwire/testing/time'
 import { expect } from 'chai'
 import type { LosslessSession, Transport, TransportDial } from '@cephwire/messenger'
 import type { MonClient, MonClientOptions } from '@cephwire/mon-client'
-import type { MdsTarget } from '@cephwire/mon-client/internal'
 import type { Cluster } from '@cephwire/testing/ceph'
+import type { MdsTarget } from '../../src/daemons/mds.js'
 
 const programs = ['ceph-mon', 'ceph-osd', 'ceph-mds'] as const
 

@@ -1,6 +1,6 @@
-import { createRandom } from '@cephwire/codec/internal/testing'
 import { connect } from '@cephwire/rados'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
+import { createRandom } from '@cephwire/testing/random'
 import { SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { runModel } from '../support/model.js'

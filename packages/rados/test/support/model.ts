@@ -3,9 +3,9 @@ import { FIRST_MISMATCH } from '@cephwire/messages/internal/osd-ops'
 import { expect } from 'chai'
 import { collect } from './collect.js'
 import { resultOf } from './python.js'
-import type { Random } from '@cephwire/codec/internal/testing'
 import type { Pool } from '@cephwire/rados'
 import type { Python, PythonResult } from './python.js'
+import type { Random } from '@cephwire/testing/random'
 
 /** Expected state of an object in the model: data, xattrs and omap. */
 interface ModelObject {

@@ -1,11 +1,11 @@
 /*
   Random steps for the model. A step depends only on the seed and the earlier steps.
 */
-import { createRandom } from '@cephwire/codec/internal/testing'
+import { createRandom } from '@cephwire/testing/random'
 import { apply, hasFeature } from './model.js'
-import type { Random } from '@cephwire/codec/internal/testing'
 import type { Feature } from '@cephwire/rbd'
 import type { Action, ImageModel, Job, Layout, Model, Request } from './model.js'
+import type { Random } from '@cephwire/testing/random'
 
 /** The jobs of our process and of the peer, which run at the same time. */
 export interface Step {

@@ -5,7 +5,6 @@ import { EventEmitter, once } from 'node:events'
 import { createFakeClock } from '@cephwire/internal/testing'
 import { listen } from '../../src/nbd/server.js'
 import { NbdClient } from './nbd-client.js'
-import type { FakeClock } from '@cephwire/internal/testing'
 import type { Extent } from '@cephwire/rados'
 import type { BlockDevice, ExtentLister } from '../../src/nbd/device.js'
 import type { NbdServer } from '../../src/nbd/server.js'
@@ -88,7 +87,7 @@ export class MemoryDevice implements BlockDevice {
 export interface Fixture {
   readonly server: NbdServer
   readonly device: MemoryDevice
-  readonly clock: FakeClock
+  readonly clock: ReturnType<typeof createFakeClock>
   /** Messages of the errors that the server has reported. */
   readonly errors: readonly string[]
   readonly connect: () => NbdClient

@@ -1,7 +1,7 @@
 /*
   The epoch 1 maps of a new Ceph 16.2.15 cluster without OSDs or managers, captured from its monitor.
 */
-import { fromHex } from '@cephwire/codec/internal/testing'
+import { fromHex } from '@cephwire/codec'
 
 export const osdmap = fromHex(`
   0807800200000901320200007e1e1e1eaaaabbbbcccc0123456789ab01000000068e026b31925d00068e026b31925d0000000000
@@ -39,9 +39,6 @@ export const fsmap = fromHex(`
   72656420696e206f6d617008000000000000000f0000006e6f20616e63686f72207461626c6509000000000000000e0000006669
   6c65206c61796f75742076320a000000000000000c000000736e61707265616c6d20763201000000000000000000000000000000
   0001
-`)
-export const fsmapUser = fromHex(`
-  01010c00000001000000ffffffff00000000
 `)
 export const servicemap = fromHex(`
   01011000000001000000b5c1026ba989ac3900000000

@@ -5,7 +5,7 @@
 import { posix } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { dataOf, truncated, verifyBetween, verifyEqual, written } from './content.js'
-import type { Random } from '@cephwire/codec/internal/testing'
+import type { Random } from '@cephwire/testing/random'
 
 export type Side = 'cephwire' | 'libcephfs'
 

@@ -3,13 +3,13 @@
   calls that are aborted at random.
 */
 import { setImmediate, setTimeout } from 'node:timers/promises'
-import { createRandom } from '@cephwire/codec/internal/testing'
 import { until } from '@cephwire/testing/async'
+import { createRandom } from '@cephwire/testing/random'
 import { SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { describeWithTestbed } from '../fixture.js'
-import type { Random } from '@cephwire/codec/internal/testing'
 import type { CephFs } from '@cephwire/fs'
+import type { Random } from '@cephwire/testing/random'
 
 const ROUNDS = sized(2, 20)
 const KiB = 1024

@@ -4,12 +4,12 @@
 */
 import { posix } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import { createRandom } from '@cephwire/codec/internal/testing'
+import { createRandom } from '@cephwire/testing/random'
 import { expect } from 'chai'
 import { ModelFile, STRIPE_UNIT } from './file.js'
-import type { Random } from '@cephwire/codec/internal/testing'
 import type { Client } from './client.js'
 import type { Clients, Side } from './file.js'
+import type { Random } from '@cephwire/testing/random'
 
 export interface Scenario<Ours extends Client = Client> {
   /** Connects our client: at the start, and after each loss. */

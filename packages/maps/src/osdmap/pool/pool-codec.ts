@@ -2,7 +2,7 @@
   Codec and JSON of pg_pool_t                src/osd/osd_types.cc
 */
 import { CephFeature, haveFeature } from '@cephwire/codec'
-import { defined, dumped, immutable, printable, readTail } from '@cephwire/codec/internal'
+import { defined, dumped, immutable, jsonDecorator, readTail } from '@cephwire/codec/internal'
 import { PoolFlag, poolFlagNames } from '../flags.js'
 import { pgPoolTable } from './pool.js'
 import type { Features, JsonInteger, Optional, Reader } from '@cephwire/codec'
@@ -67,7 +67,7 @@ export function skipPgPool(r: Reader): number {
   })
 }
 
-const printablePool = printable<PgPool>(pool => pgPoolToJson(pool))
+const printablePool = jsonDecorator<PgPool>(pool => pgPoolToJson(pool))
 
 /**
  * Codec for `pg_pool_t`, in all encodings.

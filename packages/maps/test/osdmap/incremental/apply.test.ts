@@ -1,5 +1,4 @@
-import { CEPH_FEATURES_ALL, CephFeature, CodecError, encode, LimitError } from '@cephwire/codec'
-import { createRandom, toHex } from '@cephwire/codec/internal/testing'
+import { CEPH_FEATURES_ALL, CephFeature, CodecError, encode, LimitError, toHex } from '@cephwire/codec'
 import {
   applyIncremental,
   createOsdMap,
@@ -13,6 +12,7 @@ import {
   OsdMapFlag,
   OsdState
 } from '@cephwire/maps'
+import { createRandom } from '@cephwire/testing/random'
 import { MapFsidError } from '../../../src/errors.js'
 import { expect } from 'chai'
 import { chainAt, nextMap, readChain, releases } from '../support.js'

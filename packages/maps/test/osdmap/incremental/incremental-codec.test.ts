@@ -1,5 +1,4 @@
-import { CEPH_FEATURES_ALL, CephFeature, CodecError, decode, encode } from '@cephwire/codec'
-import { acceptedTruncations, checkRoundTrip, fromHex, toHex } from '@cephwire/codec/internal/testing'
+import { CEPH_FEATURES_ALL, CephFeature, CodecError, decode, encode, fromHex, toHex } from '@cephwire/codec'
 import {
   createOsdMapIncremental,
   createPgPool,
@@ -8,6 +7,7 @@ import {
   osdMapIncrementalCodec
 } from '@cephwire/maps'
 import { expect } from 'chai'
+import { acceptedTruncations, checkRoundTrip } from '../../support/round-trip.js'
 import { readChain, releases } from '../support.js'
 import type { EntityAddr } from '@cephwire/codec'
 import type { OsdMapIncremental } from '@cephwire/maps'

@@ -1,9 +1,9 @@
-import { CEPH_FEATURES_ALL, CephFeature, CodecError, LimitError, decode, encode } from '@cephwire/codec'
-import { checkRoundTrip, toHex } from '@cephwire/codec/internal/testing'
+import { CEPH_FEATURES_ALL, CephFeature, CodecError, decode, encode, LimitError, toHex } from '@cephwire/codec'
 import { createPgPool, decodeOsdMap, PoolFlag, poolFlagNames, PoolType } from '@cephwire/maps'
 import { pgPoolCodec, pgPoolToJson, poolOptNames } from '@cephwire/maps/internal'
 import { expect } from 'chai'
 import { itHandlesCorruption } from '../../support/hostile.js'
+import { checkRoundTrip } from '../../support/round-trip.js'
 import { dumpBytes } from '../support.js'
 import type { PgPool } from '@cephwire/maps'
 

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { fromHex } from '@cephwire/codec/internal/testing'
+import { fromHex } from '@cephwire/codec'
 import { expect } from 'chai'
 import { Replay } from '../../commands/replay.js'
 

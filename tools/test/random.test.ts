@@ -1,5 +1,5 @@
+import { createRandom } from '@cephwire/testing/random'
 import { expect } from 'chai'
-import { createRandom } from '@cephwire/codec/internal/testing'
 
 describe('createRandom()', () => {
   it('createRandom() is deterministic for a seed, and differs between seeds', () => {

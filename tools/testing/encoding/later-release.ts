@@ -1,6 +1,12 @@
-import { concatBytes } from '../bytes.js'
-import { Reader } from '../reader.js'
-import type { LegacyHeader } from '../versioned.js'
+/** The members of the codec's Reader that locate a struct. */
+interface Reader {
+  readonly remaining: number
+  bytes(length: number): Uint8Array
+}
+
+interface ReaderClass {
+  readonly prototype: Reader
+}
 
 /** Position of a length-prefixed struct or bufferlist within an encoded value. */
 interface Span {
@@ -22,7 +28,7 @@ type Methods = Record<'versionedLegacy' | 'nested' | 'blob', (this: Reader, ...a
  * Runs a decoder on `bytes`, and returns the position of every length-prefixed struct or bufferlist that the decoder
  * reads.
  */
-function spansOf(bytes: Uint8Array, read: (bytes: Uint8Array) => unknown): Span[] {
+function spansOf(Reader: ReaderClass, bytes: Uint8Array, read: (bytes: Uint8Array) => unknown): Span[] {
   const spans = new Map<number, Span>()
   const view = new DataView(bytes.buffer)
   const add = (r: Reader, headerBytes: number, versionAt?: number): void => {
@@ -35,7 +41,7 @@ function spansOf(bytes: Uint8Array, read: (bytes: Uint8Array) => unknown): Span[
   const methods = Reader.prototype as unknown as Methods
   const { versionedLegacy, nested, blob } = methods
   methods.versionedLegacy = function (supported, header, decode) {
-    const { compatV, lenV } = header as LegacyHeader
+    const { compatV, lenV } = header as Record<'compatV' | 'lenV', number>
     const { buffer, byteOffset } = this.bytes(0)
     const structV = this.remaining > 0 && buffer === bytes.buffer ? view.getUint8(byteOffset) : 0
     // Only the newest version is extended: an older struct would also need the fields of the versions in between.
@@ -68,13 +74,14 @@ function visit(value: unknown): void {
  * Rewrites encoded bytes as a future Ceph release might produce them, for forward-compatibility tests. Each struct gets
  * a higher struct_v and unknown trailing bytes.
  *
+ * @param Reader The class of @cephwire/codec, which is observed while `read` runs.
  * @param read Function that decodes the bytes, used to locate the structs. Only structs that have the newest supported
  *   struct_v are rewritten.
  */
-export function laterRelease(given: Uint8Array, read: (bytes: Uint8Array) => unknown): Uint8Array {
+export function laterRelease(Reader: ReaderClass, given: Uint8Array, read: (bytes: Uint8Array) => unknown): Uint8Array {
   const bytes = Uint8Array.from(given)
   const view = new DataView(bytes.buffer)
-  const spans = spansOf(bytes, read)
+  const spans = spansOf(Reader, bytes, read)
   const growing = spans.filter(({ versionAt }) => versionAt !== undefined)
   for (const { lengthAt, end } of spans) {
     const inside = growing.filter(span => span.lengthAt >= lengthAt && span.end <= end)
@@ -87,5 +94,5 @@ export function laterRelease(given: Uint8Array, read: (bytes: Uint8Array) => unk
     parts.push(bytes.subarray(at, end), APPENDED)
     at = end
   }
-  return concatBytes([...parts, bytes.subarray(at)])
+  return new Uint8Array(Buffer.concat([...parts, bytes.subarray(at)]))
 }

@@ -1,8 +1,9 @@
 import { expect } from 'chai'
-import { CodecError } from '@cephwire/codec'
-import { acceptedTruncations, checkRoundTrip, fromHex } from '@cephwire/codec/internal/testing'
+import { CodecError, decode, encode, fromHex, toHex } from '@cephwire/codec'
+import { roundTripChecks } from '@cephwire/testing/encoding'
 import type { Codec } from '@cephwire/codec'
 
+const { acceptedTruncations, checkRoundTrip } = roundTripChecks({ CodecError, decode, encode, toHex })
 const u16Codec: Codec<number> = { encode: (w, value) => void w.u16(value), decode: r => r.u16() }
 
 describe('checkRoundTrip()', () => {

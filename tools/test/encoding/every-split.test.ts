@@ -1,5 +1,6 @@
+import { fromHex } from '@cephwire/codec'
+import { everySplit, everyTruncation } from '@cephwire/testing/encoding'
 import { expect } from 'chai'
-import { everySplit, everyTruncation, fromHex } from '@cephwire/codec/internal/testing'
 
 describe('everySplit() and everyTruncation()', () => {
   const bytes = fromHex('01 02')

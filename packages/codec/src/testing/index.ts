@@ -1,7 +1,0 @@
-export { parseJson } from './parse-json.js'
-export { laterRelease } from './later-release.js'
-export { everySplit, everyTruncation } from './every-split.js'
-export { fromHex, hexDump, toHex } from './hex.js'
-export { acceptedTruncations, checkRoundTrip } from './round-trip.js'
-export { createRandom } from './random.js'
-export type { Random } from './random.js'

@@ -1,0 +1,4 @@
+import * as codec from '@cephwire/codec'
+import { roundTripChecks } from '@cephwire/testing/encoding'
+
+export const { acceptedTruncations, checkRoundTrip } = roundTripChecks(codec)
