@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
+import { fileURLToPath } from 'node:url'
 import { run } from '@cephwire/cli'
 import { sampled } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
@@ -26,7 +27,7 @@ async function cephwire(args: readonly string[], stdin?: Uint8Array): Promise<Ru
 
 /** Runs cephwire as a child process. */
 function program(args: readonly string[]): Promise<RunResult> {
-  const main = new URL('../../src/main.ts', import.meta.url).pathname
+  const main = fileURLToPath(new URL('../../src/main.ts', import.meta.url))
   const fromSource = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', main]
   const child = spawn(process.execPath, [...fromSource, ...args])
   const [stdout, stderr]: [Buffer[], Buffer[]] = [[], []]

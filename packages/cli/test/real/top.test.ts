@@ -1,4 +1,5 @@
 import { execFileSync } from 'node:child_process'
+import { fileURLToPath } from 'node:url'
 import { run } from '@cephwire/cli'
 import { until } from '@cephwire/testing/async'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
@@ -12,7 +13,7 @@ const sizes = [
   { columns: 80, rows: 24 },
   { columns: 200, rows: 50 }
 ]
-const main = new URL('../../src/main.ts', import.meta.url).pathname
+const main = fileURLToPath(new URL('../../src/main.ts', import.meta.url))
 
 /** Waits until the screen satisfies a condition. On timeout, throws with the last screen contents. */
 async function untilScreen(tmux: Tmux, what: string, condition: (text: string) => boolean): Promise<string> {

@@ -153,7 +153,7 @@ describe('MonClient#command()', () => {
     const last = fake.client.command('osd pool create a 8')
     expect(sent()).to.deep.equal([DESCRIBE, DESCRIBE, DESCRIBE, DESCRIBE])
     const descriptions = JSON.stringify({ cmd1: { sig: create, help: '', flags: 0 } })
-    await fake.receive({ ...ack(fake.sent(MMonCommand.type)[0]!.tid!), data: Buffer.from(descriptions) })
+    await fake.receive({ ...ack(fake.sent(MMonCommand.type)[0]!.tid), data: Buffer.from(descriptions) })
     await reply('done')
     expect((await last).text()).to.equal('done')
   })

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import * as fs from 'node:fs'
 import { text } from 'node:stream/consumers'
+import { fileURLToPath } from 'node:url'
 import { run } from '@cephwire/cli'
 import { connect } from '@cephwire/fs'
 import { until } from '@cephwire/testing/async'
@@ -21,7 +22,7 @@ import { expectGitToAccept } from './git.js'
 import type { Cluster } from '@cephwire/testing/ceph'
 import type { Entry } from '../../../src/cephfs/tree/file-system.js'
 
-const main = new URL('../../../src/main.ts', import.meta.url).pathname
+const main = fileURLToPath(new URL('../../../src/main.ts', import.meta.url))
 const MIB = 1024 * 1024
 
 for (const release of releasesUnderTest()) {

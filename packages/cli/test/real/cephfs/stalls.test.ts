@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
 import { run } from '@cephwire/cli'
 import { until } from '@cephwire/testing/async'
 import { describeWithCeph, releasesUnderTest } from '@cephwire/testing/ceph'
@@ -17,7 +18,7 @@ import { readTree, writeTree } from '../../support/trees.js'
 import { programs, sharedCluster } from './fixture.js'
 import type { Cluster } from '@cephwire/testing/ceph'
 
-const main = new URL('../../../src/main.ts', import.meta.url).pathname
+const main = fileURLToPath(new URL('../../../src/main.ts', import.meta.url))
 const PAUSE_MS = sized(0, 90_000)
 
 /** A command that is running. */
@@ -44,8 +45,8 @@ for (const release of releasesUnderTest()) {
     }
 
     function startSftp(command: string): Running {
-      const node = `${process.execPath} --conditions=@cephwire/source --import @cephwire/tools/typescript`
-      const child = spawn('sftp', ['-q', '-b', '-', '-D', `${node} ${main} -c ${cluster.conf} cephfs sftp-server`])
+      const node = `"${process.execPath}" --conditions=@cephwire/source --import @cephwire/tools/typescript`
+      const child = spawn('sftp', ['-q', '-b', '-', '-D', `${node} "${main}" -c ${cluster.conf} cephfs sftp-server`])
       let stderr = ''
       child.stderr.on('data', text => (stderr += String(text)))
       child.stdout.resume()
