@@ -168,6 +168,23 @@ describe('A test cluster', () => {
       expect(await (await open({ monitor: 'b' })).command({ prefix: 'echo', what: 'b' })).to.include({ output: 'b' })
     })
 
+    it('with staleReads, a monitor without a quorum answers `health` to a returning client, and holds other commands and new clients', async () => {
+      const clock = createFakeClock()
+      await cluster.destroy()
+      cluster = await createTestMonitor({ clock })
+      const tickets = new TicketStore()
+      await open({ tickets })
+      cluster.monitor('a').faults.set({ staleReads: true })
+      cluster.monitor('a').leaveQuorum()
+
+      const newcomer = rejection(open())
+      const client = await open({ tickets })
+      const held = rejection(client.command({ prefix: 'mon stat' }))
+      expect(await client.command({ prefix: 'health' })).to.include({ output: 'HEALTH_OK\n' })
+      await clock.advance(10_000)
+      await Promise.all([newcomer, held])
+    })
+
     it('there is no quorum when a majority of the monitors is stopped', async () => {
       await cluster.monitor('b').stop()
       await cluster.monitor('c').stop()

@@ -5,6 +5,7 @@ import { MonSession } from '../services/mon-session.js'
 import { ConnectionFaults } from '../faults/faults.js'
 import { FaultyOutput, faultyAuthenticator, faultyTransport, faultyWire } from '../faults/fault-injection.js'
 import { messageHandlers, subscriptionKinds } from '../services/index.js'
+import { isLocalRead } from '../services/requests.js'
 import type { InternalAcceptInit } from '@cephwire/messenger/internal'
 import type { AuthSession } from '@cephwire/auth/server'
 import type { Connection, Message, Transport } from '@cephwire/messenger'
@@ -39,13 +40,14 @@ const knownTypes: ReadonlySet<number> = new Set(Object.values(MessageType))
  *   malformed
  */
 function dispatch(session: MonSession, message: Message): DispatchResult {
-  const { silentTypes } = session.faults.current
+  const { silentTypes, staleReads = false } = session.faults.current
   const handler = messageHandlers.get(message.type)
   if (handler === undefined) return knownTypes.has(message.type) ? 'dropped' : 'close'
-  if (!handler.allowOutOfQuorum && session.monitor.quorumAwaited !== undefined) return 'wait'
-  if (!handler.allowUnauthenticated && !session.authenticated) return 'dropped'
-  if (silentTypes?.includes(message.type) === true) return 'dropped'
   try {
+    const needsQuorum = !handler.allowOutOfQuorum && !(staleReads && isLocalRead(message))
+    if (needsQuorum && session.monitor.quorumAwaited !== undefined) return 'wait'
+    if (!handler.allowUnauthenticated && !session.authenticated) return 'dropped'
+    if (silentTypes?.includes(message.type) === true) return 'dropped'
     handler.handle(session, message)
     return 'handled'
   } catch (error) {
@@ -143,17 +145,20 @@ export class MonConnection {
   async #accept({ protocol, globalSeq, monitor }: MonConnectionInit): Promise<Connection> {
     const { cluster } = monitor
     const { v1OnV2Port = false, msgr20 = false, requiredFeatures } = this.faults.current
+    let isNewClient = false
+    // Out of quorum, a monitor still reads from authenticated peers, and from all msgr1 peers: a ping needs no session.
+    // With `staleReads`, only a new global_id needs the quorum.
+    const isReadable = (): boolean =>
+      protocol === 'msgr1' || this.authenticated || (this.faults.current.staleReads === true && !isNewClient)
     const transport = faultyTransport(this.#transport, this.#output, {
-      // Out of quorum, a monitor still reads from authenticated peers, and from all msgr1 peers: a ping needs no
-      // session.
-      waitUntilReadable: () => (protocol === 'msgr1' || this.authenticated ? undefined : monitor.quorumAwaited),
+      waitUntilReadable: () => (isReadable() ? undefined : monitor.quorumAwaited),
       onData: () => (this.#lastActivity = this.#now())
     })
     const init: InternalAcceptInit = {
       protocol: v1OnV2Port ? 'msgr1' : protocol,
       addrs: monitor.addrs,
       name: { type: EntityType.Mon, num: BigInt(Math.max(0, monitor.rank)) },
-      authenticator: faultyAuthenticator(this.#auth, this.faults),
+      authenticator: faultyAuthenticator(this.#auth, this.faults, () => (isNewClient = true)),
       authenticated: () => this.authenticated,
       globalSeq,
       clock: cluster.state.time.clock,

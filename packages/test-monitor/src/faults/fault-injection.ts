@@ -160,12 +160,21 @@ export function faultyWire(wire: Wire, { faults, output, transport }: FaultyWire
 const ENTITY_ID_OFFSET = 5
 const EACCES = -13
 
-/** Wraps an auth session to reject peers that reclaim a global_id while the `refuseReclaim` fault is set. */
-export function faultyAuthenticator(session: AuthSession, faults: ConnectionFaults): ServerAuthenticator {
+/**
+ * Wraps an auth session to reject peers that reclaim a global_id while the `refuseReclaim` fault is set.
+ * @param onNewClient called for a peer that has no global_id yet
+ */
+export function faultyAuthenticator(
+  session: AuthSession,
+  faults: ConnectionFaults,
+  onNewClient: () => void
+): ServerAuthenticator {
   return {
     begin(request) {
       const { refuseReclaim = false } = faults.current
-      if (!refuseReclaim || !reclaims(request.payload)) return session.begin(request)
+      const isReclaim = reclaims(request.payload)
+      if (!isReclaim) onNewClient()
+      if (!refuseReclaim || !isReclaim) return session.begin(request)
       return { kind: 'bad_method', result: EACCES, allowedMethods: [request.method], allowedModes: [2, 1] }
     },
     more: payload => session.more(payload)

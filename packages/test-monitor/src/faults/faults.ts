@@ -41,6 +41,11 @@ export interface Faults {
   readonly requiredFeatures?: Features | undefined
   /** Rejects clients that try to reclaim a global_id. */
   readonly refuseReclaim?: boolean | undefined
+  /**
+   * While out of quorum, accepts returning clients on msgr2, and serves the maps and commands such as `health`, as
+   * Ceph's monitors do. Without this fault, all requests wait for the quorum.
+   */
+  readonly staleReads?: boolean | undefined
   /** Speaks msgr1 on the msgr2 port. */
   readonly v1OnV2Port?: boolean | undefined
   /** Negotiates msgr2.0 instead of msgr2.1. */
@@ -67,6 +72,7 @@ const faultKinds = {
   unknownMessages: 'object',
   requiredFeatures: 'bigint',
   refuseReclaim: 'boolean',
+  staleReads: 'boolean',
   v1OnV2Port: 'boolean',
   msgr20: 'boolean',
   refuseConnections: 'boolean'

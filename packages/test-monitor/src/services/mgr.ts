@@ -56,6 +56,7 @@ export function formatMgrSummary({ mgrmap: { map }, time }: ClusterState): strin
  */
 const checkMgrDigest: CheckSub = session => {
   const { monitor } = session
+  if (!monitor.inQuorum) return undefined
   const { state } = monitor.cluster
   const bytes = (json: JsonValue): Uint8Array => new TextEncoder().encode(formatJson(json))
   session.send(MMgrDigest, {

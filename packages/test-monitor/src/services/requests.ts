@@ -1,10 +1,12 @@
 import { formatAuthEntity } from '@cephwire/auth'
 import { CephFeature, Errno, formatEntityAddrvec, formatEntityName, haveFeature } from '@cephwire/codec'
 import {
+  decodeFront,
   MCommand,
   MCommandReply,
   MMonCommand,
   MMonCommandAck,
+  MMonGetMap,
   MMonSubscribe,
   MMonSubscribeAck,
   SubscribeFlag
@@ -13,6 +15,7 @@ import { CommandFlag, commandsOf } from '../command/command-table.js'
 import { runCommand } from '../command/run-command.js'
 import { monStatusJson } from './monitors.js'
 import { onMessage } from './service.js'
+import type { Message } from '@cephwire/messenger'
 import type { CommandHandler, CommandInit, CommandTable, SessionInfo } from '../command/command-table.js'
 import type { CommandReply } from '../command/run-command.js'
 import type { MonSession } from './mon-session.js'
@@ -92,11 +95,33 @@ function run(
   })
 }
 
+const prefixOf = (cmd: readonly string[]): string => /"prefix"\s*:\s*"([^"]*)"/.exec(cmd.join(''))?.[1] ?? ''
+
 function isSilent({ faults }: MonSession, cmd: readonly string[]): boolean {
-  const { silentCommands } = faults.current
-  if (silentCommands === undefined) return false
-  const prefix = /"prefix"\s*:\s*"([^"]*)"/.exec(cmd.join(''))?.[1] ?? ''
-  return silentCommands.some(silent => prefix.startsWith(silent))
+  const { silentCommands = [] } = faults.current
+  return silentCommands.some(silent => prefixOf(cmd).startsWith(silent))
+}
+
+const localCommands: ReadonlySet<string> = new Set([
+  'df',
+  'fsid',
+  'get_command_descriptions',
+  'health',
+  'mon metadata',
+  'node ls',
+  'status',
+  'time-sync-status',
+  'version',
+  'versions'
+])
+
+/**
+ * Returns whether Ceph's monitors answer a request from their own state, without checking their lease.
+ * @throws CodecError if a command is malformed
+ */
+export function isLocalRead(message: Message): boolean {
+  if (message.type === MMonCommand.type) return localCommands.has(prefixOf(decodeFront(MMonCommand, message).cmd))
+  return message.type === MMonSubscribe.type || message.type === MMonGetMap.type
 }
 
 /** Renewal interval of subscriptions in seconds (`mon_subscribe_interval`). */

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { expect } from 'chai'
 import { parseUtime } from './parse-utime.js'
 import { Replay } from './replay.js'
@@ -74,6 +75,25 @@ describe('Commands', () => {
       expect(Object.keys(dump.blocklist)).to.deep.equal(['1.2.3.4:0/9'])
     })
 
+    it('osd pool set-quota takes binary units for bytes and decimal units for objects, and get-quota reports both', async () => {
+      replay.cluster.osdmap.addPool('p')
+      replay.cluster.mgrmap.update({ available: true })
+      const set = { prefix: 'osd pool set-quota', pool: 'p' }
+      for (const field of ['max_bytes', 'max_objects']) {
+        expect(await replay.run({ ...set, field, val: '10G' })).to.include({ code: 0 })
+        for (const val of ['1k', '1.5G', '-1', '99E'])
+          expect(await replay.run({ ...set, field, val })).to.include({ code: -22 })
+      }
+      expect(await json('osd pool get-quota', { pool: 'p' })).to.include({
+        quota_max_bytes: 10 * 2 ** 30,
+        quota_max_objects: 1e10
+      })
+      await replay.run({ ...set, field: 'max_objects', val: '0' })
+      expect(await replay.text({ prefix: 'osd pool get-quota', pool: 'p' })).to.equal(
+        "quotas for pool 'p':\n  max objects: N/A\n  max bytes  : 10 GiB  (current num bytes: 0 bytes)\n"
+      )
+    })
+
     it('a blocklist entry is listed only until it expires', async () => {
       const { status } = await replay.run({ prefix: 'osd blocklist', blocklistop: 'add', addr: '1.2.3.4', expire: 60 })
       const until = parseUtime(/until (\S+)/.exec(status)?.[1] ?? '')
@@ -127,6 +147,12 @@ describe('Commands', () => {
       expect(await replay.run({ prefix: 'osd pool ls' }, { caps })).to.include({ code: 0 })
       expect(await replay.run({ prefix: 'osd dump' }, { caps })).to.include(refused)
     })
+  })
+
+  it('the reference lists every built-in command', () => {
+    const reference = readFileSync(new URL('../../REFERENCE.md', import.meta.url), 'utf8')
+    const prefixes = replay.table.commands.map(({ signature }) => signature.prefix)
+    expect(prefixes.filter(prefix => !reference.includes(`\`${prefix}\``))).to.deep.equal([])
   })
 
   it('every built-in command has a signature and help text', () => {

@@ -6,6 +6,7 @@ import { CommandFlag, commandsOf } from '../../command/command-table.js'
 import { CommandError, fail } from '../../errors.js'
 import { asJson, jsonLine } from '../../format.js'
 import { PACIFIC } from '../../state/initial-maps.js'
+import { getQuota, setQuota } from './pool-quotas.js'
 import { checkPgNum, checkSize, defaultMinSize, getVariable, setVariable, variableChoices } from './pool-variables.js'
 import { onMessage } from '../service.js'
 import type { PgPool } from '@cephwire/maps'
@@ -288,6 +289,12 @@ export const poolService: Service = {
       `osd pool set ${POOL} name=var,type=CephChoices,strings=${variableChoices.set} name=val,type=CephString ${SURE}`,
       'set a pool variable',
       context => setVariable(context, poolArg(context))
+    ),
+    read(`osd pool get-quota ${POOL}`, 'show the quotas of a pool', context => getQuota(context, poolArg(context))),
+    write(
+      `osd pool set-quota ${POOL} name=field,type=CephChoices,strings=max_objects|max_bytes name=val,type=CephString`,
+      'set a quota of a pool',
+      context => setQuota(context, poolArg(context))
     ),
     write(`osd pool create ${CREATE}`, 'create a pool', create),
     write(`osd pool delete ${REMOVE}`, 'delete a pool', remove, CommandFlag.Deprecated),
