@@ -14,6 +14,8 @@ import type { CommandObject } from '@cephwire/commands/internal/argparse'
   - can print secrets: config-key, auth, the config history, NFS and SMB exports, monitor ops (which contain other
     clients' commands), and user-defined subvolume metadata;
   - modify state or contact services outside the cluster: telemetry, device scrapes, upgrade image lists;
+  - open a subvolume, at which the manager adopts a plain directory or upgrades an old subvolume: `subvolume info`,
+    `subvolume snapshot`, `clone status`, and `snap-schedule` through its argument `subvol`;
   - have binary output: getmap, getcrushmap.
 */
 
@@ -26,7 +28,6 @@ const permitted: Readonly<Record<string, readonly string[]>> = {
   df: [''],
   features: [''],
   fs: [
-    'clone status',
     'compat show',
     'dump',
     'feature ls',
@@ -35,16 +36,11 @@ const permitted: Readonly<Record<string, readonly string[]>> = {
     'lsflags',
     'perf stats',
     'status',
-    'snap-schedule list',
-    'snap-schedule status',
     'snapshot mirror daemon status',
     'volume info',
     'volume ls',
     'subvolume exist',
-    'subvolume info',
     'subvolume ls',
-    'subvolume snapshot info',
-    'subvolume snapshot ls',
     'subvolumegroup exist',
     'subvolumegroup info',
     'subvolumegroup ls',

@@ -19,17 +19,19 @@ const nameOf = ({ sig }: CommandDescription): string => prefixOf(sig).join(' ')
  * Commands that Ceph flags as read-only but that modify state, print secrets, are binary or contact external services.
  */
 const refused = `
-  alerts send, balancer dump, balancer execute, balancer optimize, config log, config show-with-defaults, config-key dump, config-key exists, config-key get, config-key list, config-key
-  ls, crash json_report, device predict-life-expectancy, device query-daemon-health-metrics, device
-  scrape-daemon-health-metrics, device scrape-health-metrics, dump_historic_ops, dump_historic_ops_by_duration,
-  dump_historic_slow_ops, dump_ops_in_flight, fs clone cancel, fs snapshot mirror dirmap, fs snapshot mirror ls,
-  fs snapshot mirror peer_list, fs snapshot mirror show distribution, fs subvolume authorized_list, fs subvolume
-  earmark get, fs subvolume metadata get, fs subvolume metadata ls, fs subvolume snapshot getpath, fs subvolume
-  snapshot metadata get, fs subvolume snapshot metadata ls, fs subvolumegroup getpath, influx config-show,
-  insights, iostat, mds dump, mds getmap, mgr self-test python-version, mon getmap, mon_status, nfs cluster config
-  get, nfs export get, nfs export info, ops, orch certmgr cert check, orch certmgr cert get, orch certmgr cert ls,
-  orch certmgr entity ls, orch certmgr key get, orch certmgr key ls, orch certmgr reload, orch device replace,
-  orch tuned-profile ls, orch upgrade ls, osd blacklist ls, osd crush rule list, osd getcrushmap, osd getmap, osd
+  alerts send, balancer dump, balancer execute, balancer optimize, config log, config show-with-defaults, config-key
+  dump, config-key exists, config-key get, config-key list, config-key ls, crash json_report, device
+  predict-life-expectancy, device query-daemon-health-metrics, device scrape-daemon-health-metrics, device
+  scrape-health-metrics, dump_historic_ops, dump_historic_ops_by_duration, dump_historic_slow_ops,
+  dump_ops_in_flight, fs clone cancel, fs clone status, fs snap-schedule list, fs snap-schedule status, fs snapshot
+  mirror dirmap, fs snapshot mirror ls, fs snapshot mirror peer_list, fs snapshot mirror show distribution, fs
+  subvolume authorized_list, fs subvolume earmark get, fs subvolume info, fs subvolume metadata get, fs subvolume
+  metadata ls, fs subvolume snapshot getpath, fs subvolume snapshot info, fs subvolume snapshot ls, fs subvolume
+  snapshot metadata get, fs subvolume snapshot metadata ls, fs subvolumegroup getpath, influx config-show, insights,
+  iostat, mds dump, mds getmap, mgr self-test python-version, mon getmap, mon_status, nfs cluster config get, nfs
+  export get, nfs export info, ops, orch certmgr cert check, orch certmgr cert get, orch certmgr cert ls, orch
+  certmgr entity ls, orch certmgr key get, orch certmgr key ls, orch certmgr reload, orch device replace, orch
+  tuned-profile ls, orch upgrade ls, osd blacklist ls, osd crush rule list, osd getcrushmap, osd getmap, osd
   lspools, osd pool clear-availability-status, pg dump_json, pg dump_pools_json, pg getmap, prometheus
   file_sd_config, rbd task cancel, report, restful list-keys, sessions, smb show, telegraf config-show, telemetry
   channel ls, telemetry collection ls, telemetry diff, telemetry disable channel, telemetry disable channel all,
