@@ -166,7 +166,7 @@ export const groups: Readonly<Record<string, Readonly<Record<string, Command>>>>
       details:
         'An SFTP client runs this command in place of ssh, or sshd runs it as a subsystem. It accepts the arguments ' +
         'that such clients pass to ssh. The program cephwire-sftp-server is the same command without arguments, for ' +
-        'sftp -D and scp -D; it takes its flags from CEPH_ARGS.',
+        'sftp -D and scp -D; it takes its flags from CEPH_ARGS. --uid needs --gid.',
       flags: ['readOnly', 'privileged', ...common],
       run: sftpServer
     }

@@ -136,6 +136,9 @@ function checkFlags(name: string, command: Command, flags: CephfsFlags): void {
     if (/^\d+$/.test(text) && Number(text) <= maxima[flag]) continue
     throw new UsageError(`cephfs: ${cephfsTool.valueFlags[flag][0]} takes a number from 0 to ${maxima[flag]}`)
   }
+  if (name === 'sftp-server' && flags.uid !== undefined && flags.gid === undefined) {
+    throw new UsageError('cephfs: sftp-server --uid needs --gid, or the user would get the group of this process')
+  }
   parseSize('--max-bytes', flags.maxBytes, 0)
 }
 

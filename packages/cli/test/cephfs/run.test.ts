@@ -19,6 +19,7 @@ describe('the command line of cephwire cephfs', () => {
     [['get', '-a', '/a', '-'], 'get --archive copies files, and does not take -'],
     [['ls', '-f', 'xml'], '--format takes plain, json or json-pretty'],
     [['ls', '--uid', '4294967295'], '--uid takes a number from 0 to 4294967294'],
+    [['sftp-server', '--uid', '1500'], 'sftp-server --uid needs --gid'],
     [['sftp-server', '-x', '--read-only', '-s', 'sftp'], 'unknown flag -s'],
     [['sftp-server', '--', 'host', 'md5sum /a'], 'sftp-server does not accept the extra argument "host"'],
     [['ls', '--', 'sftp-server', 'sftp'], 'ls does not accept the extra argument "sftp"'],
