@@ -3,6 +3,7 @@ import { ArgumentError, commandToJson, shellWords, validateCommand } from '@ceph
 import { MonTimeoutError } from '@cephwire/mon-client'
 import { GET_DESCRIPTIONS } from '../endpoint.js'
 import { cut } from '../escape.js'
+import { waitForQuorum } from '../quorum.js'
 import { isPermitted, permit, settingsCommands } from './allowlist.js'
 import { settings } from './settings.js'
 import { errorResult, toolResult } from './tool-result.js'
@@ -37,7 +38,7 @@ export interface CephToolInput extends Paging {
 
 /**
  * Runs a Ceph command for the `ceph` MCP tool and returns its output as a tool result. The command is first validated
- * and checked against the allowlist.
+ * and checked against the allowlist. It is not run without a quorum, because its output could be stale.
  * @throws any error of `client.command()`
  */
 export async function runCommand(
@@ -56,6 +57,7 @@ export async function runCommand(
   const prefix = prefixOf(found.description.sig).join(' ')
   const isForManager = (found.description.flags & CommandFlag.Mgr) !== 0
   if (isForManager && observation.model.mgr?.active === '') return errorResult(`"${prefix}" ${NO_MANAGER}`)
+  await waitForQuorum(client, { signal })
   if (settingsCommands.has(prefix)) return toolResult(await settings(client, permission.command, signal), input)
   let reply
   try {

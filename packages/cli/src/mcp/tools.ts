@@ -1,4 +1,5 @@
 import { systemClock, withDeadline } from '@cephwire/internal'
+import { staleReason } from '@cephwire/observe'
 import { messageOf } from '../errors.js'
 import { redactStrings } from '../redact.js'
 import { renderText } from '../top/render.js'
@@ -132,13 +133,19 @@ export function registerTools(server: Server, sdk: Sdk, cluster: Cluster, line: 
       annotations
     },
     ({ after: last = 0, wait = 0, ...paging }, { mcpReq }) =>
-      withCluster(mcpReq.signal, async ({ changes }, signal) => {
+      withCluster(mcpReq.signal, async ({ changes, observation }, signal) => {
         // A number beyond the newest change comes from an earlier server process.
         const after = last > changes.last ? 0 : last
         if (after === 0) await until(() => changes.hasStarted, changes, FIRST_REPORTS_TIMEOUT_MS, signal)
         await until(() => changes.last > after, changes, wait * 1000, signal)
         const lines = changes.after(after).map(({ number, text }) => `${number} ${text}`)
-        return toolResult(lines.length === 0 ? `No change after number ${after}` : lines.join('\n'), paging, '"after"')
+        const text = lines.length === 0 ? `No change after number ${after}` : lines.join('\n')
+        const result = toolResult(text, paging, '"after"')
+        const stale = staleReason(observation.model)
+        if (stale === undefined) return result
+        // A separate part, which no filter hides.
+        const warning = toolResult(`STALE: ${stale}, so changes may be missing. Call doctor.`)
+        return { content: [...warning.content, ...result.content] }
       })
   )
 

@@ -1,15 +1,19 @@
-import { LogLevel } from '@cephwire/mon-client'
+import { LogLevel, MonOutcomeUnknownError, MonTimeoutError } from '@cephwire/mon-client'
 import { parseOwnFlags } from '../builtin-flags.js'
 import { withClient } from '../client.js'
 import { ExitCode, UsageError } from '../errors.js'
 import { printStderr, write, writeData } from '../io.js'
 import { escapeLine, stringify } from '../escape.js'
+import { waitForQuorum } from '../quorum.js'
 import { formatTimespan } from '../terminal/units.js'
 import { kindNames, kindOf } from './kinds.js'
 import type { MonClient } from '@cephwire/mon-client'
 import type { CommandLine } from '../client.js'
 import type { Io, Output } from '../io.js'
 import type { Change, Kind } from './kinds.js'
+
+/** Time after which a lost session is diagnosed, and the interval of further diagnoses. */
+const QUORUM_TIMEOUT_MS = 5000
 
 /** Runs `cephwire watch`: prints a line for each change that the monitors report, until ^C. */
 export async function watchCommand(line: CommandLine, io: Io): Promise<number> {
@@ -75,22 +79,49 @@ function plainLines({ stamp, subject, lines }: Change): string {
   return lines.map(text => `${escapeLine(`${head} ${text}`)}\n`).join('')
 }
 
-/** Reports on stderr when the monitor session is lost and re-established. Resolves when the client closes. */
-export async function reportSession(
-  client: Pick<MonClient, 'watchState'>,
-  stderr: Output,
-  now: () => number
-): Promise<void> {
-  let lostAt: number | undefined
-  for await (const status of client.watchState()) {
-    if (status.state === 'hunting') {
-      lostAt ??= now()
-      const cause = status.cause === undefined ? '' : `: ${status.cause.message}`
-      await printStderr({ stderr }, escapeLine(`Session lost${cause}; hunting for a monitor`))
-    } else if (status.state === 'have_session' && lostAt !== undefined) {
-      const after = formatTimespan((now() - lostAt) / 1000)
-      lostAt = undefined
-      await printStderr({ stderr }, escapeLine(`Reconnected to mon.${status.monitor} after ${after}`))
+type SessionClient = Pick<MonClient, 'watchState' | 'command' | 'session' | 'state'>
+
+/**
+ * Reports each outage on stderr. An outage lasts from a lost session until a monitor of the quorum replies, however many
+ * sessions other monitors open and drop meanwhile. Resolves when the client closes.
+ */
+export async function reportSession(client: SessionClient, stderr: Output, now: () => number): Promise<void> {
+  const report = (text: string): Promise<void> => printStderr({ stderr }, escapeLine(text))
+  for (let loss = await nextLoss(client); loss !== undefined; loss = await nextLoss(client)) {
+    const lostAt = now()
+    await report(`Session lost${loss.cause === undefined ? '' : `: ${loss.cause.message}`}; hunting for a monitor`)
+    const monitor = await waitOutOutage(client, report)
+    if (monitor === undefined) return
+    await report(`Reconnected to mon.${monitor} after ${formatTimespan((now() - lostAt) / 1000)}`)
+  }
+}
+
+/** Waits until the client is hunting. Returns undefined if it closes first. */
+async function nextLoss(client: SessionClient): Promise<{ readonly cause?: Error | undefined } | undefined> {
+  for await (const status of client.watchState()) if (status.state === 'hunting') return status
+  return undefined
+}
+
+/**
+ * Waits for a session with a monitor of the quorum, and reports a lost quorum once.
+ * @returns the monitor's name, or undefined if the client closes first
+ */
+async function waitOutOutage(
+  client: SessionClient,
+  report: (text: string) => Promise<void>
+): Promise<string | undefined> {
+  let hasReported = false
+  for (;;) {
+    try {
+      await waitForQuorum(client, { timeout: QUORUM_TIMEOUT_MS })
+      if (client.session !== undefined) return client.session.monitor
+    } catch (error) {
+      if (client.state === 'closed') return undefined
+      if (error instanceof MonOutcomeUnknownError) continue
+      if (!(error instanceof MonTimeoutError)) throw error
+      if (error.reason !== 'no-quorum' || hasReported) continue
+      hasReported = true
+      await report('The monitors have no quorum: the output above is stale until it returns')
     }
   }
 }

@@ -114,7 +114,9 @@ for (const release of releasesUnderTest()) {
         / health Health check failed: \[WRN\] 1\/3 mons down, quorum a,b \(MON_DOWN\)\n/
       )
       expect(io.stdout.text()).to.match(/ health MON_DOWN: mon\.c \(rank 2\) addr .* is down \(out of quorum\)\n/)
-      expect(io.stderr.text()).to.match(/^(Session lost.*\nReconnected to mon\.[ab] after \d+s\n)?$/)
+      expect(io.stderr.text()).to.match(
+        /^(Session lost.*\n(.* no quorum.*\n)?(Reconnected to mon\.[ab] after \d+s\n)?)*$/
+      )
       await c!.start()
       await cluster.waitForQuorum()
     })

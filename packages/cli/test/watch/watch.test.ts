@@ -1,4 +1,6 @@
 import { run } from '@cephwire/cli'
+import { createMemoryNetwork, createVirtualClock } from '@cephwire/messenger/testing'
+import { connect } from '@cephwire/mon-client'
 import { createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { reportSession } from '../../src/watch/watch.js'
@@ -139,23 +141,23 @@ describe('cephwire watch', () => {
 })
 
 describe('reportSession()', () => {
-  it('`cephwire watch` reports a lost monitor session and the reconnection on stderr, but not the initial connection', async () => {
+  it('`cephwire watch` reports a lost quorum once, and a reconnection only when the quorum has returned', async () => {
     const io = fakeIo()
-    let now = 0
-    const have = (monitor: string) => ({ state: 'have_session', monitor, addr: 'x', globalId: 7n }) as const
-    const client = {
-      async *watchState() {
-        await Promise.resolve()
-        yield have('a')
-        yield { state: 'hunting', cause: new Error('reset\x1b') } as const
-        now += 3000
-        yield have('b')
-        yield { state: 'closed' } as const
-      }
-    }
-    await reportSession(client, io.stderr, () => now)
-    expect(io.stderr.text()).to.equal(
-      'Session lost: reset\\u{1b}; hunting for a monitor\nReconnected to mon.b after 3s\n'
-    )
+    const clock = createVirtualClock()
+    const { listen, dial } = createMemoryNetwork({ clock, random: () => 0.5, latency: [1, 2] })
+    const cluster = await createTestCluster({ monitors: 1, clock, listen })
+    const client = await clock.run(connect({ monHost: cluster.monHost, key: cluster.adminKey, clock, dial }))
+    const reported = reportSession(client, io.stderr, () => clock.now())
+
+    cluster.monitor('a').faults.set({ staleReads: true })
+    cluster.monitor('a').leaveQuorum()
+    await clock.run(clock.sleep(60_000))
+    const outage = io.stderr.text()
+    cluster.monitor('a').joinQuorum()
+    await clock.run(clock.sleep(30_000))
+    await clock.run(Promise.all([client.destroy(), reported, cluster.destroy()]))
+
+    expect(outage).to.match(/^Session lost: .*; hunting for a monitor\nThe monitors have no quorum: .*\n$/)
+    expect(io.stderr.text().slice(outage.length)).to.match(/^Reconnected to mon\.a after \d+s\n$/)
   })
 })
