@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto'
+import { createHash, randomUUID } from 'node:crypto'
 import { mkdir, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { connect } from '@cephwire/rados'
@@ -18,8 +18,11 @@ async function chainOf(folder: string): Promise<string[]> {
 }
 const idOf = (file: string): bigint => BigInt(file.slice(0, -5))
 
+/** Returns a safe file name. Any user of the pool can choose the name and the id of an image, such as `../x`. */
+const sanitize = (text: string): string => text.replace(/^\.|[^\w.-]/g, '_').slice(0, 100)
+
 async function backUp(image: Image, folder: string): Promise<void> {
-  await mkdir(folder, { recursive: true })
+  await mkdir(folder, { recursive: true, mode: 0o700 })
   const last = (await chainOf(folder)).at(-1)
   const from = last === undefined ? undefined : idOf(last)
   if (from !== undefined && !image.snapshots.some(({ id }) => id === from)) {
@@ -56,7 +59,7 @@ async function digestOf(image: Image): Promise<string> {
 
 /** Restores a backup to a scratch image, and compares that with the snapshot from which the backup was made. */
 async function verify(image: Image, folder: string): Promise<void> {
-  const scratch = await rbd.create(`${image.spec}.verifying`, 0)
+  const scratch = await rbd.create({ pool: poolOrImage, name: `verifying-${randomUUID()}` }, 0)
   try {
     await restore(scratch, folder)
     const original = image.at(idOf((await chainOf(folder)).at(-1)!))
@@ -71,15 +74,18 @@ async function verify(image: Image, folder: string): Promise<void> {
 if (command === 'restore') await restore(await rbd.create(poolOrImage, 0), directory)
 else if (command === 'backup' || command === 'verify') {
   for await (const { name } of rbd.list(poolOrImage)) {
-    if (name.endsWith('.verifying')) continue
+    if (/^verifying-[\da-f-]{36}$/.test(name)) {
+      console.error(`${name}: skipped. Remove this scratch image if no verify is running.`)
+      continue
+    }
     try {
       const image = await rbd.open({ pool: poolOrImage, name })
       // Another image may get the same name later, but not the same id.
-      const folder = join(directory, `${name}.${image.id}`)
+      const folder = join(directory, `${sanitize(name)}.${sanitize(image.id)}`)
       await (command === 'backup' ? backUp : verify)(image, folder)
       console.log(`${folder}: ok`)
     } catch (error) {
-      console.error(`${name}: ${String(error)}`)
+      console.error(`${sanitize(name)}: ${String(error)}`)
       process.exitCode = 1
     }
   }

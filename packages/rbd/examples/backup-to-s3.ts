@@ -9,12 +9,16 @@ const [pool = 'vms', bucket = 's3:backup'] = process.argv.slice(2)
 const rados = await connect()
 const rbd = new Rbd(rados)
 
+/** Returns a safe file name. Any user of the pool can choose the name and the id of an image, such as `../x`. */
+const sanitize = (text: string): string => text.replace(/^\.|[^\w.-]/g, '_').slice(0, 100)
+
 async function backUp(image: Image): Promise<void> {
-  const folder = `${bucket}/${image.name}.${image.id}`
+  const folder = `${bucket}/${sanitize(image.name)}.${sanitize(image.id)}`
   const saved = execFileSync('rclone', ['lsf', folder], { encoding: 'utf8' }).match(/^\d+(?=\.(full|diff)$)/gm)
   const last = BigInt(saved?.sort().at(-1) ?? 0)
   const newest = image.snapshots.at(-1)
-  if (newest === undefined || newest.id <= last) return
+  if (newest === undefined) throw new Error('The image has no snapshot to upload')
+  if (newest.id <= last) return
   const from = image.snapshots.find(({ id }) => id === last)?.name
   const key = `${folder}/${String(newest.id).padStart(12, '0')}.${from === undefined ? 'full' : 'diff'}`
   // rclone cannot tell a truncated stream from a complete one, so the object is renamed after the upload.
@@ -29,7 +33,7 @@ for await (const { name } of rbd.list(pool)) {
   try {
     await backUp(await rbd.open({ pool, name }))
   } catch (error) {
-    console.error(`${name}: ${String(error)}`)
+    console.error(`${sanitize(name)}: ${String(error)}`)
     process.exitCode = 1
   }
 }

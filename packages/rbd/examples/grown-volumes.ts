@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { connect } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
 import type { Image } from '@cephwire/rbd'
@@ -9,6 +9,9 @@ const now: Record<string, number> = {}
 const rados = await connect()
 const rbd = new Rbd(rados)
 
+/** Replaces control characters. Any user of the pool can choose the name and the metadata of an image. */
+const printable = (text: string): string => text.replace(/\p{Cc}/gu, '?')
+
 async function measure(image: Image): Promise<void> {
   const { name, id } = image
   let used = 0
@@ -18,16 +21,18 @@ async function measure(image: Image): Promise<void> {
   if (growth <= 0) return
   const meta = await image.listMetadata({ encoding: 'utf8' })
   const claim = ['namespace', 'name'].flatMap(key => meta.get(`csi.storage.k8s.io/pvc/${key}`) ?? [])
-  console.log(`${claim.join('/') || name}: +${growth / 2 ** 20} MiB`)
+  console.log(`${printable(claim.join('/') || name)}: +${growth / 2 ** 20} MiB`)
 }
 
-for await (const { name } of rbd.list(pool)) {
+for await (const { name, id } of rbd.list(pool)) {
   try {
     await measure(await rbd.open({ pool, name }))
   } catch (error) {
-    console.error(`${name}: ${String(error)}`)
+    if (before[id] !== undefined) now[id] = before[id] // the next run reports the growth
+    console.error(`${printable(name)}: ${String(error)}`)
     process.exitCode = 1
   }
 }
-writeFileSync(file, JSON.stringify(now))
+writeFileSync(`${file}.part`, JSON.stringify(now))
+renameSync(`${file}.part`, file)
 await rados.close()

@@ -3,6 +3,7 @@ import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { failOnce } from './support/failures.js'
 import { KiB, useFixture } from './support/fixture.js'
+import { forceName } from './support/force-name.js'
 import { collect, fill, useDirectory } from './support/transfer.js'
 
 describe("The README's backup program", function () {
@@ -40,6 +41,14 @@ describe("The README's backup program", function () {
     await run('backup', 'vms', pathOf('backup'))
     await f.rbd.remove('vms/gone')
     expect((await image.listSnapshots())[0]).to.include({ name: 'backup-before-upgrade' })
+  })
+
+  it('the example backup program backs up and verifies an image named ../x inside its directory', async () => {
+    const { id } = await f.rbd.create('vms/disk', 8 * KiB)
+    await forceName(await f.rados.openPool('vms'), id, 'disk', '../x')
+    const stdout = `${pathOf('backup', `_._x.${id}`)}: ok\n`
+    for (const command of ['backup', 'verify'])
+      expect(await run(command, 'vms', pathOf('backup'))).to.include({ code: 0, stdout })
   })
 
   it('the example backup program retains two restorable backups and detects a broken backup chain', async () => {

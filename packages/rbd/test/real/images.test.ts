@@ -322,6 +322,13 @@ for (const release of releasesUnderTest()) {
       await fill('other/volume', '1M')
       await theirs('snap', 'create', 'other/volume@saturday')
       expect(await runExample('grown-volumes', 'other', used)).to.include({ code: 0, stdout: 'shop/orders: +4 MiB\n' })
+      // An upload that fails halfway is repeated by the next run.
+      await writeFile(
+        join(directory, 'rclone'),
+        `#!/bin/sh\n${rclone.replace('cat >"$2"', 'head -c 9 >"$2"; exit 1')}\n`
+      )
+      expect(await runExample('backup-to-s3', 'other', bucket)).to.include({ code: 1, stdout: '' })
+      await writeFile(join(directory, 'rclone'), `#!/bin/sh\n${rclone}\n`)
       const { stdout } = await runExample('backup-to-s3', 'other', bucket)
       const expected = await theirs('export-diff', 'other/volume@saturday', '--from-snap', 'friday', '-')
       expectSame(await readFile(stdout.trim()), expected, stdout)

@@ -231,12 +231,14 @@ for (const release of releasesUnderTest()) {
     )
 
     itWith(
-      'the serve-nbd example converts a snapshot to a qcow2 file with identical content',
+      'the serve-nbd example converts a snapshot to a qcow2 file with identical content, which a failed run does not replace',
       ['qemu-img'],
       async () => {
         const program = readFileSync(new URL('../../../examples/serve-nbd.ts', import.meta.url), 'utf8')
         const args = ['rbd/disk@tuesday', join(directory, 'disk.qcow2')]
         expect(await runProgram(program, { args, env: { CEPH_CONF: cluster.conf } }).ended).to.include({ code: 0 })
+        const failing = program.replace('const part', "image.read = () => Promise.reject(new Error('outage'))\n$&")
+        expect(await runProgram(failing, { args, env: { CEPH_CONF: cluster.conf } }).ended).to.include({ code: 1 })
         await run('qemu-img compare -f qcow2 -F raw disk.qcow2 tuesday.raw')
       }
     )
