@@ -10,22 +10,31 @@ import type { TestCluster } from '@cephwire/test-monitor'
 
 const programs = programsOf(readFileSync(new URL('../../../docs/bastion.md', import.meta.url), 'utf8'))
 
-/** Source of an SSH server that accepts any client. It prints its settings for the recipe, then each forwarded port. */
+/**
+ * Source of an SSH server that accepts any client, and resets the first connection once it carries data. It prints its
+ * settings for the recipe, then each login.
+ */
 const SSH_SERVER = `
 import { generateKeyPairSync } from 'node:crypto'
-import { createConnection } from 'node:net'
+import { createConnection, createServer } from 'node:net'
 import { pipeline } from 'node:stream'
 import ssh2 from 'ssh2'
 
 const key = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ type: 'sec1', format: 'pem' })
 const hostKey = ssh2.utils.parseKey(key).getPublicSSH().toString('base64')
-const server = new ssh2.Server({ hostKeys: [key] }, client => {
+const sockets = []
+const sshd = new ssh2.Server({ hostKeys: [key] }, client => {
+  console.log('login', sockets.length)
   client.on('authentication', context => context.accept()).on('error', () => {})
   client.on('tcpip', (accept, _reject, { destIP, destPort }) => {
-    console.log('forwarded', destPort)
     const channel = accept()
-    pipeline(channel, createConnection(destPort, destIP), channel, () => {})
+    if (sockets.length === 1) channel.once('data', () => sockets[0].resetAndDestroy())
+    else pipeline(channel, createConnection(destPort, destIP), channel, () => {})
   })
+})
+const server = createServer(socket => {
+  sockets.push(socket)
+  sshd.injectSocket(socket)
 }).listen(0, '127.0.0.1', () => console.log(JSON.stringify({ port: String(server.address().port), key, hostKey })))
 `
 
@@ -79,18 +88,25 @@ describe('the programs of docs/bastion.md', function () {
     expect(proxy.requests).to.not.deep.equal([])
   })
 
-  it('the ssh2 example in docs/bastion.md connects through an SSH tunnel', async () => {
+  it('the ssh2 example in docs/bastion.md connects through an SSH tunnel, and logs in again after a reset', async () => {
     const output = await withServer(SSH_SERVER, {}, async line => {
       const { port, key, hostKey } = JSON.parse(line) as Record<'port' | 'key' | 'hostKey', string>
       const identity = { SSH_USER: 'me', SSH_KEY_FILE: file('key', key), SSH_HOST_KEY: hostKey }
       await expectHealth(ssh!, { SSH_HOST: '127.0.0.1', SSH_PORT: port, ...identity })
     })
-    expect(output).to.include('forwarded')
+    expect(output).to.include('login 2')
   })
 
-  it('the WebSocket example in docs/bastion.md connects through the relay', async () => {
-    await withServer(relay!, { CEPH_HOSTS: '127.0.0.1', PORT: '0' }, url =>
-      expectHealth(webSocket!, { RELAY_URL: url })
-    )
+  it('the WebSocket example in docs/bastion.md connects through the relay, which refuses browsers and other hosts', async () => {
+    await withServer(relay!, { CEPH_HOSTS: '127.0.0.1', PORT: '0' }, async url => {
+      const strangers = `
+        import { WebSocket } from 'ws'
+        for (const [host, origin] of [['localhost'], ['127.0.0.1', 'https://example.com']]) {
+          const target = '${url}/?port=${cluster.monitor('a').v2Addr.port}&host=' + host
+          new WebSocket(target, { origin }).on('message', () => process.exit(1))
+        }`
+      expect(await runProgram(strangers).ended).to.include({ code: 0 })
+      await expectHealth(webSocket!, { RELAY_URL: url })
+    })
   })
 })

@@ -46,6 +46,10 @@ await once(server, 'listening')
 await Promise.all(['greeting', 'missing'].map(path => fetch('http://127.0.0.1:' + server.address().port + '/' + path)))
 server.closeAllConnections()
 await once(server.close(), 'close')
+const stop = new AbortController()
+const aborted = pool.read('aborted', { signal: stop.signal }).catch(() => undefined)
+stop.abort(null)
+await aborted
 await rados.close()
 await provider.forceFlush()
 const plain = span => ({ name: span.name, id: span.spanContext().spanId, parent: span.parentSpanContext?.spanId, attributes: span.attributes })
@@ -84,6 +88,11 @@ describe('the OpenTelemetry recipe of docs/tracing.md', function () {
   it('an OpenTelemetry span records the size of a read, or the errno of a failed read', () => {
     expect(childrenOf(httpSpan('/greeting'))[1]!.attributes['ceph.bytesReceived']).to.be.above(0)
     expect(childrenOf(httpSpan('/missing'))[1]!.attributes).to.include({ 'error.type': 'ENOENT' })
+  })
+
+  it('an OpenTelemetry span records a request that was aborted with the reason null as failed', () => {
+    const span = spans.find(({ attributes }) => attributes['ceph.oid'] === 'aborted')!
+    expect(span.attributes).to.include({ 'error.type': '_OTHER' })
   })
 
   it('OpenTelemetry spans for object ops are nested under the span of the RBD read that issued them', () => {
