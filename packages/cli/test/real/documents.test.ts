@@ -28,8 +28,7 @@ const programs: readonly (readonly [document: string, text: string, prints: RegE
 
 /** Example programs that serve HTTP until killed, with the path to request. */
 const servers: readonly (readonly [document: string, text: string, path: string, expected: RegExp])[] = [
-  ['packages/observe/README.md', 'createHandler', 'metrics', /^cephwire_up 1$/m],
-  ['docs/recipes.md', 'createServer', '', /^HEALTH_\w+\n$/]
+  ['packages/observe/README.md', 'createHandler', 'metrics', /^cephwire_up 1$/m]
 ]
 
 function find(document: string, text: string): string {
@@ -52,8 +51,8 @@ for (const release of releasesUnderTest()) {
   describeWithCeph(`example programs in the documentation (${release})`, { release, programs: daemons }, () => {
     let cluster: Cluster
     let address = ''
-    const started = (program: string, env = {}): ReturnType<typeof runProgram> =>
-      runProgram(program, { args: [address, cluster.keyring], env: { CEPH_CONF: cluster.conf, ...env } })
+    const started = (program: string): ReturnType<typeof runProgram> =>
+      runProgram(program, { args: [address, cluster.keyring], env: { CEPH_CONF: cluster.conf } })
 
     before(async () => {
       cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 1 })
@@ -62,10 +61,8 @@ for (const release of releasesUnderTest()) {
     after(() => cluster.stop())
 
     it('every example program in docs/recipes.md has a test', () => {
-      const all = programsOf(read('docs/recipes.md'))
-      // The webhook example has its own test below, and cephfs-volumes.ts runs the provisioner.
-      const ours = [...programs, ...servers].filter(([document]) => document === 'docs/recipes.md')
-      expect(all).to.have.length(ours.length + 2)
+      // lost-quorum.test.ts runs the health endpoint and the webhook program, and cephfs/recipes.test.ts the provisioner.
+      expect(programsOf(read('docs/recipes.md'))).to.have.length(3)
     })
 
     for (const [document, text, prints] of programs) {
@@ -94,25 +91,5 @@ for (const release of releasesUnderTest()) {
         expect(body).to.match(expected)
       })
     }
-
-    it('the webhook example in docs/recipes.md posts a health warning', async () => {
-      const server = createServer((request, response) => {
-        request.setEncoding('utf8').on('data', (text: string) => server.emit('posted', text))
-        request.on('end', () => response.end())
-      }).listen(0, '127.0.0.1')
-      await once(server, 'listening')
-      const posted = once(server, 'posted')
-      await cluster.ask('osd set noout')
-      const WEBHOOK = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
-      const { child, ended } = started(find('docs/recipes.md', 'WEBHOOK'), { WEBHOOK })
-      const [body] = (await posted) as [string]
-      child.kill()
-      await ended
-      server.closeAllConnections()
-      server.close()
-      expect(JSON.parse(body))
-        .to.have.property('text')
-        .that.matches(/^HEALTH_WARN\n[^]*noout flag/)
-    })
   })
 }

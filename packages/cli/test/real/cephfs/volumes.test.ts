@@ -1,21 +1,16 @@
 /*
-  A provisioner: the recipe in docs/recipes.md, and one process that serves many subvolumes.
+  Subvolumes: the traps that docs/recipes.md lists, and one process that serves many subvolumes.
 */
-import { readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { connect as connectFs } from '@cephwire/fs'
 import { connect } from '@cephwire/mon-client'
 import { rejection, until } from '@cephwire/testing/async'
 import { describeWithCeph, releasesUnderTest } from '@cephwire/testing/ceph'
-import { programsOf, runProgram } from '@cephwire/testing/examples'
 import { sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { programs, sharedCluster } from './fixture.js'
 import type { CephFs } from '@cephwire/fs'
 import type { MonClient } from '@cephwire/mon-client'
 import type { Cluster } from '@cephwire/testing/ceph'
-
-const recipes = readFileSync(new URL('../../../../../docs/recipes.md', import.meta.url), 'utf8')
 
 for (const release of releasesUnderTest()) {
   describeWithCeph(`subvolumes (${release})`, { release, programs }, () => {
@@ -43,35 +38,6 @@ for (const release of releasesUnderTest()) {
       clients.push(client)
       return client
     }
-
-    it('the provisioner in docs/recipes.md runs with the documented key, and leaves no subvolume and no key', async () => {
-      const caps = /client\.provisioner (mgr '.*?') \\\n *(mon '.*?') -o/.exec(recipes)!.slice(1).join(' ')
-      const [{ key }] = (await cluster.ask(`auth get-or-create client.provisioner ${caps}`)) as unknown as [
-        { key: string }
-      ]
-      const keyring = join(cluster.dir, 'provisioner.keyring')
-      writeFileSync(keyring, `[client.provisioner]\nkey = ${key}\n`)
-      const env = { CEPH_CONF: cluster.conf, CEPH_ARGS: `-n client.provisioner -k ${keyring}`, FS_NAME: 'a' }
-      const program = programsOf(recipes).find(program => program.includes('fs clone status'))!
-
-      const { code, stdout, stderr } = await runProgram(program, { env }).ended
-      expect([code, stderr]).to.deep.equal([0, ''])
-      expect(stdout).to.match(/^\/volumes\/tenants\/shop\/[\da-f-]{36}\nthree books\n(0|11) of 2147483648 bytes\n$/)
-      const left = await mon.command({ prefix: 'fs subvolume ls', vol_name: 'a', group_name: 'tenants' })
-      expect(left.json()).to.deep.equal([])
-      expect(
-        (await mon.command({ prefix: 'auth ls' }))
-          .json()
-          .auth_dump.map(({ entity }) => entity)
-          .join()
-      ).not.to.include('tenant')
-
-      const provisioner = await connect({ env })
-      clients.push(provisioner)
-      expect(await rejection(provisioner.command({ prefix: 'auth get-key', entity: 'client.admin' }))).to.include({
-        code: 'EACCES'
-      })
-    })
 
     it('getpath ends in a newline, and authorize returns the key only with a tenant_id, as the recipe warns', async () => {
       const names = { vol_name: 'a', sub_name: 'traps' }
