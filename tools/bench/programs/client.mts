@@ -6,6 +6,9 @@ import { connect } from '@cephwire/mon-client'
 import type { MonClientOptions } from '@cephwire/mon-client'
 
 const WARM_UP_MS = 1000
+/** Warm-up for commands and small objects, whose rate rises until V8 has optimized their code. */
+const JIT_WARM_UP_MS = 8000
+const SMALL_OBJECT_BYTES = 4096
 const MEASURED_MS = 1500
 const OBJECTS = 16
 
@@ -82,7 +85,8 @@ const workers = Array.from({ length: Number(values.outstanding) }, async () => {
     times.push((await operate()) - start)
   }
 })
-await setTimeout(WARM_UP_MS)
+const isSmallRequest = ['command', 'read', 'write'].includes(work) && Number(values.bytes) <= SMALL_OBJECT_BYTES
+await setTimeout(isSmallRequest ? JIT_WARM_UP_MS : WARM_UP_MS)
 const before = process.cpuUsage()
 times = []
 await setTimeout(MEASURED_MS)
