@@ -51,6 +51,7 @@ export const guarantees = {
   'killed-monitors': [of('mon-client', ['test/real/rolling-restart.test.ts', 'test/real/monitor-crash.test.ts'])],
   'lost-quorum': [
     of('mon-client', ['test/real/frozen-monitor.test.ts'], 'reason no-quorum'),
+    of('cli', ['test/real/lost-quorum.test.ts']),
     of('mon-client', ['test/real/faults.test.ts'], 'the only monitor restarts')
   ],
   elections: [of('mon-client', ['test/real/elections.test.ts'])],
