@@ -73,6 +73,13 @@ async function assertNoLeaks(hook, known) {
   }
 }
 
+/** Ends the process, which a leaked handle would keep alive after it was reported. Mocha has set the exit code by then. */
+function exitSoon() {
+  // In watch mode mocha terminates its workers itself.
+  if (process.env.MOCHA_WORKER_ID !== undefined) return
+  void setTimeout(GRACE_PERIOD_MS, undefined, { ref: false }).then(() => process.exit())
+}
+
 /** @type {ThisType<{ test: Mocha.Hook & { parent: Mocha.Suite }, currentTest: Mocha.Test }>} */
 export const mochaHooks = {
   async beforeAll() {
@@ -89,15 +96,14 @@ export const mochaHooks = {
       if (fixtureCleanups.length === 0) await assertNoLeaks(this.runnable(), known)
     }
     for (const suite of root.suites) suite.afterAll('leaves nothing behind', check)
-    root.afterAll('leaves nothing behind', check)
-    // A leaked handle would keep the process alive after it was reported. Mocha has set the exit code by then. In watch
-    // mode mocha terminates its workers itself.
-    if (process.env.MOCHA_WORKER_ID !== undefined) return
-    root.afterAll('ends', () => void setTimeout(GRACE_PERIOD_MS, undefined, { ref: false }).then(() => process.exit()))
-  },
-
-  async afterAll() {
-    for (const cleanup of fixtureCleanups.splice(0)) await cleanup()
+    root.afterAll('leaves nothing behind', async function () {
+      try {
+        for (const cleanup of fixtureCleanups.splice(0)) await cleanup()
+        await check.call(this)
+      } finally {
+        exitSoon()
+      }
+    })
   },
 
   beforeEach() {
