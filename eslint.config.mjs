@@ -141,6 +141,16 @@ const noForeignInstance = {
   message: 'It is false for values of another realm: call isError() of codec'
 }
 
+/** A test runner replaces the global timers, and drops their callbacks at the end of a test. */
+const noGlobalTimers = {
+  selector: [
+    'CallExpression[callee.name=/^((set|clear)(Timeout|Interval|Immediate)|queueMicrotask)$/]',
+    'CallExpression[callee.object.name=/^(process|performance)$/][callee.property.name=/^(nextTick|hrtime|now)$/]',
+    'ImportDeclaration[source.value=/^node:timers.promises$/]'
+  ].join(', '),
+  message: 'Fake timers would stop the client: use systemClock or timers of @cephwire/internal'
+}
+
 /** A failed import is cached for good, and a deploy may replace the files of a running process. */
 const noCodeFromDisk = {
   selector: "ImportExpression:not([source.value=/^node:/]), Identifier[name='createRequire']",
@@ -248,7 +258,9 @@ export default defineConfig(
   {
     files: ['packages/*/src/**/*.ts'],
     ignores: ['packages/cli/**'],
-    rules: { 'no-restricted-syntax': [...noRandom, ...noHiddenSteps, noForeignInstance, noCodeFromDisk] }
+    rules: {
+      'no-restricted-syntax': [...noRandom, ...noHiddenSteps, noForeignInstance, noCodeFromDisk, noGlobalTimers]
+    }
   },
   {
     files: ['packages/*/test/**/*.ts', 'tools/**/*.{ts,mts}'],

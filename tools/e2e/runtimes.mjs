@@ -79,13 +79,18 @@ const workerdTests = {
   'over cloudflare:sockets': 'socketsDial',
   'as in docs/bastion.md': 'documented'
 }
+/** @param {string} runner name of the object that controls the fake timers */
+const testsWith = runner => `test('connects', async () => {${body}})
+test('connects under fake timers', async () => {
+  ${runner}.useFakeTimers()${body}})
+`
 const files = {
   'worker.mjs': worker,
   'recipe.mjs': /^```js\n(.*?)^```$/ms.exec(guide)?.[1] ?? '',
   'workerd.capnp': workerdConfig,
   'program.mjs': `${load}${body}`,
-  'jest.test.mjs': `${load}test('connects', async () => {${body}})\n`,
-  'vitest.spec.mjs': `${load}import { test } from 'vitest'\ntest('connects', async () => {${body}})\n`,
+  'jest.test.mjs': `${load}import { jest } from '@jest/globals'\n${testsWith('jest')}`,
+  'vitest.spec.mjs': `${load}import { test, vi } from 'vitest'\n${testsWith('vi')}`,
   'package.json': '{ "private": true, "type": "module", "jest": { "transform": {} } }\n'
 }
 /** @param {string} name */

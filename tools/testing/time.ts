@@ -19,6 +19,21 @@ export function ownTime(): () => number {
   }
 }
 
+/** Installs fake timers that Cephwire's packages follow too. They ignore those of a plain `install()`. */
+export function installFakeTimers(config?: Parameters<typeof install>[0]): ReturnType<typeof install> {
+  // See packages/internal/src/timers.ts.
+  const timers = Reflect.get(globalThis, Symbol.for('cephwire.timers')) as object
+  const real = { ...timers }
+  const clock = install(config)
+  Object.assign(timers, { setTimeout, clearTimeout, hrtime: process.hrtime })
+  const uninstall = clock.uninstall.bind(clock)
+  clock.uninstall = () => {
+    Object.assign(timers, real)
+    return uninstall()
+  }
+  return clock
+}
+
 /**
  * Lets setTimeout() and the system clock advance by at most `stepMs` milliseconds in each turn of the event loop, so that no
  * timeout expires because the process was preempted. For clients without a clock option whose servers are in this
@@ -27,7 +42,7 @@ export function ownTime(): () => number {
  * @returns A function that restores real time. Timers that are still pending then never fire.
  */
 export function stepTime(stepMs = 1): () => void {
-  const clock = install({ toFake: ['setTimeout', 'clearTimeout', 'hrtime'], shouldClearNativeTimers: true })
+  const clock = installFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'hrtime'], shouldClearNativeTimers: true })
   const steps = setInterval(() => clock.tick(stepMs), 1)
   return () => {
     clearInterval(steps)
@@ -50,7 +65,7 @@ const MAX_SIMULATED_RUN_MS = 600_000
 export function useSimulatedTime(): SimulatedTime {
   let clock: ReturnType<typeof install>
   before(() => {
-    clock = install({
+    clock = installFakeTimers({
       now: Date.now(),
       toFake: ['setTimeout', 'clearTimeout', 'hrtime', 'Date'],
       shouldClearNativeTimers: true

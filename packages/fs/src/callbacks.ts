@@ -4,6 +4,7 @@
 */
 import { promisify } from 'node:util'
 import { Errno } from '@cephwire/codec'
+import { timers } from '@cephwire/internal'
 import { invalidType } from './core/arguments.js'
 import { CephFsError } from './core/errors.js'
 import { Dir } from './dir.js'
@@ -61,8 +62,8 @@ function withCallback(
     if (typeof callback !== 'function') throw invalidType('cb', 'of type function')
     // An error that the callback throws must be an uncaught exception, not a rejection.
     operation(...args).then(
-      value => process.nextTick(callback, ...resultsOf(value)),
-      (error: unknown) => process.nextTick(callback, error)
+      value => timers.nextTick(() => callback(...resultsOf(value))),
+      (error: unknown) => timers.nextTick(() => callback(error))
     )
   }
   return Object.defineProperty(call, promisify.custom, { value: operation })

@@ -1,3 +1,4 @@
+import { timers } from './timers.js'
 import type { Duplex } from 'node:stream'
 
 /**
@@ -50,7 +51,7 @@ export class Channel {
     // The messages of one tick share a system call.
     if (socket.writableCorked === 0) {
       socket.cork()
-      process.nextTick(() => socket.uncork())
+      timers.nextTick(() => socket.uncork())
     }
     return new Promise(resolve => {
       for (const [i, part] of parts.entries()) socket.write(part, i === parts.length - 1 ? () => resolve() : undefined)

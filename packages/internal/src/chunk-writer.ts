@@ -1,3 +1,5 @@
+import { timers } from './timers.js'
+
 /** Size of the first buffer. Most files and objects are small. */
 const FIRST_BUFFER_BYTES = 64 * 1024
 /** Error of the data that is dropped by a cancellation. It is the error that Node reports for a destroyed stream. */
@@ -138,7 +140,7 @@ export class ChunkWriter {
   #sendWhenIdle(): void {
     if (this.#init.fullChunks === true || this.#filled === 0 || this.#inFlight.size > 0 || this.#isTurnScheduled) return
     this.#isTurnScheduled = true
-    setImmediate(() => {
+    timers.setImmediate(() => {
       this.#isTurnScheduled = false
       if (this.#inFlight.size === 0) this.#send()
     })

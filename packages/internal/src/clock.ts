@@ -1,6 +1,7 @@
 /*
   Timers and cancellation. All waiting goes through a Clock, so that tests can inject one.
 */
+import { timers } from './timers.js'
 
 /** Source of time and timers. Tests inject a fake clock so that they need not wait. */
 export interface Clock {
@@ -32,15 +33,15 @@ export const systemClock: Clock = createSystemClock()
 /** Creates a clock like {@link systemClock}, optionally with unref'd timers. */
 export function createSystemClock({ ref = true }: SystemClockOptions = {}): Clock {
   const setTimer = (millis: number, callback: () => void): (() => void) => {
-    const timer = setTimeout(callback, Math.min(Math.max(millis, 0), MAX_TIMEOUT_MS))
+    const timer = timers.setTimeout(callback, Math.min(Math.max(millis, 0), MAX_TIMEOUT_MS))
     // oxlint-disable-next-line typescript/no-unnecessary-condition -- timers are numbers in workerd
     if (!ref) timer.unref?.()
-    return () => clearTimeout(timer)
+    return () => timers.clearTimeout(timer)
   }
   return {
     now: () => {
       // Not performance.now(): loading its Node module takes as long as reading ceph.conf and the keyring.
-      const [seconds, nanos] = process.hrtime()
+      const [seconds, nanos] = timers.hrtime()
       return seconds * 1000 + nanos / 1e6
     },
     sleep: (millis, { signal } = {}) => abortable(signal, resolve => setTimer(millis, resolve)),
@@ -263,7 +264,7 @@ export function destroyOnAbort<
 >(stream: Stream, signal: AbortSignal | undefined): Stream {
   if (signal === undefined) return stream
   const destroy = (): void => void stream.destroy(signal.reason as Error)
-  if (signal.aborted) queueMicrotask(destroy)
+  if (signal.aborted) timers.queueMicrotask(destroy)
   else stream.once('close', onAbort(signal, destroy))
   return stream
 }

@@ -1,3 +1,5 @@
+import { timers } from './timers.js'
+
 /** Longest delay that Node's timers accept. */
 const MAX_TIMER_MS = 0x7fffffff
 
@@ -16,12 +18,12 @@ export class ProcessHold {
   acquire(): void {
     if (!this.#enabled) return
     this.#holders++
-    this.#timer ??= setInterval(() => undefined, MAX_TIMER_MS)
+    this.#timer ??= timers.setInterval(() => undefined, MAX_TIMER_MS)
   }
 
   release(): void {
     if (!this.#enabled || --this.#holders > 0) return
-    clearInterval(this.#timer)
+    timers.clearInterval(this.#timer)
     this.#timer = undefined
   }
 

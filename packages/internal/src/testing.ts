@@ -1,5 +1,6 @@
 /// <reference types="node" preserve="true" />
 import { abortable } from './clock.js'
+import { nextTurn } from './timers.js'
 import type { Clock } from './clock.js'
 
 /** A clock for tests whose time changes only through `advance()`. */
@@ -31,14 +32,14 @@ interface VirtualClock extends FakeClock {
 export function createFakeClock(start = 0): FakeClock {
   return createClock(start, async () => {
     // Several event loop turns, for promise chains and socket I/O.
-    for (let i = 0; i < 4; i++) await new Promise(resolve => setImmediate(resolve))
+    for (let i = 0; i < 4; i++) await nextTurn()
   })
 }
 
 /** Creates a simulation clock whose `now()` starts at `start` milliseconds. */
 export function createVirtualClock(start = 0): VirtualClock {
   // setImmediate() runs after the microtask and nextTick queues have drained.
-  return createClock(start, () => new Promise(resolve => setImmediate(resolve)))
+  return createClock(start, nextTurn)
 }
 
 interface Sleeper {

@@ -1,3 +1,4 @@
+import { timers } from '@cephwire/internal'
 import { coalesce } from './frames/coalesce.js'
 
 /** Maximum size of a single write. Each completed write of this size counts as activity of the peer. */
@@ -33,7 +34,7 @@ export class SendBuffer {
   enqueue(pieces: readonly Uint8Array[]): void {
     if (pieces.length === 0) return
     // The nextTick callback runs after the current microtasks, which may queue more.
-    if (this.#pieces.length === 0 && !this.#isWriting) process.nextTick(this.#write)
+    if (this.#pieces.length === 0 && !this.#isWriting) timers.nextTick(this.#write)
     for (const piece of pieces) {
       this.#pieces.push(piece)
       this.length += piece.length

@@ -1,3 +1,4 @@
+import { timers } from '@cephwire/internal'
 import { servedState } from './model.js'
 import type { ServerResponse } from 'node:http'
 import type { TreeNode } from './model.js'
@@ -60,12 +61,12 @@ export class EventStreams {
     if (this.#streams.size > 0) return
     this.#unsubscribe?.()
     this.#unsubscribe = undefined
-    clearTimeout(this.#timer)
+    timers.clearTimeout(this.#timer)
     this.#timer = undefined
   }
 
   #scheduleUpdate(): void {
-    this.#timer ??= setTimeout(() => {
+    this.#timer ??= timers.setTimeout(() => {
       this.#timer = undefined
       for (const response of this.#streams.keys()) {
         try {

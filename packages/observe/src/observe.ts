@@ -1,5 +1,5 @@
 import { formatAuthEntity } from '@cephwire/auth'
-import { checkInstance, checkOptions, onAbort } from '@cephwire/internal'
+import { checkInstance, checkOptions, onAbort, timers } from '@cephwire/internal'
 import { logTag } from '@cephwire/messages/internal'
 import { ClusterState, logKey } from './cluster-state.js'
 import { STALE_AFTER_MS } from './model.js'
@@ -133,7 +133,7 @@ async function follow(
     })
   }
   // No message announces that the model has gone stale, so notify the listeners from a timer.
-  const staleTimer = setTimeout(changed, STALE_AFTER_MS + TIMER_SLACK_MS).unref()
+  const staleTimer = timers.setTimeout(changed, STALE_AFTER_MS + TIMER_SLACK_MS).unref()
   await Promise.all([
     pinger.run(signal),
     log(),
@@ -156,5 +156,5 @@ async function follow(
       poller.osdmap = map
       cluster.osds = osds.read(map)
     })
-  ]).finally(() => clearTimeout(staleTimer))
+  ]).finally(() => timers.clearTimeout(staleTimer))
 }

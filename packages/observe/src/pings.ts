@@ -1,5 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
+import { systemClock, timers } from '@cephwire/internal'
 import { text, fields } from './json.js'
 import type { MonClient } from '@cephwire/mon-client'
 import type { ClusterState } from './cluster-state.js'
@@ -70,11 +71,11 @@ export class MonitorPinger {
 function sleep(millis: number, signal: AbortSignal, given: (wake: () => void) => void): Promise<void> {
   return new Promise(resolve => {
     const end = (): void => {
-      clearTimeout(timer)
+      timers.clearTimeout(timer)
       signal.removeEventListener('abort', end)
       resolve()
     }
-    const timer = setTimeout(end, millis)
+    const timer = timers.setTimeout(end, millis)
     signal.addEventListener('abort', end, { once: true })
     given(end)
     if (signal.aborted) end()
@@ -98,12 +99,12 @@ export class RoundTrips {
   readonly #out = (frame: unknown): void => {
     const trip = this.#trips.getStore()
     if (trip === undefined || !isMessage(frame)) return
-    trip.sent = performance.now()
+    trip.sent = systemClock.now()
   }
   readonly #in = (frame: unknown): void => {
     const trip = this.#trips.getStore()
     if (trip?.sent === undefined || !isMessage(frame)) return
-    trip.millis = performance.now() - trip.sent
+    trip.millis = systemClock.now() - trip.sent
     trip.sent = undefined
   }
 
@@ -117,9 +118,9 @@ export class RoundTrips {
    */
   async measure<T>(request: () => Promise<T>): Promise<{ readonly reply: T; readonly millis: number }> {
     const trip: Trip = { sent: undefined, millis: undefined }
-    const began = performance.now()
+    const began = systemClock.now()
     const reply = await this.#trips.run(trip, request)
-    return { reply, millis: trip.millis ?? performance.now() - began }
+    return { reply, millis: trip.millis ?? systemClock.now() - began }
   }
 
   close(): void {

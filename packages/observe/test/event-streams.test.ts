@@ -1,5 +1,5 @@
-import { install } from '@sinonjs/fake-timers'
 import { expect } from 'chai'
+import { installFakeTimers } from '@cephwire/testing/time'
 import { EventStreams } from '../src/event-streams.js'
 import { FakeObservation } from './support/fake-observation.js'
 import { treeOf } from './support/osd-maps.js'
@@ -18,7 +18,7 @@ describe('EventStreams', () => {
     new EventStreams(observation, (_, error) => expect.fail(String(error))).add(response as unknown as ServerResponse, {
       isHead: false
     })
-    const clock = install({ toFake: ['setTimeout'] })
+    const clock = installFakeTimers({ toFake: ['setTimeout'] })
     const eventsFor = (perHost: number, down: readonly number[]): string => {
       observation.tree = treeOf({ count: 6, perHost, down, out: [] })
       for (const listener of observation.listeners) listener()

@@ -1,7 +1,7 @@
 import { channel } from 'node:diagnostics_channel'
-import FakeTimers from '@sinonjs/fake-timers'
 import { createMonMap } from '@cephwire/maps'
 import { expect } from 'chai'
+import { installFakeTimers } from '@cephwire/testing/time'
 import { ClusterState } from '../src/cluster-state.js'
 import { MonitorPinger, RoundTrips } from '../src/pings.js'
 import type { PingReply } from '@cephwire/mon-client'
@@ -12,7 +12,7 @@ const message = { peer: 'x', tag: 17, lengths: [] }
 
 describe('RoundTrips', () => {
   let clock: ReturnType<typeof FakeTimers.install>
-  beforeEach(() => void (clock = FakeTimers.install()))
+  beforeEach(() => void (clock = installFakeTimers()))
   afterEach(() => clock.uninstall())
 
   /** Waits, then publishes a frame event in the caller's async context. */
@@ -52,7 +52,7 @@ describe('RoundTrips', () => {
 
 describe('MonitorPinger', () => {
   it('monitors are pinged every 10 s and on demand, with a keepalive for the session monitor while its health is fresh', async () => {
-    const clock = FakeTimers.install({ now: 100_000 })
+    const clock = installFakeTimers({ now: 100_000 })
     try {
       const mons = ['a', 'b', 'c'].map(name => ({ name, publicAddrs: [], priority: 0, weight: 0, crushLoc: new Map() }))
       const monmap = createMonMap({ fsid: '4180c1ff-6a1d-46f0-9360-a2e085628383', mons })

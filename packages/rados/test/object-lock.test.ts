@@ -1,6 +1,6 @@
 import { rejection } from '@cephwire/testing/async'
-import { install } from '@sinonjs/fake-timers'
 import { expect } from 'chai'
+import { installFakeTimers } from '@cephwire/testing/time'
 import { LockLostError, RadosError, RadosTimeoutError } from '../src/errors.js'
 import { takeLock } from '../src/object-lock.js'
 import type { Clock } from '@sinonjs/fake-timers'
@@ -26,7 +26,7 @@ describe('ObjectLock', () => {
   let held: Set<Resource>
 
   beforeEach(() => {
-    clock = install({ toFake: ['setTimeout', 'clearTimeout', 'hrtime'] })
+    clock = installFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'hrtime'] })
     requests = []
     replies = []
     mon = { globalId: 7n }

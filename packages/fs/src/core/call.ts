@@ -3,7 +3,7 @@
 */
 import { Errno } from '@cephwire/codec'
 import { isError } from '@cephwire/codec/internal'
-import { onAbort, onSettled, ProcessHold, setTimer } from '@cephwire/internal'
+import { nextTurn, onAbort, onSettled, ProcessHold, setTimer } from '@cephwire/internal'
 import { CephFsError, CephFsTimeoutError, closedError, hasCode } from './errors.js'
 import type { Clock } from '@cephwire/internal'
 import type { CallRef, ErrorFactory, TimeoutCause } from './errors.js'
@@ -224,7 +224,7 @@ export class Calls {
     do {
       if (!this.isIdle) await new Promise<void>(resolve => (this.#onDrained = resolve))
       // A stream starts its next call after the previous one has ended, and a write stream one turn later.
-      for (let turn = 0; turn < 2; turn++) await new Promise(resolve => setImmediate(resolve))
+      for (let turn = 0; turn < 2; turn++) await nextTurn()
     } while (!this.isIdle)
   }
 

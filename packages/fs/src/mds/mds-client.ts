@@ -7,7 +7,7 @@
   request is resent with its tid, and the MDS does not repeat a change that it finds in its journal.
 */
 import { CodecError, encode, Errno, utimeFromMillis } from '@cephwire/codec'
-import { setTimer } from '@cephwire/internal'
+import { setTimer, timers } from '@cephwire/internal'
 import { Fifo } from '@cephwire/internal/tasks'
 import * as wire from '@cephwire/messages/internal/mds'
 import { CephFsError, hasCode } from '../core/errors.js'
@@ -129,7 +129,7 @@ export class MdsClient {
 
   #addBatch(key: string, request: Request): void {
     if (this.#batches.set(key, request).size > 1) return
-    setImmediate(() => {
+    timers.setImmediate(() => {
       const requests = [...this.#batches.values()]
       this.#batches.clear()
       for (const each of requests) if (each.waiters.size > 0) this.#start(each)

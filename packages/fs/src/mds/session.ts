@@ -7,7 +7,7 @@
 */
 import { CodecError, encode, Errno } from '@cephwire/codec'
 import { isError } from '@cephwire/codec/internal'
-import { setTimer } from '@cephwire/internal'
+import { setTimer, timers } from '@cephwire/internal'
 import { encodeMessage } from '@cephwire/messages'
 import * as wire from '@cephwire/messages/internal/mds'
 import { NO_SNAP } from '@cephwire/messages/internal/osd-ops'
@@ -430,7 +430,7 @@ export class Session {
   #scheduleTurn(): void {
     if (this.isTurnScheduled) return
     this.isTurnScheduled = true
-    setImmediate(() => {
+    timers.setImmediate(() => {
       if (this.#needsJournalFlush) this.#sendOp(SessionOp.RequestFlushMdlog, 0n)
       this.#needsJournalFlush = false
       this.sendReleases()

@@ -5,7 +5,7 @@
   A write still resolves only when the OSDs have its data, and fails with their error. It could not report an error later: sshfs
   ignores the reply to Close.
 */
-import { settleAll } from '@cephwire/internal'
+import { settleAll, timers } from '@cephwire/internal'
 import { ChunkWriter } from '@cephwire/internal/streams'
 import { CephFsTimeoutError } from '../core/errors.js'
 import { CHUNK_BYTES } from '../file/file-io.js'
@@ -116,7 +116,7 @@ class SequentialReader {
   stop(): void {
     if (this.#isStopped) return
     this.#isStopped = true
-    clearTimeout(this.#timer)
+    timers.clearTimeout(this.#timer)
     this.#stream.destroy()
     this.#onEnd()
   }
@@ -135,12 +135,12 @@ class SequentialReader {
   }
 
   async #nextChunk(): Promise<void> {
-    clearTimeout(this.#timer)
+    timers.clearTimeout(this.#timer)
     // A failed read is repeated directly, and then reports its own error.
     const next = await this.#chunks.next().catch(() => undefined)
     if (next?.value === undefined || this.#isStopped) return this.stop()
     this.#chunk = next.value
-    this.#timer = setTimeout(() => this.stop(), READ_AHEAD_LIFETIME_MS).unref()
+    this.#timer = timers.setTimeout(() => this.stop(), READ_AHEAD_LIFETIME_MS).unref()
   }
 }
 

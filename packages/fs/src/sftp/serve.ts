@@ -1,4 +1,4 @@
-import { checkInstance, onAbort, readOptions } from '@cephwire/internal'
+import { checkInstance, onAbort, readOptions, timers } from '@cephwire/internal'
 import { Session } from './session.js'
 import type { Duplex } from 'node:stream'
 import type { OptionKinds } from '@cephwire/internal'
@@ -46,7 +46,7 @@ export async function serveSftp(fs: CephFs, stream: Duplex, options: ServeSftpOp
   checkInstance(fs, 'opendir', 'a CephFs, from connect()', 'serveSftp')
   for (const method of ['read', 'write']) checkInstance(stream, method, 'a Duplex stream', 'serveSftp')
   const { readOnly = false, privileged = false, signal, onError } = readOptions(options, serveKinds, 'serveSftp')
-  const report = (error: Error): void => queueMicrotask(() => onError?.(error))
+  const report = (error: Error): void => timers.nextTick(() => onError?.(error))
   const session = new Session({ fs, stream, readOnly, privileged, onError: report })
   if (signal?.aborted === true) session.fail(signal.reason)
   const unsubscribe = onAbort(signal, () => session.fail(signal?.reason))

@@ -1,3 +1,4 @@
+import { systemClock } from '@cephwire/internal'
 import { StreamState, copyChunk, closedError } from './stream-state.js'
 import type { EntityAddr } from '@cephwire/codec'
 import type { Transport, WebStreamPair } from '../transport.js'
@@ -20,7 +21,7 @@ export function webStreamTransport(pair: WebStreamPair, remote: EntityAddr): Tra
   async function readChunk(): ReturnType<typeof reader.read> {
     const result = await reader.read()
     const isEmpty = (result.value as Partial<ArrayBufferView> | null | undefined)?.byteLength === 0
-    if (isEmpty) await new Promise(resolve => setTimeout(resolve, 0))
+    if (isEmpty) await systemClock.sleep(0)
     return result
   }
 

@@ -12,7 +12,7 @@
 import { PoolFlag } from '@cephwire/maps'
 import { OsdFlag } from '@cephwire/messages/internal/osd-ops'
 import { Errno } from '@cephwire/codec'
-import { onAbort } from '@cephwire/internal'
+import { onAbort, timers } from '@cephwire/internal'
 import { PoolFullError } from '../errors.js'
 import { isSameObject, mayHaveExecuted } from './op.js'
 import { isFull } from './target.js'
@@ -51,7 +51,7 @@ export const waitsForSpace = ({ request, timeoutCause }: Op): boolean =>
  */
 export function onCancel(op: Op, cancel: () => void): void {
   const { cancelIfFull } = op.request
-  const check = (): void => queueMicrotask(() => waitsForSpace(op) && cancel())
+  const check = (): void => timers.queueMicrotask(() => waitsForSpace(op) && cancel())
   if (cancelIfFull?.aborted === true) check()
   else op.cleanups.push(onAbort(cancelIfFull, check))
 }

@@ -22,7 +22,7 @@
 import { Errno } from '@cephwire/codec'
 import { MWatchNotify } from '@cephwire/messages'
 import { OsdFlag } from '@cephwire/messages/internal/osd-ops'
-import { onAbort, PendingMap, releaseBuffer, systemClock } from '@cephwire/internal'
+import { onAbort, PendingMap, releaseBuffer, systemClock, timers } from '@cephwire/internal'
 import { FrameTooLargeError } from '@cephwire/messenger'
 import { ConfigError } from '@cephwire/mon-client'
 import {
@@ -284,7 +284,7 @@ export class Objecter {
       return undefined
     } catch (error) {
       // Failing the op now would free a throttle slot, and let a newer op overtake those that the session is resending.
-      queueMicrotask(() => this.#fail(op, sendError(op, error)))
+      timers.queueMicrotask(() => this.#fail(op, sendError(op, error)))
       return undefined
     }
   }

@@ -1,4 +1,4 @@
-import { setDeadline, systemClock } from '@cephwire/internal'
+import { setDeadline, systemClock, timers } from '@cephwire/internal'
 import type { Clock } from '@cephwire/internal'
 
 /** Minimum interval between deadline checks in milliseconds, so that timeouts are handled in batches. */
@@ -36,7 +36,7 @@ export class OpDeadlines<T extends Timed> {
     ...systemClock,
     now: () => systemClock.now(),
     setTimer: (millis, callback) => {
-      this.#timer = setTimeout(callback, millis)
+      this.#timer = timers.setTimeout(callback, millis)
       return () => this.close()
     }
   }
@@ -73,11 +73,11 @@ export class OpDeadlines<T extends Timed> {
 
   /** Cancels the timer. */
   close(): void {
-    clearTimeout(this.#timer)
+    timers.clearTimeout(this.#timer)
   }
 
   #schedule(at: number): void {
-    clearTimeout(this.#timer)
+    timers.clearTimeout(this.#timer)
     const now = systemClock.now()
     this.#nextCheckAt = Math.min(Math.max(at, now), now + MAX_CHECK_INTERVAL_MS)
     setDeadline(this.#clock, this.#nextCheckAt - now, this.#check)

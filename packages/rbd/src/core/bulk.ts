@@ -1,8 +1,7 @@
 /*
   Options and the shared object loop for long-running operations
 */
-import { setImmediate as nextTurn } from 'node:timers/promises'
-import { forEachConcurrent, outOfRange, readOptions } from '@cephwire/internal'
+import { forEachConcurrent, nextTurn, outOfRange, readOptions } from '@cephwire/internal'
 import { opKinds } from './header.js'
 import type { OptionKind, OptionKinds } from '@cephwire/internal'
 import type { OpOptions } from '@cephwire/rados'

@@ -3,8 +3,7 @@
 
   Each image in a clone chain is scanned once, one object set at a time. Object maps determine which sets can be skipped.
 */
-import { setImmediate as nextTurn } from 'node:timers/promises'
-import { mapConcurrent, settleAll } from '@cephwire/internal'
+import { mapConcurrent, nextTurn, settleAll } from '@cephwire/internal'
 import { ignoreErrno, periodOf, toImage, toObjects } from '@cephwire/rados/internal'
 import { HEAD } from '../cls/rbd.js'
 import { readBulkOptions } from '../core/bulk.js'

@@ -6,6 +6,7 @@
 */
 import { isErrno } from '@cephwire/rados'
 import { ignoreErrno, countObjects } from '@cephwire/rados/internal'
+import { timers } from '@cephwire/internal'
 import { setFlags, updateMap } from '../cls/io.js'
 import * as cls from '../cls/rbd.js'
 import { headerOid } from '../core/header.js'
@@ -101,7 +102,7 @@ export class HeadMap {
     if (this.#map === undefined || stateOf(this.#map, object) === state) return undefined
     return new Promise((resolve, reject) => {
       // Wait one event loop turn, so that all objects of a request, and all requests issued together, share a batch.
-      if (this.#queued.push({ object, state, resolve, reject }) === 1) setImmediate(() => this.#flush())
+      if (this.#queued.push({ object, state, resolve, reject }) === 1) timers.setImmediate(() => this.#flush())
     })
   }
 

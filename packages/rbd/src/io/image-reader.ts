@@ -7,9 +7,16 @@
   A long read splits each extent into parts of at most 4 MiB, and groups the parts into batches. The result for a part is a list
   of pieces, each of which is data or a hole.
 */
-import { setImmediate as nextTurn } from 'node:timers/promises'
 import { toObjects, ignoreErrno } from '@cephwire/rados/internal'
-import { mapConcurrent, optionError, releaseBuffer, settleAll, systemClock, toBuffer } from '@cephwire/internal'
+import {
+  mapConcurrent,
+  nextTurn,
+  optionError,
+  releaseBuffer,
+  settleAll,
+  systemClock,
+  toBuffer
+} from '@cephwire/internal'
 import { ReadAhead } from '@cephwire/internal/streams'
 import * as cls from '../cls/rbd.js'
 import { DEFAULT_CONCURRENCY } from '../core/bulk.js'

@@ -8,7 +8,7 @@
   The owner hands the lock over on request, and runs the operations that other clients forward to it.
 */
 import { isErrno, PoolFullError, RadosClosedError, RadosError, RadosTimeoutError } from '@cephwire/rados'
-import { raceSignal, settleAll } from '@cephwire/internal'
+import { raceSignal, settleAll, systemClock } from '@cephwire/internal'
 import { RwLock } from '@cephwire/internal/tasks'
 import { encode, Errno } from '@cephwire/codec'
 import { bindPool, withView } from '@cephwire/rados/internal'
@@ -352,8 +352,8 @@ export class ExclusiveLock implements LocalOwner {
    * Updates the modification time of the image, at most once per rbd_mtime_update_interval. As in librbd, a failure is ignored.
    */
   async #updateMtime(rados: Rados): Promise<void> {
-    if (this.#mtimeIntervalMs === 0 || performance.now() - this.#mtimeUpdatedAt < this.#mtimeIntervalMs) return
-    this.#mtimeUpdatedAt = performance.now()
+    if (this.#mtimeIntervalMs === 0 || systemClock.now() - this.#mtimeUpdatedAt < this.#mtimeIntervalMs) return
+    this.#mtimeUpdatedAt = systemClock.now()
     const op = this.locks.headerOp(evenIfFull(bindPool(rados, this.lease.image.pool)))
     await cls
       .addUpdates(op, setModifyTimestamp)
@@ -447,7 +447,7 @@ export class ExclusiveLock implements LocalOwner {
     let stopProbing: (() => void) | undefined
     try {
       // Each pass advances by at most one state: not held → held → ready.
-      for (let since = performance.now(); ;) {
+      for (let since = systemClock.now(); ;) {
         await this.lease.ensure(options)
         const { header, ignoredFeatures } = this.lease.image
         // Checked before the lock is requested, so that the owner of an unsupported image keeps its lock.
@@ -464,8 +464,8 @@ export class ExclusiveLock implements LocalOwner {
             this.#asked = owner && { owner, releases: this.#asked?.releases ?? 0 }
             const isAcquired = owner === undefined
             if (isAcquired) continue
-            if (wasStalled(rados, options)) since = performance.now()
-            if (limit > 0 && performance.now() - since >= limit) throw this.busyError(limit)!
+            if (wasStalled(rados, options)) since = systemClock.now()
+            if (limit > 0 && systemClock.now() - since >= limit) throw this.busyError(limit)!
             stopProbing ??= probeForStall(bindImageCtx(this.lease.image, rados))
             await locking.requestLock(image, owner, this.watch.cookie, options)
             // An owner that is writing reacquires the lock within milliseconds, so retry as soon as it announces the release.
@@ -696,9 +696,9 @@ const evenIfFull = (pool: Pool): Pool => pool.with({ full: 'try' })
 
 /** Waits for a notification with the given opcode, for at most `timeout` milliseconds. */
 async function untilOp(events: Subscription, op: number, timeout: number, signal?: AbortSignal): Promise<void> {
-  const deadline = performance.now() + timeout
+  const deadline = systemClock.now() + timeout
   for (;;) {
-    const event = await events.next(deadline - performance.now(), signal)
+    const event = await events.next(deadline - systemClock.now(), signal)
     if (event === undefined || event.op === op) return
   }
 }

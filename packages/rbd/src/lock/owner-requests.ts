@@ -9,6 +9,7 @@ import { randomBytes } from 'node:crypto'
 import { encode, Errno } from '@cephwire/codec'
 import { blob, bool, byteString, optional, record, s32, u32, u64, versioned } from '@cephwire/codec/struct'
 import { isErrno, RadosError } from '@cephwire/rados'
+import { systemClock } from '@cephwire/internal'
 import { rawNamespace } from '../cls/rbd.js'
 import { probeForStall, timeoutOf, wasStalled } from '../core/wait.js'
 import { nameOf } from './managed-lock.js'
@@ -84,7 +85,7 @@ export class ForwardedRequest {
   #id: RequestId
   /** Whether an owner may have started an attempt whose result is unknown. */
   #mayHaveRun = false
-  #progressAt = performance.now()
+  #progressAt = systemClock.now()
   #stopProbing: (() => void) | undefined
 
   constructor(image: ImageCtx, watch: HeaderWatch, request: OwnerRequest, options: BulkOptions) {
@@ -97,7 +98,7 @@ export class ForwardedRequest {
   }
 
   restartTimeout(): void {
-    this.#progressAt = performance.now()
+    this.#progressAt = systemClock.now()
   }
 
   /** Returns whether an error of the operation only shows that an earlier attempt has succeeded. */
@@ -158,11 +159,11 @@ export class ForwardedRequest {
   }
 
   async #waitForResult({ isAccepted }: { readonly isAccepted: boolean }): Promise<number | undefined> {
-    const sentAt = performance.now()
+    const sentAt = systemClock.now()
     for (;;) {
       const resendAt = isAccepted ? Math.max(sentAt, this.#progressAt) + REQUEST_TIMEOUT_MS : sentAt + RETRY_DELAY_MS
       const event = await this.#events.next(
-        Math.min(resendAt, this.#deadline) - performance.now(),
+        Math.min(resendAt, this.#deadline) - systemClock.now(),
         this.#options.signal
       )
       if (event === undefined) {
@@ -195,7 +196,7 @@ export class ForwardedRequest {
   }
 
   #throwIfTimedOut(owner: Locker): void {
-    if (performance.now() < this.#deadline) return
+    if (systemClock.now() < this.#deadline) return
     const timeout = timeoutOf(this.#image.rados, this.#options)
     const why = `${nameOf(owner)} owns the exclusive lock, and the operation has made no progress within ${timeout} ms`
     throw new RadosError(Errno.EBUSY, this.#ref, why, { mayHaveExecuted: this.#mayHaveRun })
@@ -272,12 +273,12 @@ export class RequestServer {
     const { signal } = this.#stopping
     let nextReportAt = 0
     const progress = (fraction: number): void => {
-      if (performance.now() < nextReportAt) return
+      if (systemClock.now() < nextReportAt) return
       nextReportAt = Infinity
       const done = BigInt(Math.round(fraction * PROGRESS_TOTAL))
       const total = BigInt(PROGRESS_TOTAL)
       const notified = this.#host.notify(encode(progressMessage, { op: NotifyOp.AsyncProgress, id, done, total }))
-      void notified.then(() => (nextReportAt = performance.now() + PROGRESS_INTERVAL_MS))
+      void notified.then(() => (nextReportAt = systemClock.now() + PROGRESS_INTERVAL_MS))
     }
     const result = await this.#host.execute(request, { signal, progress }).then(
       isDone => (isDone ? 0 : RESTART),

@@ -5,9 +5,9 @@
   write, and so needs the exclusive lock. The quiesce therefore precedes acquiring the lock, as for librbd's group snapshots.
 */
 import { randomBytes } from 'node:crypto'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { encode } from '@cephwire/codec'
 import { RadosError } from '@cephwire/rados'
+import { systemClock } from '@cephwire/internal'
 import { imageError } from '../core/errors.js'
 import { headerOid } from '../core/header.js'
 import { readSettings } from '../core/settings.js'
@@ -74,7 +74,7 @@ class QuiesceRequest {
   readonly #timeout: number | undefined
   readonly #image: QuiescedImage
   readonly #id: { readonly client: bigint; readonly watch: bigint; readonly request: bigint }
-  /** Earliest `performance.now()` time at which a watcher may time out and unquiesce; Infinity if there is no watcher. */
+  /** Earliest `systemClock.now()` time at which a watcher may time out and unquiesce; Infinity if there is no watcher. */
   #expiresAt = 0
 
   constructor(image: QuiescedImage, timeout: number | undefined) {
@@ -89,7 +89,7 @@ class QuiesceRequest {
   /** Sends the quiesce notification, and retries until all watchers have replied. Returns the first failure, if any. */
   async quiesce(signal: AbortSignal | undefined): Promise<RadosError | undefined> {
     for (let attempt = 1; ; attempt++) {
-      const sentAt = performance.now()
+      const sentAt = systemClock.now()
       const { replies, timedOut } = await this.#notify(NotifyOp.Quiesce, signal)
       const isAlone = timedOut.length === 0 && replies.every(reply => this.#isOwn(reply))
       this.#expiresAt = isAlone ? Infinity : sentAt + EXPIRY_MS
@@ -109,12 +109,12 @@ class QuiesceRequest {
   async renewUntil(signal: AbortSignal): Promise<void> {
     try {
       while (this.#expiresAt !== Infinity) {
-        await sleep(RENEWAL_INTERVAL_MS, undefined, { signal })
-        const sentAt = performance.now()
+        await systemClock.sleep(RENEWAL_INTERVAL_MS, { signal })
+        const sentAt = systemClock.now()
         // A late notification would be acknowledged without running the hooks again.
         if (sentAt >= this.#expiresAt) return
         await this.#notify(NotifyOp.Quiesce, signal)
-        if (performance.now() < this.#expiresAt) this.#expiresAt = sentAt + EXPIRY_MS
+        if (systemClock.now() < this.#expiresAt) this.#expiresAt = sentAt + EXPIRY_MS
       }
     } catch {
       // Aborted, or the renewal failed: assertNotExpired() reports it if it matters.
@@ -122,7 +122,7 @@ class QuiesceRequest {
   }
 
   assertNotExpired(): void {
-    if (performance.now() < this.#expiresAt) return
+    if (systemClock.now() < this.#expiresAt) return
     throw imageError('ETIMEDOUT', this.#pool, this.#oid, 'The quiesce expired before the snapshot was taken: try again')
   }
 

@@ -1,4 +1,4 @@
-import { checkInstance, optionError, readOptions, systemClock } from '@cephwire/internal'
+import { checkInstance, optionError, readOptions, systemClock, timers } from '@cephwire/internal'
 import { isProtocolString } from './block-status.js'
 import { deviceOf } from './image-device.js'
 import { listen } from './server.js'
@@ -78,7 +78,7 @@ export async function serveNbd(image: Image, options: ServeNbdOptions = {}): Pro
     endpoint: path === undefined ? { host, port } : { path },
     maxConnections,
     clock: systemClock,
-    onError: error => queueMicrotask(() => onError?.(error))
+    onError: error => timers.nextTick(() => onError?.(error))
   })
 }
 

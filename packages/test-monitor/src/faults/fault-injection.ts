@@ -1,3 +1,4 @@
+import { timers } from '@cephwire/internal'
 import type { AuthSession } from '@cephwire/auth/server'
 import type { Transport } from '@cephwire/messenger'
 import type { ServerAuthenticator } from '@cephwire/messenger/accept'
@@ -112,7 +113,7 @@ export function faultyTransport(transport: Transport, output: FaultyOutput, hook
       if (finishing) return
       finishing = true
       // Frames queued in this tick start their write on the next tick.
-      process.nextTick(() => writing || transport.destroy())
+      timers.nextTick(() => writing || transport.destroy())
     }
   }
 }
