@@ -16,7 +16,9 @@ const free: ArrayBufferLike[] = []
 export function acquireBuffer(length: number): Uint8Array {
   // A caller that keeps the bytes keeps the whole buffer, so the buffer must not be much larger.
   const fit = free.findLastIndex(({ byteLength }) => byteLength >= length && byteLength <= 1.25 * length)
-  return new Uint8Array(fit < 0 ? Buffer.allocUnsafeSlow(length).buffer : free.splice(fit, 1)[0]!, 0, length)
+  if (fit < 0) return new Uint8Array(Buffer.allocUnsafeSlow(length).buffer, 0, length)
+  // The excess would show the end of an earlier message to the receiver of this one.
+  return new Uint8Array(free.splice(fit, 1)[0]!).fill(0, length).subarray(0, length)
 }
 
 /**

@@ -3,6 +3,27 @@ export function toBuffer(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
 }
 
+/** Concatenates bytes into a Buffer with an ArrayBuffer of its own. `Buffer.concat()` may use Node's shared pool. */
+export function concatBuffers(pieces: readonly Uint8Array[]): Buffer {
+  const buffer = Buffer.allocUnsafeSlow(pieces.reduce((sum, { length }) => sum + length, 0))
+  let at = 0
+  for (const piece of pieces) {
+    buffer.set(piece, at)
+    at += piece.length
+  }
+  return buffer
+}
+
+/** Copies bytes into a Buffer with an ArrayBuffer of its own. `Buffer.from()` may use Node's shared pool. */
+export const copyBuffer = (bytes: Uint8Array): Buffer => concatBuffers([bytes])
+
+/**
+ * Returns a part of a reply as a Buffer that the caller may keep or transfer. A part that fills more than half of the reply's
+ * memory takes that memory over, so bulk data is not copied. Use `copyBuffer()` if the reply has another reader.
+ */
+export const ownBuffer = (bytes: Uint8Array): Buffer =>
+  2 * bytes.length > bytes.buffer.byteLength ? toBuffer(bytes) : copyBuffer(bytes)
+
 /**
  * Converts bytes according to an `encoding` option: to a string if it is set, otherwise to a Buffer that shares their
  * memory.

@@ -1,6 +1,6 @@
 /// <reference types="node" preserve="true" />
 export { acquireBuffer, markReleasable, releaseBuffer } from './buffer-pool.js'
-export { fromBytes, isAllZero, toBuffer, withoutZeroBlocks } from './buffers.js'
+export { concatBuffers, copyBuffer, fromBytes, isAllZero, ownBuffer, toBuffer, withoutZeroBlocks } from './buffers.js'
 export { Channel, EndOfStream } from './channel.js'
 export {
   abortable,

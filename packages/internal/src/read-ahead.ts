@@ -6,6 +6,7 @@
   read-ahead, and the windows of all readers of the process share one limit.
 */
 import { createSystemClock, setTimer } from './clock.js'
+import { concatBuffers } from './buffers.js'
 import type { Clock } from './clock.js'
 
 const MiB = 1024 * 1024
@@ -50,7 +51,7 @@ interface Read {
   readonly data: Promise<Buffer>
 }
 
-/** Reads a range in chunks, which the reader may keep. A chunk never pins the larger buffer of a read. */
+/** Reads a range in chunks, which the reader may keep or transfer. A chunk never pins the larger buffer of a read. */
 export class ReadAhead implements AsyncIterable<Buffer> {
   readonly #init: ReadAheadInit
   readonly #clock: Clock
@@ -84,13 +85,15 @@ export class ReadAhead implements AsyncIterable<Buffer> {
     try {
       while (!this.isDone) {
         const chunk = await this.#nextChunk()
-        if (chunk.length === 0) return
+        // The reader may transfer the chunk, which empties it.
+        const { length } = chunk
+        if (length === 0) return
         this.#yieldedAt = this.#clock.now()
         const yieldedAt = this.#yieldedAt
         this.#watchForPause()
         yield chunk
         this.#yieldedAt = undefined
-        this.#setDemand((this.#demand + chunk.length) * Math.exp((yieldedAt - this.#clock.now()) / DECAY_MS))
+        this.#setDemand((this.#demand + length) * Math.exp((yieldedAt - this.#clock.now()) / DECAY_MS))
       }
     } finally {
       readers--
@@ -113,7 +116,7 @@ export class ReadAhead implements AsyncIterable<Buffer> {
       if (this.#position >= offset + length) this.#reads.shift()
       parts.push(part)
       if (chunkBytes !== undefined && this.#position < Math.min(chunkEnd, this.#end)) continue
-      return parts.length === 1 && part.length === data.length ? data : Buffer.concat(parts)
+      return parts.length === 1 && part.length === data.length ? data : concatBuffers(parts)
     }
   }
 

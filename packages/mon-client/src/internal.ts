@@ -5,14 +5,18 @@ import type { WaitOptions } from './call-options.js'
 import type { MonClient } from './client.js'
 import type { CephOptions } from './config/ceph-options.js'
 import type { ConnectToMdsOptions, MdsTarget } from './daemons/mds.js'
+import type { OsdMapUpdate } from './subscriptions/decoded-maps.js'
+import type { EncodedOsdMaps } from './subscriptions/maps.js'
 
-// The published types of MonClient and CephOptions omit the following members, and their sources document them.
+// The published types of MonClient, CephOptions and OsdMapUpdate omit the following members, and their sources document them.
 
 export const connectToMds = (mon: MonClient, mds: MdsTarget, options?: ConnectToMdsOptions): Promise<LosslessSession> =>
   mon.connectToMds(mds, options)
 
 export const getOsdMapEpochInBackground = async (mon: MonClient, options: WaitOptions): Promise<number> =>
   (await mon.getVersionInBackground('osdmap', options)).newest
+
+export const sharedEpochsOf = (update: OsdMapUpdate): EncodedOsdMaps => update.shared
 
 export const unsupportedOptionError = (options: CephOptions, name: string, advice: string): Error =>
   options.refusal(name, advice)

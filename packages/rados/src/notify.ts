@@ -1,6 +1,6 @@
 import { copyBytes, toBytes } from '@cephwire/codec/internal'
 import { notifyResult } from '@cephwire/messages/internal/osd-ops'
-import { abortable, onAbort, setTimer, systemClock, toBuffer } from '@cephwire/internal'
+import { abortable, onAbort, ownBuffer, setTimer, systemClock } from '@cephwire/internal'
 import { RadosTimeoutError, withMayHaveExecuted } from './errors.js'
 import { LINGER_RESET } from './objecter/op.js'
 import { opKinds } from './pool-options.js'
@@ -104,7 +104,7 @@ const timeoutCauseOf = (seconds: number): ConstructorParameters<typeof RadosTime
 function resultOf(data: Uint8Array): NotifyResult {
   const { replies, missed } = steps.decode(notifyResult, data)
   return {
-    replies: replies.map(({ gid, cookie, reply }) => ({ client: gid, cookie, payload: toBuffer(reply) })),
+    replies: replies.map(({ gid, cookie, reply }) => ({ client: gid, cookie, payload: ownBuffer(reply) })),
     timedOut: missed.map(({ gid, cookie }) => ({ client: gid, cookie }))
   }
 }

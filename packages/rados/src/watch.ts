@@ -9,9 +9,8 @@
                          ←  event 3    the OSD has dropped the watch; also reported as ENOTCONN to PING and RECONNECT
                                        ETIMEDOUT to PING means that the OSD requires a RECONNECT
 */
-import { copyBytes } from '@cephwire/codec/internal'
 import { OsdWatchOp } from '@cephwire/messages/internal/osd-ops'
-import { onAbort, Queue, systemClock, toBuffer } from '@cephwire/internal'
+import { copyBuffer, onAbort, Queue, systemClock } from '@cephwire/internal'
 import { isErrno, PoolNotFoundError, RadosError, RadosTimeoutError } from './errors.js'
 import { wholeOutcome } from './io-context.js'
 import { joinRequest } from './lifecycle.js'
@@ -252,7 +251,7 @@ export class Watch implements AsyncIterableIterator<WatchEvent>, AsyncDisposable
     }
     this.#queued++
     // The payload is copied, since the consumer may retain it.
-    this.#events.push({ kind: 'notify', id: notifyId, payload: toBuffer(copyBytes(bl)), notifier, reply })
+    this.#events.push({ kind: 'notify', id: notifyId, payload: copyBuffer(bl), notifier, reply })
   }
 
   async next(): Promise<IteratorResult<WatchEvent, undefined>> {

@@ -2,6 +2,7 @@
   The public handle of an image. Its methods validate their arguments and delegate: rbd_image_t of src/include/rbd/librbd.h.
 */
 import {
+  copyBuffer,
   copyData,
   fromBytes,
   invalidType,
@@ -309,7 +310,7 @@ export class Image implements AsyncDisposable {
   }
 
   get features(): ReadonlySet<Feature> {
-    return this.#ctx.header.features
+    return new Set(this.#ctx.header.features)
   }
 
   /** ID of the separate data pool; undefined if the image has none. */
@@ -726,7 +727,7 @@ export class Image implements AsyncDisposable {
     )
     return this.#call('listMetadata', async ({ pool }) => {
       const entries = await readMetadata(pool, this.id, op)
-      return new Map(entries.map(([key, value]) => [key, fromBytes(value, encoding) as Decoded<E>]))
+      return new Map(entries.map(([key, value]) => [key, fromBytes(copyBuffer(value), encoding) as Decoded<E>]))
     })
   }
 
@@ -743,7 +744,7 @@ export class Image implements AsyncDisposable {
     const { encoding, ...op } = readEncodingOptions<ListMetadataOptions<E>>(options, encodingKinds, 'image.getMetadata')
     return this.#call(
       'getMetadata',
-      async image => fromBytes(await getMetadata(image, key, op), encoding) as Decoded<E>
+      async image => fromBytes(copyBuffer(await getMetadata(image, key, op)), encoding) as Decoded<E>
     )
   }
 

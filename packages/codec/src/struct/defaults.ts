@@ -37,6 +37,8 @@ function mapFields(value: object, convert: (field: unknown) => unknown): object 
 
 /** Returns a function that yields a default for each decoded value. Bytes cannot be frozen, so each value gets its own. */
 export function sharedDefault<T>(given: T): () => T {
+  // Even empty bytes can be transferred, which would detach them in every value.
+  if (given instanceof Uint8Array && given.length === 0) return () => new Uint8Array(0) as T
   const value = withOwnBytes(immutable(given))
   return withOwnBytes(value) === value ? () => value : () => withOwnBytes(value)
 }

@@ -3,7 +3,7 @@
 */
 import { encode } from '@cephwire/codec'
 import { decodeByteString, encodeByteString } from '@cephwire/codec/internal'
-import { fromBytes } from '@cephwire/internal'
+import { copyBuffer, fromBytes } from '@cephwire/internal'
 import * as wire from '@cephwire/messages/internal/mds'
 import { isDirectory, isFile, isSymlink, PERMISSION_BITS } from '../core/constants.js'
 import { ignoreCodes } from '../core/errors.js'
@@ -190,13 +190,14 @@ export async function getXattr(client: Client, call: Call, target: Target, name:
     if (text !== undefined) value ??= encodeByteString(String(text))
   }
   if (value === undefined) throw call.error('ENODATA')
-  return value
+  // Concurrent calls may share one reply.
+  return copyBuffer(value)
 }
 
 /** Returns the stored xattrs of an inode that was requested with `xattrMask()`. */
 export function listXattrs(inode: InodeStat, encoding?: BufferEncoding | null): Map<string, Buffer | string> {
   const listed = [...(inode.xattrs ?? [])].filter(([name]) => !name.startsWith('ceph.'))
-  return new Map(listed.map(([name, value]) => [name, fromBytes(Buffer.from(value), encoding)]))
+  return new Map(listed.map(([name, value]) => [name, fromBytes(copyBuffer(value), encoding)]))
 }
 
 type XattrTexts = Readonly<Record<string, string | number | bigint | undefined>>

@@ -150,8 +150,10 @@ export class FileIo implements Target {
       const error = new RangeError(`File size (${length}) is greater than 2 GiB: use createReadStream()`)
       throw Object.assign(error, { code: 'ERR_FS_FILE_TOO_LARGE' })
     }
-    const buffer = Buffer.allocUnsafe(length)
-    return length === 0 ? buffer : buffer.subarray(0, await this.read(call, buffer, position))
+    const buffer = Buffer.allocUnsafeSlow(length)
+    const bytesRead = length === 0 ? 0 : await this.read(call, buffer, position)
+    // If the file has shrunk, the rest of the buffer is uninitialized memory.
+    return bytesRead === length ? buffer : buffer.fill(0, bytesRead).subarray(0, bytesRead)
   }
 
   /** Yields the data and the holes from `start` up to `end` (exclusive) or to the end of the file, and reads ahead. */

@@ -4,7 +4,7 @@
 */
 import { finished, Readable, Writable } from 'node:stream'
 import { ReadableStream } from 'node:stream/web'
-import { destroyOnAbort } from '@cephwire/internal'
+import { destroyOnAbort, ownBuffer } from '@cephwire/internal'
 import { ChunkWriter, PREMATURE_CLOSE } from '@cephwire/internal/streams'
 import { outOfRange, parseData, parseInteger } from '../core/arguments.js'
 import { CHUNK_BYTES, CHUNKS_IN_FLIGHT, dataOf } from './file-io.js'
@@ -73,7 +73,10 @@ export async function* sparseData(
 ): AsyncGenerator<DataExtent, void, undefined> {
   const io = await source.open()
   try {
-    for await (const chunk of io.chunks(source.run, start, end)) yield* dataOf(chunk)
+    for await (const chunk of io.chunks(source.run, start, end)) {
+      // The extents are views of one reply, so they are separated before the caller can transfer the first.
+      yield* Array.from(dataOf(chunk), ({ offset, data }) => ({ offset, data: ownBuffer(data) }))
+    }
   } finally {
     await source.release(io)
   }

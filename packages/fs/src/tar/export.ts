@@ -6,7 +6,7 @@
   The header of a file has its size and its holes, so both are known before its data. A small file is read ahead as a whole. A
   large one is opened when its turn has come, and the OSDs tell its holes.
 */
-import { mapConcurrent, withoutZeroBlocks } from '@cephwire/internal'
+import { concatBuffers, mapConcurrent, ownBuffer, withoutZeroBlocks } from '@cephwire/internal'
 import { Cap } from '@cephwire/messages/internal/mds'
 import { clientOf } from '../cephfs.js'
 import { ACCESS_ACL, DEFAULT_ACL, isAclName, storedAcl } from '../client/acl.js'
@@ -110,7 +110,7 @@ async function* coalesce(parts: AsyncIterable<Buffer>): AsyncGenerator<Buffer, v
   let length = 0
   const take = (): Buffer => {
     length = 0
-    return buffered.length === 1 ? buffered.pop()! : Buffer.concat(buffered.splice(0))
+    return buffered.length === 1 ? ownBuffer(buffered.pop()!) : concatBuffers(buffered.splice(0))
   }
   try {
     for await (const part of parts) {

@@ -2,7 +2,7 @@
   Buffering of received bytes, with few copies. A large frame is reassembled in its final buffer, sockets read directly into
   that buffer, and the buffer comes from the buffer pool, so that a later frame can reuse it.
 */
-import { acquireBuffer, markReleasable } from '@cephwire/internal'
+import { acquireBuffer, copyBuffer, markReleasable } from '@cephwire/internal'
 
 const EMPTY: Uint8Array = new Uint8Array(0)
 
@@ -63,6 +63,13 @@ export class ReceiveBuffer {
       this.push(prefix)
     }
     return undefined
+  }
+
+  /** Does the same as `take()`, and returns bytes that share their ArrayBuffer with no other read. */
+  takeOwned(length: number): Uint8Array | undefined {
+    const isReassembled = length > 0 && this.#assembly.length === length
+    const bytes = this.take(length)
+    return bytes === undefined || isReassembled ? bytes : copyBuffer(bytes)
   }
 
   #take(length: number): Uint8Array {

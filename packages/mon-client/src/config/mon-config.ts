@@ -1,3 +1,4 @@
+import { immutable } from '@cephwire/codec/internal'
 import { resolveSettings } from './settings.js'
 import { MON } from './values.js'
 import type { ResolvedConfig } from './resolve-config.js'
@@ -28,6 +29,7 @@ export class MonConfig {
   readonly #local: ResolvedConfig
   /** Whether the configuration database has been applied. True from the start with `no_mon_config`. */
   isLoaded: boolean
+  #snapshot: ResolvedConfig | undefined
 
   /**
    * Creates the live configuration of a client.
@@ -46,11 +48,19 @@ export class MonConfig {
     }
   }
 
+  /** A frozen copy of the current configuration, for callers. */
+  get snapshot(): ResolvedConfig {
+    // A copy of the key source would lose an inline key.
+    this.#snapshot ??= Object.freeze({ ...immutable(this.config), keySource: Object.freeze(this.config.keySource) })
+    return this.#snapshot
+  }
+
   /**
    * Applies the full set of options from the configuration database. An option that is absent reverts to its default.
    */
   apply(options: Options): void {
     this.isLoaded = true
+    this.#snapshot = undefined
     const { settings, sources } = resolveSettings(
       {},
       { parsed: (option, _, parse) => parseOption(options, option, parse) }

@@ -1,7 +1,7 @@
 import { copyBytes, redactKeys, toBytes } from '@cephwire/codec/internal'
 import { CephFloat } from '@cephwire/commands'
 import { commandPrefix, isReadOnly } from '@cephwire/commands/internal'
-import { copyOptions, toBuffer } from '@cephwire/internal'
+import { copyOptions, ownBuffer } from '@cephwire/internal'
 import { decodeFront, encodeMessage, MCommand, MMonCommand, MMonCommandAck } from '@cephwire/messages'
 import { CommandOutputError, invalidArgument, MonCommandError, outOfRange } from '../errors.js'
 import { parseCephJson } from '../json.js'
@@ -221,7 +221,7 @@ export function commandReplyOf(
   data: Uint8Array,
   { prefix, line, json: sent = '{}' }: SentCommand
 ): CommandReply {
-  const output = toBuffer(data)
+  const output = ownBuffer(data)
   if (code < 0) {
     // Daemons quote a prefix that they do not recognize.
     const safeStatus = line === undefined ? status : status.replaceAll(line, () => `${prefix} …`)

@@ -1,4 +1,4 @@
-import { toBuffer } from '@cephwire/internal'
+import { copyBuffer } from '@cephwire/internal'
 import { decodeFront, encodeMessage, MMonGetOSDMap, MOSDMap } from '@cephwire/messages'
 import { outOfRange } from '../errors.js'
 import type { OutgoingMessage } from '@cephwire/messenger'
@@ -121,7 +121,7 @@ class EpochRange {
     let bytes = 0
     for (const [epoch, map] of maps) {
       if (epoch < this.#next || epoch > this.#to || this.received.has(epoch)) continue
-      this.received.set(epoch, toBuffer(map))
+      this.received.set(epoch, copyBuffer(map))
       bytes += map.length
     }
     return bytes

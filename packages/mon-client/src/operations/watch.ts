@@ -1,4 +1,4 @@
-import { readOptions } from '@cephwire/internal'
+import { copyData, readOptions } from '@cephwire/internal'
 import { toJson } from '@cephwire/codec'
 import { jsonDecorator } from '@cephwire/codec/internal'
 import { checkString } from '../call-options.js'
@@ -165,7 +165,7 @@ export function createWatch(subscriptions: Subscriptions, hold?: ProcessHold): M
   }
   return {
     monmap(options) {
-      const buffer = new LatestBuffer<MonMapUpdate, MonMapUpdate>((map, reset) => (reset ? { ...map, reset } : map))
+      const buffer = new LatestBuffer(maps.ownMonMapUpdate)
       return subscriptions.open('monmap', maps.monMapFeed, buffer, checked('monmap', options))
     },
     osdmap: options =>
@@ -185,7 +185,7 @@ export function createWatch(subscriptions: Subscriptions, hold?: ProcessHold): M
       subscriptions.open(
         'config',
         maps.configFeed,
-        new LatestBuffer(printableConfig, sameMap),
+        new LatestBuffer(config => printableConfig(new Map(config)), sameMap),
         checked('config', options)
       ),
     health(options) {
@@ -193,7 +193,7 @@ export function createWatch(subscriptions: Subscriptions, hold?: ProcessHold): M
       const buffer = new LatestBuffer(({ health, monStatus, healthJson }: Digest): HealthUpdate => {
         const changed = healthJson !== before
         before = healthJson
-        return { health, monStatus, changed }
+        return { health: copyData(health), monStatus: copyData(monStatus), changed }
       })
       return subscriptions.open('mgrdigest', maps.mgrDigestFeed, buffer, checked('health', options))
     },

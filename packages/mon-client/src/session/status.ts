@@ -46,7 +46,7 @@ export class StatusStream {
     const backlog = new Backlog<MonClientStatus>(MAX_QUEUED_CHANGES)
     const reader = new Reader({ take: () => backlog.take()?.value }, { hold })
     const deliver = (status: MonClientStatus): void => {
-      backlog.put(status)
+      backlog.put({ ...status })
       reader.serve()
       if (status.state === 'closed') reader.end()
     }

@@ -10,6 +10,7 @@ import {
   serviceMapCodec
 } from '@cephwire/maps'
 import { nextOsdMap } from '@cephwire/maps/internal'
+import { copyBuffer } from '@cephwire/internal'
 import { LatestBuffer, OsdMapBuffer } from './buffers.js'
 import type { Codec } from '@cephwire/codec'
 import type { OsdMap, OsdMapDiff } from '@cephwire/maps'
@@ -47,18 +48,21 @@ export class LazyMap<T> implements MapUpdate<T> {
   readonly epoch: number
   readonly bytes: Buffer
   declare readonly reset?: true
+  /** The bytes that all watchers share, and that the decoded map may refer to. */
+  readonly #sharedBytes: Buffer
   readonly #codec: Codec<T>
   #map: T | undefined
 
   constructor({ epoch, bytes }: EncodedMap, codec: Codec<T>, reset = false) {
     this.epoch = epoch
-    this.bytes = bytes
+    this.bytes = copyBuffer(bytes)
+    this.#sharedBytes = bytes
     this.#codec = codec
     if (reset) this.reset = true
   }
 
   get map(): T {
-    return (this.#map ??= decodeOnce(this.bytes, bytes => decode(this.#codec, bytes)))
+    return (this.#map ??= decodeOnce(this.#sharedBytes, bytes => decode(this.#codec, bytes)))
   }
 
   /** Returns the epoch and the decoded map. The encoded bytes are omitted as redundant. */
@@ -69,7 +73,10 @@ export class LazyMap<T> implements MapUpdate<T> {
 
 /** An update of `watch.osdmap()`: the current osdmap and the changes that led to it. */
 export interface OsdMapUpdate extends EncodedOsdMaps {
+  /** The decoded map, which is shared with the client and with other watchers, and must not be modified. */
   readonly map: OsdMap
+  /** @internal The originals of `maps` and `incrementals`, by which decoded epochs are cached. */
+  readonly shared: EncodedOsdMaps
   /** Changes since the previous update, computed lazily. Undefined for the first update and after a cluster reset. */
   readonly diff: OsdMapDiff | undefined
   /**
@@ -143,16 +150,24 @@ class TrackedOsdMap implements OsdMapUpdate {
   readonly maps: EncodedOsdMaps['maps']
   readonly incrementals: EncodedOsdMaps['incrementals']
   declare readonly reset?: true
+  readonly #shared: EncodedOsdMaps
   readonly #before: OsdMap | undefined
   #diff: OsdMapDiff | undefined
 
-  constructor({ epoch, maps, incrementals }: EncodedOsdMaps, map: OsdMap, before: OsdMap | undefined, reset: boolean) {
+  constructor(shared: EncodedOsdMaps, map: OsdMap, before: OsdMap | undefined, reset: boolean) {
+    const { epoch, maps, incrementals } = shared
+    this.#shared = shared
     this.epoch = epoch
     this.map = map
-    this.maps = maps
-    this.incrementals = incrementals
+    // The decoded map refers to the original bytes, and so do its later epochs.
+    this.maps = copyMaps(maps)
+    this.incrementals = copyMaps(incrementals)
     this.#before = before
     if (reset) this.reset = true
+  }
+
+  get shared(): EncodedOsdMaps {
+    return this.#shared
   }
 
   get diff(): OsdMapDiff | undefined {
@@ -166,6 +181,9 @@ class TrackedOsdMap implements OsdMapUpdate {
     return forStringify({ epoch, map, ...(diff === undefined ? {} : { diff: toJson(diff) }) }, key)
   }
 }
+
+const copyMaps = (maps: ReadonlyMap<number, Buffer>): ReadonlyMap<number, Buffer> =>
+  new Map(Array.from(maps, ([epoch, bytes]) => [epoch, copyBuffer(bytes)]))
 
 const ascending = (maps: ReadonlyMap<number, Uint8Array>): readonly (readonly [number, Uint8Array])[] =>
   [...maps].sort(([a], [b]) => a - b)

@@ -1,5 +1,5 @@
 import { fieldsToJson, jsonDecorator } from '@cephwire/codec/internal'
-import { toBuffer } from '@cephwire/internal'
+import { copyBuffer } from '@cephwire/internal'
 import { decodeFront, MKVData } from '@cephwire/messages'
 import type { Feed, Update, WatchBuffer } from './watcher.js'
 
@@ -22,7 +22,7 @@ export const kvFeed: Feed<KVUpdate> = {
   read(message, name) {
     const { prefix, version, incremental, data } = decodeFront(MKVData, message)
     if (name !== `kv:${prefix}`) return undefined
-    const values = new Map(Array.from(data, ([key, bytes]) => [key, bytes && toBuffer(bytes)]))
+    const values = new Map(Array.from(data, ([key, bytes]) => [key, bytes && copyBuffer(bytes)]))
     return { version, value: { version, incremental, data: values } }
   }
 }

@@ -1,6 +1,6 @@
 import { CodecError, Reader, utimeCodec, utimeToMillis, uuidCodec } from '@cephwire/codec'
 import { jsonDecorator } from '@cephwire/codec/internal'
-import { toBuffer } from '@cephwire/internal'
+import { copyBuffer, toBuffer } from '@cephwire/internal'
 import {
   decodeFront,
   MConfig,
@@ -31,7 +31,10 @@ export interface EncodedMap {
 
 /** An update of a map watcher: one epoch of the map, both encoded and decoded. */
 export interface MapUpdate<T> extends EncodedMap {
-  /** The decoded map. It is decoded lazily, so the first access throws CodecError if the bytes are malformed. */
+  /**
+   * The decoded map, which is shared with other watchers and must not be modified. It is decoded lazily, so the first access
+   * throws CodecError if the bytes are malformed.
+   */
   readonly map: T
   /**
    * Set if the cluster was restored from a backup or rebuilt since the previous update. The epoch may have gone
@@ -88,13 +91,17 @@ const epochOf = (bytes: Uint8Array): number => afterStructHeader(bytes).field('e
 /** Adds a JSON form to a monmap update, without the redundant encoded bytes. */
 const printableUpdate = jsonDecorator<MonMapUpdate>(({ epoch, map }) => ({ epoch, map }))
 
+/** Returns a monmap update for one watcher. The decoded map is frozen, and so can be shared. */
+export const ownMonMapUpdate = ({ epoch, map, bytes }: MonMapUpdate, reset: boolean): MonMapUpdate =>
+  printableUpdate({ epoch, map, bytes: copyBuffer(bytes), ...(reset && { reset }) })
+
 export const monMapFeed: Feed<MonMapUpdate> = {
   type: MMonMap.type,
   isSnapshot: true,
   read(message) {
     const bytes = toBuffer(decodeFront(MMonMap, message).monmapBl)
     const map = decodeMonMap(message)
-    return { version: BigInt(map.epoch), value: printableUpdate({ epoch: map.epoch, map, bytes }) }
+    return { version: BigInt(map.epoch), value: { epoch: map.epoch, map, bytes } }
   }
 }
 

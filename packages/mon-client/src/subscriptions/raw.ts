@@ -1,4 +1,5 @@
 import { fieldsToJson, jsonDecorator } from '@cephwire/codec/internal'
+import { copyBuffer } from '@cephwire/internal'
 import { invalidArgument } from '../errors.js'
 import { Backlog } from '../reader.js'
 import { kvFeed } from './kv.js'
@@ -75,6 +76,11 @@ export class RawBuffer implements WatchBuffer<unknown, RawUpdate> {
 
   take(): RawUpdate | undefined {
     const next = this.#backlog.take()
-    return next && printableUpdate({ ...next.value, lost: next.lost })
+    return next && printableUpdate({ ...next.value, message: copyMessage(next.value.message), lost: next.lost })
   }
+}
+
+/** Copies a message, which the client and the other watchers of its subscription read too. */
+function copyMessage({ front, middle, data, ...header }: Message): Message {
+  return { ...header, front: copyBuffer(front), middle: copyBuffer(middle), data: copyBuffer(data) }
 }

@@ -12,7 +12,7 @@ import { decodeOsdMap } from '@cephwire/maps'
 import { nextOsdMap } from '@cephwire/maps/internal'
 import { FrameTooLargeError } from '@cephwire/messenger'
 import { MonClientClosedError } from '@cephwire/mon-client'
-import { getOsdMapEpochInBackground } from '@cephwire/mon-client/internal'
+import { getOsdMapEpochInBackground, sharedEpochsOf } from '@cephwire/mon-client/internal'
 import { RadosClosedError } from '../errors.js'
 import type { OsdMap } from '@cephwire/maps'
 import type { MOSDMap } from '@cephwire/messages'
@@ -158,7 +158,8 @@ export class OsdMapTracker {
       this.#generation++
       this.#callbacks.onClusterReset()
     }
-    this.#publish(this.#newest === undefined ? [update.map] : mapsAfter(this.#newest, update))
+    const { map } = update
+    this.#publish(this.#newest === undefined ? [map] : mapsAfter(this.#newest, { map, ...sharedEpochsOf(update) }))
   }
 
   #publish(maps: readonly OsdMap[]): void {

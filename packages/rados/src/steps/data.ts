@@ -1,7 +1,7 @@
 /*
   Steps on the data of an object, and on the object as a whole
 */
-import { invalidType, toBuffer } from '@cephwire/internal'
+import { invalidType, ownBuffer, toBuffer } from '@cephwire/internal'
 import { CodecError, encode, utimeToMillis } from '@cephwire/codec'
 import { copyBytes, toBytes } from '@cephwire/codec/internal'
 import { list, u32 } from '@cephwire/codec/struct'
@@ -40,9 +40,9 @@ export function read<E extends Encoding = undefined>(request?: ReadRequest<E>): 
   const offset = request?.offset ?? 0
   const into = request?.into === undefined ? undefined : bufferOf(request.into)
   const length = into === undefined ? request?.length : Math.min(request?.length ?? Infinity, into.length)
-  const decoded = decoderOf(request)
+  const decoded = decoderOf(request, into === undefined ? dataBuffer : toBuffer)
   // To an OSD, a length of 0 means the whole object. So one byte is requested and dropped.
-  if (length === 0) return rangeStep(OsdOpCode.Read, { offset, length: 1 }, () => decoded(EMPTY))
+  if (length === 0) return rangeStep(OsdOpCode.Read, { offset, length: 1 }, () => decoded(new Uint8Array(0)))
   if (length === undefined) {
     return { op: OsdOpCode.Read, flags: 0, union: extent(offset, 0), input: EMPTY, read: decoded, readsFrom: offset }
   }
@@ -54,6 +54,11 @@ export function read<E extends Encoding = undefined>(request?: ReadRequest<E>): 
   }
   return { copiesOutput: true, ...rangeStep(OsdOpCode.Read, { offset, length }, copy) }
 }
+
+/** Size from which the data of a read is never copied, even if the reply has other reads of the same op. */
+const BULK_BYTES = 64 * 1024
+
+const dataBuffer = (data: Uint8Array): Buffer => (data.length < BULK_BYTES ? ownBuffer(data) : toBuffer(data))
 
 /** Creates a step that reads the data of a range. */
 function rangeStep<T>(op: number, { offset, length }: Extent, read: Step<T>['read']): Step<T> {

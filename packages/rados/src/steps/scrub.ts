@@ -2,7 +2,7 @@
   Listing of scrub inconsistencies               src/include/rados/rados_types.hpp
 */
 import { encode } from '@cephwire/codec'
-import { toBuffer } from '@cephwire/internal'
+import { ownBuffer } from '@cephwire/internal'
 import {
   inconsistentObjCodec,
   inconsistentSnapsetCodec,
@@ -159,7 +159,7 @@ function readSnapSet(bytes: Uint8Array): InconsistentSnapSet {
     errors: errorsIn(errors, snapSetErrors),
     extra: clones,
     missing,
-    snapSet: toBuffer(snapset)
+    snapSet: ownBuffer(snapset)
   }
 }
 

@@ -1,4 +1,4 @@
-import { invalidType, outOfRange, toBuffer } from '@cephwire/internal'
+import { invalidType, outOfRange, ownBuffer, toBuffer } from '@cephwire/internal'
 import { encode, Reader } from '@cephwire/codec'
 import { extentUnion, OSD_OP_MODE_WR, OsdOpCode } from '@cephwire/messages/internal/osd-ops'
 import type { Codec } from '@cephwire/codec'
@@ -62,12 +62,16 @@ export type Decoded<E extends Encoding> = [E] extends [never] ? Buffer : E exten
 export type WithEncoding<E extends Encoding> = { readonly encoding?: E } | undefined
 
 /**
- * Returns a function that converts bytes to a string in the given encoding, or else to a Buffer that shares their
- * memory.
+ * Returns a function that converts bytes to a string in the given encoding, or else to a Buffer.
+ *
+ * @param asBuffer makes the Buffer. Default: one that shares its memory with no other result
  */
-export function decoderOf<E extends Encoding>(options: WithEncoding<E>): (bytes: Uint8Array) => Decoded<E> {
+export function decoderOf<E extends Encoding>(
+  options: WithEncoding<E>,
+  asBuffer: (bytes: Uint8Array) => Buffer = ownBuffer
+): (bytes: Uint8Array) => Decoded<E> {
   const encoding = options?.encoding ?? undefined
-  const decoder = encoding === undefined ? toBuffer : (bytes: Uint8Array) => toBuffer(bytes).toString(encoding)
+  const decoder = encoding === undefined ? asBuffer : (bytes: Uint8Array) => toBuffer(bytes).toString(encoding)
   return decoder as (bytes: Uint8Array) => Decoded<E>
 }
 

@@ -5,7 +5,8 @@ import {
   invalidType,
   outOfRange,
   readEncodingOptions,
-  readOptions
+  readOptions,
+  toBuffer
 } from '@cephwire/internal'
 import { ReadAhead } from '@cephwire/internal/streams'
 import { toBytes } from '@cephwire/codec/internal'
@@ -94,7 +95,7 @@ export class Striper {
     const { offset = 0, length } = checked
     const into = checked.into === undefined ? undefined : bufferOf(checked.into)
     const bytes = await this.#locked(name, { access: 'read' }, object => object.read(offset, length, into), checked)
-    return decoderOf(checked)(bytes)
+    return decoderOf(checked, toBuffer)(bytes)
   }
 
   /**

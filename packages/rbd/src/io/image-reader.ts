@@ -137,7 +137,7 @@ export class ImageReader {
       // A hole needs no I/O, and would otherwise block the event loop.
       const [pieces] = await Promise.all([this.#readPieces(offset, length), nextTurn()])
       if (pieces.length === 1 && typeof pieces[0] === 'object') return toBuffer(pieces[0])
-      const data = Buffer.allocUnsafe(length)
+      const data = Buffer.allocUnsafeSlow(length)
       copyPieces(pieces, 0, data)
       releasePieces(pieces)
       return data

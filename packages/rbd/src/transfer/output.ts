@@ -6,7 +6,7 @@ import { lstatSync } from 'node:fs'
 import { link, open, rename, rm } from 'node:fs/promises'
 import { Readable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
-import { destroyOnAbort, hostErrnos, invalidValue, isAllZero, toBuffer } from '@cephwire/internal'
+import { copyBuffer, destroyOnAbort, hostErrnos, invalidValue, isAllZero, toBuffer } from '@cephwire/internal'
 import type { FileHandle } from 'node:fs/promises'
 import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions } from '@cephwire/rados'
@@ -64,7 +64,7 @@ async function* chunksOf(exported: Exported): AsyncGenerator<Uint8Array, void, u
 export async function* copiesOf(exported: Exported, maxBytes?: number): AsyncGenerator<Buffer, void, undefined> {
   const size = Math.max(1, maxBytes ?? 4 * HOLE_BLOCK_BYTES)
   for await (const chunk of chunksOf(exported)) {
-    for (let at = 0; at < chunk.length; at += size) yield Buffer.from(chunk.subarray(at, at + size))
+    for (let at = 0; at < chunk.length; at += size) yield copyBuffer(chunk.subarray(at, at + size))
   }
 }
 
