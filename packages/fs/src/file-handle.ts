@@ -62,8 +62,8 @@ interface FileHandleInit {
 
 /**
  * An open file, as Node's `FileHandle`. Nothing is buffered: each read and write goes to the OSDs, and a write that has
- * resolved is durable. Calls that use the current position run sequentially. Do not modify a buffer while it is
- * being written, nor after that write was aborted or has timed out. The event `close` is emitted when `close()` is called.
+ * resolved is durable. Calls that use the current position run sequentially. Do not modify a buffer until its
+ * write has settled. The event `close` is emitted when `close()` is called.
  */
 export class FileHandle extends EventEmitter implements AsyncDisposable {
   readonly #client: Client

@@ -210,7 +210,7 @@ export class IoContext {
         snapContext: view.snapContext,
         beforeSend: view.beforeSend,
         cancelIfFull: view.cancelIfFull,
-        keepsSentOps: view.keepsSentOps,
+        keepsOps: view.keepsOps,
         mtime,
         chooseReplica: needsPrimary ? undefined : client.selectorFor(readPolicy ?? view.readPolicy),
         signal,

@@ -129,10 +129,11 @@ export interface PoolView {
    */
   readonly cancelIfFull?: AbortSignal | undefined
   /**
-   * Whether a signal aborts only an op that has not been sent, so that the caller learns when the others have ended.
+   * Ops that their signal does not abort, so that the caller learns when they have ended. At the abort they copy their data,
+   * whose buffer is then free. Default: none.
    * @internal
    */
-  readonly keepsSentOps?: boolean | undefined
+  readonly keepsOps?: 'sent' | 'all' | undefined
   /**
    * Whether the ops maintain a lease or a lock, as the pings of a watch do. `Rados#close()` neither rejects nor awaits them
    * while it drains, and reads bypass the throttle and the order of ops on their object. Default: false.
@@ -170,7 +171,7 @@ export const execKinds = { writes: 'boolean', ...encodingKinds, ...opKinds } as 
 export const viewKinds = {
   beforeSend: 'function',
   cancelIfFull: 'signal',
-  keepsSentOps: 'boolean',
+  keepsOps: ['sent', 'all'],
   background: 'boolean',
   namespace: 'string',
   locator: 'string',

@@ -11,7 +11,9 @@ import {
   raceSignal,
   readEncodingOptions,
   readOptions,
-  toBuffer
+  systemClock,
+  toBuffer,
+  withDeadline
 } from '@cephwire/internal'
 import { countObjects } from '@cephwire/rados/internal'
 import { Errno } from '@cephwire/codec'
@@ -457,8 +459,7 @@ export class Image implements AsyncDisposable {
    * Writes data to the image, and resolves once the OSDs have committed it. Any number of writes may be in flight. The
    * first write acquires the exclusive lock. Implements `rbd_write()`.
    *
-   * @param data must not be modified until the write has completed. After an abort or a timeout, await `flush()` before
-   *   reusing it
+   * @param data must not be modified until the call has settled
    * @param options `signal` and `timeout` only cancel the wait; a write that has already been sent
    *   still executes
    * @throws RadosError with EROFS if the image was not opened for writing or the lock owner refuses to release the
@@ -1231,10 +1232,14 @@ export class Image implements AsyncDisposable {
     await lease.ensure({ signal, timeout })
     const image = bindImageCtx(this.#ctx, given.rados)
     const isCurrent = (): boolean => !isTrashed(image) && lease.isValid && lease.image.header === image.header
-    const options = { signal: signal ?? this.#destroyed.signal, timeout }
-    return readThroughParents(image, options, current =>
-      new ImageReader(current, options, isCurrent).read(offset, into)
-    )
+    const read = (signal: AbortSignal): Promise<void> =>
+      readThroughParents(image, { signal, timeout }, current =>
+        new ImageReader(current, { signal, timeout }, isCurrent).read(offset, into)
+      )
+    // destroy() settles the call at once, after which no reply may reach the caller's buffer.
+    const destroyed = this.#destroyed.signal
+    if (signal === undefined) return read(destroyed)
+    return withDeadline({ clock: systemClock, signals: [signal, destroyed], onTimeout: () => undefined }, read)
   }
 
   /** Runs and traces a method that returns an async iterator. `items` receives the result of `#current()`. */

@@ -7,7 +7,7 @@
 import { settleAll } from '@cephwire/internal'
 import { NO_SNAP } from '@cephwire/messages/internal/osd-ops'
 import { RadosError } from '@cephwire/rados'
-import { ignoreErrno, objectTruncation, toObjects, diagnoseOps } from '@cephwire/rados/internal'
+import { diagnoseOps, ignoreErrno, objectTruncation, toObjects, withView } from '@cephwire/rados/internal'
 import type { InodeStat } from '@cephwire/messages/internal/mds'
 import type { DataExtent, Extent, Pool } from '@cephwire/rados'
 import type { InternalPoolView } from '@cephwire/rados/internal'
@@ -116,7 +116,8 @@ export async function writeObjects(
     ref.release()
     throw error
   }
-  const pending = new Set<string>()
+  /** Object name of each op that has not ended, by its controller. */
+  const pending = new Map<AbortController, string>()
   /** Controllers of the ops that have not been sent yet. */
   const unsent = new Set<AbortController>()
   let end: number | undefined
@@ -131,11 +132,17 @@ export async function writeObjects(
     }
     const markWritten = (): void => void (end = Math.max(end ?? 0, logicalOffset + length))
     const part = data.subarray(logicalOffset - position, logicalOffset - position + length)
-    pending.add(name)
+    pending.set(controller, name)
     unsent.add(controller)
     try {
       // Without `try`, a write to a full pool would wait while it holds the cap.
-      const view = pool.with({ snapContext: ref.snapContext, full: 'try', beforeSend, ...viewOf(ref, object) })
+      const view = withView(pool, {
+        snapContext: ref.snapContext,
+        full: 'try',
+        keepsOps: 'sent',
+        beforeSend,
+        ...viewOf(ref, object)
+      })
       await view.write(name, part, { offset, timeout: 0, signal: controller.signal })
       markWritten()
       client.controllers.release(controller)
@@ -144,7 +151,7 @@ export async function writeObjects(
       if (error instanceof RadosError ? error.mayHaveExecuted : !unsent.has(controller)) markWritten()
       throw error
     } finally {
-      pending.delete(name)
+      pending.delete(controller)
     }
   })
   const written = settleAll(writes).finally(() => ref.release(end))
@@ -153,7 +160,7 @@ export async function writeObjects(
   })
   try {
     await call.waitFor(translated, () => {
-      const [name = ''] = pending
+      const [name = ''] = pending.values()
       const why = diagnoseOps(client.rados, ({ oid }) => oid === name)?.hint ?? 'see ceph health detail'
       const hint = `no OSD has acknowledged the write to ${pool.name}/${name} (${why})`
       const isHeld = ref.session?.isLive === false
@@ -161,6 +168,7 @@ export async function writeObjects(
     })
   } finally {
     // An op that waits for an OSD would block other clients of the file, and the close of the session.
-    for (const controller of unsent) controller.abort()
+    // An op that was sent goes on with a copy of its data.
+    for (const controller of pending.keys()) controller.abort()
   }
 }

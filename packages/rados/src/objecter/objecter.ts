@@ -170,7 +170,7 @@ export class Objecter {
     return new Promise((resolve, reject) => {
       const request = this.#writes.orderAfterWrites(given)
       const { signal, linger, isKeepalive = false } = request
-      signal?.throwIfAborted()
+      if (request.keepsOps !== 'all') signal?.throwIfAborted()
       this.throwIfStopped(request)
       if (request.generation !== this.osdmap.generation) throw clusterResetError(request.ref, false)
       linger?.signal.throwIfAborted()
@@ -190,8 +190,7 @@ export class Objecter {
       op.probe = probe
       op.throttle = this.#throttleFor(request)
       const { cleanups } = op
-      if (signal !== undefined)
-        cleanups.push(onAbort(signal, () => op.signal && this.#fail(op, abortReason(op, signal))))
+      if (signal !== undefined) cleanups.push(onAbort(signal, () => this.#handleAbort(op, signal)))
       if (linger !== undefined) cleanups.push(onAbort(linger.signal, () => this.#fail(op, linger.signal.reason)))
       const mayOvertake = op.throttle !== this.#throttle || this.#fullPoolThrottle.hasWaiters
       if (mayOvertake && !isKeepalive) this.#admitEarlierOps(op)
@@ -324,6 +323,12 @@ export class Objecter {
       const options = { cause, mayHaveExecuted: mayHaveExecuted(op) }
       this.#fail(op, new RadosError(Errno.EIO, request.ref, 'Cannot decode the reply', options))
     }
+  }
+
+  /** Fails an op whose signal was aborted. An op that has to go on only stops using the caller's buffer. */
+  #handleAbort(op: Op, signal: AbortSignal): void {
+    if (op.signal === undefined) op.copyInputs()
+    else this.#fail(op, abortReason(op, signal))
   }
 
   #fail(op: Op, error: unknown): void {

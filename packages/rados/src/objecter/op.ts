@@ -1,6 +1,6 @@
 import { CodecError, formatPgId, utimeFromMillis } from '@cephwire/codec'
 import { encodeMessage, MOSDOp } from '@cephwire/messages'
-import { systemClock } from '@cephwire/internal'
+import { copyBuffer, systemClock } from '@cephwire/internal'
 import { NO_SNAP, OsdFlag, OsdOpCode, OsdOpFlag } from '@cephwire/messages/internal/osd-ops'
 import { ConnectionFaultError } from '@cephwire/messenger'
 import { errorForResult, RadosOutcomeUnknownError, RadosTimeoutError, withMayHaveExecuted } from '../errors.js'
@@ -52,8 +52,8 @@ export interface Request extends TargetSpec {
   readonly beforeSend?: SendGuard | undefined
   /** Signal that fails the op if it waits for space. */
   readonly cancelIfFull?: AbortSignal | undefined
-  /** Whether `signal` aborts the op only until it is first sent. */
-  readonly keepsSentOps?: boolean | undefined
+  /** Makes the op outlive the abort of `signal`: once it has been sent, or always. */
+  readonly keepsOps?: 'sent' | 'all' | undefined
   /** Modification time that a write records. Default: now. */
   readonly mtime?: Date | undefined
   readonly signal?: AbortSignal | undefined
@@ -124,7 +124,7 @@ export class Op implements SessionOp, Timed {
   constructor(request: Request, budget: number, resolve: Op['resolve'], reject: Op['reject']) {
     const { timeout, since = systemClock.now() } = request
     this.request = request
-    this.signal = request.signal
+    this.signal = request.keepsOps === 'all' ? undefined : request.signal
     this.deadline = timeout > 0 ? since + timeout : Infinity
     this.budget = budget
     this.resolve = resolve
@@ -134,6 +134,12 @@ export class Op implements SessionOp, Timed {
   /** Steps of the current attempt. */
   get steps(): readonly Step<unknown>[] {
     return this.probe ?? this.request.steps
+  }
+
+  /** Replaces the data of the steps with copies, so that a later attempt does not read the caller's buffer. */
+  copyInputs(): void {
+    const steps = this.request.steps.map(step => ({ ...step, input: copyBuffer(step.input) }))
+    this.request = { ...this.request, steps }
   }
 }
 
@@ -153,7 +159,7 @@ export function encodeOp(op: Op, features: bigint, globalId: bigint, priority: n
   const { seq, snaps } = snapContext
   const { locator, pg, hash, shard, epoch } = target!
   op.attempts++
-  if (request.keepsSentOps === true) op.signal = undefined
+  if (request.keepsOps === 'sent') op.signal = undefined
   op.wasSentToReplica = target!.isReplica
   const { type, version, compatVersion, front } = encodeMessage(
     MOSDOp,

@@ -7,7 +7,7 @@
   Each method marks the object map before it changes the object. `rbd object-map check` also compares the states "dirty" and
   "clean", so an object is marked as dirty only if it is really going to change.
 */
-import { isAllZero, settleAll } from '@cephwire/internal'
+import { copyBuffer, isAllZero, onAbort, settleAll } from '@cephwire/internal'
 import { isErrno } from '@cephwire/rados'
 import { bindPool, countObjects, ignoreErrno, toImage, withView } from '@cephwire/rados/internal'
 import { sparseCopyup, sparsify, updateMap } from '../cls/io.js'
@@ -42,7 +42,7 @@ export interface WriteContext {
 export function dataPoolFor(image: ImageCtx, beforeSend: SendGuard): Pool {
   const { snapSeq: seq, snapshots } = image.header
   const snapContext = { seq, snaps: snapshots.map(({ id }) => id).reverse() }
-  return withView(image.data, { snapContext, beforeSend, keepsSentOps: true })
+  return withView(image.data, { snapContext, beforeSend, keepsOps: 'sent' })
 }
 
 /**
@@ -95,7 +95,7 @@ export class ObjectWriter {
   readonly #data: Pool
   readonly #map: HeadMap
   readonly #track: TrackWrite
-  /** Options of a change that can still be dropped. Once the object map shows a change, it is completed. */
+  /** Options of the ops of a change, whose signal is aborted when the caller gives up. */
   readonly #changeOptions: OpOptions
 
   /** @param abandoned drops the changes that have not been sent, which then reject with its reason */
@@ -136,14 +136,24 @@ export class ObjectWriter {
   write(object: number, extents: readonly WriteExtent[]): Promise<void> {
     const { objectSize } = this.header.layout
     const replacesAll = extents[0]!.data.length === objectSize
-    return this.#enqueue(object, startNext => {
+    const { signal } = this.#changeOptions
+    return this.#enqueue(object, async startNext => {
+      signal?.throwIfAborted()
+      // A caller that gives up may reuse its buffer, while this change still waits for the object map or a copy-up.
+      const unsubscribe = onAbort(signal, () => {
+        extents = extents.map(extent => ({ ...extent, data: copyBuffer(extent.data) }))
+      })
       const mayBeNew = !this.#map.isLoaded || !this.mayExist(object)
       const addSteps = (op: WriteOp): WriteOp => {
         const hinted = mayBeNew ? op.setAllocHint({ objectSize, writeSize: objectSize }) : op
         if (replacesAll) return hinted.writeFull(extents[0]!.data)
         return extents.reduce(addExtent, hinted)
       }
-      return this.#change(object, { addSteps, replacesAll }, startNext)
+      try {
+        await this.#change(object, { addSteps, replacesAll }, startNext)
+      } finally {
+        unsubscribe()
+      }
     })
   }
 
@@ -271,11 +281,13 @@ export class ObjectWriter {
     const mayHaveExisted = this.mayExist(object)
     const marked = this.#map.mark(object, ObjectState.Exists)
     if (marked !== undefined) await marked
-    const op = this.#data.writeOp(this.#oid(object))
-
     const needsNoCopyUp = !this.isBacked(object) || copiedUp.has(object)
+    // Once the object map shows a change, it is completed.
+    const mayBeDropped = needsNoCopyUp && marked === undefined
+    const op = mayBeDropped ? this.#data.writeOp(this.#oid(object)) : this.#keptOp(object)
+
     if (needsNoCopyUp) {
-      const sent = addSteps(op).run(marked === undefined ? this.#changeOptions : UNLIMITED)
+      const sent = addSteps(op).run(this.#changeOptions)
       startNext()
       await (allowsMissing === true ? ignoreErrno('ENOENT', sent) : sent)
       return
@@ -283,10 +295,10 @@ export class ObjectWriter {
 
     // The next modification waits for these ops: if they fail, the object is still missing.
     const overwritesParentData = replacesAll && this.header.snapshots.length === 0
-    if (overwritesParentData) await addSteps(op).run(UNLIMITED)
+    if (overwritesParentData) await addSteps(op).run(this.#changeOptions)
     else {
       const changeIfExists = async (): Promise<boolean> =>
-        (await ignoreErrno('ENOENT', addSteps(op.assertExists()).run(UNLIMITED))) !== undefined
+        (await ignoreErrno('ENOENT', addSteps(op.assertExists()).run(this.#changeOptions))) !== undefined
       const isChanged = mayHaveExisted ? await changeIfExists() : false
       if (!isChanged) await this.#copyUpAndChange(object, addSteps)
     }
@@ -294,13 +306,18 @@ export class ObjectWriter {
     copiedUp.add(object)
   }
 
+  /** Returns an op that is executed even if the caller gives up before it is sent. */
+  #keptOp(object: number): WriteOp {
+    return withView(this.#data, { keepsOps: 'all' }).writeOp(this.#oid(object))
+  }
+
   /** Creates an object from the parent's data and modifies it: in one op, unless snapshots have to share that data. */
   async #copyUpAndChange(object: number, addSteps: Change['addSteps']): Promise<void> {
-    const op = this.#data.writeOp(this.#oid(object))
+    const op = this.#keptOp(object)
     const inherited = await this.#readParent(object)
     const snapshotsNeedData = this.header.snapshots.length > 0 && inherited.length > 0
     if (snapshotsNeedData) await this.#copyUpIntoSnapshots(object, inherited)
-    await addSteps(snapshotsNeedData ? op : cls.addUpdates(op, sparseCopyup(inherited))).run(UNLIMITED)
+    await addSteps(snapshotsNeedData ? op : cls.addUpdates(op, sparseCopyup(inherited))).run(this.#changeOptions)
   }
 
   /** Returns whether the object has been copied up. It is then marked as pending. */

@@ -46,7 +46,7 @@ const MAX_CONCURRENT_DISCARDS = 32
 
 /**
  * Writes extents to an image, with one op for all that map to the same object. The buffers must not change until the
- * write has completed.
+ * promise has settled.
  *
  * @param extents at least one; in ascending order, without overlaps
  * @throws RadosError with EINVAL if an extent exceeds the image
