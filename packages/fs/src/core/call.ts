@@ -19,10 +19,12 @@ export interface CallOptions {
   readonly timeout?: number | undefined
 }
 
-/** The two ways to end a wait. */
+/** The means to end or extend a wait. */
 export interface Waiter<T> {
   readonly resolve: (value: T) => void
   readonly fail: (error: ErrorFactory) => void
+  /** Starts the timeout again, so that a request that had to queue has all of it for its reply. */
+  readonly restartTimeout: () => void
 }
 
 /** Decides which waits outlast the default timeout. */
@@ -131,8 +133,9 @@ export class Call implements CallRef {
         work.cancel?.()
       }
       const unsubscribe = onAbort(signal, () => giveUp(() => signal?.reason as Error))
-      const cancelTimer =
+      const startTimer = (): (() => void) | undefined =>
         diagnose && this.#watch(diagnose, () => giveUp(call => new CephFsTimeoutError(call, timeout, diagnose())))
+      let cancelTimer = startTimer()
       waits.add(giveUp)
       try {
         work.cancel = start({
@@ -141,6 +144,10 @@ export class Call implements CallRef {
           },
           fail: error => {
             if (end()) reject(error(this))
+          },
+          restartTimeout: () => {
+            cancelTimer?.()
+            if (waits.has(giveUp)) cancelTimer = startTimer()
           }
         })
       } catch (error) {

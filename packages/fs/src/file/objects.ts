@@ -4,7 +4,7 @@
   Each op carries the file's last truncation. The MDS truncates objects later, in the background, and the OSDs put that
   truncation and the op in order by its seq.
 */
-import { settleAll } from '@cephwire/internal'
+import { onSettled, settleAll } from '@cephwire/internal'
 import { NO_SNAP } from '@cephwire/messages/internal/osd-ops'
 import { RadosError } from '@cephwire/rados'
 import { diagnoseOps, ignoreErrno, objectTruncation, toObjects, withView } from '@cephwire/rados/internal'
@@ -12,7 +12,7 @@ import type { InodeStat } from '@cephwire/messages/internal/mds'
 import type { DataExtent, Extent, Pool } from '@cephwire/rados'
 import type { InternalPoolView } from '@cephwire/rados/internal'
 import type { Client } from '../client/client.js'
-import type { Call, CallOptions } from '../core/call.js'
+import type { Call, CallOptions, Waiter } from '../core/call.js'
 import type { CapRef } from '../mds/held-cap.js'
 
 /** Error of an op whose session ended before the op was sent, or sent again. The caller repeats it with a new cap. */
@@ -120,6 +120,8 @@ export async function writeObjects(
   const pending = new Map<AbortController, string>()
   /** Controllers of the ops that have not been sent yet. */
   const unsent = new Set<AbortController>()
+  /** The wait of the call. It begins after the ops that need not queue have been sent. */
+  let waiter: Waiter<void> | undefined
   let end: number | undefined
   const extents = toObjects(ref.data.layout, { offset: position, length: data.length })
   const writes = [...extents].map(async ({ object, offset, length, logicalOffset }) => {
@@ -127,7 +129,10 @@ export async function writeObjects(
     const controller = client.controllers.acquire()
     const beforeSend = (): Promise<void> | undefined => {
       const hold = checkSession(client, ref)
-      if (hold === undefined && unsent.delete(controller)) call.countChange(1)
+      if (hold === undefined && unsent.delete(controller)) {
+        call.countChange(1)
+        waiter?.restartTimeout()
+      }
       return hold
     }
     const markWritten = (): void => void (end = Math.max(end ?? 0, logicalOffset + length))
@@ -155,11 +160,14 @@ export async function writeObjects(
     }
   })
   const written = settleAll(writes).finally(() => ref.release(end))
-  const translated = written.catch((error: unknown) => {
-    throw client.translate(error, 0)(call)
-  })
+  // If the call has already ended, wait() does not start.
+  written.catch(() => undefined)
+  const start = (started: Waiter<void>): (() => void) => {
+    waiter = started
+    return onSettled(written, started.resolve, error => started.fail(client.translate(error, 0)))
+  }
   try {
-    await call.waitFor(translated, () => {
+    await call.wait(start, () => {
       const [name = ''] = pending.values()
       const why = diagnoseOps(client.rados, ({ oid }) => oid === name)?.hint ?? 'see ceph health detail'
       const hint = `no OSD has acknowledged the write to ${pool.name}/${name} (${why})`

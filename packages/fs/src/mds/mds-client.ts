@@ -32,6 +32,11 @@ import type { Reply } from './reply.js'
 import type { Identity, RankReply, Request, RequestSpec } from './request.js'
 import type { Session } from './session.js'
 
+const THROTTLED: TimeoutCause = {
+  reason: 'slow',
+  hint: 'the request is waiting for earlier ones, and was not sent: limit the number of concurrent calls, or raise the timeout'
+}
+
 /** The owner of the requests. */
 export interface MdsClientHost {
   readonly clock: Clock
@@ -139,12 +144,13 @@ export class MdsClient {
   #start(request: Request): void {
     this.#host.ranks.use()
     this.#throttle.add(request)
-    this.#admit()
+    this.#admit(request)
   }
 
-  /** Sends throttled requests while the throttle has capacity. */
-  #admit(): void {
+  /** Sends throttled requests while the throttle has capacity. All but `newest` have had to wait. */
+  #admit(newest?: Request): void {
     for (let request = this.#throttle.next(); request !== undefined; request = this.#throttle.next()) {
+      if (request !== newest) for (const waiter of request.waiters.keys()) waiter.restartTimeout()
       this.#requests.set(request.tid, request)
       if (isChange(request)) request.dequeue = this.#changes.push(request.tid)
       this.#send(request)
@@ -307,7 +313,8 @@ export class MdsClient {
     })
   }
 
-  #diagnose({ rank, session, isUnsafe }: Request): TimeoutCause {
+  #diagnose({ tid, rank, session, isUnsafe }: Request): TimeoutCause {
+    if (!this.#requests.has(tid) && this.#throttle.hasWaiters) return this.#host.ranks.diagnose(rank) ?? THROTTLED
     const name = session?.name ?? `rank ${rank}`
     const hint = isUnsafe
       ? `${name} has not written its journal: check the OSDs of the metadata pool`

@@ -22,7 +22,7 @@
 import { Errno } from '@cephwire/codec'
 import { MWatchNotify } from '@cephwire/messages'
 import { OsdFlag } from '@cephwire/messages/internal/osd-ops'
-import { onAbort, PendingMap, releaseBuffer, systemClock, timers } from '@cephwire/internal'
+import { onAbort, PendingMap, releaseBuffer, timers } from '@cephwire/internal'
 import { FrameTooLargeError } from '@cephwire/messenger'
 import { ConfigError } from '@cephwire/mon-client'
 import {
@@ -220,8 +220,7 @@ export class Objecter {
     if (this.#isCancelled(op)) return op.throttle?.release(op.budget)
     // As in librados, the reply has the whole timeout. Under overload, each read would otherwise be sent just before it times
     // out, and the unwanted replies would fill the link.
-    const { writes, timeout } = op.request
-    if (op.dequeue !== undefined && !writes && timeout > 0) op.deadline = systemClock.now() + timeout
+    if (op.dequeue !== undefined && !op.request.writes) op.restartTimeout()
     op.state = 'blocked' // until #dispatch() hands the op to a session
     this.#admitted.set(op.tid, op)
     this.#dispatch(op)

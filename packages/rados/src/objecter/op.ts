@@ -136,6 +136,12 @@ export class Op implements SessionOp, Timed {
     return this.probe ?? this.request.steps
   }
 
+  /** Gives the op its whole timeout again. */
+  restartTimeout(): void {
+    const { timeout } = this.request
+    if (timeout > 0) this.deadline = systemClock.now() + timeout
+  }
+
   /** Replaces the data of the steps with copies, so that a later attempt does not read the caller's buffer. */
   copyInputs(): void {
     const steps = this.request.steps.map(step => ({ ...step, input: copyBuffer(step.input) }))
@@ -151,6 +157,8 @@ export class Op implements SessionOp, Timed {
  */
 export function encodeOp(op: Op, features: bigint, globalId: bigint, priority: number): OutgoingMessage {
   const { request, steps, target, attempts } = op
+  // A write that was first sent just before its deadline would end with an unknown outcome on a healthy OSD.
+  if (op.globalId === undefined && request.writes && request.since === undefined) op.restartTimeout()
   op.globalId ??= globalId
   if (request.writes && op.globalId !== globalId) {
     throw new RadosOutcomeUnknownError(request.ref, 'The global_id has changed since the write was sent')
@@ -204,12 +212,16 @@ function joined(inputs: readonly Uint8Array[]): Uint8Array {
   return new Uint8Array(first.buffer, first.byteOffset, length)
 }
 
+const UNSENT = 'so nothing was sent: limit the number of concurrent calls, or raise the timeout'
+
 /** Diagnoses why an op has not received a reply, for its RadosTimeoutError. */
-export function timeoutCauseOf({ state, timeoutCause, target, session }: Op): TimeoutCause {
+export function timeoutCauseOf({ state, timeoutCause, target, session, attempts }: Op): TimeoutCause {
   if (timeoutCause !== undefined) return timeoutCause
   if (target === undefined || session === undefined) {
     const hint =
-      state === 'throttled' ? 'the op is waiting in the throttle for earlier ops' : 'no osdmap has been received'
+      state === 'throttled'
+        ? `the op is waiting in the throttle for earlier ops, ${UNSENT}`
+        : 'no osdmap has been received'
     return { reason: 'unreachable', pg: '', osds: [], hint }
   }
   const name = `osd.${target.osd}`
@@ -224,8 +236,9 @@ export function timeoutCauseOf({ state, timeoutCause, target, session }: Op): Ti
   if (state === 'backoff') {
     return { reason: 'backoff', ...location, hint: `${name} has sent a backoff, and may be recovering the object` }
   }
-  const hint = state === 'queued' ? `${name} is still busy with earlier ops` : `${name} has not replied`
-  return { reason: 'slow', ...location, hint }
+  if (state !== 'queued') return { reason: 'slow', ...location, hint: `${name} has not replied` }
+  const busy = `${name} is still busy with earlier ops`
+  return { reason: 'slow', ...location, hint: attempts === 0 ? `${busy}, ${UNSENT}` : busy }
 }
 
 /** Returns the location of an op that has a target. */
