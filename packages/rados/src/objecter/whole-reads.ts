@@ -15,8 +15,8 @@ import type { Step } from '../steps.js'
 import type { Op, Request } from './op.js'
 import type { ThrottleLimits } from './throttle.js'
 
-/** Number of bytes that a probe reads. The default throttle has capacity for 1,024 of them. */
-export const PROBE_BYTES: number = 96 * 1024
+/** Number of bytes that a probe reads. They are wasted on a larger object, and a burst sends 1,024 probes before any read. */
+export const PROBE_BYTES: number = 16 * 1024
 
 /** A STAT whose output is decoded only for a large object. */
 const ENCODED_STAT: Step<Uint8Array> = { ...stat(), read: output => output }

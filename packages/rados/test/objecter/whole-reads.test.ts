@@ -6,7 +6,7 @@ import { useSimulation } from '../support/simulation.js'
 import type { Pool, Rados } from '@cephwire/rados'
 
 const ROUND_TRIP_MS = 20
-const LARGE = randomBytes(4 * PROBE_BYTES)
+const LARGE = randomBytes(384 * 1024)
 const times = <T>(count: number, call: () => Promise<T>): Promise<T[]> =>
   Promise.all(Array.from({ length: count }, call))
 
@@ -78,6 +78,13 @@ describe('reads on a saturated link', () => {
       await s.time.run(reads)
     })
   }
+
+  it('a burst of whole reads of 128 KiB takes little longer than with a length', async () => {
+    const length = 128 * 1024
+    await s.time.run(s.pool.writeFull('a', Buffer.alloc(length)))
+    const withLength = await s.time.measure(times(20, () => s.pool.read('a', { length })))
+    expect(await s.time.measure(times(20, () => s.pool.read('a')))).to.be.below(1.25 * withLength)
+  })
 
   it('a large read completes before the reads that wait in the throttle begin', async () => {
     const first = pool.read('large')
