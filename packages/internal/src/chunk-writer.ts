@@ -1,11 +1,16 @@
+import { createSystemClock, setTimer } from './clock.js'
 import { timers } from './timers.js'
 
 /** Size of the first buffer. Most files and objects are small. */
 const FIRST_BUFFER_BYTES = 64 * 1024
+/** Time without a completed write after which the spare buffers are freed. A stream whose source breaks off is never ended. */
+const SPARE_LIFETIME_MS = 1000
 /** Error of the data that is dropped by a cancellation. It is the error that Node reports for a destroyed stream. */
 export const PREMATURE_CLOSE: Error = Object.assign(new Error('Premature close'), {
   code: 'ERR_STREAM_PREMATURE_CLOSE'
 })
+
+const clock = createSystemClock({ ref: false })
 
 export interface ChunkWriterInit {
   /** Offset of the first byte. */
@@ -34,6 +39,7 @@ export class ChunkWriter {
   readonly #init: ChunkWriterInit
   readonly #inFlight = new Set<Promise<void>>()
   readonly #free: Buffer[] = []
+  #cancelExpiry: (() => void) | undefined
   #buffer: Buffer | undefined
   #filled = 0
   /** Range that covers all data that was accepted. */
@@ -80,6 +86,7 @@ export class ChunkWriter {
   async finish(): Promise<void> {
     this.#send()
     await Promise.all(this.#inFlight)
+    this.#dropSpares()
     this.throwIfFailed()
   }
 
@@ -94,6 +101,7 @@ export class ChunkWriter {
   async cancel(): Promise<void> {
     this.#error ??= { value: PREMATURE_CLOSE }
     await Promise.all(this.#inFlight)
+    this.#dropSpares()
   }
 
   /** Throws the error of the first write that has failed. */
@@ -124,7 +132,7 @@ export class ChunkWriter {
       () => {
         this.#inFlight.delete(write)
         this.bytesWritten += length
-        if (buffer.length === this.#init.chunkBytes) this.#free.push(buffer)
+        if (buffer.length === this.#init.chunkBytes) this.#keepSpare(buffer)
         this.#sendWhenIdle()
       },
       (error: unknown) => {
@@ -135,6 +143,17 @@ export class ChunkWriter {
       }
     )
     this.#inFlight.add(write)
+  }
+
+  #keepSpare(buffer: Buffer): void {
+    this.#free.push(buffer)
+    this.#cancelExpiry?.()
+    this.#cancelExpiry = setTimer(clock, SPARE_LIFETIME_MS, () => this.#dropSpares())
+  }
+
+  #dropSpares(): void {
+    this.#cancelExpiry?.()
+    this.#free.length = 0
   }
 
   #sendWhenIdle(): void {

@@ -348,8 +348,8 @@ export class Pool {
   }
 
   /**
-   * Returns a stream of an object's data, from `start` to `end` inclusive, as `fs.createReadStream()` does. The first 4 MiB, or
-   * `chunkBytes`, are of one version of the object: the stream fails with ESTALE if those that it has read are overwritten.
+   * Returns a stream of an object's data, from `start` to `end` inclusive, as `fs.createReadStream()` does. It yields one version
+   * of the object, or fails with ESTALE. An append, an xattr and the renewal of a lock make a new version too: see `allowChanges`.
    */
   createReadStream(oid: string, options?: ReadStreamOptions | BufferEncoding): Readable {
     return createReadStream(this.#io, oid, options)

@@ -1,9 +1,9 @@
 import { Readable, Writable } from 'node:stream'
 import { destroyOnAbort, invalidType, onAbort, outOfRange, readEncodingOptions, readOptions } from '@cephwire/internal'
 import { ChunkWriter, ReadAhead } from '@cephwire/internal/streams'
-import { crc32c, Errno } from '@cephwire/codec'
+import { Errno } from '@cephwire/codec'
 import { READER_IDLE_TIMEOUT_MS } from './calls.js'
-import { RadosError } from './errors.js'
+import { ignoreErrno, RadosError } from './errors.js'
 import { checkName, wholeOutcome } from './io-context.js'
 import { getKinds, opKinds } from './pool-options.js'
 import * as steps from './steps.js'
@@ -29,6 +29,11 @@ export interface WriteStreamOptions extends OpOptions {
 export interface RangeStreamOptions extends WriteStreamOptions {
   /** Offset of the last byte, inclusive. Default: Infinity. */
   readonly end?: number | undefined
+  /**
+   * Whether to go on if the object may have changed, as for a log that grows. If it is replaced, the stream then yields parts of
+   * both contents. Default: false, the stream fails with ESTALE.
+   */
+  readonly allowChanges?: boolean | undefined
   /** Character encoding in which to emit strings instead of Buffers. Default: Buffers. */
   readonly encoding?: BufferEncoding | null | undefined
 }
@@ -46,6 +51,7 @@ const writeStreamKinds = {
 export const rangeStreamKinds = {
   ...writeStreamKinds,
   end: 'any',
+  allowChanges: 'boolean',
   encoding: 'encoding'
 } as const satisfies OptionKinds<RangeStreamOptions>
 
@@ -88,42 +94,21 @@ export const bufferLimit = (highWaterMark: number | undefined): { readonly highW
   highWaterMark === undefined ? {} : { highWaterMark }
 
 /**
- * Returns a function that reads ranges of an object. A write stream replaces a small object atomically, so the `atomicBytes` from
- * `start` on never mix two contents. A change that keeps the bytes already read, such as an append or an xattr, is no error.
+ * Returns a function that reads ranges of one version of an object. Telling an append or a new xattr from a replacement would take
+ * a checksum of all data that is read.
  */
-function consistentReader(
-  io: IoContext,
-  oid: string,
-  op: ReadOpOptions,
-  start: number,
-  atomicBytes: number
-): ReadAheadInit['read'] {
-  const earlier: { readonly from: number; readonly to: number; readonly crc: number }[] = []
-  let knownVersion: bigint | undefined
-  const read = async (offset: number, length: number): Promise<readonly [Buffer, bigint]> => {
-    const { outputs, version } = await io.run('read', oid, [steps.read({ offset, length })], wholeOutcome, op)
-    return [outputs[0] as Buffer, version]
-  }
+function versionReader(io: IoContext, oid: string, op: ReadOpOptions): ReadAheadInit['read'] {
+  let firstVersion: bigint | undefined
+  const staleError = (what: string): RadosError => new RadosError(Errno.ESTALE, io.refOf(oid), what)
   return async (offset, length) => {
-    const [first, version] = await read(offset, length)
-    const from = offset - start
-    if (from >= atomicBytes) return first
-    let data = first
-    knownVersion ??= version
-    if (version !== knownVersion) {
-      const [all, current] = await read(start, atomicBytes + length)
-      if (earlier.some(({ from, to, crc }) => crc32c(0, all.subarray(from, to)) !== crc)) {
-        throw new RadosError(
-          Errno.ESTALE,
-          { pool: io.name, oid },
-          'The object was replaced while it was read: try again'
-        )
-      }
-      knownVersion = current
-      data = Buffer.from(all.subarray(from, from + length))
-    }
-    earlier.push({ from, to: from + data.length, crc: crc32c(0, data) })
-    return data
+    const reading = io.run('read', oid, [steps.read({ offset, length })], wholeOutcome, op)
+    const outcome = await (firstVersion === undefined ? reading : ignoreErrno('ENOENT', reading))
+    if (outcome === undefined) throw staleError('The object was removed while it was read')
+    firstVersion ??= outcome.version
+    if (outcome.version === firstVersion) return outcome.outputs[0] as Buffer
+    throw staleError(
+      'The object was changed while it was read: try again, or pass allowChanges: true if it only grows or is locked'
+    )
   }
 }
 
@@ -139,7 +124,10 @@ export function createReadStream(
   const { handle: io, end } = source.begin(READER_IDLE_TIMEOUT_MS)
   const reading = controllerFor(options.signal)
   const op = { ...options, signal: reading.signal }
-  const read = consistentReader(io, oid, op, start, options.chunkBytes === undefined ? DEFAULT_CHUNK_BYTES : 0)
+  const checksVersion = options.allowChanges !== true && io.view.snapshot === undefined
+  const read: ReadAheadInit['read'] = checksVersion
+    ? versionReader(io, oid, op)
+    : (offset, length) => io.get('read', oid, steps.read({ offset, length }), op)
   async function* chunks(): AsyncGenerator<Buffer, void, undefined> {
     const reader = new ReadAhead({
       read,

@@ -360,9 +360,9 @@ describe('streams with test OSDs', () => {
     expect(await rest.catch((error: unknown) => error)).to.include({ code: 'ESTALE' })
   })
 
-  it('a read stream continues after an append to its object', async () => {
+  it('a read stream with allowChanges continues after an append to its object', async () => {
     await pool.writeFull('log', Buffer.alloc(1_000_000, 1))
-    const chunks = pool.createReadStream('log')[Symbol.asyncIterator]()
+    const chunks = pool.createReadStream('log', { allowChanges: true })[Symbol.asyncIterator]()
     const first = (await chunks.next()).value as Buffer
     await pool.append('log', 'more')
     const rest = (await Readable.from(chunks).toArray()) as Buffer[]

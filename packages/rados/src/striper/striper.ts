@@ -8,7 +8,6 @@ import {
   readOptions,
   toBuffer
 } from '@cephwire/internal'
-import { ReadAhead } from '@cephwire/internal/streams'
 import { toBytes } from '@cephwire/codec/internal'
 import { READER_IDLE_TIMEOUT_MS } from '../calls.js'
 import { ignoreErrno } from '../errors.js'
@@ -20,6 +19,7 @@ import { decoderOf, toUint64 } from '../steps/step.js'
 import { bufferLimit, rangeOf, rangeStreamKinds } from '../streams.js'
 import { findLayoutError, isInternal, layoutAttributes, nameOf, oidOf, parseHeader, SIZE } from './format.js'
 import { LockedObject } from './locked-object.js'
+import { readChunks } from './read-chunks.js'
 import type { BytesLike, Optional } from '@cephwire/codec'
 import type { OptionKinds } from '@cephwire/internal'
 import type { Layout } from '../layout.js'
@@ -100,32 +100,15 @@ export class Striper {
 
   /**
    * Returns a stream of the data from `start` to `end` inclusive. The stream holds a shared lock from its first read
-   * until `close`, so the object cannot be replaced, truncated or removed meanwhile.
+   * until `close`, so the object cannot be replaced, truncated or removed meanwhile. A stream that is not read for 60 s releases
+   * the lock. It then fails with ESTALE at its next read or, with `allowChanges`, takes the lock again.
    */
   createReadStream(name: string, options: RangeStreamOptions | BufferEncoding = {}): Readable {
     const checked = readEncodingOptions<RangeStreamOptions>(options, rangeStreamKinds, 'striper.createReadStream')
-    const { start, stop } = rangeOf(checked)
-    const { signal, encoding, highWaterMark, chunkBytes } = checked
+    const range = rangeOf(checked)
+    const { signal, encoding, highWaterMark } = checked
     const { handle, end } = contextOf(this.#pool).begin(READER_IDLE_TIMEOUT_MS)
-    const object = new LockedObject(new Pool(handle), name, checked)
-    const read = object.read.bind(object)
-    async function* chunks(): AsyncGenerator<Uint8Array, void, undefined> {
-      let lost: Error | undefined
-      try {
-        await object.lock('read')
-        yield* new ReadAhead({
-          read,
-          start,
-          end: Math.min(stop, object.size),
-          chunkBytes: highWaterMark,
-          readBytes: chunkBytes
-        })
-      } finally {
-        lost = await object.unlock()
-      }
-      if (lost !== undefined) throw lost
-    }
-    const stream = Readable.from(chunks(), {
+    const stream = Readable.from(readChunks(new Pool(handle), name, range, checked), {
       objectMode: false,
       encoding: encoding ?? undefined,
       ...bufferLimit(highWaterMark)
