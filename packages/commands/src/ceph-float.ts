@@ -1,5 +1,7 @@
 import { InvalidCommandError } from './errors.js'
 
+const IS_FLOAT = Symbol.for('cephwire.commands.float')
+
 /**
  * Command argument that is always serialized as a float. Monitors reject `1` where they expect `1.0`, and
  * `JSON.stringify()` cannot write the latter. Needed only in `custom()` commands: typed commands accept a plain number.
@@ -14,6 +16,16 @@ export class CephFloat {
   constructor(value: number) {
     if (!Number.isFinite(value)) throw new InvalidCommandError(`A float argument cannot be ${value}`)
     this.value = value
+  }
+
+  /** @internal Recognizes the floats of every copy of this package. A bundler may load several. */
+  static [Symbol.hasInstance](value: unknown): boolean {
+    return typeof value === 'object' && value !== null && IS_FLOAT in value
+  }
+
+  /** @internal */
+  get [IS_FLOAT](): true {
+    return true
   }
 
   /** JSON representation of the value, such as `1.0` or `0.5`. */

@@ -37,6 +37,9 @@ export interface CommandFields {
   readonly [argument: string]: unknown
 }
 
+/** Key under which every copy of this package finds the fields of a `CustomCommand`. A bundler may load several. */
+const FIELDS = Symbol.for('cephwire.commands.fields')
+
 /** Opaque wrapper, created by {@link custom}, that exempts a command from type checks and validation. */
 export class CustomCommand {
   readonly #fields: CommandFields
@@ -45,9 +48,14 @@ export class CustomCommand {
     this.#fields = fields
   }
 
+  /** @internal */
+  get [FIELDS](): CommandFields {
+    return this.#fields
+  }
+
   /** Returns the fields of a `CustomCommand`, or undefined for any other object. */
   static fieldsOf(command: object): CommandFields | undefined {
-    return #fields in command ? command.#fields : undefined
+    return (command as Partial<CustomCommand>)[FIELDS]
   }
 }
 

@@ -2,7 +2,7 @@
   The public client: the methods of node:fs/promises, the streams of node:fs, and what only CephFS has
 */
 import { copyBytes } from '@cephwire/codec/internal'
-import { checkOptions, copyOptions, fromBytes } from '@cephwire/internal'
+import { checkOptions, copyOptions, fromBytes, refuseOtherCopy } from '@cephwire/internal'
 import { Cap, MdsOp, STAT_RSTAT } from '@cephwire/messages/internal/mds'
 import { createCallbacks, syncRefusal } from './callbacks.js'
 import * as attributes from './client/attributes.js'
@@ -105,8 +105,9 @@ const clients = new WeakMap<CephFs, Client>()
 /** Returns the client behind a CephFs, for the other entry points of this package. */
 export function clientOf(fs: CephFs): Client {
   const client = clients.get(fs)
-  if (client === undefined) throw args.invalidType('fs', 'a client that connect() has returned')
-  return client
+  if (client !== undefined) return client
+  refuseOtherCopy(fs, 'getLayout', 'CephFs')
+  throw args.invalidType('fs', 'a client that connect() has returned')
 }
 
 /** A client of one CephFS file system: `ceph_mount_info` of libcephfs. Created by `connect()`. */
@@ -412,7 +413,9 @@ export class CephFs extends FsPromises implements AsyncDisposable {
   /** Returns the open file that the options of a stream name, if any. */
   #handleOf({ fd }: Options.StreamFileOptions, syscall: string): FileHandle | undefined {
     if (fd === undefined || fd === null) return undefined
-    return fd instanceof FileHandle ? fd : handleOf(this.#client, fd, syscall)
+    if (fd instanceof FileHandle) return fd
+    refuseOtherCopy(fd, 'readSparse', 'FileHandle')
+    return handleOf(this.#client, fd, syscall)
   }
 
   #source(

@@ -1,4 +1,4 @@
-import { checkOptions, copyOptions, createSystemClock, onAbort, optionError } from '@cephwire/internal'
+import { checkOptions, copyOptions, createSystemClock, onAbort, optionError, refuseOtherCopy } from '@cephwire/internal'
 import { MonClient, MonCommandError } from '@cephwire/mon-client'
 import { inheritOptions, monClientOptionKinds, connectToMds } from '@cephwire/mon-client/internal'
 import { connect as connectToRados } from '@cephwire/rados'
@@ -182,6 +182,7 @@ export async function connect(options: CephFsOptions = {}): Promise<CephFs> {
     throw invalid('subvolume', 'expected NAME or GROUP/NAME')
   if (umask > 0o777)
     throw optionError('connect', { option: 'umask', message: 'expected at most 0o777', code: 'ERR_OUT_OF_RANGE' })
+  if (!(options.mon instanceof MonClient)) refuseOtherCopy(options.mon, 'watchState', 'MonClient')
   if (reuseMon && !(options.mon instanceof MonClient)) throw invalid('reuseMon', 'needs a MonClient as the option mon')
   const connection = reuseMon ? forRados : withInherited(forRados)
   const { timeout, clock = createSystemClock({ ref: false }) } = connection

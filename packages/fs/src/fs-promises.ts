@@ -2,7 +2,7 @@
   The methods of node:fs/promises. Each validates its arguments, and runs one call.
 */
 import { Errno } from '@cephwire/codec'
-import { fromBytes } from '@cephwire/internal'
+import { fromBytes, refuseOtherCopy } from '@cephwire/internal'
 import { setAttributes, xattrMask } from './client/attributes.js'
 import * as entries from './client/entries.js'
 import * as args from './core/arguments.js'
@@ -101,6 +101,7 @@ export class FsPromises {
     const checked = this.#parse<Options.ReadFileOptions>('readFile', options, kinds.readFileKinds)
     const flags = args.parseFlags(checked.flag, 'r')
     if (path instanceof FileHandle) return path.readFile(forHandle(checked))
+    refuseOtherCopy(path, 'readSparse', 'FileHandle')
     return this.#run('readFile', 'open', path, checked, async (call, path) => {
       const io = await openFile(this.#client, call, path, flags)
       return fromBytes(await io.use(call, () => io.readToEnd(call.step('read', path), 0)), checked.encoding)
@@ -139,6 +140,7 @@ export class FsPromises {
     const flags = args.parseFlags(checked.flag, defaultFlags)
     const mode = args.parseMode(checked.mode, 0o666)
     if (path instanceof FileHandle) return path.writeFile(data, { ...forHandle(checked), flush: checked.flush })
+    refuseOtherCopy(path, 'readSparse', 'FileHandle')
     const source = args.parseFileData(data, checked.encoding)
     return this.#run(operation, 'open', path, checked, async (call, path) => {
       const io = await openFile(this.#client, call, path, flags, mode, ArrayBuffer.isView(source) ? source.length : 0)

@@ -28,6 +28,7 @@ export {
   optionError,
   readEncodingOptions,
   readOptions,
+  refuseOtherCopy,
   wrongOption
 } from './options.js'
 export type { OptionKind, OptionKinds, WrongOption } from './options.js'

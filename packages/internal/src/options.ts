@@ -86,6 +86,19 @@ export function checkInstance(value: unknown, member: string, expected: string, 
   throw invalidType(`${method}(): expected ${expected}${hint}`)
 }
 
+/**
+ * Explains why an argument has failed `instanceof`, if it has a method that only the expected class has. Minifiers change the
+ * names of classes, but not those of methods.
+ * @throws TypeError if `value` has a method named `member`
+ */
+export function refuseOtherCopy(value: unknown, member: string, className: string): void {
+  if (typeof (value as Readonly<Record<string, unknown>> | null | undefined)?.[member] !== 'function') return
+  throw invalidType(
+    `The ${className} comes from another copy of its package. Load the @cephwire packages only once: ` +
+      'keep them out of the bundle (serverExternalPackages in Next.js), or run npm dedupe'
+  )
+}
+
 /** Creates the TypeError or RangeError for an invalid option. */
 export function optionError(method: string, { option, message, code }: WrongOption): TypeError | RangeError {
   const subject = option === 'options' ? 'options' : `option ${option}`

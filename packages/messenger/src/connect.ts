@@ -80,7 +80,8 @@ export function connect(init: ConnectInit): Promise<Connection> {
     return Promise.reject(new TypeError(`The ${option} option must be ${expected}`))
   }
   if (session !== undefined && !((session as unknown) instanceof SessionState && init.acceptLossless !== false)) {
-    const text = 'The session option must come from openLosslessSession(), and excludes acceptLossless: false'
+    const text =
+      'The session option must come from openLosslessSession() of the same copy of this package, and excludes acceptLossless: false'
     return Promise.reject(new TypeError(text))
   }
   const unusable = unusableTarget(init)

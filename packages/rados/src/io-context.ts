@@ -1,5 +1,5 @@
 import { isDate } from 'node:util/types'
-import { invalidType, outOfRange } from '@cephwire/internal'
+import { invalidType, outOfRange, refuseOtherCopy } from '@cephwire/internal'
 import { Errno } from '@cephwire/codec'
 import { PoolFlag, PoolType } from '@cephwire/maps'
 import { NO_SNAP, OsdFlag } from '@cephwire/messages/internal/osd-ops'
@@ -229,6 +229,7 @@ export class IoContext {
 /** Throws a TypeError unless the value is a pool name or a pool ID. */
 export function checkPoolRef(pool: unknown): void {
   if (typeof pool === 'string' || typeof pool === 'bigint' || Number.isSafeInteger(pool)) return
+  refuseOtherCopy(pool, 'writeOp', 'Pool')
   throw invalidType('The pool must be a Pool, a name (string) or an id (bigint or integer)')
 }
 

@@ -1,7 +1,7 @@
 /*
   librbd options at global, pool and image level        src/librbd/api/Config.cc, PoolMetadata.cc
 */
-import { invalidValue, readOptions } from '@cephwire/internal'
+import { invalidValue, readOptions, refuseOtherCopy } from '@cephwire/internal'
 import { RadosError } from '@cephwire/rados'
 import { contextOf, poolContextOf, runCall } from './call.js'
 import * as admin from './cls/admin.js'
@@ -159,6 +159,7 @@ export class Config {
       const modifies = operation === 'set' || operation === 'remove'
       return callOn(image, traced, { modifies }, opened => work(imageLevel(opened, options)))
     }
+    refuseOtherCopy(image, 'listExtents', 'Image')
     const ref = parseImageName(client, image, method)
     return runCall(
       client,

@@ -6,6 +6,7 @@ import {
   outOfRange,
   readEncodingOptions,
   readOptions,
+  refuseOtherCopy,
   toBuffer
 } from '@cephwire/internal'
 import { toBytes } from '@cephwire/codec/internal'
@@ -72,7 +73,10 @@ export class Striper {
    * @throws RangeError unless `stripeUnit` is a multiple of 64 KiB, and `objectSize` a multiple of `stripeUnit`
    */
   constructor(pool: Pool, layout: Optional<Layout> = {}) {
-    if (!(pool instanceof Pool)) throw invalidType('A Striper needs a Pool: await rados.openPool(name)')
+    if (!(pool instanceof Pool)) {
+      refuseOtherCopy(pool, 'writeOp', 'Pool')
+      throw invalidType('A Striper needs a Pool: await rados.openPool(name)')
+    }
     checkOptions(layout, layoutKinds, 'new Striper')
     const { objectSize = DEFAULT_OBJECT_SIZE_BYTES, stripeUnit = objectSize, stripeCount = 1 } = layout
     this.#pool = pool

@@ -1,7 +1,7 @@
 /*
   Parsing of pool and image specs            src/tools/rbd/Utils.cc extract_spec()
 */
-import { invalidValue, outOfRange, readOptions } from '@cephwire/internal'
+import { invalidValue, outOfRange, readOptions, refuseOtherCopy } from '@cephwire/internal'
 import { Pool } from '@cephwire/rados'
 import { bindPool } from '@cephwire/rados/internal'
 import type { OptionKinds } from '@cephwire/internal'
@@ -78,6 +78,7 @@ export function parsePoolRef(rados: Rados, pool: PoolRef, namespace: string | un
       isOpen: true
     }
   }
+  refuseOtherCopy(pool, 'writeOp', 'Pool')
   if (typeof pool !== 'string' && !isId(pool))
     throw invalidValue(`${method}(): expected a Pool, a pool name or a pool id`)
   return { pool: typeof pool === 'string' ? pool : BigInt(pool), poolLabel: String(pool), namespace: namespace ?? '' }
