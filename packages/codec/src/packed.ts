@@ -85,6 +85,9 @@ class BigInt64 extends Layout<bigint> {
   }
 
   override encode(value: bigint, buffer: Buffer, offset = 0): number {
+    if (typeof value !== 'bigint') {
+      throw new TypeError(`The value of "${this.property}" must be a bigint, such as 1n. Received type ${typeof value}`)
+    }
     const wrapped = this.#signed ? BigInt.asIntN(64, value) : BigInt.asUintN(64, value)
     if (wrapped !== value) throw new RangeError(`The value of "${this.property}" is out of range. Received ${value}`)
     word.setBigUint64(0, value, true)

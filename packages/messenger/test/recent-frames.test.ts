@@ -104,7 +104,7 @@ describe('the error for an unexpected close by the peer', () => {
     const error = (await connection.closed) as ConnectionFaultError
     expect(error).to.be.instanceOf(ConnectionFaultError)
     expect(error.message).to.equal(
-      'The peer closed the connection unexpectedly (v2:10.0.0.1:3300/0, READY)' +
+      'The peer closed the connection (v2:10.0.0.1:3300/0, READY)' +
         '; last sent: MESSAGE type 50 tid 7, 2 ms ago; last received: MESSAGE type 4 tid 1, 32 ms ago'
     )
     expect(printed(error.frames).slice(handshake.length)).to.deep.equal([
@@ -120,7 +120,7 @@ describe('the error for an unexpected close by the peer', () => {
       server.destroy()
     })
     expect(error.message).to.equal(
-      'The peer closed the connection unexpectedly (v1:10.0.0.1:6789/0, READY)' +
+      'The peer closed the connection (v1:10.0.0.1:6789/0, READY)' +
         '; last sent: MSG type 17 tid 1, 0 ms ago; last received: READY, 0 ms ago'
     )
   })
@@ -139,7 +139,7 @@ describe('the error for an unexpected close by the peer', () => {
         await new Promise(resolve => setImmediate(resolve))
         server.destroy()
       })
-      expect(error.message).to.equal(`The peer closed the connection unexpectedly (v2:10.0.0.1:3300/0, ${text}`)
+      expect(error.message).to.equal(`The peer closed the connection (v2:10.0.0.1:3300/0, ${text}`)
       expect(error.frames.length).to.be.greaterThan(0)
     })
   }

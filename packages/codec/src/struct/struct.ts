@@ -153,6 +153,9 @@ class Versioned<F extends Fields> {
 /**
  * Declares a versioned struct (ENCODE_START … ENCODE_FINISH) that re-encodes byte for byte: each decoded value keeps
  * its struct_v, and any bytes that a newer encoder appended, in `encoding`.
+ *
+ * A changed copy is also encoded in that version, without the `since()` fields of later ones. To set such a field, remove
+ * `encoding`: `{ ...value, added: 1, encoding: undefined }`.
  */
 export function struct<F extends Fields>(head: StructHead<FieldsValue<F>>, fields: F): StructType<F> {
   const versioned = new Versioned(head, fields)
