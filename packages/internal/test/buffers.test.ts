@@ -1,4 +1,12 @@
-import { fromBytes, isAllZero, toBuffer } from '@cephwire/internal'
+import {
+  acquireBuffer,
+  fromBytes,
+  isAllZero,
+  markReleasable,
+  ownBuffer,
+  releaseBuffer,
+  toBuffer
+} from '@cephwire/internal'
 import { expect } from 'chai'
 
 describe('toBuffer()', () => {
@@ -25,5 +33,20 @@ describe('isAllZero()', () => {
     for (const at of [0, 1, 65_535, 65_536, length - 1]) {
       expect(isAllZero(new Uint8Array(length).fill(1, at, at + 1)), `at ${at}`).to.equal(false)
     }
+  })
+
+  it('ownBuffer() copies a small part of a reply, and not the part that fills most of it', () => {
+    const reply = new Uint8Array(100)
+    expect(ownBuffer(reply.subarray(0, 50)).buffer.byteLength).to.equal(50)
+    expect(ownBuffer(reply.subarray(49)).buffer).to.equal(reply.buffer)
+  })
+
+  it('a reused buffer of the pool has nothing of its last message beyond the new one', () => {
+    const first = acquireBuffer(100_000).fill(1)
+    markReleasable(first)
+    releaseBuffer(first)
+    const { buffer } = acquireBuffer(90_000)
+    expect(buffer).to.equal(first.buffer)
+    expect(isAllZero(new Uint8Array(buffer, 90_000))).to.equal(true)
   })
 })

@@ -1,3 +1,4 @@
+import { installFakeTimers } from '@cephwire/testing/time'
 import { expect } from 'chai'
 import { ChunkWriter } from '../src/chunk-writer.js'
 import type { ChunkWriterInit } from '../src/chunk-writer.js'
@@ -41,5 +42,23 @@ describe('ChunkWriter', () => {
     const writer = writerAt(0, () => Promise.reject(error))
     await writer.add(Buffer.from('line'))
     expect(await writer.finish().catch((error: unknown) => error)).to.equal(error)
+  })
+
+  it('a ChunkWriter reuses its buffer while data arrives, and frees it after an idle second', async () => {
+    const clock = installFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+    const buffers = new Set<ArrayBufferLike>()
+    const writer = writerAt(0, ({ buffer }) => Promise.resolve(buffers.add(buffer)))
+    const counts = []
+    try {
+      for (const pause of [900, 900, 1000, 0]) {
+        await writer.add(Buffer.alloc(MiB / 8))
+        await turn()
+        counts.push(buffers.size)
+        clock.tick(pause)
+      }
+    } finally {
+      clock.uninstall()
+    }
+    expect(counts).to.deep.equal([1, 1, 1, 2])
   })
 })

@@ -20,6 +20,13 @@ import { ScriptedServer, target } from './support/scripted-server.js'
 const nextTurn = (): Promise<void> => new Promise(resolve => setImmediate(resolve))
 
 describe('Connection', () => {
+  it('send() names the field tid if it is a number', async () => {
+    const { connection } = await readySession()
+    const send = (): void => connection.send({ type: 1, front: ascii(''), tid: 1 as unknown as bigint })
+    expect(send).to.throw(TypeError, '"tid" must be a bigint')
+    connection.destroy()
+  })
+
   it('coalesces the replies to messages from one chunk into a single write', async () => {
     const [client, peer] = transportPair(target)
     const server = new ScriptedServer(peer)

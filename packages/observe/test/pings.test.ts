@@ -11,7 +11,7 @@ const [frameOut, frameIn] = ['ceph:msgr:frame:out', 'ceph:msgr:frame:in'].map(na
 const message = { peer: 'x', tag: 17, lengths: [] }
 
 describe('RoundTrips', () => {
-  let clock: ReturnType<typeof FakeTimers.install>
+  let clock: ReturnType<typeof installFakeTimers>
   beforeEach(() => void (clock = installFakeTimers()))
   afterEach(() => clock.uninstall())
 

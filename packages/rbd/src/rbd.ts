@@ -1,4 +1,5 @@
-import { checkInstance, readOptions } from '@cephwire/internal'
+import { checkInstance, readOptions, refuseOtherCopy } from '@cephwire/internal'
+import { Rados, RadosError } from '@cephwire/rados'
 import { contextOf, poolContextOf, runCall, runIteration } from './call.js'
 import { TrashSource, TrashState } from './cls/lifecycle.js'
 import * as cls from './cls/rbd.js'
@@ -28,7 +29,7 @@ import { importImage, readImportOptions } from './transfer/import.js'
 import { checkSource, withInput } from './transfer/input.js'
 import { listKinds, Trash } from './trash.js'
 import type { OptionKinds } from '@cephwire/internal'
-import type { OpOptions, Pool, PoolRef, Rados } from '@cephwire/rados'
+import type { OpOptions, Pool, PoolRef } from '@cephwire/rados'
 import type { BulkOptions } from './core/bulk.js'
 import type { ImageSpec, NewImageSpec } from './core/spec.js'
 import type { OpenOptions } from './image.js'
@@ -74,6 +75,8 @@ export class Rbd {
    */
   constructor(rados: Rados) {
     checkInstance(rados, 'openPool', 'a Rados, from connect() of @cephwire/rados', 'new Rbd')
+    // The errors of another copy are recognized by the names of their classes, which a minifier removes.
+    if (RadosError.name !== 'RadosError' && !(rados instanceof Rados)) refuseOtherCopy(rados, 'openPool', 'Rados')
     this.#rados = rados
     this.trash = new Trash(rados)
     this.config = new Config(rados)

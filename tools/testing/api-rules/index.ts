@@ -8,9 +8,21 @@ import { finished } from 'node:stream/promises'
 import { expect } from 'chai'
 import { rejection } from '../async.js'
 import { ArgumentSpy } from './arguments.js'
-import { faultsOfResult, isAsync, isIterable, isObject, objectsIn, publicMembers } from './inspect.js'
+import {
+  faultsOfResult,
+  isAsync,
+  isData,
+  isIterable,
+  isObject,
+  objectsIn,
+  publicMembers,
+  sharedMutable
+} from './inspect.js'
+import { expectOwnBuffers } from './ownership.js'
 
 export { sharedMutable } from './inspect.js'
+export { expectBufferFreed, transfer } from './ownership.js'
+export type { Outage, Store } from './ownership.js'
 
 /** Test description of an option that is itself an object of options. */
 export type NestedOption<Subject> =
@@ -165,6 +177,11 @@ export function itFollowsTheApiRules<Subject extends object>(options: ApiRulesOp
         const object = await subject()
         const value: unknown = Reflect.get(object, member)
         expect(value).not.to.be.a('function')
+        if (isData(value))
+          expect(
+            sharedMutable(value, Reflect.get(object, member), isData),
+            'state that a caller can change'
+          ).to.deep.equal([])
         // A promise such as `closed` reports an event; a new one for each access would be a request.
         if (isAsync(value)) expect(Reflect.get(object, member)).to.equal(value)
       })
@@ -193,6 +210,7 @@ function itFollowsTheMethodRules<Subject extends object>(
       const { faults, buffers } = faultsOfResult(results, wire)
       expect(faults).to.deep.equal([])
       if (bytes) expect(buffers, 'Buffers in the result').to.be.above(0)
+      if (buffers > 0 && entry.returnsArgument !== true) expectOwnBuffers(results)
       // An argument that the result or the subject has retained is read here.
       const properties = Object.keys(members).filter(each => members[each] === 'property')
       if (spy.calls.some(({ args }) => args.some(isObject))) {
@@ -204,6 +222,18 @@ function itFollowsTheMethodRules<Subject extends object>(
     expect(spy.calls, `calls of ${member}() on the subject`).to.not.have.length(0)
     if (entry.returnsArgument !== true) expect([...spy.lateReads], 'reads after the call').to.deep.equal([])
   })
+
+  if (bytes && entry.returnsArgument !== true) {
+    it(`${title} returns bytes that the caller may transfer without harm to a concurrent or later call`, async () => {
+      const objects = [await subject(), await subject(), await subject()]
+      const run = (object: Subject): Promise<unknown[]> => settle(() => call(object, {}))
+      const results = await Promise.all(objects.slice(0, 2).map(run))
+      expectOwnBuffers(results)
+      results.push(await run(objects[2]!))
+      expectOwnBuffers(results.at(-1))
+      for (const [result] of results) await dispose(result)
+    })
+  }
 
   if (options !== 'none') {
     it(`${title} refuses an unknown option with a TypeError, and has an entry for each nested option`, async () => {

@@ -12,6 +12,13 @@ export const isIterable = (value: unknown): value is AsyncIterable<unknown> =>
 /** Returns whether a value is a promise or an async iterable, and so stands for I/O. */
 export const isAsync = (value: unknown): boolean => value instanceof Promise || isIterable(value)
 
+/** Returns whether a value is a collection or a plain object without methods, as opposed to a handle. */
+export function isData(value: unknown): boolean {
+  if (Array.isArray(value) || value instanceof Map || value instanceof Set) return true
+  if (!isObject(value) || Object.getPrototypeOf(value) !== Object.prototype) return false
+  return Object.values(value).every(member => typeof member !== 'function')
+}
+
 /** Returns the names of an object's own and inherited members; of a module namespace, those of its functions. */
 export function publicMembers(object: object): string[] {
   if (isModuleNamespaceObject(object)) {
@@ -68,9 +75,11 @@ export function objectsIn(value: unknown, path = 'value', found = new Map<object
 }
 
 /** Returns the paths of the objects that two values share and that can be changed. */
-export function sharedMutable(a: unknown, b: unknown): string[] {
+export function sharedMutable(a: unknown, b: unknown, filter: (object: object) => boolean = isObject): string[] {
   const inB = objectsIn(b)
-  return [...objectsIn(a)].filter(([object]) => inB.has(object) && isMutable(object)).map(([, path]) => path)
+  return [...objectsIn(a)]
+    .filter(([object]) => inB.has(object) && isMutable(object) && filter(object))
+    .map(([, path]) => path)
 }
 
 function isMutable(object: object): boolean {

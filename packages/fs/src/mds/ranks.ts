@@ -5,7 +5,7 @@
   the client connects, and other clients wait for the file meanwhile. When the client is idle, it has no session, because a
   session that is left behind delays the next failover by 45 s.
 */
-import { nextTurn, setTimer, timers } from '@cephwire/internal'
+import { nextTurn, setTimer } from '@cephwire/internal'
 import { MdsState, mdsStateName } from '@cephwire/maps'
 import { Session } from './session.js'
 import type { MdsInfo, MdsMap } from '@cephwire/maps'

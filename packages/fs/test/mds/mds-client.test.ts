@@ -2,6 +2,7 @@ import { decode, Errno } from '@cephwire/codec'
 import { MdsState } from '@cephwire/maps'
 import { encodeMessage } from '@cephwire/messages'
 import { MdsOp, readdirArgs, SessionOp } from '@cephwire/messages/internal/mds'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { clientRequestForward } from '../support/mds-side.js'
 import { directory, file, mapOf, pageOf, track, useScenes } from '../support/scripted.js'
@@ -176,6 +177,21 @@ describe('requests', () => {
     scene.mds.reply({ inode: directory() })
     await scene.settle()
     expect(scene.mds.requests).to.have.length(1025)
+  })
+
+  it('a request that leaves the throttle has its whole timeout, and one that stays says that it was not sent', async () => {
+    const scene = await start()
+    scene.mds.autoReply.requests = false
+    for (let i = 0; i < 1024; i++) track(scene.fs.lstat(`/${i}`))
+    const sent = track(scene.fs.lstat('/sent', { timeout: 100 }))
+    const unsent = rejection(scene.fs.lstat('/unsent', { timeout: 100 }))
+    await scene.settle(90)
+    scene.mds.reply({ inode: directory() })
+    await scene.settle(90)
+    expect(String(await unsent)).to.include('was not sent: limit the number of concurrent calls')
+    expect(sent.state).to.equal('pending')
+    await scene.settle(20)
+    expect(sent.state).to.equal('rejected')
   })
 
   it('an abort frees the slots of its calls, and sends none of its waiting requests', async () => {

@@ -1,5 +1,7 @@
 import { expect } from 'chai'
+import { connect } from '@cephwire/rados'
 import { Throttle } from '../../src/objecter/throttle.js'
+import { useSimulation } from '../support/simulation.js'
 
 describe('Throttle', () => {
   it('the throttle admits ops in FIFO order as capacity is released', () => {
@@ -70,5 +72,23 @@ describe('Throttle', () => {
       expect(admitted).to.deep.equal(['a', 'b'])
     })
     expect(admitted).to.deep.equal(['a', 'b', 'c', 'd'])
+  })
+})
+
+describe('writes that wait in the throttle', () => {
+  const s = useSimulation()
+
+  it('in a burst that outlasts the timeout, each write is stored or says that it was not sent', async () => {
+    const { monHost, adminKey: key } = s.cluster
+    const rados = await s.time.run(connect({ monHost, key, dial: s.network.dial, maxInflightOps: 2 }))
+    const pool = await s.time.run(rados.openPool('data'))
+    const writes = Array.from({ length: 40 }, () => pool.writeFull('a', 'x', { timeout: 205 }))
+    const failed = (await s.time.run(Promise.allSettled(writes))).filter(result => result.status === 'rejected')
+    await s.time.run(rados.destroy())
+    expect(failed.length).to.be.within(1, 38)
+    for (const { reason } of failed) {
+      expect(reason).to.include({ mayHaveExecuted: false })
+      expect(String(reason)).to.include('nothing was sent: limit the number of concurrent calls')
+    }
   })
 })

@@ -1,0 +1,159 @@
+/*
+  What a call was given is free once it has settled
+
+  The table is in this package because files need its scripted MDS. The network and the time are simulated.
+*/
+import { systemClock } from '@cephwire/internal'
+import { createMemoryNetwork } from '@cephwire/messenger/testing'
+import { connect, Striper } from '@cephwire/rados'
+import { Rbd } from '@cephwire/rbd'
+import { createTestMonitor } from '@cephwire/test-monitor'
+import { expectBufferFreed } from '@cephwire/testing/api-rules'
+import { rejection } from '@cephwire/testing/async'
+import { useSimulatedTime } from '@cephwire/testing/time'
+import { expect } from 'chai'
+import { mapOf, Scene } from './support/scripted.js'
+import type { MemoryNetwork } from '@cephwire/messenger/testing'
+import type { Pool, Rados } from '@cephwire/rados'
+import type { Image } from '@cephwire/rbd'
+import type { TestCluster } from '@cephwire/test-monitor'
+import type { Outage, Store } from '@cephwire/testing/api-rules'
+
+const OBJECT_BYTES = 4096
+
+describe('a call that gives up', () => {
+  const time = useSimulatedTime()
+  let network: MemoryNetwork
+  let cluster: TestCluster
+  let rados: Rados
+  let pool: Pool
+  let scene: Scene
+
+  async function start(): Promise<void> {
+    network = createMemoryNetwork({ clock: systemClock, random: () => 0.5, latency: [1, 1] })
+    cluster = await createTestMonitor({ osds: 1, listen: network.listen })
+    // The scripted MDS puts its files into the second pool.
+    for (const name of ['rbd', 'data']) cluster.state.osdmap.addPool(name, { size: 1, minSize: 1, pgNum: 1 })
+    rados = await connect({ monHost: cluster.monHost, key: cluster.adminKey, dial: network.dial, maxInflightOps: 4 })
+    pool = await rados.openPool('data')
+    await pool
+      .writeOp('a')
+      .writeFull('old')
+      .setXattr('x', 'old')
+      .setOmap([['k', 'old']])
+      .run()
+    scene = new Scene(mapOf(1), [], undefined, rados)
+  }
+
+  before(() => time.run(start()))
+  after(async () => {
+    scene.client.stop(() => new Error('The test has ended'))
+    await time.run(rados.destroy().then(() => cluster.destroy()))
+  })
+
+  const outage: Outage = {
+    begin: () => void (cluster.osds[0]!.faults = { silent: true }),
+    settle: () => systemClock.sleep(500),
+    end: () => {
+      cluster.osds[0]!.faults = {}
+      network.reset({ to: cluster.osds[0]!.addr })
+    }
+  }
+
+  let images = 0
+  /** Opens an image of two objects, and writes to the first. */
+  async function openImage({ isClone = false } = {}): Promise<Image> {
+    const rbd = new Rbd(rados)
+    const spec = `rbd/disk${images++}`
+    await rbd.create(spec, 2 * OBJECT_BYTES, { objectSize: OBJECT_BYTES })
+    if (isClone) {
+      await (await rbd.open(spec)).createSnapshot('s')
+      await rbd.clone(`${spec}@s`, `${spec}-clone`)
+    }
+    const image = await rbd.open(isClone ? `${spec}-clone` : spec, { writable: true })
+    await image.write('old')
+    return image
+  }
+
+  const inImage = (image: Image, offset: number): Store => ({
+    write: (data, options) => image.write(data, { offset, ...options }),
+    read: () =>
+      image
+        .flush()
+        .then(() => image.read())
+        .finally(() => image.close())
+  })
+
+  const inObject = (write: Store['write'], read: Store['read'] = () => pool.read('a')): Store => ({ write, read })
+
+  async function inFile(method: 'write' | 'writeFile' | 'appendFile'): Promise<Store> {
+    const file = await scene.fs.open('/file', 'r+')
+    return {
+      write: (data, options) => (method === 'write' ? file.write(data, options) : file[method](data, options)),
+      read: async () => (await file.read({ length: 100, position: 0 })).buffer
+    }
+  }
+
+  async function inStriper(method: 'write' | 'writeFull' | 'append'): Promise<Store> {
+    const striper = new Striper(pool)
+    await striper.write('s', 'old')
+    return { write: (data, options) => striper[method]('s', data, options), read: () => striper.read('s') }
+  }
+
+  const stores: Record<string, () => Store | Promise<Store>> = {
+    'pool.write()': () => inObject((data, options) => pool.write('a', data, options)),
+    'pool.writeFull()': () => inObject((data, options) => pool.writeFull('a', data, options)),
+    'pool.append()': () => inObject((data, options) => pool.append('a', data, options)),
+    'pool.writeOp()': () => inObject((data, options) => pool.writeOp('a').write(data).run(options)),
+    'pool.setXattr()': () =>
+      inObject(
+        (data, options) => pool.setXattr('a', 'x', data, options),
+        () => pool.getXattr('a', 'x')
+      ),
+    'pool.setOmap()': () =>
+      inObject(
+        (data, options) => pool.setOmap('a', [['k', data]], options),
+        async () => (await pool.getOmap('a', ['k'])).get('k')!
+      ),
+    'pool.setOmapHeader()': () =>
+      inObject(
+        (data, options) => pool.setOmapHeader('a', data, options),
+        () => pool.getOmapHeader('a')
+      ),
+    'striper.write()': () => inStriper('write'),
+    'striper.writeFull()': () => inStriper('writeFull'),
+    'striper.append()': () => inStriper('append'),
+    'image.write() that was sent': async () => inImage(await openImage(), 0),
+    'image.write() that waits for the object map': async () => inImage(await openImage(), OBJECT_BYTES),
+    'image.write() that needs a copy-up': async () => inImage(await openImage({ isClone: true }), OBJECT_BYTES),
+    'handle.write()': () => inFile('write'),
+    'handle.writeFile()': () => inFile('writeFile'),
+    'handle.appendFile()': () => inFile('appendFile')
+  }
+
+  for (const [method, prepare] of Object.entries(stores)) {
+    for (const ending of ['timeout', 'abort'] as const) {
+      it(`${method} does not store a buffer that is reused after its ${ending}`, async () => {
+        const store = await time.run(Promise.resolve(prepare()))
+        await time.run(expectBufferFreed(store, outage, ending))
+      })
+    }
+  }
+
+  it('image.read() with a signal does not fill its buffer after destroy()', async () => {
+    const image = await time.run(openImage())
+    const into = Buffer.from('new')
+    const failed = rejection(image.read({ into, signal: new AbortController().signal }))
+    await time.advance(1)
+    await time.run(Promise.all([image.destroy(), failed, outage.settle()]))
+    expect(into.toString()).to.equal('new')
+  })
+
+  it('in a burst of file writes that outlasts the timeout, only unsent writes time out', async () => {
+    const file = await time.run(scene.fs.open('/file', 'r+'))
+    const writes = Array.from({ length: 60 }, () => file.write(Buffer.alloc(1), { position: 0, timeout: 11 }))
+    const failed = (await time.run(Promise.allSettled(writes))).filter(result => result.status === 'rejected')
+    expect(failed.length).to.be.within(1, 50)
+    for (const { reason } of failed) expect(reason).to.include({ mayHaveExecuted: false })
+  })
+})

@@ -1,0 +1,66 @@
+import { Readable } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
+import { Striper } from '@cephwire/rados'
+import { transfer } from '@cephwire/testing/api-rules'
+import { rejection } from '@cephwire/testing/async'
+import { expect } from 'chai'
+import { useSimulation } from './support/simulation.js'
+
+const CONTENT = Buffer.alloc(2000, 'content')
+const SMALL_CHUNKS = { chunkBytes: 100, highWaterMark: 100 }
+
+describe('read streams', () => {
+  const s = useSimulation()
+
+  /** Takes the first chunk of a stream. Returns a function that reads the rest, and returns all bytes. */
+  async function begin(stream: Readable): Promise<() => Promise<Buffer>> {
+    const chunks = stream[Symbol.asyncIterator]()
+    const first = (await s.time.run(chunks.next())).value as Buffer
+    return async () => Buffer.concat([first, await s.time.run(buffer(Readable.from(chunks)))])
+  }
+
+  for (const [change, run, advice] of [
+    ['replaced', () => s.pool.writeFull('a', Buffer.alloc(CONTENT.length)), 'allowChanges'],
+    ['shortened', () => s.pool.writeFull('a', 'x'), 'allowChanges'],
+    ['removed', () => s.pool.remove('a'), 'removed']
+  ] as const) {
+    it(`a read stream fails with ESTALE if its object is ${change} between two requests`, async () => {
+      await s.time.run(s.pool.writeFull('a', CONTENT))
+      const finish = await begin(s.pool.createReadStream('a', SMALL_CHUNKS))
+      await s.time.run(run())
+      const error = await rejection(finish())
+      expect(error).to.include({ code: 'ESTALE' })
+      expect(String(error)).to.include(advice)
+    })
+  }
+
+  it('transferring each chunk of a read stream leaves the later chunks intact', async () => {
+    await s.time.run(s.pool.writeFull('a', CONTENT))
+    let text = ''
+    const stream = s.pool.createReadStream('a', { highWaterMark: 300 }).on('data', (chunk: Buffer) => {
+      text += Buffer.from(chunk.buffer).toString()
+      transfer(chunk)
+    })
+    await s.time.run(new Promise(resolve => stream.once('close', resolve)))
+    expect(text).to.equal(CONTENT.toString())
+  })
+
+  it('a striped stream that is not read for 60 s releases its lock, and fails at its next read', async () => {
+    const striper = new Striper(s.pool)
+    await s.time.run(striper.writeFull('s', CONTENT))
+    const finish = await begin(striper.createReadStream('s', SMALL_CHUNKS))
+    await s.time.advance(55_000)
+    expect(await rejection(s.time.run(striper.remove('s')))).to.include({ code: 'EBUSY' })
+    await s.time.advance(10_000)
+    await s.time.run(striper.remove('s'))
+    expect(await rejection(finish())).to.include({ code: 'ESTALE' })
+  })
+
+  it('a striped stream with allowChanges continues after it has released its lock', async () => {
+    const striper = new Striper(s.pool)
+    await s.time.run(striper.writeFull('s', CONTENT))
+    const finish = await begin(striper.createReadStream('s', { ...SMALL_CHUNKS, allowChanges: true }))
+    await s.time.advance(65_000)
+    expect((await finish()).equals(CONTENT)).to.equal(true)
+  })
+})
