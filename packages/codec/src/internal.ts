@@ -1,5 +1,5 @@
 // For the other packages of Cephwire. Not part of the public API.
-export { immutable } from './struct/defaults.js'
+export { deepFreeze, immutable } from './struct/defaults.js'
 export { readTail } from './struct/struct.js'
 export { defined, pick, printed } from './struct/wire-types.js'
 export { compareBytes, concatBytes, copyBytes, toBytes } from './bytes.js'

@@ -130,7 +130,7 @@ async function checkUnencrypted(client: MonClient, signal: AbortSignal): Promise
   const { config } = client
   if (!config.monConfig || !client.usesCephx || !['default', MON].includes(config.sources['msMode']!)) return
   await client.watch.config({ signal, onetime: true }).next()
-  if (config.msMode !== 'secure') return
+  if (client.config.msMode !== 'secure') return
   const advice = 'enable secure mode on the monitors, or choose another mode with the option msMode'
   throw new ConfigError(`The configuration database requires secure mode, but the session is unencrypted: ${advice}`, {
     option: 'ms_mon_client_mode'

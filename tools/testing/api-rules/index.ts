@@ -210,7 +210,7 @@ function itFollowsTheMethodRules<Subject extends object>(
       const { faults, buffers } = faultsOfResult(results, wire)
       expect(faults).to.deep.equal([])
       if (bytes) expect(buffers, 'Buffers in the result').to.be.above(0)
-      if (buffers > 0 && entry.returnsArgument !== true) expectOwnBuffers(results)
+      if (buffers > 0 && entry.returnsArgument !== true) expectOwnBuffers(results, wire)
       // An argument that the result or the subject has retained is read here.
       const properties = Object.keys(members).filter(each => members[each] === 'property')
       if (spy.calls.some(({ args }) => args.some(isObject))) {
@@ -228,9 +228,9 @@ function itFollowsTheMethodRules<Subject extends object>(
       const objects = [await subject(), await subject(), await subject()]
       const run = (object: Subject): Promise<unknown[]> => settle(() => call(object, {}))
       const results = await Promise.all(objects.slice(0, 2).map(run))
-      expectOwnBuffers(results)
+      expectOwnBuffers(results, wire)
       results.push(await run(objects[2]!))
-      expectOwnBuffers(results.at(-1))
+      expectOwnBuffers(results.at(-1), wire)
       for (const [result] of results) await dispose(result)
     })
   }

@@ -13,11 +13,14 @@ export function transfer({ buffer }: ArrayBufferView): void {
 /** Bytes that an ArrayBuffer may hold besides a result: the header of its own reply. */
 const MAX_EXCESS_BYTES = 512
 
-/** Transfers the Buffers of a result one by one, and expects each to have memory of its own. */
-export function expectOwnBuffers(result: unknown): void {
+/**
+ * Transfers the Buffers of a result one by one, and expects each to have memory of its own.
+ * @param wire keys of decoded values, which are skipped
+ */
+export function expectOwnBuffers(result: unknown, wire: readonly string[]): void {
   const seen = new Set<ArrayBufferLike>()
   for (const [value, path] of objectsIn(result, 'result')) {
-    if (!Buffer.isBuffer(value)) continue
+    if (!Buffer.isBuffer(value) || path.split('.').some(key => wire.includes(key))) continue
     expect(seen.has(value.buffer), `${path} shares its ArrayBuffer`).to.equal(false)
     expect(value.buffer.byteLength - value.length, `bytes around ${path}`).to.be.at.most(MAX_EXCESS_BYTES)
     seen.add(value.buffer)

@@ -3,7 +3,7 @@
 */
 
 function refuseChange(): never {
-  throw new TypeError('This value is a shared default, and cannot be changed: change a copy of it')
+  throw new TypeError('This value is shared, and cannot be changed: change a copy of it')
 }
 
 const READ_ONLY = { value: refuseChange }
@@ -17,15 +17,25 @@ const isPlain = (value: object): boolean => Array.isArray(value) || Object.getPr
 export function immutable<T>(value: T): T {
   if (typeof value !== 'object' || value === null || isImmutable.has(value)) return value
   let copy: object
-  if (value instanceof Map) {
-    copy = new Map(Array.from(value, ([key, item]) => [key, immutable(item)]))
-    Object.defineProperties(copy, { set: READ_ONLY, delete: READ_ONLY, clear: READ_ONLY })
-  } else if (value instanceof Set) {
-    copy = Object.defineProperties(new Set(value), { add: READ_ONLY, delete: READ_ONLY, clear: READ_ONLY })
-  } else if (isPlain(value) && !('toJSON' in value)) copy = mapFields(value, immutable)
+  if (value instanceof Map) copy = new Map(Array.from(value, ([key, item]) => [key, immutable(item)]))
+  else if (value instanceof Set) copy = new Set(value)
+  else if (isPlain(value) && !('toJSON' in value)) copy = mapFields(value, immutable)
   else return value
   isImmutable.add(copy)
-  return Object.freeze(copy) as T
+  return freeze(copy) as T
+}
+
+/** Does the same as `immutable()` in place, and also to a decoded map. Bytes cannot be frozen. */
+export function deepFreeze<T>(value: T): T {
+  if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value) || Object.isFrozen(value)) return value
+  for (const item of value instanceof Map ? value.values() : Object.values(value)) deepFreeze(item)
+  return freeze(value)
+}
+
+function freeze<T extends object>(value: T): T {
+  if (value instanceof Map) Object.defineProperties(value, { set: READ_ONLY, delete: READ_ONLY, clear: READ_ONLY })
+  if (value instanceof Set) Object.defineProperties(value, { add: READ_ONLY, delete: READ_ONLY, clear: READ_ONLY })
+  return Object.freeze(value)
 }
 
 const isImmutable = new WeakSet<object>()

@@ -8,7 +8,7 @@ const spareBits = Array.from({ length: 30 }, (_, i) => 1 << i).filter(bit => (us
 const openFlag = (name: string): number => hostFlags.get(name) ?? spareBits.pop()!
 
 /** Flags and mode bits, with the values that `fs.constants` has on this system. */
-export const constants = {
+export const constants = Object.freeze({
   F_OK: 0,
   X_OK: 1,
   W_OK: 2,
@@ -51,7 +51,7 @@ export const constants = {
   S_IROTH: 0o4,
   S_IWOTH: 0o2,
   S_IXOTH: 0o1
-} as const
+} as const)
 
 /** The permission bits of a mode, with setuid, setgid and sticky. */
 export const PERMISSION_BITS = 0o7777

@@ -279,7 +279,7 @@ class ScriptedOsds {
         send(oid, offset, Buffer.from(data), signal),
       async read(oid: string, { offset, length, into }: { offset: number; length: number; into?: Uint8Array }) {
         await send(oid, offset)
-        const data = Buffer.from('data').subarray(offset, offset + length)
+        const data = Buffer.alloc(4, 'data').subarray(offset, offset + length)
         into?.set(data)
         return data
       }

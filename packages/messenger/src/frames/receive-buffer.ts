@@ -2,7 +2,8 @@
   Buffering of received bytes, with few copies. A large frame is reassembled in its final buffer, sockets read directly into
   that buffer, and the buffer comes from the buffer pool, so that a later frame can reuse it.
 */
-import { acquireBuffer, copyBuffer, markReleasable } from '@cephwire/internal'
+import { acquireBuffer, markReleasable } from '@cephwire/internal'
+import { copyBytes } from '@cephwire/codec/internal'
 
 const EMPTY: Uint8Array = new Uint8Array(0)
 
@@ -69,7 +70,7 @@ export class ReceiveBuffer {
   takeOwned(length: number): Uint8Array | undefined {
     const isReassembled = length > 0 && this.#assembly.length === length
     const bytes = this.take(length)
-    return bytes === undefined || isReassembled ? bytes : copyBuffer(bytes)
+    return bytes === undefined || isReassembled ? bytes : copyBytes(bytes)
   }
 
   #take(length: number): Uint8Array {

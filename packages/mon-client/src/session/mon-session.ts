@@ -1,7 +1,7 @@
 import { CodecError, decode } from '@cephwire/codec'
 import { monMapCodec } from '@cephwire/maps/internal/minimal'
 import { decodeFront, encodeMessage, MMonMap, MMonSubscribe, SubscribeFlag } from '@cephwire/messages'
-import { immutable } from '@cephwire/codec/internal'
+import { deepFreeze } from '@cephwire/codec/internal'
 import { destroyOnAbort } from '../abort.js'
 import { FsidMismatchError, MonSessionError } from '../errors.js'
 import { openConnection } from './mon-connection.js'
@@ -104,9 +104,8 @@ export function decodeMonMap(message: Message): MonMap {
 
 function readMonMap(message: Message): MonMap {
   try {
-    const monmap = decode(monMapCodec, decodeFront(MMonMap, message).monmapBl)
-    // Callers get the monmap by which the client finds its monitors. Assigning the fields keeps its toJSON().
-    return Object.freeze(Object.assign(monmap, immutable({ ...monmap })))
+    // Callers get the monmap by which the client finds its monitors.
+    return deepFreeze(decode(monMapCodec, decodeFront(MMonMap, message).monmapBl))
   } catch (cause) {
     if (!(cause instanceof CodecError)) throw cause
     throw new MonSessionError(`Cannot decode the monmap: ${cause.message}`, { cause })

@@ -4,7 +4,7 @@ import { encodeMessage, MKVData, MMonMap } from '@cephwire/messages'
 import { expect } from 'chai'
 import { LazyMap, OsdMapTracker } from '../../src/subscriptions/decoded-maps.js'
 import { KVBuffer, kvFeed } from '../../src/subscriptions/kv.js'
-import { monMapFeed } from '../../src/subscriptions/maps.js'
+import { monMapFeed, ownMonMapUpdate } from '../../src/subscriptions/maps.js'
 import { received } from '../support/monmaps.js'
 
 const fsid = '00112233-4455-6677-8899-aabbccddeeff'
@@ -16,7 +16,7 @@ describe('JSON.stringify of an update', () => {
   it("JSON.stringify() of a map update has the map in Ceph's format, without the encoded bytes", () => {
     const bytes = Buffer.from(encode(monMapCodec, createMonMap({ fsid, epoch: 3, mons: [mon] })))
     const update = monMapFeed.read(received(encodeMessage(MMonMap, { monmapBl: bytes })), 'monmap')!.value
-    for (const each of [update, new LazyMap({ epoch: 3, bytes }, monMapCodec)]) {
+    for (const each of [ownMonMapUpdate(update, false), new LazyMap({ epoch: 3, bytes }, monMapCodec)]) {
       const { map, ...rest } = print(each) as { map: Record<string, unknown> }
       expect(rest).to.deep.equal({ epoch: 3 })
       expect(map).to.deep.include({ epoch: 3, fsid })

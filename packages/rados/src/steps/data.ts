@@ -137,7 +137,7 @@ export function sparseRead(start: number, length: number, into?: Buffer): Step<r
       throw new CodecError(`Received ${data.length} bytes at ${offset}, but requested ${length} at ${start}`)
     }
     into?.set(data, at)
-    return { offset, data: into?.subarray(at, at + data.length) ?? data }
+    return { offset, data: into?.subarray(at, at + data.length) ?? (length < BULK_BYTES ? ownBuffer(data) : data) }
   }
   const read = (output: Uint8Array): readonly DataExtent[] => dataExtentsOf(output).map(place)
   return {

@@ -8,10 +8,9 @@ import { PoolDeletedError, RadosClosedError } from '@cephwire/rados'
 import { useSimulation } from '../support/simulation.js'
 import type { MonClient, OsdMapUpdate } from '@cephwire/mon-client'
 
-const mapOf = (epoch: number): Partial<OsdMapUpdate> => ({
+const mapOf = (epoch: number): Partial<OsdMapUpdate> & { shared: object } => ({
   map: createOsdMap({ fsid: '00112233-4455-6677-8899-aabbccddeeff', epoch }),
-  maps: new Map(),
-  incrementals: new Map()
+  shared: { epoch, maps: new Map(), incrementals: new Map() }
 })
 
 describe('the sequence of osdmaps', () => {

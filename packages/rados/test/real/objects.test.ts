@@ -219,7 +219,13 @@ for (const release of releasesUnderTest()) {
         expect([code, stderr]).to.deep.equal([0, ''])
         printed.push(stdout)
       }
-      const exact = ['hello world\n11 bytes\n', 'blue\ngreen\n', `[ '${hostname()}' ]\n`, 'stored\n10000000\n']
+      const exact = [
+        'hello world\n11 bytes\n',
+        'blue\ngreen\n',
+        `[ '${hostname()}' ]\n`,
+        'stored\n10000000\n',
+        'stored 100 objects\n'
+      ]
       expect(printed)
         .to.include.members(exact)
         .and.to.have.lengthOf(exact.length + 2)
