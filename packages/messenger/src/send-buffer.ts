@@ -59,8 +59,9 @@ export class SendBuffer {
       const waiting = this.#pending.length
       this.#pieces = []
       try {
-        for (const piece of coalesce(pieces)) {
-          for (let at = 0; at < piece.length; at += MAX_WRITE_BYTES) {
+        // The sender may transfer a buffer after giving up. With the original length that throws, instead of cutting the frame short.
+        for (const [piece, length] of coalesce(pieces).map(piece => [piece, piece.length] as const)) {
+          for (let at = 0; at < length; at += MAX_WRITE_BYTES) {
             if (this.#isEnded) return
             const part = piece.subarray(at, at + MAX_WRITE_BYTES)
             this.length -= part.length
