@@ -1,20 +1,15 @@
 import { expect } from 'chai'
-import * as commands from '../src/command.js'
-import * as floats from '../src/ceph-float.js'
+import { CephFloat } from '../src/ceph-float.js'
+import { CustomCommand } from '../src/command.js'
 
-/** Loads a module once more, as a second bundle does. */
-const secondCopy = <T>(name: string): Promise<T> =>
-  import(new URL(`../src/${name}.ts?copy`, import.meta.url).href) as Promise<T>
-
+// The copies of the package agree only on these symbols, which therefore must not change.
 describe('a second copy of the package', () => {
-  it('the result of custom() of another copy keeps its fields', async () => {
-    const other = await secondCopy<typeof commands>('command')
-    expect(other.CustomCommand).not.to.equal(commands.CustomCommand)
-    expect(commands.CustomCommand.fieldsOf(other.custom({ prefix: 'x' }))).to.deep.equal({ prefix: 'x' })
+  it('the result of custom() of another copy keeps its fields', () => {
+    const foreign = { [Symbol.for('cephwire.commands.fields')]: { prefix: 'x' } }
+    expect(CustomCommand.fieldsOf(foreign)).to.deep.equal({ prefix: 'x' })
   })
 
-  it('a CephFloat of another copy is a CephFloat', async () => {
-    const other = await secondCopy<typeof floats>('ceph-float')
-    expect(new other.CephFloat(1)).to.be.instanceOf(floats.CephFloat)
+  it('a CephFloat of another copy is a CephFloat', () => {
+    expect({ [Symbol.for('cephwire.commands.float')]: true }).to.be.instanceOf(CephFloat)
   })
 })

@@ -68,7 +68,7 @@ describe('a call that gives up', () => {
     await rbd.create(spec, 2 * OBJECT_BYTES, { objectSize: OBJECT_BYTES })
     if (isClone) {
       await (await rbd.open(spec)).createSnapshot('s')
-      await (await rbd.open(`${spec}@s`)).clone(`${spec}-clone`, { cloneFormat: 2 })
+      await (await rbd.open(`${spec}@s`)).clone(`${spec}-clone`, { format: 2 })
     }
     const image = await rbd.open(isClone ? `${spec}-clone` : spec, { writable: true })
     await image.write('old')

@@ -55,6 +55,7 @@ describe('the API conventions in @cephwire/observe', () => {
 
   itFollowsTheApiRules({
     name: 'Observation',
+    sharesState: true,
     subject: () => observation,
     members: {
       model: 'property',

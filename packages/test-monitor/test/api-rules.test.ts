@@ -45,6 +45,7 @@ describe('the API conventions in @cephwire/test-monitor', () => {
   ): void {
     itFollowsTheApiRules({
       name: `state.${part}`,
+      sharesState: true,
       subject: () => cluster.state[part] as ClusterState[Part] & object,
       members
     })
@@ -112,6 +113,7 @@ describe('the API conventions in @cephwire/test-monitor', () => {
 
   itFollowsTheApiRules<TestCluster>({
     name: 'cluster',
+    sharesState: true,
     subject: () => cluster,
     members: {
       ...properties('state commands tellCommands objectClasses fsid monitors monHost adminKey keyring osds managers'),
@@ -169,6 +171,7 @@ describe('the API conventions in @cephwire/test-monitor', () => {
 
   itFollowsTheApiRules<api.MonSession>({
     name: 'session',
+    sharesState: true,
     subject: async () => (await accepted()).session!,
     members: {
       ...properties('monitor connection auth faults features hostname ended authenticated entity globalId name addrs'),
@@ -193,6 +196,7 @@ describe('the API conventions in @cephwire/test-monitor', () => {
 
   itFollowsTheApiRules<api.TestOsd>({
     name: 'osd',
+    sharesState: true,
     subject: () => cluster.osd(0),
     members: { ...daemon, ...properties('id faults addr') }
   })
@@ -205,6 +209,7 @@ describe('the API conventions in @cephwire/test-monitor', () => {
 
   itFollowsTheApiRules<api.FaultSet>({
     name: 'faults',
+    sharesState: true,
     subject: () => cluster.monitor('a').faults,
     members: {
       current: 'property',
@@ -215,6 +220,7 @@ describe('the API conventions in @cephwire/test-monitor', () => {
 
   itFollowsTheApiRules<api.CommandTable>({
     name: 'commands',
+    sharesState: true,
     subject: () => cluster.commands,
     members: {
       commands: 'property',

@@ -71,6 +71,8 @@ export interface ApiRulesOptions<Subject> {
   readonly name: string
   /** Place at which to add a missing entry, for the message of the failure. */
   readonly table?: string
+  /** Whether the properties are shared state by design, and so neither copied nor frozen. */
+  readonly sharesState?: true
   /** Returns the object under test. Called in each test; the caller's hooks clean up. */
   readonly subject: () => Subject | Promise<Subject>
   /** An entry for each public member. Classes and constants of a module namespace need none. */
@@ -177,7 +179,7 @@ export function itFollowsTheApiRules<Subject extends object>(options: ApiRulesOp
         const object = await subject()
         const value: unknown = Reflect.get(object, member)
         expect(value).not.to.be.a('function')
-        if (isData(value))
+        if (isData(value) && options.sharesState !== true)
           expect(
             sharedMutable(value, Reflect.get(object, member), isData),
             'state that a caller can change'

@@ -212,16 +212,14 @@ function joined(inputs: readonly Uint8Array[]): Uint8Array {
   return new Uint8Array(first.buffer, first.byteOffset, length)
 }
 
-const UNSENT = 'so nothing was sent: limit the number of concurrent calls, or raise the timeout'
+const UNSENT = 'so this op was not sent: limit the number of concurrent calls, or raise the timeout'
 
 /** Diagnoses why an op has not received a reply, for its RadosTimeoutError. */
 export function timeoutCauseOf({ state, timeoutCause, target, session, attempts }: Op): TimeoutCause {
   if (timeoutCause !== undefined) return timeoutCause
   if (target === undefined || session === undefined) {
     const hint =
-      state === 'throttled'
-        ? `the op is waiting in the throttle for earlier ops, ${UNSENT}`
-        : 'no osdmap has been received'
+      state === 'throttled' ? `the throttle is full of earlier ops, ${UNSENT}` : 'no osdmap has been received'
     return { reason: 'unreachable', pg: '', osds: [], hint }
   }
   const name = `osd.${target.osd}`

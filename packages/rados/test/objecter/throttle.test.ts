@@ -88,7 +88,7 @@ describe('writes that wait in the throttle', () => {
     expect(failed.length).to.be.within(1, 38)
     for (const { reason } of failed) {
       expect(reason).to.include({ mayHaveExecuted: false })
-      expect(String(reason)).to.include('nothing was sent: limit the number of concurrent calls')
+      expect(String(reason)).to.include('this op was not sent: limit the number of concurrent calls')
     }
   })
 })

@@ -1,6 +1,7 @@
 import { formatAuthEntity } from '@cephwire/auth'
 import { entityTypeName } from '@cephwire/codec'
 import { toBytes } from '@cephwire/codec/internal'
+import { copyBuffer } from '@cephwire/internal'
 import type { AuthEntity } from '@cephwire/auth'
 import type { Notify } from './change-feed.js'
 import type { BytesLike } from '@cephwire/codec'
@@ -101,7 +102,8 @@ export class ConfigKeyState {
   }
 
   get(key: string): Buffer | undefined {
-    return this.#values.get(key)
+    const value = this.#values.get(key)
+    return value && copyBuffer(value)
   }
 
   has(key: string): boolean {
@@ -110,7 +112,8 @@ export class ConfigKeyState {
 
   /** Returns the entries whose key starts with `prefix`, sorted by key. */
   entries(prefix = ''): [string, Buffer][] {
-    return [...this.#values].filter(([key]) => key.startsWith(prefix)).sort(([a], [b]) => (a < b ? -1 : 1))
+    const keys = [...this.#values.keys()].filter(key => key.startsWith(prefix))
+    return keys.sort().map(key => [key, this.get(key)!])
   }
 
   set(key: string, value: BytesLike): void {
@@ -128,7 +131,7 @@ export class ConfigKeyState {
   /** Returns the entries under `prefix` that changed after `version`. A removed key has the value undefined. */
   changesSince(version: number, prefix: string): Map<string, Buffer | undefined> {
     const keys = [...this.#changedIn].filter(([key, changedIn]) => changedIn > version && key.startsWith(prefix))
-    return new Map(keys.map(([key]) => [key, this.#values.get(key)]))
+    return new Map(keys.map(([key]) => [key, this.get(key)]))
   }
 
   #changed(key: string): void {
