@@ -279,7 +279,7 @@ export default defineConfig(
   },
   {
     // These tables of faults cover objects, images and files.
-    files: ['packages/fs/test/{fault-cost,stuck}.test.ts'],
+    files: ['packages/fs/test/{fault-cost,reused-buffers,stuck}.test.ts'],
     rules: { '@nx/enforce-module-boundaries': boundaries([...testLayers, 'rbd']) }
   },
   {

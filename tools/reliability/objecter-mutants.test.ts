@@ -45,7 +45,7 @@ const mutants: readonly Mutant[] = [
   {
     what: 'the replies to cancelled reads pile up',
     file: 'rados/src/objecter/objecter.ts',
-    code: 'op.dequeue !== undefined && !writes',
+    code: 'op.dequeue !== undefined && !op.request.writes',
     instead: 'false',
     tests: ['test/objecter/whole-reads.test.ts', 'do not pile up']
   },

@@ -61,9 +61,10 @@ function withCallback(
     const callback = args.pop()
     if (typeof callback !== 'function') throw invalidType('cb', 'of type function')
     // An error that the callback throws must be an uncaught exception, not a rejection.
+    const respond = callback as (...results: unknown[]) => void
     operation(...args).then(
-      value => timers.nextTick(() => callback(...resultsOf(value))),
-      (error: unknown) => timers.nextTick(() => callback(error))
+      value => timers.nextTick(() => respond(...resultsOf(value))),
+      (error: unknown) => timers.nextTick(() => respond(error))
     )
   }
   return Object.defineProperty(call, promisify.custom, { value: operation })
