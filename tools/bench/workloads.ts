@@ -42,6 +42,12 @@ const client = (options: string, rows: Workload['rows']): Workload => ({
 const objects = (options: string, name: string): Workload =>
   client(options, { [name]: 'rate', [`${name}, CPU time per op`]: 'cpu' })
 
+/** Reads without `into`, each of which returns a Buffer of its own. */
+const allocating = (options: string, name: string): Workload => ({
+  ...objects(options, `${name}, into new buffers`),
+  ours: `node client.mjs ${options} --allocate`
+})
+
 /** The cost of tracing: the same program with and without a subscriber that does nothing. */
 const traced = (options: string, name: string): Workload => ({
   rows: { [`${name}, traced`]: 'rate', [`${name}, traced, CPU time per op`]: 'cpu' },
@@ -229,9 +235,11 @@ export const groups: readonly Group[] = [
       objects('-w write -t 16', 'write 4 KiB, 16 objects at a time'),
       objects('-w read', 'read 4 KiB, 1 object at a time'),
       objects('-w read -t 16', 'read 4 KiB, 16 objects at a time'),
+      allocating('-w read -t 16', 'read 4 KiB, 16 objects at a time'),
       traced('-w read -t 16', 'read 4 KiB, 16 objects at a time'),
       objects('-w write -t 4 -b 4194304', 'write 4 MiB, 4 objects at a time'),
       objects('-w read -t 4 -b 4194304', 'read 4 MiB, 4 objects at a time'),
+      allocating('-w read -t 4 -b 4194304', 'read 4 MiB, 4 objects at a time'),
       {
         rows: { 'the program `cephwire rados lspools`': 'wall' },
         ours: 'node node_modules/cephwire/bin/cephwire.cjs rados lspools',

@@ -18,6 +18,7 @@ const { values } = parseArgs({
     work: { type: 'string', short: 'w', default: 'command' },
     outstanding: { type: 'string', short: 't', default: '1' },
     bytes: { type: 'string', short: 'b', default: '4096' },
+    allocate: { type: 'boolean' },
     traced: { type: 'boolean' }
   }
 })
@@ -52,7 +53,7 @@ async function command(): Promise<Operation> {
   }
 }
 
-/** Workers access the objects round-robin, and each reads into its own buffer. */
+/** Workers access the objects round-robin, and each reads into its own buffer, unless `--allocate` is given. */
 async function objects(): Promise<() => Operation> {
   const rados = await (await import('@cephwire/rados')).connect(options)
   const pool = await rados.openPool('bench')
@@ -60,10 +61,10 @@ async function objects(): Promise<() => Operation> {
   for (let i = 0; i < OBJECTS; i++) await pool.writeFull(`o${i}`, data)
   let next = 0
   return () => {
-    const into = Buffer.alloc(data.length)
+    const target = values.allocate === true ? { length: data.length } : { into: Buffer.alloc(data.length) }
     return async () => {
       const name = `o${next++ % OBJECTS}`
-      await (work === 'read' ? pool.read(name, { into }) : pool.writeFull(name, data))
+      await (work === 'read' ? pool.read(name, target) : pool.writeFull(name, data))
       return performance.now()
     }
   }
