@@ -57,8 +57,11 @@ export const defaultDial = tests({})
 export const socketsDial = tests({ dial: ({ host, port }) => connectSocket({ hostname: host, port }) })
 export const documented = {
   async test() {
-    const { monHost, key } = JSON.parse(process.env.OPTIONS)
-    const response = await recipe.fetch(undefined, { MON_HOST: monHost, CEPH_KEY: key })
+    const { monHost } = JSON.parse(process.env.OPTIONS)
+    const env = { MON_HOST: monHost, CEPH_NAME: 'client.watcher', CEPH_KEY: process.env.WATCHER_KEY }
+    const failure = await recipe.fetch(undefined, { ...env, MON_HOST: 'v2:127.0.0.1:1' }).catch(error => error)
+    if (!(failure instanceof Error)) throw new Error('The request has succeeded without a monitor')
+    const response = await recipe.fetch(undefined, env)
     if (!(await response.text()).startsWith('HEALTH_')) throw new Error('The response has no health status')
   }
 }
@@ -69,7 +72,7 @@ const config :Workerd.Config = (services = [
     modules = [(name = "worker", esModule = embed "worker.bundle.mjs")],
     compatibilityDate = "2025-09-15",
     compatibilityFlags = ["nodejs_compat"],
-    bindings = [${['OPTIONS', 'FSID', 'WRONG_KEY'].map(name => `(name = "${name}", fromEnvironment = "${name}")`).join(', ')}]
+    bindings = [${['OPTIONS', 'FSID', 'WRONG_KEY', 'WATCHER_KEY'].map(name => `(name = "${name}", fromEnvironment = "${name}")`).join(', ')}]
   )),
   (name = "internet", network = (allow = ["local"]))
 ]);
@@ -77,7 +80,7 @@ const config :Workerd.Config = (services = [
 const workerdTests = {
   'with the default dial': 'defaultDial',
   'over cloudflare:sockets': 'socketsDial',
-  'as in docs/bastion.md': 'documented'
+  'as in docs/bastion.md, with a read-only key and after an outage': 'documented'
 }
 /** @param {string} runner name of the object that controls the fake timers */
 const testsWith = runner => `test('connects', async () => {${body}})
@@ -169,11 +172,16 @@ try {
   }
   if (isSelected('workerd')) {
     await cluster.ceph(['osd', 'pool', 'create', 'data', '1'])
+    const { key } = await cluster.ask("auth get-or-create-key client.watcher mon 'allow r'")
+    const workerEnv = { ...env, WATCHER_KEY: key }
     /** @type {import('esbuild').BuildOptions} */
     const bundle = { bundle: true, format: 'esm', platform: 'node', external: ['cloudflare:sockets'] }
     buildSync({ ...bundle, absWorkingDir: folder, entryPoints: ['worker.mjs'], outfile: 'worker.bundle.mjs' })
     for (const [title, test] of Object.entries(workerdTests)) {
-      report(`workerd connects ${title}`, run([bin('workerd'), 'test', 'workerd.capnp', `main:${test}`], folder, env))
+      report(
+        `workerd connects ${title}`,
+        run([bin('workerd'), 'test', 'workerd.capnp', `main:${test}`], folder, workerEnv)
+      )
     }
   }
 } finally {

@@ -69,10 +69,13 @@ async function testsOf(cluster, fileSystem) {
   const { key } = /** @type {{ key: string }} */ (entity)
   writeFileSync(path('gateway.keyring'), `[client.gateway]\nkey = ${key}\n`)
   const port = await startSshd(
-    documented('Subsystem ').replace('/usr/local/bin', `${process.execPath} ${path('bin')}`),
-    `SetEnv CEPH_CONF=${cluster.conf} CEPH_KEYRING=${path('gateway.keyring')}`
+    'Subsystem sftp internal-sftp',
+    `SetEnv CEPH_CONF=${cluster.conf} CEPH_KEYRING=${path('gateway.keyring')}`,
+    documented('Match Group ').replace('cephfs', (await must(['id', '-gn'])).trim()),
+    documented('  ForceCommand ').replace('/usr/local/bin', `${process.execPath} ${path('bin')}`),
+    documented('  DisableForwarding ')
   )
-  const login = `-F /dev/null -P ${port} -i user-key -o UserKnownHostsFile=known-hosts -o HostKeyAlias=test`
+  const login = `-F /dev/null -o Port=${port} -i user-key -o UserKnownHostsFile=known-hosts -o HostKeyAlias=test`
 
   const tests = {
     'sftp copies a tree up and down, resumes an upload, and renames, links, lists and removes': async () => {
@@ -127,9 +130,17 @@ async function testsOf(cluster, fileSystem) {
         until mountpoint -q mountpoint; do kill -0 $!; sleep 0.1; done
         exec 3>mountpoint/open; echo data >&3; kill -KILL $!`)
     },
-    'as the Subsystem of sshd, the server is a gateway to one directory with a key for that path': async () => {
+    'as the ForceCommand of sshd, the server is a gateway to one directory with a key for that path': async () => {
       await sh(`cephwire cephfs mkdir /shared; scp ${login} photos/film 127.0.0.1:../through-ssh
         cephwire cephfs cat /shared/through-ssh | cmp - photos/film`)
+    },
+    'a user of the sshd gateway can neither read its keyring nor forward a port': async () => {
+      const { stdout } = await run(bash(`ssh ${login} 127.0.0.1 cat "$PWD/gateway.keyring"`), env)
+      assert.equal(stdout, '')
+      const copy = await run(bash(`scp ${login} "127.0.0.1:$PWD/gateway.keyring" stolen`), env)
+      assert.match(copy.stderr, /No such file/)
+      const forward = await run(bash(`ssh ${login} -W 127.0.0.1:${port} 127.0.0.1`), env)
+      assert.match(forward.stderr, /administratively prohibited/)
     }
   }
   return Object.fromEntries(Object.entries(tests).map(([title, test]) => [title, () => test().then(untilNoSessions)]))
