@@ -6,31 +6,46 @@ import { KiB, useFixture } from './support/fixture.js'
 import { forceName } from './support/force-name.js'
 import { collect, fill, useDirectory } from './support/transfer.js'
 
-describe("The README's backup program", function () {
+describe('The example programs that run every night', function () {
   this.timeout(180_000)
   const f = useFixture()
   const pathOf = useDirectory()
 
   let runs = 0
 
-  /** Runs the program in this process, which is faster than starting one. */
-  async function run(...args: readonly string[]): Promise<{ code: unknown; stdout: string; stderr: string }> {
+  /** Runs an example in this process, which is faster than starting one. */
+  async function runExample(
+    name: string,
+    ...args: readonly string[]
+  ): Promise<{ code: unknown; stdout: string; stderr: string }> {
     const { argv, env } = process
     const { log, error } = console
     const output = { stdout: '', stderr: '' }
     process.env = { ...env, CEPH_CONF: await f.cluster.writeConf(pathOf()), KEEP: '2' }
-    process.argv = ['node', 'backup.mts', ...args]
+    process.argv = ['node', `${name}.mts`, ...args]
     console.log = (line: string) => void (output.stdout += `${line}\n`)
     console.error = (line: string) => void (output.stderr += `${line}\n`)
     try {
       // A new query evaluates the module again. The TypeScript loader looks at the end of the URL.
-      await import(new URL(`../examples/02-backup.ts?${++runs}.ts`, import.meta.url).href)
+      await import(new URL(`../examples/${name}.ts?${++runs}.ts`, import.meta.url).href)
       return { code: process.exitCode ?? 0, ...output }
     } finally {
       Object.assign(process, { argv, env, exitCode: undefined })
       Object.assign(console, { log, error })
     }
   }
+  const run = (...args: readonly string[]): ReturnType<typeof runExample> => runExample('02-backup', ...args)
+
+  it('the grown-volumes example reports the growth that a failed run has missed, without control characters', async () => {
+    const measure = (): ReturnType<typeof runExample> => runExample('grown-volumes', 'vms', pathOf('used.json'))
+    const image = await f.rbd.create('vms/disk', 4096 * KiB)
+    await image.setMetadata('csi.storage.k8s.io/pvc/name', 'orders\nforged')
+    expect(await measure()).to.include({ code: 0, stdout: '' })
+    await fill(f.rbd, image.spec, [0, KiB, 1])
+    failOnce(f.cluster, 'rbd.get_size')
+    expect(await measure()).to.include({ code: 1, stdout: '' })
+    expect(await measure()).to.include({ code: 0, stdout: 'orders?forged: +4 MiB\n' })
+  })
 
   it('the example backup program does not touch user snapshots or partially removed images', async () => {
     const image = await f.rbd.create('vms/disk', 0)

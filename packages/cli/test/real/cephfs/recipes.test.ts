@@ -74,6 +74,11 @@ for (const release of releasesUnderTest()) {
         await runAs('backup', commandsOf('/ data.tar'))
         expect(readFileSync(local('data.tar'), 'utf8')).to.include('tuesday')
 
+        await runAs('restore', [
+          ['fs', 'subvolume', 'create', 'a', 'restored', '--group_name', 'csi'],
+          ['cephfs', '--subvolume', 'csi/restored', 'import', local('data.tar'), '/']
+        ])
+
         for (const id of ['backup', 'restore']) {
           await expectDenied(id, [
             'fs subvolume rm a data --group_name csi',

@@ -1,0 +1,72 @@
+/*
+  The control flow of the documented shell scripts when a step fails. Shell functions replace cephwire and restic.
+*/
+import { spawnSync } from 'node:child_process'
+import { mkdtempSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { describeWith, itWith } from '@cephwire/testing/needs'
+import { expect } from 'chai'
+import { temporaryDirectory } from './support/files.js'
+import type { SpawnSyncReturns } from 'node:child_process'
+
+/** Returns the first code block of a document that contains `text`. */
+function blockOf(text: string, document = 'docs/recipes.md'): string {
+  const blocks = readFileSync(new URL(`../../../${document}`, import.meta.url), 'utf8').matchAll(
+    /^```\w+\n(.*?)^```$/gms
+  )
+  return Array.from(blocks, ([, block]) => block!).find(block => block.includes(text))!
+}
+
+describeWith('the shell recipes', ['bash'], () => {
+  const local = temporaryDirectory()
+  let cwd: string
+  beforeEach(() => void (cwd = mkdtempSync(local('with space-'))))
+
+  const bash = (...lines: string[]): SpawnSyncReturns<string> =>
+    spawnSync('bash', ['-c', lines.join('\n')], { cwd, encoding: 'utf8', timeout: 120_000 })
+  const read = (name: string): string => readFileSync(join(cwd, name), 'utf8')
+
+  it('the restic backup fails with its export, removes its snapshot, and still returns the last complete archive', () => {
+    const stubs = `
+      cephwire() { case "$*" in *' / -') echo $data; return $code;; *'snapshot rm'*) echo removed;; esac; }
+      restic() { case "$*" in backup*) cat >latest;; tag*) cp latest tagged;; *--tag*) cat tagged;; *) cat latest;; esac; }`
+    const script = blockOf('/ data.tar') + blockOf('restic backup')
+    expect(bash(stubs, 'data=whole code=0', script)).to.include({ status: 0 })
+    expect(bash(stubs, 'data=truncated code=5', script)).to.include({ status: 5, stdout: 'removed\n' })
+    expect(bash(stubs, /^archive\(\).*/m.exec(script)![0], 'archive')).to.include({ stdout: 'whole\n' })
+  })
+
+  it('the restore fails with its archive, and does not overwrite a subvolume that has files', () => {
+    const stubs = `
+      cephwire() { mkdir -p restored; }
+      volume() { case $2 in ls) ls restored;; import) cat >restored/file;; export) cat restored/file;; esac; }
+      archive() { echo backup; return $code; }
+      describe() { "$@"; }`
+    const script = blockOf('restored import')
+    expect(bash(stubs, 'code=5', script)).to.include({ status: 5 })
+    expect(bash(stubs, 'code=0; rm -r restored', script)).to.include({ status: 0 })
+    expect(bash(stubs, 'code=0; echo newer >restored/file', script)).to.include({ status: 1 })
+    expect(read('restored/file')).to.equal('newer\n')
+  })
+
+  it('the CI step waits until the test cluster is ready, and fails if the cluster does not start', () => {
+    const script = blockOf('> ready').match(/^ {4}(npx|until) .*/gm)!
+    expect(bash('npx() { return 1; }', ...script)).to.include({ status: 1 })
+    const server = 'npx() { sleep 0.1; echo listening; exec sleep 120; }'
+    expect(bash(server, ...script, 'cat ready; kill $!')).to.include({ status: 0, stdout: 'listening\n' })
+  })
+
+  itWith(
+    'extracting a file from an RBD snapshot fails if the file is missing, and leaves only a private copy of the file',
+    ['debugfs', 'mke2fs'],
+    () => {
+      const stub = 'npx() { mke2fs -q -t ext4 -d guest "$5" 1M; }'
+      const script = blockOf('debugfs', 'packages/rbd/REFERENCE.md')
+      expect(bash(stub, 'mkdir -p guest/etc', script)).to.include({ status: 1 })
+      expect(bash(stub, 'echo mounts >guest/etc/fstab', script)).to.include({ status: 0 })
+      expect(readdirSync(cwd)).to.have.members(['guest', 'fstab'])
+      expect(read('fstab')).to.equal('mounts\n')
+      expect(statSync(join(cwd, 'fstab')).mode & 0o077).to.equal(0)
+    }
+  )
+})
