@@ -20,6 +20,7 @@ import type { TestCluster } from '@cephwire/test-monitor'
 import type { Outage, Store } from '@cephwire/testing/api-rules'
 
 const OBJECT_BYTES = 4096
+const BURST_WRITES = 60
 
 describe('a call that gives up', () => {
   const time = useSimulatedTime()
@@ -149,11 +150,34 @@ describe('a call that gives up', () => {
     expect(into.toString()).to.equal('new')
   })
 
-  it('in a burst of file writes that outlasts the timeout, only unsent writes time out', async () => {
-    const file = await time.run(scene.fs.open('/file', 'r+'))
-    const writes = Array.from({ length: 60 }, () => file.write(Buffer.alloc(1), { position: 0, timeout: 11 }))
+  /** Expects that some writes of a burst time out, each saying that it was not sent. Returns their errors. */
+  async function expectOnlyUnsentToFail(write: (index: number) => Promise<unknown>): Promise<unknown[]> {
+    const writes = Array.from({ length: BURST_WRITES }, (_, index) => write(index))
     const failed = (await time.run(Promise.allSettled(writes))).filter(result => result.status === 'rejected')
     expect(failed.length).to.be.within(1, 50)
-    for (const { reason } of failed) expect(reason).to.include({ mayHaveExecuted: false })
+    for (const { reason } of failed) {
+      expect(String(reason)).to.include('was not sent: limit the number of concurrent calls')
+    }
+    return failed.map(({ reason }) => reason as unknown)
+  }
+
+  it('in a burst of file writes that outlasts the timeout, only unsent writes time out', async () => {
+    const file = await time.run(scene.fs.open('/file', 'r+'))
+    const errors = await expectOnlyUnsentToFail(() => file.write(Buffer.alloc(1), { position: 0, timeout: 11 }))
+    for (const error of errors) expect(error).to.include({ mayHaveExecuted: false })
+  })
+
+  it('in a burst of image writes that outlasts the timeout, only unsent writes time out, and are never stored', async () => {
+    const image = await time.run(openImage())
+    const errors = await expectOnlyUnsentToFail(offset => image.write(Buffer.of(1), { offset, timeout: 11 }))
+    const data = await time.run(inImage(image, 0).read())
+    expect(data.filter(byte => byte === 1)).to.have.lengthOf(BURST_WRITES - errors.length)
+  })
+
+  it('an image write that times out while it waits for the object map is not reported as unsent', async () => {
+    const image = await time.run(openImage())
+    const error = await time.run(rejection(image.write('new', { offset: OBJECT_BYTES, timeout: 1 })))
+    await time.run(image.close())
+    expect(String(error)).to.include('has not replied')
   })
 })

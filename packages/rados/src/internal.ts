@@ -33,4 +33,5 @@ export const withView = (pool: Pool, view: InternalPoolView): Pool => pool.with(
 
 export { countObjects, objectTruncation, periodOf, toImage, toObjects } from './layout.js'
 export { ignoreErrno } from './errors.js'
+export { causeBehind } from './objecter/op.js'
 export { MonCommandError } from '@cephwire/mon-client'

@@ -7,7 +7,7 @@
 import { onSettled, settleAll } from '@cephwire/internal'
 import { NO_SNAP } from '@cephwire/messages/internal/osd-ops'
 import { RadosError } from '@cephwire/rados'
-import { diagnoseOps, ignoreErrno, objectTruncation, toObjects, withView } from '@cephwire/rados/internal'
+import { causeBehind, diagnoseOps, ignoreErrno, objectTruncation, toObjects, withView } from '@cephwire/rados/internal'
 import type { InodeStat } from '@cephwire/messages/internal/mds'
 import type { DataExtent, Extent, Pool } from '@cephwire/rados'
 import type { InternalPoolView } from '@cephwire/rados/internal'
@@ -169,7 +169,10 @@ export async function writeObjects(
   try {
     await call.wait(start, () => {
       const [name = ''] = pending.values()
-      const why = diagnoseOps(client.rados, ({ oid }) => oid === name)?.hint ?? 'see ceph health detail'
+      // The oldest op on the object may belong to another write.
+      const oldest = diagnoseOps(client.rados, ({ oid }) => oid === name)
+      const isUnsent = [...pending.keys()].every(controller => unsent.has(controller))
+      const why = (oldest !== undefined && isUnsent ? causeBehind(oldest) : oldest)?.hint ?? 'see ceph health detail'
       const hint = `no OSD has acknowledged the write to ${pool.name}/${name} (${why})`
       const isHeld = ref.session?.isLive === false
       return (isHeld ? client.ranks.diagnose(ref.session.rank) : undefined) ?? { reason: 'osd', hint }

@@ -214,6 +214,10 @@ function joined(inputs: readonly Uint8Array[]): Uint8Array {
 
 const UNSENT = 'so this op was not sent: limit the number of concurrent calls, or raise the timeout'
 
+/** Returns the cause of the timeout of an unsent op, given that of an earlier op. A fault of the cluster remains the cause. */
+export const causeBehind = (earlier: TimeoutCause): TimeoutCause =>
+  earlier.reason === 'slow' ? { ...earlier, hint: `earlier ops are still in flight, ${UNSENT}` } : earlier
+
 /** Diagnoses why an op has not received a reply, for its RadosTimeoutError. */
 export function timeoutCauseOf({ state, timeoutCause, target, session, attempts }: Op): TimeoutCause {
   if (timeoutCause !== undefined) return timeoutCause

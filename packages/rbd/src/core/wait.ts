@@ -1,6 +1,6 @@
 import { raceSignal, setTimer, systemClock } from '@cephwire/internal'
 import { RadosTimeoutError } from '@cephwire/rados'
-import { ignoreErrno, diagnoseOps, sinceStall } from '@cephwire/rados/internal'
+import { causeBehind, ignoreErrno, diagnoseOps, sinceStall } from '@cephwire/rados/internal'
 import { headerOid } from './header.js'
 import type { OpOptions, Pool, Rados, TimeoutCause } from '@cephwire/rados'
 import type { ImageCtx } from './image-ctx.js'
@@ -45,12 +45,21 @@ export function probeForStall({ data, pool, hasDataPool, header }: ImageCtx): ()
   return () => stop.abort()
 }
 
+/** The progress of a write request. */
+export interface WriteProgress {
+  /** `systemClock` time at which the first op was sent or, later, a part was stored. The timeout starts again then. */
+  at: number | undefined
+  /** Whether the request only waits for earlier ops, and is dropped as a whole if its caller gives up. */
+  isQueued: boolean
+}
+
 /** Settings of `waitFor()`. */
 interface WaitSettings {
   /** Whether the work may change the image after the wait has ended. Default: false. */
   readonly writes?: boolean
-  /** Called when the timeout expires. Returns the error, `progress` to restart the timeout, or undefined to diagnose the ops. */
-  readonly onTimeout?: (timeout: number) => Error | 'progress' | undefined
+  readonly progress?: WriteProgress
+  /** Called when the timeout expires. Returns the error, or undefined to diagnose the ops. */
+  readonly onTimeout?: (timeout: number) => Error | undefined
 }
 
 /**
@@ -63,21 +72,26 @@ export function waitFor<T>(
   work: Promise<T>,
   { rados, pool, header }: Pick<ImageCtx, 'rados' | 'pool' | 'header'>,
   options: OpOptions,
-  { writes = false, onTimeout }: WaitSettings = {}
+  { writes = false, progress, onTimeout }: WaitSettings = {}
 ): Promise<T> {
   const timeout = timeoutOf(rados, options)
   const waited = raceSignal(work, options.signal)
   if (timeout === 0) return waited
   return new Promise((resolve, reject) => {
     const expire = (): void => {
-      const verdict = wasStalled(rados, options) ? 'progress' : onTimeout?.(timeout)
-      if (verdict === 'progress') {
-        cancel = setTimer(systemClock, timeout, expire)
+      const remaining = wasStalled(rados, options) ? timeout : (progress?.at ?? -Infinity) + timeout - systemClock.now()
+      if (remaining > 0) {
+        cancel = setTimer(systemClock, remaining, expire)
         return
       }
-      const cause = diagnoseOps(rados, ({ oid }) => oid.includes(header.id) || oid.startsWith(header.prefix))
+      const error = onTimeout?.(timeout)
+      const cause =
+        diagnoseOps(rados, ({ oid }) => oid.includes(header.id) || oid.startsWith(header.prefix)) ??
+        diagnoseOps(rados) ??
+        NO_OP_IN_FLIGHT
+      const isQueued = progress?.isQueued === true
       const ref = { pool: pool.name, oid: headerOid(header.id) }
-      reject(verdict ?? new RadosTimeoutError(ref, timeout, cause ?? diagnoseOps(rados) ?? NO_OP_IN_FLIGHT, writes))
+      reject(error ?? new RadosTimeoutError(ref, timeout, isQueued ? causeBehind(cause) : cause, writes))
     }
     let cancel = setTimer(systemClock, timeout, expire)
     waited.finally(() => cancel()).then(resolve, reject)

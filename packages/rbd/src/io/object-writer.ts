@@ -7,7 +7,7 @@
   Each method marks the object map before it changes the object. `rbd object-map check` also compares the states "dirty" and
   "clean", so an object is marked as dirty only if it is really going to change.
 */
-import { copyBuffer, isAllZero, onAbort, settleAll } from '@cephwire/internal'
+import { copyBuffer, isAllZero, onAbort, settleAll, systemClock } from '@cephwire/internal'
 import { isErrno } from '@cephwire/rados'
 import { bindPool, countObjects, ignoreErrno, toImage, withView } from '@cephwire/rados/internal'
 import { sparseCopyup, sparsify, updateMap } from '../cls/io.js'
@@ -21,6 +21,7 @@ import { ImageReader } from './image-reader.js'
 import type { DataExtent, OpOptions, Pool, Rados, SendGuard, SnapSet, WriteOp, Extent } from '@cephwire/rados'
 import type { Header } from '../core/header.js'
 import type { ImageCtx } from '../core/image-ctx.js'
+import type { WriteProgress } from '../core/wait.js'
 import type { HeadMap } from './head-map.js'
 import type { ObjectQueue } from './object-queue.js'
 
@@ -33,6 +34,8 @@ export interface WriteContext {
    * the exclusive lock and the header were verified recently.
    */
   readonly data: Pool
+  /** The guard of `data`. */
+  readonly beforeSend: SendGuard
   readonly queue: ObjectQueue
   /** Objects within the parent overlap that are known to exist in the clone, and so need no copy-up. */
   readonly copiedUp: Set<number>
@@ -81,6 +84,26 @@ interface Change {
   readonly allowsMissing?: boolean
 }
 
+/** The caller of a write request. */
+interface Caller {
+  /** Signal that drops the changes that have not been sent, which then reject with its reason. */
+  readonly abandoned?: AbortSignal | undefined
+  readonly progress?: WriteProgress | undefined
+}
+
+/** Returns the I/O context for the data objects, with a guard that also records when the first op is sent. */
+function withProgress({ data, beforeSend }: WriteContext, progress: WriteProgress): Pool {
+  return data.with({
+    beforeSend: () => {
+      const hold = beforeSend()
+      if (hold !== undefined) return hold
+      progress.at ??= systemClock.now()
+      progress.isQueued = false
+      return undefined
+    }
+  })
+}
+
 const addExtent = (op: WriteOp, { offset, data, isHole }: WriteExtent): WriteOp =>
   isHole === true ? op.zero({ offset, length: data.length }) : op.write(data, { offset })
 
@@ -97,13 +120,14 @@ export class ObjectWriter {
   readonly #track: TrackWrite
   /** Options of the ops of a change, whose signal is aborted when the caller gives up. */
   readonly #changeOptions: OpOptions
+  readonly #progress: WriteProgress | undefined
 
-  /** @param abandoned drops the changes that have not been sent, which then reject with its reason */
-  constructor(context: WriteContext, rados: Rados, track: TrackWrite, abandoned?: AbortSignal) {
+  constructor(context: WriteContext, rados: Rados, track: TrackWrite, { abandoned, progress }: Caller = {}) {
     this.header = context.image.header
     this.#context = context
     this.#rados = rados
-    this.#data = bindPool(rados, context.data)
+    this.#data = bindPool(rados, progress === undefined ? context.data : withProgress(context, progress))
+    this.#progress = progress
     this.#map = context.map
     this.#track = track
     this.#changeOptions = { timeout: 0, signal: abandoned }
@@ -280,10 +304,11 @@ export class ObjectWriter {
     // Read before mark(), which makes mayExist() true.
     const mayHaveExisted = this.mayExist(object)
     const marked = this.#map.mark(object, ObjectState.Exists)
-    if (marked !== undefined) await marked
     const needsNoCopyUp = !this.isBacked(object) || copiedUp.has(object)
     // Once the object map shows a change, it is completed.
     const mayBeDropped = needsNoCopyUp && marked === undefined
+    if (!mayBeDropped && this.#progress !== undefined) this.#progress.isQueued = false
+    if (marked !== undefined) await marked
     const op = mayBeDropped ? this.#data.writeOp(this.#oid(object)) : this.#keptOp(object)
 
     if (needsNoCopyUp) {

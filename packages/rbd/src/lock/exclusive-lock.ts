@@ -32,6 +32,7 @@ import { NOT_SUPPORTED, NOTIFY_TIMEOUT_MS, NotifyOp, ownerMessage } from './watc
 import type { Locker, OpOptions, Pool, Rados, Watch } from '@cephwire/rados'
 import type { BulkOptions } from '../core/bulk.js'
 import type { ImageCtx } from '../core/image-ctx.js'
+import type { WriteProgress } from '../core/wait.js'
 import type { WriteContext } from '../io/object-writer.js'
 import type { HeaderEvent, Subscription } from './header-watch.js'
 import type { LocalOwner } from './local-owners.js'
@@ -69,6 +70,7 @@ export interface WriteCaller {
   readonly timeout: number | undefined
   /** Signal that the caller has stopped waiting. The parts of the request that have not been sent are then dropped. */
   readonly abandoned?: AbortSignal | undefined
+  readonly progress?: WriteProgress | undefined
 }
 
 /** The result of `ExclusiveLock#beginOperation()`. */
@@ -219,7 +221,7 @@ export class ExclusiveLock implements LocalOwner {
         context,
         rados,
         (modification, object) => this.#trackModification(modification, object),
-        abandoned
+        caller
       )
       return settleAll([work(writer), this.#updateMtime(rados)])
     }
@@ -310,7 +312,7 @@ export class ExclusiveLock implements LocalOwner {
     const data = withView(dataPoolFor(image, beforeSend), { cancelIfFull: this.#givenUp.signal })
     const known = this.#context
     if (known !== undefined && isSameForWrites(known.image.header, image.header)) {
-      this.#context = { ...known, image, data }
+      this.#context = { ...known, image, data, beforeSend }
       return this.#context
     }
     // Writes from a timed-out operation may still be in flight, and would not be ordered with those of a new context.
@@ -322,7 +324,7 @@ export class ExclusiveLock implements LocalOwner {
       mapOp: () => this.locks.objectMapOp(guarded),
       relockMap: options => this.locks.relockMap(this.#control, options)
     })
-    this.#context = { image, data, map, queue: new ObjectQueue(), copiedUp: new Set() }
+    this.#context = { image, data, beforeSend, map, queue: new ObjectQueue(), copiedUp: new Set() }
     return this.#context
   }
 

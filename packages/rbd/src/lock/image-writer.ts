@@ -4,7 +4,7 @@
   A request is split by object. It completes when the OSDs have stored all its parts, so there is no cache to flush.
 */
 import { Writable } from 'node:stream'
-import { destroyOnAbort, settleAll } from '@cephwire/internal'
+import { destroyOnAbort, settleAll, systemClock } from '@cephwire/internal'
 import { ControllerPool } from '@cephwire/internal/tasks'
 import { ChunkWriter } from '@cephwire/internal/streams'
 import { countObjects, periodOf, toObjects } from '@cephwire/rados/internal'
@@ -16,6 +16,7 @@ import { waitFor } from '../core/wait.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions, Extent, Layout } from '@cephwire/rados'
 import type { StreamOptions } from '../core/image-types.js'
+import type { WriteProgress } from '../core/wait.js'
 import type { ObjectWriter, WriteExtent } from '../io/object-writer.js'
 import type { WritableImage } from './maintenance.js'
 
@@ -54,7 +55,11 @@ const MAX_CONCURRENT_DISCARDS = 32
 export function writeImage(image: WritableImage, extents: readonly WriteExtent[], options: OpOptions): Promise<void> {
   const { offset: start } = extents[0]!
   const last = extents.at(-1)!
-  return submit(image, { offset: start, length: last.offset + last.data.length - start }, options, writer => {
+  const range = { offset: start, length: last.offset + last.data.length - start }
+  let attempts = 0
+  return submit(image, range, options, (writer, { progress, onProgress }) => {
+    // The request runs again after a change of the header, and may then be stored in part.
+    progress.isQueued = attempts++ === 0
     const byObject = new Map<number, WriteExtent[]>()
     for (const extent of extents) {
       for (const [object, part] of splitByObject(writer.header.layout, extent)) {
@@ -63,7 +68,7 @@ export function writeImage(image: WritableImage, extents: readonly WriteExtent[]
       }
     }
     const writes = [...byObject].map(([object, parts]) => writer.write(object, parts))
-    return writes.length === 1 ? writes[0]! : settleAll(writes)
+    return writes.length === 1 ? writes[0]! : settleAll(writes.map(write => write.then(onProgress)))
   })
 }
 
@@ -131,6 +136,7 @@ const controllers = new ControllerPool()
 
 /** The caller's wait for a write. */
 interface Wait {
+  readonly progress: WriteProgress
   readonly isAbandoned: () => boolean
   /** Restarts the timeout. */
   readonly onProgress: () => void
@@ -152,23 +158,23 @@ async function submit(
   if (length === 0) return
   const controller = controllers.acquire()
   const abandoned = controller.signal
-  let hasProgressed = false
-  const wait = { isAbandoned: () => abandoned.aborted, onProgress: () => void (hasProgressed = true) }
+  const progress: WriteProgress = { at: undefined, isQueued: false }
+  const wait = {
+    progress,
+    isAbandoned: () => abandoned.aborted,
+    onProgress: () => void (progress.at = systemClock.now())
+  }
   const checked = (writer: ObjectWriter): Promise<void> => {
     const { size } = writer.header.head
     if (offset + length <= size) return work(writer, wait)
     const why = `${length} bytes at offset ${offset} exceed the image, which has ${size} bytes`
     return Promise.reject(imageError('EINVAL', pool, headerOid(header.id), why))
   }
-  const onTimeout = (timeout: number): Error | 'progress' | undefined => {
-    if (!hasProgressed) return lock.busyError(timeout)
-    hasProgressed = false
-    return 'progress'
-  }
+  const onTimeout = (timeout: number): Error | undefined => lock.busyError(timeout)
   // Keep the client open separately, because the write can outlive the API call that started it.
-  const written = rados.keepOpen(rados => lock.write({ rados, timeout: options.timeout, abandoned }, checked))
+  const written = rados.keepOpen(rados => lock.write({ rados, timeout: options.timeout, abandoned, progress }, checked))
   try {
-    await waitFor(written, image, options, { writes: true, onTimeout })
+    await waitFor(written, image, options, { writes: true, progress, onTimeout })
     controllers.release(controller)
   } catch (error) {
     controller.abort()
