@@ -87,7 +87,7 @@ export function pageOf(names: readonly string[], { frag = 0, isEnd = true, alter
   return encode(wire.readdirReplyCodec, { dirStat: { frag, auth: 0, dist: [] }, flags, entries })
 }
 
-export type Request = MClientRequest & { readonly tid: bigint }
+export type Request = MClientRequest & { readonly tid: bigint; readonly data?: Uint8Array | undefined }
 export type CapUpdate = MClientCaps & { readonly tid: bigint }
 export type ReplyInit = Partial<MClientReply> & {
   readonly inode?: InodeStat
@@ -135,7 +135,7 @@ export class ScriptedMds implements MdsConnection {
     if (name === 'MClientReconnect' && this.autoReply.sessions) this.session(SessionOp.Open)
     if (name === 'MClientSession') this.#takeSessionOp(value)
     if (name === 'MClientRequest') {
-      const request = { ...value, tid }
+      const request = { ...value, tid, data: message.data }
       this.requests.push(request)
       if (this.autoReply.requests) this.reply(this.override(request) ?? defaultReply(request), request)
     }
