@@ -262,8 +262,8 @@ const mechanisms: readonly (Mutant & { readonly fault: string })[] = [
     what: 'reading back a log entry',
     fault: 'MLogAck arrives for an entry that an election has discarded, and never from a Tentacle peon.',
     file: 'mon-client/src/operations/log.ts',
-    code: 'logged !== true;',
-    instead: 'false;',
+    code: 'while (logged === false)',
+    instead: 'while (false)',
     tests: ['test/operations/log.test.ts', 'resends the identical entry']
   },
   {

@@ -56,21 +56,25 @@ export async function clusterLog(context: LogContext, text: string, options: Clu
     const settled = new AbortController()
     const both = AbortSignal.any([signal, settled.signal])
     const acknowledged = requests.run({ ...request, encode, onSent, signal: both, timeout: 0 })
-    const ackTimeout = clock.sleep(ACK_TIMEOUT_MS, { signal: both })
+    const waitForAck = (): Promise<boolean> =>
+      Promise.race([acknowledged.then(() => true), clock.sleep(ACK_TIMEOUT_MS, { signal: both }).then(() => false)])
     try {
-      await Promise.race([acknowledged, ackTimeout])
-      for (
-        let logged = await isLogged(context, key, both);
-        logged !== true;
+      const wasAcknowledged = await waitForAck()
+      let logged = await isLogged(context, key, both)
+      if (logged === false && !wasAcknowledged) {
+        // After a delay on either side, the monitor may only just have received the entry.
+        await waitForAck()
         logged = await isLogged(context, key, both)
-      ) {
-        if (logged === undefined) return await acknowledged
+      }
+      while (logged === false) {
         if (seq !== undefined && keeper.send(request.encode(seq))) onSent()
         await clock.sleep(POLL_INTERVAL_MS, { signal: both })
+        logged = await isLogged(context, key, both)
       }
+      if (logged === undefined) await acknowledged
     } finally {
       settled.abort(new MonTimeoutError({ operation: 'log', timeout: 0 }))
-      await Promise.allSettled([acknowledged, ackTimeout])
+      await Promise.allSettled([acknowledged])
     }
   }
   await calls.withTimeout('log', { signal, timeout }, write, () => ({

@@ -87,6 +87,28 @@ describe('MonClient#log()', () => {
     expect(written()).to.have.lengthOf(1)
   })
 
+  it('log() does not resend an entry that the monitor has received late and is about to commit', async () => {
+    const writing = fake.client.log('delayed by a blocked event loop')
+    await fake.clock.advance(2000)
+    await showLog([7])
+    acknowledge(1n)
+    await showLog([7, 1])
+    expect(written()).to.have.lengthOf(1)
+    await writing
+  })
+
+  it('log() resends an unacknowledged entry that is still missing two seconds after the first read of the cluster log', async () => {
+    const writing = fake.client.log('sent to a peon, and lost in an election')
+    await fake.clock.advance(2000)
+    await showLog([7])
+    await fake.clock.advance(2000)
+    await showLog([7])
+    expect(written()).to.have.lengthOf(2)
+    await fake.clock.advance(500)
+    await showLog([7, 1])
+    await writing
+  })
+
   it('log() relies on MLogAck if the client may not read the cluster log', async () => {
     const writing = fake.client.log('from a write-only client')
     await settle()
