@@ -218,6 +218,8 @@ for (const release of releasesUnderTest()) {
     let cluster: Cluster
     before(async () => {
       cluster = await startCluster({ release })
+      // A new cluster drops msgr2 clients until it has committed its first global_ids, which a hung monitor would hold up.
+      expect(await cluster.ceph(['fsid'])).to.include({ code: 0 })
     })
     after(() => cluster.stop())
 
