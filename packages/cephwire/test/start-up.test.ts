@@ -40,7 +40,7 @@ describe('the start-up of cephwire', () => {
     expect([...modules.keys()].filter(path => lazy.some(pattern => pattern.test(path)))).to.deep.equal([])
     // Size budget: start-up time grows with the amount of code that is loaded.
     expect(modules.size).to.be.lessThan(300)
-    expect(weight(modules)).to.be.lessThan(560_000)
+    expect(weight(modules)).to.be.lessThan(550_000)
   })
 
   it('"cephwire --version" loads no client code', () => {

@@ -225,3 +225,11 @@ function hasAuthRejection(error: unknown): boolean {
 function hasNoKey(error: unknown): boolean {
   return CephError.isCephError(error) && (error as { readonly missingEntity?: unknown }).missingEntity !== undefined
 }
+
+/** Returns the message of a file system error without the syscall and path that Node appends. */
+export function fileMessage(error: unknown): string {
+  if (!isError(error)) return String(error)
+  const { message, syscall } = error as NodeJS.ErrnoException
+  const end = syscall === undefined ? -1 : message.indexOf(`, ${syscall}`)
+  return end < 0 ? message : message.slice(0, end)
+}

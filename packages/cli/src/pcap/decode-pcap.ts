@@ -1,6 +1,5 @@
 import { createReadStream } from 'node:fs'
-import { FileError, OutputError, ExitCode } from '../errors.js'
-import { fileMessage } from '../files.js'
+import { FileError, fileMessage, OutputError, ExitCode } from '../errors.js'
 import { writeData } from '../io.js'
 import { RecordReader } from '../record-reader.js'
 import { packetsOf } from './capture.js'
