@@ -22,6 +22,14 @@ const DROP_WINDOW_AFTER_REPLY_MS = 3000
 const MAX_SILENT_SESSIONS = 2
 /** Number of lost sessions that may be blamed on one request before that request is rejected instead of resent. */
 export const MAX_SESSIONS_ENDED = 4
+/** The same on an unstable network, where a few sessions in a row are lost by chance. */
+const MAX_SESSIONS_ENDED_IF_UNSTABLE = 8
+
+interface SessionLoss {
+  readonly hadReply: boolean
+  readonly wasLeft: boolean
+  readonly isNetworkUnstable: boolean
+}
 
 type RequestTable = Pick<PendingMap<bigint, PendingRequest>, 'has' | 'values'>
 
@@ -113,13 +121,10 @@ export class SendQueue {
 
   /**
    * Records a lost session, and returns the poison requests, which must not be resent: one that is blamed for
-   * `MAX_SESSIONS_ENDED` lost sessions, or whose reply exceeds the frame size limit. No request is blamed for a session
+   * too many lost sessions, or whose reply exceeds the frame size limit. No request is blamed for a session
    * that the client has left.
    */
-  sessionLost(
-    cause: unknown,
-    { hadReply, wasLeft }: { readonly hadReply: boolean; readonly wasLeft: boolean }
-  ): readonly PendingRequest[] {
+  sessionLost(cause: unknown, { hadReply, wasLeft, isNetworkUnstable }: SessionLoss): readonly PendingRequest[] {
     this.stop()
     this.#suspectsOldest = false
     this.#lastWasSuspect = false
@@ -130,7 +135,8 @@ export class SendQueue {
     const alone = inFlight.length === 1 && inFlight[0]!.request.background !== true ? inFlight[0] : undefined
     const dropWindow = hadReply ? DROP_WINDOW_AFTER_REPLY_MS : DROP_WINDOW_MS
     const isBlamed = alone !== undefined && this.#clock.now() - alone.sentAt! <= dropWindow
-    if (isBlamed && ++alone.sessionsEnded >= MAX_SESSIONS_ENDED) poison.push(alone)
+    const limit = isNetworkUnstable ? MAX_SESSIONS_ENDED_IF_UNSTABLE : MAX_SESSIONS_ENDED
+    if (isBlamed && ++alone.sessionsEnded >= limit) poison.push(alone)
     const wasSilent = !hadReply && inFlight.length > 0 && poison.length === 0
     this.#silentSessions = wasSilent ? this.#silentSessions + 1 : 0
     return poison

@@ -109,6 +109,11 @@ export class Backoff {
     return MAX_UNREACHABLE_DELAY_MS * (0.9 + this.#random() / 10)
   }
 
+  /** Whether a connection has recently dropped during a hunt. */
+  get isNetworkUnstable(): boolean {
+    return this.#clock.now() - this.#lastDropAt <= UNSTABLE_PERIOD_MS
+  }
+
   /** Adds ±50% jitter to a delay, so that clients that lost the same monitor do not all reconnect at once. */
   #withJitter(millis: number): number {
     return millis === 0 ? 0 : millis * (0.5 + this.#random())
@@ -173,7 +178,7 @@ export class Backoff {
   }
 
   #flappingDelay(hadReplies: boolean): number {
-    if (this.#clock.now() - this.#lastDropAt <= UNSTABLE_PERIOD_MS) return this.#outageDuration * OUTAGE_FRACTION
+    if (this.isNetworkUnstable) return this.#outageDuration * OUTAGE_FRACTION
     if (hadReplies) return this.#shortSessions > MAX_SHORT_SESSIONS ? FLAPPING_DELAY_MS : 0
     return Math.max(this.#outageDuration, NO_REPLY_DELAY_MS)
   }

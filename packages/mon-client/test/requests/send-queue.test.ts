@@ -1,5 +1,5 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
-import { decodeFront, MMonCommand } from '@cephwire/messages'
+import { decodeFront, MMonCommand, MMonSubscribe } from '@cephwire/messages'
 import { ConnectionFaultError, FrameTooLargeError } from '@cephwire/messenger'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { rejection } from '@cephwire/testing/async'
@@ -253,6 +253,22 @@ describe('A client with a command that makes every monitor drop the session', ()
     expect(peers.inboxOf(MMonCommand.type).filter(({ message }) => message.tid === 1n)).to.have.length.of.at.most(
       MAX_SESSIONS_ENDED + 2
     )
+    await peers.stop()
+  })
+
+  it('a command is given up only after eight sessions if a handshake has recently broken off', async () => {
+    const peers = await Peers.start({ names: ['a'] })
+    let handshakes = 0
+    peers.on(MMonSubscribe.type, (message, connection) => {
+      if (++handshakes === 1) connection.drop()
+      else peers.replyToSubscribe(message, connection)
+    })
+    peers.on(MMonCommand.type, (_, connection) => connection.drop())
+    const client = await peers.connect()
+    const began = peers.clock.now()
+    const error = await peers.clock.run(rejection(client.command(log('bad')), MonOutcomeUnknownError))
+    expect(error).to.include({ sessions: 8 })
+    expect(peers.clock.now() - began).to.be.lessThan(3000)
     await peers.stop()
   })
 
