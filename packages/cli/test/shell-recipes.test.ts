@@ -49,6 +49,17 @@ describeWith('the shell recipes', ['bash'], () => {
     expect(read('restored/file')).to.equal('newer\n')
   })
 
+  it('the Kubernetes secret is not created if a ceph command fails, and its steps write no local file', () => {
+    const stubs = `
+      ceph() { [ $1 != $failing ] && echo $1; }
+      kubectl() { echo created; cat "\${5##*=}" "\${6##*=}"; }`
+    const script = blockOf('kubectl create secret')
+    expect(bash(stubs, 'failing=config', script)).to.include({ status: 1, stdout: '' })
+    expect(bash(stubs, 'failing=auth', script)).to.include({ status: 1, stdout: '' })
+    expect(bash(stubs, 'failing=none', script)).to.include({ status: 0, stdout: 'created\nconfig\nauth\n' })
+    expect(readdirSync(cwd)).to.deep.equal([])
+  })
+
   it('the CI step waits until the test cluster is ready, and fails if the cluster does not start', () => {
     const script = blockOf('> ready').match(/^ {4}(npx|until) .*/gm)!
     expect(bash('npx() { return 1; }', ...script)).to.include({ status: 1 })
