@@ -11,6 +11,7 @@ const keys = new Map([['client.backup', { key, caps: new Map([['mon', 'allow r']
 const server = createAuthServer({ keys: entity => keys.get(formatAuthEntity(entity)) })
 
 // Client and server run in one process here. A real server creates a session and a socketTransport() per socket.
+// It must also catch the rejection of accept(), or any client with a wrong key ends the process.
 const addr = parseEntityAddr('v2:10.0.0.1:3300/0')
 const [ours, theirs] = transportPair(addr)
 const session = server.session()

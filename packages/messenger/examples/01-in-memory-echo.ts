@@ -17,7 +17,10 @@ const serverAuth: ServerAuthenticator = { begin: () => done, more: () => done }
 async function serve(): Promise<void> {
   const name = { type: EntityType.Mon, num: 0n }
   const connection = await accept(theirs, { protocol: 'msgr2', addrs: [addr], name, authenticator: serverAuth })
-  for await (const message of connection) connection.send(message)
+  for await (const message of connection) {
+    connection.send(message)
+    await connection.flushed() // backpressure, for a client that does not read its replies
+  }
 }
 
 const [ours, theirs] = transportPair(addr)

@@ -24,6 +24,7 @@ async function serve(socket: Socket): Promise<void> {
   for await (const { tid, front } of connection) {
     const { text } = decode(request.codec, front)
     connection.send({ type: reply.type, tid, front: encode(reply.codec, { words: text.split(' ').length }) })
+    await connection.flushed() // backpressure, for a client that does not read its replies
   }
 }
 
