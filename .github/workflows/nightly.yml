@@ -43,7 +43,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        script: ['test:sftp', 'test:bastion']
+        script: ['test:sftp', 'test:bastion', 'test:alerts']
     # sshfs needs /dev/fuse, and the bastion a network namespace.
     container:
       image: node:20-bookworm
@@ -52,7 +52,7 @@ jobs:
       - uses: actions/checkout@v5
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: tools/testing/ceph/install.sh pacific
-      - run: apt-get install -y --no-install-recommends openssh-server openssh-client iproute2 restic sshfs
+      - run: apt-get install -y --no-install-recommends openssh-server openssh-client iproute2 restic sshfs prometheus
       - name: Install rclone, which in Debian lacks --sftp-ssh
         if: matrix.script == 'test:sftp'
         run: |
