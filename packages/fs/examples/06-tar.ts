@@ -4,15 +4,16 @@ import { exportTar, importTar } from '@cephwire/fs/tar'
 
 const fs = await connect()
 try {
-  await fs.mkdir('/site')
-  await fs.writeFile('/site/index.html', 'hello')
-  await fs.chown('/site/index.html', 33, 33)
+  const dir = await fs.mkdtemp('/example-')
+  await fs.mkdir(`${dir}/site`)
+  await fs.writeFile(`${dir}/site/index.html`, 'hello')
+  await fs.chown(`${dir}/site/index.html`, 33, 33)
 
-  await pipeline(exportTar(fs, '/site'), fs.createWriteStream('/site.tar')) // or any other stream
-  await importTar(fs, fs.createReadStream('/site.tar'), '/restored')
-  console.log((await fs.stat('/restored/index.html')).uid)
+  await pipeline(exportTar(fs, `${dir}/site`), fs.createWriteStream(`${dir}/site.tar`)) // or any other stream
+  await importTar(fs, fs.createReadStream(`${dir}/site.tar`), `${dir}/restored`)
+  console.log((await fs.stat(`${dir}/restored/index.html`)).uid)
 
-  for (const path of ['/site', '/site.tar', '/restored']) await fs.rm(path, { recursive: true })
+  await fs.rm(dir, { recursive: true })
 } finally {
   await fs.close()
 }

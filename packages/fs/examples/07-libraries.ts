@@ -3,10 +3,11 @@ import glob from 'fast-glob'
 
 const fs = await connect()
 try {
-  await fs.mkdir('/site/docs', { recursive: true })
-  await fs.writeFile('/site/docs/index.md', '# Hello')
-  console.log(await glob('**/*.md', { cwd: '/site', fs: fs.callbacks }))
-  await fs.rm('/site', { recursive: true })
+  const site = await fs.mkdtemp('/example-')
+  await fs.mkdir(`${site}/docs`)
+  await fs.writeFile(`${site}/docs/index.md`, '# Hello')
+  console.log(await glob('**/*.md', { cwd: site, fs: fs.callbacks }))
+  await fs.rm(site, { recursive: true })
 } finally {
   await fs.close()
 }

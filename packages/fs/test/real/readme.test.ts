@@ -2,6 +2,7 @@
   The programs of README.md.
 */
 import { readFileSync } from 'node:fs'
+import { connect } from '@cephwire/fs'
 import { programsOf, runProgram } from '@cephwire/testing/examples'
 import { expect } from 'chai'
 import { describeWithTestbed } from './fixture.js'
@@ -15,6 +16,11 @@ describeWithTestbed(testbed => {
       const [{ key }] = (await cluster.ask(`auth get-or-create client.readme ${caps}`)) as unknown as [{ key: string }]
       const monHost = /^\s*mon[ _]host\s*=\s*(.*)$/m.exec(readFileSync(cluster.conf, 'utf8'))![1]!
       const volume = { MON_HOST: monHost, USER_ID: 'readme', USER_KEY: key, FS_NAME: 'first', VOLUME_PATH: dir }
+
+      // The programs must not remove files that they have not created.
+      const fs = await connect({ conf: cluster.conf })
+      const existing = ['/site', '/restored']
+      await Promise.all(existing.map(path => fs.mkdir(path))).finally(() => fs.close())
 
       const printed = []
       for (const program of programsOf(readFileSync(new URL('../../README.md', import.meta.url), 'utf8'))) {
@@ -31,11 +37,14 @@ describeWithTestbed(testbed => {
         "[ 'hello.txt' ]\n",
         '42 bytes\n',
         'hello world\n',
-        '{"maxBytes":1048576,"maxFiles":0}\n' + "EDQUOT: disk quota exceeded, write '/notes/large'\n",
+        '{"maxBytes":1048576,"maxFiles":0}\n' + "EDQUOT: disk quota exceeded, write '/limited/large'\n",
         '33\n',
         "[ 'docs/index.md' ]\n",
         "{ '/site/index.html': 'new' }\n"
       ])
+      const after = await connect({ conf: cluster.conf })
+      const removals = [...existing, '/notes'].map(path => after.rm(path, { recursive: true })) // ENOENT if it is gone
+      await Promise.all(removals).finally(() => after.close())
     })
 
     it('a program with nothing else to do gets the error of a failed connect() before it exits', async () => {
