@@ -36,6 +36,11 @@ describeWith('the shell recipes', ['bash'], () => {
     expect(bash(stubs, /^archive\(\).*/m.exec(script)![0], 'archive')).to.include({ stdout: 'whole\n' })
   })
 
+  it('the restic backup succeeds after a killed run has left its lock', () => {
+    const stubs = 'cephwire() { :; }; restic() { case "$*" in unlock) rm lock;; tag*) [ ! -e lock ];; esac; }'
+    expect(bash(stubs, 'touch lock', blockOf('/ data.tar'), blockOf('restic backup'))).to.include({ status: 0 })
+  })
+
   it('the restore fails with its archive, and does not overwrite a subvolume that has files', () => {
     const stubs = `
       cephwire() { mkdir -p restored; }
@@ -68,16 +73,31 @@ describeWith('the shell recipes', ['bash'], () => {
   })
 
   itWith(
-    'extracting a file from an RBD snapshot fails if the file is missing, and leaves only a private copy of the file',
+    'extracting a file from an RBD snapshot fails if the file is missing or a link, and leaves only a private copy of the file',
     ['debugfs', 'mke2fs'],
     () => {
       const stub = 'npx() { mke2fs -q -t ext4 -d guest "$5" 1M; }'
       const script = blockOf('debugfs', 'packages/rbd/REFERENCE.md')
       expect(bash(stub, 'mkdir -p guest/etc', script)).to.include({ status: 1 })
-      expect(bash(stub, 'echo mounts >guest/etc/fstab', script)).to.include({ status: 0 })
+      expect(bash(stub, 'ln -s static/fstab guest/etc', script)).to.include({ status: 1 })
+      expect(bash(stub, 'rm guest/etc/fstab; echo mounts >guest/etc/fstab', script)).to.include({ status: 0 })
       expect(readdirSync(cwd)).to.have.members(['guest', 'fstab'])
       expect(read('fstab')).to.equal('mounts\n')
       expect(statSync(join(cwd, 'fstab')).mode & 0o077).to.equal(0)
     }
   )
+
+  itWith('extracting a file from an RBD snapshot replays the journal', ['debugfs', 'mke2fs'], () => {
+    const stub = `npx() {
+      mkdir -p guest/etc; echo old >guest/etc/fstab; printf 'new\\n%1020s' >block
+      mke2fs -q -t ext4 -b 1024 -d guest "$5" 4M
+      printf 'jo\\njw -b %d block\\njc\\n' $(debugfs -R 'bmap /etc/fstab 0' "$5") | debugfs -w -f - "$5"
+    }`
+    expect(bash(stub, blockOf('debugfs', 'packages/rbd/REFERENCE.md'))).to.include({ status: 0 })
+    expect(read('fstab')).to.equal('new\n')
+  })
+
+  it('the conversion of an NBD export does not let QEMU probe the format, which the guest controls', () => {
+    expect(blockOf('qemu-img convert', 'packages/cephwire/REFERENCE.md')).to.include('convert -f raw ')
+  })
 })

@@ -1,5 +1,7 @@
 import { readdir, readFile, writeFile } from 'node:fs/promises'
+import { delimiter } from 'node:path'
 import { rejection } from '@cephwire/testing/async'
+import { itWith } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import { failOnce } from './support/failures.js'
 import { KiB, useFixture } from './support/fixture.js'
@@ -21,7 +23,8 @@ describe('The example programs that run every night', function () {
     const { argv, env } = process
     const { log, error } = console
     const output = { stdout: '', stderr: '' }
-    process.env = { ...env, CEPH_CONF: await f.cluster.writeConf(pathOf()), KEEP: '2' }
+    const PATH = `${pathOf()}${delimiter}${env['PATH']!}`
+    process.env = { ...env, PATH, CEPH_CONF: await f.cluster.writeConf(pathOf()), KEEP: '2' }
     process.argv = ['node', `${name}.mts`, ...args]
     console.log = (line: string) => void (output.stdout += `${line}\n`)
     console.error = (line: string) => void (output.stderr += `${line}\n`)
@@ -45,6 +48,32 @@ describe('The example programs that run every night', function () {
     failOnce(f.cluster, 'rbd.get_size')
     expect(await measure()).to.include({ code: 1, stdout: '' })
     expect(await measure()).to.include({ code: 0, stdout: 'orders?forged: +4 MiB\n' })
+  })
+
+  itWith('the S3 backup stays restorable if a snapshot name repeats or the base is renamed', ['bash'], async () => {
+    const rclone = 'case $1 in lsf) mkdir -p "$2"; ls "$2";; rcat) cat >"$2";; moveto) mv "$2" "$3";; esac'
+    await writeFile(pathOf('rclone'), `#!/usr/bin/env bash\n${rclone}\n`, { mode: 0o755 })
+    const image = await f.rbd.create('vms/disk', 8 * KiB)
+    let restored = image
+    let night = 0
+    async function backUpAndRestore(snapshot: string): Promise<string> {
+      await fill(f.rbd, image.spec, [++night * KiB, KiB, night])
+      await image.createSnapshot(snapshot)
+      const file = (await runExample('backup-to-s3', 'vms', pathOf('bucket'))).stdout.trim()
+      if (file.endsWith('.full')) restored = await f.rbd.create(`rbd/restored${night}`, 0)
+      await restored.importDiff(file)
+      expect(await restored.read('base64')).to.equal(await image.read('base64'))
+      return file.slice(-4)
+    }
+
+    for (const week of [1, 2]) {
+      expect(await backUpAndRestore('monday')).to.equal('full')
+      if (week === 2) await image.removeSnapshot('tuesday')
+      expect(await backUpAndRestore('tuesday')).to.equal('diff')
+      await image.removeSnapshot('monday')
+    }
+    await image.renameSnapshot('tuesday', 'yesterday')
+    expect(await backUpAndRestore('wednesday')).to.equal('full')
   })
 
   it('the example backup program does not touch user snapshots or partially removed images', async () => {
