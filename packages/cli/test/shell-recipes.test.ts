@@ -74,7 +74,7 @@ describeWith('the shell recipes', ['bash'], () => {
 
   itWith(
     'extracting a file from an RBD snapshot fails if the file is missing or a link, and leaves only a private copy of the file',
-    ['debugfs', 'mke2fs'],
+    ['debugfs', 'e2fsck', 'mke2fs'],
     () => {
       const stub = 'npx() { mke2fs -q -t ext4 -d guest "$5" 1M; }'
       const script = blockOf('debugfs', 'packages/rbd/REFERENCE.md')
@@ -87,7 +87,7 @@ describeWith('the shell recipes', ['bash'], () => {
     }
   )
 
-  itWith('extracting a file from an RBD snapshot replays the journal', ['debugfs', 'mke2fs'], () => {
+  itWith('extracting a file from an RBD snapshot replays the journal', ['debugfs', 'e2fsck', 'mke2fs'], () => {
     const stub = `npx() {
       mkdir -p guest/etc; echo old >guest/etc/fstab; printf 'new\\n%1020s' >block
       mke2fs -q -t ext4 -b 1024 -d guest "$5" 4M
