@@ -97,6 +97,29 @@ describeWith('the shell recipes', ['bash'], () => {
     expect(read('fstab')).to.equal('new\n')
   })
 
+  itWith(
+    'extracting a file from a clean RBD snapshot succeeds if its ext4 is newer than e2fsck',
+    ['debugfs', 'e2fsck', 'mke2fs'],
+    () => {
+      const stub = `npx() { mke2fs -q -t ext4 -d guest "$5" 4M; debugfs -w -R 'feature FEATURE_C30' "$5"; }`
+      const script = blockOf('debugfs', 'packages/rbd/REFERENCE.md')
+      expect(bash(stub, 'mkdir -p guest/etc; echo mounts >guest/etc/fstab', script)).to.include({ status: 0 })
+      expect(read('fstab')).to.equal('mounts\n')
+    }
+  )
+
+  it('a copy with GNU tar fails in both directions if the writer of the archive fails', () => {
+    const stubs = 'tar() { [ $1 != $failing ]; }; cephwire() { [ $2 != $failing ]; }; mkdir() { :; }'
+    const script = blockOf('KEEP=', 'packages/cephwire/REFERENCE.md')
+    expect(bash(stubs, 'failing=-c', script)).to.include({ status: 1 })
+    expect(bash(stubs, 'failing=export', script)).to.include({ status: 1 })
+    expect(bash(stubs, 'failing=none', script)).to.include({ status: 0 })
+  })
+
+  it('the key for the MCP server has the mgr cap that `osd df tree` needs', () => {
+    expect(blockOf('create client.reader', 'packages/cephwire/REFERENCE.md')).to.include("mgr 'allow service osd r")
+  })
+
   it('the conversion of an NBD export does not let QEMU probe the format, which the guest controls', () => {
     expect(blockOf('qemu-img convert', 'packages/cephwire/REFERENCE.md')).to.include('convert -f raw ')
   })
