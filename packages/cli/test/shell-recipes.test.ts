@@ -116,10 +116,6 @@ describeWith('the shell recipes', ['bash'], () => {
     expect(bash(stubs, 'failing=none', script)).to.include({ status: 0 })
   })
 
-  it('the key for the MCP server has the mgr cap that `osd df tree` needs', () => {
-    expect(blockOf('create client.reader', 'packages/cephwire/REFERENCE.md')).to.include("mgr 'allow service osd r")
-  })
-
   it('the conversion of an NBD export does not let QEMU probe the format, which the guest controls', () => {
     expect(blockOf('qemu-img convert', 'packages/cephwire/REFERENCE.md')).to.include('convert -f raw ')
   })

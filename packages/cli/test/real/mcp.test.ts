@@ -1,3 +1,5 @@
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { until } from '@cephwire/testing/async'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
@@ -41,6 +43,23 @@ for (const release of releasesUnderTest()) {
       for (const { key } of auth.auth_dump) expect(assistant.transcript).to.not.include(key)
       expect(assistant.transcript).to.not.include('hunter2')
       expect(assistant.transcript).to.include('global rgw_keystone_admin_password = (redacted')
+    })
+
+    it('the documented read-only key runs `osd df tree` through MCP, and cannot start a scrub', async () => {
+      const reference = readFileSync(new URL('../../../cephwire/REFERENCE.md', import.meta.url), 'utf8')
+      const caps = /get-or-create client\.reader (mon) '(.*?)' (mgr) '(.*?)'/.exec(reference)!.slice(1)
+      const keyring = join(cluster.dir, 'reader.keyring')
+      const { stdout } = await cluster.ceph(['auth', 'get-or-create', 'client.reader', ...caps])
+      writeFileSync(keyring, stdout, { mode: 0o600 })
+      const reader = await Assistant.start(['-c', cluster.conf, '-n', 'client.reader', '-k', keyring])
+      try {
+        expect((await reader.call('ceph', { command: 'osd df tree' })).text).to.include('osd.0')
+      } finally {
+        await reader.close()
+      }
+      const key = /key = (\S+)/.exec(stdout.toString())![1]!
+      const scrub = await cluster.ceph(['-n', 'client.reader', '--key', key, 'osd', 'scrub', '0'])
+      expect(scrub.stderr).to.include('EACCES: access denied')
     })
 
     it('the MCP tools `cluster_changes` and `cluster_state` stay current after the manager is killed', async () => {
