@@ -22,6 +22,13 @@ function unknownKey(type: number): string {
   return Buffer.concat([head, secret]).toString('base64')
 }
 
+/** Starts a cluster and waits until it serves a client. It drops msgr2 clients until it has committed its first global_ids. */
+async function startReadyCluster(init: Parameters<typeof startCluster>[0]): Promise<Cluster> {
+  const cluster = await startCluster(init)
+  expect(await cluster.ceph(['fsid'])).to.include({ code: 0 })
+  return cluster
+}
+
 for (const release of releasesUnderTest()) {
   const known = release === 'tentacle' ? AES256K : AES
   const unknown = release === 'tentacle' ? AES : AES256K
@@ -30,7 +37,7 @@ for (const release of releasesUnderTest()) {
     describeWithCeph(`cephwire doctor on a healthy cluster (${release}, auth ${auth})`, { release }, () => {
       let cluster: Cluster
       before(async () => {
-        cluster = await startCluster({ release, auth })
+        cluster = await startReadyCluster({ release, auth })
       })
       after(() => cluster.stop())
 
@@ -54,7 +61,7 @@ for (const release of releasesUnderTest()) {
     let cluster: Cluster
     let first: Monitor
     before(async () => {
-      cluster = await startCluster({ release })
+      cluster = await startReadyCluster({ release })
       first = cluster.monitors[0]!
     })
     after(() => cluster.stop())
@@ -217,9 +224,7 @@ for (const release of releasesUnderTest()) {
   describeWithCeph(`cephwire doctor with monitors down (${release})`, { release }, () => {
     let cluster: Cluster
     before(async () => {
-      cluster = await startCluster({ release })
-      // A new cluster drops msgr2 clients until it has committed its first global_ids, which a hung monitor would hold up.
-      expect(await cluster.ceph(['fsid'])).to.include({ code: 0 })
+      cluster = await startReadyCluster({ release })
     })
     after(() => cluster.stop())
 
