@@ -44,12 +44,14 @@ describe('the cost of faults', () => {
   let scene: Scene | undefined
   /** Dialled ports, in order. */
   let dials: number[]
-  let bytesToOsds: number
+  /** Bytes sent to each OSD, by id. */
+  let bytesToOsds: number[]
   /** Replacements of the network's dial, by port. */
   let dialers: Map<number, (addr: EntityAddr) => Promise<Transport>>
 
   async function start(): Promise<void> {
     dials = []
+    bytesToOsds = [0, 0, 0]
     dialers = new Map()
     let osdPorts: number[] = []
     network = createMemoryNetwork({
@@ -58,7 +60,8 @@ describe('the cost of faults', () => {
       latency: [1, 1],
       window: 2 ** 20,
       observe: ({ to, server, bytes = 0 }) => {
-        if (to === 'server' && osdPorts.includes(server.port)) bytesToOsds += bytes
+        const osd = osdPorts.indexOf(server.port)
+        if (to === 'server' && osd >= 0) bytesToOsds[osd]! += bytes
       }
     })
     cluster = await createTestMonitor({ osds: 3, listen: network.listen })
@@ -176,7 +179,8 @@ describe('the cost of faults', () => {
         end()
         expect(await time.measure(waiting), 'ms after the fault').to.be.at.most(MAX_RESUME_MS)
 
-        const busiest = cluster.osd(counts.indexOf(Math.max(...counts)))
+        // An image has a random id, so the OSD with the most dials may have only its header.
+        const busiest = cluster.osd(bytesToOsds.indexOf(Math.max(...bytesToOsds)))
         inject(fault, [busiest])
         const moving = work({ timeout: 0 })
         await time.advance(TIMEOUT_MS)
@@ -190,13 +194,13 @@ describe('the cost of faults', () => {
       for (const osd of cluster.osds) osd.faults = { silent: true }
       track(work({ timeout: 0 }))
       await time.advance(AT_ONCE_MS)
-      bytesToOsds = 0
+      bytesToOsds.fill(0)
       const { osdmap } = cluster.state
       for (let i = 0; i < 20; i++) osdmap.setFlag('noscrub', i % 2 === 0)
       osdmap.updatePool('other', { pgNum: 16 })
       osdmap.updatePool('data', { autoscaleMode: 'warn' })
       await time.advance(AT_ONCE_MS)
-      expect({ epoch: rados.epoch, bytesToOsds }).to.deep.equal({ epoch: osdmap.epoch, bytesToOsds: 0 })
+      expect({ epoch: rados.epoch, bytesToOsds }).to.deep.equal({ epoch: osdmap.epoch, bytesToOsds: [0, 0, 0] })
     })
   }
 })
