@@ -10,7 +10,7 @@ import type { SessionKeeper } from './session/keeper.js'
  * The public calls in flight, for which `close()` waits. A call such as pool creation consists of several requests under one
  * deadline. Once the call has started, its remaining requests are sent even if the client is closing.
  */
-export class Calls {
+export class MonCalls {
   readonly #clock: Clock
   readonly #config: { readonly commandTimeout: number }
   readonly #hold: ProcessHold

@@ -1,6 +1,6 @@
 import type { ProcessHold } from '@cephwire/internal'
 import type { Clock } from '@cephwire/messenger'
-import type { Calls } from './calls.js'
+import type { MonCalls } from './calls.js'
 import type { ResolvedConfig } from './config/resolve-config.js'
 import type { Requests } from './requests/requests.js'
 import type { TimeoutExplainer } from './requests/timeout-cause.js'
@@ -21,7 +21,7 @@ export interface ClientContext {
   readonly clock: Clock
   /** Settings shared by all connections of the client: credentials, connection mode, nonce and limits. */
   readonly sessionInit: MonSessionInit
-  readonly calls: Pick<Calls, 'run' | 'withTimeout' | 'closing'>
+  readonly calls: Pick<MonCalls, 'run' | 'withTimeout' | 'closing'>
   /** Keeps the process alive while a caller waits, if the client's sockets and timers do not. */
   readonly hold: ProcessHold
   readonly monmaps: Pick<MonMapKeeper, 'monmap' | 'addresses' | 'find'>

@@ -23,7 +23,7 @@ import type { MsMode } from '../options.js'
 import type { WaitOptions } from '../call-options.js'
 import type { CommonSessionInit, MonSessionInit } from '../session/mon-connection.js'
 import type { Daemon } from './locate.js'
-import type { TellProgress } from './progress.js'
+import type { DaemonProgress } from './progress.js'
 
 export type DaemonContext = Pick<
   ClientContext,
@@ -38,14 +38,14 @@ export interface DaemonCredentials {
 }
 
 /** The client methods that a command to a daemon depends on. */
-export interface TellOwner {
+export interface DaemonConnector {
   readonly clock: Clock
   credentials(service: ServiceId, rejected: Ticket | undefined, signal: AbortSignal): Promise<DaemonCredentials>
   connect(daemon: Daemon, credentials: DaemonCredentials, signal: AbortSignal): Promise<Connection>
 }
 
 /** Locates managers, OSDs and MDS daemons and opens authenticated connections to them. */
-export class Daemons implements TellOwner {
+export class Daemons implements DaemonConnector {
   readonly maps: DaemonMaps
   readonly clock: Clock
   readonly #context: DaemonContext
@@ -95,7 +95,7 @@ export class Daemons implements TellOwner {
     daemon: Daemon,
     options: DaemonConnectOptions,
     signal: AbortSignal,
-    { session = this.#context.sessionInit, progress }: { session?: DaemonSessionInit; progress?: TellProgress } = {}
+    { session = this.#context.sessionInit, progress }: { session?: DaemonSessionInit; progress?: DaemonProgress } = {}
   ): Promise<Connection> {
     return withTicket(
       daemon,
@@ -141,7 +141,7 @@ export async function withTicket(
   { service }: Daemon,
   authorize: (rejected: Ticket | undefined) => Promise<DaemonCredentials>,
   connect: (credentials: DaemonCredentials) => Promise<Connection>,
-  progress: Partial<Pick<TellProgress, 'stage'>> = {}
+  progress: Partial<Pick<DaemonProgress, 'stage'>> = {}
 ): Promise<Connection> {
   async function getCredentials(rejected?: Ticket): Promise<DaemonCredentials> {
     progress.stage = 'authorizing'

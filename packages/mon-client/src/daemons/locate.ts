@@ -4,7 +4,7 @@ import { osdMapPgToOsds, OsdState } from '@cephwire/maps'
 import { onAbort } from '@cephwire/internal'
 import { Waiters } from '../abort.js'
 import { MonClientClosedError, MonSessionError, sanitize, TargetError } from '../errors.js'
-import type { TellProgress } from './progress.js'
+import type { DaemonProgress } from './progress.js'
 import type { EntityAddrvec } from '@cephwire/codec'
 import type { Filesystem, FsMap, MdsInfo, MgrMap, OsdMap } from '@cephwire/maps'
 
@@ -173,7 +173,7 @@ export class ActiveMgr {
 
   /** Waits for an active manager, and calls `run` with a signal that aborts when that manager is replaced. */
   async whileActive(
-    progress: TellProgress,
+    progress: DaemonProgress,
     signal: AbortSignal,
     run: (daemon: Daemon, signal: AbortSignal) => Promise<void>
   ): Promise<void> {

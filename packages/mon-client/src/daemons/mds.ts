@@ -11,12 +11,12 @@ import { openLosslessSession } from '@cephwire/messenger'
 import { invalidArgument, MonSessionError, sanitize, TargetError } from '../errors.js'
 import { openConnection, withFreshNonce } from '../session/mon-connection.js'
 import { daemonsOf } from './connection.js'
-import { TellProgress } from './progress.js'
+import { DaemonProgress } from './progress.js'
 import type { MdsInfo } from '@cephwire/maps'
 import type { LosslessSession } from '@cephwire/messenger'
 import type { ClientContext } from '../context.js'
 import type { TimeoutCause } from '../requests/timeout-cause.js'
-import type { ConnectToOptions, DaemonContext, DaemonCredentials, TellOwner } from './connection.js'
+import type { ConnectToOptions, DaemonContext, DaemonCredentials, DaemonConnector } from './connection.js'
 import type { Daemon } from './locate.js'
 
 type MdsContext = DaemonContext & Pick<ClientContext, 'explainer' | 'loadMonConfig'>
@@ -88,7 +88,7 @@ function toDaemon(mds: MdsTarget): Daemon {
 
 function openSession(context: MdsContext, daemon: Daemon, options: ConnectToMdsOptions): Promise<LosslessSession> {
   const operation = `connect to ${daemon.name}`
-  const progress = new TellProgress()
+  const progress = new DaemonProgress()
   progress.daemon = daemon.name
   const explain = (): TimeoutCause | undefined => context.explainer.explain({ operation, hints: {}, attempts: 0 })
   const run = async (signal: AbortSignal): Promise<LosslessSession> => {
@@ -112,7 +112,7 @@ function openSession(context: MdsContext, daemon: Daemon, options: ConnectToMdsO
 }
 
 /** Returns the owner for commands to an MDS. Each attempt authenticates again, to get a global_id of its own. */
-export function mdsTellOwner(context: DaemonContext): TellOwner {
+export function mdsCommandConnector(context: DaemonContext): DaemonConnector {
   const daemons = daemonsOf(context)
   return {
     clock: context.clock,

@@ -1,12 +1,12 @@
 import { MCommandReply, MMgrCommandReply } from '@cephwire/messages'
 import { onAbort } from '@cephwire/internal'
-import { destroyOnAbort } from '../abort.js'
+import { runOrDestroy } from '../abort.js'
 import { MonClientClosedError, MonSessionError } from '../errors.js'
 import { drain } from '../session/backpressure.js'
 import { withFreshNonce } from '../session/mon-connection.js'
 import { daemonsOf, forCommands } from './connection.js'
 import { ActiveMgr } from './locate.js'
-import { isRetryable, NO_MGR, TellProgress } from './progress.js'
+import { mayRetryDaemon, NO_MGR, DaemonProgress } from './progress.js'
 import type { Features } from '@cephwire/codec'
 import type { Connection, Message, OutgoingMessage } from '@cephwire/messenger'
 import type { ClientContext } from '../context.js'
@@ -29,7 +29,7 @@ const CAPS_CHECK_DELAY_MS = 1000
 class MgrSession {
   readonly #context: MgrContext
   readonly #requests: Requests
-  readonly #progress = new TellProgress()
+  readonly #progress = new DaemonProgress()
   #mgr: ActiveMgr | undefined
   #connection: Connection | undefined
   #isServing = false
@@ -95,7 +95,7 @@ class MgrSession {
         if (signal.aborted) return
         this.#progress.failed(error)
         if (mgr.map === undefined) this.#mgrMapDenied = { session: keeper.session, error }
-        if (!isRetryable(error)) this.#requests.rejectAll(error as Error)
+        if (!mayRetryDaemon(error)) this.#requests.rejectAll(error as Error)
       }
       if (this.#requests.size > 0) await clock.sleep(retryAt - clock.now(), { signal }).catch(() => undefined)
     }
@@ -121,7 +121,7 @@ class MgrSession {
         progress: this.#progress
       })
       this.#progress.stage = 'sent'
-      const lost = await destroyOnAbort(signal, connection, () => this.#runSession(connection)).catch(
+      const lost = await runOrDestroy(signal, connection, () => this.#runSession(connection)).catch(
         (error: unknown) => error
       )
       this.#progress.failed(lost)

@@ -1,18 +1,18 @@
 import { isError } from '@cephwire/codec/internal'
 import { isWrongPeer } from '@cephwire/messenger/internal'
-import { isRetryable as isTransient, sanitize, TargetError } from '../errors.js'
+import { isTransient, sanitize, TargetError } from '../errors.js'
 import type { MonTimeoutInit } from '../errors.js'
 import type { TimeoutCause } from '../requests/timeout-cause.js'
 
 /** Returns whether an attempt may be retried, at the address in the next map if the daemon has restarted. */
-export const isRetryable = (error: unknown): boolean =>
+export const mayRetryDaemon = (error: unknown): boolean =>
   isWrongPeer(error) || (isTransient(error) && !(error instanceof TargetError))
 
 /** Timeout cause reported when the cluster has no active manager. */
 export const NO_MGR: TimeoutCause = { reason: 'no-mgr', hint: 'no manager is active: start ceph-mgr' }
 
 /** Records the progress of a command to a daemon, so that a timeout can report its cause. */
-export class TellProgress {
+export class DaemonProgress {
   /**
    * Current stage of the command. `lost` means that the command was sent, but the connection closed without a valid
    * reply.

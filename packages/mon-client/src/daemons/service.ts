@@ -2,12 +2,12 @@ import { arch, cpus, hostname, release, totalmem, version } from 'node:os'
 import { checkOptions, setTimer } from '@cephwire/internal'
 import { Errno } from '@cephwire/codec'
 import { decodeFront, encodeMessage, MMgrClose, MMgrConfigure, MMgrOpen, MMgrReport } from '@cephwire/messages'
-import { destroyOnAbort, Waiters, withTimeout } from '../abort.js'
+import { runOrDestroy, Waiters, withTimeout } from '../abort.js'
 import { checkCall, checkString, waitOptions } from '../call-options.js'
 import { invalidArgument, MonClientClosedError, MonCommandError, sanitize } from '../errors.js'
 import { daemonsOf } from './connection.js'
 import { untilReplaced, withActiveMgr } from './locate.js'
-import { NO_MGR, TellProgress } from './progress.js'
+import { NO_MGR, DaemonProgress } from './progress.js'
 import type { Connection, OutgoingMessage } from '@cephwire/messenger'
 import type { ClientContext } from '../context.js'
 import type { WaitOptions } from '../call-options.js'
@@ -120,7 +120,7 @@ class Registration implements RegisteredService {
   #session: Connection | undefined
   /** Waiters that are woken when the manager session opens or closes. */
   readonly #changes = new Waiters()
-  readonly #progress = new TellProgress()
+  readonly #progress = new DaemonProgress()
   #mgr: ActiveMgr | undefined
   readonly #controller = new AbortController()
   readonly #running: Promise<void>
@@ -208,7 +208,7 @@ class Registration implements RegisteredService {
       const connection = await daemonsOf(this.#context).connectAsClient(daemon, {}, signal, {
         progress: this.#progress
       })
-      await destroyOnAbort(signal, connection, () => this.#runSession(connection))
+      await runOrDestroy(signal, connection, () => this.#runSession(connection))
       await connection.close()
     })
   }

@@ -1,6 +1,6 @@
 import { CephFloat } from '@cephwire/commands'
 import { CodecError, formatEntityAddr, parseEntityAddr } from '@cephwire/codec'
-import { invalidArgument, MonCommandError, outOfRange } from '../errors.js'
+import { invalidArgument, MonCommandError, argumentOutOfRange } from '../errors.js'
 import { commandRequest, prepareCommand } from './command.js'
 import { waitForMap } from './map-versions.js'
 import type { EntityAddr } from '@cephwire/codec'
@@ -105,7 +105,10 @@ export function isBeforeBlocklist(error: unknown): boolean {
 
 function expiry(seconds: number): CephFloat {
   if (seconds > 0 && seconds <= MAX_EXPIRE_SECONDS) return new CephFloat(seconds)
-  throw outOfRange('expireSeconds', `Option expireSeconds: expected more than 0 seconds, at most ${MAX_EXPIRE_SECONDS}`)
+  throw argumentOutOfRange(
+    'expireSeconds',
+    `Option expireSeconds: expected more than 0 seconds, at most ${MAX_EXPIRE_SECONDS}`
+  )
 }
 
 /** Matches an address up to the slash before its nonce, and captures the port. */

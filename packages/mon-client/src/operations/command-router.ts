@@ -7,7 +7,7 @@ import { MonTimeoutError } from '../errors.js'
 import { commandRequest, isCommandLine, prepareCommand } from './command.js'
 import { loadDaemons } from './tell.js'
 import type { CommandInput, ResolvedCommand } from '@cephwire/commands/argparse'
-import type { TellContext } from './daemon-commands.js'
+import type { CommandContext } from './daemon-commands.js'
 import type { CommandOptions, CommandReply, MonCommand } from './command.js'
 import type { CommandTrace } from './command-trace.js'
 
@@ -25,7 +25,7 @@ const MAX_SHARED_AGE_MS = 5000
  * rejected, since a manager module may have added it.
  */
 export class CommandRouter {
-  readonly #context: TellContext
+  readonly #context: CommandContext
   /** Validates a command against the descriptions of the last fetch, or throws the error of that fetch. */
   #describe: ((given: CommandInput) => ResolvedCommand) | undefined
   /** The session for which those descriptions are valid; undefined if the fetch has failed. */
@@ -41,7 +41,7 @@ export class CommandRouter {
    */
   #queued = 0
 
-  constructor(context: TellContext) {
+  constructor(context: CommandContext) {
     this.#context = context
   }
 

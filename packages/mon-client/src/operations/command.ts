@@ -3,7 +3,7 @@ import { CephFloat } from '@cephwire/commands'
 import { commandPrefix, isReadOnly } from '@cephwire/commands/internal'
 import { copyOptions, ownBuffer } from '@cephwire/internal'
 import { decodeFront, encodeMessage, MCommand, MMonCommand, MMonCommandAck } from '@cephwire/messages'
-import { CommandOutputError, invalidArgument, MonCommandError, outOfRange } from '../errors.js'
+import { CommandOutputError, invalidArgument, MonCommandError, argumentOutOfRange } from '../errors.js'
 import { parseCephJson } from '../json.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { Message, OutgoingMessage } from '@cephwire/messenger'
@@ -86,10 +86,11 @@ export function prepareCommand(cmd: MonCommand, input: BytesLike | undefined): P
   if (typeof (json as unknown) !== 'string')
     throw invalidArgument('command', 'The command cannot be serialized as JSON')
   const bytes = Buffer.byteLength(json)
-  if (bytes > MAX_COMMAND_BYTES) throw outOfRange('command', `Command of ${bytes} bytes, at most ${MAX_COMMAND_BYTES}`)
+  if (bytes > MAX_COMMAND_BYTES)
+    throw argumentOutOfRange('command', `Command of ${bytes} bytes, at most ${MAX_COMMAND_BYTES}`)
   const inputBytes = input === undefined ? 0 : toBytes(input, "A command's input").length
   if (inputBytes > MAX_INPUT_BYTES) {
-    throw outOfRange('input', `Command input of ${inputBytes} bytes, at most ${MAX_INPUT_BYTES}`)
+    throw argumentOutOfRange('input', `Command input of ${inputBytes} bytes, at most ${MAX_INPUT_BYTES}`)
   }
   // A string may be a whole command line with secret values, and the prefix appears in errors and diagnostics.
   const safePrefix = redactKeys(isLine ? commandPrefix(prefix) : prefix)

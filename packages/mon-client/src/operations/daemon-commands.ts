@@ -8,11 +8,11 @@ import { openDedicatedConnection, withFreshNonce, withOverrides } from '../sessi
 import { nextOf } from '../subscriptions/watcher.js'
 import { daemonsOf } from '../daemons/connection.js'
 import { allMds, mdsIn, osdIn, primaryIn, withActiveMgr } from '../daemons/locate.js'
-import { mdsTellOwner, throwIfSessionOpen } from '../daemons/mds.js'
+import { mdsCommandConnector, throwIfSessionOpen } from '../daemons/mds.js'
 import { mgrSessionOf } from '../daemons/mgr-session.js'
 import { parseTellTarget, parseTellWildcard, withPgid } from './tell-target.js'
 import { tellDaemon } from './tell-daemon.js'
-import { NO_MGR, TellProgress } from '../daemons/progress.js'
+import { NO_MGR, DaemonProgress } from '../daemons/progress.js'
 import type { OsdMap } from '@cephwire/maps'
 import type { Connection, OutgoingMessage } from '@cephwire/messenger'
 import type { ClientContext } from '../context.js'
@@ -28,13 +28,13 @@ import type { TellTarget, TellWildcard } from './tell-target.js'
 
 export { connectToMds } from '../daemons/mds.js'
 
-export type TellContext = MgrContext & Pick<ClientContext, 'monmaps' | 'service' | 'hold' | 'loadMonConfig'>
+export type CommandContext = MgrContext & Pick<ClientContext, 'monmaps' | 'service' | 'hold' | 'loadMonConfig'>
 
 type DaemonTarget = Exclude<TellTarget, { readonly type: 'mon' }>
 
 /** Sends MCommand to a manager, an OSD or an MDS. */
 export async function tellOtherDaemon(
-  context: TellContext,
+  context: CommandContext,
   target: DaemonTarget,
   cmd: MonCommand,
   options: TellOptions
@@ -45,13 +45,13 @@ export async function tellOtherDaemon(
   const encode = (): OutgoingMessage => encodeTell(context.monmaps.monmap.fsid, command, options.input)
   if (target.type === 'mgr') return toActiveMgr(context, target.id, operation, command, encode, options)
   const caps = target.type === 'mds' ? 'mds r' : 'osd r'
-  const progress = new TellProgress()
+  const progress = new DaemonProgress()
   const explain = (): TimeoutCause | undefined => context.explainer.explain({ operation, hints: { caps }, attempts: 0 })
   const locate = (signal: AbortSignal): Promise<Daemon> => locateIn(context, target, signal)
   const run = (signal: AbortSignal): Promise<CommandReply> =>
     tellDaemon(
       { ...command, operation, locate, encode, resend: options.resend },
-      target.type === 'mds' ? mdsTellOwner(context) : daemonsOf(context),
+      target.type === 'mds' ? mdsCommandConnector(context) : daemonsOf(context),
       progress,
       signal
     )
@@ -60,7 +60,7 @@ export async function tellOtherDaemon(
 
 /** Sends a cluster command to the active manager. Implements rados_mgr_command(). */
 export function commandMgr(
-  context: TellContext,
+  context: CommandContext,
   cmd: MonCommand,
   options: CommandOptions,
   since = context.clock.now()
@@ -88,14 +88,14 @@ export function commandMgr(
 }
 
 async function toActiveMgr(
-  context: TellContext,
+  context: CommandContext,
   name: string,
   operation: string,
   prepared: PreparedCommand,
   encode: () => OutgoingMessage,
   options: TellOptions
 ): Promise<CommandReply> {
-  const progress = new TellProgress()
+  const progress = new DaemonProgress()
   let known: ActiveMgr | undefined
   const explain = (): TimeoutCause | undefined =>
     known?.map?.available === false
@@ -123,7 +123,7 @@ async function toActiveMgr(
  */
 function timeoutHandler(
   { waitForReply = false }: TellOptions,
-  progress: TellProgress,
+  progress: DaemonProgress,
   explain: () => TimeoutCause | undefined
 ): () => Partial<MonTimeoutInit> | 'wait' {
   let wasAwaitingReply = false
@@ -137,7 +137,7 @@ function timeoutHandler(
 }
 
 async function locateIn(
-  context: TellContext,
+  context: CommandContext,
   target: Exclude<DaemonTarget, { readonly type: 'mgr' }>,
   signal: AbortSignal
 ): Promise<Daemon> {
@@ -158,10 +158,10 @@ function nameOf({ type, id }: DaemonTarget): string {
 }
 
 /** Opens an authenticated connection to a daemon, for callers that implement the daemon's protocol themselves. */
-export async function connectTo(context: TellContext, to: string, options: ConnectToOptions): Promise<Connection> {
+export async function connectTo(context: CommandContext, to: string, options: ConnectToOptions): Promise<Connection> {
   const target = parseTellTarget(to)
   const operation = `connect to ${to}`
-  const progress = new TellProgress()
+  const progress = new DaemonProgress()
   const explain = (): TimeoutCause | undefined => context.explainer.explain({ operation, hints: {}, attempts: 0 })
   const run = async (signal: AbortSignal): Promise<Connection> => {
     if (target.type === 'mon') {
@@ -193,7 +193,7 @@ export async function connectTo(context: TellContext, to: string, options: Conne
 
 /** Expands a `ceph tell` target, which may be a wildcard such as `osd.*`, to a list of daemon names. */
 export async function listTellTargets(
-  context: TellContext,
+  context: CommandContext,
   target: string,
   options: WaitOptions
 ): Promise<readonly string[]> {
@@ -212,7 +212,11 @@ export async function listTellTargets(
   )
 }
 
-async function namesOf(context: TellContext, { type }: TellWildcard, signal: AbortSignal): Promise<readonly string[]> {
+async function namesOf(
+  context: CommandContext,
+  { type }: TellWildcard,
+  signal: AbortSignal
+): Promise<readonly string[]> {
   const { maps } = daemonsOf(context)
   switch (type) {
     case 'mon':

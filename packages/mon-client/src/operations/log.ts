@@ -1,6 +1,6 @@
 import { utimeFromMillis } from '@cephwire/codec'
 import { ClogType, decodeFront, encodeMessage, MLog, MLogAck } from '@cephwire/messages'
-import { invalidArgument, MonCommandError, MonTimeoutError, outOfRange } from '../errors.js'
+import { invalidArgument, MonCommandError, MonTimeoutError, argumentOutOfRange } from '../errors.js'
 import { commandRequest } from './command.js'
 import type { AuthEntity } from '@cephwire/auth'
 import type { EntityAddrvec, Utime } from '@cephwire/codec'
@@ -199,12 +199,12 @@ export function logAckTid(message: Message): bigint {
 
 function linesOf(text: string): readonly string[] {
   if (text.length > MAX_TEXT_LENGTH) {
-    throw outOfRange('text', `Log text of ${text.length} characters exceeds the limit of ${MAX_TEXT_LENGTH}`)
+    throw argumentOutOfRange('text', `Log text of ${text.length} characters exceeds the limit of ${MAX_TEXT_LENGTH}`)
   }
   const lines = text.split('\n').filter(line => line !== '')
   if (lines.length === 0) throw invalidArgument('text', 'The log text is empty')
   if (lines.length > MAX_LINES)
-    throw outOfRange('text', `Log text of ${lines.length} lines exceeds the limit of ${MAX_LINES}`)
+    throw argumentOutOfRange('text', `Log text of ${lines.length} lines exceeds the limit of ${MAX_LINES}`)
   return lines
 }
 

@@ -1,5 +1,5 @@
 import { decodeFront, encodeMessage, MMonGetVersion, MMonGetVersionReply } from '@cephwire/messages'
-import { MonSessionError, outOfRange, sanitize } from '../errors.js'
+import { MonSessionError, argumentOutOfRange, sanitize } from '../errors.js'
 import { LatestBuffer } from '../subscriptions/buffers.js'
 import { capsOf, needsCaps } from '../subscriptions/caps.js'
 import { feedFor } from '../subscriptions/raw.js'
@@ -91,7 +91,8 @@ export async function waitForMap(
   epoch: number,
   options: WaitOptions
 ): Promise<void> {
-  if (!Number.isSafeInteger(epoch) || epoch < 0) throw outOfRange('epoch', 'The epoch must be an integer of at least 0')
+  if (!Number.isSafeInteger(epoch) || epoch < 0)
+    throw argumentOutOfRange('epoch', 'The epoch must be an integer of at least 0')
   if ((subscriptions.have(map) ?? -1n) >= BigInt(epoch)) return
   const operation = `${map} of epoch ${epoch}`
   const wait = async (signal: AbortSignal): Promise<void> => {

@@ -8,7 +8,7 @@ import { randomInt } from 'node:crypto'
 import { Errno } from '@cephwire/codec'
 import { decodeFront, MMonCommandAck } from '@cephwire/messages'
 import { checkString } from '../call-options.js'
-import { invalidArgument, MonCommandError, MonOutcomeUnknownError, outOfRange } from '../errors.js'
+import { invalidArgument, MonCommandError, MonOutcomeUnknownError, argumentOutOfRange } from '../errors.js'
 import { commandRequest, decodeCommandReply } from './command.js'
 import type { ClientContext } from '../context.js'
 import type { MonCommand } from './command.js'
@@ -61,7 +61,7 @@ export function nameOrId(context: PoolContext, pool: PoolRef): string | number {
   }
   const id = Number(given)
   if (id < 0 || id > MAX_POOL_ID)
-    throw outOfRange('pool', `The pool id must be between 0 and ${MAX_POOL_ID}, got ${id}`)
+    throw argumentOutOfRange('pool', `The pool id must be between 0 and ${MAX_POOL_ID}, got ${id}`)
   return id
 }
 

@@ -1,6 +1,6 @@
 import { copyBuffer } from '@cephwire/internal'
 import { decodeFront, encodeMessage, MMonGetOSDMap, MOSDMap } from '@cephwire/messages'
-import { outOfRange } from '../errors.js'
+import { argumentOutOfRange } from '../errors.js'
 import type { OutgoingMessage } from '@cephwire/messenger'
 import type { ClientContext } from '../context.js'
 import type { BareRequest } from '../requests/request.js'
@@ -145,7 +145,7 @@ export class OsdMapsCollector {
    */
   constructor(fsid: string, { from, to, kind = 'both' }: OsdMapRange) {
     if (!isEpoch(from) || !isEpoch(to) || from > to) {
-      throw outOfRange('from', `Osdmaps from ${from} to ${to}: expected valid epochs with from <= to`)
+      throw argumentOutOfRange('from', `Osdmaps from ${from} to ${to}: expected valid epochs with from <= to`)
     }
     this.#fsid = fsid
     this.#to = to
@@ -184,7 +184,10 @@ export class OsdMapsCollector {
     const before = kinds.map(kind => kind.first)
     this.#bytes += this.#maps.take(message.maps) + this.#incrementals.take(message.incrementalMaps)
     if (this.#count > MAX_MAPS || this.#bytes > MAX_BYTES) {
-      throw outOfRange('to', `More than ${MAX_MAPS} osdmaps or ${MAX_BYTES} bytes of them: request a smaller range`)
+      throw argumentOutOfRange(
+        'to',
+        `More than ${MAX_MAPS} osdmaps or ${MAX_BYTES} bytes of them: request a smaller range`
+      )
     }
     const after = kinds.map(kind => kind.first)
     if (after.every(epoch => epoch === undefined)) return 'done'

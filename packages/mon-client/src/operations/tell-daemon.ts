@@ -4,14 +4,14 @@ import { decodeFront, MCommandReply, MMgrCommandReply } from '@cephwire/messages
 import { FrameIntegrityError } from '@cephwire/messenger'
 import { withTicket } from '../daemons/connection.js'
 import { untilReplaced } from '../daemons/locate.js'
-import { isRetryable } from '../daemons/progress.js'
+import { mayRetryDaemon } from '../daemons/progress.js'
 import { MonOutcomeUnknownError, MonSessionError, sanitize, TargetError } from '../errors.js'
 import { exchange } from '../session/mon-connection.js'
 import { commandReplyOf } from './command.js'
 import type { Clock, Message, OutgoingMessage } from '@cephwire/messenger'
-import type { TellOwner } from '../daemons/connection.js'
+import type { DaemonConnector } from '../daemons/connection.js'
 import type { Daemon } from '../daemons/locate.js'
-import type { TellProgress } from '../daemons/progress.js'
+import type { DaemonProgress } from '../daemons/progress.js'
 import type { CommandReply, PreparedCommand } from './command.js'
 
 /** A `tell` command for a manager, OSD or MDS. */
@@ -45,8 +45,8 @@ const RELOCATE_INTERVAL_MS = 10_000
  */
 export async function tellDaemon(
   command: DaemonCommand,
-  owner: TellOwner,
-  progress: TellProgress,
+  owner: DaemonConnector,
+  progress: DaemonProgress,
   signal: AbortSignal
 ): Promise<CommandReply> {
   for (;;) {
@@ -62,7 +62,7 @@ export async function tellDaemon(
     } catch (error) {
       signal.throwIfAborted()
       progress.failed(error)
-      if (!isRetryable(error)) throw error
+      if (!mayRetryDaemon(error)) throw error
     }
     await owner.clock.sleep(started + RETRY_INTERVAL_MS - owner.clock.now(), { signal })
   }
@@ -81,8 +81,8 @@ async function untilMoved(daemon: Daemon, { locate }: DaemonCommand, clock: Cloc
 async function sendCommand(
   daemon: Daemon,
   command: DaemonCommand,
-  owner: TellOwner,
-  progress: TellProgress,
+  owner: DaemonConnector,
+  progress: DaemonProgress,
   signal: AbortSignal
 ): Promise<CommandReply> {
   const connection = await withTicket(

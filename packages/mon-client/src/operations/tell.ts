@@ -2,14 +2,14 @@ import { isReadOnly } from '@cephwire/commands/internal'
 import { decodeFront, MCommandReply } from '@cephwire/messages'
 import { withTimeout } from '../abort.js'
 import { parseTellTarget } from './tell-target.js'
-import { isRetryable, MonOutcomeUnknownError } from '../errors.js'
+import { isTransient, MonOutcomeUnknownError } from '../errors.js'
 import { exchange, openDedicatedConnection } from '../session/mon-connection.js'
 import { commandReplyOf, commandRequest, encodeTell, prepareCommand } from './command.js'
 import { deferred } from '../deferred.js'
 import * as daemons from './daemon-commands.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { Message } from '@cephwire/messenger'
-import type { TellContext } from './daemon-commands.js'
+import type { CommandContext } from './daemon-commands.js'
 import type { MonSessionInit } from '../session/mon-connection.js'
 import type { MonTarget } from '../session/targets.js'
 import type { CommandReply, MonCommand, PreparedCommand, TellOptions } from './command.js'
@@ -19,7 +19,7 @@ export const loadDaemons = (): Promise<typeof daemons> => deferred(daemons)
 
 /** Sends a command to one daemon. The bare target `mon` is the monitor of the current session. */
 export async function tell(
-  context: TellContext,
+  context: CommandContext,
   to: string,
   cmd: MonCommand,
   options: TellOptions
@@ -90,7 +90,7 @@ export async function tellMonitor(
       return await attempt(target, init, { ...tell, stepTimeout }, signal, open)
     } catch (error) {
       signal.throwIfAborted()
-      if (left <= 0 || !isRetryable(error)) throw error
+      if (left <= 0 || !isTransient(error)) throw error
     }
     await init.clock.sleep(started + interval - init.clock.now(), { signal })
   }

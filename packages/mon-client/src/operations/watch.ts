@@ -3,7 +3,7 @@ import { toJson } from '@cephwire/codec'
 import { jsonDecorator } from '@cephwire/codec/internal'
 import { checkString } from '../call-options.js'
 import { deferred } from '../deferred.js'
-import { outOfRange } from '../errors.js'
+import { argumentOutOfRange } from '../errors.js'
 import { LatestBuffer, OsdMapBuffer } from '../subscriptions/buffers.js'
 import * as decoders from '../subscriptions/decoded-maps.js'
 import { KVBuffer, kvFeed } from '../subscriptions/kv.js'
@@ -204,7 +204,7 @@ export function createWatch(subscriptions: Subscriptions, hold?: ProcessHold): M
     },
     log(level = 'info', given) {
       const { channel, maxWaiting = MAX_WAITING_ENTRIES, ...options } = checked('log', given)
-      if (maxWaiting < 1) throw outOfRange('maxWaiting', 'maxWaiting must be at least 1')
+      if (maxWaiting < 1) throw argumentOutOfRange('maxWaiting', 'maxWaiting must be at least 1')
       return subscriptions.open(ALL_LOG_ENTRIES, logFeed, new LogBuffer({ level, channel, maxWaiting }), options)
     },
     raw(name, given) {

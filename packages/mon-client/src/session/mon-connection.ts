@@ -3,7 +3,7 @@ import { EntityType, Errno } from '@cephwire/codec'
 import { ConMode, connect } from '@cephwire/messenger'
 import { withDefaults } from '@cephwire/internal'
 import { mutable } from '@cephwire/auth/internal'
-import { destroyOnAbort } from '../abort.js'
+import { runOrDestroy } from '../abort.js'
 import { ConfigError, MonSessionError } from '../errors.js'
 import type { CryptoKey, MonAuthenticator } from '@cephwire/auth'
 import type { Complete, Features, Optional } from '@cephwire/codec'
@@ -165,7 +165,7 @@ async function authenticateIfLegacy(
   const opened = { connection, messages: connection[Symbol.asyncIterator](), method, authenticator }
   if (connection.protocol !== 'msgr1') return { globalId: connection.globalId, early: [], ...opened }
   const options = { maxEarly: MAX_EARLY_MESSAGES, monmapEpoch: init.monmapEpoch ?? 0, onPhase: init.onPhase }
-  return destroyOnAbort(signal, connection, async () => {
+  return runOrDestroy(signal, connection, async () => {
     const result = await authenticateLegacy(connection, authenticator, options)
     liftPreAuthLimits?.()
     return { ...opened, ...result }
@@ -293,7 +293,7 @@ export async function exchange(
   signal: AbortSignal,
   peer = 'The monitor'
 ): Promise<Message> {
-  const reply = await destroyOnAbort(signal, connection, async () => {
+  const reply = await runOrDestroy(signal, connection, async () => {
     connection.send(request)
     for (let next = await messages.next(); next.done !== true; next = await messages.next()) {
       if (isReply(next.value)) return next.value

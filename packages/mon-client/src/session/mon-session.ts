@@ -2,7 +2,7 @@ import { CodecError, decode } from '@cephwire/codec'
 import { monMapCodec } from '@cephwire/maps/internal/minimal'
 import { decodeFront, encodeMessage, MMonMap, MMonSubscribe, SubscribeFlag } from '@cephwire/messages'
 import { deepFreeze } from '@cephwire/codec/internal'
-import { destroyOnAbort } from '../abort.js'
+import { runOrDestroy } from '../abort.js'
 import { FsidMismatchError, MonSessionError } from '../errors.js'
 import { openConnection } from './mon-connection.js'
 import type { CephxAuthenticator, MonAuthenticator, TicketStore } from '@cephwire/auth'
@@ -43,7 +43,7 @@ export async function openMonSession(
 ): Promise<MonSession> {
   const { method, early, ...opened } = await openConnection(target, init, tickets, signal)
   const { connection, messages } = opened
-  return destroyOnAbort(signal, connection, async () => {
+  return runOrDestroy(signal, connection, async () => {
     init.onPhase?.('MONMAP')
     const first = await firstMonMap(connection, messages)
     const { monmap, message } = first

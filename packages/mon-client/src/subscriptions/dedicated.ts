@@ -6,9 +6,9 @@
   any. So such a watcher has its own session, which subscribes from the watcher's position and ends with the watcher.
   That session follows the main one to its monitor, so it needs no hunting and no failure detection beyond its keepalives.
 */
-import { destroyOnAbort } from '../abort.js'
+import { runOrDestroy } from '../abort.js'
 import { publishMap } from '../diagnostics.js'
-import { isRetryable, MonCommandError, MonSessionError } from '../errors.js'
+import { isTransient, MonCommandError, MonSessionError } from '../errors.js'
 import { isAuthRejection } from '../session/hunt.js'
 import { defaultFscidOf } from './maps.js'
 import { subscribeMessage } from './watcher.js'
@@ -100,7 +100,7 @@ export class DedicatedSubscription {
         closing.throwIfAborted()
         if (error === RECONNECT) continue
         // After a key rotation the keyring may follow a minute later. The main session waits for it too.
-        const isTransient = isRetryable(error) || (this.#hadSession && isAuthRejection(error))
+        const isTransient = isTransient(error) || (this.#hadSession && isAuthRejection(error))
         permanentErrors = isTransient ? 0 : this.#failures === 0 ? 1 : permanentErrors + 1
         if (error instanceof MonCommandError || permanentErrors === MAX_PERMANENT_ERRORS) throw error
         const delay = Math.min(MIN_RETRY_DELAY_MS * 2 ** this.#failures++, MAX_RETRY_DELAY_MS)
@@ -135,7 +135,7 @@ export class DedicatedSubscription {
       const what = new Map(names.map(each => [each, { start: startOf(each), flags: 0 }]))
       connection.send(subscribeMessage(what, this.#sessions.host))
     }
-    return destroyOnAbort(signal, connection, async () => {
+    return runOrDestroy(signal, connection, async () => {
       // `mdsmap` stands for the default file system, and monitors do not report that another has become the default.
       subscribe(name === 'mdsmap' ? ['fsmap.user', name] : [name])
       for await (const message of messages) {

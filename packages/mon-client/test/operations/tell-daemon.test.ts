@@ -7,7 +7,7 @@ import { mutable } from '@cephwire/auth/internal'
 import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { tellDaemon } from '../../src/operations/tell-daemon.js'
-import { TellProgress } from '../../src/daemons/progress.js'
+import { DaemonProgress } from '../../src/daemons/progress.js'
 import { MonCommandError, MonOutcomeUnknownError, MonSessionError, TargetError } from '../../src/errors.js'
 import { settle } from '../support/fake-client.js'
 import { FakeConnection } from '../support/fake-connection.js'
@@ -38,7 +38,7 @@ class Script {
   readonly connections: FakeConnection[] = []
   readonly opened: number[] = []
   readonly refused: (Ticket | undefined)[] = []
-  readonly progress = new TellProgress()
+  readonly progress = new DaemonProgress()
   readonly controller = new AbortController()
   readonly tickets = new TicketStore()
   daemon: Daemon = { name: 'osd.0', service: ServiceId.Osd, addrs: [] }
@@ -288,15 +288,15 @@ describe('tellDaemon()', () => {
   })
 })
 
-describe('TellProgress', () => {
+describe('DaemonProgress', () => {
   const explain = () => ({ reason: 'caps', hint: 'no caps' }) as const
 
   it("a tell() timeout reports the state of the monitor session as its cause while the daemon's address is still being looked up", () => {
-    expect(new TellProgress().timeoutDetails(explain)).to.deep.equal({ mayHaveExecuted: false, ...explain() })
+    expect(new DaemonProgress().timeoutDetails(explain)).to.deep.equal({ mayHaveExecuted: false, ...explain() })
   })
 
   it('a tell() timeout includes the last connection error in its hint when the daemon is unreachable', () => {
-    const progress = new TellProgress()
+    const progress = new DaemonProgress()
     progress.daemon = 'osd.0'
     progress.stage = 'connecting'
     expect(progress.timeoutDetails(explain).hint).to.equal('osd.0 cannot be reached')
@@ -311,7 +311,7 @@ describe('TellProgress', () => {
   })
 
   it('a tell() timeout has reason "slow" when the daemon has received the command but not replied', () => {
-    const progress = new TellProgress()
+    const progress = new DaemonProgress()
     Object.assign(progress, { daemon: 'osd.0', stage: 'sent', mayHaveExecuted: true })
     expect(progress.timeoutDetails(explain)).to.include({ mayHaveExecuted: true, reason: 'slow' })
   })

@@ -3,7 +3,7 @@ import { encodeMessage, MAuth, MAuthReply } from '@cephwire/messages'
 import { systemClock } from '@cephwire/messenger'
 import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { destroyOnAbort } from '../../src/abort.js'
+import { runOrDestroy } from '../../src/abort.js'
 import { openDedicatedConnection } from '../../src/session/mon-connection.js'
 import { FakeConnection } from '../support/fake-connection.js'
 import { received } from '../support/monmaps.js'
@@ -103,30 +103,30 @@ describe('openDedicatedConnection()', () => {
   })
 })
 
-describe('destroyOnAbort()', () => {
-  it('destroyOnAbort() leaves the connection open after the callback succeeds, even if the signal is aborted later', async () => {
+describe('runOrDestroy()', () => {
+  it('runOrDestroy() leaves the connection open after the callback succeeds, even if the signal is aborted later', async () => {
     const connection = new FakeConnection()
     const controller = new AbortController()
-    expect(await destroyOnAbort(controller.signal, connection.asConnection, () => Promise.resolve(5))).to.equal(5)
+    expect(await runOrDestroy(controller.signal, connection.asConnection, () => Promise.resolve(5))).to.equal(5)
     controller.abort()
     expect(connection.state).to.equal('ready')
   })
 
-  it('destroyOnAbort() destroys the connection when the callback rejects', async () => {
+  it('runOrDestroy() destroys the connection when the callback rejects', async () => {
     const connection = new FakeConnection()
     const error = new Error('no')
-    const run = destroyOnAbort(new AbortController().signal, connection.asConnection, () => Promise.reject(error))
+    const run = runOrDestroy(new AbortController().signal, connection.asConnection, () => Promise.reject(error))
     expect(await rejection(run)).to.equal(error)
     expect(connection.state).to.equal('closed')
   })
 
-  it('destroyOnAbort() destroys the connection when the signal is aborted before or during the callback', async () => {
+  it('runOrDestroy() destroys the connection when the signal is aborted before or during the callback', async () => {
     const reason = new Error('enough')
     for (const early of [true, false]) {
       const connection = new FakeConnection()
       const controller = new AbortController()
       if (early) controller.abort(reason)
-      const run = destroyOnAbort(controller.signal, connection.asConnection, () => connection.next())
+      const run = runOrDestroy(controller.signal, connection.asConnection, () => connection.next())
       if (!early) controller.abort(reason)
       expect(await rejection(run)).to.equal(reason)
       expect(connection.state).to.equal('closed')
