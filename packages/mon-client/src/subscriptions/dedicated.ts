@@ -100,8 +100,10 @@ export class DedicatedSubscription {
         closing.throwIfAborted()
         if (error === RECONNECT) continue
         // After a key rotation the keyring may follow a minute later. The main session waits for it too.
-        const isTransient = isTransient(error) || (this.#hadSession && isAuthRejection(error))
-        permanentErrors = isTransient ? 0 : this.#failures === 0 ? 1 : permanentErrors + 1
+        const mayPass = isTransient(error) || (this.#hadSession && isAuthRejection(error))
+        // Only consecutive errors count: a transient error, or a message since the last error, starts the count again.
+        if (mayPass || this.#failures === 0) permanentErrors = 0
+        if (!mayPass) permanentErrors++
         if (error instanceof MonCommandError || permanentErrors === MAX_PERMANENT_ERRORS) throw error
         const delay = Math.min(MIN_RETRY_DELAY_MS * 2 ** this.#failures++, MAX_RETRY_DELAY_MS)
         await this.#clock.sleep(delay, { signal: closing })
