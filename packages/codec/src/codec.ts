@@ -102,7 +102,7 @@ function decodeAll<T>(codec: Pick<Codec<T>, 'decode'>, r: Reader): T {
   return value
 }
 
-/** Position and value of one decoded field or container element. */
+/** Position and value of one named field. The elements of a container are not listed, only their fields. */
 export interface ExplainedField {
   /**
    * Location of this field in the decoded value: the names of the enclosing fields and the keys of the enclosing

@@ -54,8 +54,8 @@ export abstract class CephError extends Error {
 }
 
 /**
- * Returns whether a value is an Error, even from another realm. `instanceof Error` is not enough: under Jest, which
- * runs tests with separate globals, it is false for Node's own errors.
+ * Returns whether a value can be treated as an Error, which is true of any object with a string `message`. `instanceof Error`
+ * is too strict: under Jest, which runs tests with separate globals, it is false for Node's own errors.
  */
 export function isError(value: unknown): value is Error {
   return typeof (value as { message?: unknown } | null | undefined)?.message === 'string'

@@ -134,6 +134,10 @@ export function withJson<T extends object>(toJson: (value: NoInfer<T>) => unknow
  */
 export const dumped: <T extends object>(json: T) => T = jsonDecorator(json => json)
 
+/** Returns an array or an object that `JSON.stringify()` accepts even if some of its own elements are bigints. */
+export const stringifiable = <T extends object>(json: T): T =>
+  Object.values(json).some(item => typeof item === 'bigint') ? dumped(json) : json
+
 /**
  * Converts the bigints in the result of a `toJSON(key)` method, if the caller is `JSON.stringify()`. The caller is
  * recognized by `key`: `JSON.stringify()` passes a key, whereas {@link stringifyJson}, which supports bigints, does

@@ -110,7 +110,7 @@ describe('malformed monmaps', () => {
   it('a monmap with a duplicate monitor name is rejected', () => {
     const bytes = encoded({ ranks: ['a', 'b'] }, [mon('a'), mon('b')])
     const text = toHex(bytes)
-    expect(read(fromHex(text.replaceAll('0100000062', '0100000061')))).to.throw(CodecError, 'Two monitors named "a"')
+    expect(read(fromHex(text.replaceAll('0100000062', '0100000061')))).to.throw(CodecError, 'Duplicate key "a" among the monitors')
   })
 
   it('a monmap with two monitors at the same address decodes', () => {

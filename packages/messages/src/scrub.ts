@@ -147,7 +147,7 @@ export const objectInfoCodec = versioned(
     lastReqid: osdReqidCodec,
     size: u64,
     mtime: utimeCodec,
-    legacy: { ...unused(u32), min: 4 },
+    legacy: unused(u32),
     truncateSeq: u64,
     truncateSize: u64,
     lost: bool,

@@ -12,7 +12,8 @@ const isPlain = (value: object): boolean => Array.isArray(value) || Object.getPr
 
 /**
  * Returns a deep copy of a value that cannot be changed: objects and arrays are frozen, and the methods that change a Map or
- * a Set throw a TypeError. Bytes, instances of other classes and decoded maps are returned as they are.
+ * a Set throw a TypeError. Bytes, instances of other classes, and objects with a `toJSON()` method, which a copy would lose,
+ * are returned as they are.
  */
 export function immutable<T>(value: T): T {
   if (typeof value !== 'object' || value === null || isImmutable.has(value)) return value
@@ -25,7 +26,7 @@ export function immutable<T>(value: T): T {
   return freeze(copy) as T
 }
 
-/** Does the same as `immutable()` in place, and also to a decoded map. Bytes cannot be frozen. */
+/** Does the same as `immutable()` in place, and also to objects with a `toJSON()` method. Bytes cannot be frozen. */
 export function deepFreeze<T>(value: T): T {
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value) || Object.isFrozen(value)) return value
   for (const item of value instanceof Map ? value.values() : Object.values(value)) deepFreeze(item)

@@ -26,6 +26,8 @@ import type { Writer } from '../writer.js'
  */
 export interface StructEncoding {
   readonly structV: number
+  /** struct_compat of the input. Present only if it differs from the declared one. */
+  readonly structCompat?: number | undefined
   /** Unknown trailing bytes that a newer encoder appended. */
   readonly tail: Uint8Array
 }
@@ -46,7 +48,10 @@ export interface VersionFor {
 export interface StructHead<T> extends Optional<LegacyHeader> {
   /** Newest struct_v that this codec can decode and encode. */
   readonly v: number
-  /** struct_compat: the oldest decoder version that can read the struct. */
+  /**
+   * struct_compat: the oldest decoder version that can read the struct. If `vFor` selects versions that differ in it, give a
+   * function that returns it for a struct_v.
+   */
   readonly compat: number | ((structV: number) => number)
   /** Oldest struct_v that can be decoded. Default: 1. */
   readonly oldest?: number | undefined
@@ -69,7 +74,8 @@ export type StructType<F extends Fields> = WireType<
   FieldsJson<F>
 >
 
-const NO_TAIL = new Uint8Array(0)
+/** The `tail` of a struct to which nothing was appended. */
+export const NO_TAIL: Uint8Array = new Uint8Array(0)
 
 /**
  * Preallocated `encoding` metadata for decoded structs that have no trailing bytes, indexed by struct_v. Sharing these
@@ -105,9 +111,15 @@ class Versioned<F extends Fields> {
   }
 
   /** Returns the StructEncoding of the struct just decoded, including any bytes that a newer encoder appended. */
-  encoding(r: Reader, structV: number): StructEncoding {
-    const hasNoTail = structV < this.#legacy.lenV || r.remaining === 0
-    return hasNoTail ? encodings[structV]! : { structV, tail: readTail(r) }
+  encoding(r: Reader, structV: number, structCompat: number | undefined): StructEncoding {
+    const tail = structV < this.#legacy.lenV ? NO_TAIL : readTail(r)
+    if (structCompat !== undefined && structCompat !== this.#compatOf(structV)) return { structV, structCompat, tail }
+    return tail === NO_TAIL ? encodings[structV]! : { structV, tail }
+  }
+
+  #compatOf(structV: number): number {
+    const { compat } = this.#head
+    return typeof compat === 'number' ? compat : compat(structV)
   }
 
   /** Minimum encoded size of the header and fields in bytes. */
@@ -122,27 +134,27 @@ class Versioned<F extends Fields> {
    * @param finish Post-processes each decoded value. When it is called, the Reader is positioned after the last known
    *   field.
    */
-  decoder<T>(finish: (value: FieldsValue<F>, structV: number, r: Reader) => T): Decode<T> {
+  decoder<T>(finish: (value: FieldsValue<F>, r: Reader, structV: number, structCompat?: number) => T): Decode<T> {
     const { v, oldest = 1, oldestRelease } = this.#head
     const table = this.#table
     const legacy = this.#legacy
-    const decode = (r: Reader, structV: number): T => {
+    const decode = (r: Reader, structV: number, structCompat?: number): T => {
       if (structV < oldest) {
         const release = oldestRelease === undefined ? '' : ` (${oldestRelease})`
         r.fail(`struct_v ${structV} is older than the oldest supported version, ${oldest}${release}`)
       }
-      return finish(table.decode(r, structV), structV, r)
+      return finish(table.decode(r, structV), r, structV, structCompat)
     }
     return r => checkReader(r).versionedLegacy(v, legacy, decode)
   }
 
   encode(w: Writer, value: FieldsValue<F>, features: Features, original: StructEncoding | undefined): void {
-    const { v, compat, vFor } = this.#head
+    const { v, vFor } = this.#head
     const { structV: defaultV, oldest = 0, newest = 0xff } = vFor?.(features, value as never) ?? { structV: v }
     const preserved =
       original !== undefined && original.structV >= oldest && original.structV <= newest ? original : undefined
     const structV = preserved?.structV ?? defaultV
-    const structCompat = typeof compat === 'number' ? compat : compat(structV)
+    const structCompat = preserved?.structCompat ?? this.#compatOf(structV)
     writeVersionedLegacy(w, { structV, structCompat }, this.#legacy, w => {
       this.#table.encode(w, value, features, structV)
       if (preserved !== undefined) w.bytes(preserved.tail)
@@ -152,18 +164,21 @@ class Versioned<F extends Fields> {
 
 /**
  * Declares a versioned struct (ENCODE_START … ENCODE_FINISH) that re-encodes byte for byte: each decoded value keeps
- * its struct_v, and any bytes that a newer encoder appended, in `encoding`.
+ * its struct_v and struct_compat, and any bytes that a newer encoder appended, in `encoding`.
  *
  * A changed copy is also encoded in that version, without the `since()` fields of later ones. To set such a field, remove
  * `encoding`: `{ ...value, added: 1, encoding: undefined }`.
  */
 export function struct<F extends Fields>(head: StructHead<FieldsValue<F>>, fields: F): StructType<F> {
   const versioned = new Versioned(head, fields)
+  if ('encoding' in fields) {
+    throw new TypeError(`struct() reserves the property "encoding". Use another, as in format: named('encoding', type)`)
+  }
   const { table, min } = versioned
   return {
-    decode: versioned.decoder((value, structV, r) => {
+    decode: versioned.decoder((value, r, structV, structCompat) => {
       const result = value as FieldsValue<F> & { encoding?: StructEncoding }
-      result.encoding = versioned.encoding(r, structV)
+      result.encoding = versioned.encoding(r, structV, structCompat)
       return result
     }),
     encode(w, value, features) {

@@ -5,8 +5,9 @@ import { immutable } from './defaults.js'
 import { checkReader, checkWriter } from '../check-cursor.js'
 import { checkObject } from '../check.js'
 import { CodecError, encodingError } from '../errors.js'
-import { checkWireType } from './check-declaration.js'
+import { checkInner } from './check-declaration.js'
 import { rest } from './wire-types.js'
+import { stringifiable } from '../json.js'
 import type { Bytes, Json, SomeWireType, Value, WireType } from './wire-types.js'
 
 /** Names of an enum's members and their numbers on the wire. */
@@ -23,7 +24,7 @@ export function openEnumeration<M extends EnumMembers>(
   type: WireType<number>,
   members: M
 ): WireType<(keyof M & string) | number, (keyof M & string) | number> {
-  checkWireType('The first argument of an enum', type)
+  checkInner('openEnumeration', type, 'The first argument of an enum')
   if (typeof type.zero !== 'number') throw new TypeError('The integer of an enum must have at most 32 bits')
   const numbers = new Map(Object.entries(members))
   if ([...numbers.values()].some(number => !Number.isInteger(number))) {
@@ -33,20 +34,21 @@ export function openEnumeration<M extends EnumMembers>(
   const [zero] = numbers.keys()
   if (zero === undefined) throw new TypeError('An enum needs at least one member')
   if (names.size < numbers.size) throw new TypeError('The members of an enum need distinct numbers')
+  const numberOf = (value: string | number): number => {
+    const number = typeof value === 'number' ? value : numbers.get(value)
+    if (number === undefined) throw notAMember(members)
+    return number
+  }
   return {
     decode(r) {
       const number = type.decode(checkReader(r))
       return names.get(number) ?? number
     },
-    encode(w, value, features) {
-      checkWriter(w)
-      const number = typeof value === 'number' ? value : numbers.get(value)
-      if (number === undefined) throw notAMember(members)
-      type.encode(w, number, features)
-    },
+    encode: (w, value, features) => type.encode(checkWriter(w), numberOf(value), features),
     json: value => value,
     min: type.min,
-    zero
+    zero,
+    compare: (a, b) => numberOf(a) - numberOf(b)
   }
 }
 
@@ -70,12 +72,11 @@ export type UnionJson<Tag, V extends Variants<Tag>> =
   | (number extends Tag ? { readonly type: number; readonly value: string } : never)
 
 /**
- * Declares a tagged union: a tag, followed by the variant that the tag selects. Values have the shape `{ type, value
- * }`.
+ * Declares a tagged union: a tag, followed by the variant that the tag selects. Values have the shape
+ * `{ type, value }`.
  *
- * The `type` of an unknown variant is the tag's number, and its
- * `value` holds all bytes up to the end of the enclosing struct. A union must therefore be the last field of a
- * length-prefixed struct.
+ * The `type` of an unknown variant is the tag's number, and its `value` holds all bytes up to the end of the enclosing
+ * struct. A union must therefore be the last field of a length-prefixed struct.
  *
  * @param tag An {@link openEnumeration}.
  * @param variants The codec for each member of the tag. Use `record({})` for a variant without content.
@@ -87,14 +88,15 @@ export function union<Tag extends string | number, V extends Variants<Tag>>(
   const byName = new Map<unknown, WireType<unknown>>(
     Object.entries<SomeWireType>(variants) as [string, WireType<unknown>][]
   )
-  checkWireType('The tag of a union', tag)
+  checkInner('union', tag, 'The tag of a union')
   if (typeof tag.zero !== 'string') throw new TypeError('The tag of a union must be an openEnumeration()')
-  for (const [name, variant] of byName) checkWireType(`The variant "${String(name)}"`, variant)
+  for (const [name, variant] of byName) checkInner('union', variant, `The variant "${String(name)}"`)
   const variantOf = (type: Tag): WireType<unknown> => {
     const variant = typeof type === 'number' ? (rest as WireType<unknown>) : byName.get(type)
     if (variant === undefined) throw new CodecError(`The union has no variant for the tag ${type}`)
     return variant
   }
+  const firstVariant = variantOf(tag.zero)
   const untyped: WireType<{ readonly type: Tag; readonly value: unknown }> = {
     decode(r) {
       const type = checkReader(r).field('type', tag.decode)
@@ -112,9 +114,12 @@ export function union<Tag extends string | number, V extends Variants<Tag>>(
         throw encodingError(error, field)
       }
     },
-    json: ({ type, value }) => ({ type, value: variantOf(type).json(value) }),
+    json: ({ type, value }) => stringifiable({ type, value: variantOf(type).json(value) }),
     min: tag.min,
-    zero: immutable({ type: tag.zero, value: variantOf(tag.zero).zero })
+    traits: { readsRest: true },
+    get zero() {
+      return immutable({ type: tag.zero, value: firstVariant.zero })
+    }
   }
   return untyped as unknown as WireType<UnionValue<Tag, V>, UnionJson<Tag, V>>
 }

@@ -8,14 +8,16 @@ import { immutable, sharedDefault } from './defaults.js'
 import { toBase64 } from '../bytes.js'
 import { checkReader, checkWriter } from '../check-cursor.js'
 import { checkObject } from '../check.js'
-import { dumped, dumpInt, dumpUnsigned, jsonDecorator } from '../json.js'
+import { dumped, dumpInt, dumpUnsigned, jsonDecorator, stringifiable } from '../json.js'
 import { compareUtf8 } from '../std-order.js'
-import { checkWireType } from './check-declaration.js'
+import { checkBounded, checkInner } from './check-declaration.js'
+import { CodecError } from '../errors.js'
 import type { Codec, Decode } from '../codec.js'
 import type { JsonInteger } from '../json.js'
 import type { CountLimit } from '../limits.js'
 import type { Reader } from '../reader.js'
 import type { Writer } from '../writer.js'
+import type { Traits } from './check-declaration.js'
 
 /**
  * Type of a struct field, such as `u32` or `list(string)`: an encoder and a decoder, plus a JSON converter, a minimum
@@ -34,8 +36,10 @@ export interface WireType<T, J = unknown> extends Codec<T> {
    * Decoded values share it, so it cannot be changed.
    */
   readonly zero: T
-  /** Comparator that orders values as std::map and std::set do. Only types that can be map keys have a comparator. */
+  /** Comparator that orders values as std::map and std::set do. `map()` and `set()` require it of their keys. */
   readonly compare?: ((a: T, b: T) => number) | undefined
+  /** @internal */
+  readonly traits?: Traits | undefined
 }
 
 /** Supertype of all wire types, for collections whose members have unrelated values. */
@@ -134,10 +138,11 @@ export const bool: WireType<boolean, boolean> = {
   encode: (w, value) => void w.bool(value),
   json: identity,
   min: 1,
-  zero: false
+  zero: false,
+  compare: (a, b) => Number(a) - Number(b)
 }
 
-/** Wire type of a std::string that must be valid UTF-8, such as a name. Invalid UTF-8 throws a `CodecError`. */
+/** Wire type of a std::string that must be valid UTF-8, or else a `CodecError` is thrown. For names, use `byteString`. */
 export const string: WireType<string, string> = {
   decode: r => r.string(),
   encode: (w, value) => void w.string(value),
@@ -186,7 +191,8 @@ export const rest: WireType<Bytes, string> = {
   encode: (w, value) => void w.bytes(value),
   json: toBase64,
   min: 0,
-  zero: NO_BYTES
+  zero: NO_BYTES,
+  traits: { readsRest: true }
 }
 
 export type { CountLimit }
@@ -196,15 +202,98 @@ const EMPTY_LIST = immutable([])
 const EMPTY_SET = immutable(new Set<never>())
 const EMPTY_MAP = immutable(new Map<never, never>())
 
+/** Validates the type of the elements, keys or values of a container. */
+function checkElement<T>(container: string, role: string, type: WireType<T>): void {
+  const name = `The ${role} of a ${container}`
+  checkInner(container, type, name)
+  checkBounded(name, type)
+}
+
+/** Returns the comparator of the keys of a sorted container. */
+function orderOf<T>({ compare }: WireType<T>): (a: T, b: T) => number {
+  if (compare !== undefined) return compare
+  throw new TypeError(
+    'The keys of a map() or a set() need an order. Give their type a compare function, or use hashMap() or hashSet()'
+  )
+}
+
+/** Returns a copy of a wire type with some properties replaced. Unlike a spread, it does not compute the default value. */
+export function adapt<T, J>(type: WireType<T, J>, changes: NoInfer<Partial<WireType<T, J>>> = {}): WireType<T, J> {
+  const { decode, encode, json, min, compare, traits } = type
+  return {
+    decode,
+    encode,
+    json,
+    min,
+    compare,
+    traits,
+    get zero() {
+      return type.zero
+    },
+    ...changes
+  }
+}
+
 /** Declares a std::vector, std::list or std::deque. */
 export function list<T, J>(item: WireType<T, J>, limit?: CountLimit): WireType<readonly T[], readonly J[]> {
-  checkWireType('The element of a list', item)
+  checkElement('list', 'element', item)
   limit &&= { ...limit }
   const empty: readonly T[] = EMPTY_LIST
   return {
     decode: r => (checkReader(r).skipIfEmpty() ? empty : r.list(item.decode, item.min, limit)),
     encode: (w, items, features) => void checkWriter(w).list(items, (w, value) => item.encode(w, value, features)),
-    json: items => items.map(item.json),
+    json: items => stringifiable(items.map(value => item.json(value))),
+    min: 4,
+    zero: empty
+  }
+}
+
+/** Declares a set whose elements are encoded in the order of `compare`, or without it in insertion order. */
+function setOf<T extends string | number | bigint, J>(
+  item: WireType<T, J>,
+  compare?: (a: T, b: T) => number,
+  limit?: CountLimit
+): WireType<ReadonlySet<T>, readonly J[]> {
+  const ordered = (items: ReadonlySet<T>): readonly T[] => {
+    checkObject('set', items, 'has')
+    return compare === undefined ? [...items] : [...items].sort(compare)
+  }
+  const asList = list(item)
+  const empty: ReadonlySet<T> = EMPTY_SET
+  return {
+    decode: r => (checkReader(r).skipIfEmpty() ? empty : r.set(item.decode, item.min, limit)),
+    encode: (w, items, features) => asList.encode(checkWriter(w), ordered(items), features),
+    json: items => asList.json(ordered(items)),
+    min: 4,
+    zero: empty
+  }
+}
+
+/** Declares a map whose entries are encoded in the order of `compare`, or without it in insertion order. */
+function mapOf<K extends string | number | bigint, V, J>(
+  key: WireType<K>,
+  value: WireType<V, J>,
+  compare?: (a: K, b: K) => number,
+  limit?: CountLimit
+): WireType<ReadonlyMap<K, V>, Readonly<Record<string, J>>> {
+  const min = key.min + value.min
+  const ordered = (entries: ReadonlyMap<K, V>): ReadonlyMap<K, V> => {
+    checkObject('map', entries, 'get')
+    return compare === undefined ? entries : new Map([...entries].sort(([a], [b]) => compare(a, b)))
+  }
+  const empty: ReadonlyMap<K, V> = EMPTY_MAP
+  return {
+    decode: r => (checkReader(r).skipIfEmpty() ? empty : r.map(key.decode, value.decode, min, limit)),
+    encode(w, entries, features) {
+      checkWriter(w)
+      w.map(
+        ordered(entries),
+        (w, k) => key.encode(w, k, features),
+        (w, v) => value.encode(w, v, features)
+      )
+    },
+    json: entries =>
+      stringifiable(Object.fromEntries(Array.from(ordered(entries), ([k, v]) => [String(k), value.json(v)]))),
     min: 4,
     zero: empty
   }
@@ -215,21 +304,8 @@ export function set<T extends string | number | bigint, J>(
   item: WireType<T, J>,
   limit?: CountLimit
 ): WireType<ReadonlySet<T>, readonly J[]> {
-  checkWireType('The element of a set', item)
-  limit &&= { ...limit }
-  const sorted = (items: ReadonlySet<T>): readonly T[] => {
-    checkObject('set', items, 'has')
-    return [...items].sort(item.compare)
-  }
-  const empty: ReadonlySet<T> = EMPTY_SET
-  return {
-    decode: r => (checkReader(r).skipIfEmpty() ? empty : r.set(item.decode, item.min, limit)),
-    encode: (w, items, features) =>
-      void checkWriter(w).list(sorted(items), (w, value) => item.encode(w, value, features)),
-    json: items => sorted(items).map(item.json),
-    min: 4,
-    zero: empty
-  }
+  checkElement('set', 'element', item)
+  return setOf(item, orderOf(item), limit && { ...limit })
 }
 
 /** Declares a std::map. Entries are encoded in key order. The JSON form is an object, as in most of Ceph's dumps. */
@@ -238,39 +314,15 @@ export function map<K extends string | number | bigint, V, J>(
   value: WireType<V, J>,
   limit?: CountLimit
 ): WireType<ReadonlyMap<K, V>, Readonly<Record<string, J>>> {
-  checkWireType('The key of a map', key)
-  limit &&= { ...limit }
-  checkWireType('The value of a map', value)
-  const min = key.min + value.min
-  const order = key.compare!
-  const sorted = (entries: ReadonlyMap<K, V>): ReadonlyMap<K, V> => {
-    checkObject('map', entries, 'get')
-    return new Map([...entries].sort(([a], [b]) => order(a, b)))
-  }
-  const empty: ReadonlyMap<K, V> = EMPTY_MAP
-  return {
-    decode: r => (checkReader(r).skipIfEmpty() ? empty : r.map(key.decode, value.decode, min, limit)),
-    encode(w, entries, features) {
-      checkWriter(w)
-      w.map(
-        sorted(entries),
-        (w, k) => key.encode(w, k, features),
-        (w, v) => value.encode(w, v, features)
-      )
-    },
-    json: entries => Object.fromEntries(Array.from(sorted(entries), ([k, v]) => [String(k), value.json(v)])),
-    min: 4,
-    zero: empty
-  }
+  checkElement('map', 'key', key)
+  checkElement('map', 'value', value)
+  return mapOf(key, value, orderOf(key), limit && { ...limit })
 }
 
 /** Declares a std::unordered_set. Elements are encoded in insertion order. */
 export function hashSet<T extends string | number | bigint, J>(item: WireType<T, J>): ReturnType<typeof set<T, J>> {
-  return {
-    ...set(item),
-    encode: (w, items, features) => void checkWriter(w).set(items, (w, value) => item.encode(w, value, features)),
-    json: items => Array.from(items, value => item.json(value))
-  }
+  checkElement('hashSet', 'element', item)
+  return setOf(item)
 }
 
 /** Declares a std::unordered_map. Entries are encoded in insertion order. */
@@ -278,40 +330,38 @@ export function hashMap<K extends string | number | bigint, V, J>(
   key: WireType<K>,
   value: WireType<V, J>
 ): ReturnType<typeof map<K, V, J>> {
-  return {
-    ...map(key, value),
-    encode(w, entries, features) {
-      checkWriter(w)
-      w.map(
-        entries,
-        (w, k) => key.encode(w, k, features),
-        (w, v) => value.encode(w, v, features)
-      )
-    },
-    json: entries => Object.fromEntries(Array.from(entries, ([k, v]) => [String(k), value.json(v)]))
-  }
+  checkElement('hashMap', 'key', key)
+  checkElement('hashMap', 'value', value)
+  return mapOf(key, value)
 }
 
 /** Declares a std::optional: a u8 presence flag, then the value if present. */
 export function optional<T, J>(type: WireType<T, J>): WireType<T | undefined, J | undefined> {
-  checkWireType('The argument of optional()', type)
+  checkInner('optional', type)
+  if (type.traits?.isOptional === true) {
+    throw new TypeError(
+      'In optional(optional(…)), undefined would have two encodings. Write optional(record({ value: optional(…) }))'
+    )
+  }
   return {
     decode: r => checkReader(r).optional(type.decode),
     encode: (w, value, features) => void checkWriter(w).optional(value, (w, value) => type.encode(w, value, features)),
     json: value => (value === undefined ? undefined : type.json(value)),
     min: 1,
-    zero: undefined
+    zero: undefined,
+    traits: { isOptional: true, readsRest: type.traits?.readsRest }
   }
 }
 
 /** Declares a value that is wrapped in a bufferlist. */
 export function nested<T, J>(type: WireType<T, J>): WireType<T, J> {
-  return {
-    ...type,
+  checkInner('nested', type)
+  return adapt(type, {
     decode: r => checkReader(r).nested(type.decode),
     encode: (w, value, features) => void checkWriter(w).nested(w => type.encode(w, value, features)),
-    min: 4 + type.min
-  }
+    min: 4 + type.min,
+    traits: { ...type.traits, readsRest: false }
+  })
 }
 
 /**
@@ -319,8 +369,13 @@ export function nested<T, J>(type: WireType<T, J>): WireType<T, J> {
  * of `type`.
  */
 export function trailing<T, J>(type: WireType<T, J>): WireType<T, J> {
+  checkInner('trailing', type)
   const zero = sharedDefault(type.zero)
-  return { ...type, decode: r => (checkReader(r).remaining === 0 ? zero() : type.decode(r)), min: 0 }
+  return adapt(type, {
+    decode: r => (checkReader(r).remaining === 0 ? zero() : type.decode(r)),
+    min: 0,
+    traits: { ...type.traits, isTrailing: true }
+  })
 }
 
 /**
@@ -332,10 +387,11 @@ export function padded<T, J>(
   type: WireType<T, J>,
   back: readonly number[] = []
 ): WireType<T, J> {
+  checkInner('padded', type)
+  if (back.length > 0) checkBounded('The argument of padded()', type)
   const head = Uint8Array.from(front)
   const tail = Uint8Array.from(back)
-  return {
-    ...type,
+  return adapt(type, {
     decode(r) {
       checkReader(r).skip(head.length)
       const value = type.decode(r)
@@ -348,7 +404,7 @@ export function padded<T, J>(
       w.bytes(tail)
     },
     min: head.length + type.min + tail.length
-  }
+  })
 }
 
 /** Options of {@link like}, which override the JSON form, the default value or the validation of an existing codec. */
@@ -366,30 +422,62 @@ export function like<T, J>(
 ): WireType<T, J>
 export function like<T, J, K>(type: WireType<T, J>, overrides: TypeOverrides<T, K>): WireType<T, K>
 export function like<T, J, K>(type: WireType<T, J>, { json, zero, check }: TypeOverrides<T, K>): WireType<T, K> {
+  checkInner('like', type)
+  if (zero !== undefined && type.traits?.isTrailing === true) {
+    throw new TypeError('like() cannot change the default of trailing(). Write trailing(like(…, { zero }))')
+  }
   const decode = (r: Reader): T => {
     const value = type.decode(r)
     check?.(value, r)
     return value
   }
-  return {
-    ...type,
-    decode: check === undefined ? type.decode : decode,
-    json: json ?? (type.json as unknown as (value: T) => K),
-    zero: immutable(zero ?? type.zero)
-  }
+  return adapt(type as WireType<T> as WireType<T, K>, {
+    ...(check === undefined ? {} : { decode }),
+    ...(json === undefined ? {} : { json }),
+    ...(zero === undefined ? {} : { zero: immutable(zero) })
+  })
 }
 
 /**
  * Returns a codec that converts values with `read` after decoding and with `write` before encoding. For example,
- * `convert(u32, BigInt, Number)` decodes a u32 to a bigint.
+ * `convert(u32, BigInt, Number)` decodes a u32 to a bigint. An error of either function becomes the cause of a `CodecError`.
+ *
+ * The default value, which `since()`, `trailing()` and `unused()` need, is that of `type`, converted by `read`. If `read`
+ * refuses it, as `JSON.parse` refuses an empty string, set another with `like()`.
  */
 export function convert<A, B, J>(type: WireType<A, J>, read: (value: A) => B, write: (value: B) => A): WireType<B, J> {
+  checkInner('convert', type)
+  const { compare } = type
+  const toWire = (value: B): A => {
+    try {
+      return write(value)
+    } catch (cause) {
+      throw cause instanceof CodecError
+        ? cause
+        : new CodecError('The value cannot be converted for encoding', { cause })
+    }
+  }
   return {
-    decode: r => read(type.decode(checkReader(r))),
-    encode: (w, value, features) => type.encode(checkWriter(w), write(value), features),
-    json: value => type.json(write(value)),
+    decode(r) {
+      const value = type.decode(checkReader(r))
+      try {
+        return read(value)
+      } catch (cause) {
+        return r.fail(cause instanceof CodecError ? cause.message : 'The decoded value cannot be converted', cause)
+      }
+    },
+    encode: (w, value, features) => type.encode(checkWriter(w), toWire(value), features),
+    json: value => type.json(toWire(value)),
     min: type.min,
-    zero: immutable(read(type.zero))
+    compare: compare && ((a, b) => compare(toWire(a), toWire(b))),
+    traits: { ...type.traits, isOptional: false },
+    get zero() {
+      try {
+        return immutable(read(type.zero))
+      } catch (cause) {
+        throw new TypeError('This convert() has no default value. Give it one: like(convert(…), { zero })', { cause })
+      }
+    }
   }
 }
 
@@ -400,7 +488,7 @@ export function convert<A, B, J>(type: WireType<A, J>, read: (value: A) => B, wr
 export function printed<T extends object, J extends object>(type: WireType<T, J>): WireType<T, J> {
   const json = (value: T): J => dumped(type.json(value))
   const addToJson = jsonDecorator(json)
-  return { ...type, decode: r => addToJson(type.decode(r)), json }
+  return adapt(type, { decode: r => addToJson(type.decode(r)), json })
 }
 
 /**

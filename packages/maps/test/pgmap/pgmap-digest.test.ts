@@ -89,7 +89,7 @@ describe('pgMapDigestCodec', () => {
     expect(decode(pgMapDigestCodec, of(names.slice(1))).osdSumByClass.size).to.equal(255)
     expect(() => decode(pgMapDigestCodec, of(names))).to.throw(LimitError, '256 device classes')
     const twice = fromHex(toHex(of(['hdd', 'ssd'])).replace(toHex(Buffer.from('ssd')), toHex(Buffer.from('hdd'))))
-    expect(() => decode(pgMapDigestCodec, twice)).to.throw(CodecError, 'Two device classes named "hdd"')
+    expect(() => decode(pgMapDigestCodec, twice)).to.throw(CodecError, 'Duplicate key "hdd" among the device classes')
   })
 
   itHandlesCorruption('PGMapDigest', pgMapDigestCodec, vectors, pgMapDigestToJson)

@@ -2,7 +2,7 @@
   Methods of the object class `rbd` for features, object maps, groups and snapshot namespaces
                                              src/cls/rbd/cls_rbd.cc, src/cls/rbd/cls_rbd_types.cc
 */
-import { decode, encode } from '@cephwire/codec'
+import { decode, encode, Writer } from '@cephwire/codec'
 import {
   blob,
   bool,
@@ -11,7 +11,6 @@ import {
   map,
   openEnumeration,
   record,
-  rest,
   s64,
   string,
   u32,
@@ -33,14 +32,13 @@ export const removeMetadata = update('metadata_remove', byteString)
 export const setFeatures = update('set_features', record({ features: u64, mask: u64 }))
 
 const vectorHead = versioned(HEADER, { count: u64 })
-/** Input of `object_map_save`: a BitVector followed by the length of its checksums. The OSD adds missing checksums. */
-const mapInput = record({ head: blob, states: rest, checksumBytes: u32 })
 
 /** Builds the cls method call that overwrites an object map. `states` holds two bits for each of `count` objects. */
-export const saveMap = (count: number, states: Uint8Array): Update => ({
-  method: 'object_map_save',
-  input: encode(mapInput, { head: encode(vectorHead, { count: BigInt(count) }), states, checksumBytes: 0 })
-})
+export function saveMap(count: number, states: Uint8Array): Update {
+  const head = encode(vectorHead, { count: BigInt(count) })
+  // A BitVector ends with its checksums. Their length is 0 here, since the OSD adds missing ones.
+  return { method: 'object_map_save', input: new Writer().blob(head).bytes(states).u32(0).finish() }
+}
 
 /** Namespace of a snapshot: `cls::rbd::SnapshotNamespace`. */
 export const snapshotNamespace = versioned(HEADER, {
