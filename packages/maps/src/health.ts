@@ -1,6 +1,6 @@
 import { formatUtime, utimeCodec } from '@cephwire/codec'
 import { printed } from '@cephwire/codec/internal'
-import { bool, like, list, map, s64, since, string, struct, u8 } from '@cephwire/codec/struct'
+import { bool, byteString, like, list, map, s64, since, struct, u8 } from '@cephwire/codec/struct'
 import type { Codec } from '@cephwire/codec'
 import type { Value } from '@cephwire/codec/struct'
 
@@ -22,8 +22,8 @@ const check = struct(
   {
     /** Severity: a {@link HealthStatus}. Unknown numbers are preserved. */
     severity: like(u8, { json: healthStatusName }),
-    summary: string,
-    detail: list(string),
+    summary: byteString,
+    detail: list(byteString),
     /** Number of affected items; 0 before struct_v 2 (Octopus). */
     count: since(2, s64)
   }
@@ -41,7 +41,7 @@ export const healthCheckCodec = printed(
 
 const checkMap = struct(
   { v: 1, compat: 1 },
-  { /** Health checks, keyed by a code such as `OSD_DOWN`. */ checks: map(string, healthCheckCodec) }
+  { /** Health checks, keyed by a code such as `OSD_DOWN`. */ checks: map(byteString, healthCheckCodec) }
 )
 
 /** Codec for `health_check_map_t`: the failing health checks that one cluster component reports. */
@@ -52,13 +52,13 @@ export const healthMuteCodec = printed(
   struct(
     { v: 1, compat: 1 },
     {
-      code: string,
+      code: byteString,
       /** Expiry time of the mute; zero if it never expires. */
       ttl: like(utimeCodec, { json: ttl => (ttl.sec === 0 && ttl.nsec === 0 ? undefined : formatUtime(ttl)) }),
       /** Whether the mute persists after the check clears or gets worse. */
       sticky: bool,
       /** Summary of the health check at the time it was muted. */
-      summary: string,
+      summary: byteString,
       /** Number of affected items that the health check reported when it was muted. */
       count: s64
     }
@@ -67,7 +67,7 @@ export const healthMuteCodec = printed(
 export type HealthMute = Value<typeof healthMuteCodec>
 
 /** Codec for the monitors' stored health mutes, keyed by health check code. */
-export const healthMutesCodec: Codec<ReadonlyMap<string, HealthMute>> = map(string, healthMuteCodec)
+export const healthMutesCodec: Codec<ReadonlyMap<string, HealthMute>> = map(byteString, healthMuteCodec)
 
 /** Converts health checks to JSON, keyed by code, as in `ceph health detail -f json` but without `muted`. */
 export const healthCheckMapToJson = healthCheckMapCodec.json

@@ -3,6 +3,7 @@ import { dumpInt, sortedByNumber, immutable, pick, printed } from '@cephwire/cod
 import {
   before,
   bool,
+  byteString,
   convert,
   like,
   list,
@@ -10,7 +11,6 @@ import {
   onlySince,
   set,
   since,
-  string,
   struct,
   u32,
   u64,
@@ -43,7 +43,7 @@ export function mgrOptionLevelName(level: number): string {
 /**
  * Codec for a set of manager module names or option values. Its size limit is far above the size in any real MgrMap.
  */
-const strings = set(string, { max: 4096, noun: 'strings' })
+const strings = set(byteString, { max: 4096, noun: 'strings' })
 
 /**
  * Wire type of a manager module's option: `MgrMap::ModuleOption` in src/mon/MgrMap.h. A map holds thousands of options.
@@ -51,20 +51,20 @@ const strings = set(string, { max: 4096, noun: 'strings' })
 const moduleOption = struct(
   { v: 1, compat: 1 },
   {
-    name: string,
+    name: byteString,
     /** Option type, such as 2 for `str`. See {@link mgrOptionTypeName}. */
     type: like(u8, { json: mgrOptionTypeName }),
     /** Option level, such as 1 for `advanced`. See {@link mgrOptionLevelName}. */
     level: like(u8, { json: mgrOptionLevelName }),
     /** Bitmask of `Option::flag_t`: 1 means that the option can be changed at runtime. */
     flags: u32,
-    defaultValue: string,
-    min: string,
-    max: string,
+    defaultValue: byteString,
+    min: byteString,
+    max: byteString,
     /** Allowed values of the option. Empty if any value is allowed. */
     enumAllowed: strings,
-    desc: string,
-    longDesc: string,
+    desc: byteString,
+    longDesc: byteString,
     tags: strings,
     seeAlso: strings
   }
@@ -77,12 +77,12 @@ export const mgrModuleInfoCodec = printed(
   struct(
     { v: 2, compat: 1 },
     {
-      name: string,
+      name: byteString,
       canRun: bool,
       /** Reason why the module cannot run. */
-      errorString: string,
+      errorString: byteString,
       /** Options of the module, keyed by name. */
-      moduleOptions: since(2, map(string, moduleOption))
+      moduleOptions: since(2, map(byteString, moduleOption))
     }
   )
 )
@@ -122,7 +122,7 @@ const standby = struct(
     /** global_id of the standby manager. */
     gid: like(u64, { json: dumpInt }),
     /** Daemon name, without the `mgr.` prefix. */
-    name: string,
+    name: byteString,
     availableModules: since(2, before(3, moduleNames, namesAndModules)),
     /** Feature bits of the manager's connection; 0 before struct_v 4. */
     mgrFeatures: since(4, u64)
@@ -143,7 +143,7 @@ export interface MgrClient {
 }
 
 const addrvecs = list(entityAddrvecCodec)
-const namesOfClients = list(string)
+const namesOfClients = list(byteString)
 
 const clientsWithoutNames = convert(
   addrvecs,
@@ -161,7 +161,7 @@ const clients: WireType<readonly MgrClient[], readonly (EntityAddrvecJson & { re
   },
   encode(w, clients, features) {
     clientsWithoutNames.encode(w, clients, features)
-    w.list(clients, (w, { name }) => w.string(name ?? ''))
+    w.list(clients, (w, { name }) => w.byteString(name ?? ''))
   },
   json: clients =>
     clients.map(({ name, addrs }) => ({ ...(name === undefined ? {} : { name }), ...entityAddrvecCodec.json(addrs) })),
@@ -209,7 +209,7 @@ const mgrMap = struct(
     /** Whether the active manager has finished initializing. */
     available: bool,
     /** Name of the active manager, without the `mgr.` prefix; '' if there is none. */
-    activeName: string,
+    activeName: byteString,
     /** Standby managers, keyed by global_id. */
     standbys: like(map(u64, mgrStandbyInfoCodec), {
       json: standbys => Array.from(sortedByNumber(standbys).values(), mgrStandbyInfoCodec.json)
@@ -217,7 +217,7 @@ const mgrMap = struct(
     /** Names of the enabled modules, excluding always-on modules. */
     modules: since(2, strings),
     /** Service URIs, keyed by module: `dashboard` → `https://…`. */
-    services: since(3, map(string, string)),
+    services: since(3, map(byteString, byteString)),
     availableModules: since(4, modules),
     /** Time at which the active manager last changed or was lost; zero before struct_v 7. */
     activeChange: since(7, utimeCodec),

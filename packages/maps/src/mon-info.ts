@@ -1,6 +1,6 @@
 import { CephFeature, entityAddrvecCodec, haveFeature, utimeCodec } from '@cephwire/codec'
 import { entityAddrToJson, printed } from '@cephwire/codec/internal'
-import { before, like, map, onlySince, since, string, struct, Table, u16 } from '@cephwire/codec/struct'
+import { before, byteString, like, map, onlySince, since, struct, Table, u16 } from '@cephwire/codec/struct'
 import { bitNames } from './bit-names.js'
 import { asLegacyAddr, singleAddr } from './legacy-addr.js'
 import type { Utime } from '@cephwire/codec'
@@ -87,7 +87,7 @@ const newerInfo = {
   /** Relative weight for choosing among monitors of equal priority. */
   weight: since(4, u16),
   /** CRUSH location of the monitor, as bucket names keyed by type: `datacenter` → `dc1`. */
-  crushLoc: since(5, map(string, string)),
+  crushLoc: since(5, map(byteString, byteString)),
   /** Time at which the monitor was added. Undefined before struct_v 6 (Tentacle). */
   timeAdded: onlySince(6, utimeCodec)
 }
@@ -126,7 +126,7 @@ export const monInfoCodec = printed(
     },
     {
       /** Monitor name, without the `mon.` prefix. */
-      name: string,
+      name: byteString,
       /** Addresses on which the monitor serves clients and other monitors. */
       publicAddrs: like(before(3, singleAddr(asLegacyAddr), entityAddrvecCodec), {
         json: addrs => addrs.map(entityAddrToJson)

@@ -23,6 +23,7 @@ import {
 } from '@cephwire/codec/internal'
 import {
   bool,
+  byteString,
   derivedFrom,
   like,
   list,
@@ -30,7 +31,6 @@ import {
   onlySince,
   set,
   since,
-  string,
   struct,
   u32,
   u8
@@ -72,7 +72,7 @@ function decodeMonInsts(r: Reader): MonInfos {
 }
 
 /** Wire type of the monitors in monmap struct_v 2 to 5: map<string, entity_addr_t>. */
-const monAddrs = map(string, entityAddrCodec, monLimit)
+const monAddrs = map(byteString, entityAddrCodec, monLimit)
 
 function decodeMonAddrs(r: Reader): MonInfos {
   return new Map(Array.from(monAddrs.decode(r), ([name, addr]) => [name, monOfAddr(name, addr)]))
@@ -148,9 +148,9 @@ const monMap = struct(
     persistentFeatures: since(4, monFeatureCodec),
     optionalFeatures: since(4, monFeatureCodec),
     /** Monitors, keyed by name. */
-    mons: map(string, monInfoCodec, monLimit),
+    mons: map(byteString, monInfoCodec, monLimit),
     /** Monitor names in rank order. Contains each key of `mons` exactly once. */
-    ranks: since(6, list(string, { ...monLimit, noun: 'ranks' }), derivedFrom(legacyRanks)),
+    ranks: since(6, list(byteString, { ...monLimit, noun: 'ranks' }), derivedFrom(legacyRanks)),
     /** Oldest release whose monitors may join, as a release number; 0 if unknown. See {@link cephReleaseName}. */
     minMonRelease: since(
       7,
@@ -162,12 +162,12 @@ const monMap = struct(
     /** Election strategy: an {@link ElectionStrategy}. Unknown numbers are preserved. */
     strategy: since(8, u8, ElectionStrategy.Classic),
     /** Names of the monitors that may not become leader. */
-    disallowedLeaders: since(8, set(string)),
+    disallowedLeaders: since(8, set(byteString)),
     stretchModeEnabled: since(9, bool),
     /** Name of the stretch mode tiebreaker monitor; '' if there is none. */
-    tiebreakerMon: since(9, string),
+    tiebreakerMon: since(9, byteString),
     /** Names of the monitors in a failed site, in stretch mode. */
-    stretchMarkedDownMons: since(9, set(string)),
+    stretchMarkedDownMons: since(9, set(byteString)),
     /**
      * Counter that is incremented when the cephx ciphers change. This field and the cipher fields are undefined before
      * struct_v 10 (Tentacle).

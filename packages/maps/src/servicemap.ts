@@ -1,6 +1,6 @@
 import { entityAddrCodec, utimeCodec } from '@cephwire/codec'
 import { formatSockaddr, pick, printed } from '@cephwire/codec/internal'
-import { like, map, since, string, struct, u32, u64 } from '@cephwire/codec/struct'
+import { byteString, like, map, since, struct, u32, u64 } from '@cephwire/codec/struct'
 import type { Json, Value } from '@cephwire/codec/struct'
 
 const daemon = struct(
@@ -13,9 +13,9 @@ const daemon = struct(
     startEpoch: u32,
     startStamp: utimeCodec,
     /** Metadata that the daemon reported when it registered, such as `hostname` and `ceph_version`. */
-    metadata: map(string, string),
+    metadata: map(byteString, byteString),
     /** Status of the daemon's tasks, keyed by task name. Empty before struct_v 2. */
-    taskStatus: since(2, map(string, string))
+    taskStatus: since(2, map(byteString, byteString))
   }
 )
 
@@ -37,9 +37,9 @@ const service = struct(
   { v: 1, compat: 1 },
   {
     /** Daemons of the service, keyed by name. */
-    daemons: map(string, serviceDaemonCodec),
+    daemons: map(byteString, serviceDaemonCodec),
     /** Status line for `ceph -s`. If empty, Ceph prints the number of daemons. */
-    summary: string
+    summary: byteString
   }
 )
 
@@ -65,7 +65,7 @@ export const serviceMapCodec = printed(
       epoch: u32,
       modified: utimeCodec,
       /** Services, keyed by a name such as `rgw`. */
-      services: map(string, serviceCodec)
+      services: map(byteString, serviceCodec)
     }
   )
 )

@@ -7,6 +7,7 @@ import {
   before,
   blob,
   bool,
+  byteString,
   list,
   map,
   named,
@@ -16,8 +17,6 @@ import {
   s32,
   s64,
   since,
-  string,
-  text,
   trailing,
   u32,
   u64,
@@ -32,7 +31,7 @@ import type { Bytes, Irregular, WireType } from '@cephwire/codec/struct'
 /** MConfig: the options in the monitors' configuration database that apply to the receiver. */
 export const MConfig = message('MConfig', {
   /** Option values by option name. */
-  config: map(string, text)
+  config: map(byteString, byteString)
 })
 export type MConfig = MessageValue<typeof MConfig>
 
@@ -40,20 +39,20 @@ export type MConfig = MessageValue<typeof MConfig>
 export const MGetConfig = message('MGetConfig', {
   name: authEntityCodec,
   /** Host name of the entity, matched against `host:` masks; may be empty. */
-  host: string,
+  host: byteString,
   /** Device class of an OSD, matched against `class:` masks; may be empty. */
-  deviceClass: string
+  deviceClass: byteString
 })
 export type MGetConfig = MessageValue<typeof MGetConfig>
 
 /** MKVData: entries of the config-key store, sent to subscribers of `kv:PREFIX`. */
 export const MKVData = message('MKVData', {
   version: u64,
-  prefix: string,
+  prefix: byteString,
   /** Whether `data` holds only changes rather than all entries under the prefix. */
   incremental: bool,
   /** Values by key; undefined for a deleted key. Decoded values are views of the front buffer. */
-  data: map(string, optional(blob))
+  data: map(byteString, optional(blob))
 })
 export type MKVData = MessageValue<typeof MKVData>
 
@@ -70,7 +69,7 @@ export const MLogAck = message('MLogAck', {
   fsid: uuidCodec,
   /** Sequence number of the last committed log entry. */
   last: u64,
-  channel: trailing(string)
+  channel: trailing(byteString)
 })
 export type MLogAck = MessageValue<typeof MLogAck>
 
@@ -109,7 +108,7 @@ export const MGetPoolStats = message('MGetPoolStats', {
   version: paxosVersion,
   fsid: uuidCodec,
   /** Pool names. */
-  pools: list(string)
+  pools: list(byteString)
 })
 export type MGetPoolStats = MessageValue<typeof MGetPoolStats>
 
@@ -143,7 +142,7 @@ export const MGetPoolStatsReply = message(
     version: paxosVersion,
     fsid: uuidCodec,
     /** Encoded `pool_stat_t` by pool name. */
-    poolStats: map(string, poolStat),
+    poolStats: map(byteString, poolStat),
     /** Whether the OSDs report per-pool usage. */
     perPool: since(2, bool)
   },
@@ -170,7 +169,7 @@ const nameFirst: Irregular = version =>
     : {
         op: {
           decode(r, message) {
-            message['name'] = r.string()
+            message['name'] = r.byteString()
             return r.u32()
           },
           encode: () => undefined
@@ -191,7 +190,7 @@ export const MPoolOp = message(
     /** ID of the snapshot to delete. The obsolete `old_auid` precedes it on the wire. */
     snapid: padded([0, 0, 0, 0, 0, 0, 0, 0], u64),
     /** Name of the pool or snapshot to create. */
-    name: string,
+    name: byteString,
     /** CRUSH rule ID of a new pool; -1 selects the default rule. */
     crushRule: since(3, before(4, u8, padded([0], s16)), -1)
   },

@@ -3,7 +3,7 @@
   Ceph defines each message in src/messages/, in the header of the same name.
 */
 import { uuidCodec } from '@cephwire/codec'
-import { list, s32, string, text } from '@cephwire/codec/struct'
+import { byteString, list, s32 } from '@cephwire/codec/struct'
 import { message } from './message.js'
 import { paxosVersion } from './paxos.js'
 import type { MessageValue } from './message.js'
@@ -14,7 +14,7 @@ export const MMonCommand = message('MMonCommand', {
   /** fsid of the target cluster. Monitors of another cluster reject the command. */
   fsid: uuidCodec,
   /** The command: a single string that contains a JSON object. */
-  cmd: list(string)
+  cmd: list(byteString)
 })
 export type MMonCommand = MessageValue<typeof MMonCommand>
 
@@ -24,23 +24,23 @@ export const MMonCommandAck = message('MMonCommandAck', {
   /** Return code: a negative Linux errno on failure. Some commands return a positive number. */
   r: s32,
   /** Human-readable status text. */
-  rs: text,
+  rs: byteString,
   /** Echo of the request's command. */
-  cmd: list(text)
+  cmd: list(byteString)
 })
 export type MMonCommandAck = MessageValue<typeof MMonCommandAck>
 
 const daemonCommand = {
   fsid: uuidCodec,
   /** The command: a single string that contains a JSON object. */
-  cmd: list(string)
+  cmd: list(byteString)
 }
 
 const daemonCommandReply = {
   /** Return code: a negative Linux errno on failure. Some commands return a positive number. */
   r: s32,
   /** Human-readable status text. */
-  rs: text
+  rs: byteString
 }
 
 /** MCommand: a command to a single daemon, as sent by `ceph tell`. The data section carries its input. */

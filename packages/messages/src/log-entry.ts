@@ -1,5 +1,5 @@
 import { authEntityCodec, entityAddrCodec, entityAddrvecCodec, entityNameCodec, utimeCodec } from '@cephwire/codec'
-import { before, convert, string, text, u16, u64, versioned } from '@cephwire/codec/struct'
+import { before, byteString, convert, u16, u64, versioned } from '@cephwire/codec/struct'
 import type { EntityAddr, EntityAddrvec } from '@cephwire/codec'
 import type { Irregular, Value } from '@cephwire/codec/struct'
 
@@ -37,7 +37,7 @@ const nameAtTheEnd: Irregular = structV =>
         name: { decode: () => authEntityCodec.zero, encode: () => undefined },
         channel: {
           decode(r, entry) {
-            const channel = structV >= 3 ? r.string() : 'cluster'
+            const channel = structV >= 3 ? r.byteString() : 'cluster'
             if (structV >= 4) entry['name'] = authEntityCodec.decode(r)
             return channel
           },
@@ -59,9 +59,9 @@ export const logEntryCodec = versioned(
     seq: u64,
     /** Severity: a {@link ClogType}. Unknown values are preserved. */
     prio: u16,
-    msg: text,
+    msg: byteString,
     /** Log channel: `cluster` or `audit`. */
-    channel: string
+    channel: byteString
   }
 )
 export type LogEntry = Value<typeof logEntryCodec>

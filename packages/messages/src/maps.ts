@@ -3,7 +3,20 @@
   Ceph defines each message in src/messages/, in the header of the same name.
 */
 import { uuidCodec } from '@cephwire/codec'
-import { blob, list, map, onlySince, record, rest, s64, since, string, u32, u64, unused } from '@cephwire/codec/struct'
+import {
+  blob,
+  byteString,
+  list,
+  map,
+  onlySince,
+  record,
+  rest,
+  s64,
+  since,
+  u32,
+  u64,
+  unused
+} from '@cephwire/codec/struct'
 import { message } from './message.js'
 import { paxosVersion } from './paxos.js'
 import type { MessageValue } from './message.js'
@@ -82,7 +95,7 @@ export const MMDSMap = message(
     /** Encoded MDSMap. Decoded as a view of the front buffer. */
     encoded: blob,
     /** File system name. Ceph always leaves it empty. */
-    mapFsName: since(2, string)
+    mapFsName: since(2, byteString)
   },
   { head: 2 }
 )

@@ -2,7 +2,7 @@
   Messages between the active manager and the daemons and services that report to it.
   Ceph defines each message in src/messages/, in the header of the same name.
 */
-import { blob, list, map, optional, record, since, string, text, u32, u64, u8, versioned } from '@cephwire/codec/struct'
+import { blob, byteString, list, map, optional, record, since, u32, u64, u8, versioned } from '@cephwire/codec/struct'
 import { message } from './message.js'
 import type { MessageValue } from './message.js'
 
@@ -11,13 +11,13 @@ export const MMgrOpen = message(
   'MMgrOpen',
   {
     /** Daemon ID, such as `0` for osd.0. */
-    daemonName: string,
+    daemonName: byteString,
     /** Service name; empty for the cluster's own daemons. */
-    serviceName: since(2, string),
+    serviceName: since(2, byteString),
     /** Metadata and status of a service daemon, which the manager registers in the servicemap. */
     serviceDaemon: since(
       2,
-      optional(record({ daemonMetadata: map(string, text), daemonStatus: map(string, text) })),
+      optional(record({ daemonMetadata: map(byteString, byteString), daemonStatus: map(byteString, byteString) })),
       undefined
     ),
     /** The daemon's non-default configuration options; may be empty. Decoded as a view of the front buffer. */
@@ -49,9 +49,9 @@ export type MMgrConfigure = MessageValue<typeof MMgrConfigure>
 const perfCounterType = versioned(
   { v: 3, compat: 1 },
   {
-    path: string,
-    description: text,
-    nick: text,
+    path: byteString,
+    description: byteString,
+    nick: byteString,
     /** Bit mask of `PERFCOUNTER_*` type flags. */
     type: u8,
     priority: since(2, u8, 5),
@@ -70,16 +70,16 @@ const daemonHealthMetric = versioned({ v: 1, compat: 1 }, { type: u8, value: u64
 export const MMgrReport = message(
   'MMgrReport',
   {
-    daemonName: string,
+    daemonName: byteString,
     /** Perf counters to add to this session's reports. */
     declareTypes: list(perfCounterType),
     /** Encoded values of all declared perf counters, ordered by counter name. Decoded as a view of the front buffer. */
     packed: blob,
     /** Full names of the perf counters that the daemon no longer reports. */
-    undeclareTypes: since(2, list(string)),
-    serviceName: since(3, string),
+    undeclareTypes: since(2, list(byteString)),
+    serviceName: since(3, byteString),
     /** Complete status of a service daemon, or undefined if it is unchanged. */
-    daemonStatus: since(3, optional(map(string, text)), undefined),
+    daemonStatus: since(3, optional(map(byteString, byteString)), undefined),
     daemonHealthMetrics: since(5, list(daemonHealthMetric)),
     /** Changed configuration options; may be empty. Decoded as a view of the front buffer. */
     configBl: since(6, blob)
@@ -89,5 +89,5 @@ export const MMgrReport = message(
 export type MMgrReport = MessageValue<typeof MMgrReport>
 
 /** MMgrClose: unregisters a service daemon. The manager echoes the message as its acknowledgement. */
-export const MMgrClose = message('MMgrClose', { daemonName: string, serviceName: string })
+export const MMgrClose = message('MMgrClose', { daemonName: byteString, serviceName: byteString })
 export type MMgrClose = MessageValue<typeof MMgrClose>

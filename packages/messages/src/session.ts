@@ -7,14 +7,13 @@ import {
   before,
   blob,
   bool,
+  byteString,
   convert,
   map,
   named,
   record,
   s32,
   since,
-  string,
-  text,
   trailing,
   u32,
   u64,
@@ -51,7 +50,7 @@ export const MAuthReply = message('MAuthReply', {
   /** global_id assigned to the client; 0 if the reply does not carry one. */
   globalId: u64,
   resultBl: blob,
-  resultMsg: text
+  resultMsg: byteString
 })
 export type MAuthReply = MessageValue<typeof MAuthReply>
 
@@ -94,9 +93,9 @@ export const MMonSubscribe = message(
   'MMonSubscribe',
   {
     /** Subscriptions by name, such as `monmap`, `osdmap` or `config`. */
-    what: before(2, map(string, monSubscribeItemOld), map(string, monSubscribeItem)),
+    what: before(2, map(byteString, monSubscribeItemOld), map(byteString, monSubscribeItem)),
     /** Host name of the sender, used to select host-specific configuration. */
-    hostname: since(3, string)
+    hostname: since(3, byteString)
   },
   { head: 3 }
 )
@@ -115,7 +114,7 @@ export const MMonGetVersion = message('MMonGetVersion', {
   /** Request ID, echoed in the reply. */
   handle: u64,
   /** Map name: `monmap`, `osdmap`, `mdsmap` or `fsmap`. Monitors never reply to other names. */
-  what: string
+  what: byteString
 })
 export type MMonGetVersion = MessageValue<typeof MMonGetVersion>
 
@@ -139,9 +138,9 @@ export type MMonGetVersionReply = MessageValue<typeof MMonGetVersionReply>
  * length prefix. See Monitor::handle_ping in src/mon/Monitor.cc.
  */
 const pingText: WireType<string, string> = {
-  ...trailing(text),
+  ...trailing(byteString),
   encode(w, value) {
-    if (value !== '') w.string(value)
+    if (value !== '') w.byteString(value)
   }
 }
 

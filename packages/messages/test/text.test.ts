@@ -1,32 +1,29 @@
-import { CodecError, fromHex } from '@cephwire/codec'
-import {
-  decodeFront,
-  MAuth,
-  MAuthReply,
-  MCommandReply,
-  MLogAck,
-  MMonCommandAck,
-  MMonGetVersion,
-  MPing
-} from '@cephwire/messages'
+import { CEPH_FEATURES_ALL, fromHex, Reader, Writer } from '@cephwire/codec'
+import { decodeFront, MAuth, MCommandReply, MLogAck, MPing } from '@cephwire/messages'
 import { expect } from 'chai'
+import { Table } from '@cephwire/codec/struct'
+import { tryOddStrings } from '@cephwire/testing/encoding'
+import { readdirReplyCodec, snapTraceCodec } from '@cephwire/messages/internal/mds'
 import { FSID, FSID_HEX, PAXOS_HEX } from './support/sample.js'
+import { samples } from './samples/index.js'
+import { mdsMessageCodecs } from '../src/mds/registry.js'
+import { inodeStatCodec } from '../src/mds/inode.js'
 
+const kit = { Reader, Writer, Table, features: CEPH_FEATURES_ALL }
 const header = { version: 1, compatVersion: 1 }
 
 describe('Invalid UTF-8 in messages', () => {
-  it('invalid UTF-8 in a human-readable message field decodes to U+FFFD', () => {
-    const ack = fromHex(`${PAXOS_HEX}\neaffffff 02000000 ff61 01000000 01000000 fe`)
-    expect(decodeFront(MMonCommandAck, { ...header, front: ack })).to.deep.include({ rs: '\ufffda', cmd: ['\ufffd'] })
-    const reply = fromHex('eaffffff 01000000 ff')
-    expect(decodeFront(MCommandReply, { ...header, front: reply }).rs).to.equal('\ufffd')
-    const denied = fromHex('02000000 f3ffffff 0000000000000000 00000000 01000000 ff')
-    expect(decodeFront(MAuthReply, { ...header, front: denied }).resultMsg).to.equal('\ufffd')
+  it('invalid UTF-8 in a status text decodes to escapes that keep the bytes', () => {
+    const front = fromHex('eaffffff 02000000 ff61')
+    expect(decodeFront(MCommandReply, { ...header, front }).rs).to.equal('\udcffa')
   })
 
-  it('invalid UTF-8 in a message field that holds a name causes a CodecError', () => {
-    const front = fromHex('0700000000000000 02000000 fffe')
-    expect(() => decodeFront(MMonGetVersion, { ...header, front })).to.throw(CodecError, 'UTF-8')
+  it('every string in the wire tables of the messages keeps bytes that are not UTF-8, and none is strict', () => {
+    const { kept, broken } = tryOddStrings(kit, () => {
+      for (const { codec, front } of samples) codec.decode(new Reader(fromHex(front)))
+    }, [...mdsMessageCodecs, inodeStatCodec, readdirReplyCodec, snapTraceCodec])
+    expect(broken).to.deep.equal([])
+    expect(kept).to.include.members(['config', 'msg', 'id', 'daemon_metadata', 'normalization', 'oid'])
   })
 })
 

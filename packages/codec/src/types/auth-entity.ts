@@ -1,7 +1,7 @@
 import { toBytes } from '../bytes.js'
 import { CodecError } from '../errors.js'
 import { record } from '../struct/table.js'
-import { string, u32 } from '../struct/wire-types.js'
+import { byteString, u32 } from '../struct/wire-types.js'
 import { EntityType, entityTypeName, parseEntityType } from './entity-type.js'
 import type { WireType } from '../struct/wire-types.js'
 
@@ -19,7 +19,7 @@ export interface AuthEntity {
  * Codec for Ceph's class `EntityName` (src/common/entity_name.h). Not to be confused with `entity_name_t`, a type and a
  * number.
  */
-export const authEntityCodec: WireType<AuthEntity, AuthEntity> = record({ type: u32, id: string })
+export const authEntityCodec: WireType<AuthEntity, AuthEntity> = record({ type: u32, id: byteString })
 
 /** Formats an entity as TYPE.ID, such as `client.admin`. */
 export function formatAuthEntity({ type, id }: AuthEntity): string {

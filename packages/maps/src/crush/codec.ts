@@ -27,7 +27,7 @@
 */
 import { CephFeature, CodecError, haveFeature } from '@cephwire/codec'
 import { sortedByNumber, withJson, readTail } from '@cephwire/codec/internal'
-import { map, record, s32, string, u32, u8 } from '@cephwire/codec/struct'
+import { byteString, map, record, s32, u32, u8 } from '@cephwire/codec/struct'
 import {
   checkDevices,
   checkFits,
@@ -94,9 +94,9 @@ function decodeNames(r: Reader): DecodedNames {
   for (let i = 0; i < count; i++) {
     const key = r.s32()
     if (names.has(key)) r.fail(`Two names for ${key}`)
-    const name = r.string()
+    const name = r.byteString()
     if (name === '') wideKeys++
-    names.set(key, name === '' ? r.string() : name)
+    names.set(key, name === '' ? r.byteString() : name)
   }
   if (wideKeys !== 0 && wideKeys !== count) r.fail('A name map mixes 32-bit and 64-bit keys')
   return { names, wide: wideKeys !== 0 }
@@ -108,7 +108,7 @@ function encodeNames(w: Writer, names: ReadonlyMap<number, string>, wide: boolea
     (w, key) => (wide ? w.s32(key).u32(0) : w.s32(key)),
     (w, name) => {
       if (name === '' && !wide) throw new CodecError('An empty name in a CRUSH map')
-      w.string(name)
+      w.byteString(name)
     }
   )
 }
@@ -224,7 +224,7 @@ function tunables<F extends Fields>(fields: F): Group {
 }
 
 const ids = map(s32, s32)
-const classes = record({ classMap: ids, className: map(s32, string), classBucket: map(s32, ids) })
+const classes = record({ classMap: ids, className: map(s32, byteString), classBucket: map(s32, ids) })
 
 /**
  * Groups of fields that later Ceph releases appended to the CRUSH map, in wire order: tunables, device classes and

@@ -1,5 +1,5 @@
 import { immutable, printed } from '@cephwire/codec/internal'
-import { like, map, record, string, u64 } from '@cephwire/codec/struct'
+import { byteString, like, map, record, u64 } from '@cephwire/codec/struct'
 import type { Json, Value } from '@cephwire/codec/struct'
 
 /** Codec for one feature set of a CompatSet: the on-disk features in use, as bits 1 to 63. */
@@ -8,12 +8,12 @@ const featureSetCodec = like(
     /** Bitmask of the features in the set, exactly as it was encoded. Old Ceph releases wrote incorrect masks. */
     mask: u64,
     /** Feature names, keyed by bit number. */
-    names: map(u64, string)
+    names: map(u64, byteString)
   }),
   {
     /** Converts a feature set to JSON, keyed by `feature_<bit>`. */
     json: ({ names }): Readonly<Record<string, string>> => {
-      const byBit = Object.entries(map(u64, string).json(names))
+      const byBit = Object.entries(map(u64, byteString).json(names))
       return Object.fromEntries(byBit.map(([bit, name]) => [`feature_${bit}`, name]))
     }
   }

@@ -1,6 +1,19 @@
 import { formatUtime, utimeCodec } from '@cephwire/codec'
 import { compareUtf8, sortedByNumber, immutable, pick, printed } from '@cephwire/codec/internal'
-import { bool, like, list, map, nested, onlySince, s32, since, string, struct, u32, u64 } from '@cephwire/codec/struct'
+import {
+  bool,
+  byteString,
+  like,
+  list,
+  map,
+  nested,
+  onlySince,
+  s32,
+  since,
+  struct,
+  u32,
+  u64
+} from '@cephwire/codec/struct'
 import { compatSetCodec } from './compat-set.js'
 import { mdsInfoCodec } from './mds-info.js'
 import { mdsMapCodec } from './mdsmap.js'
@@ -12,14 +25,14 @@ const clusterInfoCodec = struct(
   { v: 1, compat: 1 },
   {
     /** Entity name on the remote cluster, such as `client.mirror_remote`. */
-    clientName: string,
+    clientName: byteString,
     /** Operator-assigned name of the remote cluster. */
-    clusterName: string,
-    fsName: string
+    clusterName: byteString,
+    fsName: byteString
   }
 )
 
-const peerCodec = struct({ v: 1, compat: 1 }, { uuid: string, remote: clusterInfoCodec })
+const peerCodec = struct({ v: 1, compat: 1 }, { uuid: byteString, remote: clusterInfoCodec })
 /** A CephFS mirroring peer: a file system in a remote cluster. */
 type MirrorPeer = Value<typeof peerCodec>
 
@@ -178,7 +191,7 @@ export const fsMapCodec = printed(
 )
 export type FsMapJson = Json<typeof fsMapCodec>
 
-const fsInfoCodec = struct({ v: 1, compat: 1 }, { cid: s32, name: string })
+const fsInfoCodec = struct({ v: 1, compat: 1 }, { cid: s32, name: byteString })
 
 /** Codec for `FSMapUser` (src/mds/FSMapUser.cc): the ids and names of a cluster's file systems, as sent to clients. */
 export const fsMapUserCodec = printed(

@@ -1,6 +1,6 @@
 import { CephFeature, entityAddrvecCodec, formatUtime, haveFeature, utimeCodec } from '@cephwire/codec'
 import { dumped, dumpInt, pick, printed } from '@cephwire/codec/internal'
-import { before, bool, like, onlySince, s32, set, since, string, struct, u64 } from '@cephwire/codec/struct'
+import { before, bool, byteString, like, onlySince, s32, set, since, struct, u64 } from '@cephwire/codec/struct'
 import { formatLegacyAddr, singleAddr } from '../legacy-addr.js'
 import { compatSetCodec, PACIFIC_COMPAT } from './compat-set.js'
 import type { EntityAddrvec } from '@cephwire/codec'
@@ -74,7 +74,7 @@ const mdsInfo = struct(
     /** The daemon's global_id, which changes on each restart. */
     globalId: u64,
     /** Daemon name, without the `mds.` prefix. */
-    name: string,
+    name: byteString,
     /** MDS rank that the daemon holds; -1 if it holds none. */
     rank: s32,
     /** Incarnation number of the rank. */
@@ -91,7 +91,7 @@ const mdsInfo = struct(
     /** Rank that the daemon is a standby for; -1 for any. Used before Nautilus. */
     standbyForRank: s32,
     /** Name of the MDS that the daemon is a standby for. Used before Nautilus. */
-    standbyForName: string,
+    standbyForName: byteString,
     /** Ranks that the daemon may export directory subtrees to. */
     exportTargets: since(2, set(s32)),
     /** Feature bits of the daemon's connection; 0 before struct_v 5. */

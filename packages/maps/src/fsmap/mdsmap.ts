@@ -23,6 +23,7 @@ import {
   before,
   blob,
   bool,
+  byteString,
   convert,
   hashSet,
   like,
@@ -33,7 +34,6 @@ import {
   s64,
   set,
   since,
-  string,
   Table,
   u32,
   u64,
@@ -175,11 +175,11 @@ const extendedTable = new Table({
   inlineDataEnabled: since(7, bool),
   enabled: since(8, bool),
   /** Name of the file system. */
-  fsName: since(8, string, 'cephfs'),
+  fsName: since(8, byteString, 'cephfs'),
   /** Ranks whose metadata is damaged. */
   damaged: since(9, ranks),
   /** Version of the custom balancer script; '' for the built-in balancer. */
-  balancer: since(11, string),
+  balancer: since(11, byteString),
   /** Desired number of standby daemons; -1 if unset. */
   standbyCountWanted: since(12, like(s32, { json: count => Math.max(0, count) }), -1),
   oldMaxMds: since(13, s32),
@@ -201,7 +201,7 @@ const extendedTable = new Table({
     )
   ),
   /** Hexadecimal bitmask of the ranks that take part in balancing. Undefined before Reef. */
-  balRankMask: onlySince(17, string),
+  balRankMask: onlySince(17, byteString),
   /** Maximum xattr size in bytes. Undefined before Reef. */
   maxXattrSize: onlySince(18, like(u64, { json: dumpInt })),
   /** global_id of the leader of the quiesce database. This field and `qdbClusterMembers` are undefined before Squid. */

@@ -1,6 +1,6 @@
 import { utimeCodec, formatPgId, pgIdCodec } from '@cephwire/codec'
 import { dumpInt, dumpUnsigned, defined, immutable, printed } from '@cephwire/codec/internal'
-import { hashMap, like, list, map, onlySince, record, s32, s64, string, struct, u64 } from '@cephwire/codec/struct'
+import { byteString, hashMap, like, list, map, onlySince, record, s32, s64, struct, u64 } from '@cephwire/codec/struct'
 import { osdStatCodec } from './osd-stat.js'
 import { pgStateName } from './pg-state.js'
 import { poolStatCodec } from './pool-stat.js'
@@ -67,7 +67,7 @@ const digest = struct(
     /** Intervals of purged snapshot ids, keyed by pool id. */
     purgedSnaps: map(s64, list(snapInterval)),
     /** OSD statistics summed per device class, keyed by class name. */
-    osdSumByClass: map(string, osdStatCodec, { max: 255, noun: 'device classes' }),
+    osdSumByClass: map(byteString, osdStatCodec, { max: 255, noun: 'device classes' }),
     /** Unavailable PGs, keyed by pool id. Undefined before struct_v 5 (Tentacle). */
     poolPgUnavailableMap: onlySince(5, map(u64, list(pgId)))
   }
@@ -109,7 +109,7 @@ function dump(value: PgMapDigest) {
     num_osd: count.json(value.numOsd),
     pool_sum: poolStatCodec.json(value.pgSum),
     osd_sum: osdStatCodec.json(value.osdSum),
-    osd_sum_by_class: map(string, osdStatCodec).json(value.osdSumByClass),
+    osd_sum_by_class: map(byteString, osdStatCodec).json(value.osdSumByClass),
     pool_stats: poolStatsJson(value),
     osd_stats: value.osdLastSeq.map((seq, osd) => ({ osd, seq: u64.json(seq) })),
     num_pg_by_state: Array.from(value.numPgByState, ([state, num]) => ({ state: pgStateName(state), num })),

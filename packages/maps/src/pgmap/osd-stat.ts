@@ -2,6 +2,7 @@ import { CephFeature, haveFeature } from '@cephwire/codec'
 import { dumpUnsigned, immutable, pick, printed } from '@cephwire/codec/internal'
 import {
   before,
+  byteString,
   convert,
   derivedFrom,
   like,
@@ -12,7 +13,6 @@ import {
   s64,
   sameAs,
   since,
-  string,
   struct,
   u32,
   u64
@@ -139,7 +139,7 @@ const osdStat = struct(
     kbUsedMeta: since(8, s64),
     statfs: since(9, storeStatfsCodec, derivedFrom(legacyStatfs)),
     /** Object store alert messages, keyed by OSD id and then by alert code. */
-    osAlerts: since(10, map(s32, map(string, string))),
+    osAlerts: since(10, map(s32, map(byteString, byteString))),
     numShardsRepaired: since(11, like(u64, { json: value => s64.json(value) })),
     /** Number of OSDs included in these statistics; 0 before struct_v 12. */
     numOsds: since(12, u32),

@@ -1,6 +1,6 @@
 import { CephFeature, haveFeature } from '@cephwire/codec'
 import { dumpInt, pick, printed } from '@cephwire/codec/internal'
-import { like, map, s32, s64, sameAs, since, string, struct, u64 } from '@cephwire/codec/struct'
+import { byteString, like, map, s32, s64, sameAs, since, struct, u64 } from '@cephwire/codec/struct'
 import type { Json, Value, WireType } from '@cephwire/codec/struct'
 
 const objectStatSum = struct(
@@ -92,7 +92,7 @@ const collection = struct(
   {
     sum,
     /** Object counters by radosgw category. Empty since Hammer. */
-    catSum: map(string, sum)
+    catSum: map(byteString, sum)
   }
 )
 export const objectStatCollectionCodec = printed(collection)

@@ -17,7 +17,6 @@ import {
   s32,
   s64,
   since,
-  string,
   u32,
   u64,
   u8,
@@ -79,7 +78,7 @@ const xattrs: WireType<ReadonlyMap<string, Bytes> | undefined, Readonly<Record<s
 }
 
 /** `charmap_md_t`: the way in which clients map the names in a directory. `normalization` is a form such as `nfd`, or empty. */
-const charmap = versioned({ v: 1, compat: 1 }, { casesensitive: bool, normalization: string, encoding: string })
+const charmap = versioned({ v: 1, compat: 1 }, { casesensitive: bool, normalization: byteString, encoding: byteString })
 export type Charmap = Value<typeof charmap>
 
 const CHARMAP_KIND = 1n

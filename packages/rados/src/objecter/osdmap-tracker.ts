@@ -13,6 +13,7 @@ import { nextOsdMap } from '@cephwire/maps/internal'
 import { FrameTooLargeError } from '@cephwire/messenger'
 import { MonClientClosedError } from '@cephwire/mon-client'
 import { getOsdMapEpochInBackground, sharedEpochsOf } from '@cephwire/mon-client/internal'
+import { CodecError } from '@cephwire/codec'
 import { RadosClosedError } from '../errors.js'
 import type { OsdMap } from '@cephwire/maps'
 import type { MOSDMap } from '@cephwire/messages'
@@ -52,7 +53,7 @@ export class OsdMapTracker {
   readonly #mon: MonClient
   readonly #callbacks: TrackerCallbacks
   readonly #closing = new AbortController()
-  readonly #waiters = new Set<() => void>()
+  readonly #waiters = new Set<(error: CodecError | undefined) => void>()
   #subscription: Promise<void> | undefined
   #newest: OsdMap | undefined
   #failure: Error | undefined
@@ -80,17 +81,17 @@ export class OsdMapTracker {
 
   /**
    * Waits for an osdmap with at least the given epoch.
-   * @throws RadosClosedError; the signal's reason
+   * @throws CodecError if an osdmap arrives that cannot be decoded; RadosClosedError; the signal's reason
    */
   async waitForEpoch(epoch: number, signal?: AbortSignal): Promise<OsdMap> {
     for (;;) {
       if (this.#closing.signal.aborted) throw this.#failure ?? new RadosClosedError({ pool: '', oid: '' })
       if (this.#newest !== undefined && this.#newest.epoch >= epoch) return this.#newest
-      await abortable<undefined>(signal, resolve => {
-        const wake = (): void => resolve(undefined)
+      const error = await abortable<CodecError | undefined>(signal, wake => {
         this.#waiters.add(wake)
         return () => this.#waiters.delete(wake)
       })
+      if (error !== undefined) throw error
     }
   }
 
@@ -144,6 +145,7 @@ export class OsdMapTracker {
           break
         }
         this.#callbacks.onError(error)
+        if (error instanceof CodecError) this.#wake(error)
       }
       await systemClock.sleep(RETRY_DELAY_MS, { signal }).catch(() => undefined)
     }
@@ -170,8 +172,8 @@ export class OsdMapTracker {
     this.#wake()
   }
 
-  #wake(): void {
-    for (const wake of this.#waiters) wake()
+  #wake(error?: CodecError): void {
+    for (const wake of this.#waiters) wake(error)
     this.#waiters.clear()
   }
 }

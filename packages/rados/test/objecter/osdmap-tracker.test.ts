@@ -1,4 +1,4 @@
-import { encode } from '@cephwire/codec'
+import { CodecError, encode } from '@cephwire/codec'
 import { createOsdMap, osdMapCodec } from '@cephwire/maps'
 import { FrameTooLargeError } from '@cephwire/messenger'
 import { rejection } from '@cephwire/testing/async'
@@ -121,6 +121,17 @@ describe('OSDMapTracker', () => {
     void tracker.close()
     expect(await waiting).to.be.instanceOf(RadosClosedError)
     expect(await tracker.waitForEpoch(5).catch((error: unknown) => error)).to.be.instanceOf(RadosClosedError)
+  })
+
+  it('a call that waits for an osdmap rejects with the CodecError of one that cannot be decoded', async () => {
+    const error = new CodecError('unreadable')
+    const osdmap = (): object => ({ [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(error) }) })
+    const ignore = (): void => undefined
+    const mon = { state: 'have_session', watch: { osdmap } } as unknown as MonClient
+    const tracker = new OsdMapTracker(mon, { onMaps: ignore, onClusterReset: ignore, onError: ignore, onClose: ignore })
+    tracker.start()
+    expect(await rejection(tracker.waitForEpoch(1))).to.equal(error)
+    await tracker.close()
   })
 
   it('a full osdmap that exceeds the limits is requested once, and its error ends the tracker', async () => {

@@ -5,6 +5,7 @@ import { CephFeature, haveFeature, pgIdCodec, utimeCodec } from '@cephwire/codec
 import { compareUtf8, dumpInt, immutable } from '@cephwire/codec/internal'
 import {
   before,
+  byteString,
   convert,
   f64,
   like,
@@ -13,7 +14,6 @@ import {
   record,
   s32,
   s64,
-  string,
   struct,
   u32,
   u64
@@ -146,7 +146,7 @@ const optTypes = ['string', 'int', 'double'] as const
  * @param int Wire type of integer values.
  */
 const optValue = (int: WireType<bigint>): WireType<PoolOptValue, string | JsonInteger> => {
-  const types = { string, int, double: f64 }
+  const types = { string: byteString, int, double: f64 }
   return {
     decode(r: Reader) {
       const type = optTypes[r.s32()] ?? r.fail('A pool option of unknown type')
@@ -246,7 +246,7 @@ export const poolSnapInfo = struct(
     snapid: u64,
     /** Creation time of the snapshot. */
     stamp: utimeCodec,
-    name: string
+    name: byteString
   }
 )
 

@@ -5,9 +5,10 @@ import { LimitError, utimeCodec } from '@cephwire/codec'
 import { sortedByNumber } from '@cephwire/codec/internal'
 import {
   bool,
+  byteString,
+  derivedFrom,
   like,
   list,
-  derivedFrom,
   map,
   onlySince,
   optional,
@@ -18,7 +19,6 @@ import {
   sameAs,
   set,
   since,
-  string,
   Table,
   u32,
   u64,
@@ -74,7 +74,7 @@ const hitSetCount = like(u32, {
 /** Limit on the number of applications per pool. Monitors allow four. */
 const APPLICATION_LIMIT = { max: 1024, noun: 'applications' }
 
-const strings = map(string, string)
+const strings = map(byteString, byteString)
 const epoch = like(u32, { json: String })
 /** Wire type of a pool id for which -1 means no pool. */
 const poolOrNone = like(s64, { zero: -1n })
@@ -140,7 +140,7 @@ const fields = {
   cacheMinFlushAge: since(13, u32),
   /** Minimum age in seconds before a cache tier evicts an object. */
   cacheMinEvictAge: since(13, u32),
-  erasureCodeProfile: since(14, string),
+  erasureCodeProfile: since(14, byteString),
   lastForceOpResendPreluminous: since(15, epoch),
   minReadRecencyForPromote: since(16, u32, 1),
   expectedNumObjects: since(17, u64),
@@ -154,7 +154,7 @@ const fields = {
   opts: since(24, poolOpts),
   lastForceOpResendPrenautilus: since(25, epoch, sameAs('lastForceOpResendPreluminous')),
   /** Key-value metadata, keyed by application name: `rbd`, `rgw`, `cephfs`. */
-  applicationMetadata: since(26, map(string, strings, APPLICATION_LIMIT)),
+  applicationMetadata: since(26, map(byteString, strings, APPLICATION_LIMIT)),
   createTime: since(27, utimeCodec),
   pgNumTarget: since(28, u32, sameAs('pgNum')),
   pgpNumTarget: since(28, u32, sameAs('pgpNum')),
