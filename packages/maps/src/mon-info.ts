@@ -128,9 +128,13 @@ export const monInfoCodec = printed(
       /** Monitor name, without the `mon.` prefix. */
       name: byteString,
       /** Addresses on which the monitor serves clients and other monitors. */
-      publicAddrs: like(before(3, singleAddr(asLegacyAddr), entityAddrvecCodec), {
-        json: addrs => addrs.map(entityAddrToJson)
-      }),
+      publicAddrs: before(
+        3,
+        singleAddr(asLegacyAddr),
+        like(entityAddrvecCodec, {
+          json: addrs => addrs.map(entityAddrToJson)
+        })
+      ),
       /** Connection priority. Clients try only the monitors with the lowest value. */
       priority: since(2, u16),
       ...newerInfo
