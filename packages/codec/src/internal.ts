@@ -14,3 +14,4 @@ export { dumped, dumpInt, dumpUnsigned, forStringify, jsonDecorator, withJson } 
 export { fieldsToJson } from './to-json.js'
 export { decodeByteString, encodeByteString } from './text.js'
 export { compareUtf8, sortedByKey, sortedByNumber } from './std-order.js'
+export { formatDouble } from './format-double.js'

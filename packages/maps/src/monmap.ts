@@ -298,12 +298,12 @@ export type MonMapInit = Pick<MonMap, 'fsid'> &
     readonly mons: readonly MonInfo[]
   }
 
-const printableMonMap = jsonDecorator<MonMap>(monMapToJson)
+const withMonMapJson = jsonDecorator<MonMap>(monMapToJson)
 
 /** Creates a monmap from monitors in rank order. Omitted fields default to empty or 0. */
 export function createMonMap(init: MonMapInit): MonMap {
   const { mons, ...given } = immutable({ ...init })
-  return printableMonMap({
+  return withMonMapJson({
     ...monMap.zero,
     strategy: ElectionStrategy.Classic,
     ...defined(given),

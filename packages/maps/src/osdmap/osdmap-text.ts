@@ -2,9 +2,9 @@
   Text format of an OSDMap                    src/osd/OSDMap.cc, print(), and src/osd/osd_types.cc, pg_pool_t
 */
 import { formatEntityAddrvec } from '@cephwire/codec'
-import { NIL_UUID } from '@cephwire/codec/internal'
+import { formatDouble, NIL_UUID } from '@cephwire/codec/internal'
 import { osdMapToJson } from './osdmap-json.js'
-import { snapSet } from './pool/pool-parts.js'
+import { poolOptNames, snapSet } from './pool/pool-parts.js'
 import type { JsonInteger } from '@cephwire/codec'
 import type { OsdJson, OsdMapJson, OsdMapJsonOptions } from './osdmap-json.js'
 import type { OsdMap } from './osdmap.js'
@@ -12,9 +12,9 @@ import type { OsdMap } from './osdmap.js'
 /** An element of `pools` in an osdmap's JSON. */
 type PoolJson = OsdMapJson['pools'][number]
 
-/** Formats a value like a C++ stream, which prints floats with six significant digits. */
+/** Formats an integer or a string as it is, and a fraction like a C++ stream. */
 const valueText = (value: string | JsonInteger): string =>
-  typeof value === 'number' && !Number.isInteger(value) ? String(Number(value.toPrecision(6))) : String(value)
+  typeof value === 'number' && !Number.isInteger(value) ? formatDouble(value) : String(value)
 
 /**
  * Formats a pool field as a space, its name, a space and its value. Returns an empty string if the field has its
@@ -26,10 +26,32 @@ const optionalField = (omitted: string | JsonInteger, name: string, value: strin
 function hitSetText(pool: PoolJson): string {
   const { type, false_positive_probability: fpp = 0, target_size: size = 0, seed = 0 } = pool.hit_set_params
   if (type === 'none') return ''
-  const params = type === 'bloom' ? `false_positive_probability: ${fpp}, target_size: ${size}, seed: ${seed}` : ''
+  const params =
+    type === 'bloom' ? `false_positive_probability: ${formatDouble(fpp)}, target_size: ${size}, seed: ${seed}` : ''
   const kept = `${pool.hit_set_period}s x${pool.hit_set_count} decay_rate ${pool.hit_set_grade_decay_rate}`
   return ` hit_set ${type}{${params}} ${kept} search_last_n ${pool.hit_set_search_last_n}`
 }
+
+/** Formats a pool's options. Only the map tells a whole double, which prints as `1.2096e+06`, from an integer. */
+function optionsText(pool: PoolJson, map: OsdMap): string {
+  const doubles = new Set<string | undefined>()
+  for (const [key, { type }] of map.pools.get(BigInt(pool.pool))!.opts.values) {
+    if (type === 'double') doubles.add(poolOptNames.get(key))
+  }
+  return Object.entries(pool.options)
+    .map(([name, value]) => ` ${name} ${doubles.has(name) ? formatDouble(Number(value)) : value}`)
+    .join('')
+}
+
+/** Returns a pool's read balance score, unless Ceph has none or could not compute it. */
+function scoreOf({ read_balance: balance = {} }: PoolJson): number | undefined {
+  return 'optimal_score' in balance || 'score_type' in balance ? (balance['score_acting'] as number) : undefined
+}
+
+const hashNames = new Map([
+  [1, 'linux'],
+  [2, 'rjenkins']
+])
 
 const typeNames = new Map([
   [1, 'replicated'],
@@ -41,14 +63,15 @@ const typeNames = new Map([
  *
  * @param pool An element of `osdMapToJson(map).pools`, which includes the pool's id and name.
  */
-export function formatPgPool(pool: PoolJson): string {
+export function formatPgPool(pool: PoolJson, map: OsdMap): string {
   const type = typeNames.get(pool.type) ?? '???'
   const resent = [pool.last_force_op_resend, pool.last_force_op_resend_prenautilus]
-  const score = pool.read_balance?.['score_acting']
+  const score = scoreOf(pool)
   return [
     `pool ${pool.pool} '${pool.pool_name}' ${type}`,
     type === 'erasure' ? ` profile ${pool.erasure_code_profile}` : '',
-    ` size ${pool.size} min_size ${pool.min_size} crush_rule ${pool.crush_rule} object_hash rjenkins`,
+    ` size ${pool.size} min_size ${pool.min_size} crush_rule ${pool.crush_rule}`,
+    ` object_hash ${hashNames.get(pool.object_hash) ?? 'unknown'}`,
     ` pg_num ${pool.pg_num} pgp_num ${pool.pg_placement_num}`,
     optionalField(pool.pg_num, 'pg_num_target', pool.pg_num_target),
     optionalField(pool.pg_placement_num, 'pgp_num_target', pool.pg_placement_num_target),
@@ -73,19 +96,22 @@ export function formatPgPool(pool: PoolJson): string {
     ` stripe_width ${pool.stripe_width}`,
     optionalField(0, 'expected_num_objects', pool.expected_num_objects),
     pool.fast_read ? ' fast_read 1' : '',
-    ...Object.entries(pool.options).map(([name, value]) => ` ${name} ${valueText(value)}`),
+    optionsText(pool, map),
     optionalField('', 'application', Object.keys(pool.application_metadata).join(',')),
-    typeof score === 'number' ? ` read_balance_score ${score.toFixed(2)}` : ''
+    score === undefined ? '' : ` read_balance_score ${score.toFixed(2)}`
   ].join('')
 }
 
 /** Formats a pool and its snapshots, which Ceph prints on separate lines. */
 function poolLines(pool: PoolJson, map: OsdMap): string[] {
-  const snaps = pool.pool_snaps.map(({ snapid, name, stamp }) => `\tsnap ${snapid} '${name}' ${stamp}`)
+  const snaps = pool.pool_snaps.map(({ snapid, name, stamp }) => `\tsnap ${snapid.toString(16)} '${name}' ${stamp}`)
   const queue = map.removedSnapsQueue.get(BigInt(pool.pool))
+  const problem = pool.read_balance?.['error_message']
   return [
-    formatPgPool(pool),
+    formatPgPool(pool, map),
+    ...(typeof problem === 'string' ? [` ${scoreOf(pool) === undefined ? 'ERROR' : 'Warning'}: ${problem}`] : []),
     ...snaps,
+    ...(pool.removed_snaps === '[]' ? [] : [`\tremoved_snaps ${pool.removed_snaps}`]),
     ...(queue === undefined ? [] : [`\tremoved_snaps_queue ${snapSet.json(queue)}`])
   ]
 }
@@ -122,14 +148,20 @@ const HEAD_FIELDS = [
   'require_osd_release'
 ] as const
 
-function headLines(json: OsdMapJson): string[] {
+function headLines(json: OsdMapJson, map: OsdMap): string[] {
   const stretch = Object.entries(json.stretch_mode).slice(1)
-  return HEAD_FIELDS.map(name => `${name} ${valueText(json[name])}`).concat(
-    `stretch_mode_enabled ${json.stretch_mode['stretch_mode_enabled']}`,
-    json.stretch_mode['stretch_mode_enabled'] === true ? stretch.map(([name, value]) => `${name} ${value}`) : [],
-    json.cluster_snapshot === '' ? [] : `cluster_snapshot ${json.cluster_snapshot}`,
-    json.allow_crimson === true ? 'allow_crimson=true' : []
-  )
+  const isUnset = (name: string): boolean =>
+    (name === 'require_min_compat_client' && map.requireMinCompatClient === 0) ||
+    (name === 'require_osd_release' && map.requireOsdRelease === 0)
+  const fields = HEAD_FIELDS.filter(name => !isUnset(name))
+  return fields
+    .map(name => `${name} ${valueText(json[name])}`)
+    .concat(
+      `stretch_mode_enabled ${json.stretch_mode['stretch_mode_enabled']}`,
+      json.stretch_mode['stretch_mode_enabled'] === true ? stretch.map(([name, value]) => `${name} ${value}`) : [],
+      json.cluster_snapshot === '' ? [] : `cluster_snapshot ${json.cluster_snapshot}`,
+      json.allow_crimson === true ? 'allow_crimson=true' : []
+    )
 }
 
 function pgLines(map: OsdMap): string[] {
@@ -152,7 +184,7 @@ export function formatOsdMap(map: OsdMap, options?: OsdMapJsonOptions): string {
   const expiry = (label: string, list: OsdMapJson['blocklist']): string[] =>
     Object.entries(list).map(([addr, until]) => `${label} ${addr} expires ${until}`)
   const lines = [
-    ...headLines(json),
+    ...headLines(json, map),
     '',
     ...json.pools.flatMap(pool => poolLines(pool, map)),
     '',

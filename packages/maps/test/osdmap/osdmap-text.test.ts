@@ -28,6 +28,7 @@ describe('formatOsdMap()', () => {
   it('formatOsdMap() prints uncommon pool fields such as owner, hit_set and fast_read', () => {
     const pool = createPgPool({
       type: 1,
+      objectHash: 2,
       size: 3,
       minSize: 2,
       pgNum: 8,
@@ -46,6 +47,30 @@ describe('formatOsdMap()', () => {
       "pool 1 'p' replicated size 3 min_size 2 crush_rule 0 object_hash rjenkins pg_num 8 pgp_num 8 pg_num_pending 7 last_change 0 owner 5 hit_set explicit_hash{} 5s x3 decay_rate 0 search_last_n 0 min_read_recency_for_promote 1 stripe_width 0 expected_num_objects 7 fast_read 1"
     )
     expect(lines).to.include('\tremoved_snaps_queue [1~14]')
+  })
+
+  it('formatOsdMap() prints snapshot ids in hexadecimal, a large double with an exponent, and no release that is unset', () => {
+    const pool = createPgPool({
+      snaps: new Map([[16n, { snapid: 16n, stamp: time, name: 'nightly' }]]),
+      removedSnaps: [{ start: 1n, length: 3n }],
+      opts: {
+        values: new Map([
+          [2, { type: 'double', value: 1_209_600 }],
+          [16, { type: 'int', value: 1_209_600n }]
+        ])
+      }
+    })
+    const text = linesOf({ requireOsdRelease: 0, pools: new Map([[1n, pool]]) }).join('\n')
+    expect(text).to.include("deep_scrub_interval 1.2096e+06 target_size_bytes 1209600\n\tsnap 10 'nightly'")
+    expect(text).to.include('\tremoved_snaps [1~3]').and.not.include('require_')
+  })
+
+  it('formatOsdMap() prints an error in place of a read balance score that cannot be computed', () => {
+    const map = decodeOsdMap(dumpBytes('20.2.4'))
+    const text = formatOsdMap({ ...map, osdPrimaryAffinity: map.osdWeight.map(() => 0) })
+    expect(text)
+      .to.match(/^ ERROR: pool \d+ has primary_affinity set to zero on all OSDs$/m)
+      .and.not.include('read_balance_score')
   })
 
   it('formatOsdMap() prints stretch mode, cluster_snapshot, upmaps and pg_temp', () => {

@@ -3,11 +3,12 @@
 */
 import { randomBytes, randomInt } from 'node:crypto'
 import { Errno, errnoText } from '@cephwire/codec'
+import { formatDouble } from '@cephwire/codec/internal'
 import { UsageError } from '../../errors.js'
 import { printStderr } from '../../io.js'
 import { formatBytes } from '../../terminal/units.js'
 import { ToolError } from '../../tool/error.js'
-import { formatDouble, print } from '../../tool/output.js'
+import { print } from '../../tool/output.js'
 import { withRbdErrorPrefix } from '../context.js'
 import { bytesOf } from '../layout.js'
 import { image } from '../operands.js'

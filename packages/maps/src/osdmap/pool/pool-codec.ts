@@ -67,7 +67,8 @@ export function skipPgPool(r: Reader): number {
   })
 }
 
-const printablePool = jsonDecorator<PgPool>(pool => pgPoolToJson(pool))
+/** Adds a `toJSON()` method to a pool, for `JSON.stringify()`. A copy of the pool needs it again. */
+export const withPoolJson = jsonDecorator<PgPool>(pool => pgPoolToJson(pool))
 
 /**
  * Codec for `pg_pool_t`, in all encodings.
@@ -76,7 +77,7 @@ const printablePool = jsonDecorator<PgPool>(pool => pgPoolToJson(pool))
  * that a newer release appended, and re-encodes byte for byte.
  */
 export const pgPoolCodec: WireType<PgPool, PgPoolJson> = {
-  decode: r => printablePool(r.versionedLegacy(PG_POOL_V, header, decodeBody)),
+  decode: r => withPoolJson(r.versionedLegacy(PG_POOL_V, header, decodeBody)),
   encode(w, given, features) {
     const { encoding } = given
     const version = pgPoolVersion(features)
@@ -116,7 +117,7 @@ export function createPgPool(given: Optional<Omit<PgPool, 'encoding'>> = {}): Pg
   const pgNum = given.pgNum ?? 0
   const pgpNum = given.pgpNum ?? pgNum
   const targets = { pgpNum, pgNumPending: pgNum, pgNumTarget: pgNum, pgpNumTarget: pgpNum }
-  return printablePool({ ...pgPoolCodec.zero, ...targets, ...immutable(defined(given)) })
+  return withPoolJson({ ...pgPoolCodec.zero, ...targets, ...immutable(defined(given)) })
 }
 
 /** Properties of a pool's JSON that are computed, or named differently from the wire field. */
@@ -147,7 +148,7 @@ export type PgPoolJson = Omit<PoolFieldsJson, UnprintedPoolField> &
   }
 
 /** Keys of a pool's JSON, in the order that Ceph prints them. */
-const printed = (
+const JSON_KEYS = (
   'create_time flags flags_names type size min_size crush_rule peering_crush_bucket_count ' +
   'peering_crush_bucket_target peering_crush_bucket_barrier peering_crush_bucket_mandatory_member is_stretch_pool ' +
   'object_hash pg_autoscale_mode pg_num pg_placement_num pg_placement_num_target pg_num_target pg_num_pending ' +
@@ -160,7 +161,7 @@ const printed = (
   'hit_set_search_last_n grade_table stripe_width expected_num_objects fast_read nonprimary_shards options ' +
   'application_metadata'
 ).split(' ')
-const printedBefore = printed.filter(name => name !== 'is_stretch_pool' && name !== 'nonprimary_shards')
+const JSON_KEYS_BEFORE_TENTACLE = JSON_KEYS.filter(name => name !== 'is_stretch_pool' && name !== 'nonprimary_shards')
 
 const TENTACLE = 20
 const NO_MEMBER = 0x7fffffff
@@ -204,6 +205,6 @@ export function pgPoolToJson(
     options: json.opts
   }
   const all = Object.assign(json, derived) as unknown as Record<string, unknown>
-  const names = release >= TENTACLE ? printed : printedBefore
+  const names = release >= TENTACLE ? JSON_KEYS : JSON_KEYS_BEFORE_TENTACLE
   return dumped(Object.fromEntries(names.map(name => [name, all[name]])) as unknown as PgPoolJson)
 }

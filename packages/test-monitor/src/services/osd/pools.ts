@@ -106,7 +106,7 @@ const list: CommandHandler = ({ cluster: { osdmap }, args, json }) => {
   if (!args.has('detail')) return { output: json ? names : names.map(name => `${name}\n`).join('') }
   const { pools } = osdMapToJson(osdmap.map, { release: PACIFIC })
   if (json) return { output: pools.map(({ pool, ...rest }) => asJson({ pool_id: pool, ...rest })) }
-  return { output: `${pools.map(pool => `${formatPgPool(pool)}\n`).join('')}\n` }
+  return { output: `${pools.map(pool => `${formatPgPool(pool, osdmap.map)}\n`).join('')}\n` }
 }
 
 const listIds: CommandHandler = ({ cluster: { osdmap }, json, format }) => {
