@@ -33,7 +33,7 @@ export const commonArguments: ReadonlySet<string> = new Set(['prefix', 'format',
 
 /** Result of {@link matchBuiltinSignature}, tagged by `kind`. */
 export type BuiltinMatch =
-  /** The monitors of every supported release accept the command. `command` is ready to send. */
+  /** The monitors of every supported release accept the command. */
   | { readonly kind: 'matched'; readonly command: string | CommandFields }
   /** Only the cluster's command descriptions can validate and route the command: see `resolveCommand()`. */
   | { readonly kind: 'needs-descriptions' }
@@ -63,7 +63,7 @@ export function matchBuiltinSignature(command: CommandInput): BuiltinMatch {
 }
 
 function matchText(command: string): BuiltinMatch {
-  if (isCompleteCommand(command.trim())) return { kind: 'matched', command }
+  if (needsNoArguments(command.trim())) return { kind: 'matched', command }
   const prefix = prefixOfText(command)
   if (prefix === '') return { kind: 'malformed', command }
   return prefix !== undefined && isBuiltin(prefix) ? { kind: 'matched', command } : NEEDS_DESCRIPTIONS
@@ -119,8 +119,8 @@ export function isReadOnly(prefix: string): boolean {
 }
 
 /** Returns whether a string is the prefix of a built-in command that has no required arguments. */
-export function isCompleteCommand(words: string): boolean {
-  return signatureOf(words)?.required === 0
+function needsNoArguments(prefix: string): boolean {
+  return signatureOf(prefix)?.required === 0
 }
 
 /**

@@ -15,6 +15,9 @@ export interface CommandArguments extends KnownArguments {}
 /** Type of the JSON output of each command, by prefix. Extensible by module augmentation, like `CommandArguments`. */
 export interface CommandResults extends KnownResults {}
 
+/** Values that `ceph` accepts for `--format`. */
+export const formats = ['json', 'json-pretty', 'xml', 'xml-pretty', 'plain', 'yaml'] as const
+
 /** Union of all known command prefixes, such as `status` and `osd pool create`. */
 export type CommandPrefix = keyof CommandArguments
 

@@ -12,6 +12,7 @@ export type {
 } from './command.js'
 export type { Int, KnownArguments, NoArguments } from './generated/arguments.js'
 export { InvalidCommandError } from './errors.js'
+export { stringifyCommand } from './stringify.js'
 
 export type { KnownResults } from './results/known-results.js'
 export type { InvalidCommandInit } from './errors.js'

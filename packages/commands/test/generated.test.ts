@@ -5,7 +5,7 @@ import { custom } from '@cephwire/commands'
 import { matchBuiltinSignature } from '@cephwire/commands/internal'
 import { CommandFlag, resolveCommand, parseDescriptions } from '@cephwire/commands/argparse'
 import { commandToJson, validateCommand } from '@cephwire/commands/internal/argparse'
-import { validateBuiltin, isCompleteCommand } from '../src/builtin-signatures.js'
+import { validateBuiltin } from '../src/builtin-signatures.js'
 import { seeded, validValue } from './support/calls.js'
 import type { CommandFields } from '@cephwire/commands'
 import type { ArgDesc, CommandDescription } from '@cephwire/commands/argparse'
@@ -39,7 +39,9 @@ for (const [release, descriptions] of releases) {
 
   describe(`built-in signatures against the descriptions of ${release}`, () => {
     it('every built-in command without required arguments is a complete command for ceph', () => {
-      const whole = used.map(({ sig }) => prefixOf(sig)).filter(isCompleteCommand)
+      const whole = used
+        .map(({ sig }) => prefixOf(sig))
+        .filter(prefix => matchBuiltinSignature(prefix).kind === 'matched')
       expect(whole).to.include.members(['status', 'osd dump', 'osd pool ls']).and.not.include('osd pool create')
       for (const prefix of whole) {
         const { command } = validateCommand(descriptions, prefix.split(' '))

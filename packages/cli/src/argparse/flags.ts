@@ -1,3 +1,4 @@
+import { formats } from '@cephwire/commands/internal'
 import { UsageError } from '../errors.js'
 import type { LogLevel } from '@cephwire/mon-client'
 
@@ -50,8 +51,6 @@ export function takesValue(name: FlagName): name is keyof typeof valueFlags {
 /** Cluster log levels. Each level has a `--watch-LEVEL` flag. */
 export const logLevels = ['debug', 'info', 'sec', 'warn', 'error'] as const satisfies readonly LogLevel[]
 
-/** Allowed values of `-f`/`--format`. */
-export const formats = ['json', 'json-pretty', 'xml', 'xml-pretty', 'plain', 'yaml'] as const
 export type Format = (typeof formats)[number]
 
 export function isJson(format: Format | undefined): boolean {

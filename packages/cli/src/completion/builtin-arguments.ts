@@ -1,4 +1,5 @@
-import { flagNames, formats, logLevels, msModes, spellings, takesValue } from '../argparse/flags.js'
+import { formats } from '@cephwire/commands/internal'
+import { flagNames, logLevels, msModes, spellings, takesValue } from '../argparse/flags.js'
 import { builtinCommand } from '../help/command-table.js'
 import { spellingsOf } from '../help/own-pages.js'
 import { lookUpCommand } from '../tool/commands.js'

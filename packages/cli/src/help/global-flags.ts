@@ -1,4 +1,5 @@
-import { formats, msModes, spellings } from '../argparse/flags.js'
+import { formats } from '@cephwire/commands/internal'
+import { msModes, spellings } from '../argparse/flags.js'
 import { flagRow } from './page.js'
 import type { FlagName } from '../argparse/flags.js'
 import type { FlagHelp, Row } from './page.js'

@@ -3,6 +3,7 @@ import { prefixOf } from './descriptions.js'
 import { validateCommand } from './find-command.js'
 import { shellWords } from './shell-words.js'
 import { InvalidCommandError } from '../errors.js'
+import { formats } from '../command.js'
 import type { CommandDescription } from './descriptions.js'
 
 /**
@@ -36,7 +37,7 @@ function wordsOf(line: string): readonly string[] {
   }
 }
 
-/** Extracts `-f json`, `-fjson`, `--format json` or `--format=json` from anywhere before `--`. The last one wins. */
+/** Extracts `-f json`, `-fjson`, `--format json` or `--format=json` from anywhere before `--`, and drops the `--`. The last format wins. */
 function takeFormat(words: readonly string[]): {
   readonly words: readonly string[]
   readonly format: string | undefined
@@ -45,15 +46,24 @@ function takeFormat(words: readonly string[]): {
   let format: string | undefined
   for (let i = 0; i < words.length; i++) {
     const word = words[i]!
-    if (word === '--') return { words: [...rest, ...words.slice(i)], format }
+    if (word === '--') return { words: [...rest, ...words.slice(i + 1)], format }
     if (/^(?:-f|--format$|--format=)/.test(word)) {
       const joined = word.replace(/^(?:-f=?|--format=?)/, '')
       format = joined === '' ? words[++i] : joined
       if (format === undefined)
         throw new InvalidCommandError('Invalid command: --format requires a value', { argument: 'format' })
+      checkFormat(format)
     } else {
       rest.push(word)
     }
   }
   return { words: rest, format }
+}
+
+/** Refuses an unknown format, as `ceph` does. It is not quoted, since it may be the rest of a secret that begins with `-f`. */
+function checkFormat(format: string): void {
+  if (formats.some(known => known === format)) return
+  const allowed = formats.join('|')
+  const message = `Invalid command: -f and --format take ${allowed}. Put -- before a value that begins with -f`
+  throw new InvalidCommandError(message, { argument: 'format', allowed })
 }

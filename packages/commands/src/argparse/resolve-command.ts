@@ -9,9 +9,9 @@ import { commandOfLine } from './line.js'
 import type { ArgDesc, CommandDescription } from './descriptions.js'
 import type { CommandFields, CommandInput } from '../command.js'
 
-/** Validated command that is ready to send, with its destination. */
+/** Validated command, with its destination. */
 export interface ResolvedCommand {
-  /** Command as a JSON string, a bare prefix without arguments, or a command object. */
+  /** Command as a JSON string, a bare prefix without arguments, or a command object. `stringifyCommand()` returns the text to send. */
   readonly command: string | CommandFields
   /** Whether the command has the MGR flag, so that `ceph` sends it to the active manager instead of a monitor. */
   readonly isMgrCommand: boolean

@@ -18,8 +18,14 @@ export interface HostMetadata {
   ceph_release: string
   ceph_version: string
   ceph_version_short: string
-  container_name: string
-  cpu: string
+  /** This and the next four fields are present only for a daemon in a container. */
+  container_name?: string
+  container_image?: string
+  container_hostname?: string
+  pod_name?: string
+  pod_namespace?: string
+  /** Absent if /proc/cpuinfo has no model name, as on ARM. */
+  cpu?: string
   distro: string
   distro_description: string
   /** Version of the Linux distribution. Some distributions do not report it. */

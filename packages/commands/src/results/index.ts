@@ -41,16 +41,18 @@ export type { Address, AddressVector, CompatSet, HostMetadata } from './common.j
 export type {
   ObjectCounts,
   OsdSum,
+  PgBrief,
   PgDump,
   PgInfo,
   PgList,
   PgMap,
   PgMapping,
+  PgMapSummary,
   PgStat,
   PoolSum,
   StoreStats
 } from './pgs.js'
-export type { PoolActivity, PoolDetail, PoolSettings, ReadBalance } from './pools.js'
+export type { OsdLoad, PoolActivity, PoolDetail, PoolSettings, ReadBalance } from './pools.js'
 export type { AuthEntry, AuthKey, AuthList, ConfigEntry } from './settings.js'
 export type {
   Df,

@@ -184,7 +184,8 @@ export interface MgrDump {
   services: Record<string, string>
   /** Names of the always-on modules, by Ceph release. */
   always_on_modules: Record<string, string[]>
-  force_disabled_modules?: Record<string, string[]>
+  /** Ceph repeats the key `module`, so parsing keeps only the last name. `mgr module ls` lists them all. */
+  force_disabled_modules?: { module?: string }
   last_failure_osd_epoch: number
   active_clients: { name: string; addrvec: Address[] }[]
 }

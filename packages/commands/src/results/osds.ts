@@ -105,7 +105,8 @@ export interface TreeNode {
   type_id: number
   /** Ids of the child nodes. Present only for buckets. */
   children?: number[]
-  pool_weights?: Record<string, never>
+  /** Weights in each weight-set, by pool name or `(compat)`. */
+  pool_weights?: Record<string, number[]>
   device_class?: string
   crush_weight?: number
   depth?: number
@@ -161,26 +162,26 @@ export interface OsdDfNode extends TreeNode {
   status?: 'up' | 'down' | 'destroyed'
 }
 
-/** JSON output of `ceph osd metadata` for one OSD. */
-export interface OsdMetadata extends HostMetadata {
+/** JSON output of `ceph osd metadata` for one OSD. An OSD that has never booted has only its `id`. */
+export interface OsdMetadata extends Partial<HostMetadata> {
   id: number
-  back_addr: string
-  back_iface: string
-  ceph_version_when_created: string
-  created_at: string
-  default_device_class: string
-  device_ids: string
-  device_paths: string
-  devices: string
-  front_addr: string
-  front_iface: string
-  hb_back_addr: string
-  hb_front_addr: string
-  journal_rotational: string
-  osd_data: string
-  osd_objectstore: string
-  osdspec_affinity: string
-  rotational: string
+  back_addr?: string
+  back_iface?: string
+  ceph_version_when_created?: string
+  created_at?: string
+  default_device_class?: string
+  device_ids?: string
+  device_paths?: string
+  devices?: string
+  front_addr?: string
+  front_iface?: string
+  hb_back_addr?: string
+  hb_front_addr?: string
+  journal_rotational?: string
+  osd_data?: string
+  osd_objectstore?: string
+  osdspec_affinity?: string
+  rotational?: string
   /** Additional keys that depend on the object store and the host, such as `bluestore_bdev_size`. */
   [more: string]: string | number | undefined
 }
@@ -190,7 +191,8 @@ export interface OsdLocation {
   osd: number
   addrs: AddressVector
   osd_fsid: string
-  host: string
+  /** Absent if the OSD has never booted. */
+  host?: string
   container_name?: string
   pod_name?: string
   pod_namespace?: string

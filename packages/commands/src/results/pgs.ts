@@ -18,7 +18,8 @@ export interface PgStat {
 /** JSON output of `ceph pg ls` and the `pg ls-by-*` commands. */
 export interface PgList {
   pg_ready: boolean
-  pg_stats: PgInfo[]
+  /** Absent if no PG matches. */
+  pg_stats?: PgInfo[]
 }
 
 /** JSON output of `ceph pg map`. */
@@ -199,10 +200,18 @@ export interface PgMap {
   pool_statfs: (StoreStats & { poolid: number; osd: number })[]
 }
 
-/**
- * JSON output of `ceph pg dump`. With `dumpcontents`, the selected parts are at the top level and `pg_map` is absent.
- */
-export interface PgDump extends Partial<PgMap> {
+/** A PG in the output of `ceph pg dump pgs_brief`. */
+export type PgBrief = Pick<PgInfo, 'pgid' | 'state' | 'up' | 'acting' | 'up_primary' | 'acting_primary'>
+
+/** The PGMap without its lists, as `ceph pg dump summary` prints it. */
+export type PgMapSummary = Omit<PgMap, 'pg_stats' | 'pool_stats' | 'osd_stats' | 'pool_statfs'>
+
+/** JSON output of `ceph pg dump`. The argument `dumpcontents` determines which parts are present. */
+export interface PgDump extends Partial<Pick<PgMap, 'pool_stats' | 'osd_stats' | 'pool_statfs'>> {
   pg_ready: boolean
-  pg_map?: PgMap
+  /** The whole map by default, and with `summary` or `sum` the map without its lists. */
+  pg_map?: PgMapSummary & Partial<PgMap>
+  /** All fields with `pgs`, and only the brief ones with `pgs_brief`. */
+  pg_stats?: (PgBrief & Partial<PgInfo>)[]
+  delta?: Pick<PgMap, 'pg_stats_delta'>
 }

@@ -85,12 +85,27 @@ export interface ReadBalance {
   score_type?: string
   score_acting: number
   score_stable: number
-  optimal_score: number
-  raw_score_acting: number
-  raw_score_stable: number
-  primary_affinity_weighted: number
-  average_primary_affinity: number
-  average_primary_affinity_weighted: number
+  /** Reason why the scores are unreliable, or could not be computed and are 0. */
+  error_message?: string
+  /** This and the next five fields are absent after an error, and for a pool with `read_ratio`. */
+  optimal_score?: number
+  raw_score_acting?: number
+  raw_score_stable?: number
+  primary_affinity_weighted?: number
+  average_primary_affinity?: number
+  average_primary_affinity_weighted?: number
+  /** This and the next two fields are present only for a pool with `read_ratio`. */
+  average_osd_load?: number
+  most_loaded_osd?: OsdLoad
+  most_loaded_acting_osd?: OsdLoad
+}
+
+/** Load that one pool puts on an OSD. */
+export interface OsdLoad {
+  osd: number
+  pgs: number
+  primaries: number
+  load: number
 }
 
 /** Pool entry in the output of `ceph osd pool stats`. Rates that are zero are omitted. */

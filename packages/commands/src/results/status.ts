@@ -122,8 +122,9 @@ export interface PoolUsageDetail {
 /** JSON output of `ceph versions`: the number of daemons that run each version. */
 export interface Versions {
   mon: Record<string, number>
-  mgr: Record<string, number>
-  osd: Record<string, number>
+  /** Absent without a daemon of this type, as are `osd` and `mds`. */
+  mgr?: Record<string, number>
+  osd?: Record<string, number>
   mds?: Record<string, number>
   overall: Record<string, number>
   /** Version counts of daemons that register in the servicemap, such as `rgw`. */

@@ -1,5 +1,5 @@
 import { copyBytes, redactKeys, toBytes } from '@cephwire/codec/internal'
-import { CephFloat } from '@cephwire/commands'
+import { stringifyCommand } from '@cephwire/commands'
 import { commandPrefix, isReadOnly } from '@cephwire/commands/internal'
 import { copyOptions, ownBuffer } from '@cephwire/internal'
 import { decodeFront, encodeMessage, MCommand, MMonCommand, MMonCommandAck } from '@cephwire/messages'
@@ -80,11 +80,8 @@ type SentCommand = Pick<PreparedCommand, 'prefix'> & Partial<PreparedCommand>
 export function prepareCommand(cmd: MonCommand, input: BytesLike | undefined): PreparedCommand {
   const isLine = isCommandLine(cmd)
   const command = isLine ? { prefix: cmd.trim() } : cmd
-  const json = typeof command === 'string' ? command : stringify(command)
   const prefix = prefixOf(typeof command === 'string' ? parseObject(command) : command)
-  // A toJSON() method of the caller may return undefined.
-  if (typeof (json as unknown) !== 'string')
-    throw invalidArgument('command', 'The command cannot be serialized as JSON')
+  const json = stringify(command)
   const bytes = Buffer.byteLength(json)
   if (bytes > MAX_COMMAND_BYTES)
     throw argumentOutOfRange('command', `Command of ${bytes} bytes, at most ${MAX_COMMAND_BYTES}`)
@@ -120,35 +117,12 @@ function prefixOf(command: unknown): string {
   throw invalidArgument('command', 'A command needs a prefix, such as "status"')
 }
 
-/** Returns whether all arguments are strings, numbers or booleans, as in nearly every command. */
-function isPlain(command: unknown): boolean {
-  if (typeof command !== 'object' || command === null) return false
-  for (const key in command) {
-    const type = typeof (command as Readonly<Record<string, unknown>>)[key]
-    if (type !== 'string' && type !== 'number' && type !== 'boolean') return false
-  }
-  return true
-}
-
-/** Serializes a command as JSON, with bigints as exact numbers and each CephFloat with a decimal point. */
-function stringify(command: unknown): string {
-  // JSON.stringify() is several times slower with a replacer.
-  if (isPlain(command)) return JSON.stringify(command)
-  const write = (mark: (text: string) => unknown): string =>
-    JSON.stringify(command, (_key, value: unknown) => {
-      if (typeof value === 'bigint') return mark(String(value))
-      return value instanceof CephFloat ? mark(value.text) : value
-    })
+function stringify(command: MonCommand): string {
   try {
-    let marked = 0
-    const json = write(() => marked++)
-    if (marked === 0) return json
-    // The mark must not occur in the command, so that nothing else is replaced.
-    let mark = 'number'
-    while (json.includes(mark)) mark += '_'
-    return write(text => `${mark}:${text}`).replaceAll(new RegExp(`"${mark}:([-+.\\de]+)"`, 'g'), '$1')
-  } catch (cause) {
-    throw invalidArgument('command', 'The command cannot be serialized as JSON', { cause })
+    return stringifyCommand(command)
+  } catch (error) {
+    const { message, cause } = error as TypeError
+    throw invalidArgument('command', message, { cause })
   }
 }
 

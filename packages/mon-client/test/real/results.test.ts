@@ -56,8 +56,8 @@ const calls: Readonly<Record<Exclude<keyof CommandResults, ModulePrefix>, readon
   'osd stat': [{}],
   'osd tree': [{}],
   'osd utilization': [{}],
-  'pg dump': [{}, { dumpcontents: ['pgs'] }],
-  'pg ls': [{}],
+  'pg dump': [{}, ...['summary', 'delta', 'pools', 'osds', 'pgs', 'pgs_brief'].map(part => ({ dumpcontents: [part] }))],
+  'pg ls': [{}, { states: ['inconsistent'] }],
   'pg map': [{ pgid: '1.0' }],
   'pg stat': [{}],
   quorum_status: [{}],
@@ -65,6 +65,26 @@ const calls: Readonly<Record<Exclude<keyof CommandResults, ModulePrefix>, readon
   'time-sync-status': [{}],
   versions: [{}]
 }
+
+/** Commands whose output depends on managers, OSDs, pools or file systems, but that a monitor answers without any. */
+const WITHOUT_DAEMONS = [
+  'df',
+  'features',
+  'fs dump',
+  'fs ls',
+  'health',
+  'mds stat',
+  'mgr dump',
+  'mgr module ls',
+  'mgr stat',
+  'osd dump',
+  'osd metadata',
+  'osd stat',
+  'osd tree',
+  'osd utilization',
+  'status',
+  'versions'
+]
 
 const directory = join(import.meta.dirname, '../..')
 
@@ -93,6 +113,18 @@ for (const release of releasesUnderTest()) {
     this.slow(120_000)
     let cluster: Cluster
     let mon: MonClient
+
+    const lines = ["import type { CommandResult } from '@cephwire/commands'"]
+
+    /** Runs commands, and adds a line of TypeScript that assigns each reply to its result type. */
+    async function record(client: MonClient, commands: Readonly<Record<string, readonly object[]>>): Promise<void> {
+      for (const [prefix, tries] of Object.entries(commands)) {
+        for (const { input = '', ...args } of tries as readonly { input?: string }[]) {
+          const reply = await client.command(custom({ prefix, ...args, format: 'json' }), { input })
+          lines.push(`export const reply${lines.length}: CommandResult<'${prefix}'> = ${JSON.stringify(reply.json())}`)
+        }
+      }
+    }
 
     /** Returns whether the manager reports all PGs as active. */
     async function settled(): Promise<boolean> {
@@ -127,19 +159,39 @@ for (const release of releasesUnderTest()) {
       await cluster.stop()
     })
 
-    it('the JSON replies of all commands with a result type match that type exactly', async () => {
-      const ofModules = moduleCalls(release, await prepareModules(cluster, mon))
-      const lines = ["import type { CommandResult } from '@cephwire/commands'"]
-      for (const [prefix, tries] of Object.entries({ ...ofModules, ...calls })) {
-        for (const { input = '', ...args } of tries as readonly { input?: string }[]) {
-          const json = JSON.stringify(
-            (await mon.command(custom({ prefix, ...args, format: 'json' }), { input })).json()
-          )
-          lines.push(`export const reply${lines.length}: CommandResult<'${prefix}'> = ${json}`)
-        }
+    it('the JSON replies of an empty, a healthy and an untidy cluster match the result types exactly', async () => {
+      await record(mon, { ...moduleCalls(release, await prepareModules(cluster, mon)), ...calls })
+
+      await mon.command('osd new 01234567-89ab-cdef-0123-456789abcdef')
+      await mon.command('osd crush weight-set create-compat')
+      await mon.command('osd pool create coded 2 2 erasure small')
+      await mon.command('osd primary-affinity 0 0')
+      await mon.command('health mute OSD_DOWN 1h --sticky')
+      await mon.command('fs mirror enable home')
+      await mon.command('fs mirror peer_add home 01234567-89ab-cdef-0123-456789abcdef client.mirror@remote home')
+      if (release === 'tentacle') {
+        await mon.command('osd pool set data read_ratio 70')
+        await mon.command('mgr module force disable balancer --yes-i-really-mean-it')
       }
-      expect(await errorsIn(lines.join('\n'))).to.deep.equal([])
-      expect(await errorsIn(`${lines[0]!}\nexport const wrong: CommandResult<'osd ls'> = ['0']`)).to.have.length(1)
+      await record(mon, { ...calls, 'osd find': [{ id: 1 }] })
+
+      await mon.command('fs fail home')
+      await mon.command('osd out 0')
+      await record(mon, calls)
+
+      const empty = await startCluster({ release, monitors: 1 })
+      try {
+        const client = await connect({ monHost: empty.monHost, key: empty.adminKey })
+        await record(client, Object.fromEntries(WITHOUT_DAEMONS.map(prefix => [prefix, [{}]]))).finally(() =>
+          client.close()
+        )
+      } finally {
+        await empty.stop()
+      }
+
+      // The last line proves that the check can fail.
+      const errors = await errorsIn([...lines, `export const wrong: CommandResult<'osd ls'> = ['0']`].join('\n'))
+      expect(errors).to.deep.equal(["Type 'string' is not assignable to type 'number'."])
     })
   })
 }
