@@ -10,9 +10,16 @@ function describeValue(value: unknown): string {
   return ['string', 'function', 'symbol'].includes(typeof value) ? `A ${typeof value}` : String(value)
 }
 
-/** Throws a CodecError stating that `value` cannot be encoded as `type`, such as `u32`. */
-export function throwInvalid(type: string, value: unknown): never {
-  throw new CodecError(`${describeValue(value)} is not a ${type}`)
+/**
+ * Throws a CodecError stating that `value` cannot be encoded as `type`, such as `u32`.
+ *
+ * @param expected Description of a valid value, if the name of the type is not enough.
+ */
+export function throwInvalid(type: string, value: unknown, expected?: string): never {
+  const article = /^([sf]\d|e)/.test(type) ? 'an' : 'a'
+  throw new CodecError(
+    `${describeValue(value)} is not ${article} ${type}${expected === undefined ? '' : `: expected ${expected}`}`
+  )
 }
 
 /**
@@ -28,7 +35,7 @@ export function checkInt(type: string, value: unknown, min: number, max: number)
 /** Asserts that a value is a bigint between `min` and `max`, inclusive. */
 export function checkBig(type: string, value: unknown, min: bigint, max: bigint): asserts value is bigint {
   const isValid = typeof value === 'bigint' && value >= min && value <= max
-  if (!isValid) throwInvalid(typeof value === 'number' ? `${type}: expected a bigint` : type, value)
+  if (!isValid) throwInvalid(type, value, typeof value === 'number' ? 'a bigint' : undefined)
 }
 
 /** Asserts that a value has the given primitive type. */

@@ -237,7 +237,6 @@ const accessorOf = <T>(field: Layout<T>, offset: number): Accessor<T> => ({
 function withBuffers(value: Readonly<Record<string, unknown>>, names: readonly string[]): Record<string, unknown> {
   const copy = { ...value }
   for (const name of names) {
-    if (value[name] === undefined) continue
     const { buffer, byteOffset, length } = toBytes(value[name] as Uint8Array)
     copy[name] = Buffer.from(buffer, byteOffset, length)
   }

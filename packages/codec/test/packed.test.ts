@@ -61,7 +61,10 @@ describe('packed()', () => {
       const below = typeof min === 'bigint' ? min - 1n : min - 1
       const above = typeof max === 'bigint' ? max + 1n : max + 1
       for (const invalid of [below, above]) {
-        expect(() => codec.toBytes({ min, max: invalid } as never)).to.throw(CodecError, `is not a ${kind} (max)`)
+        expect(() => codec.toBytes({ min, max: invalid } as never)).to.throw(
+          CodecError,
+          new RegExp(`is not an? ${kind} \\(max\\)`)
+        )
         expect(() => codec.accessors.max.set(Buffer.from(encoded), invalid as never)).to.throw(RangeError)
       }
     })

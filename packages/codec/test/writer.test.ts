@@ -29,7 +29,10 @@ describe('Writer', () => {
         expect(new Reader(new Writer()[name](value).finish())[name](), name).to.equal(value)
       }
       for (const value of [min - 1, max + 1, 0.5, Number.NaN, '1' as unknown as number]) {
-        expect(() => new Writer()[name](value), `${name} ${value}`).to.throw(CodecError, `is not a ${name}`)
+        expect(() => new Writer()[name](value), `${name} ${value}`).to.throw(
+          CodecError,
+          new RegExp(`is not an? ${name}`)
+        )
       }
     }
   })
@@ -41,7 +44,7 @@ describe('Writer', () => {
       expect(() => new Writer().u64(value)).to.throw(CodecError, 'is not a u64')
     }
     for (const value of [2n ** 63n, -(2n ** 63n) - 1n]) {
-      expect(() => new Writer().s64(value)).to.throw(CodecError, 'is not a s64')
+      expect(() => new Writer().s64(value)).to.throw(CodecError, 'is not an s64')
     }
   })
 

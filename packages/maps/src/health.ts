@@ -1,7 +1,6 @@
 import { formatUtime, utimeCodec } from '@cephwire/codec'
 import { printed } from '@cephwire/codec/internal'
 import { bool, byteString, like, list, map, s64, since, struct, u8 } from '@cephwire/codec/struct'
-import type { Codec } from '@cephwire/codec'
 import type { Value } from '@cephwire/codec/struct'
 
 /** Health severity levels: `health_status_t` in src/include/health.h. */
@@ -65,9 +64,6 @@ export const healthMuteCodec = printed(
   )
 )
 export type HealthMute = Value<typeof healthMuteCodec>
-
-/** Codec for the monitors' stored health mutes, keyed by health check code. */
-export const healthMutesCodec: Codec<ReadonlyMap<string, HealthMute>> = map(byteString, healthMuteCodec)
 
 /** Converts health checks to JSON, keyed by code, as in `ceph health detail -f json` but without `muted`. */
 export const healthCheckMapToJson = healthCheckMapCodec.json

@@ -40,18 +40,21 @@ export const singleAddr = (
   encode: (w, addrs, features) => entityAddrCodec.encode(w, pick(addrs), features)
 })
 
-/** Size in bytes of an entity_addr_t header: marker, struct_v, struct_compat and length. */
-const HEADER_BYTES = 7
-const TYPE_AND_NONCE_BYTES = 8
-const ELEN_BYTES = 4
+/**
+ * Returns the bytes of an entity_addr_t as Ceph holds it in memory, which determine its sort order. They equal its
+ * encoding without the marker byte, the struct header and the sockaddr length.
+ */
+function inMemoryBytes(addr: EntityAddr): Uint8Array {
+  const bytes = encode(entityAddrCodec, addr)
+  return concatBytes([bytes.subarray(7, 15), bytes.subarray(19)])
+}
 
-/** Compares two addresses as Ceph does: by their in-memory bytes, which are type, nonce and sockaddr. */
-export function compareEntityAddr(a: EntityAddr, b: EntityAddr): number {
-  if (sameEntityAddr(a, b)) return 0
-  const [x, y] = [a, b].map(addr => {
-    const wire = encode(entityAddrCodec, addr)
-    const sockaddr = HEADER_BYTES + TYPE_AND_NONCE_BYTES + ELEN_BYTES
-    return concatBytes([wire.subarray(HEADER_BYTES, HEADER_BYTES + TYPE_AND_NONCE_BYTES), wire.subarray(sockaddr)])
-  })
-  return compareBytes(x!, y!)
+/** Compares two addresses like a monitor's std::map: by their in-memory bytes. */
+export function compareAddrs(a: EntityAddr, b: EntityAddr): number {
+  // The little-endian nonce follows the type, and nearly always decides.
+  for (let shift = 0; a.type === b.type && shift < 32; shift += 8) {
+    const order = ((a.nonce >>> shift) & 0xff) - ((b.nonce >>> shift) & 0xff)
+    if (order !== 0) return order
+  }
+  return sameEntityAddr(a, b) ? 0 : compareBytes(inMemoryBytes(a), inMemoryBytes(b))
 }

@@ -35,7 +35,7 @@ import {
   u32,
   u8
 } from '@cephwire/codec/struct'
-import { asLegacyAddr, compareEntityAddr, formatLegacyAddr, legacyOrFrontAddr } from './legacy-addr.js'
+import { asLegacyAddr, compareAddrs, formatLegacyAddr, legacyOrFrontAddr } from './legacy-addr.js'
 import { inferRelease, monFeatureCodec, monInfoCodec } from './mon-info.js'
 import { cephReleaseName } from './releases.js'
 import type { EntityAddr, Optional, Reader, Utime } from '@cephwire/codec'
@@ -55,7 +55,7 @@ const monOfAddr = (name: string, addr: EntityAddr): MonInfo => ({
   crushLoc: new Map()
 })
 
-/** Limit on the number of monitors in a monmap. Some encodings store a rank in one byte. */
+/** Limit on the number of monitors in a monmap, far above that of any real cluster. */
 const monLimit = { max: 255, noun: 'monitors' }
 const MAX_NAME_BYTES = 255
 /** Minimum encoded size in bytes of an entity_inst_t: an entity_name_t and the shorter form of entity_addr_t. */
@@ -112,7 +112,7 @@ const addrsAfterEpoch: Irregular = structV => {
 function legacyRanks({ mons }: { readonly mons: MonInfos }): string[] {
   return [...mons.values()]
     .map(({ name, publicAddrs }) => ({ name, addr: legacyOrFrontAddr(publicAddrs) }))
-    .sort((a, b) => compareEntityAddr(a.addr, b.addr) || compareUtf8(a.name, b.name))
+    .sort((a, b) => compareAddrs(a.addr, b.addr) || compareUtf8(a.name, b.name))
     .map(({ name }) => name)
 }
 

@@ -25,6 +25,25 @@ const names: readonly string[] = [
   'vampire'
 ]
 
+/** Numbers of the releases that changed an encoding or an output. */
+export const Release = {
+  Argonaut: 1,
+  Dumpling: 4,
+  Firefly: 6,
+  Hammer: 8,
+  Jewel: 10,
+  Kraken: 11,
+  Luminous: 12,
+  Mimic: 13,
+  Nautilus: 14,
+  Octopus: 15,
+  Pacific: 16,
+  Reef: 18,
+  Squid: 19,
+  Tentacle: 20,
+  Umbrella: 21
+} as const
+
 /** Returns the name of a Ceph release, such as `pacific` for 16, or `unknown`. */
 export function cephReleaseName(release: number): string {
   return names[release] ?? 'unknown'

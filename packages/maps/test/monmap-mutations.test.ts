@@ -110,18 +110,20 @@ describe('malformed monmaps', () => {
   it('a monmap with a duplicate monitor name is rejected', () => {
     const bytes = encoded({ ranks: ['a', 'b'] }, [mon('a'), mon('b')])
     const text = toHex(bytes)
-    expect(read(fromHex(text.replaceAll('0100000062', '0100000061')))).to.throw(CodecError, 'Duplicate key "a" among the monitors')
+    expect(read(fromHex(text.replaceAll('0100000062', '0100000061')))).to.throw(
+      CodecError,
+      'Duplicate key "a" among the monitors'
+    )
   })
 
   it('a monmap with two monitors at the same address decodes', () => {
     expect(decode(monMapCodec, encoded({}, [mon('a'), mon('b')])).mons.size).to.equal(2)
   })
 
-  it('a monitor name that is empty, 256 bytes long or invalid UTF-8 is rejected', () => {
+  it('a monitor name that is empty or 256 bytes long is rejected', () => {
     expect(read(encoded({}, [mon('')]))).to.throw(CodecError, 'name of 0 bytes')
     expect(read(encoded({}, [mon('x'.repeat(256))]))).to.throw(CodecError, 'name of 256 bytes')
     expect(read(encoded({}, [mon('é'.repeat(128))]))).to.throw(CodecError, 'name of 256 bytes')
-    expect(read(patched(At.numMon + 8, [0xff]))).to.throw(CodecError, 'UTF-8')
   })
 
   it('monitor names such as __proto__ are preserved, and formatMonMap() escapes control characters', () => {

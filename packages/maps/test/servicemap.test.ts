@@ -116,10 +116,8 @@ describe('serviceMapCodec', () => {
     expect(({} as { daemons?: unknown }).daemons).to.equal(undefined)
   })
 
-  it('serviceMapCodec rejects invalid UTF-8 and a duplicate daemon name', () => {
+  it('serviceMapCodec rejects a duplicate daemon name', () => {
     const text = toHex(readVector('servicemap-16.2.15'))
-    const broken = text.replace(toHex(Buffer.from('é')), 'ff2e')
-    expect(() => decode(serviceMapCodec, fromHex(broken))).to.throw(CodecError, 'UTF-8')
     const twice = text.replaceAll('0300000074776f', '030000006f6e65')
     expect(() => decode(serviceMapCodec, fromHex(twice))).to.throw(CodecError, 'Duplicate key')
   })

@@ -55,7 +55,7 @@ const perfCounterType = versioned(
     /** Bit mask of `PERFCOUNTER_*` type flags. */
     type: u8,
     priority: since(2, u8, 5),
-    /** Unit of the counter: 0 for none, 1 for bytes. */
+    /** Unit of the counter: 0 for bytes, 1 for none. */
     unit: since(3, u8)
   }
 )

@@ -3,7 +3,7 @@ import { decodeFront, MAuth, MCommandReply, MLogAck, MPing } from '@cephwire/mes
 import { expect } from 'chai'
 import { Table } from '@cephwire/codec/struct'
 import { tryOddStrings } from '@cephwire/testing/encoding'
-import { readdirReplyCodec, snapTraceCodec } from '@cephwire/messages/internal/mds'
+import { readdirReplyCodec } from '@cephwire/messages/internal/mds'
 import { FSID, FSID_HEX, PAXOS_HEX } from './support/sample.js'
 import { samples } from './samples/index.js'
 import { mdsMessageCodecs } from '../src/mds/registry.js'
@@ -21,7 +21,7 @@ describe('Invalid UTF-8 in messages', () => {
   it('every string in the wire tables of the messages keeps bytes that are not UTF-8, and none is strict', () => {
     const { kept, broken } = tryOddStrings(kit, () => {
       for (const { codec, front } of samples) codec.decode(new Reader(fromHex(front)))
-    }, [...mdsMessageCodecs, inodeStatCodec, readdirReplyCodec, snapTraceCodec])
+    }, [...mdsMessageCodecs, inodeStatCodec, readdirReplyCodec])
     expect(broken).to.deep.equal([])
     expect(kept).to.include.members(['config', 'msg', 'id', 'daemon_metadata', 'normalization', 'oid'])
   })

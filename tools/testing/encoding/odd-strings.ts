@@ -14,9 +14,10 @@ interface Kit {
 }
 
 const STRING_METHODS = ['string', 'text', 'byteString']
-/** The string `caf\xe9` with its length. */
-const ODD_BYTES = Uint8Array.of(4, 0, 0, 0, 0x63, 0x61, 0x66, 0xe9)
 const ODD_STRING = 'caf\udce9'
+
+/** Counts the encodings of `ODD_STRING`, with their length. */
+const countOdd = (bytes: Buffer): number => bytes.toString('latin1').split('\x04\0\0\0caf\xe9').length - 1
 
 /** Runs `run`, and reports each call of the given methods of a class after it has returned. */
 function observe(
@@ -128,7 +129,8 @@ export function tryOddStrings(
       if (kept.length === stringsBefore) continue
       const bytes = encode(value)
       const again = encode(table['decode']!(new Reader(bytes), version))
-      if (!bytes.includes(Buffer.from(ODD_BYTES)) || !again.equals(bytes)) throw new Error('The bytes have changed')
+      // Only the strings are compared, since a decoder may normalize other made-up fields, such as a pool's flags.
+      if (countOdd(bytes) === 0 || countOdd(again) !== countOdd(bytes)) throw new Error('The strings have changed')
     } catch (error) {
       broken.push(`${kept.splice(stringsBefore).join(', ')}: ${String(error)}`)
     }

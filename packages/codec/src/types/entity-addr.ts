@@ -55,7 +55,8 @@ export const entityAddrCodec: WireType<EntityAddr, EntityAddrJson> = {
   encode(w, addr, features) {
     checkWriter(w)
     if (typeof (addr as Partial<EntityAddr> | undefined)?.host !== 'string')
-      throwInvalid('valid entity_addr_t: expected an EntityAddr, as from parseEntityAddr()', addr)
+      throwInvalid('entity_addr_t', addr, 'an EntityAddr, as from parseEntityAddr()')
+    if (!types.includes(addr.type)) throwInvalid('type of entity_addr_t', addr.type, `one of ${types.join(', ')}`)
     const family = sockaddrFamily(addr.host)
     if (!haveFeature(features, CephFeature.MSG_ADDR2)) {
       w.u32(0).u32(addr.nonce).u8(0).u8(family)

@@ -23,7 +23,7 @@ export const utimeCodec: WireType<Utime, string> = {
   encode(w, time) {
     checkWriter(w)
     if ((time as Partial<Utime> | undefined)?.sec === undefined)
-      throwInvalid('utime_t: expected { sec, nsec }, as from utimeFromMillis()', time)
+      throwInvalid('utime_t', time, '{ sec, nsec }, as from utimeFromMillis()')
     w.u32(time.sec).u32(time.nsec)
   },
   decode: r => ({ sec: checkReader(r).field('sec', readU32), nsec: r.field('nsec', readU32) }),

@@ -25,6 +25,8 @@ export interface FsDump {
 export interface FsInfo {
   mdsmap: MdsMap
   id: number
+  /** Present if mirroring is enabled. The peers are keyed by UUID. */
+  mirror_info?: { peers: Record<string, { remote: { client_name: string; cluster_name: string; fs_name: string } }> }
 }
 
 /** JSON output of `ceph mds stat`. */

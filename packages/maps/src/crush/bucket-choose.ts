@@ -3,7 +3,7 @@
 */
 import { CrushPlacementError } from '../errors.js'
 import { CrushBucketAlg } from './buckets.js'
-import { crushHash2, crushHash3, crushHash4, crushLn } from './hash.js'
+import { crushHash2, crushHash3, crushHash4, crushLn, RJENKINS1 } from './hash.js'
 import type { CrushBucket } from './buckets.js'
 import type { CrushChooseArgMap, CrushMap } from './map.js'
 
@@ -67,7 +67,6 @@ export function typeOf(placement: Placement, item: number): number {
 }
 
 const WEIGHT_IN = 0x10000
-const RJENKINS1 = 0
 
 /**
  * Returns whether CRUSH must treat a device as out for the current input. This is never the case at reweight 0x10000,
@@ -170,7 +169,8 @@ function chooseStraw2(placement: Placement, bucket: OfAlg<5>, r: number, positio
     const weight = (weights[i] ?? 0) | 0
     if (weight === 0) continue
     const share = crushHash3(hash, x, ids[i]!, r) & 0xffff
-    // Most items lose without the costly logarithm. It grows with its input, except at the last one.
+    // An item with neither a higher share nor a higher weight than the best cannot win, so its costly logarithm is skipped.
+    // That does not hold against a share of 0xffff, because in Ceph's tables crushLn(0xffff) is less than crushLn(0xfffe).
     if (weight > 0 && weight <= bestWeight && share <= bestShare && bestShare < 0xffff) continue
     const drawn = Math.trunc((crushLn(share) - LN_OF_ONE) / weight)
     if (drawn > maxDraw) {

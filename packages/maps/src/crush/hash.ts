@@ -10,7 +10,8 @@ const SEED = 1315423911
 const X = 231232
 const Y = 1232
 
-const RJENKINS1 = 0
+/** Number of the only hash function that CRUSH has: `CRUSH_HASH_RJENKINS1`. */
+export const RJENKINS1 = 0
 
 /**
  * Reusable scratch array of the rjenkins hash, which holds its arguments and its two mixing constants. The hash is

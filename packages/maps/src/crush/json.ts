@@ -3,6 +3,8 @@
 */
 import { CrushBucketAlg, crushBucketAlgName, crushItemWeights } from './buckets.js'
 import { countDevices, CrushRuleOp, DEFAULT_MSR_TUNABLE, hasMsrTunables, isMsrRule, LEGACY_TUNABLES } from './map.js'
+import { Release } from '../releases.js'
+import { RJENKINS1 } from './hash.js'
 import type { CrushBucket } from './buckets.js'
 import type { CrushChooseArg, CrushChooseArgMap, CrushMap, CrushRule, CrushRuleStep, CrushTunables } from './map.js'
 
@@ -312,10 +314,6 @@ function chooseArgsToJson({ chooseArgs, buckets }: CrushMap): CrushMapJson['choo
   const pools = [...chooseArgs].sort(([a], [b]) => (a < b ? -1 : 1))
   return Object.fromEntries(pools.map(([pool, args]) => [String(pool), argsJson(args, buckets)]))
 }
-
-const Release = { Pacific: 16, Reef: 18, Squid: 19 } as const
-
-const RJENKINS1 = 0
 
 function devicesJson(map: CrushMap): CrushDeviceJson[] {
   const { nameMap, classMap, className } = map

@@ -8,7 +8,8 @@ export type CrushLocation = readonly (readonly [type: string, name: string])[]
 
 /**
  * Returns the distance between an item and a CRUSH location: the type id of their lowest common ancestor, 0 for the
- * item itself, or undefined if they have none. Implements `CrushWrapper::get_common_ancestor_distance()`.
+ * item itself, or undefined if they have none. `CrushWrapper::get_common_ancestor_distance()` does the same, but never
+ * matches the item itself.
  */
 export function crushDistance(map: CrushMap, item: number, location: CrushLocation): number | undefined {
   const distances: number[] = []

@@ -129,16 +129,16 @@ function chooseFor(block: Block, root: CrushBucket, step: MsrStep, stride: Strid
  */
 function fill(block: Block, root: CrushBucket, level: number, range: Stride): number {
   const { placement, steps } = block
-  const { [level]: step, length: levels } = steps
-  const { type, length, used } = step!
-  const devices = steps[levels - 1]!.used
+  const step = steps[level]!
+  const { type, length, used } = step
+  const devices = steps.at(-1)!.used
   const fruitless: number[] = []
   let filled = 0
   for (let index = 0, start = range.start; start < range.end; index++, start += length) {
     const stride = { index, start, end: Math.min(start + length, range.end) }
     spend(placement, 1)
     if (!isIn(stride, devices.indexOf(CRUSH_ITEM_NONE, start))) continue
-    const item = chooseFor(block, root, step!, stride, range)
+    const item = chooseFor(block, root, step, stride, range)
     if (item === undefined || (type === 0 && isOut(placement, item))) continue
     if (type === 0) block.emit(start, item)
     const below = type === 0 ? 1 : fill(block, bucketOf(placement, item), level + 1, stride)

@@ -10,14 +10,15 @@
 */
 import { CephFeature, haveFeature, utimeCodec } from '@cephwire/codec'
 import {
-  dumpInt,
   copyBytes,
-  sortedByNumber,
   defined,
+  dumpInt,
   immutable,
+  NO_TAIL,
   pick,
   printed,
-  readTail
+  readTail,
+  sortedByNumber
 } from '@cephwire/codec/internal'
 import {
   before,
@@ -230,7 +231,6 @@ export interface MdsMap extends ReturnType<typeof baseTable.decode>, ReturnType<
 const STRUCT_V = 5
 /** First MDSMap struct_v whose header includes a length. */
 const LEN_V = 4
-const NO_TAIL = new Uint8Array(0)
 
 /** Returns the highest extended version (`ev`) whose fields are present in an MDSMap. */
 function fullEv(map: MdsMap): number {

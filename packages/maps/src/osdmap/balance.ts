@@ -10,6 +10,7 @@ import { OSD_IN } from './flags.js'
 import { affinityOf, osdMapPgToOsds, placementState } from './placement.js'
 import { poolOptNames } from './pool/pool-parts.js'
 import { PoolType } from './pool/pool.js'
+import { Release } from '../releases.js'
 import type { PgId } from '@cephwire/codec'
 import type { CrushMap } from '../crush/map.js'
 import type { CrushBudget } from '../crush/bucket-choose.js'
@@ -28,7 +29,7 @@ interface PoolPrimaries {
   readonly zeroAffinitySeed: number | undefined
 }
 
-function count(counts: Map<number, number>, osd: number): void {
+function increment(counts: Map<number, number>, osd: number): void {
   if (osd !== CRUSH_ITEM_NONE) counts.set(osd, (counts.get(osd) ?? 0) + 1)
 }
 
@@ -68,9 +69,9 @@ function poolPrimaries(map: OsdMap, pool: bigint, pgNum: number, budget: CrushBu
     if (zeroAffinitySeed === undefined && placed.acting.every(osd => affinityOf(osds, osd) === 0))
       zeroAffinitySeed = seed
     if (placed.up.length === 0) continue
-    for (const osd of new Set(placed.up)) count(pgCounts, osd)
-    count(stable, placed.upPrimary)
-    count(acting, placed.actingPrimary)
+    for (const osd of new Set(placed.up)) increment(pgCounts, osd)
+    increment(stable, placed.upPrimary)
+    increment(acting, placed.actingPrimary)
   }
   return { pgCounts, stable, acting, zeroAffinitySeed }
 }
@@ -186,8 +187,8 @@ function fairBalance(
   primaries: PoolPrimaries,
   budget: CrushBudget
 ): ReadBalanceJson | undefined {
-  const count = primaries.pgCounts.size
-  if (count === 0) return undefined
+  const osdCount = primaries.pgCounts.size
+  if (osdCount === 0) return undefined
   const sums = sumsOf(map, pool, primaries, budget)
   if (sums.affinity === 0) return noScore(`pool ${id} has primary_affinity set to zero on all OSDs`)
   const share = f32(sums.weightedAffinity / sums.weight)
@@ -206,13 +207,12 @@ function fairBalance(
         'read balance score may not be reliable'
     )
   }
-  const perOsd = f32(pool.pgNum / count)
-  const optimal = toHundredths(f32(count / sums.eligibleOsds))
+  const perOsd = f32(pool.pgNum / osdCount)
+  const optimal = toHundredths(f32(osdCount / sums.eligibleOsds))
   const stable = toHundredths(f32(sums.maxStable / perOsd))
-  const forAffinity = f32(sums.maxForAffinity * f32(sums.affinity / count))
+  const forAffinity = f32(sums.maxForAffinity * f32(sums.affinity / osdCount))
   const acting = toHundredths(sums.hasIneligiblePrimary ? forAffinity : f32(sums.maxActing / perOsd))
-  const warning =
-    `pool ${id} has acting primaries on OSD(s) with primary affinity 0, ` + 'read balance score is not accurate'
+  const warning = `pool ${id} has acting primaries on OSD(s) with primary affinity 0, read balance score is not accurate`
   return {
     score_acting: toHundredths(f32(acting / optimal)),
     score_stable: toHundredths(f32(stable / optimal)),
@@ -297,7 +297,6 @@ export type ReadBalanceJson = Readonly<Record<string, number | string | OsdLoadJ
 
 /** Maximum pg_num for which a read balance is computed: the monitors' limit, `mon_max_pool_pg_num`. */
 const MAX_PG_NUM = 65_536
-const SQUID = 19
 const READ_RATIO = [...poolOptNames].find(([, name]) => name === 'read_ratio')?.[0] ?? -1
 
 function balanceOf(
@@ -309,9 +308,10 @@ function balanceOf(
 ): ReadBalanceJson | undefined {
   const primaries = poolPrimaries(map, id, pool.pgNum, budget)
   const ratio = pool.opts.values.get(READ_RATIO)
-  if (release >= SQUID && ratio?.type === 'int') return loadBalance(map, id, pool, primaries, Number(ratio.value))
+  if (release >= Release.Squid && ratio?.type === 'int')
+    return loadBalance(map, id, pool, primaries, Number(ratio.value))
   const fair = fairBalance(map, id, pool, primaries, budget)
-  if (fair === undefined || release < SQUID || !('optimal_score' in fair)) return fair
+  if (fair === undefined || release < Release.Squid || !('optimal_score' in fair)) return fair
   return { score_type: 'Fair distribution', ...fair }
 }
 

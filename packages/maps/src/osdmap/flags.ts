@@ -1,4 +1,5 @@
 import { bitNames } from '../bit-names.js'
+import { Release } from '../releases.js'
 
 /** Cluster-wide osdmap flags: CEPH_OSDMAP_* in src/include/rados.h. */
 export const OsdMapFlag = {
@@ -54,7 +55,7 @@ export const OSD_IN = 0x10000
  * Printed names of the osdmap flags that are exceptions. Ceph prints every other flag as its constant's name in
  * lowercase.
  */
-const printed: Readonly<Partial<Record<string, string>>> = {
+const irregularNames: Readonly<Partial<Record<string, string>>> = {
   NODEEP_SCRUB: 'nodeep-scrub',
   REQUIRE_JEWEL: 'require_jewel_osds',
   REQUIRE_KRAKEN: 'require_kraken_osds',
@@ -90,7 +91,7 @@ const order: readonly (keyof typeof OsdMapFlag)[] = [
 /** Returns the names of the osdmap flags in a mask, as `ceph osd dump` prints them. */
 export function osdMapFlagNames(flags: number): string[] {
   const set = order.filter(name => (flags & OsdMapFlag[name]) !== 0)
-  return set.map(name => printed[name] ?? name.toLowerCase())
+  return set.map(name => irregularNames[name] ?? name.toLowerCase())
 }
 
 /** Returns the names of an OSD's state bits, lowest bit first, such as `exists` and `up`. */
@@ -102,16 +103,11 @@ export function osdStateNames(state: number): string[] {
 /** Osdmap flags that encoded the required OSD release before Luminous. */
 export const LEGACY_REQUIRE_FLAGS = OsdMapFlag.REQUIRE_JEWEL | OsdMapFlag.REQUIRE_KRAKEN | OsdMapFlag.REQUIRE_LUMINOUS
 
-const JEWEL = 10
-const KRAKEN = 11
-export const LUMINOUS = 12
-const NAUTILUS = 14
-
 /** Returns the OSD release that the flags of a pre-Luminous osdmap require, or 0 if they require none. */
 export function releaseOfFlags(flags: number): number {
-  if ((flags & OsdMapFlag.REQUIRE_LUMINOUS) !== 0) return LUMINOUS
-  if ((flags & OsdMapFlag.REQUIRE_KRAKEN) !== 0) return KRAKEN
-  return (flags & OsdMapFlag.REQUIRE_JEWEL) === 0 ? 0 : JEWEL
+  if ((flags & OsdMapFlag.REQUIRE_LUMINOUS) !== 0) return Release.Luminous
+  if ((flags & OsdMapFlag.REQUIRE_KRAKEN) !== 0) return Release.Kraken
+  return (flags & OsdMapFlag.REQUIRE_JEWEL) === 0 ? 0 : Release.Jewel
 }
 
 /**
@@ -119,15 +115,15 @@ export function releaseOfFlags(flags: number): number {
  * it obsoletes.
  */
 export function flagsOfRelease(flags: number, release: number): number {
-  const luminous = release >= LUMINOUS ? (flags & ~LEGACY_REQUIRE_FLAGS) | OsdMapFlag.RECOVERY_DELETES : flags
-  return (release >= NAUTILUS ? luminous | OsdMapFlag.PGLOG_HARDLIMIT : luminous) >>> 0
+  const luminous = release >= Release.Luminous ? (flags & ~LEGACY_REQUIRE_FLAGS) | OsdMapFlag.RECOVERY_DELETES : flags
+  return (release >= Release.Nautilus ? luminous | OsdMapFlag.PGLOG_HARDLIMIT : luminous) >>> 0
 }
 
 /** Converts osdmap flags to their pre-Luminous form, which encodes the required OSD release as flags. */
 export function legacyFlags(flags: number, release: number): number {
-  if (release >= LUMINOUS) return (flags | OsdMapFlag.REQUIRE_LUMINOUS | OsdMapFlag.RECOVERY_DELETES) >>> 0
-  if (release === KRAKEN) return (flags | OsdMapFlag.REQUIRE_KRAKEN) >>> 0
-  return release === JEWEL ? (flags | OsdMapFlag.REQUIRE_JEWEL) >>> 0 : flags
+  if (release >= Release.Luminous) return (flags | OsdMapFlag.REQUIRE_LUMINOUS | OsdMapFlag.RECOVERY_DELETES) >>> 0
+  if (release === Release.Kraken) return (flags | OsdMapFlag.REQUIRE_KRAKEN) >>> 0
+  return release === Release.Jewel ? (flags | OsdMapFlag.REQUIRE_JEWEL) >>> 0 : flags
 }
 
 /** Pool flags: `pg_pool_t::FLAG_*`. */

@@ -8,7 +8,7 @@ import { formatPgId } from '@cephwire/codec'
 import { immutable } from '@cephwire/codec/internal'
 import { CRUSH_ITEM_NONE } from '../crush/choose.js'
 import { evaluateRule } from '../crush/do-rule.js'
-import { crushHash2 } from '../crush/hash.js'
+import { crushHash2, RJENKINS1 } from '../crush/hash.js'
 import { crushDistance } from '../crush/location.js'
 import { OSD_IN, OsdState, PoolFlag } from './flags.js'
 import { PoolType } from './pool/pool.js'
@@ -90,8 +90,6 @@ const isUp = ({ states }: PlacementState, osd: number): boolean => ((states[osd]
 
 /** Returns an OSD's primary affinity, from 0 to 0x10000. */
 export const affinityOf = ({ affinities }: PlacementState, osd: number): number => affinities[osd] ?? OSD_IN
-
-const RJENKINS1 = 0
 
 /** Maps a hash to one of `count` bins, such that few hashes move when `count` grows. Implements `ceph_stable_mod()`. */
 export function stableMod(hash: number, count: number): number {

@@ -1,11 +1,10 @@
 import { utimeCodec, formatPgId, pgIdCodec } from '@cephwire/codec'
-import { dumpInt, dumpUnsigned, defined, immutable, printed } from '@cephwire/codec/internal'
+import { defined, dumpInt, dumpUnsigned, printed } from '@cephwire/codec/internal'
 import { byteString, hashMap, like, list, map, onlySince, record, s32, s64, struct, u64 } from '@cephwire/codec/struct'
 import { osdStatCodec } from './osd-stat.js'
 import { pgStateName } from './pg-state.js'
 import { poolStatCodec } from './pool-stat.js'
 import type { Value, WireType } from '@cephwire/codec/struct'
-import type { PgId } from '@cephwire/codec'
 
 const pgCount = record({ acting: s32, upNotActing: s32, primary: s32 })
 
@@ -17,14 +16,6 @@ const poolStatDelta = record({
   sum: poolStatCodec,
   /** Time span over which the delta was measured. */ stamp: utimeCodec
 })
-
-const pgId: WireType<PgId, string> = {
-  decode: pgIdCodec.decode,
-  encode: pgIdCodec.encode,
-  json: formatPgId,
-  min: 17,
-  zero: immutable({ pool: 0n, seed: 0 })
-}
 
 /** Wire type of a count that is encoded as signed but printed by Ceph as unsigned. */
 const count = like(s64, { json: dumpUnsigned })
@@ -69,7 +60,7 @@ const digest = struct(
     /** OSD statistics summed per device class, keyed by class name. */
     osdSumByClass: map(byteString, osdStatCodec, { max: 255, noun: 'device classes' }),
     /** Unavailable PGs, keyed by pool id. Undefined before struct_v 5 (Tentacle). */
-    poolPgUnavailableMap: onlySince(5, map(u64, list(pgId)))
+    poolPgUnavailableMap: onlySince(5, map(u64, list(pgIdCodec)))
   }
 )
 

@@ -165,13 +165,13 @@ const interfacesJson = ({ back, front }: PingInterfaces): readonly PingTimesJson
 
 function usageJson({ total, available, allocated, omapAllocated, internalMetadata }: StoreStatfs) {
   const kib = (bytes: bigint): JsonInteger => dumpUnsigned(BigInt.asUintN(64, bytes) >> 10n)
-  const signed = (bytes: bigint): JsonInteger => dumpUnsigned(bytes >> 10n)
+  const kibOfSigned = (bytes: bigint): JsonInteger => dumpUnsigned(bytes >> 10n)
   return {
     kb: kib(total),
     kb_used: kib(total - available),
-    kb_used_data: signed(allocated),
-    kb_used_omap: signed(omapAllocated),
-    kb_used_meta: signed(internalMetadata),
+    kb_used_data: kibOfSigned(allocated),
+    kb_used_omap: kibOfSigned(omapAllocated),
+    kb_used_meta: kibOfSigned(internalMetadata),
     kb_avail: kib(available)
   }
 }

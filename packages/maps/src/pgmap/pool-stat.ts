@@ -96,15 +96,15 @@ const collection = struct(
   }
 )
 export const objectStatCollectionCodec = printed(collection)
-const unsigned = like(u64, { json: dumpInt })
+const dumpedAsSigned = like(u64, { json: dumpInt })
 
 const storeStatfs = struct(
   { v: 1, compat: 1 },
   {
-    total: unsigned,
-    available: unsigned,
+    total: dumpedAsSigned,
+    available: dumpedAsSigned,
     /** Bytes that the object store reserves for internal use. */
-    internallyReserved: unsigned,
+    internallyReserved: dumpedAsSigned,
     /** Bytes allocated on the device for user data. */
     allocated: s64,
     /** Bytes of user data stored. */

@@ -9,7 +9,7 @@ import {
 import { until } from '@cephwire/testing/async'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
-import { healthMutesCodec } from '../../src/health.js'
+import { healthMutesCodec } from '../support/health-mutes.js'
 import { cephJson, lastReports, stored } from '../support/real.js'
 import { checkRoundTrip } from '../support/round-trip.js'
 import type { Json } from '@cephwire/codec/struct'

@@ -81,7 +81,6 @@ const WITHOUT_DAEMONS = [
   'osd metadata',
   'osd stat',
   'osd tree',
-  'osd utilization',
   'status',
   'versions'
 ]
@@ -173,11 +172,12 @@ for (const release of releasesUnderTest()) {
         await mon.command('osd pool set data read_ratio 70')
         await mon.command('mgr module force disable balancer --yes-i-really-mean-it')
       }
-      await record(mon, { ...calls, 'osd find': [{ id: 1 }] })
+      await record(mon, { ...calls, 'osd find': [{ id: 1 }], 'osd safe-to-destroy': [] })
 
       await mon.command('fs fail home')
       await mon.command('osd out 0')
-      await record(mon, calls)
+      // These two commands have no output if PGs are unknown, or no OSD is in.
+      await record(mon, { ...calls, 'osd safe-to-destroy': [], 'osd utilization': [] })
 
       const empty = await startCluster({ release, monitors: 1 })
       try {

@@ -2,9 +2,10 @@
   Codec and JSON of pg_pool_t                src/osd/osd_types.cc
 */
 import { CephFeature, haveFeature } from '@cephwire/codec'
-import { defined, dumped, immutable, jsonDecorator, readTail } from '@cephwire/codec/internal'
+import { defined, dumped, immutable, jsonDecorator, NO_TAIL, readTail } from '@cephwire/codec/internal'
 import { PoolFlag, poolFlagNames } from '../flags.js'
 import { pgPoolTable } from './pool.js'
+import { Release } from '../../releases.js'
 import type { Features, JsonInteger, Optional, Reader } from '@cephwire/codec'
 import type { Json, WireType } from '@cephwire/codec/struct'
 import type { poolSnapInfo } from './pool-parts.js'
@@ -18,7 +19,6 @@ const TENTACLE_V = 32
  */
 const FLAT_V = 29
 const header = { compatV: 5, lenV: 5 }
-const NO_TAIL = new Uint8Array(0)
 
 /**
  * Versions of pg_pool_t for very old peers. Each entry holds a feature and the struct_v to encode if the peer lacks
@@ -163,7 +163,6 @@ const JSON_KEYS = (
 ).split(' ')
 const JSON_KEYS_BEFORE_TENTACLE = JSON_KEYS.filter(name => name !== 'is_stretch_pool' && name !== 'nonprimary_shards')
 
-const TENTACLE = 20
 const NO_MEMBER = 0x7fffffff
 
 /**
@@ -186,7 +185,7 @@ function gradeTable({ hitSetCount, hitSetGradeDecayRate }: PgPool): number[] {
  */
 export function pgPoolToJson(
   pool: PgPool,
-  release: number = (pool.encoding?.structV ?? 0) >= TENTACLE_V ? TENTACLE : 0
+  release: number = (pool.encoding?.structV ?? 0) >= TENTACLE_V ? Release.Tentacle : 0
 ): PgPoolJson {
   const json = pgPoolTable.json(pool)
   const peering = pool.peeringCrush
@@ -205,6 +204,6 @@ export function pgPoolToJson(
     options: json.opts
   }
   const all = Object.assign(json, derived) as unknown as Record<string, unknown>
-  const names = release >= TENTACLE ? JSON_KEYS : JSON_KEYS_BEFORE_TENTACLE
+  const names = release >= Release.Tentacle ? JSON_KEYS : JSON_KEYS_BEFORE_TENTACLE
   return dumped(Object.fromEntries(names.map(name => [name, all[name]])) as unknown as PgPoolJson)
 }

@@ -246,9 +246,11 @@ const flagsOf = (structV: number): Step =>
       if (structV < 4) return
       // Omit the snapshot mode flag that decoding added, unless other flags have changed.
       const keepsEncoding = encoding?.structV === structV && (encoding.flags | SNAP_MODE) === (flags | SNAP_MODE)
-      const newer = structV >= 33 ? 0n : PoolFlag.SPLIT_READS
-      const hidden = structV >= 27 ? newer : newer | SNAP_MODE | PoolFlag.CREATING
-      w.u64(keepsEncoding ? encoding.flags : flags & ~hidden).u32(encoding?.crashReplayInterval ?? 0)
+      // An older version is encoded without the flags that its release does not know.
+      let unknownFlags = 0n
+      if (structV < 33) unknownFlags |= PoolFlag.SPLIT_READS
+      if (structV < 27) unknownFlags |= SNAP_MODE | PoolFlag.CREATING
+      w.u64(keepsEncoding ? encoding.flags : flags & ~unknownFlags).u32(encoding?.crashReplayInterval ?? 0)
     }
   )
 

@@ -272,7 +272,9 @@ describe('applyIncremental()', () => {
   it("an osdmap from applyIncremental() is encoded with the peer's features, not with the features of the incremental", () => {
     const tentacle = CEPH_FEATURES_ALL & ~(1n << 52n)
     const reef = tentacle & ~(1n << 50n)
-    const map = applied(mapOf(1, { pools: new Map([[1n, createPgPool()]]) }), { encodeFeatures: reef })
+    const map = applied(mapOf(1, { requireOsdRelease: 21, pools: new Map([[1n, createPgPool()]]) }), {
+      encodeFeatures: reef
+    })
     const nautilus = reef & ~(CephFeature.SERVER_REEF & ~CephFeature.SERVER_NAUTILUS)
     const written = [nautilus, reef, tentacle, CEPH_FEATURES_ALL].map(features => {
       const { encoding, pools } = decodeOsdMap(encode(osdMapCodec, map, features))
