@@ -20,6 +20,7 @@ import {
 } from './inspect.js'
 import { expectOwnBuffers } from './ownership.js'
 
+export { expectStoppedByDestroy } from './cancellation.js'
 export { sharedMutable } from './inspect.js'
 export { expectBufferFreed, transfer } from './ownership.js'
 export type { Outage, Store } from './ownership.js'
