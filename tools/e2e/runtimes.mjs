@@ -1,6 +1,7 @@
 /**
  * `npm run test:runtimes`: connects from other runtimes and test runners with the packed packages, both without a
- * ceph.conf and with the ceph.conf of another cluster. Needs the npm registry. Arguments select runtimes by name. Ends
+ * ceph.conf and with the ceph.conf of another cluster. Node, Bun and Deno also store an object, an image and a file.
+ * Needs the npm registry. Arguments select runtimes by name. Ends
  * with `N passed, N failed`.
  */
 import { spawnSync } from 'node:child_process'
@@ -11,7 +12,19 @@ import { startCluster } from '@cephwire/testing/ceph'
 import { buildSync } from 'esbuild'
 import { root } from '@cephwire/build/workspace.mjs'
 
-const PACKAGES = ['codec', 'internal', 'messenger', 'auth', 'messages', 'maps', 'commands', 'mon-client', 'rados']
+const PACKAGES = [
+  'codec',
+  'internal',
+  'messenger',
+  'auth',
+  'messages',
+  'maps',
+  'commands',
+  'mon-client',
+  'rados',
+  'rbd',
+  'fs'
+]
 const PROGRAMS = { Jest: 'jest@30', Vitest: 'vitest@4', Bun: 'bun@1', Deno: 'deno@2', workerd: 'workerd@1' }
 const names = process.argv.slice(2).map(name => name.toLowerCase())
 /** @param {string} name */
@@ -33,6 +46,35 @@ const body = `
   if (fsid !== process.env.FSID) throw new Error('This is cluster ' + fsid)
 `
 const load = `import { connect } from '@cephwire/mon-client'\n`
+/** Program that stores data with a long run of zeros in an object, an image and a file, and reads it back. */
+const storage = `
+import { Buffer } from 'node:buffer'
+import { writeFileSync } from 'node:fs'
+import { buffer } from 'node:stream/consumers'
+import { pipeline } from 'node:stream/promises'
+import { connect as connectFs } from '@cephwire/fs'
+import { connect } from '@cephwire/rados'
+import { Rbd } from '@cephwire/rbd'
+
+const options = JSON.parse(process.env.OPTIONS)
+const name = process.env.RUNTIME
+const data = Buffer.alloc(5_000_000).fill(name, 500_000)
+const check = async (what, stream) => {
+  if (!data.equals(await buffer(stream))) throw new Error(what + ' differs')
+}
+const rados = await connect(options)
+const pool = await rados.openPool('data')
+await pool.writeFull(name, data)
+await check('The object', pool.createReadStream(name))
+writeFileSync('disk', data)
+await check('The image', (await new Rbd(rados).import('data/' + name, 'disk')).createReadStream())
+await rados.close()
+const fs = await connectFs(options)
+await pipeline([data], fs.createWriteStream(name))
+await fs.cp(name, name + '.copy')
+await check('The file', fs.createReadStream(name + '.copy'))
+await fs.close()
+`
 const guide = readFileSync(join(root, 'docs/bastion.md'), 'utf8')
 /** Tests of `workerd test`, one for each export. Objects of several MiB take the paths that reuse memory. */
 const worker = `${load}
@@ -92,6 +134,7 @@ const files = {
   'recipe.mjs': /^```js\n(.*?)^```$/ms.exec(guide)?.[1] ?? '',
   'workerd.capnp': workerdConfig,
   'program.mjs': `${load}${body}`,
+  'storage.mjs': storage,
   'jest.test.mjs': `${load}import { jest } from '@jest/globals'\n${testsWith('jest')}`,
   'vitest.spec.mjs': `${load}import { test, vi } from 'vitest'\n${testsWith('vi')}`,
   'package.json': '{ "private": true, "type": "module", "jest": { "transform": {} } }\n'
@@ -158,8 +201,10 @@ try {
   const packed = readdirSync(tarballs).map(name => join(tarballs, name))
   const programs = Object.entries(PROGRAMS).flatMap(([name, program]) => (isSelected(name) ? program : []))
   must(['npm', 'install', '--no-audit', '--no-fund', '--foreground-scripts', ...packed, ...programs], folder)
-  const cluster = await startCluster({ monitors: 1, osds: 1 })
+  const cluster = await startCluster({ monitors: 1, osds: 1, mds: 1 })
   clusters.push(cluster)
+  await cluster.createFileSystem('files')
+  await cluster.ceph(['osd', 'pool', 'create', 'data', '1'])
   const another = await startCluster({ monitors: 1 })
   clusters.push(another)
   const { fsid, monHost, adminKey } = cluster
@@ -169,9 +214,11 @@ try {
     for (const [situation, more] of Object.entries(situations)) {
       report(`${runtime} connects ${situation}`, run(command, folder, { ...env, ...more }))
     }
+    if (command.at(-1) !== 'program.mjs') continue
+    const stored = run(command.with(-1, 'storage.mjs'), folder, { ...env, RUNTIME: runtime })
+    report(`${runtime} stores an object, an image and a file`, stored)
   }
   if (isSelected('workerd')) {
-    await cluster.ceph(['osd', 'pool', 'create', 'data', '1'])
     const { key } = await cluster.ask("auth get-or-create-key client.watcher mon 'allow r'")
     const workerEnv = { ...env, WATCHER_KEY: key }
     /** @type {import('esbuild').BuildOptions} */

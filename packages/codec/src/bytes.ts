@@ -19,10 +19,13 @@ export function toBytes(value: BytesLike, label = 'The data'): Uint8Array {
       `${label} must be a string or a Uint8Array, not ${(value as unknown) === null ? 'null' : typeof value}`
     )
   }
-  // Each realm has its own Uint8Array, and Jest runs tests in a different realm than Buffer's.
-  const isBytes = value instanceof Uint8Array || Object.prototype.toString.call(value) === '[object Uint8Array]'
-  return isBytes ? (value as Uint8Array) : new Uint8Array(value.buffer, value.byteOffset, value.byteLength)
+  return isUint8Array(value) ? value : new Uint8Array(value.buffer, value.byteOffset, value.byteLength)
 }
+
+/** Returns whether a value is a Uint8Array of any realm. Under Jest and jsdom, a Buffer is no instance of the global class. */
+export const isUint8Array = (value: unknown): value is Uint8Array =>
+  value instanceof Uint8Array ||
+  (ArrayBuffer.isView(value) && Object.prototype.toString.call(value) === '[object Uint8Array]')
 
 /**
  * Copies bytes into a new ArrayBuffer, for long-term storage. A Buffer is unsuitable for this: `Buffer#slice()` does

@@ -1,4 +1,4 @@
-import { toBase64 } from './bytes.js'
+import { isUint8Array, toBase64 } from './bytes.js'
 import type { Codec } from './codec.js'
 
 /** A JSON value. A bigint represents an integer of any size. */
@@ -88,7 +88,7 @@ function scalar(value: unknown): string {
  */
 function serializable(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value
-  if (value instanceof Uint8Array) return toBase64(value)
+  if (isUint8Array(value)) return toBase64(value)
   if ('toJSON' in value && typeof value.toJSON === 'function') return (value.toJSON as () => unknown)()
   if (isMap(value)) return mapToJson(value, item => item)
   return value instanceof Set ? [...(value as ReadonlySet<unknown>)] : value

@@ -42,8 +42,10 @@ let zeros: Buffer | undefined
 export function isAllZero(bytes: Uint8Array): boolean {
   zeros ??= Buffer.alloc(64 * 1024)
   for (let at = 0; at < bytes.length; at += zeros.length) {
-    const length = Math.min(zeros.length, bytes.length - at)
-    if (bytes[at] !== 0 || zeros.compare(bytes, at, at + length, 0, length) !== 0) return false
+    if (bytes[at] !== 0) return false
+    // Deno checks the ranges of compare() against the wrong buffer, so this compares views.
+    const part = bytes.subarray(at, at + zeros.length)
+    if (!zeros.subarray(0, part.length).equals(part)) return false
   }
   return true
 }

@@ -1,6 +1,7 @@
 /*
   Default values. Many decoded values share one default, so a change to it would alter all of them, and later ones too.
 */
+import { isUint8Array } from '../bytes.js'
 
 function refuseChange(): never {
   throw new TypeError('This value is shared, and cannot be changed: change a copy of it')
@@ -49,7 +50,7 @@ function mapFields(value: object, convert: (field: unknown) => unknown): object 
 /** Returns a function that yields a default for each decoded value. Bytes cannot be frozen, so each value gets its own. */
 export function sharedDefault<T>(given: T): () => T {
   // Even empty bytes can be transferred, which would detach them in every value.
-  if (given instanceof Uint8Array && given.length === 0) return () => new Uint8Array(0) as T
+  if (isUint8Array(given) && given.length === 0) return () => new Uint8Array(0) as T
   const value = withOwnBytes(immutable(given))
   return withOwnBytes(value) === value ? () => value : () => withOwnBytes(value)
 }
@@ -57,7 +58,7 @@ export function sharedDefault<T>(given: T): () => T {
 /** Returns a value with copies of the bytes in it, or the value itself if it has no bytes. */
 function withOwnBytes<T>(value: T): T {
   if (typeof value !== 'object' || value === null) return value
-  if (value instanceof Uint8Array) return value.length === 0 ? value : (Uint8Array.prototype.slice.call(value) as T)
+  if (isUint8Array(value)) return value.length === 0 ? value : (Uint8Array.prototype.slice.call(value) as T)
   if (!isPlain(value) || Object.values(value).every(field => withOwnBytes(field) === field)) return value
   return mapFields(value, withOwnBytes) as T
 }
