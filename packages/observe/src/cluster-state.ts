@@ -173,7 +173,9 @@ export class ClusterState {
     const addrs = this.#monmap.mons.get(name)?.publicAddrs ?? []
     const isReported = this.#quorum?.ranks.includes(rank) ?? false
     // The newest information wins: the monitor's own ping result, or the quorum that another monitor reported.
-    const own = unreachable === undefined && (state === undefined ? isReported : state === 'leader' || state === 'peon')
+    // A failed ping may be due to a firewall, so it counts only once the reports have stopped too.
+    const replied = state === undefined ? isReported : state === 'leader' || state === 'peon'
+    const own = unreachable === undefined ? replied : isReported && this.isFresh
     const inQuorum = at > (this.#quorum?.at ?? 0) ? own : isReported
     return {
       name,

@@ -82,6 +82,8 @@ describe('ClusterState', () => {
     now++
     cluster.unreachable('c', 'refused')
     cluster.replied('b', 1.5, 'electing')
+    expect(quorum(), 'a monitor that only the observer cannot reach stays in the quorum').to.equal('ac')
+    now += 13_000
     expect(quorum()).to.equal('a')
     now++
     cluster.digest(HEALTHY, { name: 'a', state: 'leader', quorum: [0, 1] })
