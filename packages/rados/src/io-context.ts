@@ -1,4 +1,4 @@
-import { isDate } from 'node:util/types'
+import { isAsyncFunction, isDate } from 'node:util/types'
 import { invalidType, outOfRange, refuseOtherCopy } from '@cephwire/internal'
 import { Errno } from '@cephwire/codec'
 import { PoolFlag, PoolType } from '@cephwire/maps'
@@ -41,7 +41,7 @@ export const RETURNS_OUTPUT: Overrides = { writes: true, flags: OsdFlag.ReturnVe
 const fullFlags = { try: OsdFlag.FullTry, force: OsdFlag.FullTry | OsdFlag.FullForce } as const
 
 const firstOutput = ({ outputs }: Outcome): unknown => outputs[0]
-const writeResult = ({ version }: Outcome): WriteResult => ({ version })
+export const writeResult = ({ version }: Outcome): WriteResult => ({ version })
 export const wholeOutcome = (outcome: Outcome): Outcome => outcome
 
 /** Builds, traces and submits the ops of one pool: `IoCtxImpl` of librados. Callers validate the options. */
@@ -156,6 +156,7 @@ export class IoContext {
   ): Promise<T> {
     checkName(oid, 'object')
     checkMtime(options.mtime)
+    checkGuard(this.view.beforeSend)
     if (operation === undefined) return this.#submit(oid, opSteps, resultOf, options, overrides)
     let trace: RadosOpTrace | undefined
     return traceOp(
@@ -258,10 +259,16 @@ export function checkName(name: unknown, of: string): void {
   if (typeof name !== 'string') throw invalidType(`The ${of} name must be a string, not ${typeof name}`)
 }
 
+function checkGuard(beforeSend: PoolView['beforeSend']): void {
+  if (beforeSend === undefined || !isAsyncFunction(beforeSend)) return
+  throw invalidType('The option beforeSend must not be an async function: it has to return undefined to let an op go')
+}
+
 function checkMtime(mtime: unknown): void {
   if (mtime === undefined) return
   if (!isDate(mtime)) throw invalidType('The option mtime must be a Date')
   const seconds = mtime.getTime() / 1000
+  if (seconds === 0) throw outOfRange('The option mtime must be later than new Date(0), which OSDs take for no mtime')
   // utime_t has 32 bits of seconds.
   if (!(seconds >= 0 && seconds < 2 ** 32)) throw outOfRange('The option mtime must be a date from 1970 to 2106')
 }

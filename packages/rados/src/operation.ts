@@ -212,13 +212,13 @@ export abstract class ObjectOp<Kind extends keyof OpKinds<[]>, Options, Results 
 
   /**
    * Adds a step that returns the CRC-32C of each chunk. As everywhere in Ceph, the seed is -1 and the result is not
-   * inverted.
+   * inverted. The list is empty if the object has no bytes in the range.
    */
   checksum(options: ChecksumOptions = {}): OpKinds<[...Results, readonly number[]]>[Kind] {
     checkOptions(options, checksumKinds, 'op.checksum')
     const { offset = 0, length, chunkBytes = 0 } = options
     return this.#withResultStep<readonly number[]>(
-      length === 0 ? steps.emptyRange(offset) : steps.checksum(offset, length ?? 0, chunkBytes)
+      length === 0 ? steps.emptyRange(offset) : steps.checksum(offset, length, chunkBytes)
     )
   }
 

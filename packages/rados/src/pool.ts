@@ -1,9 +1,10 @@
+import { Errno } from '@cephwire/codec'
 import { invalidType, invalidValue, readEncodingOptions, readOptions } from '@cephwire/internal'
 import { NO_SNAP, OsdFlag, SNAP_DIR } from '@cephwire/messages/internal/osd-ops'
 import { breakLockStep, lockInfoStep, lockNamesStep } from './cls-lock.js'
-import { isErrno, PoolDeletedError } from './errors.js'
+import { isErrno, PoolDeletedError, RadosError } from './errors.js'
 import { listInconsistencies } from './inconsistencies.js'
-import { checkName, findPool, FREES_SPACE, IoContext, RETURNS_OUTPUT } from './io-context.js'
+import { checkName, findPool, FREES_SPACE, IoContext, RETURNS_OUTPUT, writeResult } from './io-context.js'
 import { listKinds, listPool } from './list.js'
 import { notifyKinds, notifyObject } from './notify.js'
 import { lockKinds, lockObject } from './object-lock.js'
@@ -130,7 +131,9 @@ export class Pool {
     const io = this.#io
     const merged = Object.assign({}, io.view, view)
     const snapshot = merged.snapshot === undefined ? undefined : snapshotId(io, merged.snapshot)
-    const client = view.background === true ? io.client.background() : io.client
+    let { client } = io
+    if (view.background === true) client = client.background()
+    else if (io.view.background === true && merged.background !== true) client = client.foreground
     return new Pool(new IoContext(client, io, Object.assign(merged, { snapshot })))
   }
 
@@ -195,23 +198,32 @@ export class Pool {
 
   /**
    * Copies an object with its xattrs and omap to the object `to` of this pool. The OSDs transfer the data among themselves.
+   * The target gets a new version, and the mtime of the source.
    *
    * @param from name of an object of this pool, or an object of another pool
-   * @throws RadosError with ENOENT if the source does not exist, with EINVAL if it is the target; PoolNotFoundError
+   * @throws RadosError with ENOENT if the source does not exist, with EINVAL if it is the target or a snapshot of the target;
+   *   PoolNotFoundError
    * @throws TypeError for a Pool of another cluster
    */
-  async copy(from: string | CopySource, to: string, options?: WriteOpOptions): Promise<WriteResult> {
+  async copy(from: string | CopySource, to: string, options?: OpOptions): Promise<WriteResult> {
     if (typeof from === 'string') from = { oid: from }
     from = readOptions(from, sourceKinds, 'pool.copy')
-    options = readOptions(options, schemas.writeOpKinds, 'pool.copy')
+    options = readOptions(options, schemas.opKinds, 'pool.copy')
     const { oid, pool = this } = from
     checkName(oid, 'source object')
     if (pool instanceof Pool && pool.fsid !== this.fsid)
       throw invalidValue('The source pool belongs to another cluster')
     const source = pool instanceof Pool ? pool.#io : findPool(this.#io.client, pool)
     source.throwIfReset(oid)
-    const step = steps.copyFrom(oid, source.locator, source.view.snapshot ?? NO_SNAP)
-    return this.#io.change('copy', to, step, options).catch((error: unknown) => {
+    const hasSameKey = (source.locator.key || oid) === (this.#io.locator.key || to)
+    if (oid === to && source.id === this.id && source.locator.nspace === this.namespace && hasSameKey) {
+      // An OSD never completes the copy of an object from its own snapshot.
+      const why = 'An object cannot be copied onto itself: to restore it from a snapshot, use rollback()'
+      throw new RadosError(Errno.EINVAL, this.#io.refOf(to), why)
+    }
+    // COPY_FROM alone gives the target the version of the source, which may equal its old one. Any other write makes a new version.
+    const request = [steps.copyFrom(oid, source.locator, source.view.snapshot ?? NO_SNAP), steps.create()]
+    return this.#io.run('copy', to, request, writeResult, options).catch((error: unknown) => {
       // The OSD reports a deleted source pool as a missing object.
       throw isErrno(error, 'ENOENT') && source.pgPool === undefined ? new PoolDeletedError(source.refOf(oid)) : error
     })
@@ -357,7 +369,8 @@ export class Pool {
 
   /**
    * Returns a stream that replaces an object's data from `start` on. `finish` is emitted once all writes are
-   * acknowledged.
+   * acknowledged. In an erasure-coded pool without overwrites, `start` must be 0, or the size of the object and a multiple of
+   * `alignment`.
    */
   createWriteStream(oid: string, options?: WriteStreamOptions): Writable {
     return createWriteStream(this.#io, oid, options)
@@ -365,7 +378,8 @@ export class Pool {
 
   /**
    * Iterates over the objects of the namespace, in hash order. An object may be listed twice while PGs split. `timeout` applies to
-   * each page. Implements `rados_nobjects_list_next()`.
+   * each page. The listing ignores the `snapshot` of this handle, and includes removed objects that a snapshot still holds.
+   * Implements `rados_nobjects_list_next()`.
    */
   list(options: ListOptions = {}): AsyncGenerator<ListedObject, void, undefined> {
     options = readOptions(options, listKinds, 'pool.list')

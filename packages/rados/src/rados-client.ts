@@ -78,12 +78,14 @@ export class RadosClient {
   readonly selectorFor: SelectorByPolicy
   /** Returns the public Rados object, which traces report as their client. */
   readonly rados: () => object
+  /** Client from which a background client was made. For any other client, the client itself. */
+  readonly foreground: RadosClient
   readonly #call: Call | undefined
-  readonly #isBackground: boolean
 
   constructor(
     { mon, objecter, lifecycle, givenTimeout, onStall, selectorFor, rados }: Shared,
-    call?: Call | 'background'
+    call?: Call,
+    foreground?: RadosClient
   ) {
     this.mon = mon
     this.objecter = objecter
@@ -92,8 +94,8 @@ export class RadosClient {
     this.onStall = onStall
     this.selectorFor = selectorFor
     this.rados = rados
-    this.#isBackground = call === 'background'
-    this.#call = call === 'background' ? undefined : call
+    this.foreground = foreground ?? this
+    this.#call = call
   }
 
   /** Default timeout of an op in milliseconds. */
@@ -121,7 +123,7 @@ export class RadosClient {
    * the client is already closing, the returned client rejects ops too.
    */
   background(): RadosClient {
-    return this.lifecycle.calls.accepts(this.#call) ? new RadosClient(this, 'background') : this
+    return this.lifecycle.calls.accepts(this.#call) ? new RadosClient(this, undefined, this.foreground) : this
   }
 
   /**
@@ -131,7 +133,7 @@ export class RadosClient {
    * @throws RadosError, with the caller's frames in its stack; the signal's reason
    */
   async submit<T>(request: Request, resultOf: (outcome: Outcome) => T, trace?: RadosOpTrace): Promise<T> {
-    const calls = this.#isBackground ? undefined : this.lifecycle.calls
+    const calls = this.foreground === this ? this.lifecycle.calls : undefined
     if (calls !== undefined) this.#throwIfClosing(request.ref)
     // OSDs refuse an op without steps, and librados does not send it.
     if (request.steps.length === 0) {

@@ -121,7 +121,7 @@ export function createReadStream(
   const options = readEncodingOptions(given, readStreamKinds, 'pool.createReadStream')
   checkName(oid, 'object')
   const { start, stop } = rangeOf(options)
-  const { handle: io, end } = source.begin(READER_IDLE_TIMEOUT_MS)
+  const { handle: io, touch, end } = source.begin(READER_IDLE_TIMEOUT_MS)
   const reading = controllerFor(options.signal)
   const op = { ...options, signal: reading.signal }
   const checksVersion = options.allowChanges !== true && io.view.snapshot === undefined
@@ -140,6 +140,7 @@ export function createReadStream(
       // close() need not wait for the reader to take the last chunk.
       if (reader.isDone) end()
       yield chunk
+      touch()
     }
     end()
   }
@@ -173,6 +174,8 @@ export function createWriteStream(target: IoContext, oid: string, options: Write
   const op = { ...options, signal: writing.signal }
   const replace = (data: Uint8Array): Promise<unknown> => {
     if (offset === 0) return io.change('writeFull', oid, steps.writeFull(data), op)
+    // An erasure-coded pool without overwrites refuses any truncation. It needs none, since it accepts a write only at the end.
+    if (io.alignment > 1) return io.change('write', oid, steps.write(data, offset), op)
     const write = data.length === 0 ? [] : [steps.write(data, offset)]
     return io.run('writeOp', oid, [steps.truncate(offset), ...write], wholeOutcome, op)
   }

@@ -179,7 +179,7 @@ describe('the API conventions in @cephwire/rados', () => {
       keepOpen: { exempt: 'it runs a function of the caller, and takes no options' },
       read: reading((oid, options) => pool.read(oid, options)),
       stat: onObject(created, (oid, options) => pool.stat(oid, options)),
-      write: writing((target, oid, options) => target.write(oid, 'x', { mtime: new Date(0), ...options })),
+      write: writing((target, oid, options) => target.write(oid, 'x', { mtime: new Date(1000), ...options })),
       writeFull: writing((target, oid, options) => target.writeFull(oid, 'x', options)),
       append: writing((target, oid, options) => target.append(oid, 'x', options)),
       truncate: writing((target, oid, options) => target.truncate(oid, 1, options)),

@@ -344,4 +344,12 @@ describe('Invalid arguments from JavaScript callers', () => {
     const { results } = await pool.readOp('a').sparseRead(empty).mapExtents(empty).checksum(empty).run()
     expect(results).to.deep.equal([[], [], []])
   })
+
+  it('copy() refuses an mtime and a snapshot of its target, and a write refuses an mtime of 0', async () => {
+    const { pool } = await fixture.open()
+    await rejection(pool.copy('a', 'b', { mtime: new Date() } as object), TypeError)
+    await rejection(pool.writeFull('a', 'x', { mtime: new Date(0) }), RangeError)
+    const restoring = pool.copy({ oid: 'a', pool: pool.with({ snapshot: 1n, locator: 'a' }) }, 'a')
+    expect((await rejection(restoring)).message).to.match(/^EINVAL.*rollback\(\)/)
+  })
 })

@@ -1,5 +1,6 @@
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
+import { systemClock } from '@cephwire/internal'
 import { Striper } from '@cephwire/rados'
 import { transfer } from '@cephwire/testing/api-rules'
 import { rejection } from '@cephwire/testing/async'
@@ -45,11 +46,11 @@ describe('read streams', () => {
     expect(text).to.equal(CONTENT.toString())
   })
 
-  it('a striped stream that is not read for 60 s releases its lock, and fails at its next read', async () => {
+  it('a striped stream that is not read for 10 minutes releases its lock, and fails at its next read', async () => {
     const striper = new Striper(s.pool)
     await s.time.run(striper.writeFull('s', CONTENT))
     const finish = await begin(striper.createReadStream('s', SMALL_CHUNKS))
-    await s.time.advance(55_000)
+    await s.time.advance(595_000)
     expect(await rejection(s.time.run(striper.remove('s')))).to.include({ code: 'EBUSY' })
     await s.time.advance(10_000)
     await s.time.run(striper.remove('s'))
@@ -60,7 +61,24 @@ describe('read streams', () => {
     const striper = new Striper(s.pool)
     await s.time.run(striper.writeFull('s', CONTENT))
     const finish = await begin(striper.createReadStream('s', { ...SMALL_CHUNKS, allowChanges: true }))
-    await s.time.advance(65_000)
+    await s.time.advance(595_000)
+    await s.time.advance(10_000)
     expect((await finish()).equals(CONTENT)).to.equal(true)
   })
+
+  for (const kind of ['an object', 'a striped object']) {
+    it(`close() waits for a read stream of ${kind} whose reader takes many small chunks of one request`, async () => {
+      const objects = kind === 'an object' ? s.pool : new Striper(s.pool)
+      await s.time.run<unknown>(objects.writeFull('s', CONTENT))
+      let bytes = 0
+      const read = async (): Promise<void> => {
+        for await (const chunk of objects.createReadStream('s', { chunkBytes: 1000, highWaterMark: 50 })) {
+          bytes += (chunk as Buffer).length
+          await systemClock.sleep(400)
+        }
+      }
+      await s.time.run(Promise.all([read(), s.rados.close()]))
+      expect(bytes).to.equal(CONTENT.length)
+    })
+  }
 })

@@ -1,3 +1,4 @@
+import { nextTurn } from '@cephwire/internal'
 import type { TimeoutCause } from '../errors.js'
 import type { Op } from './op.js'
 
@@ -25,17 +26,20 @@ export class HeldOps {
   #waitFor(hold: Promise<unknown>): Set<Op> {
     const ops = new Set<Op>()
     this.#byHold.set(hold, ops)
-    hold.then(
-      () => {
-        this.#byHold.delete(hold)
-        this.#resume(ops)
-      },
-      (error: unknown) => {
-        this.#byHold.delete(hold)
-        // Newest first, since failing an op dispatches those behind it.
-        for (const each of [...ops].reverse()) this.#fail(each, error)
-      }
-    )
+    // A guard may return a resolved promise each time. Resuming its op in a microtask would starve all timers and sockets.
+    hold
+      .then(() => nextTurn())
+      .then(
+        () => {
+          this.#byHold.delete(hold)
+          this.#resume(ops)
+        },
+        (error: unknown) => {
+          this.#byHold.delete(hold)
+          // Newest first, since failing an op dispatches those behind it.
+          for (const each of [...ops].reverse()) this.#fail(each, error)
+        }
+      )
     return ops
   }
 }

@@ -26,7 +26,8 @@ export interface SnapContext {
 /**
  * Check that runs immediately before each attempt to send an op, including a resend after a reconnect or an osdmap change.
  * It returns undefined to let the op go, or a promise to hold the op until the promise resolves, after which it runs again.
- * If it throws or the promise rejects, the op fails with that error.
+ * If it throws or the promise rejects, the op fails with that error. An `async` function could never let an op go, so its ops fail
+ * with a TypeError.
  */
 export type SendGuard = () => Promise<unknown> | undefined
 

@@ -165,14 +165,17 @@ function dataExtentsOf(output: Uint8Array): readonly DataExtent[] {
  * Creates a CHECKSUM step, which returns the CRC-32C of each `chunk` bytes. The seed is -1, and the result is not
  * inverted.
  */
-export function checksum(offset: number, length: number, chunk: number): Step<readonly number[]> {
+export function checksum(offset: number, length: number | undefined, chunk: number): Step<readonly number[]> {
+  // A length of 0 means the whole object only at offset 0. An OSD shortens a length that is too large, but it must be whole chunks.
+  length ??= Number.MAX_SAFE_INTEGER - (Number.MAX_SAFE_INTEGER % (chunk || 1))
   const union = { offset: toUint64(offset, 'The offset'), length: toUint64(length, 'The length') }
   const chunkSize = Number(toUint64(chunk, 'The chunk size'))
   return stepWithOutput(
     OsdOpCode.Checksum,
     encode(checksumUnion, { ...union, chunkSize, type: ChecksumType.Crc32c }),
     encode(u32, 0xffffffff),
-    output => decode(checksumOutput, output)
+    // For a range beyond the end of the object, an OSD sends no output instead of an empty list.
+    output => (output.length === 0 ? [] : decode(checksumOutput, output))
   )
 }
 const checksumOutput = list(u32)

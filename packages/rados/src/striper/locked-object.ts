@@ -8,9 +8,8 @@ import {
   RadosClosedError,
   RadosError
 } from '../errors.js'
-import { countObjects, periodOf, toObjects } from '../layout.js'
+import { countObjects, objectSizeAt, periodOf, toObjects } from '../layout.js'
 import { isTooLarge, LOCK, oidOf, parseHeader, SHARED_TAG, SIZE } from './format.js'
-import type { Layout } from '../layout.js'
 import type { ObjectLock } from '../object-lock.js'
 import type { Pool } from '../pool.js'
 import type { OpOptions } from '../pool-options.js'
@@ -128,24 +127,34 @@ export class LockedObject {
   /** Truncates or extends the striped object. Updates the size last, so that an interrupted call can be repeated. */
   async truncate(size: number): Promise<void> {
     this.#checkSize(size)
-    if (size < this.size) {
-      const { layout } = this.#header
-      await this.#downTo(Math.floor(size / periodOf(layout)) * layout.stripeCount, (oid, object) => {
-        const left = bytesIn(layout, object, size)
-        if (left > 0) return this.#pool.truncate(oid, left, this.#op)
-        // Erasure-coded pools support writeFull but not truncate.
-        return object === 0 ? this.#pool.writeFull(oid, '', this.#op) : this.#pool.remove(oid, this.#op)
-      })
-    }
-    await this.#pool.writeOp(this.#first).assertExists().setXattr(SIZE, String(size)).run(this.#op)
+    const shrinks = size < this.size
+    if (shrinks) await this.#discardFrom(size)
+    // A full pool allows removals. If it then blocked the new size, the removed data would read as zeros.
+    const pool = shrinks ? this.#pool.with({ full: 'try' }) : this.#pool
+    await pool.writeOp(this.#first).assertExists().setXattr(SIZE, String(size)).run(this.#op)
     this.#header = { ...this.#header, size }
+  }
+
+  /** Discards the data beyond `size`. Truncations come before removals, so that a pool which refuses them loses no data. */
+  async #discardFrom(size: number): Promise<void> {
+    const { layout } = this.#header
+    const firstAffected = Math.floor(size / periodOf(layout)) * layout.stripeCount
+    const firstRemoved = Math.max(1, countObjects(layout, size))
+    const kept = Array.from({ length: firstRemoved - firstAffected }, (_, i) => firstAffected + i)
+    await forEachConcurrent(kept, object => {
+      const oid = oidOf(this.#name, object)
+      // Erasure-coded pools support writeFull but not truncate.
+      if (size === 0) return this.#pool.writeFull(oid, '', this.#op)
+      return ignoreErrno('ENOENT', this.#pool.truncate(oid, objectSizeAt(layout, object, size), this.#op))
+    })
+    await this.#removeDownTo(firstRemoved)
   }
 
   /**
    * Removes all objects. The first object is removed last, since it holds the layout and size needed to find the rest.
    */
   async remove(): Promise<void> {
-    await this.#downTo(1, oid => this.#pool.remove(oid, this.#op))
+    await this.#removeDownTo(1)
     await this.#pool.remove(this.#first, this.#op)
     // The lock was an xattr of the first object.
     const lock = await this.#lock
@@ -174,13 +183,15 @@ export class LockedObject {
     return (await ignoreErrno('ECANCELED', compared.setXattr(SIZE, String(size)).run(this.#op))) !== undefined
   }
 
-  /** Applies `change` to each object from the last down to the index `lowest`, ignoring missing objects. */
-  async #downTo(lowest: number, change: (oid: string, object: number) => Promise<unknown>): Promise<void> {
+  /** Removes each object from the last down to the index `lowest`, ignoring missing objects. */
+  async #removeDownTo(lowest: number): Promise<void> {
     const count = countObjects(this.#header.layout, this.size)
     function* objects(): Generator<number, void, undefined> {
       for (let object = count - 1; object >= lowest; object--) yield object
     }
-    await forEachConcurrent(objects(), object => ignoreErrno('ENOENT', change(oidOf(this.#name, object), object)))
+    await forEachConcurrent(objects(), object =>
+      ignoreErrno('ENOENT', this.#pool.remove(oidOf(this.#name, object), this.#op))
+    )
   }
 
   #checkSize(size: number): void {
@@ -191,13 +202,3 @@ export class LockedObject {
     return new RadosError(Errno[errno], { pool: this.#pool.name, oid: this.#first }, what)
   }
 }
-
-/** Returns the number of bytes that the given object holds in a striped object of `size` bytes. */
-function bytesIn(layout: Layout, object: number, size: number): number {
-  const { stripeUnit: unit, stripeCount: count } = layout
-  const inPeriod = clamp(size - Math.floor(object / count) * periodOf(layout), periodOf(layout))
-  const stripe = unit * count
-  return Math.floor(inPeriod / stripe) * unit + clamp((inPeriod % stripe) - (object % count) * unit, unit)
-}
-
-const clamp = (value: number, max: number): number => Math.max(0, Math.min(value, max))

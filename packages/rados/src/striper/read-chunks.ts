@@ -13,8 +13,8 @@ import { LockedObject } from './locked-object.js'
 import type { Pool } from '../pool.js'
 import type { RangeStreamOptions } from '../streams.js'
 
-/** Time for which a reader may take no chunk before the lock is released. */
-const IDLE_UNLOCK_MS = 60_000
+/** Time for which a reader may take no chunk before the lock is released. A slow socket takes none for minutes while it drains. */
+const IDLE_UNLOCK_MS = 600_000
 
 const clock = createSystemClock({ ref: false })
 

@@ -104,15 +104,21 @@ export class Striper {
 
   /**
    * Returns a stream of the data from `start` to `end` inclusive. The stream holds a shared lock from its first read
-   * until `close`, so the object cannot be replaced, truncated or removed meanwhile. A stream that is not read for 60 s releases
+   * until `close`, so the object cannot be replaced, truncated or removed meanwhile. A stream that is not read for 10 minutes releases
    * the lock. It then fails with ESTALE at its next read or, with `allowChanges`, takes the lock again.
    */
   createReadStream(name: string, options: RangeStreamOptions | BufferEncoding = {}): Readable {
     const checked = readEncodingOptions<RangeStreamOptions>(options, rangeStreamKinds, 'striper.createReadStream')
     const range = rangeOf(checked)
     const { signal, encoding, highWaterMark } = checked
-    const { handle, end } = contextOf(this.#pool).begin(READER_IDLE_TIMEOUT_MS)
-    const stream = Readable.from(readChunks(new Pool(handle), name, range, checked), {
+    const { handle, touch, end } = contextOf(this.#pool).begin(READER_IDLE_TIMEOUT_MS)
+    async function* chunks(): AsyncGenerator<Buffer, void, undefined> {
+      for await (const chunk of readChunks(new Pool(handle), name, range, checked)) {
+        yield chunk
+        touch()
+      }
+    }
+    const stream = Readable.from(chunks(), {
       objectMode: false,
       encoding: encoding ?? undefined,
       ...bufferLimit(highWaterMark)

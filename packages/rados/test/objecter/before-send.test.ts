@@ -1,5 +1,6 @@
 import { Errno } from '@cephwire/codec'
 import { RadosError } from '@cephwire/rados'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { useFixture } from '../support/fixture.js'
 
@@ -62,5 +63,20 @@ describe('the pool settings beforeSend and background', () => {
     const control = pool.with({ background: true })
     const reading = rados.keepOpen(() => Promise.resolve().then(() => control.read('a', 'utf8')))
     expect((await Promise.all([reading, rados.close()]))[0]).to.equal('x')
+  })
+
+  it('close() waits for the ops of a pool whose background has been switched off again', async () => {
+    const { rados, pool } = await fixture.open()
+    await Promise.all([pool.with({ background: true }).with({ background: false }).writeFull('a', 'x'), rados.close()])
+    expect(await fixture.stored('a')).to.equal('x')
+  })
+
+  it('an async beforeSend is a TypeError, and an op whose beforeSend always returns a promise times out', async () => {
+    const { pool } = await fixture.open()
+    const holds = (): Promise<void> => Promise.resolve()
+    await rejection(pool.with({ beforeSend: async () => await holds() }).stat('a'), TypeError)
+    expect((await rejection(pool.with({ beforeSend: holds }).stat('a', { timeout: 20 }))).message).to.include(
+      'Timed out'
+    )
   })
 })

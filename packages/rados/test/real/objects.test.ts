@@ -4,7 +4,7 @@ import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { encodeByteString } from '@cephwire/codec/internal'
 import { connect as connectToMonitors } from '@cephwire/mon-client'
-import { BlocklistedError, connect, RadosError, RadosTimeoutError } from '@cephwire/rados'
+import { BlocklistedError, connect, RadosError, RadosTimeoutError, Striper } from '@cephwire/rados'
 import { withView } from '@cephwire/rados/internal'
 import { rejection } from '@cephwire/testing/async'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
@@ -245,6 +245,39 @@ for (const release of releasesUnderTest()) {
       expect(Buffer.compare(stdout, content)).to.equal(0)
       await cluster.ask('osd pool set coded pg_num 4')
       for (let i = 0; i < 20; i++) expect(await collect(coded.list())).to.have.lengthOf(1)
+    })
+
+    it('in an erasure-coded pool, a write stream resumes at the end, and a refused striped truncate() keeps the data', async () => {
+      const coded = await rados!.openPool('coded')
+      const start = 8 * coded.alignment
+      const content = Buffer.alloc(start + 5, 'content')
+      await coded.writeFull('resumed', content.subarray(0, start))
+      for (const rest of [[], [content.subarray(start)]])
+        await pipeline(rest, coded.createWriteStream('resumed', { start }))
+      await coded.copy('resumed', 'copy')
+      expect((await coded.read('copy')).equals(content)).to.equal(true)
+      const striper = new Striper(coded, { objectSize: start })
+      await striper.writeFull('striped', content)
+      expect(await rejection(striper.truncate('striped', 1))).to.include({ code: 'ENOTSUP' })
+      expect((await striper.read('striped')).equals(content)).to.equal(true)
+    })
+
+    it('copy() gives its target a newer version, also from a source that takes the OSD several reads', async () => {
+      const content = Buffer.alloc(9_000_000, 'content')
+      const versions = [(await pool.writeFull('source', content)).version]
+      for (let i = 0; i < 2; i++) versions.push((await pool.copy('source', 'target')).version)
+      expect(versions[0]! < versions[1]! && versions[1]! < versions[2]!, versions.join()).to.equal(true)
+      expect((await pool.read('target')).equals(content)).to.equal(true)
+      await Promise.all([pool.remove('source'), pool.remove('target')])
+    })
+
+    it('checksum() without a length covers the rest of the object, and is empty beyond its end', async () => {
+      await pool.writeFull('summed', 'head tail')
+      const rest = pool.readOp('summed').checksum({ offset: 4, length: 5 }).checksum({ offset: 4 })
+      const [exact, ...others] = (
+        await rest.checksum({ offset: 4, chunkBytes: 5 }).checksum({ offset: 9, length: 1 }).run()
+      ).results
+      expect([exact.length, ...others]).to.deep.equal([1, exact, exact, []])
     })
 
     it('list({ allNamespaces }) matches `rados ls --all`, and exec() calls a class method', async () => {

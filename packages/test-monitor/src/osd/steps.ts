@@ -223,7 +223,9 @@ const steps: Readonly<Record<number, Step>> = {
   [OsdOpCode.Checksum](draft, request) {
     const { offset, length, chunkSize, type } = argsOf(checksumUnion, request)
     const all = existing(draft).data
-    const end = length === 0n ? all.length : Number(offset + length)
+    const isWhole = offset === 0n && length === 0n
+    if (!isWhole && offset >= all.length) return undefined
+    const end = isWhole ? all.length : Number(offset + length)
     const data = all.subarray(Number(offset), end)
     const chunk = chunkSize === 0 ? data.length : chunkSize
     if (type !== ChecksumType.Crc32c || (chunkSize !== 0 && (length === 0n || data.length % chunk !== 0))) {

@@ -1,0 +1,45 @@
+import { pipeline } from 'node:stream/promises'
+import { systemClock } from '@cephwire/internal'
+import { connect, Striper } from '@cephwire/rados'
+import { expectStoppedByDestroy } from '@cephwire/testing/api-rules'
+import { collect } from './support/collect.js'
+import { useSimulation } from './support/simulation.js'
+import type { Pool } from '@cephwire/rados'
+
+const OBJECT_BYTES = 65_536
+const DATA = Buffer.alloc(3 * OBJECT_BYTES, 'new')
+
+const calls = Object.entries<(striper: Striper, pool: Pool) => Promise<unknown>>({
+  'striper.read()': striper => striper.read('s'),
+  'striper.write()': striper => striper.write('s', DATA),
+  'striper.writeFull()': striper => striper.writeFull('s', DATA),
+  'striper.append()': striper => striper.append('s', DATA),
+  'striper.truncate()': striper => striper.truncate('s', 1),
+  'striper.remove()': striper => striper.remove('s'),
+  'a striped read stream': striper => collect(striper.createReadStream('s', { chunkBytes: 100 })),
+  'a read stream': (_, pool) => collect(pool.createReadStream('s.0000000000000000', { chunkBytes: 100 })),
+  'a write stream': (_, pool) => pipeline([DATA], pool.createWriteStream('a', { chunkBytes: 100 }))
+})
+
+describe('Rados#destroy() during a long call', () => {
+  const s = useSimulation()
+
+  for (const [name, start] of calls) {
+    it(`destroy() stops ${name}, whose error says whether it may have changed anything`, async () => {
+      const observer = new Striper(s.pool, { objectSize: OBJECT_BYTES })
+      await s.time.run(observer.write('s', 'old'.repeat(1000)))
+      for (const steps of [0, 3]) {
+        const rados = await s.time.run(connect({ mon: s.rados.mon }))
+        const pool = await s.time.run(rados.openPool('data'))
+        const call = {
+          start: () => start(new Striper(pool), pool),
+          destroy: () => rados.destroy(),
+          observe: () => Promise.all([observer.read('s', 'utf8'), s.pool.read('a', 'utf8')]),
+          // The lock of the destroyed client expires meanwhile.
+          settle: () => systemClock.sleep(31_000)
+        }
+        await s.time.run(expectStoppedByDestroy(call, steps))
+      }
+    })
+  }
+})
