@@ -157,7 +157,7 @@ export class Config {
     const { image } = scope
     if (image instanceof Image) {
       const modifies = operation === 'set' || operation === 'remove'
-      return callOn(image, traced, { modifies }, opened => work(imageLevel(opened, options)))
+      return callOn(image, traced, { modifies }, options, (opened, options) => work(imageLevel(opened, options)))
     }
     refuseOtherCopy(image, 'listExtents', 'Image')
     const ref = parseImageName(client, image, method)

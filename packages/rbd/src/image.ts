@@ -8,17 +8,13 @@ import {
   invalidType,
   invalidValue,
   outOfRange,
-  raceSignal,
   readEncodingOptions,
   readOptions,
-  systemClock,
-  toBuffer,
-  withDeadline
+  toBuffer
 } from '@cephwire/internal'
 import { countObjects } from '@cephwire/rados/internal'
-import { Errno } from '@cephwire/codec'
 import { toBytes } from '@cephwire/codec/internal'
-import { isErrno, RadosError } from '@cephwire/rados'
+import { isErrno } from '@cephwire/rados'
 import { runCall, runIteration } from './call.js'
 import * as cls from './cls/rbd.js'
 import { bulkKinds, readBulkOptions } from './core/bulk.js'
@@ -41,8 +37,9 @@ import { childrenOf, linkedImage } from './core/linked-images.js'
 import { Settings } from './core/settings.js'
 import { checkName, checkSize, checkSnapshotRef, parseNewImageSpec } from './core/spec.js'
 import { verifyExists } from './core/verify-exists.js'
-import { track, waitFor } from './core/wait.js'
+import { waitFor } from './core/wait.js'
 import { diffKinds, diffSince, listExtentsKinds, readDiffOptions } from './diff/diff-iterate.js'
+import { HandleCalls } from './handle-calls.js'
 import { ImageReader, readTarget } from './io/image-reader.js'
 import { rangeKinds, writableOf, writeImage, writeKinds, writeStreamKinds, zeroImage } from './lock/image-writer.js'
 import { assertHead, openLock } from './lock/maintenance.js'
@@ -106,6 +103,7 @@ import type {
 import type { LinkedImage, ParentImage } from './core/linked-images.js'
 import type { NewImageSpec } from './core/spec.js'
 import type { DiffExtent, DiffOptions, ListExtentsOptions } from './diff/diff-iterate.js'
+import type { CallSettings } from './handle-calls.js'
 import type { ExclusiveLock } from './lock/exclusive-lock.js'
 import type { RangeOptions, WriteOptions, WriteStreamOptions } from './lock/image-writer.js'
 import type { OpenImage, WritableImage } from './lock/maintenance.js'
@@ -217,12 +215,24 @@ function checkLockPolicy({ rados, pool, header }: ImageCtx): void {
 /** Returns whether the selected snapshot is in the trash. Its data is then deleted once its last clone is gone. */
 const isTrashed = ({ view }: ImageCtx): boolean => 'kind' in view && view.kind === cls.SnapshotKind.Trash
 
+/** Body of a method. It must use the options that it receives, whose signal `destroy()` aborts too. */
+type Work<Options, T, Opened = OpenImage> = (image: Opened, options: Options) => Promise<T>
+
+interface IterationSettings extends Pick<CallSettings, 'range'> {
+  /** Refresh with which the iteration starts. Default: a full one. */
+  readonly refresh?: RefreshSettings
+}
+
+/** Refresh for a call that only reads data, and so does not depend on the names or the protection of snapshots. */
+const QUICK: RefreshSettings = { isQuick: true }
+
 /** Runs a call of another class of this package on an open image. */
 export let callOn: <T>(
   image: Image,
   method: string,
   settings: { readonly modifies: boolean },
-  work: (image: OpenImage) => Promise<T>
+  options: OpOptions,
+  work: Work<OpOptions, T>
 ) => Promise<T>
 
 /**
@@ -245,12 +255,12 @@ export class Image implements AsyncDisposable {
   /** Sequence number of the most recent refresh whose header was stored. */
   #refreshApplied = 0
   /** Pending method calls. Only tracked if the handle has to be closed. */
-  readonly #calls = new Set<Promise<unknown>>()
-  readonly #destroyed = new AbortController()
+  readonly #calls: HandleCalls | undefined
   #closed: Promise<void> | undefined
 
   static {
-    callOn = (image, method, { modifies }, work) => (modifies ? image.#change(method, work) : image.#call(method, work))
+    callOn = (image, method, { modifies }, options, work) =>
+      modifies ? image.#change(method, options, work) : image.#call(method, options, work)
     // console.log() does not show getters.
     Object.defineProperty(this.prototype, Symbol.for('nodejs.util.inspect.custom'), {
       value(this: Image) {
@@ -265,6 +275,7 @@ export class Image implements AsyncDisposable {
     this.#known = image
     this.#access = access
     this.#lock = lock
+    this.#calls = lock && new HandleCalls(lock)
   }
 
   /** Whether the image was opened with the `writable` option and therefore accepts writes. */
@@ -371,13 +382,13 @@ export class Image implements AsyncDisposable {
    */
   async refresh(options: OpOptions = {}): Promise<void> {
     options = readOptions(options, opKinds, 'image.refresh')
-    await this.#call('refresh', image => this.#refresh(image, options))
+    await this.#call('refresh', options, (image, options) => this.#refresh(image, options))
   }
 
   /**
    * Closes an image that was opened with `writable` or `watch`. Rejects new method calls with EBADF, waits for pending
-   * calls and writes, releases the exclusive lock, and unregisters the watch. Does nothing if the image was opened with
-   * neither option. Idempotent. Implements `rbd_close()`.
+   * calls and for the data that write streams have accepted, releases the exclusive lock, and unregisters the watch. Does
+   * nothing if the image was opened with neither option. Idempotent. Implements `rbd_close()`.
    *
    * @param options the handle is destroyed if `signal` is aborted or `timeout` expires. Without `timeout`, pending calls
    *   take as long as they need
@@ -385,11 +396,10 @@ export class Image implements AsyncDisposable {
    */
   async close(options: OpOptions = {}): Promise<void> {
     options = readOptions(options, opKinds, 'image.close')
-    const lock = this.#lock
-    if (lock === undefined) return options.signal?.throwIfAborted()
+    if (this.#calls === undefined) return options.signal?.throwIfAborted()
     const { signal, timeout } = options
     const isFirst = this.#closed === undefined
-    this.#closed ??= Promise.allSettled(this.#calls).then(() => lock.close({ timeout }))
+    this.#closed ??= this.#calls.close({ timeout })
     try {
       await waitFor(isFirst ? this.#closed : this.#closed.catch(() => undefined), this.#ctx, {
         signal,
@@ -402,18 +412,16 @@ export class Image implements AsyncDisposable {
   }
 
   /**
-   * Immediately closes an image that was opened with `writable` or `watch`. Pending method calls reject with ECANCELED.
+   * Immediately closes an image that was opened with `writable` or `watch`. Pending method calls stop as if their signal had been
+   * aborted, and reject with ECANCELED.
    * The exclusive lock is not released until all writes already sent have completed. If that takes more than a second,
    * any client that needs the lock will blocklist this client. Does nothing if the image was opened with neither
    * option. Idempotent.
    */
   async destroy(): Promise<void> {
-    if (this.#lock === undefined) return
-    const reason = (mayHaveExecuted: boolean): RadosError =>
-      new RadosError(Errno.ECANCELED, this.#lock!.lease.ref, 'The image handle was destroyed', { mayHaveExecuted })
+    if (this.#calls === undefined) return
     this.#closed ??= Promise.resolve()
-    this.#destroyed.abort(reason(this.#lock.hasWritesInFlight))
-    await this.#lock.destroy(reason(false))
+    await this.#calls.destroy()
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -430,11 +438,11 @@ export class Image implements AsyncDisposable {
     const checked = readEncodingOptions<ReadOptions<E>>(options, readKinds, 'image.read')
     const { offset = 0, encoding, signal, timeout } = checked
     const target = readTarget(checked, Math.max(0, this.size - offset))
-    const read = async (image: ImageCtx): Promise<Decoded<E>> => {
-      await this.#read(image, offset, target, { signal, timeout })
+    const read = async (image: ImageCtx, options: OpOptions): Promise<Decoded<E>> => {
+      await this.#read(image, offset, target, options)
       return fromBytes(target, encoding) as Decoded<E>
     }
-    return this.#call('read', read, { offset, length: target.length })
+    return this.#call('read', { signal, timeout }, read, { range: { offset, length: target.length } })
   }
 
   /** Returns a stream of the bytes from `start` to `end`, inclusive, as `fs.createReadStream()` does. */
@@ -450,7 +458,7 @@ export class Image implements AsyncDisposable {
       'createReadStream',
       streamOptions,
       (image, op) => streamContent(image, op, rangeIn(image.view.size), checked.highWaterMark),
-      rangeIn(this.size)
+      { range: rangeIn(this.size), refresh: QUICK }
     )
     return encoding ? stream.setEncoding(encoding) : stream
   }
@@ -472,7 +480,9 @@ export class Image implements AsyncDisposable {
     const bytes = toBuffer(toBytes(data))
     const { offset = 0 } = options
     const range = { offset, length: bytes.length }
-    await this.#write('write', image => writeImage(image, [{ offset, data: bytes }], options), range)
+    await this.#write('write', options, (image, options) => writeImage(image, [{ offset, data: bytes }], options), {
+      range
+    })
   }
 
   /**
@@ -483,7 +493,7 @@ export class Image implements AsyncDisposable {
    */
   async discard(options: RangeOptions): Promise<void> {
     const range = rangeOf(options, 'image.discard')
-    await this.#write('discard', image => zeroImage(image, range, options), range)
+    await this.#write('discard', options, (image, options) => zeroImage(image, range, options), { range })
   }
 
   /**
@@ -493,11 +503,12 @@ export class Image implements AsyncDisposable {
    */
   async writeZeroes(options: RangeOptions): Promise<void> {
     const range = rangeOf(options, 'image.writeZeroes')
-    await this.#write('writeZeroes', image => zeroImage(image, range, options), range)
+    await this.#write('writeZeroes', options, (image, options) => zeroImage(image, range, options), { range })
   }
 
   /**
-   * Waits for all in-flight writes, including those that timed out or were aborted. There is no write-back cache, so a
+   * Waits for the data that write streams have accepted, and for all in-flight writes, including those that timed out or were
+   * aborted. There is no write-back cache, so a
    * completed write is durable without a flush. A write that timed out or was aborted may have been dropped instead,
    * so repeat such a write after the flush. Implements `rbd_flush()`.
    *
@@ -505,7 +516,7 @@ export class Image implements AsyncDisposable {
    */
   async flush(options: OpOptions = {}): Promise<void> {
     options = readOptions(options, opKinds, 'image.flush')
-    await this.#call('flush', async image => {
+    await this.#call('flush', options, async (image, options) => {
       const { lock } = image
       options.signal?.throwIfAborted()
       if (lock !== undefined)
@@ -516,7 +527,9 @@ export class Image implements AsyncDisposable {
   /**
    * Returns a stream that writes to the image at offset `start`, like `fs.createWriteStream()`. The stream coalesces
    * chunks into writes of up to 4 MiB and keeps up to 10 writes in flight. All data is durable by the time it emits
-   * `finish`. It does not grow the image, and it fails with the same errors as {@link Image.write}.
+   * `finish`. Later calls on this handle wait for the chunks whose callbacks have been called.
+   *
+   * The stream does not grow the image, and it fails with the same errors as {@link Image.write}.
    */
   createWriteStream(options: WriteStreamOptions = {}): Writable {
     options = readOptions(options, writeStreamKinds, 'image.createWriteStream')
@@ -524,13 +537,11 @@ export class Image implements AsyncDisposable {
     const write = (data: Uint8Array, offset: number): Promise<void> =>
       this.#write(
         'createWriteStream',
-        image => writeImage(image, [{ offset, data: toBuffer(data) }], { signal, timeout }),
-        {
-          offset,
-          length: data.length
-        }
+        { signal, timeout },
+        (image, options) => writeImage(image, [{ offset, data: toBuffer(data) }], options),
+        { range: { offset, length: data.length }, isOfStream: true }
       )
-    return writableOf(write, start, { signal, highWaterMark })
+    return writableOf(write, start, { signal, highWaterMark }, this.#calls?.writers)
   }
 
   /**
@@ -545,7 +556,7 @@ export class Image implements AsyncDisposable {
   async resize(size: number, options: ResizeOptions = {}): Promise<void> {
     checkSize(size, 'image.resize')
     options = readBulkOptions(options, resizeKinds, 'image.resize')
-    await this.#modify('resize', options, image => resize(image, size, options))
+    await this.#modify('resize', options, (image, options) => resize(image, size, options))
   }
 
   /**
@@ -556,7 +567,7 @@ export class Image implements AsyncDisposable {
    */
   async flatten(options: BulkOptions = {}): Promise<void> {
     options = readBulkOptions(options, bulkKinds, 'image.flatten')
-    await this.#modify('flatten', options, image => flatten(image, options))
+    await this.#modify('flatten', options, (image, options) => flatten(image, options))
   }
 
   /**
@@ -567,7 +578,7 @@ export class Image implements AsyncDisposable {
    */
   async sparsify(options: SparsifyOptions = {}): Promise<void> {
     options = readBulkOptions(options, sparsifyKinds, 'image.sparsify')
-    await this.#modify('sparsify', options, image => sparsify(image, options))
+    await this.#modify('sparsify', options, (image, options) => sparsify(image, options))
   }
 
   /**
@@ -580,7 +591,7 @@ export class Image implements AsyncDisposable {
   async rollback(snapshot: SnapshotRef, options: BulkOptions = {}): Promise<void> {
     checkSnapshotRef(snapshot, 'image.rollback')
     options = readBulkOptions(options, bulkKinds, 'image.rollback')
-    await this.#modify('rollback', options, image => rollback(image, snapshot, options))
+    await this.#modify('rollback', options, (image, options) => rollback(image, snapshot, options))
   }
 
   // Snapshots, parents and children
@@ -588,7 +599,9 @@ export class Image implements AsyncDisposable {
   /** Refreshes the handle, and returns the user snapshots, oldest first. Implements `rbd_snap_list()`. */
   async listSnapshots(options: OpOptions = {}): Promise<readonly Snapshot[]> {
     options = readOptions(options, opKinds, 'image.listSnapshots')
-    return this.#call('listSnapshots', image => this.#refresh(image, options).then(() => this.snapshots))
+    return this.#call('listSnapshots', options, (image, options) =>
+      this.#refresh(image, options).then(() => this.snapshots)
+    )
   }
 
   /**
@@ -605,7 +618,9 @@ export class Image implements AsyncDisposable {
   async createSnapshot(name: string, options: CreateSnapshotOptions = {}): Promise<Snapshot> {
     checkName(name, 'image.createSnapshot')
     options = readOptions(options, snapshotKinds, 'image.createSnapshot')
-    return this.#modify('createSnapshot', options, image => createSnapshot(image, name, options).then(toSnapshot))
+    return this.#modify('createSnapshot', options, (image, options) =>
+      createSnapshot(image, name, options).then(toSnapshot)
+    )
   }
 
   /**
@@ -617,7 +632,7 @@ export class Image implements AsyncDisposable {
   async protectSnapshot(snapshot: SnapshotRef, options: OpOptions = {}): Promise<void> {
     checkSnapshotRef(snapshot, 'image.protectSnapshot')
     options = readOptions(options, opKinds, 'image.protectSnapshot')
-    await this.#modify('protectSnapshot', options, image => protectSnapshot(image, snapshot, options))
+    await this.#modify('protectSnapshot', options, (image, options) => protectSnapshot(image, snapshot, options))
   }
 
   /**
@@ -629,7 +644,9 @@ export class Image implements AsyncDisposable {
   async unprotectSnapshot(snapshot: SnapshotRef, options: OpOptions = {}): Promise<void> {
     checkSnapshotRef(snapshot, 'image.unprotectSnapshot')
     options = readOptions(options, opKinds, 'image.unprotectSnapshot')
-    await this.#modifyHead('unprotectSnapshot', options, image => snapshots.unprotectSnapshot(image, snapshot, options))
+    await this.#modifyHead('unprotectSnapshot', options, (image, options) =>
+      snapshots.unprotectSnapshot(image, snapshot, options)
+    )
   }
 
   /**
@@ -644,7 +661,7 @@ export class Image implements AsyncDisposable {
     checkSnapshotRef(snapshot, 'image.removeSnapshot')
     options = readBulkOptions(options, removeKinds, 'image.removeSnapshot')
     const remove = options.force === true ? snapshots.forceRemoveSnapshot : removeSnapshot
-    await this.#modifyHead('removeSnapshot', options, image => remove(image, snapshot, options))
+    await this.#modifyHead('removeSnapshot', options, (image, options) => remove(image, snapshot, options))
   }
 
   /**
@@ -655,7 +672,9 @@ export class Image implements AsyncDisposable {
    */
   async purgeSnapshots(options: PurgeSnapshotsOptions = {}): Promise<readonly Snapshot[]> {
     options = readOptions(options, purgeKinds, 'image.purgeSnapshots')
-    const kept = await this.#modifyHead('purgeSnapshots', options, image => snapshots.purgeSnapshots(image, options))
+    const kept = await this.#modifyHead('purgeSnapshots', options, (image, options) =>
+      snapshots.purgeSnapshots(image, options)
+    )
     return kept.map(toSnapshot)
   }
 
@@ -668,7 +687,9 @@ export class Image implements AsyncDisposable {
     checkSnapshotRef(snapshot, 'image.renameSnapshot')
     checkName(name, 'image.renameSnapshot')
     options = readOptions(options, opKinds, 'image.renameSnapshot')
-    await this.#modifyHead('renameSnapshot', options, image => snapshots.renameSnapshot(image, snapshot, name, options))
+    await this.#modifyHead('renameSnapshot', options, (image, options) =>
+      snapshots.renameSnapshot(image, snapshot, name, options)
+    )
   }
 
   /**
@@ -684,7 +705,9 @@ export class Image implements AsyncDisposable {
       throw outOfRange(`image.setSnapshotLimit(): expected a whole number of at least 0, or Infinity`)
     }
     options = readOptions(options, opKinds, 'image.setSnapshotLimit')
-    await this.#modifyHead('setSnapshotLimit', options, image => snapshots.setSnapshotLimit(image, limit, options))
+    await this.#modifyHead('setSnapshotLimit', options, (image, options) =>
+      snapshots.setSnapshotLimit(image, limit, options)
+    )
   }
 
   /**
@@ -694,11 +717,17 @@ export class Image implements AsyncDisposable {
   async getParent(options: OpOptions = {}): Promise<ParentImage | undefined> {
     options = readOptions(options, opKinds, 'image.getParent')
     const { parent } = this
-    return this.#call('getParent', async image => {
+    return this.#call('getParent', options, async (image, options) => {
       options.signal?.throwIfAborted()
       if (parent === undefined) return undefined
-      const { name } = findSnapshot(await openParent(image, options), parent.snapshotId)
-      return { ...(await linkedImage(image.rados, parent, options)), snapshot: name }
+      const lookUp = async (): Promise<ParentImage> => {
+        const { name } = findSnapshot(await openParent(image, options), parent.snapshotId)
+        return { ...(await linkedImage(image.rados, parent, options)), snapshot: name }
+      }
+      // Another client may have flattened the image, and then removed the parent.
+      const found = lookUp()
+      await Promise.all([this.#current(image, options, { ...QUICK, skipsParents: true }), Promise.allSettled([found])])
+      return this.parent && found
     })
   }
 
@@ -708,7 +737,7 @@ export class Image implements AsyncDisposable {
    */
   async listChildren(options: ListChildrenOptions = {}): Promise<readonly LinkedImage[]> {
     options = readOptions(options, childrenKinds, 'image.listChildren')
-    return this.#call('listChildren', async image => {
+    return this.#call('listChildren', options, async (image, options) => {
       const { rados, pool, header, view } = await this.#current(image, options)
       const selected = header.snapshots.filter(({ id }) => view.id === cls.HEAD || id === view.id)
       return childrenOf({ rados, pool, id: header.id }, selected, options)
@@ -726,7 +755,7 @@ export class Image implements AsyncDisposable {
       encodingKinds,
       'image.listMetadata'
     )
-    return this.#call('listMetadata', async ({ pool }) => {
+    return this.#call('listMetadata', op, async ({ pool }, op) => {
       const entries = await readMetadata(pool, this.id, op)
       return new Map(entries.map(([key, value]) => [key, fromBytes(copyBuffer(value), encoding) as Decoded<E>]))
     })
@@ -745,7 +774,8 @@ export class Image implements AsyncDisposable {
     const { encoding, ...op } = readEncodingOptions<ListMetadataOptions<E>>(options, encodingKinds, 'image.getMetadata')
     return this.#call(
       'getMetadata',
-      async image => fromBytes(copyBuffer(await getMetadata(image, key, op)), encoding) as Decoded<E>
+      op,
+      async (image, op) => fromBytes(copyBuffer(await getMetadata(image, key, op)), encoding) as Decoded<E>
     )
   }
 
@@ -759,7 +789,7 @@ export class Image implements AsyncDisposable {
     checkText(key, 'a key', 'image.setMetadata')
     const bytes = Uint8Array.from(toBytes(value))
     options = readOptions(options, opKinds, 'image.setMetadata')
-    await this.#change('setMetadata', image => setMetadata(image, key, bytes, options))
+    await this.#change('setMetadata', options, (image, options) => setMetadata(image, key, bytes, options))
   }
 
   /**
@@ -770,7 +800,7 @@ export class Image implements AsyncDisposable {
   async removeMetadata(key: string, options: OpOptions = {}): Promise<void> {
     checkText(key, 'a key', 'image.removeMetadata')
     options = readOptions(options, opKinds, 'image.removeMetadata')
-    await this.#change('removeMetadata', image => removeMetadata(image, key, options))
+    await this.#change('removeMetadata', options, (image, options) => removeMetadata(image, key, options))
   }
 
   /**
@@ -784,7 +814,7 @@ export class Image implements AsyncDisposable {
     features = copyData(features)
     checkFeatureNames(features, 'image.enableFeatures')
     options = readOptions(options, opKinds, 'image.enableFeatures')
-    await this.#modify('enableFeatures', options, image =>
+    await this.#modify('enableFeatures', options, (image, options) =>
       updateFeatures(image, features, { ...options, enable: true })
     )
   }
@@ -799,7 +829,7 @@ export class Image implements AsyncDisposable {
     features = copyData(features)
     checkFeatureNames(features, 'image.disableFeatures')
     options = readOptions(options, opKinds, 'image.disableFeatures')
-    await this.#modify('disableFeatures', options, image =>
+    await this.#modify('disableFeatures', options, (image, options) =>
       updateFeatures(image, features, { ...options, enable: false })
     )
   }
@@ -814,7 +844,7 @@ export class Image implements AsyncDisposable {
    */
   async checkObjectMap(options: BulkOptions = {}): Promise<boolean> {
     options = readBulkOptions(options, bulkKinds, 'image.checkObjectMap')
-    return this.#change('checkObjectMap', image => checkObjectMap(image, options))
+    return this.#change('checkObjectMap', options, (image, options) => checkObjectMap(image, options))
   }
 
   /**
@@ -825,7 +855,7 @@ export class Image implements AsyncDisposable {
    */
   async rebuildObjectMap(options: BulkOptions = {}): Promise<void> {
     options = readBulkOptions(options, bulkKinds, 'image.rebuildObjectMap')
-    await this.#change('rebuildObjectMap', image => rebuildObjectMap(image, options))
+    await this.#change('rebuildObjectMap', options, (image, options) => rebuildObjectMap(image, options))
   }
 
   /**
@@ -837,7 +867,9 @@ export class Image implements AsyncDisposable {
    */
   async acquireExclusiveLock(options: OpOptions = {}): Promise<void> {
     options = readOptions(options, opKinds, 'image.acquireExclusiveLock')
-    await this.#write('acquireExclusiveLock', ({ lock, rados }) => lock.acquireManually(rados, options))
+    await this.#write('acquireExclusiveLock', options, ({ lock, rados }, options) =>
+      lock.acquireManually(rados, options)
+    )
   }
 
   /**
@@ -848,13 +880,13 @@ export class Image implements AsyncDisposable {
    */
   async releaseExclusiveLock(options: OpOptions = {}): Promise<void> {
     options = readOptions(options, opKinds, 'image.releaseExclusiveLock')
-    await this.#write('releaseExclusiveLock', ({ lock }) => lock.releaseManually(options))
+    await this.#write('releaseExclusiveLock', options, ({ lock }, options) => lock.releaseManually(options))
   }
 
   /** Asks the OSD whether this handle has the exclusive lock. Implements `rbd_is_exclusive_lock_owner()`. */
   async isExclusiveLockOwner(options: OpOptions = {}): Promise<boolean> {
     options = readOptions(options, opKinds, 'image.isExclusiveLockOwner')
-    return this.#call('isExclusiveLockOwner', async ({ lock }) => {
+    return this.#call('isExclusiveLockOwner', options, async ({ lock }, options) => {
       options.signal?.throwIfAborted()
       await lock?.lease.refresh(options).catch((error: unknown) => {
         if (!lock.lease.ended.aborted) throw error
@@ -866,7 +898,9 @@ export class Image implements AsyncDisposable {
   /** Returns the holders of advisory locks, or the owner of the exclusive lock. Implements `rbd_list_lockers()`. */
   async listLockers(options: OpOptions = {}): Promise<LockInfo> {
     options = readOptions(options, opKinds, 'image.listLockers')
-    return this.#call('listLockers', ({ pool }) => pool.listLockers(headerOid(this.id), LOCK_NAME, options))
+    return this.#call('listLockers', options, ({ pool }, options) =>
+      pool.listLockers(headerOid(this.id), LOCK_NAME, options)
+    )
   }
 
   /**
@@ -880,7 +914,7 @@ export class Image implements AsyncDisposable {
   async lock(cookie: string, options: ImageLockOptions = {}): Promise<void> {
     checkCookie(cookie, 'image.lock')
     options = readOptions(options, imageLockKinds, 'image.lock')
-    await this.#change('lock', image => lock(image, cookie, options))
+    await this.#change('lock', options, (image, options) => lock(image, cookie, options))
   }
 
   /**
@@ -891,7 +925,7 @@ export class Image implements AsyncDisposable {
   async unlock(cookie: string, options: OpOptions = {}): Promise<void> {
     checkCookie(cookie, 'image.unlock')
     options = readOptions(options, opKinds, 'image.unlock')
-    await this.#change('unlock', image =>
+    await this.#change('unlock', options, (image, options) =>
       breakLock(image, { client: image.rados.mon.globalId, cookie }, { ...options, blocklist: false })
     )
   }
@@ -909,7 +943,7 @@ export class Image implements AsyncDisposable {
       throw invalidValue(`image.breakLock(): expected a locker as { client, cookie }`)
     }
     options = readOptions(options, breakLockKinds, 'image.breakLock')
-    await this.#change('breakLock', image => breakLock(image, { client, cookie }, options))
+    await this.#change('breakLock', options, (image, options) => breakLock(image, { client, cookie }, options))
   }
 
   /**
@@ -918,7 +952,7 @@ export class Image implements AsyncDisposable {
    */
   async listAllSnapshots(options: OpOptions = {}): Promise<readonly NamespacedSnapshot[]> {
     options = readOptions(options, opKinds, 'image.listAllSnapshots')
-    return this.#call('listAllSnapshots', image => listAllSnapshots(image, options))
+    return this.#call('listAllSnapshots', options, (image, options) => listAllSnapshots(image, options))
   }
 
   /**
@@ -926,13 +960,13 @@ export class Image implements AsyncDisposable {
    */
   async getInfo(options: OpOptions = {}): Promise<ImageInfo> {
     options = readOptions(options, opKinds, 'image.getInfo')
-    return this.#call('getInfo', image => infoOf(image, options))
+    return this.#call('getInfo', options, (image, options) => infoOf(image, options))
   }
 
   /** Returns the clients that have the image open, as `rbd status` does. Implements `rbd_watchers_list()`. */
   async listWatchers(options: OpOptions = {}): Promise<readonly ListedWatcher[]> {
     options = readOptions(options, opKinds, 'image.listWatchers')
-    return this.#call('listWatchers', ({ pool }) => pool.listWatchers(headerOid(this.id), options))
+    return this.#call('listWatchers', options, ({ pool }, options) => pool.listWatchers(headerOid(this.id), options))
   }
 
   // Diffs, exports and imports
@@ -943,11 +977,12 @@ export class Image implements AsyncDisposable {
    */
   listExtents(options: ListExtentsOptions = {}): AsyncGenerator<Extent, void, undefined> {
     options = readOptions(options, listExtentsKinds, 'image.listExtents')
-    return this.#iterate('listExtents', options, async function* (image) {
+    async function* extents(image: ImageCtx, options: ListExtentsOptions): AsyncGenerator<Extent, void, undefined> {
       for await (const { offset, length, exists } of diffSince(image, 0n, options)) {
         if (exists) yield { offset, length }
       }
-    })
+    }
+    return this.#iterate('listExtents', options, extents, { refresh: QUICK })
   }
 
   /**
@@ -957,21 +992,20 @@ export class Image implements AsyncDisposable {
    */
   diff(options: DiffOptions = {}): AsyncGenerator<DiffExtent, void, undefined> {
     options = readDiffOptions(options, diffKinds, 'image.diff')
-    const { from, ...rest } = options
-    return this.#iterate('diff', options, image =>
+    const extents = (image: ImageCtx, { from, ...rest }: DiffOptions): AsyncIterable<DiffExtent> =>
       diffSince(image, from === undefined ? 0n : findSnapshot(image, from).id, rest)
-    )
+    return this.#iterate('diff', options, extents, { refresh: { isQuick: typeof options.from !== 'string' } })
   }
 
   /** Returns a stream of the image in the format of `rbd export`. */
   export(options: ExportOptions & StreamOptions = {}): Readable {
     options = readExportOptions(options, { ...exportKinds, ...streamKinds }, 'image.export')
     const { highWaterMark } = options
-    return this.#stream('export', options, (image, { format = 1, ...op }) =>
+    const chunks = (image: ImageCtx, { format = 1, ...op }: ExportOptions): AsyncIterable<Buffer> =>
       format === 1
         ? streamContent(image, op, { offset: 0, length: image.view.size }, highWaterMark)
-        : copiesOf(this.#export(image, { ...op, format }), highWaterMark)
-    )
+        : copiesOf(exportImage(image, { ...op, format }), highWaterMark)
+    return this.#stream('export', options, chunks, { refresh: { isQuick: options.format !== 2 } })
   }
 
   /**
@@ -984,9 +1018,8 @@ export class Image implements AsyncDisposable {
   async exportTo(destination: Destination, options: ExportOptions & DestinationOptions = {}): Promise<void> {
     const target = parseDestination(destination, 'image.exportTo')
     options = readExportOptions(options, { ...exportKinds, ...destinationKinds }, 'image.exportTo')
-    const { reuseChunks, ...rest } = options
-    await this.#call('exportTo', async image => {
-      const exported = this.#export(await this.#current(image, rest), rest)
+    await this.#call('exportTo', options, async (image, { reuseChunks, ...rest }) => {
+      const exported = exportImage(await this.#current(image, rest, { isQuick: rest.format !== 2 }), rest)
       await writeTo(target, exported, { signal: rest.signal, reuseChunks })
     })
   }
@@ -1004,8 +1037,7 @@ export class Image implements AsyncDisposable {
   async exportDiffTo(destination: Destination, options: ExportDiffOptions & DestinationOptions = {}): Promise<void> {
     const target = parseDestination(destination, 'image.exportDiffTo')
     options = readDiffOptions(options, { ...exportDiffKinds, ...destinationKinds }, 'image.exportDiffTo')
-    const { reuseChunks, ...rest } = options
-    await this.#call('exportDiffTo', async image => {
+    await this.#call('exportDiffTo', options, async (image, { reuseChunks, ...rest }) => {
       const exported = diffOf(await this.#current(image, rest), rest)
       await writeTo(target, exported, { signal: rest.signal, reuseChunks })
     })
@@ -1028,7 +1060,7 @@ export class Image implements AsyncDisposable {
     checkSource(source, 'image.importDiff')
     options = readBulkOptions(options, importDiffKinds, 'image.importDiff')
     checkSparseSize(options, 'image.importDiff')
-    await this.#modify('importDiff', options, image =>
+    await this.#modify('importDiff', options, (image, options) =>
       withInput(source, options.signal, input => importDiff(image, input, options))
     )
   }
@@ -1056,8 +1088,8 @@ export class Image implements AsyncDisposable {
   async clone(child: NewImageSpec, options: CloneOptions = {}): Promise<Image> {
     const ref = parseNewImageSpec(this.#client, child, 'image.clone')
     options = readCloneOptions(options, 'image.clone')
-    const { signal, timeout } = options
-    return this.#call('clone', async image => {
+    return this.#call('clone', options, async (image, options) => {
+      const { signal, timeout } = options
       const location = await cloneImage(image, ref, options)
       return new Image(this.#client, await openImageCtx(image.rados, location, { signal, timeout }))
     })
@@ -1074,8 +1106,8 @@ export class Image implements AsyncDisposable {
     const client = this.#client
     const ref = parseNewImageSpec(client, destination, 'image.copy')
     options = readCopyOptions(options, copyKinds, 'image.copy')
-    return this.#call('copy', async image => {
-      const source = await this.#current(image, options)
+    return this.#call('copy', options, async (image, options) => {
+      const source = await this.#current(image, options, QUICK)
       return new Image(client, await copyImage(source, ref, options))
     })
   }
@@ -1093,8 +1125,8 @@ export class Image implements AsyncDisposable {
     options = readCopyOptions(options, deepCopyKinds, 'image.deepCopy')
     if (![1, 2].includes(options.cloneFormat ?? 1))
       throw outOfRange('image.deepCopy(): option cloneFormat: expected 1 or 2')
-    return this.#call('deepCopy', async image => {
-      const source = await this.#current(image, options, {})
+    return this.#call('deepCopy', options, async (image, options) => {
+      const source = await this.#current(image, options)
       return new Image(client, await deepCopyImage(source, ref, options))
     })
   }
@@ -1113,7 +1145,7 @@ export class Image implements AsyncDisposable {
     return this.#known
   }
 
-  /** Reads the headers of the image and of its ancestors again. A watched header needs no quick refresh. */
+  /** Reads the headers of the image and of its ancestors again. A quick refresh of a watched header only checks the watch. */
   async #refresh(image: ImageCtx, { signal, timeout }: OpOptions, settings: RefreshSettings = {}): Promise<void> {
     const options = { signal, timeout }
     const lease = this.#lock?.lease
@@ -1135,7 +1167,7 @@ export class Image implements AsyncDisposable {
   }
 
   /**
-   * Refreshes the handle, by default quickly, and returns the new image context. Diffs, exports and copies start with this,
+   * Refreshes the handle, and returns the new image context. Diffs, exports and copies start with this,
    * since an outdated size or snapshot list would make their result incomplete without an error.
    *
    * @throws RadosError with ENOENT if the image, the selected snapshot or the snapshot `from` has been removed
@@ -1143,7 +1175,7 @@ export class Image implements AsyncDisposable {
   async #current(
     image: ImageCtx,
     { signal, timeout, from }: OpOptions & Pick<DiffOptions, 'from'>,
-    settings: RefreshSettings = { isQuick: true }
+    settings: RefreshSettings = {}
   ): Promise<ImageCtx> {
     const options = { signal, timeout }
     try {
@@ -1163,11 +1195,11 @@ export class Image implements AsyncDisposable {
   }
 
   /** Runs and traces a method that returns a promise. */
-  #call<T>(method: string, work: (image: OpenImage) => Promise<T>, range?: Extent): Promise<T> {
-    const image = this.#ctx
-    return runCall(this.#client, this.#trace(method, range), rados => {
-      const working = work(this.#bind(image, rados))
-      return this.#lock === undefined ? working : track(this.#calls, raceSignal(working, this.#destroyed.signal))
+  #call<O extends OpOptions, T>(method: string, options: O, work: Work<O, T>, settings: CallSettings = {}): Promise<T> {
+    return runCall(this.#client, this.#trace(method, settings.range), rados => {
+      const image = this.#bind(this.#ctx, rados)
+      if (this.#calls === undefined) return work(image, options)
+      return this.#calls.run(settings, options, options => work(image, options))
     })
   }
 
@@ -1175,28 +1207,32 @@ export class Image implements AsyncDisposable {
    * Runs a method that changes the image.
    * @throws RadosError with EROFS if the image was opened with `writable: false`
    */
-  #change<T>(method: string, work: (image: OpenImage) => Promise<T>): Promise<T> {
-    return this.#call(method, async image => {
+  #change<O extends OpOptions, T>(method: string, options: O, work: Work<O, T>): Promise<T> {
+    const change: Work<O, T> = async (image, options) => {
       if (this.#access === 'read') throw readOnlyError(image)
-      return work(image)
-    })
+      return work(image, options)
+    }
+    return this.#call(method, options, change, { kind: 'maintain' })
   }
 
   /** Runs a method that changes HEAD or its snapshots, and refreshes the handle. */
-  #modify<T>(method: string, { timeout }: OpOptions, work: (image: OpenImage) => Promise<T>): Promise<T> {
-    return this.#change(method, async image => {
-      const result = await work(image)
-      // The change is complete, so an abort must no longer fail the call.
-      await this.#refresh(image, { timeout })
+  #modify<O extends OpOptions, T>(method: string, options: O, work: Work<O, T>): Promise<T> {
+    const { timeout } = options
+    return this.#change(method, options, async (image, options) => {
+      const result = await work(image, options)
+      // The change is complete, so neither an abort nor destroy() may fail the call any more.
+      await this.#refresh(image, { timeout }).catch((error: unknown) => {
+        if (!isErrno(error, 'ECANCELED')) throw error
+      })
       return result
     })
   }
 
   /** Does the same as `#modify()`, but fails with EROFS on a snapshot handle. */
-  #modifyHead<T>(method: string, options: OpOptions, work: (image: OpenImage) => Promise<T>): Promise<T> {
-    return this.#modify(method, options, image => {
+  #modifyHead<O extends OpOptions, T>(method: string, options: O, work: Work<O, T>): Promise<T> {
+    return this.#modify(method, options, (image, options) => {
       assertHead(image)
-      return work(image)
+      return work(image, options)
     })
   }
 
@@ -1204,13 +1240,18 @@ export class Image implements AsyncDisposable {
    * Runs a method that needs the lock of a writable handle.
    * @throws RadosError with EROFS if the image was not opened for writing
    */
-  #write(method: string, work: (image: WritableImage) => Promise<void>, range?: Extent): Promise<void> {
-    const write = async (image: OpenImage): Promise<void> => {
+  #write<O extends OpOptions>(
+    method: string,
+    options: O,
+    work: Work<O, void, WritableImage>,
+    settings?: CallSettings
+  ): Promise<void> {
+    const write: Work<O, void> = async (image, options) => {
       assertHead(image)
       if (!this.writable) throw readOnlyError(image)
-      return work(image as WritableImage)
+      return work(image as WritableImage, options)
     }
-    return this.#call(method, write, range)
+    return this.#call(method, options, write, { ...settings, kind: 'write' })
   }
 
   /** Reads into a buffer. With a watched header, the read need not check whether the image was removed. */
@@ -1221,7 +1262,7 @@ export class Image implements AsyncDisposable {
       // After a flatten, a missing object is a hole. An outdated header would return the parent's data instead.
       const mayBeStale = given.view.overlap > 0 || !isReadable(given)
       const image = mayBeStale
-        ? await this.#current(given, { signal, timeout }, { isQuick: true, skipsParents: true })
+        ? await this.#current(given, { signal, timeout }, { ...QUICK, skipsParents: true })
         : given
       // The refresh has just found the snapshot. The header of HEAD would not show a removal that is running.
       const isCurrent = (): boolean => mayBeStale && image.view.id !== cls.HEAD && !isTrashed(image)
@@ -1232,26 +1273,25 @@ export class Image implements AsyncDisposable {
     await lease.ensure({ signal, timeout })
     const image = bindImageCtx(this.#ctx, given.rados)
     const isCurrent = (): boolean => !isTrashed(image) && lease.isValid && lease.image.header === image.header
-    const read = (signal: AbortSignal): Promise<void> =>
-      readThroughParents(image, { signal, timeout }, current =>
-        new ImageReader(current, { signal, timeout }, isCurrent).read(offset, into)
-      )
-    // destroy() settles the call at once, after which no reply may reach the caller's buffer.
-    const destroyed = this.#destroyed.signal
-    if (signal === undefined) return read(destroyed)
-    return withDeadline({ clock: systemClock, signals: [signal, destroyed], onTimeout: () => undefined }, read)
+    return readThroughParents(image, { signal, timeout }, current =>
+      new ImageReader(current, { signal, timeout }, isCurrent).read(offset, into)
+    )
   }
 
   /** Runs and traces a method that returns an async iterator. `items` receives the result of `#current()`. */
-  #iterate<T>(
+  #iterate<O extends OpOptions, T>(
     method: string,
-    options: OpOptions,
-    items: (image: ImageCtx) => AsyncIterable<T>,
-    range?: Extent
+    options: O,
+    items: (image: ImageCtx, options: O) => AsyncIterable<T>,
+    { range, refresh }: IterationSettings = {}
   ): AsyncGenerator<T, void, undefined> {
-    const start = (rados: Rados): Promise<ImageCtx> => this.#current(this.#bind(this.#ctx, rados), options)
-    return runIteration(this.#client, this.#trace(method, range), options.signal, async function* (rados) {
-      yield* items(await start(rados))
+    return runIteration(this.#client, this.#trace(method, range), options.signal, rados => {
+      const image = this.#bind(this.#ctx, rados)
+      const start = (options: O): Promise<ImageCtx> => this.#current(image, options, refresh)
+      async function* currentItems(options: O): AsyncGenerator<T, void, undefined> {
+        yield* items(await start(options), options)
+      }
+      return this.#calls === undefined ? currentItems(options) : this.#calls.iterate({ range }, options, currentItems)
     })
   }
 
@@ -1260,15 +1300,10 @@ export class Image implements AsyncDisposable {
     method: string,
     { highWaterMark, ...op }: Options,
     chunks: (image: ImageCtx, options: Omit<Options, 'highWaterMark'>) => AsyncIterable<Buffer>,
-    range?: Extent
+    settings?: IterationSettings
   ): Readable {
-    const iterator = this.#iterate(method, op, image => chunks(image, op), range)
+    const iterator = this.#iterate(method, op, chunks, settings)
     return streamOf(iterator, { signal: op.signal, highWaterMark })
-  }
-
-  /** Exports the image. Format 2 includes the names and the protection of all snapshots, so it needs a full refresh. */
-  async *#export(image: ImageCtx, options: ExportOptions): Exported {
-    yield* exportImage(options.format === 2 ? await this.#current(image, options, {}) : image, options)
   }
 
   /**
@@ -1299,7 +1334,7 @@ const toSnapshot = ({ id, name, size, time, protected: isProtected }: SnapshotSt
   id,
   name,
   size,
-  time,
+  time: new Date(time),
   protected: isProtected
 })
 

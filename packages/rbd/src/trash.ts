@@ -1,6 +1,7 @@
 /*
   The RBD trash                              src/librbd/api/Trash.cc
 */
+import { isDate } from 'node:util/types'
 import { RadosError } from '@cephwire/rados'
 import { ignoreErrno } from '@cephwire/rados/internal'
 import { invalidValue, outOfRange, readOptions } from '@cephwire/internal'
@@ -271,7 +272,7 @@ async function assertNotMirroredOnRestore(pool: Pool, id: string, options: OpOpt
 /** Validates a Date option and converts it to milliseconds since the epoch. */
 function millisOf(date: Date | undefined, option: string, method: string): number | undefined {
   if (date === undefined) return undefined
-  if (!(date instanceof Date)) throw invalidValue(`${method}(): option ${option}: expected a Date`)
+  if (!isDate(date)) throw invalidValue(`${method}(): option ${option}: expected a Date`)
   if (!(date.getTime() >= 0)) throw outOfRange(`${method}(): option ${option}: expected a valid date since 1970`)
   return date.getTime()
 }

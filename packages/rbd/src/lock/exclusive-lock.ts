@@ -46,7 +46,7 @@ const HANDOVER_MS = 1000
  * Time in milliseconds that `Image#destroy()` waits for in-flight ops. If they complete in time, the exclusive lock is
  * released cleanly, and the next lock owner need not blocklist this client.
  */
-const DESTROY_TIMEOUT_MS = 1000
+export const DESTROY_TIMEOUT_MS = 1000
 /** Maximum size of `ExclusiveLock#modifiedObjects`. */
 const MAX_MODIFIED_OBJECTS = 2 ** 20
 

@@ -190,20 +190,25 @@ const STREAM_BLOCK_BYTES = 4 * 1024 * 1024
 /**
  * Creates a stream that writes sequentially from `start`. It coalesces chunks into writes that end on block boundaries,
  * and keeps several writes in flight.
+ *
+ * @param writers set that contains the stream's writer until the stream is destroyed
  */
 export function writableOf(
   write: (data: Uint8Array, offset: number) => Promise<void>,
   start: number,
-  { signal, highWaterMark }: StreamOptions
+  { signal, highWaterMark }: StreamOptions,
+  writers: Set<ChunkWriter> | undefined
 ): Writable {
   const onError = (error: Error): void => void stream.destroy(error)
   const limits = { chunkBytes: STREAM_BLOCK_BYTES, concurrency: MAX_STREAM_WRITES, fullChunks: true }
   const writer = new ChunkWriter({ position: start, write, onError, ...limits })
+  writers?.add(writer)
   const stream: Writable = new Writable({
     ...(highWaterMark === undefined ? {} : { highWaterMark }),
     write: (chunk: Buffer, _, done) => void writer.add(chunk).then(() => done(), done),
     final: done => void writer.finish().then(() => done(), done),
     destroy: (error, done) => {
+      writers?.delete(writer)
       void writer.cancel()
       done(error)
     }

@@ -5,6 +5,7 @@
   interrupted import also modifies HEAD, but must be restartable. Each byte of HEAD may therefore match either the start
   snapshot or the data in the diff. Nothing is written until all changed bytes have been compared.
 */
+import { isAllZero } from '@cephwire/internal'
 import { DEFAULT_CONCURRENCY } from '../core/bulk.js'
 import { imageError } from '../core/errors.js'
 import { clip, endOf } from '../core/extents.js'
@@ -168,7 +169,8 @@ async function withoutApplied(
   options: OpOptions
 ): Promise<HeldRecord[]> {
   const candidates = records.filter(record => record.data !== undefined && endOf(record) <= end)
-  const applied = new Set<HeldRecord>()
+  const zeros = records.filter(record => record.data === undefined && endOf(record) <= end)
+  const applied = await zeroedRecords(head, zeros, options)
   let index = 0
   for await (const batch of contentOf(head, candidates, options)) {
     for (const { data } of batch) {
@@ -177,4 +179,32 @@ async function withoutApplied(
     }
   }
   return records.filter(record => !applied.has(record))
+}
+
+/** Returns those of the sorted records whose ranges read as zeros. They may cover terabytes, so only allocated parts are read. */
+async function zeroedRecords(
+  head: ImageCtx,
+  records: readonly HeldRecord[],
+  options: OpOptions
+): Promise<Set<HeldRecord>> {
+  const zeroed = new Set(records)
+  if (records.length === 0) return zeroed
+  async function* allocatedParts(): AsyncGenerator<Extent, void, undefined> {
+    const { offset } = records[0]!
+    const range = { offset, length: endOf(records.at(-1)!) - offset }
+    let first = 0
+    for await (const extent of diffSince(head, 0n, { ...options, ...range, asLockOwner: true })) {
+      while (endOf(records[first]!) <= extent.offset) first++
+      for (let i = first; i < records.length && records[i]!.offset < endOf(extent); i++)
+        yield* clip([records[i]!], extent)
+    }
+  }
+  let index = 0
+  for await (const batch of contentOf(head, allocatedParts(), options)) {
+    for (const { offset, data } of batch) {
+      while (endOf(records[index]!) <= offset) index++
+      if (!isAllZero(data)) zeroed.delete(records[index]!)
+    }
+  }
+  return zeroed
 }

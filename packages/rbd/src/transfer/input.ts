@@ -3,6 +3,7 @@
 */
 import { open } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
+import { isUint8Array } from 'node:util/types'
 import { invalidType, invalidValue, raceSignal } from '@cephwire/internal'
 import { ByteReader } from '@cephwire/internal/streams'
 import { Errno } from '@cephwire/codec'
@@ -26,7 +27,10 @@ const NO_OBJECT = { pool: '', oid: '' }
 export const streamError = (errno: keyof typeof Errno, what: string): RadosError =>
   new RadosError(Errno[errno], NO_OBJECT, what)
 
-export const isPath = (source: Source): source is string | URL => typeof source === 'string' || source instanceof URL
+/** Returns whether a value is a URL. jsdom replaces the global class, so the result of `pathToFileURL()` is no instance of it. */
+export const isUrl = (value: unknown): value is URL => typeof (value as Partial<URL> | undefined)?.href === 'string'
+
+export const isPath = (source: Source): source is string | URL => typeof source === 'string' || isUrl(source)
 
 /**
  * Streams and iterators that an import has already consumed. They are tracked because a second import would see them as
@@ -39,7 +43,7 @@ const usedSources = new WeakSet<object>()
  * @throws TypeError for an invalid source, including a non-`file:` URL or a stream that has already been consumed
  */
 export function checkSource(source: Source, method: string): void {
-  if (source instanceof URL) fileURLToPath(source)
+  if (isUrl(source)) fileURLToPath(source)
   else if (typeof source !== 'string' && !(Symbol.asyncIterator in Object(source))) {
     throw invalidValue(`${method}(): expected a path or a readable stream. For a Buffer, use Readable.from()`)
   } else if (typeof source !== 'string' && (usedSources.has(source) || (source as Partial<Readable>).readableEnded)) {
@@ -65,7 +69,7 @@ export async function withInput<T>(
     first = undefined
     const result = await requested
     if (result.done === true) return undefined
-    if (result.value instanceof Uint8Array) return result.value
+    if (isUint8Array(result.value)) return result.value
     throw invalidType('The source must yield Buffers or Uint8Arrays')
   }
   try {

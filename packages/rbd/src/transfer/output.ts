@@ -7,6 +7,7 @@ import { link, open, rename, rm } from 'node:fs/promises'
 import { Readable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import { copyBuffer, destroyOnAbort, hostErrnos, invalidValue, isAllZero, toBuffer } from '@cephwire/internal'
+import { isUrl } from './input.js'
 import type { FileHandle } from 'node:fs/promises'
 import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions } from '@cephwire/rados'
@@ -82,7 +83,7 @@ export function streamOf(chunks: AsyncIterable<Buffer>, { signal, highWaterMark 
  * @throws TypeError for an invalid destination, including a non-`file:` URL
  */
 export function parseDestination(destination: Destination, method: string): ParsedDestination {
-  if (destination instanceof URL) return fileURLToPath(destination)
+  if (isUrl(destination)) return fileURLToPath(destination)
   if (typeof destination === 'string' || typeof destination === 'function') return destination
   throw invalidValue(`${method}(): expected a path or a function. For a stream, use pipeline() with export()`)
 }
@@ -99,7 +100,10 @@ export async function writeTo(
 ): Promise<void> {
   signal?.throwIfAborted()
   if (typeof destination === 'string') return writeFile(destination, exported)
-  for await (const chunk of (reuseChunks ? chunksOf : copiesOf)(exported)) await destination(toBuffer(chunk))
+  for await (const chunk of (reuseChunks ? chunksOf : copiesOf)(exported)) {
+    signal?.throwIfAborted()
+    await destination(toBuffer(chunk))
+  }
 }
 
 /** Writes an export to a temporary `.part` file, then moves it into place once it is complete and synced. */

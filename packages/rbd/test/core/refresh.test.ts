@@ -3,7 +3,7 @@ import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { bitsOf } from '../../src/core/header.js'
 import { KiB, useFixture } from '../support/fixture.js'
-import { fill } from '../support/transfer.js'
+import { collect, diffOf, fill } from '../support/transfer.js'
 import type { Feature, Image } from '@cephwire/rbd'
 
 describe('the refresh of a header and its parents', () => {
@@ -97,4 +97,31 @@ describe('the refresh of a header and its parents', () => {
       expect(await clone.read()).to.deep.equal(before)
     })
   }
+
+  it('listChildren() and getParent() see the protection and the flatten of another handle', async () => {
+    const parent = await f.rbd.create('rbd/parent', KiB)
+    await parent.createSnapshot('s')
+    const stale = parent.at('s')
+    await parent.protectSnapshot('s')
+    const clone = await stale.clone('rbd/clone', { format: 1 })
+    expect(await stale.listChildren()).to.have.lengthOf(1)
+    await (await f.rbd.open(clone.spec)).flatten()
+    expect(await clone.getParent()).to.equal(undefined)
+  })
+
+  it('diff() and exportDiff() see the snapshot names that another handle has changed', async () => {
+    const image = await f.rbd.create('rbd/disk', KiB)
+    await image.createSnapshot('old')
+    const [first, second] = [image.at('old'), image.at('old')]
+    await image.renameSnapshot('old', 'new')
+    expect(await collect(first.diff({ from: 'new' }))).to.deep.equal([])
+    expect(String(await diffOf(second))).to.include('new')
+  })
+
+  it('changing the Date of a listed snapshot does not affect the handle', async () => {
+    const image = await f.rbd.create('rbd/disk', KiB)
+    await image.createSnapshot('s')
+    image.snapshots[0]!.time.setTime(0)
+    expect(image.snapshots[0]!.time.getTime()).to.be.above(0)
+  })
 })

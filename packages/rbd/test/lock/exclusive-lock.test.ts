@@ -227,7 +227,7 @@ describe('the watch, the exclusive lock and the lease of an image', () => {
     await image.write('first')
     await (await other.rbd.open('rbd/disk')).removeSnapshot('s')
     let named: number | undefined
-    await callOn(image as never, 'write', { modifies: true }, ({ lock, rados }) =>
+    await callOn(image as never, 'write', { modifies: true }, {}, ({ lock, rados }) =>
       lock!.write({ rados, timeout: undefined }, writer =>
         Promise.resolve(void (named = writer.header.snapshots.length))
       )

@@ -2,9 +2,10 @@ import { Readable } from 'node:stream'
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { PassThrough } from 'node:stream'
+import { runInNewContext } from 'node:vm'
 import { mergeDiff } from '@cephwire/rbd'
 import { rejection } from '@cephwire/testing/async'
-import { sampled, sized } from '@cephwire/testing/sweep'
+import { IS_FULL_SIZE, sampled, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { failOnce } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'
@@ -141,6 +142,26 @@ describe('Image#importDiff()', () => {
     await rejection(large.importDiff(Readable.from(shrink)))
     await large.importDiff(Readable.from(shrink))
     expect(await large.at('y').read({ offset: size - 2 })).to.deep.equal(Buffer.of(1, 1))
+  })
+
+  it('importDiff() can be run again after many records of zeros, and still applies one that was missed', async () => {
+    // The records fill the buffer of the verification: in the long run by their number, and otherwise with the help of data.
+    const [count, bytes] = [IS_FULL_SIZE ? 270_000 : 3, 68 * MiB]
+    const image = await f.rbd.create('rbd/zeros', count * OBJECT + bytes)
+    await fill(f.rbd, image.spec, [OBJECT, 1, 9])
+    await image.createSnapshot('x')
+    await fill(f.rbd, image.spec, [count * OBJECT, bytes, 1])
+    const zeros = Array.from({ length: count }, (_, i) =>
+      Buffer.concat([Buffer.from('z'), u64(i * OBJECT), u64(OBJECT)])
+    )
+    const head = assemble('f', text('x'), 's', image.size, Buffer.concat(zeros), 'w', count * OBJECT, bytes)
+    await image.importDiff(Readable.from([head, Buffer.alloc(bytes, 1), Buffer.from('e')]))
+    expect(await image.read({ offset: OBJECT, length: 1 })).to.deep.equal(Buffer.of(0))
+  }).timeout(120_000)
+
+  it('importDiff() takes chunks of another realm, as Buffers are under jsdom', async () => {
+    await target.importDiff(Readable.from([(runInNewContext('Uint8Array') as typeof Uint8Array).from(diff)]))
+    await expectRestored()
   })
 
   it('a writable image still accepts writes after importDiff()', async () => {

@@ -1,0 +1,126 @@
+/*
+  The calls in flight on an image handle that has to be closed: their order after its write streams, and their cancellation
+*/
+import { Errno } from '@cephwire/codec'
+import { onAbort, raceSignal } from '@cephwire/internal'
+import { RadosError } from '@cephwire/rados'
+import { track, waitFor } from './core/wait.js'
+import { DESTROY_TIMEOUT_MS } from './lock/exclusive-lock.js'
+import type { ChunkWriter } from '@cephwire/internal/streams'
+import type { Extent, OpOptions } from '@cephwire/rados'
+import type { ExclusiveLock } from './lock/exclusive-lock.js'
+
+/** Description of a call on an image handle. */
+export interface CallSettings {
+  /** Effect of the call on this image. Default: `read`. */
+  readonly kind?: 'read' | 'write' | 'maintain'
+  /** The only bytes that the call reads or writes. Default: the whole image. */
+  readonly range?: Extent | undefined
+  /** Whether the call writes a chunk of a write stream, and so must not wait for the streams. Default: false. */
+  readonly isOfStream?: boolean
+}
+
+/** Runs the calls of a handle, and implements the waiting of its `close()` and the cancellation of its `destroy()`. */
+export class HandleCalls {
+  /** Writers of the open write streams. They hold data whose write callbacks have been called. */
+  readonly writers = new Set<ChunkWriter>()
+  readonly #lock: ExclusiveLock
+  readonly #pending = new Set<Promise<unknown>>()
+  /** Controllers that stop the calls of each kind. Their reasons differ in `mayHaveExecuted`. */
+  readonly #stop = { read: new AbortController(), write: new AbortController(), maintain: new AbortController() }
+  /** Controller that rejects the calls that have not stopped in time. */
+  readonly #giveUp = new AbortController()
+  /** The latest flush of the write streams, until it has settled. */
+  #flushing: Promise<unknown> | undefined
+
+  constructor(lock: ExclusiveLock) {
+    this.#lock = lock
+  }
+
+  /** Runs a call after the data of the write streams. `work` gets the options with a signal that `destroy()` aborts too. */
+  run<Options extends OpOptions, T>(
+    { kind = 'read', range, isOfStream = false }: CallSettings,
+    given: Options,
+    work: (options: Options) => Promise<T>
+  ): Promise<T> {
+    const { signal, unsubscribe } = eitherSignal(given.signal, this.#stop[kind].signal)
+    const options = { ...given, signal }
+    const flushing = isOfStream ? undefined : this.#waitForStreams(range, options)
+    const working = flushing === undefined ? work(options) : flushing.then(() => work(options))
+    return track(this.#pending, raceSignal(working, this.#giveUp.signal).finally(unsubscribe))
+  }
+
+  /** Does the same as `run()` for an iterator or a read stream, which `close()` does not wait for. */
+  async *iterate<Options extends OpOptions, T>(
+    { range }: CallSettings,
+    given: Options,
+    items: (options: Options) => AsyncIterable<T>
+  ): AsyncGenerator<T, void, undefined> {
+    const { signal, unsubscribe } = eitherSignal(given.signal, this.#stop.read.signal)
+    const options = { ...given, signal }
+    try {
+      await this.#waitForStreams(range, options)
+      for await (const item of items(options)) {
+        yield item
+        signal.throwIfAborted()
+      }
+    } finally {
+      unsubscribe()
+    }
+  }
+
+  /**
+   * Writes the data of the write streams, waits for the calls in flight, and releases the lock.
+   * @throws the error of a stream's write, or of the release
+   */
+  async close(options: OpOptions): Promise<void> {
+    const flushing = this.#flushStreams(undefined)
+    await Promise.allSettled([flushing ?? Promise.resolve(), ...this.#pending])
+    await this.#lock.close(options)
+    await flushing
+  }
+
+  /** Aborts the calls in flight, and destroys the lock. A call has a second to stop and to clean up before it is rejected. */
+  async destroy(): Promise<void> {
+    const lock = this.#lock
+    const reason = (mayHaveExecuted: boolean): RadosError =>
+      new RadosError(Errno.ECANCELED, lock.lease.ref, 'The image handle was destroyed', { mayHaveExecuted })
+    this.#stop.read.abort(reason(false))
+    this.#stop.write.abort(reason(lock.hasWritesInFlight))
+    // Even if this client has written nothing, it may have asked the owner of the lock to run the operation.
+    this.#stop.maintain.abort(reason(true))
+    const stopped = waitFor(Promise.allSettled(this.#pending), lock.lease.image, { timeout: DESTROY_TIMEOUT_MS })
+    await Promise.all([lock.destroy(reason(false)), stopped.catch(() => this.#giveUp.abort(reason(true)))])
+  }
+
+  #waitForStreams(range: Extent | undefined, options: OpOptions): Promise<unknown> | undefined {
+    const lock = this.#lock
+    const flushing = this.#flushStreams(range)
+    return flushing && waitFor(flushing, lock.lease.image, options, { onTimeout: timeout => lock.busyError(timeout) })
+  }
+
+  /** Writes the data that the streams hold for a range. Returns undefined if there is nothing to wait for. */
+  #flushStreams(range: Extent | undefined): Promise<unknown> | undefined {
+    const writers = [...this.writers].filter(each => range === undefined || each.overlaps(range.offset, range.length))
+    // Each call also waits for the previous flush, so that it does not overtake the calls that wait for that flush.
+    if (writers.length === 0) return this.#flushing
+    const flushing = Promise.all([this.#flushing ?? Promise.resolve(), ...writers.map(each => each.flush())]).finally(
+      () => {
+        if (this.#flushing === flushing) this.#flushing = undefined
+      }
+    )
+    this.#flushing = flushing
+    return flushing
+  }
+}
+
+/** Returns a signal that follows two others. With `AbortSignal.any()`, Node 20 would retain it for the life of the handle. */
+function eitherSignal(
+  given: AbortSignal | undefined,
+  stop: AbortSignal
+): { readonly signal: AbortSignal; readonly unsubscribe: () => void } {
+  if (given === undefined || given.aborted) return { signal: given ?? stop, unsubscribe: () => undefined }
+  const controller = new AbortController()
+  const subscriptions = [given, stop].map(each => onAbort(each, () => controller.abort(each.reason)))
+  return { signal: controller.signal, unsubscribe: () => subscriptions.forEach(unsubscribe => unsubscribe()) }
+}
